@@ -189,6 +189,7 @@ def command_line() -> Iterator[str]:
     yield "## Options of a cluster"
     up = command_named("up")
     yield "These are the defaults of `kvlab up`. `kvlab lab --help` shows those of the lab."
+    yield "`MS` is a number of milliseconds, or a duration as in a scenario: `--timeout 2s`."
     yield defined(
         option(param, click.Context(up))
         for param in up.params

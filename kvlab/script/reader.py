@@ -31,6 +31,12 @@ def duration(ms: int) -> str:
     return f"{ms}ms"
 
 
+def ms_in(text: str) -> Fraction | None:
+    """Read a duration, such as 1.5s. Returns None for something else."""
+    found = _DURATION.fullmatch(text)
+    return None if found is None else Fraction(found[1]) * _UNIT_MS[found[2]]
+
+
 A_SIZE = "a number of bytes such as 65536, 64kb or 100mb"
 
 
@@ -173,11 +179,9 @@ class Reader:
 
     def milliseconds(self, text: str, word: Word, low: int) -> int:
         """Convert this part of a word to whole milliseconds."""
-        match = _DURATION.fullmatch(text)
-        if match is None:
+        if (ms := ms_in(text)) is None:
             hint = ". The unit is missing" if _NUMBER.fullmatch(text) else ""
             self.wrong(f"a duration, such as 2s, 80ms or 1m{hint}", word)
-        ms = Fraction(match[1]) * _UNIT_MS[match[2]]
         if ms.denominator != 1 or not low <= ms <= DURATION_MAX_MS:
             longest = DURATION_MAX_MS // 60_000
             self.wrong(f"a duration of whole milliseconds, {low}ms to {longest}m", word)
