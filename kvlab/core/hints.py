@@ -36,7 +36,7 @@ class Hint(NamedTuple, Generic[C]):
 
     @property
     def expires_ms(self) -> int:
-        """Return `overdue_ms`, by its older name. Students' pieces may still use it."""
+        """Return `overdue_ms`, by its name in a released version."""
         return self.overdue_ms
 
 

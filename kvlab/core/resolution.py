@@ -77,7 +77,7 @@ def _merged(merge: Merge, name: str, copy: Siblings) -> bytes:
     values = list(copy.values)
     try:
         value = merge(values)
-    except Exception as error:  # the reader's function can raise anything
+    except Exception as error:  # an application's function can raise anything
         raise MergeFailed(
             f"{name} got {values!r} and raised {error!r}. The siblings are still there. Fix the function, or "
             "read with resolve=siblings"

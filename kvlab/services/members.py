@@ -15,7 +15,7 @@ of them must speak first.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Iterable, Sequence
 
 from kvlab.config import ClusterConfig
 from kvlab.copies import C
@@ -33,22 +33,18 @@ class Members:
 
     def __init__(self, env: Env, config: ClusterConfig, transfer: Transfer[C]) -> None:
         self.env, self.config, self.transfer = env, config, transfer
-        self._membership = self._new_table()
+        self._membership = Membership(
+            env.me,
+            env.generation,
+            env.address,
+            period_ms=config.gossip_ms,
+            detector=self._detector,
+            now_ms=env.now_ms(),
+        )
         self._ring = transfer.ring  # as of the last look
         self._addresses: dict[NodeId, int] = {}
         self._membership.expect([member.node for member in self._ring.members], env.now_ms())
         env.later(self._gossip())
-
-    def _new_table(self, kind: Callable[..., Membership] = Membership) -> Membership:
-        """Return an empty table for this start of the node."""
-        return kind(
-            self.env.me,
-            self.env.generation,
-            self.env.address,
-            period_ms=self.config.gossip_ms,
-            detector=self._detector,
-            now_ms=self.env.now_ms(),
-        )
 
     def _detector(self, heard_ms: float) -> Detector:
         if self.config.detector == "phi":

@@ -17,6 +17,7 @@ Deviation: an exchange sends all copies. Stage 9 finds the few that differ.
 from __future__ import annotations
 
 from asyncio import Lock
+from collections.abc import Callable
 from itertools import islice
 from math import inf
 
@@ -34,12 +35,17 @@ from kvlab.trace.events import Believed, Locked, Overwritten, preview
 
 POLL_MS = 10.0
 
+Reconcile = Callable[[Version | None, Version, bool], tuple[Version, bool]]
+"""A rule that says which of two copies stays, and whether an acknowledged write is lost."""
+
 
 class Mirror:
     """One node's part in keeping all nodes alike. It starts to send heartbeats when it is made."""
 
-    def __init__(self, env: Env, store: Store[Version], config: ClusterConfig) -> None:
-        self.env, self.store, self.config = env, store, config
+    def __init__(
+        self, env: Env, store: Store[Version], config: ClusterConfig, reconcile: Reconcile = reconcile
+    ) -> None:
+        self.env, self.store, self.config, self.reconcile = env, store, config, reconcile
         self.everyone = [member.node for member in config.members()]
         self.peers = [node for node in self.everyone if node != env.me]
         self.heartbeats = Heartbeats(self.peers, config.suspect_ms // config.gossip_ms)
@@ -47,7 +53,6 @@ class Mirror:
         self.exchanging = {peer: Lock() for peer in self.peers}
         self.up_to_date = False  # has copied what it missed before it was started
         self.unconfirmed: dict[Key, Version] = {}  # acknowledged here, and perhaps unknown to others (ap)
-        self.reconcile = reconcile  # in chapter 2, the reader's own function replaces it
         self.handlers: Handlers = {Keep: self.on_keep, Beat: self.on_beat}
         self.handlers |= {Pull: self.on_pull, Push: self.on_push}
         env.later(self._beat())

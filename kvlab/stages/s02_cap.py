@@ -18,6 +18,7 @@ from __future__ import annotations
 from kvlab.config import ClusterConfig
 from kvlab.copies import Item, Key, Version
 from kvlab.core.store import Store
+from kvlab.core.versions import reconcile
 from kvlab.env import Env
 from kvlab.errors import Busy, WritesLocked
 from kvlab.messages import NodeId, RingSpec
@@ -25,10 +26,12 @@ from kvlab.services.mirror import Mirror
 
 
 class CapNode:
+    reconcile = staticmethod(reconcile)  # when two copies of a key meet, the later one stays
+
     def __init__(self, env: Env, config: ClusterConfig, ring: RingSpec) -> None:
         self.env = env
         self.store: Store[Version] = Store(observer=env.changed)
-        self.mirror = Mirror(env, self.store, config)
+        self.mirror = Mirror(env, self.store, config, self.reconcile)
         self.consistent = config.choice == "cp"
         self.handlers = self.mirror.handlers
 
