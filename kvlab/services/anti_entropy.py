@@ -1,15 +1,9 @@
 """Anti-entropy: replicas compare trees of hashes and repair each other, even when no client reads.
 
 Source: DeCandia et al. 2007, section 4.7. The rest comes from Riak: there is a tree for each range, which is
-    rebuilt now and then, an exchange takes these steps, and a reaper removes tombstones.
+    rebuilt now and then, and an exchange takes these steps. services/reaping.py removes old tombstones.
 Invariant: an exchange merges copies and never replaces one with another. So it can't lose a write that
     arrives in between, and two exchanges at the same time do no harm.
-Invariant: a tombstone is removed only when no older value is left that could come back. For the last
-    `grace_ms`, all replicas had exactly this tombstone, and no node of the ring kept a hint. Every node has
-    to confirm this, so no tombstone is removed while a node is down. Only a message that was in flight for
-    longer than IN_FLIGHT_MS_MAX (check/claims.py) could still bring an old value. If the tombstone itself
-    comes back late, it hides no newer write: after a removal, a new actor numbers the writes of the key
-    (services/actors.py).
 Deviation: Dynamo and Riak have a tree for each arc of the ring. Here a range is all keys with the same
     replicas, on any arc. The same nodes would compare all these arcs anyway, and this takes fewer trees.
 
@@ -25,13 +19,6 @@ a moment before its own message does.
 
 A range is named by the ring's epoch and its replicas. Only trees of the same ring are compared, because in
 another ring the same name can mean other keys. While the ring changes, there are no exchanges.
-
-A tombstone is removed by the first replica of its key, in two steps. GetRipe asks all other nodes whether
-they can do without it. If all can, Reap tells the replicas to remove it. A replica that doesn't hear this
-brings it back in the next exchange. That's harmless: it's reaped after another `grace_ms`.
-
-A node counts `grace_ms` only while it runs. When it resumes after an hour's pause, it first sends the
-messages from an hour ago, and they may contain an old value.
 """
 
 from __future__ import annotations
@@ -43,7 +30,7 @@ from typing import TypeAlias
 from kvlab.config import ClusterConfig
 from kvlab.copies import Key, Siblings, chunk_of
 from kvlab.core.clocks import merged, pruned
-from kvlab.core.merkle import DIGEST_BYTES, Digest, MerkleTree, Walk, differing_keys, digest_of
+from kvlab.core.merkle import DIGEST_BYTES, MerkleTree, Walk, differing_keys, digest_of
 from kvlab.core.placement import preference_list
 from kvlab.core.store import Store
 from kvlab.env import Env, Handlers, Work
@@ -62,6 +49,7 @@ from kvlab.messages import (
     Swap,
     Swapped,
 )
+from kvlab.services.reaping import Reaper
 from kvlab.services.transfer import Transfer
 from kvlab.trace.events import Exchanged, Repaired
 
@@ -81,7 +69,7 @@ Replicas: TypeAlias = tuple[NodeId, ...]
 
 
 class AntiEntropy:
-    """One node's trees, its exchanges, and its part in reaping.
+    """One node's trees, and its exchanges.
 
     `alive` says whether this node believes that a peer is alive. `hints` are the hints that this node keeps.
     """
@@ -96,15 +84,13 @@ class AntiEntropy:
         hints: Sized,
     ) -> None:
         self.env, self.config, self.store, self.transfer = env, config, store, transfer
-        self.alive, self.hints = alive, hints
+        self.alive = alive
+        self.reaper = Reaper(env, config, store, transfer, alive, hints)
         self.trees: dict[Replicas, MerkleTree] = {}
         self._tree_at: dict[int, MerkleTree] = {}  # by the slot of the ring
         self.ready = False  # the trees have every key of the store
         self._epoch = -1  # of the ring that the trees belong to
-        self._awake_ms = 0  # how long this node has run, in whole periods
-        self._hinted_ms = 0  # when this node last kept a hint, or may have, on the same clock
         self._changed: dict[Key, Siblings | None] = {}  # copies that no tree has yet
-        self._tombstones: dict[Key, tuple[Digest, int]] = {}  # the digest and since when, oldest first
         self.handlers: Handlers = {GetHashes: self.on_get_hashes, GetEntries: self.on_get_entries}
         self.handlers |= {Swap: self.on_swap, GetRipe: self.on_get_ripe, Reap: self.on_reap}
         store.watch(self.changed)
@@ -115,19 +101,11 @@ class AntiEntropy:
 
     def changed(self, key: Key, copy: Siblings | None, why: str = "") -> None:
         """Observe the store: note the change. `catch_up` hashes many at once, which is faster."""
-        self._note_tombstone(key, None if copy is None or copy.alive else digest_of(copy))
+        self.reaper.changed(key, copy)
         self._changed[key] = copy
         large = copy is not None and copy.size > LARGE_BYTES
         if large or len(self._changed) >= SCAN_KEYS or self.transfer.ring.epoch != self._epoch:
             self.catch_up()
-
-    def _note_tombstone(self, key: Key, digest: Digest | None) -> None:
-        known = self._tombstones.get(key)
-        if known is not None and known[0] == digest:
-            return
-        self._tombstones.pop(key, None)  # a new tombstone goes to the end
-        if digest is not None:
-            self._tombstones[key] = (digest, self._awake_ms)
 
     def replicas(self, key: Key) -> Replicas:
         """Return the key's replicas, sorted. They are the name of its range."""
@@ -151,7 +129,7 @@ class AntiEntropy:
         slots = range(len(ring.tokens()))
         ranges = [tuple(sorted(preference_list(ring, slot, self.transfer.n))) for slot in slots]
         self._epoch, self.ready = ring.epoch, False
-        self._hinted_ms = self._awake_ms  # a node that has left may have handed over hints until now
+        self.reaper.wait_again()  # a node that has left may have handed over hints until now
         self.trees = {replicas: MerkleTree() for replicas in sorted({*ranges}) if self.env.me in replicas}
         self._tree_at = {slot: self.trees[at] for slot, at in enumerate(ranges) if at in self.trees}
         self.env.later(self._fill(ring.epoch))
@@ -193,19 +171,18 @@ class AntiEntropy:
 
     async def run(self) -> None:
         """Every period, reap old tombstones and compare trees with one peer. Sometimes, rebuild the trees."""
-        rebuilt_ms = 0
+        awake_ms = rebuilt_ms = 0
         while True:
             await self.env.sleep(self.config.antientropy_ms)
-            self._awake_ms += self.config.antientropy_ms
-            if self.hints:
-                self._hinted_ms = self._awake_ms
+            awake_ms += self.config.antientropy_ms
+            self.reaper.tick(awake_ms)
             self.catch_up()
             if not self.ready or self.transfer.change is not None:
                 continue
-            if self._awake_ms - rebuilt_ms >= self.config.rebuild_ms:
-                rebuilt_ms = self._awake_ms
+            if awake_ms - rebuilt_ms >= self.config.rebuild_ms:
+                rebuilt_ms = awake_ms
                 await self._attempt(self.rebuild)
-            await self._attempt(self.reap)
+            await self._attempt(self.reaper.reap)
             await self._attempt(self.exchange_with_one)
 
     async def _attempt(self, work: Callable[[], Work[None]]) -> None:
@@ -324,59 +301,12 @@ class AntiEntropy:
         if self.transfer.change is not None:
             raise Busy(f"{self.env.me} compares no trees while the ring changes")
 
-    # -- reaping tombstones ------------------------------------------------------------------------
-
-    async def reap(self) -> None:
-        """Remove the tombstones that no node needs, for the keys whose first replica is this node."""
-        others = [node for node in self.transfer.placement.ring.members if node != self.env.me]
-        if not self._is_calm() or not all(map(self.alive, others)):
-            return
-        ripe: dict[Replicas, list[tuple[Key, Digest]]] = {}
-        for key, (digest, since_ms) in self._tombstones.items():
-            if self._awake_ms - since_ms < self.config.grace_ms:
-                break  # the rest are younger
-            if self.transfer.replicas(key)[0] == self.env.me:
-                ripe.setdefault(self.replicas(key), []).append((key, digest))
-        for replicas, tombstones in ripe.items():
-            await self._reap(others, KeyRange(self._epoch, replicas), tombstones[:CHUNK_KEYS])
-
-    async def _reap(
-        self, others: Sequence[NodeId], shared: KeyRange, tombstones: list[tuple[Key, Digest]]
-    ) -> None:
-        question = GetRipe(shared, tuple(tombstones))
-        async for _, answer in self.env.each(others, lambda node: self.env.ask(node, question)):
-            if isinstance(answer, OperationError):
-                return  # this node may have something older
-            tombstones = [entry for entry in tombstones if entry[0] in answer.keys]
-        if tombstones:
-            order = Reap(shared, tuple(tombstones))
-            await self.on_reap(self.env.me, order)
-            peers = [replica for replica in shared.replicas if replica != self.env.me]
-            async for _, _ in self.env.each(peers, lambda peer: self.env.ask(peer, order)):
-                pass  # a peer that didn't hear it brings the tombstone back
+    # -- reaping: only between nodes with the same ring --------------------------------------------
 
     async def on_get_ripe(self, sender: NodeId, request: GetRipe) -> Ripe:
-        """Name the tombstones that this node can do without."""
         self._check_ring(request.range)
-        if not self._is_calm():
-            return Ripe(())
-        stored = self.env.me in request.range.replicas
-        ripe = [key for key, digest in request.tombstones if not stored or self._is_ripe(key, digest)]
-        return Ripe(tuple(ripe))
-
-    def _is_calm(self) -> bool:
-        """Return whether this node has kept no hint for `grace_ms`. Then no hint can bring an old value."""
-        return not self.hints and self._awake_ms - self._hinted_ms >= self.config.grace_ms
-
-    def _is_ripe(self, key: Key, digest: Digest) -> bool:
-        """Return whether this node has held this very tombstone for `grace_ms`."""
-        known = self._tombstones.get(key)
-        return known is not None and known[0] == digest and self._awake_ms - known[1] >= self.config.grace_ms
+        return self.reaper.ripe(request)
 
     async def on_reap(self, sender: NodeId, request: Reap) -> Reaped:
         self._tree(request.range)
-        for key, digest in request.tombstones:
-            known = self._tombstones.get(key)
-            if known is not None and known[0] == digest:  # and nothing newer since
-                self.store.remove(key, "reaped")
-        return Reaped()
+        return self.reaper.remove(request)

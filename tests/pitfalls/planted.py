@@ -26,6 +26,7 @@ from kvlab.services.anti_entropy import AntiEntropy
 from kvlab.services.handoff import Handoff
 from kvlab.services.members import Members
 from kvlab.services.read_repair import ReadRepair
+from kvlab.services.reaping import Reaper
 from kvlab.services.transfer import Transfer
 from kvlab.stages import s05_quorum, s06_clocks
 from kvlab.stages.s06_clocks import ClocksNode
@@ -287,26 +288,26 @@ def overdue_hints_expire(monkeypatch: pytest.MonkeyPatch) -> None:
 def hints_do_not_delay_reaping(monkeypatch: pytest.MonkeyPatch) -> None:
     """If all replicas have a tombstone, it can go. Hints don't matter."""
 
-    async def reap(self: AntiEntropy) -> None:
+    async def reap(self: Reaper) -> None:
         for key, (digest, _) in list(self._tombstones.items()):
             if self.transfer.replicas(key)[0] == self.env.me and self._is_ripe(key, digest):
-                replicas = self.replicas(key)
+                replicas = tuple(sorted(self.transfer.replicas(key)))
                 others = [replica for replica in replicas if replica != self.env.me]
-                await self._reap(others, KeyRange(self._epoch, replicas), [(key, digest)])
+                await self._reap(others, KeyRange(self.transfer.ring.epoch, replicas), [(key, digest)])
 
-    monkeypatch.setattr(AntiEntropy, "reap", reap)
-    monkeypatch.setattr(AntiEntropy, "_is_calm", lambda self: True)
+    monkeypatch.setattr(Reaper, "reap", reap)
+    monkeypatch.setattr(Reaper, "_is_calm", lambda self: True)
 
 
 def each_node_reaps_alone(monkeypatch: pytest.MonkeyPatch) -> None:
     """A tombstone that is old enough isn't needed any more."""
 
-    async def reap(self: AntiEntropy) -> None:
+    async def reap(self: Reaper) -> None:
         for key, (_, since_ms) in list(self._tombstones.items()):
             if self._awake_ms - since_ms >= self.config.grace_ms:
                 self.store.remove(key, "reaped")
 
-    monkeypatch.setattr(AntiEntropy, "reap", reap)
+    monkeypatch.setattr(Reaper, "reap", reap)
 
 
 def expired_values_lose_their_context(monkeypatch: pytest.MonkeyPatch) -> None:
