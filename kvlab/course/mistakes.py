@@ -15,43 +15,68 @@ import msgspec
 
 from kvlab import messages
 
-_MEANINGS = {
-    r"NameError: name '(\w+)'": "This file doesn't know `{0}`. "
-    "Is it spelled differently elsewhere, or did you forget an import?",
-    r"UnboundLocalError: .*'(\w+)'": "`{0}` gets a value on one path through the method, "
-    "but this is another path.",
-    r"KeyError: ": "If the key is missing, `d[key]` and `d.pop(key)` raise an error. "
-    "`d.get(key)` and `d.pop(key, None)` return None.",
-    r"IndexError: .*(list|tuple) ": "This position is outside the {0}. "
-    "Is it one too far, or is the {0} empty?",
-    r"RecursionError": "A method calls itself, directly or through another one, and never stops.",
-    r"coroutine": "An `await` is missing. Without it, calling an async method does nothing.",
-    r"'async_generator' object is not iterable|async_generator can't be used in 'await'": "The answers come "
-    "one by one. Use `async for`.",
-    r"NoneType can't be used in 'await'": "This call isn't async: it returns at once. Remove the `await`.",
-    r"'(?:function|method)' object has no attribute 'send'": "Call the method that you give to `later`, "
-    "with its arguments: `later(method(...))`.",
-    r"NoneType|needs a key and a Version, not None": "Something is None here: "
-    "maybe a missing key, no limit, or a method without `return`. Check for None.",
-    r"TypeError: tuple indices must be integers or slices, not \w+": "This is a tuple of pairs, "
-    "so you can't look up a name in it. dict(pairs) can.",
-    r"expected a read to return a copy": "Return the whole copy, with its timestamp and expiry. "
-    "The node gives the client only the value.",
-    r"'super' object has no attribute '(\w+)'": "kvlab has no {0} to inherit. You write it.",
-    r"TypeError: tell\(\) ": "Say three things: the key, what it has now (None if it's gone), and why, "
-    'as in `self.tell(key, item, "put")`.',
-    r"SystemExit": "This ends the whole process, and a node mustn't do that. Return, or raise an error.",
-    r"time\.sleep stops": "While a node sleeps, its clients wait too. "
-    "And in the simulator, no time passes while it sleeps.",
-    r"AttributeError: '(\w+)' object has no attribute '(?:tell|bytes|env|r|w|_Given__whole)'": "The class "
-    "that you inherit from sets this. Call super().__init__ first in `{0}.__init__`.",
-}
-"""Patterns of errors, and what they mean. The first one that fits counts."""
+_AWAIT = "An `await` is missing. Without it, calling an async method does nothing."
+_NONE = "Something is None here: maybe a missing key, no limit, or a method without `return`. Check for None."
+
+_MEANINGS = [
+    (
+        r"NameError: name '(\w+)'",
+        "This file doesn't know `{0}`. Is it spelled differently elsewhere, or did you forget an import?",
+    ),
+    (
+        r"UnboundLocalError: .*'(\w+)'",
+        "`{0}` gets a value on one path through the method, but this is another path.",
+    ),
+    (
+        r"KeyError: ",
+        "If the key is missing, `d[key]` and `d.pop(key)` raise an error. "
+        "`d.get(key)` and `d.pop(key, None)` return None.",
+    ),
+    (
+        r"IndexError: .*(list|tuple) ",
+        "This position is outside the {0}. Is it one too far, or is the {0} empty?",
+    ),
+    (r"RecursionError", "A method calls itself, directly or through another one, and never stops."),
+    (r"coroutine", _AWAIT),
+    (
+        r"'async_generator' object is not iterable|async_generator can't be used in 'await'",
+        "The answers come one by one. Use `async for`.",
+    ),
+    (r"NoneType can't be used in 'await'", "This call isn't async: it returns at once. Remove the `await`."),
+    (
+        r"'(?:function|method)' object has no attribute 'send'",
+        "Call the method that you give to `later`, with its arguments: `later(method(...))`.",
+    ),
+    (r"NoneType|needs a key and a Version, not None", _NONE),
+    (
+        r"TypeError: tuple indices must be integers or slices, not \w+",
+        "This is a tuple of pairs, so you can't look up a name in it. dict(pairs) can.",
+    ),
+    (
+        r"expected a read to return a copy",
+        "Return the whole copy, with its timestamp and expiry. The node gives the client only the value.",
+    ),
+    (r"'super' object has no attribute '(\w+)'", "kvlab has no {0} to inherit. You write it."),
+    (
+        r"TypeError: tell\(\) ",
+        "Say three things: the key, what it has now (None if it's gone), and why, as in "
+        '`self.tell(key, item, "put")`.',
+    ),
+    (r"SystemExit", "This ends the whole process, and a node mustn't do that. Return, or raise an error."),
+    (
+        r"time\.sleep stops",
+        "While a node sleeps, its clients wait too. And in the simulator, no time passes while it sleeps.",
+    ),
+    (
+        r"AttributeError: '(\w+)' object has no attribute '(?:tell|bytes|env|r|w|_Given__whole)'",
+        "The class that you inherit from sets this. Call super().__init__ first in `{0}.__init__`.",
+    ),
+]
 
 
 def likely(said: str) -> str:
     """Explain an error from its type and message. "" if they don't say enough."""
-    for pattern, meaning in _MEANINGS.items():
+    for pattern, meaning in _MEANINGS:
         found = re.search(pattern, said)
         if found is not None:
             return meaning.format(*found.groups())
