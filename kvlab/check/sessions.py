@@ -9,55 +9,64 @@ Deviation: we judge "older" by time alone, without looking at versions. If the s
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections import defaultdict
+from collections.abc import Callable, Iterator, Sequence
 
 from kvlab.check.history import Judgement, Operation, by_key, certainly_older, combined, illegal, in_words
 from kvlab.check.siblings import covered
 from kvlab.errors import Outcome
 
-Known = Sequence[tuple[Operation, Operation]]
-"""Operations of one key. With each is the write that it made or read."""
+Known = Callable[[Sequence[Operation], Operation], Operation | None]
+"""Takes a key's operations, and one of the session's own. Returns the write that this one made or read."""
 
 
 def read_your_writes(history: Sequence[Operation]) -> Judgement:
-    """Check that each session finds its own acknowledged writes, or newer ones. O(n²) per key."""
-    judged: list[Judgement] = []
-    for operations in by_key(history).values():
-        written = [(op, op) for op in operations if op.is_write and not op.mortal]
-        judged += _violations(operations, written, "wrote")
-    return combined(judged, "no session saw anything older than what it knew")
+    """Check that each session finds its own acknowledged writes, or newer ones. O(n²) per key and session."""
+
+    def written(_: Sequence[Operation], own: Operation) -> Operation | None:
+        return own if own.is_write and not own.mortal else None
+
+    return _judge(history, written, "wrote")
 
 
 def monotonic_reads(history: Sequence[Operation]) -> Judgement:
     """Check that no session reads backwards: each read is as new as the one before, or newer."""
-    judged: list[Judgement] = []
-    for operations in by_key(history).values():
-        found = [(op, write) for op in operations if (write := _only_source(operations, op)) is not None]
-        judged += _violations(operations, found, "had read")
+
+    def read(operations: Sequence[Operation], own: Operation) -> Operation | None:
+        if own.kind != "get" or len(own.found) != 1:
+            return None
+        writes = [op for op in operations if op.value == own.found[0] and op.perhaps_done]
+        return writes[0] if len(writes) == 1 and not writes[0].mortal else None
+
+    return _judge(history, read, "had read")
+
+
+def _judge(history: Sequence[Operation], known: Known, how: str) -> Judgement:
+    judged = [found for ops in by_key(history).values() for found in _violations(ops, known, how)]
     return combined(judged, "no session saw anything older than what it knew")
-
-
-def _only_source(operations: Sequence[Operation], read: Operation) -> Operation | None:
-    """Return the write that this read found, unless several may have left the value, or it expires."""
-    writes = [op for op in operations if (op.value,) == read.found and op.perhaps_done]
-    return writes[0] if read.kind == "get" and len(writes) == 1 and not writes[0].mortal else None
 
 
 def _violations(operations: Sequence[Operation], known: Known, how: str) -> Iterator[Judgement]:
     """Yield the reads of one key that found something older than what their session knew."""
-    for read in operations:
-        if read.kind != "get" or read.outcome is not Outcome.OK:
-            continue
-        past = [(op, write) for op, write in known if op.session == read.session and op.before(read)]
-        if not past:
-            continue
-        source, newest = max(past, key=lambda pair: pair[1].start_ms)
-        if newest.replaces is not None and not _replaced(operations, newest, read):
-            continue
-        if all(certainly_older(operations, value, newest) for value in read.found or (None,)):
-            what = in_words([newest.value] if newest.value is not None else [])
-            sentence = f"{read.session} {how} {what}, but then found {in_words(read.found)}"
-            yield illegal(sentence, newest, source, read)
+    sessions: dict[str, list[Operation]] = defaultdict(list)
+    for operation in operations:
+        if operation.outcome is Outcome.OK:
+            sessions[operation.session].append(operation)
+    for session, own in sessions.items():
+        knowledge = [(op, write) for op in own if (write := known(operations, op)) is not None]
+        for read in own:
+            if read.kind != "get":
+                continue
+            past = [(op, write) for op, write in knowledge if op.before(read)]
+            if not past:
+                continue
+            source, newest = max(past, key=lambda pair: pair[1].start_ms)
+            if newest.replaces is not None and not _replaced(operations, newest, read):
+                continue
+            if all(certainly_older(operations, value, newest) for value in read.found or (None,)):
+                what = in_words([newest.value] if newest.value is not None else [])
+                sentence = f"{session} {how} {what}, but then found {in_words(read.found)}"
+                yield illegal(sentence, newest, source, read)
 
 
 def _replaced(operations: Sequence[Operation], newest: Operation, read: Operation) -> bool:
