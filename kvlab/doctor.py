@@ -8,6 +8,7 @@ gone.
 
 from __future__ import annotations
 
+import errno
 import json
 import locale
 import os
@@ -31,13 +32,13 @@ from kvlab.config import NODES_MAX
 from kvlab.course.page import wrapped
 from kvlab.version import exact_version
 from kvlab.world.folders import left_behind, remove
-from kvlab.world.process.ports import FIRST_PORT, can_listen
 from kvlab.world.process.socket_owner import kernel_tells
 
 if TYPE_CHECKING:
     import psutil
 
 NEWEST_PYTHON = (3, 15)  # that the tests have run on
+FIRST_PORT = 7001  # the same as in the lessons
 NODE_MODULE = "kvlab.world.process.node"
 """The module that a node's process runs. We find leftover nodes by this name."""
 
@@ -240,11 +241,27 @@ def check_memory(available_mb: int) -> Finding:
     return (warning if available_mb >= MEMORY_MIN_MB else failed)("memory", says, fix)
 
 
+def port_is_free(port: int) -> bool:
+    """Return whether a server can use the port. Raises OSError if sockets aren't allowed at all."""
+    try:
+        socket.create_server(("127.0.0.1", port)).close()
+    except OSError as error:
+        if error.errno != errno.EADDRINUSE:
+            raise
+        return False
+    return True
+
+
 def check_ports(first: int = FIRST_PORT, count: int = NODES_MAX) -> Finding:
     """Check the ports that the lessons use."""
-    taken = [str(port) for port in range(first, first + count) if not can_listen(port)]
+    what = f"{first} to {first + count - 1}"
+    try:
+        taken = [str(port) for port in range(first, first + count) if not port_is_free(port)]
+    except OSError as error:
+        says = f"can't use {what} on 127.0.0.1: {error}"
+        return failed("ports", says, "let the sandbox allow local sockets")
     if not taken:
-        return ok("ports", f"{first} to {first + count - 1} are free")
+        return ok("ports", f"{what} are free")
     fix = "leave out --port, and kvlab finds free ones. Or choose others: `kvlab up 4 --port 7101`"
     return warning("ports", f"{', '.join(taken)} in use, maybe by another cluster", fix)
 
@@ -361,13 +378,12 @@ def examine() -> Iterator[Finding]:
     yield check_python()
     yield check_optimized(sysconfig.get_config_var("CONFIG_ARGS"))
     yield from check_dependencies(own_requirements())
-    yield (loopback := check_loopback())
+    yield check_loopback()
     yield check_other_users(kernel_tells())
     yield from check_child()
     yield check_open_files(open_files_limit())
     yield with_psutil("memory", lambda: check_memory(available_memory_mb()))
-    if loopback.verdict is Verdict.OK:
-        yield check_ports()
+    yield check_ports()
     yield with_psutil("leftovers", check_leftovers)
     yield with_psutil("old logs", check_logs)
     yield check_terminal(is_terminal, size.columns, size.lines)
