@@ -383,7 +383,7 @@ class Model:
         """Replace the failed line in the log with its failure, if the line is still there."""
         line = ScriptLine(event.told_ms, event.node, event.line)
         if line in self.log:
-            self.log[self.log.index(line)] = event
+            self.log[max(i for i, logged in enumerate(self.log) if logged == line)] = event
 
     # -- ring and network ------------------------------------------------------------------------
 

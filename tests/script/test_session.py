@@ -532,3 +532,15 @@ def test_lines_are_never_concurrent_even_if_virtual_time_stands_still() -> None:
     assert reads == [(b"new",), (b"old",)]
     for one, next_one in pairwise(report.history):
         assert one.start_ms <= one.end_ms < next_one.start_ms
+
+
+def test_two_equal_writes_at_one_moment_count_as_two() -> None:
+    text = """
+        cluster stage=6
+        partition n1 | n2 n3 n4 n5
+        at 1s put k a via n1
+        at 1s put k a via n1
+        heal
+        check all-siblings
+    """
+    assert "two writes have the same value" in run(text).steps[-1].text

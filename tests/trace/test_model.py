@@ -305,3 +305,8 @@ def test_a_repair_is_more_important_news_than_a_node_found_alive() -> None:
     for news in later:
         model.apply(news)
         assert model.latest == news
+
+
+def test_of_two_equal_lines_at_one_moment_the_second_one_has_failed() -> None:
+    line, failed = ScriptLine(1.0, WORLD, "kill n1"), LineFailed(1.0, WORLD, "kill n1", 1.0, "not done")
+    assert list(model_of([line, line, failed]).log) == [line, failed]
