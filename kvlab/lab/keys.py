@@ -144,6 +144,8 @@ def _row(model: Model, key: Key) -> KeyRow:
     alike = all(_same(copy, current) for copy in copies)
     standings: dict[NodeId, Standing] = {}
     for one in stored:
+        if one.node not in model.nodes:
+            continue  # a recording hasn't come to its birth yet
         if one.owner is not None:
             standings[one.node] = "hint"
         elif not one.place:

@@ -12,7 +12,7 @@ from kvlab.lab.snapshot import view_of
 from kvlab.lab.view import View
 from kvlab.messages import NodeId
 from kvlab.trace.events import AnyEvent, Hinted, Stored
-from kvlab.trace.model import Model
+from kvlab.trace.model import Model, summary_events
 from tests.lab.pilot import lab, shows, sim, type_line
 from tests.lab.stories import (
     KEY,
@@ -155,3 +155,11 @@ def test_arrows_choose_a_key_and_w_writes_it() -> None:
         await shows(pilot, app, "DATA  b:2")
 
     lab(choose, sim(5), first_put=False)
+
+
+def test_the_table_can_be_made_after_each_event_of_a_summary() -> None:
+    """The recording of a long session begins with one. It has a node's keys before the next node's birth."""
+    whole = model_of(births(), put())
+    events = list(summary_events(whole))
+    tables = [key_rows(model_of(events[: count + 1])) for count in range(len(events))]
+    assert tables[-1] == key_rows(whole)
