@@ -174,6 +174,13 @@ def test_excel_saves_names_in_the_code_page_of_its_country(encoding: str, name: 
     assert [one.name for one in read_class(tmp_path / "list.txt").rows] == ["Ann Lee", name]
 
 
+@pytest.mark.parametrize("name", ["Jan\xa0van Dijk".encode("cp1252"), "Ana Sá".encode("cp850")])
+def test_a_byte_that_may_be_a_letter_or_a_space_is_not_guessed(name: bytes, tmp_path: Path) -> None:
+    (tmp_path / "list.csv").write_bytes(b"Name;ID\r\nAnn Lee;7\r\n%b;8\r\n" % name)
+    with pytest.raises(UserError, match="CSV UTF-8"):
+        read_class(tmp_path / "list.csv")
+
+
 def workbook(*rows: str) -> bytes:
     """Return the smallest Excel file with these rows."""
     cells = "".join(

@@ -109,6 +109,9 @@ METADATA = """\
 submission_1:
   :submitters:
   - :name: Ann Ode
+    :sections:
+    - :id: 4
+      :name: Tuesday
     :sid: '0012'
     :email: ann@uni.edu
   :created_at: 2026-12-01 10:00:00.000000000 Z

@@ -58,7 +58,7 @@ def delivered(part: str) -> Delivered | None:
                 part,
                 Student(name, ids, system),
                 said["who"],
-                said.get("file") or said.get("typed") or "the receipt" * is_receipt,
+                said.get("file") or said.get("typed") or ("the receipt" if is_receipt else ""),
                 late=bool(said.get("late")),
                 attempt=_sorted(said.get("at", "")),
                 upload=int(said.get("upload") or 0),
@@ -95,14 +95,17 @@ def students_of(text: str) -> dict[str, tuple[Student, ...]]:
     """Read submission_metadata.yml: the students of each folder. A group has several."""
     found: dict[str, list[dict[str, str]]] = {}
     people: list[dict[str, str]] = []
-    inside = False
+    inside, column = False, 0
     for line in text.splitlines():
         if folder := re.fullmatch(r"(\S.*):\s*", line):
             people = found.setdefault(_plain(folder[1]), [])
             inside = False
         elif re.match(r"  :\w+:", line):
-            inside = line.startswith("  :submitters:")
+            inside, column = line.startswith("  :submitters:"), 0
         elif inside and (field := re.match(r"\s+(- )?:(\w+):(.*)", line)):
+            column = column or field.start(2)
+            if field.start(2) > column:
+                continue  # it's part of another field
             if field[1]:
                 people.append({})
             if people:

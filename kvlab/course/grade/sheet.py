@@ -100,11 +100,13 @@ def _decoded(path: Path, data: bytes) -> str:
         return data.decode("utf-16-le", errors="replace")
     with contextlib.suppress(UnicodeDecodeError):
         return data.decode("utf-8-sig")
-    if not re.search(rb"[\x80-\x9f\xa1-\xff]|[A-Za-z]\xa0[a-z]", data):
-        return data.decode("cp1252")  # A0 is a space from a web page there, and an á in DOS
+    only_a0 = not re.search(rb"[\x80-\x9f\xa1-\xff]", data)  # a space from a web page, or an á from DOS
+    if only_a0 and not re.search(rb"[A-Za-z]\xa0(?![A-Z0-9])", data):
+        return data.decode("cp1252")
+    either = only_a0 and not re.search(rb"[A-Za-z]\xa0(?!(v[ao]n|d[aeiou]|de[lnr]|l[ae]|bin)\b)[a-z]", data)
     fits = {page: _fit(data, page) for page in _CODE_PAGES}
     best = max(fits, key=lambda page: fits[page])
-    if fits[best] <= 0:
+    if either or fits[best] <= 0:
         raise UserError(
             f"{path} isn't in UTF-8, and kvlab can't tell its alphabet. Open it in a spreadsheet, and save "
             'it as "CSV UTF-8"'
