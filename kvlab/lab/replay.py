@@ -92,8 +92,10 @@ def checked(recording: Recording) -> ClusterConfig:
     """Return the config of the recorded cluster. Raises BadRecording if such a cluster can't exist."""
     config = recording.header.config
     usual = ClusterConfig(stage=config.stage)
-    try:  # nothing runs, so your own code may be missing
-        found = config_check.checked(replace(config, resolve=usual.resolve))
+    # Nothing runs, so your own code may be missing. And the released versions took negative times.
+    unchecked = ("resolve", "antientropy_ms", "hint_ttl_ms")
+    try:
+        found = config_check.checked(replace(config, **{name: getattr(usual, name) for name in unchecked}))
     except UserError as error:
         raise BadRecording(f"{recording.path}, line 1: such a cluster can't exist: {error}") from None
-    return replace(found, resolve=config.resolve)
+    return replace(found, **{name: getattr(config, name) for name in unchecked})

@@ -171,10 +171,11 @@ class AntiEntropy:
 
     async def run(self) -> None:
         """Every period, reap old tombstones and compare trees with one peer. Sometimes, rebuild the trees."""
+        period_ms = max(1, self.config.antientropy_ms)  # with 0, no tombstone would ever get old
         awake_ms = rebuilt_ms = 0
         while True:
-            await self.env.sleep(self.config.antientropy_ms)
-            awake_ms += self.config.antientropy_ms
+            await self.env.sleep(period_ms)
+            awake_ms += period_ms
             self.reaper.tick(awake_ms)
             self.catch_up()
             if not self.ready or self.transfer.change is not None:

@@ -49,7 +49,7 @@ MISTAKES = [
     ("up 7 --gossip 1.5s", "suspect (ms) must be 3000 to 600000, not 1000"),
     ("up 7 --fail 900ms", "fail (ms) must be 1000 to 600000, not 900"),
     ("up 8 --hint-ttl -1", "hint-ttl (ms) must be at least 0, not -1"),
-    ("up 9 --exchange 0", "exchange (ms) must be at least 1, not 0"),
+    ("up 9 --exchange -5", "exchange (ms) must be at least 0, not -5"),
     ("up 9 --grace 1s", "grace (ms) must be 2000 to 1000000000, not 1000"),
     ("up 4 --port 80", "a port must be 1024 to 65523, not 80. Leave it out to get a free one"),
     ("up 4 --port 65530", "a port must be 1024 to 65523, not 65530. Leave it out to get a free one"),

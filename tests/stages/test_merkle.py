@@ -214,3 +214,12 @@ def test_after_a_join_the_old_owners_trees_no_longer_have_the_moved_keys(seed: i
             assert NodeId("n2") not in await world.replicas(key)
 
     live(9, body, seed=seed, **QUICK)
+
+
+def test_tombstones_are_reaped_without_a_pause_between_exchanges_too() -> None:
+    async def body(world: SimWorld) -> None:
+        ok(await world.put(b"k", b"v"))
+        ok(await world.delete(b"k"))
+        await until(world, lambda: reaped(world), 10)
+
+    live(9, body, nodes=3, antientropy_ms=0, timeout_ms=50, grace_ms=200)
