@@ -10,8 +10,8 @@ from textual.pilot import Pilot
 
 from kvlab.lab.actions import LOAD_RATES, find, load_rate
 from kvlab.lab.app import LabApp
-from kvlab.lab.draw.canvas import short_ms
-from kvlab.lab.draw.load import scale, spark
+from kvlab.lab.draw.canvas import Canvas, short_ms
+from kvlab.lab.draw.load import columns, scale, spark
 from kvlab.lab.draw.screen import compose
 from kvlab.lab.draw.theme import Theme
 from kvlab.lab.live import LiveDriver
@@ -249,3 +249,9 @@ def test_a_load_without_a_node_says_so() -> None:
 )
 def test_a_short_time_is_never_shown_as_zero(ms: float, text: str) -> None:
     assert short_ms(ms) == text
+
+
+def test_an_ascii_plot_has_only_the_signs_of_its_legend() -> None:
+    canvas = Canvas((2, 2), Theme(ascii=True))
+    columns(canvas, [(1, 16), (11, 11)], 16, ("red", "blue"))
+    assert canvas.text() == [":#", "##"]

@@ -205,7 +205,7 @@ def _cell(canvas: Canvas, x: int, y: int, low: int, high: int, colors: tuple[str
     elif canvas.theme.blocks:
         canvas.put(x, y, EIGHTHS[low], lower, upper if high >= (low + 8) / 2 else BACKGROUND)
     else:
-        canvas.put(x, y, EIGHTHS[low], lower)
+        canvas.put(x, y, "█" if canvas.theme.ascii else EIGHTHS[low], lower)
 
 
 def spark(values: Sequence[float], top: float) -> str:

@@ -35,10 +35,11 @@ DEAD = "#848a93"
 PALETTE = ("#83e4ff", "#feea5b", "#c1ffb0", "#af7883", "#bf6a19", "#8275e6", "#a1a667", "#4d99c3")
 """The colors of nodes. The site's dark pages use the same."""
 
-ASCII = dict(zip(
-    "●○‖✗→←■□▶◀✓◉─▲·…│█░┈╎┬┌┐┴├▁▂▃▄▅▆▇₀₁₂₃₄₅₆₇₈₉",
-    "*o=X><#.><+@-^-~|#:.:+++++..--==#0123456789", strict=True,
-)) | {chr(0x2800 + dots): "." for dots in range(256)}  # fmt: skip
+_PAIRS = (
+    "●* ○o ‖= ✗X →> ←< ■# □. ▶> ◀< ✓+ ◉@ ─- ▲^ ·- …~ │| █# ░: ┈. ╎: ┬+ ┌+ ┐+ ┴+ ├+ "
+    "▁. ▂. ▃- ▄- ▅= ▆= ▇# ₀0 ₁1 ₂2 ₃3 ₄4 ₅5 ₆6 ₇7 ₈8 ₉9"
+)
+ASCII = {pair[0]: pair[1] for pair in _PAIRS.split()} | {chr(0x2800 + dots): "." for dots in range(256)}
 """What a terminal without Unicode shows instead of a character."""
 ASCII_KEYS = {"→": "right", "←": "left"}
 
