@@ -387,7 +387,8 @@ class LabApp(TerminalApp[None]):
             return
         event.stop()
         event.prevent_default()  # or the digit would also open a tab
-        question, self.question, self._dirty = self.question, None, True
+        self._dirty = True
+        question, self.question = self.question, None  # a wrong answer ends it, too
         with explained("", self.say):
             if (name := question.press(event.key)) is not None:
                 self._act_on_node(question.action, self.view(), name)

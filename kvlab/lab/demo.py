@@ -196,7 +196,7 @@ class DemoApp(LabApp):
         self.begin(self._slow_links(before_ms))
 
     async def _slow_links(self, before_ms: int = 0) -> None:
-        """Give every link the delay of slow motion. Leave out those that the script has slowed itself."""
+        """Turn slow motion on or off for the links with this delay. The script has slowed the others."""
         if self._delay_ms == before_ms:
             return
         world = self.driver.world

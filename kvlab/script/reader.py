@@ -83,7 +83,8 @@ class Reader:
         """Take the next word if it's this one, without quotes."""
         word = self.peek()
         found = word is not None and word.is_bare(keyword)
-        self.at += found
+        if found:
+            self.at += 1
         return found
 
     def require(self, keyword: str) -> None:
