@@ -48,10 +48,13 @@ SHOWN_MAX = 5  # folders to name in a line
 CHILD_SECONDS = 10.0  # the longest wait for a child process
 
 
-class Verdict(StrEnum):
+class Health(StrEnum):
     OK = "ok"
     WARNING = "warning"
     FAILED = "failed"
+
+
+Verdict = Health  # its name in the released versions
 
 
 @dataclass(frozen=True)
@@ -59,21 +62,21 @@ class Finding:
     """The result of one check in a sentence, and what to do about it."""
 
     check: str
-    verdict: Verdict
+    verdict: Health
     says: str
     fix: str = ""
 
 
 def ok(check: str, says: str) -> Finding:
-    return Finding(check, Verdict.OK, says)
+    return Finding(check, Health.OK, says)
 
 
 def warning(check: str, says: str, fix: str) -> Finding:
-    return Finding(check, Verdict.WARNING, says, fix)
+    return Finding(check, Health.WARNING, says, fix)
 
 
 def failed(check: str, says: str, fix: str) -> Finding:
-    return Finding(check, Verdict.FAILED, says, fix)
+    return Finding(check, Health.FAILED, says, fix)
 
 
 # -- what is installed --------------------------------------------------------------------------
@@ -392,19 +395,19 @@ def examine() -> Iterator[Finding]:
     yield check_redis_cli()
 
 
-def verdict(findings: Iterable[Finding]) -> Verdict:
+def verdict(findings: Iterable[Finding]) -> Health:
     """Return the worst verdict."""
-    order = list(Verdict)
-    return max((finding.verdict for finding in findings), key=order.index, default=Verdict.OK)
+    order = list(Health)
+    return max((finding.verdict for finding in findings), key=order.index, default=Health.OK)
 
 
-COLORS = {Verdict.OK: "green", Verdict.WARNING: "yellow", Verdict.FAILED: "red"}
+COLORS = {Health.OK: "green", Health.WARNING: "yellow", Health.FAILED: "red"}
 
 _NEXT = "Next: `kvlab lab 1` opens the lab, and `kvlab init ~/kv` makes a workspace for your own code"
 SUMMARIES = {
-    Verdict.OK: f"kvlab works on this machine. {_NEXT}",
-    Verdict.WARNING: f"kvlab works on this machine. The warnings can wait. {_NEXT}",
-    Verdict.FAILED: "kvlab doesn't work here yet. Fix what failed, and run `kvlab doctor` again.",
+    Health.OK: f"kvlab works on this machine. {_NEXT}",
+    Health.WARNING: f"kvlab works on this machine. The warnings can wait. {_NEXT}",
+    Health.FAILED: "kvlab doesn't work here yet. Fix what failed, and run `kvlab doctor` again.",
 }
 
 
@@ -446,5 +449,5 @@ def doctor_command(as_json: bool, cleaning: bool) -> None:
     else:
         print_findings(findings)
         click.echo(f"\n{wrapped(SUMMARIES[worst])}")
-    if worst is Verdict.FAILED:
+    if worst is Health.FAILED:
         raise SystemExit(1)

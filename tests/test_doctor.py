@@ -16,7 +16,7 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab import doctor
-from kvlab.doctor import Finding, Verdict
+from kvlab.doctor import Finding, Health
 from tests.process.up import Up
 
 # -- versions -----------------------------------------------------------------------------------
@@ -28,7 +28,7 @@ def versions(**installed: str) -> Callable[[str], str | None]:
 
 def test_missing_or_old_package_fails_and_names_the_command_to_install_it() -> None:
     findings = list(doctor.check_dependencies(["click<9,>=8.1", "mmh3<6,>=5"], versions(click="7.1")))
-    assert [finding.verdict for finding in findings] == [Verdict.FAILED, Verdict.FAILED]
+    assert [finding.verdict for finding in findings] == [Health.FAILED, Health.FAILED]
     assert "7.1 doesn't fit <9,>=8.1" in findings[0].says
     assert "pip install 'mmh3<6,>=5'" in findings[1].fix
 
@@ -36,43 +36,43 @@ def test_missing_or_old_package_fails_and_names_the_command_to_install_it() -> N
 def test_missing_uvloop_is_only_a_warning() -> None:
     requirement = 'uvloop<1,>=0.21; sys_platform != "win32"'
     (finding,) = doctor.check_dependencies([requirement], versions())
-    assert finding.verdict is Verdict.WARNING
+    assert finding.verdict is Health.WARNING
     assert "slower" in finding.says
     (finding,) = doctor.check_dependencies([requirement], versions(uvloop="0.23.0"))
-    assert finding == Finding("uvloop", Verdict.OK, "0.23.0")
+    assert finding == Finding("uvloop", Health.OK, "0.23.0")
 
 
 def test_clone_without_an_installation_is_a_warning() -> None:
     (finding,) = doctor.check_dependencies([])
-    assert finding.verdict is Verdict.WARNING
+    assert finding.verdict is Health.WARNING
     assert "pip install -e ." in finding.fix
 
 
 @pytest.mark.parametrize(
     ("version", "verdict"),
-    [((3, 10), Verdict.FAILED), ((3, 11), Verdict.OK), ((3, 15), Verdict.OK), ((3, 16), Verdict.WARNING)],
+    [((3, 10), Health.FAILED), ((3, 11), Health.OK), ((3, 15), Health.OK), ((3, 16), Health.WARNING)],
 )
-def test_python_is_new_enough_and_tested(version: tuple[int, int], verdict: Verdict) -> None:
+def test_python_is_new_enough_and_tested(version: tuple[int, int], verdict: Health) -> None:
     assert doctor.check_python(version).verdict is verdict
 
 
 def test_slow_python_is_a_warning_but_not_a_distribution_python() -> None:
     slow = doctor.check_optimized("'--prefix=/opt/python'", "/opt/python")
-    assert slow.verdict is Verdict.WARNING
+    assert slow.verdict is Health.WARNING
     assert "a fifth slower" in slow.says
     assert "--enable-optimizations" in slow.fix
     fast = doctor.check_optimized("'--enable-optimizations' '--with-lto'", "/usr/local")
     debian = doctor.check_optimized("'--enable-shared' '--prefix=/usr'", "/usr")
     elsewhere = doctor.check_optimized(None)
-    assert {fast.verdict, debian.verdict, elsewhere.verdict} == {Verdict.OK}
+    assert {fast.verdict, debian.verdict, elsewhere.verdict} == {Health.OK}
 
 
 # -- the machine --------------------------------------------------------------------------------
 
 
 def test_this_machine_can_connect_and_pause_processes() -> None:
-    assert doctor.check_loopback().verdict is Verdict.OK
-    assert [finding.verdict for finding in doctor.check_child()] == [Verdict.OK, Verdict.OK]
+    assert doctor.check_loopback().verdict is Health.OK
+    assert [finding.verdict for finding in doctor.check_child()] == [Health.OK, Health.OK]
 
 
 def test_doctor_ends_its_child_process() -> None:
@@ -84,13 +84,13 @@ def test_doctor_ends_its_child_process() -> None:
 def test_python_that_cannot_start_is_a_failure(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setattr(sys, "executable", str(tmp_path / "no-python"))
     (finding,) = doctor.check_child()
-    assert finding.verdict is Verdict.FAILED
+    assert finding.verdict is Health.FAILED
     dies = tmp_path / "dies"
     dies.write_text("#!/bin/sh\nexit 3\n")
     dies.chmod(0o755)
     monkeypatch.setattr(sys, "executable", str(dies))
     (finding,) = doctor.check_child()
-    assert finding.verdict is Verdict.FAILED
+    assert finding.verdict is Health.FAILED
     assert "try it by hand" in finding.fix
 
 
@@ -98,34 +98,34 @@ def test_port_in_use_is_named_and_another_suggested() -> None:
     with socket.create_server(("127.0.0.1", 0)) as server:
         port = server.getsockname()[1]
         finding = doctor.check_ports(first=port, count=1)
-    assert finding.verdict is Verdict.WARNING
+    assert finding.verdict is Health.WARNING
     assert str(port) in finding.says
     assert "--port" in finding.fix
 
 
 @pytest.mark.parametrize(
     ("limit", "verdict"),
-    [(None, Verdict.OK), (1024, Verdict.OK), (100, Verdict.WARNING), (20, Verdict.FAILED)],
+    [(None, Health.OK), (1024, Health.OK), (100, Health.WARNING), (20, Health.FAILED)],
 )
-def test_low_limit_of_open_files_is_a_warning_or_a_failure(limit: int | None, verdict: Verdict) -> None:
+def test_low_limit_of_open_files_is_a_warning_or_a_failure(limit: int | None, verdict: Health) -> None:
     assert doctor.check_open_files(limit).verdict is verdict
 
 
 @pytest.mark.parametrize(
     ("free_mb", "verdict"),
-    [(8000, Verdict.OK), (400, Verdict.WARNING), (100, Verdict.FAILED)],
+    [(8000, Health.OK), (400, Health.WARNING), (100, Health.FAILED)],
 )
-def test_little_memory_is_a_warning_or_a_failure(free_mb: int, verdict: Verdict) -> None:
+def test_little_memory_is_a_warning_or_a_failure(free_mb: int, verdict: Health) -> None:
     assert doctor.check_memory(free_mb).verdict is verdict
 
 
 def test_check_that_needs_psutil_is_a_warning_without_it(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(sys.modules, "psutil", None)
-    assert doctor.with_psutil("leftovers", doctor.check_leftovers).verdict is Verdict.WARNING
+    assert doctor.with_psutil("leftovers", doctor.check_leftovers).verdict is Health.WARNING
 
 
 def test_redis_cli_is_optional() -> None:
-    assert doctor.check_redis_cli(lambda _: None).verdict is Verdict.WARNING
+    assert doctor.check_redis_cli(lambda _: None).verdict is Health.WARNING
     assert doctor.check_redis_cli(lambda name: f"/bin/{name}").says == "/bin/redis-cli"
 
 
@@ -139,11 +139,11 @@ def test_doctor_says_whether_other_users_can_use_a_cluster() -> None:
 
 @pytest.mark.parametrize(
     ("columns", "lines", "verdict"),
-    [(80, 24, Verdict.OK), (79, 24, Verdict.WARNING), (80, 23, Verdict.WARNING), (40, 10, Verdict.WARNING)],
+    [(80, 24, Health.OK), (79, 24, Health.WARNING), (80, 23, Health.WARNING), (40, 10, Health.WARNING)],
 )
-def test_terminal_below_80x24_is_a_warning(columns: int, lines: int, verdict: Verdict) -> None:
+def test_terminal_below_80x24_is_a_warning(columns: int, lines: int, verdict: Health) -> None:
     assert doctor.check_terminal(True, columns, lines).verdict is verdict
-    assert doctor.check_terminal(False, columns, lines).verdict is Verdict.OK
+    assert doctor.check_terminal(False, columns, lines).verdict is Health.OK
 
 
 def test_doctor_says_how_to_reset_a_broken_terminal() -> None:
@@ -154,22 +154,22 @@ def test_doctor_says_how_to_reset_a_broken_terminal() -> None:
 @pytest.mark.parametrize(
     ("env", "verdict"),
     [
-        ({"TERM": "xterm-256color"}, Verdict.OK),
-        ({"TERM": "xterm", "COLORTERM": "truecolor"}, Verdict.OK),
-        ({"TERM": "vt100"}, Verdict.WARNING),
-        ({"TERM": "dumb"}, Verdict.WARNING),
-        ({}, Verdict.WARNING),
-        ({"TERM": "dumb", "NO_COLOR": "1"}, Verdict.OK),
+        ({"TERM": "xterm-256color"}, Health.OK),
+        ({"TERM": "xterm", "COLORTERM": "truecolor"}, Health.OK),
+        ({"TERM": "vt100"}, Health.WARNING),
+        ({"TERM": "dumb"}, Health.WARNING),
+        ({}, Health.WARNING),
+        ({"TERM": "dumb", "NO_COLOR": "1"}, Health.OK),
     ],
 )
-def test_few_colors_are_a_warning_unless_you_turned_them_off(env: dict[str, str], verdict: Verdict) -> None:
+def test_few_colors_are_a_warning_unless_you_turned_them_off(env: dict[str, str], verdict: Health) -> None:
     assert doctor.check_colors(True, env).verdict is verdict
 
 
 def test_output_that_is_not_utf8_is_a_warning() -> None:
-    assert doctor.check_utf8("utf-8").verdict is Verdict.OK
-    assert doctor.check_utf8("UTF8").verdict is Verdict.OK
-    assert doctor.check_utf8("ANSI_X3.4-1968").verdict is Verdict.WARNING
+    assert doctor.check_utf8("utf-8").verdict is Health.OK
+    assert doctor.check_utf8("UTF8").verdict is Health.OK
+    assert doctor.check_utf8("ANSI_X3.4-1968").verdict is Health.WARNING
 
 
 # -- leftovers ----------------------------------------------------------------------------------
@@ -210,7 +210,7 @@ def test_node_without_a_cluster_is_named_but_not_killed(tmp_path: Path) -> None:
         orphan = psutil.Process(int(shell.stdout.readline()))
         shell.wait(timeout=10)
         finding = doctor.check_leftovers()
-        assert finding.verdict is Verdict.WARNING
+        assert finding.verdict is Health.WARNING
         assert str(orphan.pid) in finding.fix.partition("kill ")[2].split()
         assert orphan.is_running()
         shell.stdin.close()
@@ -238,10 +238,10 @@ def logs(folder: Path, *names: str) -> Path:
 
 
 def test_logs_of_a_dead_cluster_are_removed_only_if_you_ask(temporary: Path) -> None:
-    assert doctor.check_logs() == Finding("old logs", Verdict.OK, "none")
+    assert doctor.check_logs() == Finding("old logs", Health.OK, "none")
     left = logs(temporary / f"kvlab-{dead_pid()}-a1_b")
     finding = doctor.check_logs()
-    assert finding.verdict is Verdict.WARNING
+    assert finding.verdict is Health.WARNING
     assert str(left) in finding.says
     assert "kvlab doctor --clean" in finding.fix
     assert left.exists()
@@ -263,7 +263,7 @@ def test_clean_removes_only_logs_of_dead_clusters(temporary: Path) -> None:
     (temporary / f"kvlab-{dead}-nested").mkdir()
     (temporary / f"kvlab-{dead}-nested" / "n1.log").mkdir()
     before = sorted(temporary.rglob("*"))
-    assert doctor.check_logs().verdict is Verdict.OK
+    assert doctor.check_logs().verdict is Health.OK
     list(doctor.clean())
     assert sorted(temporary.rglob("*")) == before
 
@@ -283,7 +283,7 @@ def test_new_process_with_the_same_number_does_not_keep_old_logs(temporary: Path
 def test_doctor_finds_the_logs_of_a_killed_cluster(temporary: Path) -> None:
     with Up(temporary, "1", "--json") as cluster:
         cluster.ready(1)
-        assert doctor.check_logs().verdict is Verdict.OK  # the cluster is running
+        assert doctor.check_logs().verdict is Health.OK  # the cluster is running
         cluster.process.kill()
         cluster.process.wait()
         cluster.assert_no_process_is_left()
@@ -296,9 +296,9 @@ def test_doctor_finds_the_logs_of_a_killed_cluster(temporary: Path) -> None:
 
 
 def test_exit_code_is_0_with_warnings_and_1_with_a_failure(monkeypatch: pytest.MonkeyPatch) -> None:
-    fine = Finding("python", Verdict.OK, "3.12")
-    missing = Finding("redis-cli", Verdict.WARNING, "not there", "install it")
-    broken = Finding("loopback", Verdict.FAILED, "down", "bring it up")
+    fine = Finding("python", Health.OK, "3.12")
+    missing = Finding("redis-cli", Health.WARNING, "not there", "install it")
+    broken = Finding("loopback", Health.FAILED, "down", "bring it up")
     runner = CliRunner()
 
     monkeypatch.setattr(doctor, "examine", lambda: iter([fine, missing]))
@@ -325,8 +325,8 @@ def test_exit_code_is_0_with_warnings_and_1_with_a_failure(monkeypatch: pytest.M
 
 def test_nothing_fails_on_this_machine() -> None:
     findings = list(doctor.examine())
-    assert [finding for finding in findings if finding.verdict is Verdict.FAILED] == []
-    assert all(bool(finding.fix) == (finding.verdict is not Verdict.OK) for finding in findings)
+    assert [finding for finding in findings if finding.verdict is Health.FAILED] == []
+    assert all(bool(finding.fix) == (finding.verdict is not Health.OK) for finding in findings)
     assert len({finding.check for finding in findings}) == len(findings)
 
 

@@ -35,7 +35,7 @@ class Part(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """A command that runs what is written so far."""
 
 
-class Hint(msgspec.Struct, frozen=True):
+class ExerciseHint(msgspec.Struct, frozen=True):
     title: str
     text: str
 
@@ -76,11 +76,11 @@ class Chapter(msgspec.Struct, frozen=True, forbid_unknown_fields=True, dict=True
         return self.folder / name
 
     @property
-    def hints(self) -> list[Hint]:
+    def hints(self) -> list[ExerciseHint]:
         """Return the sections of hints.md: first a nudge, and nearly everything at the end."""
         text = self.file("hints.md").read_text(encoding="utf-8")
         _, *sections = re.split(r"^## +(.+)$", text, flags=re.MULTILINE)
-        return [Hint(*map(str.strip, one)) for one in zip(sections[::2], sections[1::2], strict=True)]
+        return [ExerciseHint(*map(str.strip, one)) for one in zip(sections[::2], sections[1::2], strict=True)]
 
     @property
     def check_names(self) -> list[str]:

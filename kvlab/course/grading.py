@@ -71,7 +71,7 @@ class PieceGone(UserError):
     """The reader's file disappeared before it had a verdict."""
 
 
-class Answer(msgspec.Struct, frozen=True):
+class GraderOutput(msgspec.Struct, frozen=True):
     """What a grader's process has left behind."""
 
     verdicts: tuple[Verdict, ...]
@@ -81,7 +81,10 @@ class Answer(msgspec.Struct, frozen=True):
     """Where the code was when its time was up."""
 
 
-def run(job: dict[str, object], limit_s: float) -> Answer:
+Answer = GraderOutput  # its name in the released versions
+
+
+def run(job: dict[str, object], limit_s: float) -> GraderOutput:
     """Run the grader's process, and end all processes that it started.
 
     The job goes in through stdin, because `ps` would show the seed. It contains a new secret each time. Only
@@ -110,7 +113,7 @@ def run(job: dict[str, object], limit_s: float) -> Answer:
         words = stderr.read().decode(errors="replace")
         verdicts = tuple(_signed(answer, sign.encode()))
         where = traceback.read_text(encoding="utf-8", errors="replace") if traceback.exists() else ""
-    return Answer(verdicts, "\n".join(words.strip().splitlines()[-5:]), where)
+    return GraderOutput(verdicts, "\n".join(words.strip().splitlines()[-5:]), where)
 
 
 def _signed(answer: Path, sign: bytes) -> Iterator[Verdict]:

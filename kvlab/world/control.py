@@ -112,11 +112,14 @@ class Stop(msgspec.Struct, frozen=True, tag=True):
     """Send what is left to send, close the connection, and end."""
 
 
-class Answer(msgspec.Struct, frozen=True, tag=True):
+class Responded(msgspec.Struct, frozen=True, tag=True):
     """The response to the command with this number."""
 
     id: int
     response: Response
+
+
+Answer = Responded  # its name in the released versions
 
 
 class Told(msgspec.Struct, frozen=True, tag=True):
@@ -126,4 +129,4 @@ class Told(msgspec.Struct, frozen=True, tag=True):
 
 
 ToChild: TypeAlias = Ask | Stop
-ToSupervisor: TypeAlias = Answer | Told
+ToSupervisor: TypeAlias = Responded | Told

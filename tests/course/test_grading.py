@@ -11,7 +11,7 @@ import msgspec
 import pytest
 
 from kvlab.course import checking, grading, pieces, reports
-from kvlab.course.grading import Answer, PieceGone, check_piece
+from kvlab.course.grading import GraderOutput, PieceGone, check_piece
 from kvlab.course.terminal import verdict_lines
 from kvlab.course.verdict import Check, Failure, Outcome, Verdict
 from kvlab.errors import KvlabError
@@ -58,10 +58,10 @@ def test_file_that_disappears_during_its_check_has_no_verdict(
     piece = tmp_path / "store.py"
     piece.touch()
 
-    def broken(job: dict[str, object], limit_s: float) -> Answer:
+    def broken(job: dict[str, object], limit_s: float) -> GraderOutput:
         piece.unlink()
         ours = Failure(got="the check has a bug")
-        return Answer((Verdict(1, "", str(piece), 1, (), problem=ours),), "", "")
+        return GraderOutput((Verdict(1, "", str(piece), 1, (), problem=ours),), "", "")
 
     monkeypatch.setattr(grading, "run", broken)
     with pytest.raises(PieceGone, match="Put it back"):

@@ -400,7 +400,7 @@ def test_nodes_report_nothing_unless_something_watches(folder: Path, monkeypatch
         world.watch(nodes_only.append, traffic=False)
         async with world:
             await world.put(b"k", b"v", via="n1")
-            assert "Answer" in frames
+            assert "Responded" in frames
             assert "Told" not in frames
             assert {type(event) for event in nodes_only} == {events.NodeStarting, events.NodeReady}
             all_of_it: list[AnyEvent] = []

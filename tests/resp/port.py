@@ -25,7 +25,7 @@ from kvlab.messages import NodeId, RingSpec
 from kvlab.trace import events
 from kvlab.trace.events import AnyEvent
 from kvlab.world.host import Host, host_class
-from kvlab.world.process.node import Clocks
+from kvlab.world.process.node import RealClocks
 from kvlab.world.process.resp import RespServer
 
 T = TypeVar("T")
@@ -118,7 +118,7 @@ class Port:
             RingSpec(0, config.members(), config.vnodes),
             generation=0,
             transport=NoPeers(),
-            clocks=Clocks(time.monotonic_ns()),
+            clocks=RealClocks(time.monotonic_ns()),
             random=Random(1),
             tell=self.events.append,
             watched=self.watched,

@@ -17,7 +17,7 @@ from kvlab.copies import Item
 from kvlab.messages import NodeId, RingSpec
 from kvlab.trace import events
 from kvlab.world.host import Host
-from kvlab.world.process.node import Clocks
+from kvlab.world.process.node import RealClocks
 from tests.resp.port import Port, serving
 
 
@@ -76,7 +76,7 @@ def cluster(stage: int) -> dict[NodeId, Host]:
             ring,
             generation=0,
             transport=Wires(member.node, hosts),
-            clocks=Clocks(time.monotonic_ns()),
+            clocks=RealClocks(time.monotonic_ns()),
             random=Random(1),
             tell=lambda event: None,
             watched=False,
