@@ -53,9 +53,8 @@ async def _measure(stage: int) -> tuple[list[float], list[float]]:
                 (nodes[0].port, [node.pid for node in nodes]),
                 (client_ports[0], [node.pid for node in bare]),
             ]
-            for cluster in clusters:
-                _cost_us(*cluster)  # the first round warms up
-            rounds = [[_cost_us(*cluster) for cluster in clusters] for _ in range(ROUNDS)]
+            every = [[_cost_us(*cluster, number) for cluster in clusters] for number in range(1 + ROUNDS)]
+            rounds = every[1:]  # the first round warms up
     finally:
         for process in bare:
             process.kill()
@@ -73,15 +72,17 @@ def _start_bare(stage: int, client_ports: list[int]) -> list[subprocess.Popen[by
     ]
 
 
-def _cost_us(port: int, pids: list[int]) -> float:
+def _cost_us(port: int, pids: list[int], round_number: int) -> float:
     """Microseconds of processor time that one write costs all these processes.
 
     Nearly every write has a key of its own. redis-benchmark never reads, so a key written often collects
-    siblings. The bare program has none.
+    siblings. The bare program has none. Two starts of redis-benchmark often draw the same random numbers, so
+    each key begins with the number of its round.
     """
+    key = f"{round_number:03}:__rand_int__"
     before_s = _spent_s(pids)
     subprocess.run(
-        f"redis-benchmark -q -t set -c 50 -r 100000000 -p {port} -n {WRITES}".split(),
+        f"redis-benchmark -q -c 50 -r 100000000 -p {port} -n {WRITES} SET {key} xxx".split(),
         capture_output=True,
         check=True,
         timeout=120,  # if no node answers, it never ends
