@@ -45,7 +45,7 @@ check: $(READY)  ## lint and types only
 	@echo 'The types of all of it: up to a minute the first time, then some seconds.'
 	$(RUN) mypy
 
-bench: $(READY)  ## measure: against redis-server (if installed), start-up, simulator
+bench: $(READY)  ## measure the speed: docs/speed.md says what the figures mean
 	@$(RUN) bench $(ARGS)
 
 site: $(READY)-docs  ## build the course site into site/
