@@ -10,8 +10,8 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 from kvlab.lab.draw.canvas import printable
+from kvlab.lab.driver import WorldDriver
 from kvlab.lab.keys import known_keys, values_on
-from kvlab.lab.live import WorldDriver
 from kvlab.lab.timeline import Timeline
 from kvlab.trace.events import AnyEvent, NodeDied, OpStarted, ScriptLine
 from kvlab.trace.model import Model

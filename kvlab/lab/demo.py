@@ -26,7 +26,7 @@ from kvlab.lab import actions
 from kvlab.lab.app import LabApp, bindings
 from kvlab.lab.checkpoint import Checkpoint
 from kvlab.lab.draw.theme import Theme
-from kvlab.lab.live import WorldDriver
+from kvlab.lab.driver import WorldDriver
 from kvlab.lab.presenter import Presenter, scenes
 from kvlab.lab.selection import Selection
 from kvlab.lab.simulated import SimDriver

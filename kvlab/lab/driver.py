@@ -9,21 +9,28 @@ from __future__ import annotations
 import asyncio
 import re
 from abc import ABC, abstractmethod
-from typing import ClassVar, Literal
+from typing import ClassVar, Generic, Literal, TypeVar
 
 from kvlab.config import ClusterConfig
-from kvlab.errors import UserError
+from kvlab.errors import KvlabError, UserError
 from kvlab.lab.timeline import Timeline
 from kvlab.lab.transcript import Transcript
 from kvlab.lab.view import Moment, clock
 from kvlab.lab.when import description, is_news, is_step, time_of
-from kvlab.script.commands import Command
-from kvlab.script.session import RunningLoad
+from kvlab.messages import NodeId
+from kvlab.script.commands import Cluster, Command
+from kvlab.script.session import RunningLoad, Session
 from kvlab.script.step import Step
-from kvlab.trace.events import AnyEvent, LinkChanged
+from kvlab.trace.events import AnyEvent, LinkChanged, ScriptLine
 from kvlab.trace.model import Model
 from kvlab.world.sim.network import InFlight
-from kvlab.world.world import Watcher
+from kvlab.world.world import Watcher, World
+
+W = TypeVar("W", bound=World)
+
+HISTORY_MAX = 8_000
+"""Operations that a `check` in the lab looks at, some 5 MB. An hour of load makes more."""
+
 
 EXPECTED = "expected a time (12.4s, 1:05, +2s), step 41, start, end, or part of an event (kill n3)"
 
@@ -243,3 +250,70 @@ class Driver(ABC):
         if self.timeline.first:
             return f"The log starts at {clock(self.timeline.first_ms)}. Older events are gone."
         return "This is where it began."
+
+
+class Run(Generic[W]):
+    """One cluster from its start: its world, its session, its log, and a transcript of what was done."""
+
+    def __init__(self, world: W) -> None:
+        self.world, self.session = world, Session(world, history_max=HISTORY_MAX)
+        self.timeline, self.transcript = Timeline(world.config), Transcript(world.config)
+        self.watchers: list[Watcher] = []
+        world.watch(self._take)
+
+    def _take(self, event: AnyEvent) -> None:
+        self.timeline.append(event, self.world.moves)
+        for watcher in self.watchers:
+            watcher(event)
+
+    async def start(self) -> None:
+        """Start the cluster, and note the line that does so."""
+        world = self.world
+        await world.start()
+        self.transcript.config = world.config  # a data directory can change it
+        world.tell(ScriptLine(world.at_ms(), NodeId(""), str(Cluster.of(world.config))))
+
+    async def do(self, command: Command) -> Step:
+        """Do a command, and note it in the transcript."""
+        begun = self.world.at_ms()
+        try:
+            step = await self.session.do(command)
+        except KvlabError as error:
+            self.transcript.not_done(command, begun, str(error))
+            raise
+        self.transcript.add(step)
+        return step
+
+
+class WorldDriver(Driver, Generic[W]):
+    """A driver of a cluster that runs, in either world."""
+
+    run: Run[W]
+
+    def __init__(self, world: W) -> None:
+        super().__init__()
+        self.kind = world.kind
+        self.show(Run(world))
+
+    def show(self, run: Run[W]) -> None:
+        """Make this the run on the screen. Only now, others hear of its events."""
+        self.run, self.config = run, run.world.config
+        self.timeline, self.transcript = run.timeline, run.transcript
+        run.watchers = self._watchers
+
+    @property
+    def world(self) -> W:
+        return self.run.world
+
+    def loading(self) -> RunningLoad | None:
+        return None if self.in_past else next(reversed(self.run.session.loading.values()), None)
+
+    async def do_at_once(self, command: Command) -> Step:
+        """Do a command as fast as the machine can."""
+        return await self.do(command)
+
+    def shown_ms(self) -> float:
+        return self.model.at_ms if self.in_past else self.world.at_ms()
+
+    async def close(self) -> None:
+        await self.world.close()

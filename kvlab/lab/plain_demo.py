@@ -10,7 +10,7 @@ from collections.abc import Callable
 from typing import Any, TextIO
 
 from kvlab.lab.checkpoint import Checkpoint
-from kvlab.lab.live import WorldDriver
+from kvlab.lab.driver import WorldDriver
 from kvlab.lab.plain import Plain
 from kvlab.lab.presenter import Presenter, scenes
 from kvlab.script.parse import Line, Scenario

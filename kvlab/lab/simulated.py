@@ -18,7 +18,7 @@ from typing import Any
 import msgspec
 
 from kvlab.errors import UserError
-from kvlab.lab.live import Run, WorldDriver
+from kvlab.lab.driver import Run, WorldDriver
 from kvlab.lab.view import Moment, counted
 from kvlab.lab.when import is_news
 from kvlab.script.commands import Command

@@ -17,7 +17,7 @@ from kvlab.course.pieces import chapter
 from kvlab.lab.demo import PACE_S, READ_S, narration_of
 from kvlab.lab.draw.board import Card, cards, others, outcome, request
 from kvlab.lab.draw.events import title
-from kvlab.lab.live import Run
+from kvlab.lab.driver import Run
 from kvlab.lab.presenter import Presenter, Scene, scenes
 from kvlab.lab.snapshot import view_of
 from kvlab.lab.view import View, counted
