@@ -47,6 +47,8 @@ MISTAKES = [
     ("up 4 --timeout soon", "expected whole ms, or a duration such as 80ms, 2s or 1m, not 'soon'"),
     ("up 4 --timeout 10.5ms", "expected whole ms"),
     ("up 7 --gossip 1.5s", "suspect (ms) must be 3000 to 600000, not 1000"),
+    ("up 7 --suspect 3s", "a node is suspected first. 2000 is the default, so set `fail` too"),
+    ("up 5 --r 0", "r, of n=3 replicas, must be 1 to 3, not 0"),
     ("up 7 --fail 900ms", "fail (ms) must be 1000 to 600000, not 900"),
     ("up 8 --hint-ttl -1", "hint-ttl (ms) must be at least 0, not -1"),
     ("up 9 --exchange -5", "exchange (ms) must be at least 0, not -5"),
