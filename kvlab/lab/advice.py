@@ -113,6 +113,8 @@ def _while_down(view: View, dead: NodeId) -> str:
             return f"Press w to write {key}: a stand-in keeps it for {dead}. Then r and {number}."
         case 9:
             return f"Press r and {number}. Don't read. Watch {_data_tab(view)}: other replicas repair {dead}."
+        case 4 if not _tried_without(view, dead):
+            return f"Press g to read {key} without {dead}. Later, r and {number} restart it."
         case _ if _tried_without(view, dead) == "put":
             how = "" if view.model.config.durable else ", empty"
             return f"Press r and {number} to restart {dead}{how}. Then press g to read {key}."

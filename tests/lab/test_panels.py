@@ -188,7 +188,8 @@ def test_the_walk_shows_how_many_buckets_differed_at_each_level() -> None:
     assert levels["root"] == ["███", "1", "of", "1", "differ"]
     assert levels["level 1"] == ["███"] * 2 + ["░░░"] * 14 + ["2", "of", "16", "differ"]
     assert levels["leaves"] == ["███"] * 3 + ["░░░"] * 13 + ["3", "of", "48", "differ"]
-    assert any("3 keys differed" in row and "Since then, the trees are equal" in row for row in rows)
+    assert any("3 keys differed" in row for row in rows)
+    assert any("TREES" in row and "Now they are equal" in row for row in rows), "a low window shows this row"
     assert MerkleTree().fanout == merkle.FANOUT
 
 

@@ -197,7 +197,8 @@ def test_advice_after_a_kill_depends_on_the_stage() -> None:
 
 def test_advice_moves_on_once_you_followed_it() -> None:
     dead = (births(), death("n3", 200), put(silent="n3"))
-    assert advice(view(births(), put(), death("n3", 1000))).startswith(
+    assert advice(view(births(), put(), death("n3", 1000))).startswith("Press g to read cart:42 without n3")
+    assert advice(view(births(), put(), death("n3", 1000), read(1100, b"milk"))).startswith(
         "Press w to write without n3. Then r and 3"
     )
     assert advice(view(*dead)) == "Press r and 3 to restart n3, empty. Then press g to read cart:42."

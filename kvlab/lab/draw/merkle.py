@@ -25,6 +25,8 @@ def walk(view: View, width: int, rows: int) -> list[Line]:
     ago_s = max(0.0, view.now_ms - event.at_ms) / 1000
     nodes = (badge(event.node, view), Bit(" and "), badge(event.peer, view))
     lines: list[Line] = [(*heading("TREES "), *nodes, Bit(f" compared theirs {ago_s:.1f} s ago", DIM))]
+    if view.compared is not None and not view.compared.keys and event.keys:
+        lines[0] = (*lines[0], Bit(". Now they are equal", GOOD))
     cell = max(2, min(6, (width - LABEL - COUNTS) // FANOUT))
     branches = rows >= 2 * len(event.walk) + 2
     asked = 1
@@ -34,10 +36,7 @@ def walk(view: View, width: int, rows: int) -> list[Line]:
         lines.append(_level(level, len(event.walk), asked, differed, cell))
         asked = differed * FANOUT
     found = f"{counted(event.keys, 'key')} differed" if event.keys else "the trees are equal"
-    news = f"{found}, and the hashes took {size_of(event.size)}"
-    if view.compared is None or view.compared is event:
-        return [*lines, (Bit(news),)]
-    return [*lines, (Bit(news), Bit(". Since then, the trees are equal", GOOD))]
+    return [*lines, (Bit(f"{found}, and the hashes took {size_of(event.size)}"),)]
 
 
 def _level(level: int, levels: int, asked: int, differed: int, cell: int) -> Line:
