@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 
 from kvlab.messages import NodeId
+from tests.helpers.archives import AS_DATA
 from tests.helpers.data_folder import opened
 from tests.helpers.operations import ok
 from tests.helpers.worlds import until
@@ -21,7 +22,7 @@ FILES = Path(__file__).parent / "durable"
 
 def unpacked(name: str, folder: Path) -> Path:
     with tarfile.open(FILES / f"{name}.txz") as files:
-        files.extractall(folder, filter="data")
+        files.extractall(folder, **AS_DATA)
     return folder
 
 

@@ -14,6 +14,7 @@ from kvlab.course import pieces
 from kvlab.course.grading import run
 from kvlab.course.released import is_older
 from kvlab.course.workspace import Workspace
+from tests.helpers.archives import AS_DATA
 
 HERE = Path(__file__).parent
 VERSIONS = ("2070343", "fcd6082")
@@ -27,7 +28,7 @@ HALF_DONE = {"2070343": (4, 8), "fcd6082": (2, 1)}
 
 def unpacked(kind: str, version: str, folder: Path) -> Path:
     with tarfile.open(HERE / f"{kind}-{version}.txz") as archive:
-        archive.extractall(folder / version, filter="data")
+        archive.extractall(folder / version, **AS_DATA)
     return folder / version
 
 

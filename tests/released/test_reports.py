@@ -12,6 +12,7 @@ from click.testing import CliRunner
 
 from kvlab.cli import main
 from kvlab.course import pieces
+from tests.helpers.archives import AS_DATA
 
 ARCHIVES = sorted((Path(__file__).parent / "reports").glob("*.txz"))
 
@@ -27,7 +28,7 @@ def test_old_reports_next_to_the_submissions_are_not_a_student(
     monkeypatch.chdir(tmp_path)
     with tarfile.open(archive) as packed:
         members = [one for one in packed.getmembers() if one.name.startswith("reports")]
-        packed.extractall(tmp_path, members, filter="data")
+        packed.extractall(tmp_path, members, **AS_DATA)
     before = contents(tmp_path / "reports")
     assert before
     (tmp_path / "ann").mkdir()
