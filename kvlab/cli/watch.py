@@ -106,11 +106,12 @@ def watch_command(chapter: int | None) -> None:
     Without CHAPTER, check the piece that you saved last, or the next one if that passes.
     """
 
-    def stand(of: Chapter, piece: Path) -> Stand:
+    def stand(of: Chapter, piece: Path, seen: object) -> Stand | None:
+        """Check the piece. None: it was saved in the meantime, and many editors save in two steps."""
         version = mine.version(of)
         verdict = check_piece(of, piece, whole=False)
-        if mine.version(of) != version:  # it was saved in the meantime, and many editors save in two steps
-            return stand(of, piece)
+        if _state(piece) != seen or mine.version(of) != version:
+            return None
         if not verdict.ours:
             mine.note_checked(of, version, verdict.passed)
         done = [number for number, exercise in sorted(mine.done()) if exercise == "build"]
@@ -138,7 +139,8 @@ def watch_command(chapter: int | None) -> None:
                     continue
                 try:
                     click.echo(f"checking {of.piece} ...")
-                    now = stand(of, piece)
+                    if (now := stand(of, piece, seen)) is None:
+                        continue
                     show(now, piece)
                     key = _wait(piece, seen, keys, now.keys)
                     while key in ("a", "h", "s"):

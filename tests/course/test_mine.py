@@ -13,10 +13,14 @@ import sys
 import zipfile
 from collections.abc import Iterator, Sequence
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
+from click.testing import CliRunner
 
+from kvlab.cli.watch import watch_command
 from kvlab.course import pieces, workspace
+from kvlab.course.grading import check_piece
 from kvlab.course.workspace import Workspace
 
 CHAPTERS = pieces.chapters()
@@ -191,6 +195,24 @@ def test_saving_shows_the_verdict_and_n_opens_the_next_chapter(mine: Workspace, 
     assert "Hint 1 of 3" in watching.until("q: quit")
     watching.press("q")
     assert watching.end() == 0
+
+
+def test_a_save_in_two_steps_gets_one_verdict(mine: Workspace, monkeypatch: pytest.MonkeyPatch) -> None:
+    """A second one would also swallow the key that you pressed after the first."""
+
+    def while_it_is_saved(chapter, piece, **options):
+        verdict = check_piece(chapter, piece, **options)
+        if not piece.read_text():
+            piece.write_text("def (\n")
+        return verdict
+
+    mine.piece(CHAPTERS[1]).write_text("")
+    monkeypatch.chdir(mine.folder)
+    monkeypatch.setattr("kvlab.cli.watch.check_piece", while_it_is_saved)
+    monkeypatch.setattr("kvlab.cli.watch.select", SimpleNamespace(select=lambda keys, *_: (keys, [], [])))
+    shown = CliRunner().invoke(watch_command, ["1"], input="q\n", catch_exceptions=False).output
+    assert shown.count("q: quit") == 1
+    assert "can't read this" in shown
 
 
 def test_watch_waits_for_a_file_that_was_moved_away(mine: Workspace, watching: Watching) -> None:
