@@ -48,11 +48,14 @@ EMPTY: Digest = bytes(DIGEST_BYTES)
 """The hash of a bucket without keys."""
 
 _encode = msgspec.msgpack.Encoder().encode
+_blank = blake2b(digest_size=DIGEST_BYTES)  # to copy it is faster than to make a new one
 
 
 def hash_of(data: bytes | bytearray) -> Digest:
     """Return the digest of these bytes: the same in every process and on every machine."""
-    return blake2b(data, digest_size=DIGEST_BYTES).digest()
+    hashed = _blank.copy()
+    hashed.update(data)
+    return hashed.digest()
 
 
 def digest_of(copy: Siblings) -> Digest:
@@ -63,7 +66,7 @@ def digest_of(copy: Siblings) -> Digest:
     """
     clock, dots, siblings = copy.context.clock, copy.context.dots, copy.siblings
     # Most copies consist of one lasting write. In all others, the order and the expiry must not matter.
-    if len(clock) > 1 or dots or len(siblings) > 1 or copy.expires_ms is not None:
+    if len(clock) > 1 or dots or len(siblings) != 1 or siblings[0].expires_ms is not None:
         lasting = [s if s.expires_ms is None else Sibling(s.dot, None, s.timestamp_ms) for s in siblings]
         clock, dots = tuple(sorted(clock)), tuple(sorted(dots))
         siblings = tuple(sorted(lasting, key=lambda sibling: sibling.dot))
@@ -119,24 +122,26 @@ class MerkleTree:
         return EMPTY if row is None else bytes(row[child * DIGEST_BYTES : (child + 1) * DIGEST_BYTES])
 
     def _hash_stale(self) -> None:
+        """Hash the stale leaf buckets, and then their parents, level by level."""
+        hashes: dict[int, Digest] = {}
         for leaf in self._stale:
-            # The length of each key comes first. Without it, one long key could look like two.
-            parts = [b"%d:%b%b" % (len(key), key, digest) for key, digest in self.entries(leaf)]
-            self._note(self.levels, leaf, hash_of(b"".join(parts)) if parts else EMPTY)
-        stale, self._stale = self._stale, set()
-        for level in reversed(range(self.levels)):
-            rows = self._rows[level + 1]
-            stale = {bucket // self.fanout for bucket in stale}
-            for bucket in stale:
-                if any(rows[bucket]):
-                    self._note(level, bucket, hash_of(rows[bucket]))
-                else:  # without keys, it takes no memory
-                    del rows[bucket]
-                    self._note(level, bucket, EMPTY)
-
-    def _note(self, level: int, bucket: int, digest: Digest) -> None:
-        parent, child = divmod(bucket, self.fanout)
-        self._rows[level][parent][child * DIGEST_BYTES : (child + 1) * DIGEST_BYTES] = digest
+            data = bytearray()
+            for key, digest in self.entries(leaf):
+                data += b"%d:%b%b" % (len(key), key, digest)  # without its length, a key could look like two
+            hashes[leaf] = hash_of(data) if data else EMPTY
+        self._stale = set()
+        no_keys = EMPTY * self.fanout
+        for rows in reversed(self._rows):
+            changed = {}
+            for bucket, digest in hashes.items():
+                parent, start = bucket // self.fanout, bucket % self.fanout * DIGEST_BYTES
+                row = changed[parent] = rows[parent]
+                row[start : start + DIGEST_BYTES] = digest
+            hashes = {}
+            for parent, row in changed.items():
+                hashes[parent] = EMPTY if row == no_keys else hash_of(row)
+                if row == no_keys:  # then it takes no memory
+                    del rows[parent]
 
     def children(self, bucket: int) -> range:
         """Return the buckets of the next level that make up this one."""

@@ -31,15 +31,14 @@ class Tally:
 
     def add(self, replica: NodeId, answer: Answer[Reply]) -> bool:
         """Count an answer or an error. Return True once enough replicas have confirmed."""
-        match answer:
-            case PeerSilent():
-                self.silent.append(replica)
-            case PeerFailed():
-                self.failed.append(replica)
-            case OperationError():
-                self.refusals.append(str(answer))
-            case _:
-                self.heard[replica] = answer
+        if not isinstance(answer, OperationError):
+            self.heard[replica] = answer
+        elif isinstance(answer, PeerSilent):
+            self.silent.append(replica)
+        elif isinstance(answer, PeerFailed):
+            self.failed.append(replica)
+        else:
+            self.refusals.append(str(answer))
         self.maybe |= not isinstance(answer, OperationError) or answer.outcome is Outcome.UNKNOWN
         return len(self.heard) >= self.need
 

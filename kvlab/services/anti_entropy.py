@@ -114,7 +114,7 @@ class AntiEntropy:
     def catch_up(self) -> None:
         """Bring the trees up to date with the ring and the store. Call this before you read one."""
         self._follow_ring()
-        slot = self.transfer.placement.slot
+        slot = self.transfer.placement.ring.slot  # the placement's cache is for keys that come again
         for key, copy in self._changed.items():
             tree = self._tree_at.get(slot(key))
             if tree is not None:  # this node is a replica of the key

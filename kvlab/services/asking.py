@@ -112,9 +112,11 @@ class Asking:
         if replica in failed:
             raise PeerFailed(replica)
         while True:
-            owners.update(self.placement)
+            if owners.placement is not self.placement or request.epoch != self.ring.epoch:
+                owners.update(self.placement)
+                request = self.addressed(request)
             try:
-                return await self.env.ask(owners.now[replica], self.addressed(request), timeout_ms)
+                return await self.env.ask(owners.now[replica], request, timeout_ms)
             except RingMoved as moved:
                 self.learn(moved.ring)
 

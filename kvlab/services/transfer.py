@@ -139,8 +139,8 @@ class Transfer(Asking, Generic[C]):
         If one of them doesn't store it, the write is still confirmed, but the ring change is aborted. The old
         ring stays in use, and there, this node's own copy counts.
         """
-        change, owners = self.change, self._new_owners(key)
-        if change is None or change.failed or not owners:
+        change = self.change
+        if change is None or change.failed or not (owners := self._new_owners(key)):
             return  # once a change is off, no further write needs to wait for it
         change.count += 1
         change.in_flight += 1

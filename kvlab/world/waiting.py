@@ -7,7 +7,6 @@ each would cost more than the message itself.
 from __future__ import annotations
 
 import asyncio
-from collections import deque
 from collections.abc import Callable
 from typing import Any, Generic, TypeVar
 
@@ -32,9 +31,9 @@ class Incoming(Generic[T]):
     A caller that has enough leaves the loop early. An async generator would need a task to be closed.
     """
 
-    def __init__(self, expected: int) -> None:
-        self._expected = expected
-        self._here: deque[T] = deque()
+    def __init__(self, expected: int, loop: asyncio.AbstractEventLoop) -> None:
+        self._expected, self._loop = expected, loop
+        self._here: list[T] = []
         self._waiting: asyncio.Future[None] | None = None
 
     def add(self, answer: T) -> None:
@@ -50,9 +49,9 @@ class Incoming(Generic[T]):
             raise StopAsyncIteration
         self._expected -= 1
         if not self._here:
-            self._waiting = asyncio.get_running_loop().create_future()
+            self._waiting = self._loop.create_future()
             await self._waiting
-        return self._here.popleft()
+        return self._here.pop(0)
 
 
 class Deadline:

@@ -278,6 +278,19 @@ def test_frames_that_wait_for_a_failed_connection_are_reported_as_dropped() -> N
     assert asyncio.run(main()) == ["no connection"]
 
 
+def test_a_peer_is_down_until_its_port_is_known() -> None:
+    async def main() -> list[str]:
+        peers, dropped = peers_of("n1"), list[str]()
+        peers.send(NodeId("n2"), b"too early", dropped.append)
+        peers.reach(NodeId("n2"), next_ports())
+        peers.send(NodeId("n2"), b"waits for the connection", dropped.append)
+        peers.set_ports({})
+        peers.send(NodeId("n2"), b"too late", dropped.append)
+        return dropped
+
+    assert asyncio.run(main()) == ["receiver down", "no connection", "receiver down"]
+
+
 def test_a_frame_above_the_limit_is_not_sent_but_the_next_one_is() -> None:
     async def body() -> None:
         connection, transport = connected(lambda *_: None)

@@ -90,7 +90,7 @@ class Peers:
     def send(self, to: NodeId, data: bytes, dropped: Dropped) -> None:
         link = self.links.get(to)
         if link is None:
-            self._put(to, data, dropped)
+            (self._lines.get(to) or self._new_line(to)).send(data, dropped)
             return
         delays = link.fate(self.random)
         if not delays:
@@ -99,17 +99,16 @@ class Peers:
             asyncio.get_running_loop().call_later(delay_ms / 1000, self._put, to, data, dropped)
 
     def _put(self, to: NodeId, data: bytes, dropped: Dropped) -> None:
-        link, line = self.links.get(to), self._lines.get(to)
+        link = self.links.get(to)
         if link is not None and link.cut:
             dropped("partition")
-        elif line is not None:
-            line.send(data, dropped)
-        elif (port := self._ports.get(to)) is None:
-            dropped("receiver down")
         else:
-            hello = msgspec.msgpack.encode(Hello(self.token, self.node, self.generation, to, self.address))
-            self._lines[to] = _Line(port, hello)
-            self._lines[to].send(data, dropped)
+            (self._lines.get(to) or self._new_line(to)).send(data, dropped)
+
+    def _new_line(self, to: NodeId) -> _Line:
+        hello = msgspec.msgpack.encode(Hello(self.token, self.node, self.generation, to, self.address))
+        line = self._lines[to] = _Line(self._ports.get(to), hello)
+        return line
 
     # -- receiving -------------------------------------------------------------------------------
 
@@ -137,9 +136,9 @@ class Peers:
 
 
 class _Line:
-    """The connection to one peer. It opens when there is something to send."""
+    """The connection to one peer. It opens when there is something to send. A peer without a port is down."""
 
-    def __init__(self, port: int, hello: bytes) -> None:
+    def __init__(self, port: int | None, hello: bytes) -> None:
         self._port, self._hello = port, hello
         self._loop = asyncio.get_running_loop()
         self._connection: FrameConnection | None = None
@@ -149,20 +148,20 @@ class _Line:
 
     def send(self, data: bytes, dropped: Dropped) -> None:
         if self._connection is None:
-            if self._loop.time() < self._not_before:
-                dropped("no connection")
+            if self._port is None or self._loop.time() < self._not_before:
+                dropped("receiver down" if self._port is None else "no connection")
                 return
             self._connection = FrameConnection(self._on_frame, self._on_lost)
             self._connection.send(self._hello)
-            self._opening = self._loop.create_task(self._open(self._connection))
+            self._opening = self._loop.create_task(self._open(self._connection, self._port))
         if not self._connection.send(data):
             dropped("buffer full")
         elif self._opening is not None:
             self._waiting.append(dropped)
 
-    async def _open(self, connection: FrameConnection) -> None:
+    async def _open(self, connection: FrameConnection, port: int) -> None:
         try:
-            await self._loop.create_connection(lambda: connection, LOOPBACK, self._port)
+            await self._loop.create_connection(lambda: connection, LOOPBACK, port)
             self._waiting.clear()
         except OSError:
             self._not_before = self._loop.time() + RETRY_MS / 1000

@@ -37,9 +37,10 @@ class FrameConnection(asyncio.Protocol):
         self._loop = asyncio.get_running_loop()
         self._transport: asyncio.Transport | None = None  # until it's open
         self._lost = False
-        self._received = bytearray()
-        self._unsent: list[bytes] = []
-        self._unsent_bytes = 0  # in `_unsent`. The transport counts its own
+        self._begun = bytearray()  # the part of a frame that has arrived
+        self._needed = 0  # how long it must get before another look is worth it
+        self._unsent = bytearray()
+        self._room = UNSENT_BYTES_MAX  # for `_unsent`: what the transport hasn't sent takes the rest
         self._broken: BadFrame | None = None
 
     # -- sending ---------------------------------------------------------------------------------
@@ -51,22 +52,23 @@ class FrameConnection(asyncio.Protocol):
         """
         if len(data) > FRAME_BYTES_MAX:
             raise FrameTooLong(len(data), FRAME_BYTES_MAX)
-        written = 0 if self._transport is None else self._transport.get_write_buffer_size()
-        if self._lost or written + self._unsent_bytes > UNSENT_BYTES_MAX:
+        if self._lost:
             return False
         if not self._unsent and self._transport is not None:
+            self._room = UNSENT_BYTES_MAX - self._transport.get_write_buffer_size()
             # Not in the next turn, but in the one after it: answers that came together wake coroutines in the
             # next turn, and what these send joins the same write. That saves a fifth of all writes.
             self._loop.call_soon(self._loop.call_soon, self._flush)
-        self._unsent.append(_length.pack(len(data)))
-        self._unsent.append(data)
-        self._unsent_bytes += len(data)
+        if len(self._unsent) > self._room:
+            return False
+        self._unsent += _length.pack(len(data))
+        self._unsent += data
         return True
 
     def _flush(self) -> None:
-        if self._transport is not None:
-            unsent, self._unsent, self._unsent_bytes = self._unsent, [], 0
-            self._transport.write(b"".join(unsent))
+        if self._transport is not None and self._unsent:
+            unsent, self._unsent = self._unsent, bytearray()
+            self._transport.write(unsent)
 
     def close(self) -> None:
         """Send what is left, then close."""
@@ -78,38 +80,40 @@ class FrameConnection(asyncio.Protocol):
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast(asyncio.Transport, transport)  # uvloop's transport isn't a subclass
-        if self._unsent:
-            self._flush()
+        self._flush()
 
     def data_received(self, data: bytes) -> None:
         if self._broken is not None:
             return
-        self._received += data
+        stream: bytes | bytearray = data
+        if self._begun:
+            self._begun += data
+            if len(self._begun) < self._needed:
+                return
+            stream = self._begun
         try:
-            taken = self._take_frames()
+            self._take_frames(memoryview(stream))
         except BadFrame as error:
             self._broken = error
             self.close()
-            return
-        del self._received[:taken]
 
-    def _take_frames(self) -> int:
-        """Handle every complete frame. Return how many bytes they took."""
-        position, end = 0, len(self._received)
-        with memoryview(self._received) as received:
-            while end - position >= 4:
-                (size,) = _length.unpack_from(received, position)
-                if size > FRAME_BYTES_MAX:
-                    raise BadFrame(
-                        f"expected a frame of at most {FRAME_BYTES_MAX} bytes, but its length is {size}. The "
-                        "other side doesn't speak kvlab's protocol"
-                    )
-                if end - position - 4 < size:
-                    break
-                with received[position + 4 : position + 4 + size] as frame:
-                    self._on_frame(self, frame)
-                position += 4 + size
-        return position
+    def _take_frames(self, data: memoryview) -> None:
+        """Handle every complete frame, and keep the rest."""
+        start, needed = 0, 4
+        while start + 4 <= len(data):
+            (size,) = _length.unpack_from(data, start)
+            if size > FRAME_BYTES_MAX:
+                raise BadFrame(
+                    f"expected a frame of at most {FRAME_BYTES_MAX} bytes, but its length is {size}. The "
+                    "other side doesn't speak kvlab's protocol"
+                )
+            end = start + 4 + size
+            if end > len(data):
+                needed += size
+                break
+            self._on_frame(self, data[start + 4 : end])
+            start = end
+        self._begun, self._needed = bytearray(data[start:]), needed
 
     def connection_lost(self, exc: Exception | None) -> None:
         self._transport, self._lost = None, True
