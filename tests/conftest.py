@@ -1,4 +1,4 @@
-"""Settings for all tests: hypothesis has no deadlines, and tries the same examples each time in CI."""
+"""Settings for all tests: which examples hypothesis tries, how processes start, and where files go."""
 
 from __future__ import annotations
 
@@ -6,9 +6,14 @@ import gc
 import os
 import sys
 import tempfile
+from multiprocessing import forkserver
 
 import pytest
 from hypothesis import settings
+
+from kvlab.world.process import child
+from kvlab.world.process.node import GARBAGE_MIN
+from tests.helpers.forked import forking
 
 # On two shared cores, tests would miss any deadline by chance. In CI, the examples depend only on the test.
 # Elsewhere, each run tries new ones. A failure prints the line that repeats it.
@@ -25,9 +30,17 @@ sys.dont_write_bytecode = False
 def pytest_collection_finish() -> None:
     """Stop the garbage collector from searching through all modules and tests again and again."""
     gc.freeze()
+    gc.set_threshold(GARBAGE_MIN)
+
+
+@pytest.fixture(scope="session")
+def _forked_nodes() -> None:
+    """Start nodes without importing kvlab again for each one."""
+    forkserver.ensure_running()  # now, because its socket needs a short path, which pytest's folders may lack
+    child.subprocess = forking
 
 
 @pytest.fixture(scope="session", autouse=True)
-def _temporary_folder(tmp_path_factory: pytest.TempPathFactory) -> None:
+def _temporary_folder(tmp_path_factory: pytest.TempPathFactory, _forked_nodes: None) -> None:
     """Put what tests leave behind, such as logs of killed nodes, where pytest removes it."""
     tempfile.tempdir = os.environ["TMPDIR"] = str(tmp_path_factory.mktemp("left"))

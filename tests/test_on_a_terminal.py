@@ -77,13 +77,13 @@ def folder(tmp_path: Path) -> Path:
     ],
 )  # fmt: skip
 def test_no_word_is_split_and_paths_and_commands_stay_whole(folder: Path, words: str) -> None:
-    shown, piped = (kvlab(folder, *words.split(), terminal=terminal) for terminal in (True, False))
+    shown = kvlab(folder, *words.split(), terminal=True)
     for line in shown.splitlines():
         copied = "kvlab " in line or "/" in line
         assert len(line) <= COLUMNS or copied, line
-    same = re.sub(r"\d+\.\d s|store\.\d+\.bak", "", shown), re.sub(r"\d+\.\d s|store\.\d+\.bak", "", piped)
     if words.split()[0] not in ("measure", "hint", "fuzz") and words != "init other":  # these may differ
-        assert same[0].split() == same[1].split()
+        piped, varies = kvlab(folder, *words.split(), terminal=False), r"\d+\.\d s|store\.\d+\.bak"
+        assert re.sub(varies, "", shown).split() == re.sub(varies, "", piped).split()
 
 
 def test_each_student_has_a_line_while_the_grader_counts(tmp_path: Path) -> None:

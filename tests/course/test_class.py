@@ -7,6 +7,7 @@ import json
 import shutil
 import threading
 import xml.etree.ElementTree as ET
+from functools import partial
 from pathlib import Path
 
 import msgspec
@@ -68,9 +69,11 @@ def graded(tmp_path_factory: pytest.TempPathFactory) -> Path:
             (folder / "all" / student / STORE.piece).write_text(text, encoding="utf-8")
     out = folder / "out"
     limit = ["--limit", "600"]  # on a busy machine, an endless piece has its share of the processor later
-    done = CliRunner().invoke(
-        main, ["grade", str(folder / "all"), "--chapter", "1", "--seed", SEED, "--out", str(out), *limit]
-    )
+    with pytest.MonkeyPatch.context() as impatient:  # or fay's endless loop takes 2 s in each check
+        impatient.setattr(batch, "check_piece", partial(batch.check_piece, tick_s=0.05))
+        done = CliRunner().invoke(
+            main, ["grade", str(folder / "all"), "--chapter", "1", "--seed", SEED, "--out", str(out), *limit]
+        )
     assert done.exit_code == 1, "ida's submission is empty"
     (out / "said").write_text(done.output, encoding="utf-8")
     return out

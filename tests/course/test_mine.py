@@ -18,6 +18,7 @@ from types import SimpleNamespace
 import pytest
 from click.testing import CliRunner
 
+from kvlab.cli import main
 from kvlab.cli.watch import watch_command
 from kvlab.course import pieces, workspace
 from kvlab.course.grading import check_piece
@@ -54,12 +55,9 @@ def test_piece_of_each_chapter_runs_in_the_lab_on_real_processes(number: int, mi
 def lab(number: int, mine: Workspace, *lines: str, options: Sequence[str] = ()) -> str:
     """Run `kvlab lab N --mine --plain` with these lines, and return what it prints."""
     few = ["--nodes", "3"] if number > 2 else []  # stages 1 and 2 have their own number
-    done = subprocess.run(
-        [sys.executable, "-m", "kvlab", "lab", str(number), "--mine", "--plain", *few, *options],
-        cwd=mine.folder, input="\n".join([*lines, ""]), stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-        text=True, timeout=LIMIT_S, check=False,
-    )  # fmt: skip
-    return done.stdout
+    command = ["lab", str(number), "--mine", "--plain", *few, *options]
+    with contextlib.chdir(mine.folder):
+        return CliRunner().invoke(main, command, input="\n".join([*lines, ""])).output
 
 
 @pytest.mark.parametrize("world", ["sim", "process"])

@@ -1,0 +1,14 @@
+"""These tests are about processes themselves, so each node starts as a new Python."""
+
+from __future__ import annotations
+
+import subprocess
+
+import pytest
+
+from kvlab.world.process import child
+
+
+@pytest.fixture(autouse=True)
+def _new_pythons(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(child, "subprocess", subprocess)
