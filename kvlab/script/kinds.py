@@ -8,7 +8,7 @@ from typing import Annotated
 from kvlab.check.claims import GUARANTEES
 from kvlab.copies import Key
 from kvlab.quoting import OPERATORS, in_quotes, listed, quoted
-from kvlab.script.line import Kind
+from kvlab.script.form import Kind
 from kvlab.script.noderef import NodeName, NodeRef
 from kvlab.script.reader import Reader, duration
 

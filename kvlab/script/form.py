@@ -1,4 +1,4 @@
-"""Lines: read, write and explain a line of the scenario language from the fields of its struct.
+"""Forms: read, write and explain a line of the scenario language from the fields of its struct.
 
     class Rot(Command, frozen=True):
         '''Damages a value on one node.'''
@@ -32,7 +32,7 @@ FLAG = Kind(lambda _: True, lambda _: "", "")
 """A word that is there or not, such as `blind`."""
 
 
-class Line(msgspec.Struct, frozen=True):
+class Form(msgspec.Struct, frozen=True):
     """What every command and condition is."""
 
     called: ClassVar[str]
@@ -98,7 +98,7 @@ def _joined(before: str, text: str) -> str:
 
 
 @cache
-def _parts(of: type[Line]) -> tuple[tuple[str, Kind, str], ...]:
+def _parts(of: type[Form]) -> tuple[tuple[str, Kind, str], ...]:
     """Return (field, kind, the word before it) for each field."""
     hints = get_type_hints(of, include_extras=True)
     notes = ((field, hints[field].__metadata__) for field in of.__struct_fields__)
