@@ -31,8 +31,9 @@ class Incoming(Generic[T]):
     A caller that has enough leaves the loop early. An async generator would need a task to be closed.
     """
 
-    def __init__(self, expected: int, loop: asyncio.AbstractEventLoop) -> None:
-        self._expected, self._loop = expected, loop
+    def __init__(self, expected: int, loop: asyncio.AbstractEventLoop | None = None) -> None:
+        self._expected = expected
+        self._loop = loop or asyncio.get_running_loop()  # before Python 3.12, looking it up is a system call
         self._here: list[T] = []
         self._waiting: asyncio.Future[None] | None = None
 
