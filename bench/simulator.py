@@ -1,23 +1,33 @@
-"""How many messages the simulator can handle in a second, including encoding and decoding."""
+"""What a message costs in the simulator, compared with the bare program on a heap of timers."""
 
 from __future__ import annotations
 
 import asyncio
+import heapq
 import time
 from collections.abc import Iterator
 from functools import partial
+from random import Random
+from typing import cast
 
+from bench import bare_replica
 from bench.figure import Figure, seconds
 from kvlab.config import ClusterConfig
+from kvlab.messages import Frame, decode, encode
 from kvlab.world.sim import SimWorld
 
 OPERATIONS = 3000
 CLIENTS = 3
+ROUNDS = 9
+AT_MOST = 12
+"""Times the bare program's processor time. It has no clients, timeouts, faults or events."""
 
 
 def measure() -> Iterator[Figure]:
-    runs = [_once(seed) for seed in range(5)]
-    yield Figure("simulated messages a second, stage 4, n=3 w=3, encoded", runs, "1/s", 60_000)
+    rounds = [(_once(seed), _bare_once(seed)) for seed in range(ROUNDS)]
+    ratios = [bare / ours for ours, bare in rounds]
+    yield Figure("CPU of a simulated message, stage 5 / bare", ratios, "ratio", AT_MOST, at_most=True)
+    yield Figure("simulated messages a second, stage 5", [ours for ours, _ in rounds], "1/s", 0)
 
     world = _stepped(20_000)
     back = [seconds(lambda: list(world.rewinding(SimWorld(world.config), world.steps - 1))) for _ in range(5)]
@@ -39,7 +49,8 @@ def _stepped(steps: int) -> SimWorld:
 
 
 def _once(seed: int) -> float:
-    world = SimWorld(ClusterConfig(stage=4, seed=seed))
+    """Return the messages in a second of processor time."""
+    world = SimWorld(ClusterConfig(stage=5, seed=seed))
 
     async def client(number: int) -> None:
         for i in range(OPERATIONS // CLIENTS):
@@ -52,3 +63,45 @@ def _once(seed: int) -> float:
     started = time.process_time()
     world.run(main())
     return world.network.messages / (time.process_time() - started)
+
+
+class BareNetwork:
+    """Five bare nodes. Their messages are encoded, and wait in a heap for a random time."""
+
+    def __init__(self, seed: int) -> None:
+        self.random, self.now, self.messages = Random(seed), 0.0, 0
+        self.flying: list[tuple[float, int, int, bytes]] = []
+        self.nodes = [bare_replica.Node(5, index, 5) for index in range(5)]
+        for node in self.nodes:
+            node.peers = {to: cast(bare_replica.Peer, BareLink(self, node.index, to)) for to in range(5)}
+
+    def run(self) -> None:
+        """Deliver messages until none is left."""
+        while self.flying:
+            self.now, sender, to, data = heapq.heappop(self.flying)
+            node = self.nodes[to]
+            node.on_frame(node.peers[sender], decode(data))
+
+
+class BareLink:
+    """The way from one bare node to another."""
+
+    def __init__(self, network: BareNetwork, sender: int, to: int) -> None:
+        self.network, self.sender, self.to = network, sender, to
+
+    def send(self, frame: Frame) -> None:
+        network = self.network
+        network.messages += 1
+        due = network.now + network.random.random()
+        heapq.heappush(network.flying, (due, self.sender, self.to, encode(frame)))
+
+
+def _bare_once(seed: int) -> float:
+    """Return the same for the bare program."""
+    network = BareNetwork(seed)
+    started = time.process_time()
+    for i in range(OPERATIONS // CLIENTS):
+        for node in network.nodes[:CLIENTS]:
+            node.write(b"k%d" % (i % 97), b"v%d" % i, lambda _: None)
+        network.run()
+    return network.messages / (time.process_time() - started)
