@@ -109,3 +109,12 @@ def test_an_operation_makes_no_task(stage: int) -> None:
         assert made == []
 
     asyncio.run(main())
+
+
+def test_background_work_that_is_no_coroutine_is_a_fault_and_its_caller_goes_on(monkeypatch) -> None:
+    """As after `later(await work())`, in a reader's gossip."""
+    faults = []
+    with serving(4) as port:
+        monkeypatch.setattr(port.host, "fault", faults.append)
+        port.host.later(None)
+    assert [type(fault) for fault in faults] == [AttributeError]

@@ -148,8 +148,11 @@ class _Line:
 
     def send(self, data: bytes, dropped: Dropped) -> None:
         if self._connection is None:
-            if self._port is None or self._loop.time() < self._not_before:
-                dropped("receiver down" if self._port is None else "no connection")
+            if self._port is None:
+                dropped("receiver down")
+                return
+            if self._loop.time() < self._not_before:
+                dropped("no connection")
                 return
             self._connection = FrameConnection(self._on_frame, self._on_lost)
             self._connection.send(self._hello)

@@ -52,15 +52,15 @@ class FrameConnection(asyncio.Protocol):
         """
         if len(data) > FRAME_BYTES_MAX:
             raise FrameTooLong(len(data), FRAME_BYTES_MAX)
-        if self._lost:
-            return False
-        if not self._unsent and self._transport is not None:
+        first = not self._unsent
+        if first and self._transport is not None:
             self._room = UNSENT_BYTES_MAX - self._transport.get_write_buffer_size()
+        if self._lost or len(self._unsent) > self._room:
+            return False
+        if first:
             # Not in the next turn, but in the one after it: answers that came together wake coroutines in the
             # next turn, and what these send joins the same write. That saves a fifth of all writes.
             self._loop.call_soon(self._loop.call_soon, self._flush)
-        if len(self._unsent) > self._room:
-            return False
         self._unsent += _length.pack(len(data))
         self._unsent += data
         return True
