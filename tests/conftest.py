@@ -6,14 +6,12 @@ import gc
 import os
 import sys
 import tempfile
-from multiprocessing import forkserver
 
 import pytest
 from hypothesis import settings
 
-from kvlab.world.process import child
 from kvlab.world.process.node import GARBAGE_MIN
-from tests.helpers.forked import forking
+from tests.helpers.forked import fork_nodes
 
 # On two shared cores, tests would miss any deadline by chance. In CI, the examples depend only on the test.
 # Elsewhere, each run tries new ones. A failure prints the line that repeats it.
@@ -33,14 +31,12 @@ def pytest_collection_finish() -> None:
     gc.set_threshold(GARBAGE_MIN)
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="session", autouse=True)
 def _forked_nodes() -> None:
-    """Start nodes without importing kvlab again for each one."""
-    forkserver.ensure_running()  # now, because its socket needs a short path, which pytest's folders may lack
-    child.subprocess = forking
+    fork_nodes()
 
 
 @pytest.fixture(scope="session", autouse=True)
-def _temporary_folder(tmp_path_factory: pytest.TempPathFactory, _forked_nodes: None) -> None:
+def _temporary_folder(tmp_path_factory: pytest.TempPathFactory) -> None:
     """Put what tests leave behind, such as logs of killed nodes, where pytest removes it."""
     tempfile.tempdir = os.environ["TMPDIR"] = str(tmp_path_factory.mktemp("left"))

@@ -57,7 +57,7 @@ def lab(number: int, mine: Workspace, *lines: str, options: Sequence[str] = ()) 
     few = ["--nodes", "3"] if number > 2 else []  # stages 1 and 2 have their own number
     command = ["lab", str(number), "--mine", "--plain", *few, *options]
     with contextlib.chdir(mine.folder):
-        return CliRunner().invoke(main, command, input="\n".join([*lines, ""])).output
+        return CliRunner().invoke(main, command, input="\n".join([*lines, ""]), catch_exceptions=False).output
 
 
 @pytest.mark.parametrize("world", ["sim", "process"])

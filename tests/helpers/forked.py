@@ -2,7 +2,7 @@
 
 The tests start some 600 nodes, and a new Python takes a quarter of a second for its imports. A fork is a real
 process too, with the same sockets, log and signals. The tests in tests/process, and all that start `kvlab` as
-a program, start nodes as users do.
+a program, start nodes as users do. Only there does each node have its own seed for `hash`.
 """
 
 from __future__ import annotations
@@ -11,13 +11,26 @@ import multiprocessing
 import os
 import subprocess
 import sys
+from itertools import pairwise
+from multiprocessing import forkserver
 from multiprocessing.reduction import DupFd
 from types import SimpleNamespace
+from unittest import mock
 
-from kvlab.world.process import node
+from kvlab.world.imports import same_imports
+from kvlab.world.process import child, node
 
 FORKS = multiprocessing.get_context("forkserver")
-FORKS.set_forkserver_preload([__name__, "kvlab.world.process.disk", "kvlab.stages.s09_merkle"])
+FILES_MAX = 1024
+
+
+def fork_nodes() -> None:
+    """Start the server that forks, and let it start all nodes from now on."""
+    FORKS.set_forkserver_preload([__name__, "kvlab.world.process.disk", "kvlab.stages.s09_merkle"])
+    # It imports the same kvlab as we do. Its socket needs a short path.
+    with mock.patch.dict(os.environ, same_imports()), mock.patch("tempfile.tempdir", "/tmp"):
+        forkserver.ensure_running()
+    child.subprocess = SimpleNamespace(**vars(subprocess) | {"Popen": Forked})
 
 
 class Inherited(int):
@@ -53,11 +66,9 @@ def _live(name: str, environment: dict[str, str], log: int, *sockets: int) -> No
     os.setpgid(0, 0)
     os.dup2(log, 1)
     os.dup2(log, 2)
+    for kept, next_kept in pairwise([2, *sorted(sockets), FILES_MAX]):
+        os.closerange(kept + 1, next_kept)  # or the server would stay for this fork, and this fork for it
     os.environ.clear()
     os.environ.update(environment)
     sys.argv[1:] = [name, *map(str, sockets)]
     node.main()
-
-
-forking = SimpleNamespace(**vars(subprocess) | {"Popen": Forked})
-"""Stands in for the module `subprocess`."""
