@@ -64,8 +64,7 @@ def parts_of(stage: int, own: OwnCode) -> dict[str, str]:
     for number, of in chapters().items():
         if number > stage or (number == 2 and stage != 2):  # no later stage mirrors all data
             continue
-        file = own.files.get(number)
-        part = None if file is None else part_of(of, Path(file)) if own.completed else ""
+        part = part_of(of, own.replaced.get(number, [])) if number in own.files else None
         found[of.module] = "kvlab's" if part is None else "in part" if part else "mine"
     return found
 

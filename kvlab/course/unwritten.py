@@ -15,7 +15,6 @@ from typing import Any
 
 from kvlab.course.chapters import Chapter
 from kvlab.course.given import stand_in
-from kvlab.course.pieces import load_piece
 from kvlab.textfile import read_text
 
 
@@ -57,9 +56,8 @@ def complete(chapter: Chapter, module: ModuleType) -> list[str]:
     return replaced
 
 
-def part_of(chapter: Chapter, path: Path) -> str | None:
-    """Say which functions of this piece run if kvlab's stand in for the others. "" means all, None none."""
-    kvlabs = complete(chapter, load_piece(chapter, path))
+def part_of(chapter: Chapter, kvlabs: list[str]) -> str | None:
+    """Say which functions of a piece run if kvlab's stand in for these. "" means all, None none."""
     yours = [name for name in unwritten(chapter.starter) if name not in kvlabs]
     if not kvlabs:
         return ""

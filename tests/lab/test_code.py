@@ -107,6 +107,16 @@ def test_each_event_has_a_line_and_yours_come_first(number: int, tmp_path: Path)
     assert yours or number == 7, "gossip has no part in a write"
 
 
+def test_your_class_is_not_shown_as_running_while_kvlabs_stands_in_for_it(tmp_path: Path) -> None:
+    path, solution = tmp_path / "store.py", pieces.chapter(1).file("solution.py").read_text(encoding="utf-8")
+    path.write_text(re.sub(r"(def collect.*\n)", r"\1        raise NotImplementedError\n", solution))
+    own = pieces.all_own_code(1, {1: path}, completed=True)
+    began = OpStarted(0.0, "n1", "n1.0.1", "get", b"k", None)
+    assert not place(source_of(stages.find(1), own), [began], began).source.yours
+    seen = view_of(Model(checked(ClusterConfig(stage=1, own_code=own))))
+    assert "a part of your store.py" in compose(seen, (80, 24), Theme()).text()[0]
+
+
 def test_an_error_belongs_to_the_line_that_raised_it() -> None:
     events = [
         msgspec.structs.replace(event, line=9) if isinstance(event, OpEnded) else event

@@ -97,7 +97,8 @@ def _header(canvas: Canvas, view: View) -> None:
     badge = f" {view.moment.badge} "
     up = len(view.in_state("up"))
     alive = f"{up}/{len(view.nodes)} up"
-    mine = f"your {view.mine}"
+    own = view.model.config.own_code
+    mine = f"a part of your {view.mine}" if own and own.replaced else f"your {view.mine}"
     if " " in view.mine:
         mine = f"yours: {view.mine.replace('.py', '').replace(' ', ', ')}. kvlab's: the rest"
     in_zones = f" in {view.zones} zones" if view.zones > 1 else ""
