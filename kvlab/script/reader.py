@@ -55,6 +55,7 @@ class Reader:
         self.end_of_line = words[-1].end if words else len(line)
         self.usage = ""
         self.seen: set[str] = set()
+        self._value_ends: int | None = None  # the place of the word after the last value
 
     def peek(self) -> Word | None:
         """Return the next word without taking it, or None."""
@@ -73,10 +74,10 @@ class Reader:
         start, end = (word.start, word.end) if word else (self.end_of_line, self.end_of_line + 1)
         raise Misread(message, start, max(end, start + 1), self.usage)
 
-    def wrong(self, expected: str, word: Word, names: Sequence[str] = ()) -> NoReturn:
+    def wrong(self, expected: str, word: Word, names: Sequence[str] = (), advice: str = "") -> NoReturn:
         """Raise Misread, because this word isn't what was expected. Suggests the nearest of `names`."""
         close = difflib.get_close_matches(word.text[:40], names, n=1)
-        meant = f". Did you mean {close[0].rstrip('=')}?" if close else ""
+        meant = f". Did you mean {close[0].rstrip('=')}?" if close else advice
         self.fail(f"expected {expected}, not {shortened(word)}{meant}", word)
 
     def accept(self, keyword: str) -> bool:
@@ -113,7 +114,9 @@ class Reader:
         name = earlier.get(typed, typed)
         if name not in names:
             listed = ", ".join(name + ("..." if name.endswith("=") else "") for name in names)
-            self.wrong(f"one of {listed}, or the end of the line", word, names)
+            after_value = self.at == self._value_ends and "=" not in typed
+            advice = ". Put a value with spaces in quotes" if after_value else ""
+            self.wrong(f"one of {listed}, or the end of the line", word, names, advice)
         if name in self.seen:
             self.fail(f"`{name.rstrip('=')}` is here twice", word)
         self.seen.add(name)
@@ -136,6 +139,7 @@ class Reader:
         return to_bytes(word.text)
 
     def value(self) -> bytes:
+        self._value_ends = self.at + 1
         return to_bytes(self.take("a value").text)
 
     def text(self, expected: str) -> str:
@@ -207,7 +211,7 @@ class Reader:
         word = self.take(f"a comparison ({expected})")
         if not word.is_bare(*operators):
             if not word.quoted and any(operator in word.text for operator in OPERATORS):
-                if word.text in OPERATORS:
+                if not word.text.strip("".join(OPERATORS)):
                     self.fail(f"`{word.text}` makes no sense here. Expected {expected}", word)
                 self.fail("expected spaces around the comparison, as in: get cart:42 = milk", word)
             self.wrong(f"a comparison ({expected})", word)
