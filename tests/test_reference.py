@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from itertools import chain
 
 import pytest
@@ -10,6 +11,7 @@ from kvlab.cli import COMMANDS
 from kvlab.cli.reference import DOCS, EXAMPLES, GROUPS, PAGES, page
 from kvlab.script.commands import USAGE
 from kvlab.script.parse import parse_line
+from kvlab.settings import SETTINGS
 
 
 @pytest.mark.parametrize("name", PAGES)
@@ -27,3 +29,10 @@ def test_pages_have_every_command_once() -> None:
 def test_example_is_a_command_of_that_name(name: str, example: str) -> None:
     assert example.startswith(name)
     parse_line(example)
+
+
+def test_help_and_lessons_call_each_setting_by_one_name() -> None:
+    """The old names still work: tests/released has scenarios with them."""
+    old = re.compile(rf"(?<![\w-])({'|'.join(setting.old for setting in SETTINGS if setting.old)})=")
+    pages = [*DOCS.glob("*.md"), *DOCS.glob("chapters/*/*.md"), *DOCS.glob("chapters/*/*.scenario")]
+    assert [page.name for page in pages if old.search(page.read_text(encoding="utf-8"))] == []

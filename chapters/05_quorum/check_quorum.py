@@ -218,7 +218,7 @@ def check_a_write_goes_to_all_replicas():
     replicas die first, it's gone.
     """
     play("""
-        cluster stage=5 nodes=5 n=3 r=2 w=1 repair=off seed=5
+        cluster stage=5 nodes=5 n=3 r=2 w=1 read-repair=off seed=5
         put     cart:42 milk via cart:42#out
         wait    1s
         expect  cart:42 at cart:42#1 = milk
@@ -286,7 +286,7 @@ def check_a_read_finds_the_last_write():
     Likely: did you return the first answer? Wait for r of them, and return the newest copy.
     """
     play("""
-        cluster stage=5 nodes=4 n=3 r=2 w=2 repair=off seed=5
+        cluster stage=5 nodes=4 n=3 r=2 w=2 read-repair=off seed=5
         put     k old via k#out w=3
         partition k#3 | k#1 k#2 k#out
         put     k new via k#out
@@ -386,7 +386,7 @@ def check_reads_never_go_back_with_write_back():
     to the ones that answered.
     """
     play("""
-        cluster stage=5 nodes=4 writeback=on repair=off chance=named seed=5
+        cluster stage=5 nodes=4 read-write-back=on read-repair=off chance=named seed=5
         put     k old via k#out w=3
         lose    Keep of late from k#out to k#2
         lose    Keep of late from k#out to k#3
@@ -405,7 +405,7 @@ def check_a_missing_key_is_not_written_back():
     Likely: did you write back without checking for None first?
     """
     play("""
-        cluster stage=5 nodes=4 r=1 w=3 writeback=on seed=5
+        cluster stage=5 nodes=4 r=1 w=3 read-write-back=on seed=5
         expect  get k via k#out = missing
     """)
 
@@ -417,7 +417,7 @@ def check_a_plain_read_writes_nothing():
     at `self.config` first.
     """
     play("""
-        cluster stage=5 nodes=4 r=3 w=3 repair=off seed=5
+        cluster stage=5 nodes=4 r=3 w=3 read-repair=off seed=5
         put     k old via k#1
         partition k#3 | k#1 k#2 k#out
         put     k new via k#1 w=2

@@ -499,7 +499,7 @@ def check_wiped_node_gets_its_keys_back():
     your trees.
     """
     play("""
-        cluster stage=9 nodes=3 repair=off hints=off exchange=200ms seed=9
+        cluster stage=9 nodes=3 read-repair=off hints=off exchange=200ms seed=9
         load    200/s for 200ms reads=0% keys=30
         wait    100ms
         kill    n3
@@ -518,7 +518,7 @@ def check_missed_writes_and_deletes_arrive():
     missed delete.
     """
     play("""
-        cluster stage=9 nodes=4 repair=off hints=off exchange=200ms seed=9
+        cluster stage=9 nodes=4 read-repair=off hints=off exchange=200ms seed=9
         put     k one via k#1 w=3
         put     j one via j#1 w=3
         partition n1 | n2 n3 n4
@@ -560,7 +560,7 @@ def check_deleted_key_stays_deleted():
     value have the same digest? Then the replica never learns about the delete.
     """
     play("""
-        cluster stage=9 nodes=4 durable=on hintttl=2s grace=4s exchange=200ms timeout=200ms seed=9
+        cluster stage=9 nodes=4 durable=on hint-ttl=2s grace=4s exchange=200ms timeout=200ms seed=9
         put     k milk via k#1 w=3
         kill    k#3
         wait    until k#1 sees k#3 = failed

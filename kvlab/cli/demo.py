@@ -28,7 +28,7 @@ EPILOG = """\b
 Examples:
   kvlab demo 5                 present stage 5, and press the right arrow for each step
   kvlab demo 5 --world sim     use the simulator, where going back takes no time
-  kvlab demo 5 --step          print it as text, and press Enter for each step
+  kvlab demo 5 --plain         print it as text, and press Enter for each step
   kvlab demo --list            list the demos
 """
 
@@ -38,9 +38,7 @@ Examples:
 @click.option("--list", "listed", is_flag=True, help="List the demos.")
 @world_option("process", "Run real processes, or simulate all nodes.")
 @mine_options
-@click.option(
-    "--step", "plain", is_flag=True, help="Print text. Enter goes on, and other lines are commands."
-)
+@click.option("--plain", "--step", is_flag=True, help="Print text. Enter goes on. Other lines are commands.")
 @click.option("--ascii", "ascii_only", is_flag=True, help="Draw with ASCII characters only.")
 @click.option("--no-animation", is_flag=True, help="Don't move anything on the screen.")
 def demo_command(
@@ -55,7 +53,7 @@ def demo_command(
 ) -> None:
     """Present STAGE to an audience: it shows what to say and what to ask, and a cluster does it.
 
-    Without STAGE, list the demos. With --step, the exit code is 1 if an expectation fails.
+    Without STAGE, list the demos. With --plain, the exit code is 1 if an expectation fails.
     """
     if listed or stage is None:
         for path in demos().values():
@@ -67,7 +65,7 @@ def demo_command(
     if plain:
         sys.exit(0 if asyncio.run(_printed(scenario, config, world_name)) else 1)
     if not (sys.stdin.isatty() and sys.stdout.isatty()):
-        raise KvlabError("a demo needs a terminal. `kvlab demo N --step` also works in a pipe")
+        raise KvlabError("a demo needs a terminal. `kvlab demo N --plain` also works in a pipe")
     asyncio.run(_on_screen(scenario, config, world_name, ascii_only=ascii_only, animate=not no_animation))
 
 

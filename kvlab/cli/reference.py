@@ -250,7 +250,8 @@ def limits() -> Iterator[str]:
     yield f"| what | at most | and if it's more |\n| --- | --- | --- |\n{rows}"
     yield (
         "Your machine has limits of its own: a node takes about 40 MB of memory, and stores its data in "
-        "memory too. `kvlab doctor` checks whether there's enough."
+        "memory too. `kvlab doctor` checks whether there's enough. A value of many MB can take longer to "
+        "copy than a node waits, and then the write is unknown. Give the cluster more time: `--timeout 5s`."
     )
 
 

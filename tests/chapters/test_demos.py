@@ -231,7 +231,13 @@ def test_the_list_names_every_demo() -> None:
 def test_without_a_terminal_a_demo_says_what_to_do_instead() -> None:
     done = CliRunner().invoke(main, ["demo", "4"])
     assert done.exit_code == 1
-    assert "--step" in done.output
+    assert "--plain" in done.output
+
+
+def test_a_demo_takes_plain_like_the_lab() -> None:
+    done = CliRunner().invoke(main, ["demo", "1", "--plain", "--world", "sim"], input="q\n")
+    assert done.exit_code == 0, done.output
+    assert "1 of " in done.output
 
 
 def test_an_unknown_demo_is_refused_with_a_list_of_demos() -> None:
