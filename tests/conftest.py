@@ -25,6 +25,11 @@ os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
 sys.dont_write_bytecode = False
 
 
+def pytest_configure(config: pytest.Config) -> None:
+    """After `gc.freeze`, hypothesis can't see what refers to its own random numbers, and warns about that."""
+    config.addinivalue_line("filterwarnings", "ignore:It looks like `register_random` was passed")
+
+
 def pytest_collection_finish() -> None:
     """Stop the garbage collector from searching through all modules and tests again and again."""
     gc.freeze()
