@@ -11,7 +11,7 @@ import pytest
 from hypothesis import settings
 
 from kvlab.world.process.node import GARBAGE_MIN
-from tests.helpers.forked import fork_nodes
+from tests.helpers.forked import start_forking
 
 # On two shared cores, tests would miss any deadline by chance. In CI, the examples depend only on the test.
 # Elsewhere, each run tries new ones. A failure prints the line that repeats it.
@@ -37,8 +37,8 @@ def pytest_collection_finish() -> None:
 
 
 @pytest.fixture(scope="session", autouse=True)
-def _forked_nodes() -> None:
-    fork_nodes()
+def _forks() -> None:
+    start_forking()
 
 
 @pytest.fixture(scope="session", autouse=True)

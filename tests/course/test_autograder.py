@@ -38,6 +38,7 @@ def grade(*arguments: str | Path) -> Result:
 def run(command: str, folder: Path, **variables: str) -> str:
     """Run a shell command with nothing from this environment, except where the dependencies are."""
     offline = {"PIP_NO_INDEX": "1", "PIP_NO_DEPS": "1", "PYTHONPATH": sysconfig.get_path("purelib")}
+    offline["PIP_COMPILE"] = "0"  # the grader uses few of the modules
     path = f"{Path(sys.executable).parent}:{os.defpath}"
     done = subprocess.run(
         ["bash", "-c", command], cwd=folder, env={"PATH": path, "HOME": str(folder), **offline, **variables},

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import contextlib
+import subprocess
 from pathlib import Path
 
 import psutil
 import pytest
 
-from kvlab.course import pieces
+from kvlab.course import grading, pieces
 from kvlab.course.grading import check_piece
 from kvlab.course.terminal import verdict_lines
 from tests.resp.port import wait_until
@@ -75,6 +76,12 @@ READERS = {
     "inspect": "import importlib, inspect\n"
     "exec(inspect.getsource(importlib.import_module('kvlab.core.store')))",
 }
+
+
+@pytest.fixture(autouse=True)
+def _new_pythons(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A fork has other modules and files than the grader that a piece really meets."""
+    monkeypatch.setattr(grading, "subprocess", subprocess)
 
 
 @pytest.mark.parametrize("reader", READERS)

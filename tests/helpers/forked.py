@@ -1,8 +1,8 @@
-"""Start a node as a fork of a process that has imported kvlab already.
+"""Start nodes and graders as forks of a process that has imported kvlab already.
 
-The tests start some 600 nodes, and a new Python takes a quarter of a second for its imports. A fork is a real
-process too, with the same sockets, log and signals. The tests in tests/process, and all that start `kvlab` as
-a program, start nodes as users do. Only there does each node have its own seed for `hash`.
+The tests start some 700 of them, and a new Python takes up to half a second for its imports. A fork is a real
+process too, with the same files, limits and signals. The tests in tests/process, those of the fence, and all
+that start `kvlab` as a program, start them as users do. Only there does each have its own seed for `hash`.
 """
 
 from __future__ import annotations
@@ -17,20 +17,23 @@ from multiprocessing.reduction import DupFd
 from types import SimpleNamespace
 from unittest import mock
 
+from kvlab.course import grading
 from kvlab.world.imports import same_imports
 from kvlab.world.process import child, node
 
 FORKS = multiprocessing.get_context("forkserver")
+IMPORTED = [__name__, "kvlab.world.process.disk", "kvlab.stages.s09_merkle", "kvlab.course.grader"]
 FILES_MAX = 1024
 
 
-def fork_nodes() -> None:
-    """Start the server that forks, and let it start all nodes from now on."""
-    FORKS.set_forkserver_preload([__name__, "kvlab.world.process.disk", "kvlab.stages.s09_merkle"])
+def start_forking() -> None:
+    """Start the server that forks, and let it start all nodes and graders from now on."""
+    FORKS.set_forkserver_preload(IMPORTED)
     # It imports the same kvlab as we do. Its socket needs a short path.
     with mock.patch.dict(os.environ, same_imports()), mock.patch("tempfile.tempdir", "/tmp"):
         forkserver.ensure_running()
-    child.subprocess = SimpleNamespace(**vars(subprocess) | {"Popen": Forked})
+    child.subprocess = SimpleNamespace(**vars(subprocess) | {"Popen": ForkedNode})
+    grading.subprocess = SimpleNamespace(**vars(subprocess) | {"Popen": ForkedGrader})
 
 
 class Inherited(int):
@@ -45,30 +48,54 @@ def _opened(duplicate) -> int:
 
 
 class Forked:
-    """What a Child uses of subprocess.Popen."""
+    """What kvlab uses of subprocess.Popen."""
 
-    def __init__(self, command, *, stdout, env, pass_fds, **_) -> None:
-        name = command[-len(pass_fds) - 1]
-        files = map(Inherited, (stdout.fileno(), *pass_fds))
-        self._process = FORKS.Process(target=_live, args=(name, env, *files))
+    def __init__(self, main, text: str, environment: dict[str, str], *files: int) -> None:
+        self._process = FORKS.Process(target=_live, args=(main, text, environment, *map(Inherited, files)))
         self._process.start()
-        self.pid, self.kill = self._process.pid, self._process.kill
+        self.pid, self.kill, self.wait = self._process.pid, self._process.kill, self._process.join
 
     @property
     def returncode(self) -> int | None:
         return self._process.exitcode
 
-    def wait(self, timeout: float | None = None) -> None:
-        self._process.join(timeout)
 
-
-def _live(name: str, environment: dict[str, str], log: int, *sockets: int) -> None:
+def _live(main, text: str, environment: dict[str, str], stdout: int, stderr: int, *others: int) -> None:
     os.setpgid(0, 0)
-    os.dup2(log, 1)
-    os.dup2(log, 2)
-    for kept, next_kept in pairwise([2, *sorted(sockets), FILES_MAX]):
+    os.dup2(stdout, 1)
+    os.dup2(stderr, 2)
+    for kept, next_kept in pairwise([2, *sorted(others), FILES_MAX]):
         os.closerange(kept + 1, next_kept)  # or the server would stay for this fork, and this fork for it
     os.environ.clear()
     os.environ.update(environment)
+    main(text, *others)
+
+
+class ForkedNode(Forked):
+    def __init__(self, command, *, stdout, env, pass_fds, **_) -> None:
+        name = command[-len(pass_fds) - 1]
+        super().__init__(_node, name, env, stdout.fileno(), stdout.fileno(), *pass_fds)
+
+
+def _node(name: str, *sockets: int) -> None:
     sys.argv[1:] = [name, *map(str, sockets)]
     node.main()
+
+
+class ForkedGrader(Forked):
+    def __init__(self, command, *, stderr, env, **_) -> None:
+        theirs, self._stdin = os.pipe()
+        stdout = os.open(os.devnull, os.O_WRONLY)
+        super().__init__(_grader, command[-1], env, stdout, stderr.fileno(), theirs)
+        os.close(stdout)
+        os.close(theirs)
+
+    def communicate(self, job: bytes, timeout: float) -> None:
+        with os.fdopen(self._stdin, "wb") as stdin:
+            stdin.write(job)
+        self.wait(timeout)
+
+
+def _grader(code: str, stdin: int) -> None:
+    sys.stdin = os.fdopen(stdin)
+    exec(code, {})
