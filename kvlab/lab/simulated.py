@@ -55,6 +55,7 @@ class SimDriver(WorldDriver[SimWorld]):
         self._new_branch: Run[SimWorld] | None = None  # while it repeats the steps before it
         self._begun: list[tuple[int, asyncio.Future[Step]]] = []  # commands in flight, and their moves
         self._branching = asyncio.Lock()
+        self._left = 0  # how often you've left a branch
 
     async def start(self) -> str:
         await self._submit(lambda run: run.start())
@@ -225,6 +226,7 @@ class SimDriver(WorldDriver[SimWorld]):
 
     def leave_branch(self) -> bool:
         branch, self._new_branch = self._new_branch, None
+        self._left += branch is not None
         return branch is not None
 
     async def branch(self) -> str:
@@ -232,11 +234,15 @@ class SimDriver(WorldDriver[SimWorld]):
 
         Raises UserError if you leave the branch before it's made. Then everything is as before.
         """
-        async with self._branching:  # a second command uses the same branch
+        left = self._left
+        async with self._branching:  # a second command uses the same branch, or leaves it too
             if not self.in_past:
                 return ""
             place, move = self.timeline.at, self._move
             to_step, begun = self.world.counted(move)
+            stopped = UserError(f"No branch begins. You are still at step {to_step}")
+            if self._left != left:
+                raise stopped
             undone = self.world.steps - to_step
             last = self.timeline.event(place - 1)
             self.pause()
@@ -245,7 +251,7 @@ class SimDriver(WorldDriver[SimWorld]):
                 for _ in self.world.rewinding(branch.world, to_step, begun):
                     await asyncio.sleep(0)
                     if self._new_branch is None:
-                        raise UserError(f"No branch begins. You are still at step {to_step}")
+                        raise stopped
                 self.run.watchers = []  # its unfinished work still reports its end, when Python deletes it
                 self.show(branch)
             finally:

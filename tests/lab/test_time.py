@@ -286,7 +286,8 @@ def test_the_badge_counts_the_steps_of_a_new_branch() -> None:
     assert seen[-1].endswith(" PAUSED")
 
 
-def test_escape_stops_a_branch_that_takes_too_long() -> None:
+@pytest.mark.parametrize("keys", ["w", "wg"])
+def test_escape_stops_a_branch_that_takes_too_long(keys: str) -> None:
     async def leave(pilot: Pilot[None], app: LabApp) -> None:
         driver = app.driver
         assert isinstance(driver, SimDriver)
@@ -302,11 +303,12 @@ def test_escape_stops_a_branch_that_takes_too_long() -> None:
                 yield
 
         world.rewinding = endless  # type: ignore[method-assign]
-        await pilot.press("w")
+        await pilot.press(*keys)
         await shows(pilot, app, "SIM again", "Esc: stop")
         await pilot.press("escape")
         await shows(pilot, app, "No branch begins. You are still at step")
         assert (driver.world, driver.timeline.at) == (world, place)
+        assert driver.moment().again is None, "no command that waited begins the branch again"
         world.rewinding = made  # type: ignore[method-assign]
         await pilot.press("w")
         await shows(pilot, app, "A new branch begins at step")
