@@ -22,9 +22,13 @@ def explained(text: str, say: Callable[[str], None]) -> Iterator[None]:
         yield
     except ScriptError as error:
         problem = error.problems[0]
-        say(f"{text}: {problem.message}." + (f" Usage: {problem.usage}" if problem.usage else ""))
+        say(f"{text}: {_ended(problem.message)}" + (f" Usage: {problem.usage}" if problem.usage else ""))
     except KvlabError as error:
-        say(f"{str(error).removesuffix('.')}.")
+        say(_ended(str(error)))
+
+
+def _ended(sentence: str) -> str:
+    return sentence if sentence.endswith((".", "?")) else f"{sentence}."
 
 
 def result_of(step: Step) -> str:

@@ -56,6 +56,10 @@ def test_a_mistake_is_explained_and_the_next_commands_still_run() -> None:
     assert "Ends a node's process at once (SIGKILL). Data that was only in memory is lost." in lines
 
 
+def test_a_question_in_a_mistake_keeps_its_own_end() -> None:
+    assert any("Did you mean ttl? Usage: put" in line for line in printed("put k v tll=3s"))
+
+
 def test_a_write_names_replicas_that_report_after_its_end() -> None:
     """Each process reports its own events, so those of the coordinator can come first."""
     events = sorted([*births(), *put()], key=lambda event: (event.at_ms >= 300, event.node != "n1"))
