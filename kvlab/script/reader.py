@@ -9,6 +9,7 @@ from fractions import Fraction
 from types import MappingProxyType
 from typing import NoReturn
 
+from kvlab.errors import listed
 from kvlab.quoting import OPERATORS, Misread, Word, quoted, to_bytes
 from kvlab.script.noderef import NodeName, NodeRef, Outside, ReplicaOf
 
@@ -207,7 +208,7 @@ class Reader:
         return float(match[1])
 
     def operator(self, *operators: str) -> str:
-        expected = " ".join(operators)
+        expected = listed(operators, "or")
         word = self.take(f"a comparison ({expected})")
         if not word.is_bare(*operators):
             if not word.quoted and any(operator in word.text for operator in OPERATORS):

@@ -181,7 +181,7 @@ def test_mistake_is_shown_with_its_line_a_mark_and_the_usage() -> None:
         ("expect result=ok", 7, "spaces around"),
         ("expect get k=v", 14, "expected a comparison"),
         ("expect get k v=", 13, "spaces around"),
-        ("expect get k == v", 13, "`==` makes no sense here. Expected ="),
+        ("expect get k == v", 13, "`==` makes no sense here. Expected = or !="),
         ("put k milk and eggs", 11, "Put a value with spaces in quotes"),
         ("expect get k < v", 13, "`<` makes no sense here"),
         ("expect get k = a missing", 17, "must be alone"),
