@@ -99,29 +99,23 @@ def _label(request: Request, op: Shot) -> str:
 
 
 def _bar(canvas: Canvas, y: int, request: Request, op: Shot, axis: Axis) -> None:
+    """Draw the bar. Without an answer, it is dotted to the end. A cross shows where a message was lost."""
     begins = axis.column(request.asked_ms)
     color = node_color(request.node)
     finished = request.answered_ms
-    if finished is None:
-        _open(canvas, y, request, op, axis)
-    else:
+    if finished is not None:
         canvas.put(begins, y, "─" * (axis.column(finished) + 1 - begins), color)
+    else:
+        canvas.put(begins, y, "┈" * (axis.x + axis.width - begins), FAINT if op.outcome else ACCENT)
+        if request.lost_ms is not None:
+            canvas.put(axis.column(request.lost_ms), y, "✗", BAD, bold=True)
+        else:
+            canvas.put(begins, y, "─", color)
     if request.arrived_ms is not None or request.local:
         works = axis.column(request.arrived_ms or request.asked_ms)
         until = request.replied_ms or finished or request.arrived_ms or request.asked_ms
         solid = BAD if request.refused else color
         canvas.put(works, y, "█" * (axis.column(until) + 1 - works), solid)
-
-
-def _open(canvas: Canvas, y: int, request: Request, op: Shot, axis: Axis) -> None:
-    """Draw a request without an answer. A cross shows where a message was lost."""
-    last = axis.x + axis.width - 1
-    begins = axis.column(request.asked_ms)
-    canvas.put(begins, y, "┈" * (last + 1 - begins), FAINT if op.outcome else ACCENT)
-    if request.lost_ms is not None:
-        canvas.put(axis.column(request.lost_ms), y, "✗", BAD, bold=True)
-    else:
-        canvas.put(begins, y, "─", node_color(request.node))
 
 
 def _words(request: Request, op: Shot, decisive: bool) -> tuple[str, str]:
