@@ -30,40 +30,37 @@ RESULT_ROWS = 5
 
 def compose(view: View, size: Size, theme: Theme) -> Canvas:
     canvas = Canvas(size, theme)
-    if not too_small(canvas):
-        _draw(canvas, view)
-    return canvas
-
-
-def command_row(view: View, size: Size, theme: Theme) -> int:
-    """Return the row of the command line, where the application puts its input."""
-    return size[1] - 1 - len(_footer_lines(view, size[0], theme))
-
-
-def _draw(canvas: Canvas, view: View) -> None:
-    width, height = canvas.size
+    if too_small(canvas):
+        return canvas
+    width, height = size
     _header(canvas, view)
     _tabs(canvas, 1, view)
-    lines = _footer_lines(view, width, canvas.theme)
-    footer = len(lines)
-    page = height - 2 - 1 - footer
-    above = canvas.part(0, 2, height=height - 2 - footer - _command_rows(view))
+    footer = _footer_lines(view, width, theme)
+    command = height - 1 - len(footer)
+    page = canvas.part(0, 2, height=command - 2)
+    above = canvas.part(0, 2, height=command - 1 - _command_rows(view))
     if view.page is not None:
-        _page(canvas.part(0, 2, height=page), view.page)
+        _page(page, view.page)
     elif view.help:
-        _help(canvas.part(0, 2, height=page), view)
+        _help(page, view)
     elif view.narration is not None:
         _demo(above, view, view.narration)
     else:
         sentences = 3 if height >= 24 else 2
         DRAWN[view.tab](above.part(0, 0, height=above.height - sentences), view)
         _sentences(above.part(0, above.height - sentences), view)
-    _command(canvas, height - footer - 1, view)
-    for y, line in enumerate(lines, start=height - footer):
+    _command(canvas, command, view)
+    for y, line in enumerate(footer, start=command + 1):
         canvas.fill(y, BAR)
         x = 1
         for action in line:
             x = _key(canvas, x, y, action, view)
+    return canvas
+
+
+def command_row(view: View, size: Size, theme: Theme) -> int:
+    """Return the row of the command line, where the application puts its input."""
+    return size[1] - 1 - len(_footer_lines(view, size[0], theme))
 
 
 def _demo(canvas: Canvas, view: View, step: Narration) -> None:
