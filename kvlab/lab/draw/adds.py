@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from collections import Counter
-from functools import reduce
+from collections.abc import Callable
+from functools import partial, reduce
 
 from rich.cells import cell_len
 
@@ -30,24 +31,18 @@ def adds(view: View, width: int) -> Line:
     if view.stage.nodes_max == 1 or not view.ready:
         return ()
     config = view.model.config
-    match view.stage.number:
-        case 2:
-            title, bits = f"CHOICE {config.choice}", _choice(view)
-        case 3:
-            title, bits = "SHARES", _shares(view)
-        case 4:
-            title, bits = f"COPIES N={config.n}", _copies(view)
-        case 5:
-            title, bits = f"QUORUM N={config.n} R={config.r} W={config.w}", _quorum(view)
-        case 6:
-            title, bits = "SIBLINGS", _siblings(view)
-        case 7:
-            title, bits = "GOSSIP", _gossip(view, width - len("GOSSIP  ") - 1)
-        case 8:
-            title, bits = "HINTS", _hints(view)
-        case _:
-            title, bits = "TREES", _trees(view)
-    return (Bit(title, ACCENT, bold=True), Bit("  "), *bits)
+    rows: dict[int, tuple[str, Callable[[View], Line]]] = {
+        2: (f"CHOICE {config.choice}", _choice),
+        3: ("SHARES", _shares),
+        4: (f"COPIES N={config.n}", _copies),
+        5: (f"QUORUM N={config.n} R={config.r} W={config.w}", _quorum),
+        6: ("SIBLINGS", _siblings),
+        7: ("GOSSIP", partial(_gossip, width=width - len("GOSSIP  ") - 1)),
+        8: ("HINTS", _hints),
+        9: ("TREES", _trees),
+    }
+    title, status = rows[view.stage.number]
+    return (Bit(title, ACCENT, bold=True), Bit("  "), *status(view))
 
 
 def _choice(view: View) -> Line:
