@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-
 from rich.cells import cell_len
 
 from kvlab.course.pieces import NOT_YET
@@ -107,27 +105,22 @@ def _fault(view: View, node: Node, room: int) -> str:
 
 def network(view: View) -> list[str]:
     """Return a line for the cut, and a line for each group of slow or lossy links."""
-    lines = []
-    if view.groups:
-        lines.append("CUT   " + " | ".join(" ".join(group) for group in view.groups))
-    by_node: dict[str, set[str]] = {}
+    lines = ["CUT   " + " | ".join(" ".join(group) for group in view.groups)] if view.groups else []
+    by_trouble: dict[str, list[set[NodeId]]] = {}
     for link in view.model.links.values():
         trouble = f"{link.delay_ms:g} ms" if link.delay_ms else ""
         trouble += f" +-{link.jitter_ms:g}" if link.jitter_ms else ""
         trouble += f" {link.loss:.0%} lost" if link.loss else ""
         trouble += f" {link.duplication:.0%} twice" if link.duplication else ""
-        by_node.setdefault(trouble.strip(), set()).add(f"{link.node} {link.to}")
-    for trouble, pairs in by_node.items():
-        lines.append(f"LINKS {_link_names(pairs)}: {trouble}")
-    return lines
+        by_trouble.setdefault(trouble.strip(), []).append({link.node, link.to})
+    return lines + [f"LINKS {_link_names(pairs)}: {trouble}" for trouble, pairs in by_trouble.items()]
 
 
-def _link_names(pairs: Iterable[str]) -> str:
+def _link_names(pairs: list[set[NodeId]]) -> str:
     """Name these links: "of n1" if all are n1's, or else the pairs."""
-    both = [set(pair.split()) for pair in pairs]
-    if common := set.intersection(*both):
+    if common := set.intersection(*pairs):
         return "of " + " and ".join(sorted(common))
-    unordered = sorted({"-".join(sorted(pair)) for pair in both})
+    unordered = sorted({"-".join(sorted(pair)) for pair in pairs})
     return " ".join(unordered[:4]) + (f" and {len(unordered) - 4} more" if len(unordered) > 4 else "")
 
 
