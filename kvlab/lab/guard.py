@@ -27,11 +27,7 @@ case $(stty -a </dev/tty) in *-isig*) stty "$before" </dev/tty ;; esac
 def guarded() -> Iterator[None]:
     """Restore the terminal, however this process ends."""
     guard = subprocess.Popen(["/bin/sh", "-c", _SCRIPT], stdin=subprocess.PIPE, stderr=subprocess.DEVNULL)
-    assert guard.stdin is not None
     try:
         yield
     finally:
-        with contextlib.suppress(BrokenPipeError):  # the guard was ended
-            guard.stdin.write(b"well\n")
-            guard.stdin.close()
-        guard.wait()
+        guard.communicate(b"well\n")  # no error if the guard was ended
