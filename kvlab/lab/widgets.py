@@ -24,24 +24,17 @@ class LabCanvas(Widget):
     def __init__(self) -> None:
         super().__init__()
         self._rows: list[Row] = []
-        self._strips: list[Strip] = []
 
     def show(self, rows: list[Row]) -> None:
         """Replace the rows on the screen, and redraw only those that changed."""
-        if len(rows) != len(self._rows):
-            self._rows, self._strips = rows, [Strip(row) for row in rows]
+        before, self._rows = self._rows, rows
+        if len(rows) != len(before):
             self.refresh()
-            return
-        changed = []
-        for y, row in enumerate(rows):
-            if row != self._rows[y]:
-                self._rows[y], self._strips[y] = row, Strip(row)
-                changed.append(Region(0, y, self.size.width, 1))
-        if changed:
-            self.refresh(*changed)
+        elif changed := [y for y, row in enumerate(rows) if row != before[y]]:
+            self.refresh(*(Region(0, y, self.size.width, 1) for y in changed))
 
     def render_line(self, y: int) -> Strip:
-        strip = self._strips[y] if y < len(self._strips) else Strip([])
+        strip = Strip(self._rows[y] if y < len(self._rows) else ())
         return strip.adjust_cell_length(self.size.width, PLAIN)
 
 
