@@ -40,24 +40,19 @@ class MessageRow(msgspec.Struct, frozen=True):
 
 def arrived(model: Model) -> tuple[MessageRow, ...]:
     """Return the last messages that have arrived, without heartbeats, newest first."""
-    return tuple(
-        _row(model, event, event.sender, event.node, event.at_ms) for event in reversed(model.arrived)
-    )
+    return tuple(_row(model, event, event.at_ms) for event in reversed(model.arrived))
 
 
 def lost(model: Model, dropped: Sequence[MessageDropped]) -> tuple[MessageRow, ...]:
     """Return the last of these messages, newest first."""
-    return tuple(
-        msgspec.structs.replace(_row(model, event, event.node, event.to, event.at_ms), lost=event.why)
-        for event in reversed(dropped)
-    )
+    return tuple(_row(model, event, event.at_ms) for event in reversed(dropped))
 
 
 def in_flight(model: Model, now_ms: float, known: Sequence[InFlight] | None) -> tuple[MessageRow, ...]:
     """Return the messages in flight, newest first, then the heartbeats. `known`: by the simulator."""
-    sent = flying(model, now_ms, 4 * ROWS_MAX)
-    rows = [_row(model, one, one.node, one.to, one.at_ms, one.key) for one, _ in sent]
-    if known is not None:
+    if known is None:
+        rows = [_row(model, sent, sent.at_ms) for sent, _ in flying(model, now_ms, 4 * ROWS_MAX)]
+    else:
         rows = _by_simulator(model, known)
     rows.sort(key=lambda row: -(row.at_ms or 0.0))
     beats = [row for row in rows if row.kind in HEARTBEATS]
@@ -81,22 +76,21 @@ def _by_simulator(model: Model, known: Sequence[InFlight]) -> list[MessageRow]:
     for one in known:
         if one.msg not in rows:
             sent = model.in_flight.get(one.msg)
-            row = _row(model, one, one.sender, one.to, sent.at_ms if sent is not None else None, one.key)
+            row = _row(model, one, sent.at_ms if sent is not None else None)
             rows[one.msg] = msgspec.structs.replace(row, due_ms=one.due_ms, copies=copies[one.msg])
     return list(rows.values())
 
 
 def _row(
-    model: Model,
-    message: Sent | Delivered | MessageDropped | InFlight,
-    sender: NodeId,
-    to: NodeId,
-    at_ms: float | None,
-    key: bytes | None = None,
+    model: Model, message: Sent | Delivered | MessageDropped | InFlight, at_ms: float | None
 ) -> MessageRow:
     """Name the operation, and take the key from it if the message has none."""
+    sender = message.sender if isinstance(message, Delivered | InFlight) else message.node
+    to = message.node if isinstance(message, Delivered) else message.to
+    key = message.key if isinstance(message, Sent | InFlight) else None
+    lost = message.why if isinstance(message, MessageDropped) else ""
     why = str(message.op)
     if (operation := model.operations.get(message.op)) is not None:
         why = f"{operation.kind} {why}".strip()
         key = key if key is not None else operation.key or None
-    return MessageRow(message.msg, sender, to, message.kind, key, why, at_ms)
+    return MessageRow(message.msg, sender, to, message.kind, key, why, at_ms, lost=lost)
