@@ -53,16 +53,14 @@ def scenes(scenario: Scenario) -> tuple[Scene, ...]:
     """Split a scenario into scenes. After a command, the next `say` or `predict` starts a new scene."""
     found = [Scene()]
     for lines in together(scenario.lines):
-        last, command = found[-1], lines[0].command
+        command = lines[0].command
+        if isinstance(command, Say | Predict) and (found[-1].groups or found[-1].question):
+            found.append(Scene())
+        last = found[-1]
         match command:
             case Say(text):
-                if last.groups or last.question:
-                    found.append(Scene((text,)))
-                else:
-                    found[-1] = msgspec.structs.replace(last, texts=(*last.texts, text))
+                found[-1] = msgspec.structs.replace(last, texts=(*last.texts, text))
             case Predict(question, answer):
-                if last.groups or last.question:
-                    found.append(last := Scene())
                 found[-1] = msgspec.structs.replace(last, question=question, answer=answer)
             case _:
                 found[-1] = msgspec.structs.replace(last, groups=(*last.groups, tuple(lines)))
