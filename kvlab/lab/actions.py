@@ -279,18 +279,17 @@ def footer(view: View) -> list[Action]:
         if view.moment.in_past:  # there, space is the next step of the demo
             keys[3:-3] = map(find, TIME[1:])
         return keys
-    own = [action for action in ACTIONS if action.in_footer and view.tab in action.tabs]
-    left_out = {"pause", "slow", "add", "remove"} if own else set()  # or two rows wouldn't be enough
-    others = [action for action in ACTIONS if action.in_footer and not action.tabs]
-    if view.moment.kind == "replay":
-        own = [action for action in own if action.line is None]
-        others = [find("slower"), find("faster"), *(action for action in others if action.line is None)]
+    replay, past = view.moment.kind == "replay", view.moment.in_past
+    offered = [action for action in ACTIONS if action.in_footer and not (replay and action.line)]
+    own = [action for action in offered if view.tab in action.tabs]
+    others = [action for action in offered if not action.tabs]
+    left_out = {"pause", "slow", "add", "remove"} if own or past else set()  # or two rows wouldn't be enough
+    if replay:
+        others = [find("slower"), find("faster"), *others]
         left_out.add("command")
-    elif view.moment.in_past:
-        left_out |= {"pause", "slow", "add", "remove"}
-    elif view.moment.kind == "live":  # n never works there, and space shows b
+    elif view.moment.kind == "live" and not past:  # n never works there, and space shows b
         left_out |= {"step", "step_back"}
-    time_keys = [find(name) for name in TIME] if view.moment.in_past else []
+    time_keys = [find(name) for name in TIME] if past else []
     rest = [action for action in others if action not in time_keys and action.name not in left_out]
     return [*time_keys, *own, *rest]
 
