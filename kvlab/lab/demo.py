@@ -154,22 +154,22 @@ class DemoApp(LabApp):
         presenter = self.presenter
         match name:
             case "next":
-                self._move(lambda: presenter.next(self._changes()))
+                self._go_on(again=presenter.next(self._changes()))
             case "skip":
-                self._move(presenter.skip)
+                presenter.skip()
+                self._go_on(again=False)
             case "quit":
                 self.say(END)
             case "back" | "retry":
-                self._move(lambda: presenter.go_to(presenter.on_screen - (name == "back")))
+                self._go_on(again=presenter.go_to(presenter.on_screen - (name == "back")))
             case "slow_motion" | "full_speed":
                 self._change_speed(slower=name == "slow_motion")
             case _:
                 super()._on_screen(name, view)
-        self._dirty = True
 
     def _act_on_node(self, action: actions.Action, view: View, name: NodeId) -> None:
         if action.name == "jump":
-            self._move(lambda: self.presenter.go_to(int(name) - 1, self._changes()))
+            self._go_on(again=self.presenter.go_to(int(name) - 1, self._changes()))
         else:
             super()._act_on_node(action, view, name)
 
@@ -177,10 +177,9 @@ class DemoApp(LabApp):
         """Name what you have changed since the last step."""
         return [] if self._checkpoint is None else self._checkpoint.changes()
 
-    def _move(self, move: Callable[[], object]) -> None:
-        """Move the presenter, and run the lines that are due then, on a new cluster if it needs one."""
+    def _go_on(self, *, again: bool) -> None:
+        """Run the lines that are due now that the presenter has moved, on a new cluster if it needs one."""
         self._pause_time(False)  # or a simulated cluster would stop
-        again = move()
         if again and self._talk is not None:
             self._talk.cancel()  # at once, or a line that ends right now would count as one of the new steps
         self._talk = self.begin(self._begin_again(self._talk) if again else self._present())
