@@ -7,7 +7,6 @@ there.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from pathlib import Path
 
 from kvlab.config import ClusterConfig
@@ -73,16 +72,14 @@ def _acted(step: Step) -> bool:
     return step.failure is None and not step.text.startswith("skipped")
 
 
-def _together(steps: list[Step]) -> Iterator[list[Step]]:
+def _together(steps: list[Step]) -> list[list[Step]]:
     """Group lines that overlap in time."""
-    group: list[Step] = []
+    groups: list[list[Step]] = []
     for step in steps:
-        if group and step.at_ms >= max(other.at_ms + other.took_ms for other in group):
-            yield group
-            group = []
-        group.append(step)
-    if group:
-        yield group
+        if not groups or all(other.at_ms + other.took_ms <= step.at_ms for other in groups[-1]):
+            groups.append([])
+        groups[-1].append(step)
+    return groups
 
 
 def _written(step: Step, after_ms: int | None) -> str:
