@@ -165,9 +165,7 @@ def grade_command(
 def _write_results(out: Path, gathered: Gathered, done: Sequence[Graded], same: Sequence[Alike]) -> list[str]:
     """Write what the instructor and the course system need. Returns what to do with each file."""
     yours, table = Yours(out), out / "table.csv"
-    yours.clear(table)
-    write_table(table, done, gathered.chapters, same)
-    yours.wrote(table)
+    write_table(table, done, gathered.chapters, same, yours)
     offer(out)
     texts = [(one.submission, one.report) for one in done if one.report is not None]
     said = [

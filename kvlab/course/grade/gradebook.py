@@ -8,9 +8,8 @@ Invariant: no file for a gradebook has an empty grade. Canvas and Moodle would d
 
 from __future__ import annotations
 
-import csv
 import re
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
 import msgspec
@@ -58,7 +57,7 @@ Scores = Mapping[Student, Mapping[int, float]]
 
 
 def write_table(
-    path: Path, done: Sequence[Graded], chapters: Sequence[Chapter], same: Sequence[Alike]
+    path: Path, done: Sequence[Graded], chapters: Sequence[Chapter], same: Sequence[Alike], yours: Yours
 ) -> None:
     """Write all scores for the instructor: a row for each student, and a column for each chapter. No file: an
     empty cell."""
@@ -75,7 +74,7 @@ def write_table(
         points = [_written(one.scores.get(chapter.number)) for chapter in chapters]
         name, number = mine.student.name, "".join(mine.student.ids[:1])
         rows.append([_safe(name), _safe(number), *points, _written(one.total), _safe(notes)])
-    _write(path, rows, "utf-8-sig")  # Excel needs the mark to read UTF-8
+    yours.write(path, rows, "utf-8-sig")  # Excel needs the mark to read UTF-8
 
 
 def write_grades(
@@ -92,8 +91,7 @@ def write_grades(
     scores = {one.submission.student: one.scores for one in done if not one.ungraded}
     if of.grade is not None:
         path = out / "moodle.csv"
-        _write(path, _worksheet(of, of.grade, scores, chapters))
-        yours.wrote(path)
+        yours.write(path, _worksheet(of, of.grade, scores, chapters))
         return (
             f"Moodle can import {path}: in the assignment, Upload grading worksheet. Do this before you send "
             "the reports, and download a new worksheet for each import. Moodle skips students that had a "
@@ -104,8 +102,7 @@ def write_grades(
         part = "" if len(group) == len(chapters) else f"-chapter-{group[0].number}"
         path = out / f"{of.system or 'grades'}{part}.csv"
         heads = [_head(of, chapter) for chapter in group]
-        _write(path, _table(of, scores, group, heads))
-        yours.wrote(path)
+        yours.write(path, _table(of, scores, group, heads))
         files[path] = heads
     return _import_it(files, of) if files else ""
 
@@ -129,11 +126,6 @@ def _without_gaps(scores: Scores, chapters: Sequence[Chapter]) -> list[Sequence[
     if all(chapter.number in found for chapter in graded for found in scores.values() if found):
         return [graded] if graded else []
     return [[chapter] for chapter in graded]
-
-
-def _write(path: Path, table: Iterable[Sequence[str]], encoding: str = "utf-8") -> None:
-    with path.open("w", encoding=encoding, newline="") as file:
-        csv.writer(file, lineterminator="\n").writerows(table)
 
 
 def _head(of: ClassList, chapter: Chapter) -> str:

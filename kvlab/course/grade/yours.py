@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import csv
 import hashlib
+from collections.abc import Iterable, Sequence
 from pathlib import Path
 
 import msgspec
@@ -30,8 +32,11 @@ class Yours:
             self.kept.append(f"You have changed {path.name}, so it's still there, as {backup}.")
         path.unlink(missing_ok=True)
 
-    def wrote(self, path: Path) -> None:
-        """Remember what a new result looks like."""
+    def write(self, path: Path, table: Iterable[Sequence[str]], encoding: str = "utf-8") -> None:
+        """Write a new result as a CSV file, and remember what it looks like."""
+        self.clear(path)
+        with path.open("w", encoding=encoding, newline="") as file:
+            csv.writer(file, lineterminator="\n").writerows(table)
         self._written[path.name] = _digest(path)
         self._path.write_bytes(msgspec.json.encode(self._written))
 
