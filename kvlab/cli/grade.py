@@ -255,33 +255,30 @@ def _summary(done: Sequence[Graded], chapters: Sequence[Chapter], same: Sequence
     missing = [one.name for one in mine if not one.pieces and not one.unrecognized]
     late = [one.name for one in mine if "late" in one.notes]
     notes = [f"{one.name}: {note}" for one in mine for note in one.notes if note != "late"]
-    for title, lines in {
-        "These need a person:": [f"{one.submission.name}: {why}" for one in done for why in one.faults],
-        "These pieces can't run, so they have no points:": [
-            f"{'; '.join(names)}, {why}" for why, names in stuck.items()
-        ],
-        "Look at these yourself (no student's report mentions them):": [*map(str, same), *notes],
-        f"Nothing from {len(missing)} of {len(done)}:": ["; ".join(missing)] if missing else [],
-        "Late:": ["; ".join(late)] if late else [],
-    }.items():
-        if lines:
-            say(f"\n{title}")
-        for line in lines:
-            click.echo(wrapped(line, "  ", "      "))
+    _section("These need a person:", [f"{one.submission.name}: {why}" for one in done for why in one.faults])
+    problems = [f"{'; '.join(names)}, {why}" for why, names in stuck.items()]
+    _section("These pieces can't run, so they have no points:", problems)
+    _section("Look at these yourself (no student's report mentions them):", [*map(str, same), *notes])
+    _section(f"Nothing from {len(missing)} of {len(done)}:", ["; ".join(missing)] if missing else [])
+    _section("Late:", ["; ".join(late)] if late else [])
 
 
 def _difficult(found: Iterable[Understood], page: Path) -> None:
     """Say what most students got wrong, and where the whole page is."""
-    if not any(one.missed for one in found):
+    lines = [
+        f"ch {one.chapter.number}, {missed.failed} of {one.handed_in}: {missed.rule}"
+        for one in found
+        for missed in one.missed[:MISSED_MAX]
+    ]
+    if not lines:
         return
-    say("\nWhat was difficult:")
-    for one in found:
-        for missed in one.missed[:MISSED_MAX]:
-            click.echo(
-                wrapped(
-                    f"ch {one.chapter.number}, {missed.failed} of {one.handed_in}: {missed.rule}",
-                    "  ",
-                    "      ",
-                )
-            )
+    _section("What was difficult:", lines)
     say(f"{page} has examples, and a question for your next lecture. It has no names, so you can project it.")
+
+
+def _section(title: str, lines: Sequence[str]) -> None:
+    """Print indented lines below a title. Without lines, print nothing."""
+    if lines:
+        say(f"\n{title}")
+    for line in lines:
+        click.echo(wrapped(line, "  ", "      "))
