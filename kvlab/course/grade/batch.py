@@ -55,7 +55,8 @@ class Graded(msgspec.Struct, frozen=True):
     def faults(self) -> list[str]:
         """Return everything that needs a person before this student's grade is complete."""
         failed = "no grade for chapter {}, because the grader failed: {}"
-        return [*self.submission.faults, *(failed.format(*one) for one in self.ungraded.items())]
+        handed_in = [*self.submission.unrecognized, *filter(None, [self.submission.unlisted])]
+        return [*handed_in, *(failed.format(*one) for one in self.ungraded.items())]
 
     @property
     def scores(self) -> dict[int, float]:

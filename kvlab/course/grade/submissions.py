@@ -77,11 +77,6 @@ class Submission(msgspec.Struct):
         found = [one for one in self.delivered if one.student.system == system]
         return max(found, key=lambda one: (one.attempt, one.upload), default=None)
 
-    @property
-    def faults(self) -> list[str]:
-        """Return everything that the instructor has to sort out."""
-        return [*self.unrecognized, *filter(None, [self.unlisted])]
-
     def nothing_for(self, chapters: Sequence[Chapter]) -> str:
         """Say that there's no piece of these chapters, and what there is instead."""
         if not self.files:
