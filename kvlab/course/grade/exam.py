@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import random
 import re
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from html import escape
 from pathlib import Path
 from string import Template
@@ -51,7 +51,6 @@ class Asked(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 class Question(msgspec.Struct, frozen=True):
     """A question with its numbers, and the answer of a run."""
 
-    chapter: int
     text: str
     choices: tuple[str, ...]
     right: int
@@ -63,10 +62,6 @@ class Question(msgspec.Struct, frozen=True):
 def templates(path: Path) -> list[Asked]:
     found: list[Asked] = read_toml(path, dict[str, list[Asked]])["question"]
     return found
-
-
-def questions(chapter: Chapter, seed: int) -> list[Question]:
-    return [question(chapter, asked, seed) for asked in templates(chapter.file("exam.toml"))]
 
 
 def question(chapter: Chapter, asked: Asked, seed: int) -> Question:
@@ -90,7 +85,7 @@ def fill(chapter: Chapter, asked: Asked, case: Mapping[str, str], cart: int) -> 
     proved = [f"expect {condition}" for condition in found.question.conditions[found.right[0]]]
     proof = "\n".join([cluster, commands, *proved])
     said = tuple(asked.shown.get(one) or _said(one) for one in found.question.choices)
-    return Question(chapter.number, " ".join(text.split()), said, found.right[0], asked.why, proof)
+    return Question(" ".join(text.split()), said, found.right[0], asked.why, proof)
 
 
 def _degrees(name: str) -> str:
@@ -108,28 +103,27 @@ def _said(choice: str) -> str:
 def write_exam(out: Path, chapters: Sequence[Chapter], seed: int) -> tuple[Path, Path]:
     """Write the paper for the students, and the key. Returns their paths."""
     out.mkdir(parents=True, exist_ok=True)
-    asked = [(chapter, questions(chapter, seed)) for chapter in chapters]
+    paper = [
+        '<p class="fill">Name <span></span> Number <span></span></p>',
+        "<p>Each question has one right answer.</p>",
+    ]
+    answers = [
+        "<p>A run in the simulator has answered each question. To see it, save its lines as a file, and ",
+        "type <code>kvlab run FILE --world sim</code>.</p>",
+    ]
+    for number, chapter in enumerate(chapters):
+        for page in (paper, answers):
+            page.append(f"<h2>{escape(chapter.title)}</h2>")
+        every = templates(chapter.file("exam.toml"))
+        for place, asked in enumerate(every, start=number * len(every) + 1):
+            one = question(chapter, asked, seed)
+            paper.append(f'<div class="question">{place}. {sentence(one.text)}{choices(one.choices)}</div>')
+            answers += [
+                f'<div class="question"><b>{place}. {chr(ord("A") + one.right)}: ',
+                f"{escape(one.choices[one.right])}</b><br>{sentence(one.text)}<br>{sentence(one.why)}",
+                f"<details><summary>The run</summary><pre>{escape(one.run)}</pre></details></div>",
+            ]
     exam, key = out / "exam.html", out / "key.html"
-    write_page(exam, "Exam", _paper(asked))
-    write_page(key, f"Key to the exam with seed {seed}", _key(asked))
+    write_page(exam, "Exam", paper)
+    write_page(key, f"Key to the exam with seed {seed}", answers)
     return exam, key
-
-
-def _paper(asked: Iterable[tuple[Chapter, Sequence[Question]]]) -> Iterator[str]:
-    yield '<p class="fill">Name <span></span> Number <span></span></p>'
-    yield "<p>Each question has one right answer.</p>"
-    for number, (chapter, every) in enumerate(asked):
-        yield f"<h2>{escape(chapter.title)}</h2>"
-        for place, one in enumerate(every, start=number * len(every) + 1):
-            yield f'<div class="question">{place}. {sentence(one.text)}{choices(one.choices)}</div>'
-
-
-def _key(asked: Iterable[tuple[Chapter, Sequence[Question]]]) -> Iterator[str]:
-    yield "<p>A run in the simulator has answered each question. To see it, save its lines as a file, and "
-    yield "type <code>kvlab run FILE --world sim</code>.</p>"
-    for number, (chapter, every) in enumerate(asked):
-        yield f"<h2>{escape(chapter.title)}</h2>"
-        for place, one in enumerate(every, start=number * len(every) + 1):
-            yield f'<div class="question"><b>{place}. {chr(ord("A") + one.right)}: '
-            yield f"{escape(one.choices[one.right])}</b><br>{sentence(one.text)}<br>{sentence(one.why)}"
-            yield f"<details><summary>The run</summary><pre>{escape(one.run)}</pre></details></div>"
