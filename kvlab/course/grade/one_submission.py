@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import html
 import sys
-from collections.abc import Sequence
 from pathlib import Path
 
 import msgspec
@@ -50,16 +49,11 @@ def grade(folder: Path, settings: Settings) -> list[Verdict]:
     return found
 
 
-def points(verdicts: Sequence[Verdict]) -> str:
-    most = sum(pieces.chapter(verdict.chapter).points for verdict in verdicts)
-    return f"{sum(verdict.score for verdict in verdicts)} of {most} points"
-
-
 def main(settings_file: str, folder: str, results: str) -> None:
     settings = msgspec.json.decode(Path(settings_file).read_bytes(), type=Settings)
     verdicts = grade(Path(folder), settings)
-    for verdict in verdicts:
-        print(*report(verdict), "", sep="\n")
+    text = "\n".join(line for verdict in verdicts for line in [*report(verdict), ""])
+    print(text)
     if any(verdict.ours for verdict in verdicts):
         sys.exit(
             "The grader failed, so there are no points. Please tell your teacher, and hand in again later."
@@ -67,10 +61,11 @@ def main(settings_file: str, folder: str, results: str) -> None:
     if settings.service == "gradescope":
         Path(results).write_text(reports.gradescope(verdicts), encoding="utf-8")
         return
-    text = html.escape("\n".join(line for verdict in verdicts for line in [*report(verdict), ""]))
+    most = sum(pieces.chapter(number).points for number in settings.chapters)
+    points = f"{sum(verdict.score for verdict in verdicts)} of {most} points"
     # The summary of a run is in Markdown, which keeps what's in <pre> as it is.
-    Path(results).write_text(f"## {points(verdicts)}\n\n<pre>\n{text}</pre>\n", encoding="utf-8")
-    print(f"::notice title=kvlab::{points(verdicts)}")  # GitHub shows this above the summary
+    Path(results).write_text(f"## {points}\n\n<pre>\n{html.escape(text)}</pre>\n", encoding="utf-8")
+    print(f"::notice title=kvlab::{points}")  # GitHub shows this above the summary
     sys.exit(0 if all(verdict.passed for verdict in verdicts) else 1)
 
 
