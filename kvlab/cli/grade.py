@@ -109,7 +109,11 @@ def grade_command(
     """
     numbers = tuple(dict.fromkeys(numbers))  # a chapter that is named twice counts once
     if autograder is not None:
-        _write_autograder(autograder, files, numbers, seed, out or Path())
+        if files:
+            raise UserError(f"--autograder doesn't grade submissions, so leave out {files[0]}")
+        if not numbers:
+            raise UserError("which chapter is the assignment about? Add `--chapter 1`, for example")
+        say(write_autograder(autograder, [pieces.chapter(number) for number in numbers], seed, out or Path()))
         return
     if out is None:  # each assignment has a folder of its own, so it keeps its table
         out = Path("reports", "-".join(map(str, ("chapter", *numbers)))) if numbers else Path("reports")
@@ -175,24 +179,6 @@ def _write_results(out: Path, gathered: Gathered, done: Sequence[Graded], same: 
         *pack(out, texts),
     ]
     return [*yours.kept, *filter(None, said)]
-
-
-def _write_autograder(
-    service: str, files: Sequence[Path], numbers: Sequence[int], seed: int, out: Path
-) -> None:
-    """Write an autograder, and say what to do with it. Raises UserError."""
-    if files:
-        raise UserError(f"--autograder doesn't grade submissions, so leave out {files[0]}")
-    if not numbers:
-        raise UserError("which chapter is the assignment about? Add `--chapter 1`, for example")
-    path = write_autograder(service, [pieces.chapter(number) for number in numbers], seed, out)
-    if service == "gradescope":
-        say(f'Upload {path} in the assignment\'s "Configure Autograder". Choose Ubuntu 22.04 there.')
-    else:
-        say(
-            f"{path} checks each push. Commit the folder {path.parents[1]} to the repository that your "
-            "students start from."
-        )
 
 
 @contextlib.contextmanager

@@ -74,8 +74,8 @@ jobs:
 """
 
 
-def write_autograder(service: str, chapters: Sequence[Chapter], seed: int, out: Path) -> Path:
-    """Write an autograder for these chapters into a folder. Returns the file to use. Raises UserError."""
+def write_autograder(service: str, chapters: Sequence[Chapter], seed: int, out: Path) -> str:
+    """Write an autograder for these chapters into a folder. Returns what to do with it. Raises UserError."""
     if service == "github" and seed != 1:
         raise UserError(
             "students can read the workflow in their repository, so your seed wouldn't be secret. Leave out "
@@ -85,7 +85,7 @@ def write_autograder(service: str, chapters: Sequence[Chapter], seed: int, out: 
     return _for_gradescope(settings, out) if service == "gradescope" else _for_github(settings, out)
 
 
-def _for_gradescope(settings: bytes, out: Path) -> Path:
+def _for_gradescope(settings: bytes, out: Path) -> str:
     out.mkdir(parents=True, exist_ok=True)
     path = out / "autograder.zip"
     with tempfile.TemporaryDirectory() as folder, zipfile.ZipFile(path, "w") as packed:
@@ -96,10 +96,10 @@ def _for_gradescope(settings: bytes, out: Path) -> Path:
             entry = zipfile.ZipInfo(name, (2000, 1, 1, 0, 0, 0))
             entry.external_attr = 0o755 << 16
             packed.writestr(entry, text)
-    return path
+    return f'Upload {path} in the assignment\'s "Configure Autograder". Choose Ubuntu 22.04 there.'
 
 
-def _for_github(settings: bytes, out: Path) -> Path:
+def _for_github(settings: bytes, out: Path) -> str:
     workflow = out / ".github" / "workflows" / "kvlab.yml"
     if workflow.exists() and "kvlab grade --autograder" not in workflow.read_text(encoding="utf-8"):
         raise UserError(
@@ -112,7 +112,10 @@ def _for_github(settings: bytes, out: Path) -> Path:
     (out / _PLACE / "settings.json").write_bytes(settings)
     workflow.parent.mkdir(parents=True, exist_ok=True)
     workflow.write_text(_WORKFLOW.format(place=_PLACE, wheel=wheel.name), encoding="utf-8")
-    return workflow
+    return (
+        f"{workflow} checks each push. Commit the folder {workflow.parents[1]} to the repository that your "
+        "students start from."
+    )
 
 
 _KIND = "Wheel-Version: 1.0\nGenerator: kvlab\nRoot-Is-Purelib: true\nTag: py3-none-any\n"
