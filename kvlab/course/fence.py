@@ -14,6 +14,7 @@ import ast
 import os
 import sys
 import threading
+import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -57,6 +58,7 @@ _READING = (
     "your piece can't read files or import your other ones. It gets all that it needs through its arguments"
 )
 _NETWORK = "your piece can't open connections. Reach other nodes through the objects that you were given"
+_SLEEP = "time.sleep stops the whole node. In a node, use `await self.env.sleep(ms)`"
 _REFUSED = {
     **dict.fromkeys(
         ("os.fork", "os.forkpty", "os.exec", "os.posix_spawn", "os.spawn", "os.system"), _PROCESS
@@ -80,15 +82,25 @@ _fenced = ""
 def around(path: Path) -> Iterator[None]:
     """Watch this file's code in a `with` block."""
     global _fenced
+    sleep = time.sleep
+
+    def refused(seconds: float, /) -> None:
+        """Raise an error if the reader's file calls time.sleep. No simulated time would pass."""
+        if (caller := sys._getframe(1)).f_code.co_filename == str(path):
+            raise PieceFailed(path, caller.f_lineno, _SLEEP)
+        sleep(seconds)
+
     if not _hooked:
         _hooked.append(True)
         sys.addaudithook(_audit)
     _fenced = str(path)
+    time.sleep = refused  # type: ignore[assignment]
     sys.dont_write_bytecode = True  # otherwise Python writes files, and we'd blame the piece
     try:
         yield
     finally:
         _fenced = ""
+        time.sleep = sleep
         sys.dont_write_bytecode = False
 
 
