@@ -89,23 +89,17 @@ def explained(chapter: Chapter, columns: int = WIDTH_MAX) -> Iterator[str]:
 
 def _table(table: Table, columns: int) -> Iterator[str]:
     rows = [[rounded(cell) for cell in row] for row in table.rows]
-    numbers = [max(len(row[i]) for row in rows) for i in range(len(table.columns))]
-    heads = _heads(table.columns, numbers, columns - 2)
-    widths = [max(number, *map(len, head)) for number, head in zip(numbers, heads, strict=True)]
+    names = table.columns
+    # Split the names of the columns into lines: as few as possible, but the table must fit.
+    for lines in range(1, 1 + max(len(name.split()) for name in names)):
+        cells = [*zip(*(_in_lines(name, lines) for name in names), strict=True), *rows]
+        widths = [max(map(len, column)) for column in zip(*cells, strict=True)]
+        if sum(2 + width for width in widths) <= columns:
+            break
     yield from wrapped(table.title, columns=columns).splitlines()
     yield ""
-    for row in [*zip(*heads, strict=True), *rows]:
+    for row in cells:
         yield "  " + "  ".join(f"{cell:>{width}}" for cell, width in zip(row, widths, strict=True)).rstrip()
-
-
-def _heads(names: Sequence[str], numbers: Sequence[int], columns: int) -> list[list[str]]:
-    """Split the names of the columns into lines: as few as possible, but the table must fit."""
-    for lines in range(1, 1 + max(len(name.split()) for name in names)):
-        heads = [_in_lines(name, lines) for name in names]
-        width = sum(max(n, *map(len, head)) + 2 for n, head in zip(numbers, heads, strict=True)) - 2
-        if width <= columns:
-            break
-    return heads
 
 
 def _in_lines(name: str, lines: int) -> list[str]:
