@@ -10,7 +10,6 @@ import termios
 import tty
 from collections.abc import Container, Iterator, Mapping, Sequence
 from pathlib import Path
-from stat import S_ISREG
 
 import click
 import msgspec
@@ -20,7 +19,7 @@ from kvlab.cli.say import say, show_lines
 from kvlab.course import pieces, workspace
 from kvlab.course.grading import PieceGone, check_piece
 from kvlab.course.page import WIDTH_MAX, short_path, width, wrapped
-from kvlab.course.pieces import Chapter
+from kvlab.course.pieces import Chapter, file_state
 from kvlab.course.terminal import Line, colored, next_steps, verdict_lines
 from kvlab.course.verdict import Outcome, Verdict
 from kvlab.errors import listed
@@ -110,7 +109,7 @@ def watch_command(chapter: int | None) -> None:
         """Check the piece. None: it was saved in the meantime, and many editors save in two steps."""
         version = mine.version(of)
         verdict = check_piece(of, piece, whole=False)
-        if _state(piece) != seen or mine.version(of) != version:
+        if file_state(piece) != seen or mine.version(of) != version:
             return None
         if not verdict.ours:
             mine.note_checked(of, version, verdict.passed)
@@ -128,7 +127,7 @@ def watch_command(chapter: int | None) -> None:
         with _keys() as keys:
             while True:
                 piece = mine.chapter_folder(of) / of.piece
-                seen = _state(piece)
+                seen = file_state(piece)
                 if seen is None:
                     say(
                         f"{short_path(piece)} isn't there. Put it back, or type `kvlab reset {of.number}` in "
@@ -147,7 +146,7 @@ def watch_command(chapter: int | None) -> None:
                         if key == "a":
                             click.echo(f"checking {of.piece} ...")
                             every = check_piece(of, piece)
-                            if _state(piece) == seen:
+                            if file_state(piece) == seen:
                                 show(msgspec.structs.replace(now, verdict=every), piece, whole=True)
                         else:
                             command = hint_command if key == "h" else solution_command
@@ -163,15 +162,6 @@ def watch_command(chapter: int | None) -> None:
                     of = pieces.chapter(now.next_chapter)
     except KeyboardInterrupt:
         return
-
-
-def _state(path: Path) -> object:
-    """Return a value that changes whenever the file is saved. None if there is no such file."""
-    with contextlib.suppress(OSError):
-        stat = path.stat()
-        if S_ISREG(stat.st_mode):
-            return stat.st_mtime_ns, stat.st_size
-    return None
 
 
 @contextlib.contextmanager
@@ -193,7 +183,7 @@ def _wait(path: Path, seen: object, keys: bool, known: Container[str]) -> str:
 
     A saved file comes first: a key that was pressed before it was meant for the old one.
     """
-    while _state(path) == seen:
+    while file_state(path) == seen:
         ready, _, _ = select.select([sys.stdin], [], [], LOOK_S)
         if ready:
             typed = sys.stdin.read(1) if keys else sys.stdin.readline().strip()[:1]
