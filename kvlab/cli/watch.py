@@ -121,7 +121,7 @@ def watch_command(chapter: int | None) -> None:
         rows = shutil.get_terminal_size().lines if sys.stdout.isatty() else None
         show_lines(now.screen(piece, whole=whole, columns=width(), rows=rows))
 
-    try:
+    with contextlib.suppress(KeyboardInterrupt):
         mine = workspace.find()
         of = workspace.chosen(mine, chapter)
         with _keys() as keys:
@@ -141,8 +141,7 @@ def watch_command(chapter: int | None) -> None:
                     if (now := stand(of, piece, seen)) is None:
                         continue
                     show(now, piece)
-                    key = _wait(piece, seen, keys, now.keys)
-                    while key in ("a", "h", "s"):
+                    while (key := _wait(piece, seen, keys, now.keys)) in ("a", "h", "s"):
                         if key == "a":
                             click.echo(f"checking {of.piece} ...")
                             every = check_piece(of, piece)
@@ -153,15 +152,12 @@ def watch_command(chapter: int | None) -> None:
                             command.main([str(of.number)], standalone_mode=False)
                             click.echo()
                             show_lines([now.keys_line])
-                        key = _wait(piece, seen, keys, now.keys)
                 except PieceGone:
                     continue  # some editors remove the file for a moment when they save it
                 if key == "q":
                     return
                 if key == "n" and now.next_chapter is not None:
                     of = pieces.chapter(now.next_chapter)
-    except KeyboardInterrupt:
-        return
 
 
 @contextlib.contextmanager
