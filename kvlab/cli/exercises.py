@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import shlex
 import sys
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
+from functools import partial
 from pathlib import Path
 
 import click
@@ -53,9 +54,8 @@ def predict_command(chapter: int, answers: str | None) -> None:
         if given is not None:
             click.echo(f"   : {given[question.number - 1] + 1}")
             return given[question.number - 1]
-        choices = len(question.choices)
-        number = click.prompt(f"   1 to {choices}, or q to quit", value_proc=_one_of(choices))
-        return int(number) - 1
+        prompt = f"   1 to {len(question.choices)}, or q to quit"
+        return int(click.prompt(prompt, value_proc=partial(_choice, question)))
 
     def tell(answered: Answered) -> None:
         click.echo(click.style(f"   {answered.sentence}", fg="green" if answered.correct else "red"))
@@ -74,15 +74,14 @@ def predict_command(chapter: int, answers: str | None) -> None:
     sys.exit(0 if correct == len(found) else 1)
 
 
-def _one_of(count: int) -> Callable[[str], int]:
-    def read(typed: str) -> int:
-        if typed.strip() == "q":
-            raise click.Abort
-        if not typed.strip().isdecimal() or not 1 <= int(typed) <= count:
-            raise click.UsageError(f"type the number of a choice, 1 to {count}, or q to quit, not {typed!r}")
-        return int(typed)
-
-    return read
+def _choice(question: Question, typed: str) -> int:
+    """Read the number of a choice. Returns the choice, counted from 0."""
+    count = len(question.choices)
+    if typed.strip() == "q":
+        raise click.Abort
+    if not typed.strip().isdecimal() or not 1 <= int(typed) <= count:
+        raise click.UsageError(f"type the number of a choice, 1 to {count}, or q to quit, not {typed!r}")
+    return int(typed) - 1
 
 
 def _choices(answers: str | None, asked: Sequence[Question]) -> list[int] | None:
@@ -92,7 +91,7 @@ def _choices(answers: str | None, asked: Sequence[Question]) -> list[int] | None
     words = answers.split(",")
     if len(words) != len(asked):
         raise UserError(f"expected {len(asked)} numbers with commas between them, not {answers!r}")
-    return [_one_of(len(question.choices))(word) - 1 for word, question in zip(words, asked, strict=True)]
+    return list(map(_choice, asked, words))
 
 
 # -- break ---------------------------------------------------------------------------------------
