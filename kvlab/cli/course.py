@@ -169,7 +169,7 @@ def progress_command(as_json: bool) -> None:
     if changed:
         again = listed([f"`kvlab check {number}`" for number in changed])
         say(f"\nYou have changed code that had passed. Check it again: {again}")
-    yours = [number for number in {*mine.begun(2), *mine.begun(max(known))} if (number, "build") in done]
+    yours = [number for number in mine.begun() if (number, "build") in done]
     click.echo(f"\nYour database: {len(yours)} of its {len(known)} parts are yours.\n")
     for line in _drawn(yours):
         click.echo(line)
