@@ -30,6 +30,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
+from contextlib import suppress
 from typing import Any, Generic, cast
 
 from kvlab.copies import C, Key
@@ -320,7 +321,7 @@ class Transfer(Asking, Generic[C]):
         change.promised = True
         members = {member.node for member in (*self.ring.members, *change.ring.members)}
         others = sorted(members - {self.env.me, change.driver, *change.dead})
-        try:
+        with suppress(OperationError):  # a member didn't answer, so `_guard` tries again
             rings = [(await self.insist(other, Promise(change.id))).ring for other in others]
             newest = max((self.ring, *rings), key=lambda ring: ring.epoch)
             for member in (*others, self.env.me):
@@ -328,14 +329,10 @@ class Transfer(Asking, Generic[C]):
                     await self.insist(member, Install(change.id, newest, settles=True))
                 else:
                     await self.insist(member, Abort(change.id))
-        except OperationError:
-            return  # a member didn't answer, so `_guard` tries again
 
     async def insist(self, peer: NodeId, request: Request[R]) -> R:
         """Ask until there is an answer, even if the request arrives twice. Raises PeerSilent after TRIES."""
         for _ in range(TRIES - 1):
-            try:
+            with suppress(PeerSilent):
                 return await self.env.ask(peer, request)
-            except PeerSilent:
-                continue
         return await self.env.ask(peer, request)
