@@ -231,17 +231,13 @@ class AntiEntropy:
     async def _swap(self, peer: NodeId, shared: KeyRange, keys: Sequence[Key]) -> None:
         """Exchange the copies of these keys, in chunks that are small enough for both sides."""
         while keys:
-            swapped = await self.env.ask(peer, Swap(shared, self._copies(keys)))
+            ours = ((key, self.store.peek(key, self.env.now_ms())) for key in keys)
+            swapped = await self.env.ask(peer, Swap(shared, tuple(chunk_of(ours, CHUNK_KEYS, CHUNK_BYTES))))
             for key, copy in swapped.copies:
                 self._merge(shared, key, copy)
             for key in swapped.took:
                 self.env.note(Repaired, key, peer, "anti-entropy")
             keys = keys[swapped.done :]
-
-    def _copies(self, keys: Sequence[Key]) -> tuple[tuple[Key, Siblings | None], ...]:
-        """Return our copies of the first of these keys."""
-        copies = ((key, self.store.peek(key, self.env.now_ms())) for key in keys)
-        return tuple(chunk_of(copies, CHUNK_KEYS, CHUNK_BYTES))
 
     def _merge(self, shared: KeyRange, key: Key, copy: Siblings) -> bool:
         """Merge this copy into ours. Return whether that changed ours."""
