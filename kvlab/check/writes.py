@@ -7,7 +7,7 @@ Deviation: we require one of the concurrent writes, not all of them as siblings.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 from kvlab.check.history import (
     Judgement,
@@ -107,18 +107,11 @@ def _name(write: Operation) -> str:
 
 def no_resurrection(history: Sequence[Operation]) -> Judgement:
     """Check that no read finds a value that was certainly deleted after all its writes. O(n²) per key."""
-    judged = [_stays_deleted(operations) for operations in by_key(history).values()]
-    return combined(judged, "no deleted value came back")
-
-
-def _stays_deleted(operations: Sequence[Operation]) -> Judgement:
-    """Judge one key."""
-    deletes = [op for op in operations if op.kind == "delete" and op.outcome is Outcome.OK]
-    deletes.sort(key=lambda delete: delete.start_ms)
-    took = [None if delete.replaces is None else covered(operations, delete) for delete in deletes]
-    for read in [op for op in operations if op.kind == "get" and op.outcome is Outcome.OK]:
-        for value in read.found:
-            writes = [op for op in operations if op.value == value and op.perhaps_done]
+    for operations in by_key(history).values():
+        deletes = [op for op in operations if op.kind == "delete" and op.outcome is Outcome.OK]
+        deletes.sort(key=lambda delete: delete.start_ms)
+        took = [None if delete.replaces is None else covered(operations, delete) for delete in deletes]
+        for read, value, writes in _found_values(operations):
             gone = [
                 delete
                 for delete, seen in zip(deletes, took, strict=True)
@@ -126,10 +119,18 @@ def _stays_deleted(operations: Sequence[Operation]) -> Judgement:
                 and (seen is None or value in seen)  # a context protects what its client hadn't seen
                 and all(write.before(delete) for write in writes)
             ]
-            if writes and gone:
+            if gone:
                 sentence = f"{in_words([value])} was deleted, but a read found it again"
                 return illegal(sentence, writes[-1], gone[-1], read)
-    return Judgement(Verdict.OK)
+    return Judgement(Verdict.OK, "no deleted value came back")
+
+
+def _found_values(operations: Sequence[Operation]) -> Iterator[tuple[Operation, bytes, list[Operation]]]:
+    """Yield each read, each value that it found, and the writes that may have left this value, if any did."""
+    for read in [op for op in operations if op.kind == "get" and op.outcome is Outcome.OK]:
+        for value in read.found:
+            if writes := [op for op in operations if op.value == value and op.perhaps_done]:
+                yield read, value, writes
 
 
 def failed_is_failed(history: Sequence[Operation]) -> Judgement:
@@ -150,10 +151,7 @@ def failed_is_failed(history: Sequence[Operation]) -> Judgement:
 def expired_is_gone(history: Sequence[Operation]) -> Judgement:
     """Check that no read finds a value after its time to live. O(n²) per key."""
     for operations in by_key(history).values():
-        for read in [op for op in operations if op.kind == "get" and op.outcome is Outcome.OK]:
-            for value in read.found:
-                writes = [op for op in operations if op.value == value and op.perhaps_done]
-                if writes and all(write.expires_ms <= read.start_ms for write in writes):
-                    sentence = f"{in_words([value])} has expired, but a read found it"
-                    return illegal(sentence, writes[-1], read)
+        for read, value, writes in _found_values(operations):
+            if all(write.expires_ms <= read.start_ms for write in writes):
+                return illegal(f"{in_words([value])} has expired, but a read found it", writes[-1], read)
     return Judgement(Verdict.OK, "no read found a value after its time to live")
