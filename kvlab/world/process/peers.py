@@ -10,6 +10,7 @@ from __future__ import annotations
 import asyncio
 import socket
 import sys
+from collections import defaultdict
 from collections.abc import Callable
 from random import Random
 
@@ -56,8 +57,7 @@ class Peers:
         self.address = int(opened.getsockname()[1])
         self._opened = opened
         self.links: dict[NodeId, Link] = {}
-        self._ports: dict[NodeId, int] = {}
-        self._lines: dict[NodeId, _Line] = {}
+        self._lines: defaultdict[NodeId, _Line] = defaultdict(_Line)
         self._callers: dict[FrameConnection, Hello] = {}
 
     async def listen(self, receive: Receive) -> None:
@@ -67,30 +67,25 @@ class Peers:
 
     def set_ports(self, ports: dict[NodeId, int]) -> None:
         """Set where the peers listen. Close connections to their old ports."""
-        for node in list(self._ports):
-            if node not in ports:
-                self._hang_up(node)
-                del self._ports[node]
+        for node in [node for node in self._lines if node not in ports]:
+            self._lines.pop(node).close()
         for node, port in ports.items():
             self.reach(node, port)
 
     def reach(self, peer: NodeId, address: int) -> None:
         """Set where this peer listens. Close a connection to its old port."""
-        if self._ports.get(peer) != address:
-            self._hang_up(peer)
-            self._ports[peer] = address
-
-    def _hang_up(self, peer: NodeId) -> None:
-        line = self._lines.pop(peer, None)
-        if line is not None:
+        line = self._lines[peer]
+        if line.port != address:
             line.close()
+            hello = Hello(self.token, self.node, self.generation, peer, self.address)
+            self._lines[peer] = _Line(address, msgspec.msgpack.encode(hello))
 
     # -- sending ---------------------------------------------------------------------------------
 
     def send(self, to: NodeId, data: bytes, dropped: Dropped) -> None:
         link = self.links.get(to)
         if link is None:
-            (self._lines.get(to) or self._new_line(to)).send(data, dropped)
+            self._lines[to].send(data, dropped)
             return
         delays = link.fate(self.random)
         if not delays:
@@ -103,12 +98,7 @@ class Peers:
         if link is not None and link.cut:
             dropped("partition")
         else:
-            (self._lines.get(to) or self._new_line(to)).send(data, dropped)
-
-    def _new_line(self, to: NodeId) -> _Line:
-        hello = msgspec.msgpack.encode(Hello(self.token, self.node, self.generation, to, self.address))
-        line = self._lines[to] = _Line(self._ports.get(to), hello)
-        return line
+            self._lines[to].send(data, dropped)
 
     # -- receiving -------------------------------------------------------------------------------
 
@@ -138,8 +128,8 @@ class Peers:
 class _Line:
     """The connection to one peer. It opens when there is something to send. A peer without a port is down."""
 
-    def __init__(self, port: int | None, hello: bytes) -> None:
-        self._port, self._hello = port, hello
+    def __init__(self, port: int | None = None, hello: bytes = b"") -> None:
+        self.port, self._hello = port, hello
         self._loop = asyncio.get_running_loop()
         self._connection: FrameConnection | None = None
         self._opening: asyncio.Task[None] | None = None
@@ -148,7 +138,7 @@ class _Line:
 
     def send(self, data: bytes, dropped: Dropped) -> None:
         if self._connection is None:
-            if self._port is None:
+            if self.port is None:
                 dropped("receiver down")
                 return
             if self._loop.time() < self._not_before:
@@ -156,7 +146,7 @@ class _Line:
                 return
             self._connection = FrameConnection(self._on_frame, self._on_lost)
             self._connection.send(self._hello)
-            self._opening = self._loop.create_task(self._open(self._connection, self._port))
+            self._opening = self._loop.create_task(self._open(self._connection, self.port))
         if not self._connection.send(data):
             dropped("buffer full")
         elif self._opening is not None:
