@@ -5,10 +5,13 @@ from __future__ import annotations
 from typing import cast
 
 from kvlab.world.process import resp_data
-from kvlab.world.process.resp_parser import Request
+from kvlab.world.process.resp_parser import REQUEST_BYTES_MAX, Request
 from kvlab.world.process.resp_replies import OK, Complaint, array, error
 from kvlab.world.process.resp_session import Session, Transaction
 from kvlab.world.process.resp_table import find
+
+WORD_BYTES = 64
+"""What a word takes in memory besides its own bytes, more or less."""
 
 
 async def multi(session: Session, args: Request) -> bytes:
@@ -23,10 +26,14 @@ async def queue(transaction: Transaction, request: Request) -> bytes:
     """Keep a command for EXEC. If one can't be carried out, EXEC refuses them all."""
     try:
         find(request)
-        transaction.add(request)
+        transaction.size_bytes += sum([len(word) + WORD_BYTES for word in request])
+        if transaction.size_bytes > REQUEST_BYTES_MAX:  # it may take as much memory as a request
+            transaction.requests.clear()
+            raise Complaint(f"ERR a transaction may take {REQUEST_BYTES_MAX} bytes. Nothing was done")
     except Complaint:
         transaction.broken = True
         raise
+    transaction.requests.append(request)
     return b"+QUEUED\r\n"
 
 
