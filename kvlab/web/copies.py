@@ -57,29 +57,23 @@ def begin() -> dict[str, Any]:
     }
 
 
-def _after_deaths(
-    copies: Sequence[NodeId], servers: Sequence[NodeId] | dict[NodeId, Member]
-) -> dict[str, str]:
+def _after_deaths(copies: Sequence[NodeId], servers: Sequence[NodeId]) -> dict[str, str]:
     """Return what to say for each one or two dead servers, by their names."""
-    said = {}
-    for count in (1, 2):
-        for down in combinations(servers, count):
-            left = sorted({node for node in copies if node not in down})
-            are = "is" if count == 1 else "are"
-            text = f"{listed(down)} {are} down. "
-            if not left:
-                twice = next(node for node in copies if copies.count(node) > 1)
-                text += (
-                    f"Ann's cart is lost: {twice} had two of the three copies. Now let the store place them."
-                )
-            elif count == 1:
-                text += (
-                    f"{listed(left)} still {'has' if len(left) == 1 else 'have'} Ann's cart. Kill one more."
-                )
-            elif len(set(copies)) == len(copies):
-                have = "has" if len(left) == 1 else "have"
-                text += f"{listed(left)} still {have} Ann's cart. It survives any two deaths."
-            else:
-                text += f"Ann's cart is still on {listed(left)}. Can you find two that lose it?"
-            said[" ".join(down)] = text
-    return said
+    return {
+        " ".join(down): f"{listed(down)} {verb} down. {_what_is_left(copies, down)}"
+        for count, verb in ((1, "is"), (2, "are"))
+        for down in combinations(servers, count)
+    }
+
+
+def _what_is_left(copies: Sequence[NodeId], down: Sequence[NodeId]) -> str:
+    left = sorted(set(copies) - set(down))
+    if not left:
+        twice = next(node for node in copies if copies.count(node) > 1)
+        return f"Ann's cart is lost: {twice} had two of the three copies. Now let the store place them."
+    kept = f"{listed(left)} still {'has' if len(left) == 1 else 'have'} Ann's cart."
+    if len(down) == 1:
+        return f"{kept} Kill one more."
+    if len(set(copies)) == len(copies):
+        return f"{kept} It survives any two deaths."
+    return f"Ann's cart is still on {listed(left)}. Can you find two that lose it?"
