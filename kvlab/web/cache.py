@@ -11,6 +11,8 @@ PRICES = {"milk": b"$1.29", "bread": b"$2.49", "eggs": b"$3.19", "butter": b"$2.
 ROOM = 3
 MEMORY_US, DATABASE_US = 0.17, 361.51
 """What chapters/01_hashmap/write_cost.py measured. The lesson calls the first one a second."""
+MISS_MINUTES = int(DATABASE_US / MEMORY_US / 60)
+"""How many minutes the database takes if memory takes a second."""
 LAST = 10
 """Reads that the hit rate is about."""
 
@@ -36,11 +38,11 @@ def begin() -> dict[str, Any]:
         "products": list(PRICES),
         "room": ROOM,
         "last": LAST,
-        "times": {"hit": "1 second", "miss": f"{_minutes()} minutes"},
+        "times": {"hit": "1 second", "miss": f"{MISS_MINUTES} minutes"},
         "seconds": {"hit": 1, "miss": round(DATABASE_US / MEMORY_US)},
         "reads": reads,
         "said": "Let's slow time down until memory takes one second. Then the database takes "
-        f"{_minutes()} minutes. Click a product.",
+        f"{MISS_MINUTES} minutes. Click a product.",
         "butter": "Plum sells butter now: four products, and room for three. Click them all in turn.",
         "rates": [_rate(hits) for hits in range(LAST + 1)],
     }
@@ -61,16 +63,11 @@ def _read(state: tuple[str, ...], product: str) -> dict[str, Any]:
     if found:
         said = f"{product.capitalize()} {are} in the cache. That took one second."
     else:
-        said = f"{product.capitalize()} {were} in the cache. The database took {_minutes()} minutes."
+        said = f"{product.capitalize()} {were} in the cache. The database took {MISS_MINUTES} minutes."
         if evicted:
             said += f" To make room, the cache forgot what was used longest ago: {evicted[0]}."
     then = " ".join(key.decode() for key in store.keys(len(state) + 1))
     return {"hit": found, "evicted": evicted[0] if evicted else "", "then": then, "said": said}
-
-
-def _minutes() -> int:
-    """Return how many minutes the database takes if memory takes a second."""
-    return int(DATABASE_US / MEMORY_US / 60)
 
 
 def _rate(hits: int) -> str:
