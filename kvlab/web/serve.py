@@ -21,8 +21,6 @@ PORT = 8000
 
 
 class Server(ThreadingHTTPServer):
-    daemon_threads = True
-
     def handle_error(self, request: Any, client_address: Any) -> None:
         """Report errors, except that a browser hung up: it does so whenever a reader leaves a page early."""
         if not isinstance(sys.exc_info()[1], ConnectionError):
