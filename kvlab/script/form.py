@@ -71,7 +71,7 @@ class Form(msgspec.Struct, frozen=True):
                 r.require(before)
             found[field] = kind.read(r)
         options = {before: (field, kind) for field, kind, before in parts[needed:]}
-        while options and (name := r.option(*options)):
+        for name in r.options(*options):
             field, kind = options[name]
             found[field] = kind.read(r)
         return cls(**found)

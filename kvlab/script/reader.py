@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import difflib
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from fractions import Fraction
 from types import MappingProxyType
 from typing import NoReturn
@@ -55,7 +55,6 @@ class Reader:
         self.at = 0
         self.end_of_line = words[-1].end if words else len(line)
         self.usage = ""
-        self.seen: set[str] = set()
         self._value_ends: int | None = None  # the place of the word after the last value
 
     def peek(self) -> Word | None:
@@ -100,36 +99,34 @@ class Reader:
         if word := self.peek():
             self.wrong("the end of the line", word)
 
-    def option(self, *names: str, earlier: Mapping[str, str] = MappingProxyType({})) -> str | None:
-        """Take the next option, or return None at the end of the line. Each option can appear once.
+    def options(self, *names: str, earlier: Mapping[str, str] = MappingProxyType({})) -> Iterator[str]:
+        """Take options up to the end of the line. Each can appear once, and the caller reads its value.
 
         If a name ends in `=`, the script has `name=value`. Then the value becomes the next word. `earlier`
         has old names, and what they are called now.
         """
-        word = self.peek()
-        if word is None:
-            return None
-        typed = "" if word.quoted and "=" not in word.text else word.text
-        if "=" in typed:
-            typed = typed[: typed.index("=") + 1]
-        name = earlier.get(typed, typed)
-        if name not in names:
-            listed = ", ".join(name + ("..." if name.endswith("=") else "") for name in names)
-            after_value = self.at == self._value_ends and "=" not in typed
-            advice = ". Put a value with spaces in quotes" if after_value else ""
-            self.wrong(f"one of {listed}, or the end of the line", word, names, advice)
-        if name in self.seen:
-            self.fail(f"`{name.rstrip('=')}` is here twice", word)
-        self.seen.add(name)
-        if name.endswith("="):
-            if word.end == word.start + len(typed):
-                self.fail(f"expected a value after `{typed}`", word)
-            self.words[self.at] = Word(
-                word.text[len(typed) :], min(word.start + len(typed), word.end), word.end, word.quoted
-            )
-        else:
-            self.at += 1
-        return name
+        seen: set[str] = set()
+        while names and (word := self.peek()):
+            typed = "" if word.quoted and "=" not in word.text else word.text
+            if "=" in typed:
+                typed = typed[: typed.index("=") + 1]
+            name = earlier.get(typed, typed)
+            if name not in names:
+                listed = ", ".join(name + ("..." if name.endswith("=") else "") for name in names)
+                after_value = self.at == self._value_ends and "=" not in typed
+                advice = ". Put a value with spaces in quotes" if after_value else ""
+                self.wrong(f"one of {listed}, or the end of the line", word, names, advice)
+            if name in seen:
+                self.fail(f"`{name.rstrip('=')}` is here twice", word)
+            seen.add(name)
+            if name.endswith("="):
+                start = word.start + len(typed)
+                if start == word.end:
+                    self.fail(f"expected a value after `{typed}`", word)
+                self.words[self.at] = Word(word.text[len(typed) :], start, word.end, word.quoted)
+            else:
+                self.at += 1
+            yield name
 
     # -- what a word can mean --------------------------------------------------------------------
 
