@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import signal
 import threading
 import time
 from typing import TextIO
@@ -23,6 +22,7 @@ from kvlab.lab.crash import crashed
 from kvlab.lab.driver import Driver
 from kvlab.lab.lines import do_line, explained, result_of
 from kvlab.lab.narrate import sentences
+from kvlab.lab.signals import ending_signals
 from kvlab.lab.snapshot import view_of
 from kvlab.script.commands import Cluster
 from kvlab.script.help import help_on
@@ -93,7 +93,7 @@ class Plain:
     async def run(self) -> None:
         """Run until the input ends, or a signal comes. Always end the nodes."""
         loop = asyncio.get_running_loop()
-        for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
+        for number in ending_signals():
             loop.add_signal_handler(number, self._stop.set)
         threading.Thread(target=self._read, args=(loop,), daemon=True).start()
         work = [asyncio.ensure_future(part) for part in (self.work(), self._tick(), self._stop.wait())]

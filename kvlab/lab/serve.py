@@ -12,7 +12,6 @@ import errno
 import os
 import re
 import shlex
-import signal
 import sys
 from collections.abc import Awaitable, Callable, Sequence
 from pathlib import Path
@@ -21,6 +20,7 @@ from aiohttp import web
 from textual_serve.server import Server
 
 from kvlab.errors import KvlabError
+from kvlab.lab.signals import ending_signals
 from kvlab.world.process.own_user import listen, own_name
 from kvlab.world.process.ports import owner
 
@@ -118,7 +118,7 @@ class LabServer(Server):
     async def run(self) -> None:
         """Serve until Ctrl-C or SIGTERM. Raises KvlabError if the port is taken."""
         stop = asyncio.Event()
-        for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+        for number in ending_signals():
             asyncio.get_running_loop().add_signal_handler(number, stop.set)
         runner = web.AppRunner(await self._make_app(), shutdown_timeout=SHUTDOWN_S)
         await runner.setup()

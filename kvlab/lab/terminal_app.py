@@ -21,6 +21,8 @@ from typing import Any, ClassVar, TypeVar
 from textual.app import App
 from textual.binding import Binding, BindingType
 
+from kvlab.lab.signals import ending_signals
+
 T = TypeVar("T")
 
 GRACE_S = 8.0
@@ -59,7 +61,8 @@ class TerminalApp(App[T]):
             by_force.start()
             loop.call_soon_threadsafe(self.exit)
 
-        for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
+        # A browser's tab outlives the terminal of `nohup kvlab serve`. A lab in that terminal can't.
+        for number in ending_signals() if self.is_web else (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
             signal.signal(number, leave)
         self.app_resume_signal.subscribe(self, lambda _: self.refresh(layout=True))
         if self.is_web:

@@ -4,6 +4,10 @@ from __future__ import annotations
 
 import asyncio
 import io
+import os
+import signal
+import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -15,6 +19,7 @@ from kvlab.messages import NodeId, OpId
 from kvlab.trace.events import Delivered, OpEnded, OpStarted, Sent, Stored
 from kvlab.trace.model import Model
 from kvlab.world.sim import SimWorld
+from tests.helpers.nohup import nohup
 from tests.lab.stories import KEY, births, config, put
 
 
@@ -142,3 +147,14 @@ def test_closed_output_ends_the_lab() -> None:
     plain = Plain(SimDriver(SimWorld(config())), io.StringIO("put k 1\n"), Deaf())
     asyncio.run(plain.run())
     assert isinstance(plain.output_error, BrokenPipeError)
+
+
+def test_a_lab_that_nohup_started_goes_on_after_a_hang_up(tmp_path):
+    command = [sys.executable, "-m", "kvlab", "lab", "1", "--plain", "--world", "sim"]
+    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}
+    environment = {**os.environ, "XDG_STATE_HOME": str(tmp_path)}
+    with nohup(), subprocess.Popen(command, env=environment, **pipes) as lab:
+        assert any("n1 is up" in line for line in lab.stdout)
+        lab.send_signal(signal.SIGHUP)
+        said, _ = lab.communicate("wait 100ms\nput k 1\n", timeout=30)
+    assert "k = 1 is in the memory of n1" in said

@@ -18,6 +18,7 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab.cli import main
+from tests.helpers.nohup import nohup
 from tests.helpers.stranger import needs_stranger, stranger
 
 ROOT = Path(__file__).parents[2]
@@ -103,6 +104,22 @@ def test_a_browser_tab_has_its_own_lab_and_ends_it(served: Served) -> None:
                 return running
 
     assert ended(asyncio.run(browse()))
+
+
+def test_a_server_that_nohup_started_and_its_tabs_go_on_after_a_hang_up(tmp_path):
+    async def browse(served):
+        address = f"{served.page}/ws"
+        async with aiohttp.ClientSession() as browser, browser.ws_connect(address, origin=served.page) as tab:
+            await sees(tab, "1/1 up")
+            for process in (served, *served.children(recursive=True)):  # as a shell does to its job
+                process.send_signal(signal.SIGHUP)
+            async with browser.ws_connect(address, origin=served.page) as another:
+                await sees(another, "1/1 up")
+            await tab.send_json(["stdin", "w"])
+            await sees(tab, "put cart:42 bread")
+
+    with nohup(), serving(tmp_path) as served:
+        asyncio.run(browse(served))
 
 
 @pytest.mark.parametrize("how", ["SIGTERM", "SIGKILL"])

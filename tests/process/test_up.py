@@ -17,6 +17,7 @@ import psutil
 import pytest
 import redis
 
+from tests.helpers.nohup import nohup
 from tests.helpers.worlds import next_ports
 from tests.process.up import ROOT, Up, eventually, runs
 
@@ -54,11 +55,8 @@ def test_a_signal_ends_the_cluster_properly(tmp_path: Path, stop: signal.Signals
 def test_cluster_that_nohup_started_goes_on_after_a_hang_up(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    before = signal.signal(signal.SIGHUP, signal.SIG_IGN)  # as `nohup` does: processes inherit it
-    try:
+    with nohup():
         cluster = up(tmp_path)
-    finally:
-        signal.signal(signal.SIGHUP, before)
     with cluster:
         cluster.ready()
         cluster.process.send_signal(signal.SIGHUP)
