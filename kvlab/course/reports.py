@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from xml.etree import ElementTree
 
 import msgspec
@@ -69,9 +69,10 @@ def _xml(text: str) -> str:
     return "".join(char if char in "\t\n\r" or ord(char) >= 32 else "?" for char in text)
 
 
-def gradescope(verdicts: Sequence[Verdict]) -> str:
+def gradescope(verdicts: Sequence[Verdict], by_hand: Mapping[int, float] = {}, why: str = "") -> str:
     """Format verdicts as Gradescope's results.json: one point per check, and fewer without the main idea.
 
+    `by_hand` has the points that a person gave, by chapter. They count instead, and `why` tells the student.
     Raises KvlabError if the checks have a bug. With zero points for it, Gradescope would show a grade.
     """
     tests: list[dict[str, object]] = []
@@ -80,10 +81,10 @@ def gradescope(verdicts: Sequence[Verdict]) -> str:
             raise KvlabError(
                 f"no points for chapter {verdict.chapter}, because the grader failed: {verdict.ours}"
             )
-        if why := problem(verdict):
+        if stuck := problem(verdict):
             most = chapter(verdict.chapter).points
             tests.append(
-                {"name": f"{verdict.chapter}: the file", "score": 0, "max_score": most, "output": why}
+                {"name": f"{verdict.chapter}: the file", "score": 0, "max_score": most, "output": stuck}
             )
         for check in verdict.checks:
             tests.append(
@@ -95,16 +96,16 @@ def gradescope(verdicts: Sequence[Verdict]) -> str:
                     "output": "" if check.passed else _text(verdict, check),
                 }
             )
-    fewer = [verdict for verdict in verdicts if verdict.score < verdict.count]
-    total: dict[str, object] = {}  # without it, Gradescope adds up the tests
-    if not tests:
-        total = {"score": 0, "output": "There is no file to check in this submission."}
-    elif fewer:
-        names = listed(f"chapter {verdict.chapter}" for verdict in fewer)
-        total = {
-            "score": sum(verdict.score for verdict in verdicts),
-            "output": f"The main idea of {names} is missing, so it gets less than half of the points.",
-        }
+    said = [why] if why else []
+    fewer = [one.chapter for one in verdicts if one.score < one.count and one.chapter not in by_hand]
+    if fewer:
+        names = listed(f"chapter {number}" for number in fewer)
+        said.append(f"The main idea of {names} is missing, so it gets less than half of the points.")
+    if not tests and not by_hand:
+        said.append("There is no file to check in this submission.")
+    score = sum(by_hand.values()) + sum(one.score for one in verdicts if one.chapter not in by_hand)
+    # Without a score, Gradescope adds up the tests.
+    total = {"score": score, "output": "\n".join(said)} if said or by_hand else {}
     results = {
         **total,
         "execution_time": round(sum(verdict.seconds for verdict in verdicts), 3),

@@ -572,6 +572,19 @@ def test_points_from_a_person_survive_the_next_run(grade: Any, tmp_path: Path) -
     )
 
 
+def test_points_from_a_person_are_in_the_results_for_gradescope_too(grade, tmp_path):
+    (tmp_path / "reports").mkdir()
+    (tmp_path / "reports" / "corrections.csv").write_text("ann doe,1,12,the server was down\n103,1,7.5,\n")
+    assert grade({"doeann_101_9001_store.py": "a = 1 #3"}, CANVAS).exit_code == 0
+    ann, bo = (
+        json.loads((tmp_path / "reports" / "feedback" / f"{name}.gradescope.json").read_text())
+        for name in ("Doe, Ann", "Roe, Bo")
+    )
+    assert (ann.get("score"), bo["score"]) == (12, 7.5)
+    assert ann["output"] == "Chapter 1: 12 points, corrected by hand: the server was down."
+    assert bo["output"] == "Chapter 1: 7.5 points, corrected by hand."
+
+
 @pytest.mark.parametrize(
     ("line", "said"),
     [

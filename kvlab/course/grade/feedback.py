@@ -32,7 +32,8 @@ def write_feedback(
     folder.mkdir(parents=True, exist_ok=True)
     by_hand = [f"Chapter {number}: {one.said}." for number, one in sorted(corrected.items())]
     text = "\n".join([*by_hand, *[""] * bool(by_hand), *_text(submission, verdicts)])
-    texts = text, reports.junit(verdicts), reports.gradescope(verdicts)
+    points = {number: one.points for number, one in corrected.items()}
+    texts = text, reports.junit(verdicts), reports.gradescope(verdicts, points, "\n".join(by_hand))
     for kind, text in zip(KINDS, texts, strict=True):
         (folder / f"{name}.{kind}").write_text(text, encoding="utf-8")
     return folder / f"{name}.{KINDS[0]}"
