@@ -132,7 +132,10 @@ def scenario_commands() -> Iterator[str]:
         for name, example in examples.items():
             yield from scenario_command(name, example)
     yield "## Conditions"
-    yield "These follow `expect` or `wait until`. In place of `=`, you can use `!=`, `<`, `<=`, `>` or `>=`."
+    yield (
+        "These follow `expect` or `wait until`. In place of `=`, you can use `!=`. "
+        "Before a number, you can also use `<`, `<=`, `>` or `>=`."
+    )
     yield defined((kind.usage(), kind.explained()) for kind in CONDITIONS.values())
 
 

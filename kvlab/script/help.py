@@ -36,7 +36,7 @@ def help_on(topic: str) -> Page:
     paragraphs = [_breakable(USAGE[topic]), EXPLAINED[topic]]
     conditions = "CONDITION" in USAGE[topic]
     if conditions:
-        paragraphs.append("CONDITION is one of these. In place of =, you can use != < <= > >=")
+        paragraphs.append("CONDITION is one of these. != can replace =. Before a number, so can < <= > >=")
         paragraphs += CONDITION_USAGE.values()
     if "NODE" in " ".join(paragraphs):
         paragraphs.append(NODE)

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
 from kvlab.script.conditions import CONDITION_USAGE
 from kvlab.script.help import EXPLAINED, help_on
-from kvlab.script.parse import ScriptError
+from kvlab.script.parse import ScriptError, parse_line
 
 
 def test_every_command_is_explained() -> None:
@@ -26,3 +28,16 @@ def test_command_with_a_node_says_how_to_name_nodes() -> None:
 def test_help_on_an_unknown_command_names_the_nearest() -> None:
     with pytest.raises(ScriptError, match="The nearest is `expect`"):
         help_on("assert")
+
+
+def test_help_offers_less_and_more_only_where_a_condition_takes_them():
+    said = " ".join(help_on("expect").paragraphs)
+    assert "!= can replace =. Before a number, so can < <= > >=" in said
+    for usage in CONDITION_USAGE.values():
+        words = {"KEY": "k", "NODE": "n1", "NODE|total": "n1", "=": "<"}
+        line = "expect " + " ".join(words.get(word, word) for word in re.sub(r"\[.*?]", "", usage).split())
+        if usage.split()[-1].isdigit():
+            assert str(parse_line(line)) == line
+        else:
+            with pytest.raises(ScriptError, match="`<` makes no sense here"):
+                parse_line(line)
