@@ -82,7 +82,7 @@ _fenced = ""
 def around(path: Path) -> Iterator[None]:
     """Watch this file's code in a `with` block."""
     global _fenced
-    sleep = time.sleep
+    sleep, no_bytecode = time.sleep, sys.dont_write_bytecode
 
     def refused(seconds: float, /) -> None:
         """Raise an error if the reader's file calls time.sleep. No simulated time would pass."""
@@ -100,8 +100,7 @@ def around(path: Path) -> Iterator[None]:
         yield
     finally:
         _fenced = ""
-        time.sleep = sleep
-        sys.dont_write_bytecode = False
+        time.sleep, sys.dont_write_bytecode = sleep, no_bytecode
 
 
 _hooked: list[bool] = []

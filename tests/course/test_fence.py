@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import subprocess
+import sys
 from pathlib import Path
 
 import psutil
@@ -229,3 +230,9 @@ def processes_with(name: str, value: str) -> list[psutil.Process]:
 def test_endless_output_neither_passes_nor_fills_the_disk(tmp_path: Path) -> None:
     text = "import sys\nwhile True:\n    sys.stderr.write('x' * 100_000)\n"
     assert "store.py, line " in judged(text, tmp_path)
+
+
+def test_a_python_that_must_not_write_bytecode_still_does_not_after_the_fence():
+    code = "import sys\nfrom kvlab.course import fence\nwith fence.around('x.py'): pass\n"
+    code += "print(sys.dont_write_bytecode)"
+    assert subprocess.check_output([sys.executable, "-B", "-c", code], text=True) == "True\n"
