@@ -159,17 +159,20 @@ def progress_command(as_json: bool) -> None:
         }
         click.echo(json.dumps({"folder": str(mine.folder), "chapters": exercises}))
         return
+    begun = mine.begun()
     width = max(len(of.title) for of in known.values())
     click.echo((" " * (width + 7) + "".join(f"{exercise:<10}" for exercise in EXERCISES)).rstrip())
     for number, of in known.items():
         cells = ["done" if (number, exercise) in done else "-" for exercise in EXERCISES]
         if number in changed:
             cells[EXERCISES.index("build")] = "changed"
+        elif number in begun and (number, "build") not in done:
+            cells[EXERCISES.index("build")] = "begun"
         click.echo(f"{number:>3}  {of.title:<{width}}  " + "".join(f"{cell:<10}" for cell in cells).rstrip())
     if changed:
         again = listed([f"`kvlab check {number}`" for number in changed])
         say(f"\nYou have changed code that had passed. Check it again: {again}")
-    yours = [number for number in mine.begun() if (number, "build") in done]
+    yours = [number for number in begun if (number, "build") in done]
     click.echo(f"\nYour database: {len(yours)} of its {len(known)} parts are yours.\n")
     for line in _drawn(yours):
         click.echo(line)

@@ -244,6 +244,13 @@ def test_progress_draws_the_store_and_marks_your_parts(mine: workspace.Workspace
     assert all(of.module in shown for of in pieces.chapters().values())
 
 
+def test_progress_tells_a_piece_that_is_begun_from_a_starter(mine):
+    mine.piece(STORE).write_text(STORE.starter.read_text() + "\nROOM = 3\n")
+    shown = kvlab("progress").output
+    assert re.search(r"1 +Hash map +begun +- ", shown)
+    assert shown.count("begun") == 1
+
+
 def test_piece_that_changed_since_it_passed_is_not_done_until_it_passes_again(
     mine: workspace.Workspace,
 ) -> None:
