@@ -1,6 +1,6 @@
 """Run the lab in a page: Textual in a worker of the browser, its terminal an xterm.js in the page.
 
-The worker sets `write`, calls `open_lab`, and hands over each key with `PageDriver.current.receive`.
+The worker sets `PageDriver.page`, calls `open_lab`, and passes each key with `PageDriver.current.receive`.
 """
 
 from __future__ import annotations
