@@ -41,6 +41,13 @@ class Table(msgspec.Struct, frozen=True, kw_only=True):
     """What follows from the numbers, in a sentence or two, and why theory and measurement differ."""
     second: Table | None = None
     """A second table to show after this one, without a plot. For example, the paper's own numbers."""
+    # The names of `note` and `second` in the first released version.
+    said: str = ""
+    beside: Table | None = None
+
+    def __post_init__(self) -> None:
+        msgspec.structs.force_setattr(self, "note", self.note or self.said)
+        msgspec.structs.force_setattr(self, "second", self.second or self.beside)
 
     def values(self, column: str) -> list[float]:
         at = self.columns.index(column)
