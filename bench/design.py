@@ -17,7 +17,7 @@ from kvlab.config import ClusterConfig
 from kvlab.own.declaring import declared
 from kvlab.own.examples import example
 from kvlab.script.parse import parse_line
-from kvlab.script.session import Session
+from kvlab.script.session import ScriptSession
 from kvlab.trace.events import AnyEvent, Sent
 from kvlab.world.process.supervisor import ProcessWorld
 from kvlab.world.sim import SimWorld
@@ -58,7 +58,7 @@ def _messages(config: ClusterConfig) -> float:
 
     async def write() -> None:
         async with world:
-            session = Session(world)
+            session = ScriptSession(world)
             for number in range(KEYS):
                 await session.do(parse_line(f"put key:{number} value via n1"))
             await world.sleep(1)

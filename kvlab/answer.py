@@ -8,7 +8,7 @@ import msgspec
 
 from kvlab.errors import KvlabError, OperationError, Outcome, UserError
 from kvlab.quoting import listed
-from kvlab.script.step import Failure
+from kvlab.script.step import StepFailure
 from kvlab.world.control import Result
 
 
@@ -73,7 +73,7 @@ class ExpectationFailed(AssertionError):
     """A check, an `expect` or a `wait until` didn't pass."""
 
     @classmethod
-    def of(cls, failure: Failure) -> ExpectationFailed:
+    def of(cls, failure: StepFailure) -> ExpectationFailed:
         where = f"line {failure.line}: " if failure.line else ""
         proof = "".join(f"\n    {operation}" for operation in failure.witness)
         return cls(f"{where}expected {failure.expected}, but found {failure.found}{proof}")

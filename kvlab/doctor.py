@@ -56,7 +56,7 @@ class Health(StrEnum):
 
 
 @dataclass(frozen=True)
-class Finding:
+class Diagnosis:
     """The result of one check in a sentence, and what to do about it."""
 
     check: str
@@ -65,22 +65,22 @@ class Finding:
     fix: str = ""
 
 
-def ok(check: str, says: str) -> Finding:
-    return Finding(check, Health.OK, says)
+def ok(check: str, says: str) -> Diagnosis:
+    return Diagnosis(check, Health.OK, says)
 
 
-def warning(check: str, says: str, fix: str) -> Finding:
-    return Finding(check, Health.WARNING, says, fix)
+def warning(check: str, says: str, fix: str) -> Diagnosis:
+    return Diagnosis(check, Health.WARNING, says, fix)
 
 
-def failed(check: str, says: str, fix: str) -> Finding:
-    return Finding(check, Health.FAILED, says, fix)
+def failed(check: str, says: str, fix: str) -> Diagnosis:
+    return Diagnosis(check, Health.FAILED, says, fix)
 
 
 # -- what is installed --------------------------------------------------------------------------
 
 
-def check_python(version: tuple[int, int] = sys.version_info[:2]) -> Finding:
+def check_python(version: tuple[int, int] = sys.version_info[:2]) -> Diagnosis:
     says = f"{version[0]}.{version[1]}, at {sys.executable}"
     if version < (3, 11):
         return failed("python", says, "use Python 3.11 or newer. With uv: `uv run --python 3.14 kvlab`")
@@ -90,7 +90,7 @@ def check_python(version: tuple[int, int] = sys.version_info[:2]) -> Finding:
     return ok("python", says)
 
 
-def check_optimized(built_with: str | None, folder: str = sys.base_prefix) -> Finding:
+def check_optimized(built_with: str | None, folder: str = sys.base_prefix) -> Diagnosis:
     """Check how Python was built. `built_with`: the options of its configure script, or None if unknown.
 
     Linux distributions optimize the Python in /usr in their own way. Debian's options don't show it.
@@ -119,7 +119,7 @@ def installed_version(name: str) -> str | None:
 
 def check_dependencies(
     requirements: Sequence[str], version_of: Callable[[str], str | None] = installed_version
-) -> Iterator[Finding]:
+) -> Iterator[Diagnosis]:
     """Check each package. If only uvloop is missing, that's a warning: nodes run without it, but slower."""
     if not requirements:
         says = "kvlab isn't installed, so we can't check the packages that it needs"
@@ -139,7 +139,7 @@ def check_dependencies(
             yield failed(name, problem, fix)
 
 
-def check_redis_cli(which: Callable[[str], str | None] = shutil.which) -> Finding:
+def check_redis_cli(which: Callable[[str], str | None] = shutil.which) -> Diagnosis:
     if path := which("redis-cli"):
         return ok("redis-cli", path)
     fix = "Debian, Ubuntu: `sudo apt-get install redis-tools`. macOS: `brew install redis`"
@@ -149,7 +149,7 @@ def check_redis_cli(which: Callable[[str], str | None] = shutil.which) -> Findin
 # -- what this machine allows -------------------------------------------------------------------
 
 
-def check_loopback() -> Finding:
+def check_loopback() -> Diagnosis:
     """Open a connection on 127.0.0.1 and send a byte, as the nodes do."""
     try:
         with (
@@ -166,13 +166,13 @@ def check_loopback() -> Finding:
     return ok("loopback", "connections to 127.0.0.1 work")
 
 
-def check_other_users(refused: bool) -> Finding:
+def check_other_users(refused: bool) -> Diagnosis:
     """Say whether other users of this machine can use a cluster. `refused`: the kernel says who connects."""
     says = "could use your clusters. Do you share this machine? Then start them with --password"
     return ok("other users", "can't use your clusters, unless they know the --password" if refused else says)
 
 
-def check_child() -> Iterator[Finding]:
+def check_child() -> Iterator[Diagnosis]:
     """Start a child process, and pause and resume another one, as the lab does with nodes."""
     if not hasattr(signal, "SIGSTOP"):
         yield failed("pause", "this system has no SIGSTOP", "use Linux or macOS. On Windows, use WSL")
@@ -213,14 +213,14 @@ def open_files_limit() -> int | None:
     return None if soft == resource.RLIM_INFINITY else soft
 
 
-def check_open_files(limit: int | None) -> Finding:
+def check_open_files(limit: int | None) -> Diagnosis:
     if limit is None or limit >= FILES_COMFORTABLE:
         return ok("open files", "no limit" if limit is None else f"a process can open {limit}")
     says = f"a process can open only {limit}, and a node needs one for each peer and each client"
     return (warning if limit >= FILES_MIN else failed)("open files", says, "run: ulimit -n 1024")
 
 
-def with_psutil(name: str, check: Callable[[], Finding]) -> Finding:
+def with_psutil(name: str, check: Callable[[], Diagnosis]) -> Diagnosis:
     """Run a check that imports psutil. It may be missing, or too old for this Python."""
     try:
         return check()
@@ -234,7 +234,7 @@ def available_memory_mb() -> int:
     return int(psutil.virtual_memory().available) // 1_000_000
 
 
-def check_memory(available_mb: int) -> Finding:
+def check_memory(available_mb: int) -> Diagnosis:
     says = f"{available_mb} MB free. Five nodes and the lab need about 300"
     fix = "close other programs, or start fewer nodes: `kvlab lab 4 --nodes 3`"
     if available_mb >= MEMORY_COMFORTABLE_MB:
@@ -253,7 +253,7 @@ def port_is_free(port: int) -> bool:
     return True
 
 
-def check_ports(first: int = FIRST_PORT, count: int = NODES_MAX) -> Finding:
+def check_ports(first: int = FIRST_PORT, count: int = NODES_MAX) -> Diagnosis:
     """Check the ports that the lessons use."""
     what = f"{first} to {first + count - 1}"
     try:
@@ -270,7 +270,7 @@ def check_ports(first: int = FIRST_PORT, count: int = NODES_MAX) -> Finding:
 # -- the terminal -------------------------------------------------------------------------------
 
 
-def check_terminal(is_terminal: bool, columns: int, lines: int) -> Finding:
+def check_terminal(is_terminal: bool, columns: int, lines: int) -> Diagnosis:
     if not is_terminal:
         return ok("terminal", "the output doesn't go to a terminal. Only the lab needs one")
     size, fix = f"{columns}x{lines}", "make the window 80x24 or larger"
@@ -281,7 +281,7 @@ def check_terminal(is_terminal: bool, columns: int, lines: int) -> Finding:
     return warning("terminal", f"{size} is too small for the lab, which needs 60x20", fix)
 
 
-def check_colors(is_terminal: bool, env: Mapping[str, str]) -> Finding:
+def check_colors(is_terminal: bool, env: Mapping[str, str]) -> Diagnosis:
     if env.get("NO_COLOR"):
         return ok("colors", "off, because NO_COLOR is set")
     if not is_terminal:
@@ -296,7 +296,7 @@ def check_colors(is_terminal: bool, env: Mapping[str, str]) -> Finding:
     return warning("colors", f"TERM is {term}, so there may be only 16", "run: export TERM=xterm-256color")
 
 
-def check_utf8(encoding: str) -> Finding:
+def check_utf8(encoding: str) -> Diagnosis:
     if encoding.lower().replace("-", "") == "utf8":
         return ok("utf-8", "all characters can be printed")
     says = f"the output is {encoding}, so the lab can't draw its lines"
@@ -331,7 +331,7 @@ def is_orphan(process: psutil.Process) -> bool:
     return not command or "python" not in Path(command[0]).name.lower()
 
 
-def check_leftovers() -> Finding:
+def check_leftovers() -> Diagnosis:
     """Find nodes without a cluster. A node should end with the program that started it, even after
     SIGKILL."""
     nodes = node_processes()
@@ -345,7 +345,7 @@ def check_leftovers() -> Finding:
     return ok("leftovers", "none")
 
 
-def check_logs() -> Finding:
+def check_logs() -> Diagnosis:
     """Find logs of clusters that are gone. They stay after a SIGKILL, or if a node died by itself."""
     folders = left_behind()
     if not folders:
@@ -372,7 +372,7 @@ def clean() -> Iterator[str]:
 # -- all of it ----------------------------------------------------------------------------------
 
 
-def examine() -> Iterator[Finding]:
+def examine() -> Iterator[Diagnosis]:
     """Run all checks, in the order in which you would fix things."""
     is_terminal = sys.stdout.isatty()
     size = shutil.get_terminal_size()
@@ -393,7 +393,7 @@ def examine() -> Iterator[Finding]:
     yield check_redis_cli()
 
 
-def verdict(findings: Iterable[Finding]) -> Health:
+def verdict(findings: Iterable[Diagnosis]) -> Health:
     """Return the worst verdict."""
     order = list(Health)
     return max((finding.verdict for finding in findings), key=order.index, default=Health.OK)
@@ -409,7 +409,7 @@ SUMMARIES = {
 }
 
 
-def print_findings(findings: Iterable[Finding]) -> None:
+def print_findings(findings: Iterable[Diagnosis]) -> None:
     for finding in findings:
         said = wrapped(finding.says, f"{finding.verdict:7}  {finding.check:13}  ")
         mark = len(finding.verdict)

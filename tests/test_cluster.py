@@ -14,7 +14,7 @@ import pytest
 
 import kvlab
 from kvlab.script import commands
-from kvlab.script.session import Session
+from kvlab.script.session import ScriptSession
 from kvlab.world.sim import SimWorld
 
 ROOT = Path(__file__).parents[1]
@@ -63,7 +63,7 @@ def test_each_call_becomes_its_line_of_a_scenario(lines, monkeypatch):
         return lambda session, command, *more: ran.append(str(command)) or method(session, command, *more)
 
     for name in ("do", "operate"):
-        monkeypatch.setattr(Session, name, noting(getattr(Session, name)))
+        monkeypatch.setattr(ScriptSession, name, noting(getattr(ScriptSession, name)))
     with kvlab.Cluster(stage=6, nodes=4, durable=True) as cluster:
         CALLS[lines](cluster)
     assert "; ".join(ran) == lines
@@ -74,7 +74,7 @@ def test_the_settings_become_the_first_line(monkeypatch):
     monkeypatch.setattr(SimWorld, "start", lambda world: configs.append(world.config) or start(world))
     kvlab.Cluster(5, nodes=3, timeout=timedelta(seconds=2), durable=True, read_repair=False).close()
     line = "cluster stage=5 nodes=3 r=2 w=2 timeout=2s durable=on read-repair=off"
-    assert str(commands.Cluster.of(configs[0])) == line
+    assert str(commands.StartCluster.of(configs[0])) == line
 
 
 def test_run_says_what_became_of_each_line():

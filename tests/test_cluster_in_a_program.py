@@ -20,7 +20,7 @@ import pytest
 import kvlab
 from kvlab import errors
 from kvlab.own.files import PieceFailed
-from kvlab.script.session import Session
+from kvlab.script.session import ScriptSession
 from kvlab.stages.s07_gossip import GossipNode
 
 ROOT = Path(__file__).parents[1]
@@ -73,7 +73,7 @@ def ctrl_c():
 def test_ctrl_c_ends_a_wait_at_once_and_the_next_lines_never_run(lines, before):
     with kvlab.Cluster(stage=4, nodes=3) as cluster:
         cluster.put("offer", "eggs", ttl="1m")
-        before(Session, "do", ctrl_c)
+        before(ScriptSession, "do", ctrl_c)
         with pytest.raises(KeyboardInterrupt):
             cluster.run(lines)
         assert cluster.get("offer").value == "eggs"
@@ -83,7 +83,7 @@ def test_ctrl_c_ends_a_wait_at_once_and_the_next_lines_never_run(lines, before):
 
 def test_ctrl_c_ends_a_wait_on_real_processes_too(before):
     with kvlab.Cluster(stage=1, world="process") as cluster:
-        before(Session, "do", ctrl_c)
+        before(ScriptSession, "do", ctrl_c)
         with pytest.raises(KeyboardInterrupt):
             cluster.run("wait 10m\nkill n1")
         assert cluster.put("cart", "milk").ok
@@ -101,7 +101,7 @@ def test_ctrl_c_inside_a_node_lets_the_write_end_and_the_checks_know_it(before):
 
 def test_ctrl_c_never_leaves_a_node_half_removed(before):
     with kvlab.Cluster(stage=4) as cluster:
-        before(Session, "do", ctrl_c)
+        before(ScriptSession, "do", ctrl_c)
         with pytest.raises(KeyboardInterrupt):
             cluster.remove("n5")
         assert cluster.nodes == ["n1", "n2", "n3", "n4"]
@@ -116,7 +116,7 @@ def test_the_error_of_a_line_that_ctrl_c_gave_up_is_not_logged(monkeypatch, capl
         raise kvlab.UserError("no node leads")
 
     with kvlab.Cluster(stage=1, world="process") as cluster:
-        monkeypatch.setattr(Session, "do", failing_late)
+        monkeypatch.setattr(ScriptSession, "do", failing_late)
         with pytest.raises(KeyboardInterrupt):
             cluster.kill("n1")
         given_up.set()
@@ -125,7 +125,9 @@ def test_the_error_of_a_line_that_ctrl_c_gave_up_is_not_logged(monkeypatch, capl
     assert not caplog.records
 
 
-@pytest.mark.parametrize("place", [(GossipNode, "put"), (Session, "do")], ids=["in a node", "in a line"])
+@pytest.mark.parametrize(
+    "place", [(GossipNode, "put"), (ScriptSession, "do")], ids=["in a node", "in a line"]
+)
 def test_a_simulation_that_a_second_ctrl_c_broke_off_refuses_to_go_on(place, before):
     with kvlab.Cluster(stage=7, nodes=3) as cluster:
         before(*place, lambda: (ctrl_c(), ctrl_c()))
@@ -139,7 +141,7 @@ def test_a_programs_own_handler_of_ctrl_c_stays_in_charge(before):
     heard = []
     signal.signal(signal.SIGINT, lambda *_: heard.append("ctrl-c"))
     with kvlab.Cluster(stage=1) as cluster:
-        before(Session, "do", ctrl_c)
+        before(ScriptSession, "do", ctrl_c)
         assert cluster.run("wait 1s") == ["wait 1s: done"]
     signal.signal(signal.SIGINT, signal.default_int_handler)
     assert heard == ["ctrl-c"]
@@ -167,7 +169,7 @@ def test_threads_take_turns(world):
 def test_closing_ends_the_call_that_another_thread_waits_for(before):
     waits = threading.Event()
     with ThreadPoolExecutor() as threads, kvlab.Cluster(stage=1, world="process") as cluster:
-        before(Session, "do", waits.set)
+        before(ScriptSession, "do", waits.set)
         waiting = threads.submit(cluster.wait, "10m")
         waits.wait()
     with pytest.raises(kvlab.UserError, match="closed"):
@@ -210,7 +212,7 @@ def test_a_fork_has_its_own_copy_of_a_simulation():
 def test_a_fork_refuses_a_simulation_that_another_thread_was_running(before):
     inside, forked = threading.Event(), threading.Event()
     with kvlab.Cluster(stage=1) as cluster, ThreadPoolExecutor() as threads:
-        before(Session, "do", lambda: (inside.set(), forked.wait()))
+        before(ScriptSession, "do", lambda: (inside.set(), forked.wait()))
         threads.submit(cluster.wait, "1s")
         inside.wait()
         try:

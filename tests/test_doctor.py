@@ -16,7 +16,7 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab import doctor
-from kvlab.doctor import Finding, Health
+from kvlab.doctor import Diagnosis, Health
 from tests.process.up import Up
 
 # -- versions -----------------------------------------------------------------------------------
@@ -39,7 +39,7 @@ def test_missing_uvloop_is_only_a_warning() -> None:
     assert finding.verdict is Health.WARNING
     assert "slower" in finding.says
     (finding,) = doctor.check_dependencies([requirement], versions(uvloop="0.23.0"))
-    assert finding == Finding("uvloop", Health.OK, "0.23.0")
+    assert finding == Diagnosis("uvloop", Health.OK, "0.23.0")
 
 
 def test_clone_without_an_installation_is_a_warning() -> None:
@@ -238,7 +238,7 @@ def logs(folder: Path, *names: str) -> Path:
 
 
 def test_logs_of_a_dead_cluster_are_removed_only_if_you_ask(temporary: Path) -> None:
-    assert doctor.check_logs() == Finding("old logs", Health.OK, "none")
+    assert doctor.check_logs() == Diagnosis("old logs", Health.OK, "none")
     left = logs(temporary / f"kvlab-{dead_pid()}-a1_b")
     finding = doctor.check_logs()
     assert finding.verdict is Health.WARNING
@@ -296,9 +296,9 @@ def test_doctor_finds_the_logs_of_a_killed_cluster(temporary: Path) -> None:
 
 
 def test_exit_code_is_0_with_warnings_and_1_with_a_failure(monkeypatch: pytest.MonkeyPatch) -> None:
-    fine = Finding("python", Health.OK, "3.12")
-    missing = Finding("redis-cli", Health.WARNING, "not there", "install it")
-    broken = Finding("loopback", Health.FAILED, "down", "bring it up")
+    fine = Diagnosis("python", Health.OK, "3.12")
+    missing = Diagnosis("redis-cli", Health.WARNING, "not there", "install it")
+    broken = Diagnosis("loopback", Health.FAILED, "down", "bring it up")
     runner = CliRunner()
 
     monkeypatch.setattr(doctor, "examine", lambda: iter([fine, missing]))

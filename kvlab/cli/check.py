@@ -18,7 +18,7 @@ from kvlab.course.chapters import Chapter
 from kvlab.course.exercises import Exercise, ProjectExercise, exercise, scenario_in
 from kvlab.course.released import checks_named
 from kvlab.course.runner.grader_process import Report, check_piece, ignore
-from kvlab.course.verdict import Check, Verdict
+from kvlab.course.verdict import Check, PieceVerdict
 from kvlab.course.verdict_text import Line, list_line, next_steps, verdict_lines
 from kvlab.errors import KvlabError, UserError
 from kvlab.wrapping import short_path, width, with_command
@@ -124,7 +124,7 @@ def check_command(
     sys.exit(2 if unsaved else 0 if verdict.passed else 1)
 
 
-def saved_failure(of: Exercise, verdict: Verdict, folder: Path) -> str:
+def saved_failure(of: Exercise, verdict: PieceVerdict, folder: Path) -> str:
     """Save the run of the first failure, and return the command that plays it. "" if there is none."""
     first = verdict.first
     if first is None or first.failure is None or not (text := first.failure.scenario):
@@ -159,12 +159,12 @@ def showing_progress(of: Exercise, only: Sequence[str] = ()) -> Iterator[Report]
 
 
 def _debug(
-    of: Chapter, path: Path, seed: int, only: Sequence[str], lines_of: Callable[[Verdict], list[Line]]
+    of: Chapter, path: Path, seed: int, only: Sequence[str], lines_of: Callable[[PieceVerdict], list[Line]]
 ) -> bool:
     """Show the verdict, and let the reader step through their code. Return whether all checks passed."""
     from kvlab.course.runner.debugging import Quit, debug  # slow to import
 
-    def show(verdict: Verdict) -> None:
+    def show(verdict: PieceVerdict) -> None:
         show_lines(lines_of(verdict))
         say(
             "\nNow with the debugger. `p NAME` prints a value, `n` runs the next line, `s` steps into a "

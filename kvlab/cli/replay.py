@@ -49,13 +49,13 @@ def replay_command(file: Path, plain: bool, ascii_only: bool, no_animation: bool
 def _tell(recording: Recording) -> None:
     from kvlab.lab.drivers.replay import checked
     from kvlab.lab.plain import Narrator
-    from kvlab.script.commands import Cluster
+    from kvlab.script.commands import StartCluster
     from kvlab.trace.model import Model
 
     config = checked(recording)
     narrator, model = Narrator(everything=True), Model(config)
     try:
-        print(f"The cluster: {Cluster.of(config)}")
+        print(f"The cluster: {StartCluster.of(config)}")
         for event in recording:
             model.apply(event)
             for sentence in narrator.take(model, event):

@@ -19,7 +19,7 @@ from kvlab.cli.say import no_piece, say, show_lines
 from kvlab.course import pieces, workspace
 from kvlab.course.exercises import LETTER, Exercise, ProjectExercise
 from kvlab.course.runner.watcher import LOOK_S, PieceWatcher
-from kvlab.course.verdict import Outcome, Verdict
+from kvlab.course.verdict import CheckOutcome, PieceVerdict
 from kvlab.course.verdict_text import Line, colored, next_steps, verdict_lines
 from kvlab.errors import listed
 from kvlab.wrapping import WIDTH_MAX, short_path, width, with_command, wrapped
@@ -29,7 +29,7 @@ class Progress(msgspec.Struct, frozen=True):
     """How far the reader is in an exercise."""
 
     chapter: Exercise
-    verdict: Verdict
+    verdict: PieceVerdict
     next_chapter: int | None
     """The next chapter whose piece doesn't pass yet."""
     done: Sequence[int] = ()
@@ -40,7 +40,9 @@ class Progress(msgspec.Struct, frozen=True):
     @property
     def untouched(self) -> bool:
         """Return whether the reader hasn't written anything yet."""
-        return {check.outcome for check in self.verdict.checks} - {Outcome.NOT_TRIED} == {Outcome.TO_DO}
+        return {check.outcome for check in self.verdict.checks} - {CheckOutcome.NOT_TRIED} == {
+            CheckOutcome.TO_DO
+        }
 
     @property
     def is_project(self) -> bool:

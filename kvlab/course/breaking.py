@@ -20,11 +20,11 @@ from kvlab.course.verdict_text import Line, colored
 from kvlab.errors import Outcome, UserError
 from kvlab.fuzz.report import drawn, narrowed
 from kvlab.promises import SIBLINGS
-from kvlab.script.commands import At, Cluster, kind_of
+from kvlab.script.commands import At, StartCluster, kind_of
 from kvlab.script.judging import judge
 from kvlab.script.parse import Problem, Scenario, ScriptError, parse_line
 from kvlab.script.run import Report, config_of, run_scenario
-from kvlab.script.session import Session
+from kvlab.script.session import ScriptSession
 from kvlab.settings import SETTINGS
 from kvlab.trace.events import AnyEvent
 from kvlab.world.sim import SimWorld
@@ -63,7 +63,7 @@ def objections(chapter: Chapter, scenario: Scenario) -> Iterator[str]:
         return
     if breaks.cluster:
         asked = parse_line(f"cluster stage={chapter.number} {breaks.cluster}")
-        assert isinstance(asked, Cluster)
+        assert isinstance(asked, StartCluster)
         has = SimWorld(config_of(scenario)).config  # with what the stage fills in
         for setting in SETTINGS:
             must, got = asked.given.get(setting.field), getattr(has, setting.field)
@@ -97,7 +97,7 @@ def try_to_break(chapter: Chapter, scenario: Scenario) -> Broken:
             judgement = _proven_by_a_read(breaks, report.history)
             if judgement is None:
                 _require_a_node(world, scenario, report)
-                session = Session(world)
+                session = ScriptSession(world)
                 session.history = list(report.history)
                 for line in ("wait 1ms",) if breaks.by_reading else SETTLING:
                     await session.do(parse_line(line))

@@ -14,7 +14,7 @@ import msgspec
 
 from kvlab.course.chapters import Chapter, ExerciseHint, chapter, chapters
 from kvlab.course.projects.project import Project, find, projects
-from kvlab.course.verdict import Failure, Key, Verdict
+from kvlab.course.verdict import Failure, Key, PieceVerdict
 from kvlab.errors import UserError, listed
 from kvlab.quoting import quoted
 
@@ -156,6 +156,6 @@ def scenario_in(folder: Path, scenario: str, piece: Path) -> str:
     return re.sub(r'(?m)^cluster stage=("(?:[^"\\]|\\.)*"|\S+)', lambda _: stage, scenario, count=1)
 
 
-def unchecked(of: Exercise, piece: str | Path, seed: int, problem: Failure | None = None) -> Verdict:
+def unchecked(of: Exercise, piece: str | Path, seed: int, problem: Failure | None = None) -> PieceVerdict:
     """Return the verdict of a piece before any check has run."""
-    return Verdict(of.key, of.title, str(piece), seed, (), problem, points=of.points)
+    return PieceVerdict(of.key, of.title, str(piece), seed, (), problem, points=of.points)

@@ -16,12 +16,12 @@ from collections.abc import AsyncIterator, Callable, Iterator, Sequence
 import msgspec
 
 from kvlab.errors import KvlabError
-from kvlab.script.commands import Cluster, Expect, Predict
+from kvlab.script.commands import Expect, Predict, StartCluster
 from kvlab.script.conditions import Condition
 from kvlab.script.finding import find
 from kvlab.script.parse import Line, Scenario, ScriptError, parse_line
 from kvlab.script.run import config_of, play, together
-from kvlab.script.session import Session
+from kvlab.script.session import ScriptSession
 from kvlab.world.sim import SimWorld
 
 COUNT = 5
@@ -101,7 +101,7 @@ def parts(scenario: Scenario) -> Iterator[tuple[Question | None, list[Line]]]:
         if isinstance(line.command, Predict):
             yield asked, lines
             asked, lines = question(asked.number + 1 if asked else 1, line.command), []
-        elif not isinstance(line.command, Cluster):
+        elif not isinstance(line.command, StartCluster):
             lines.append(line)
     yield asked, lines
 
@@ -127,7 +127,7 @@ def ask_all(
     heard: list[str] = []
 
     async def main() -> list[Answered]:
-        session = Session(world, heard.append)
+        session = ScriptSession(world, heard.append)
         answers = []
         async with world:
             for asked, lines in parts(scenario):
@@ -146,7 +146,7 @@ def ask_all(
     return world.run(main())
 
 
-async def right_choices(session: Session, asked: Question) -> AsyncIterator[int]:
+async def right_choices(session: ScriptSession, asked: Question) -> AsyncIterator[int]:
     """Yield the choices that are true of the cluster now, counted from 0."""
     last = session.last
     for i, conditions in enumerate(asked.conditions):

@@ -9,17 +9,17 @@ from xml.etree import ElementTree
 import msgspec
 
 from kvlab.course.exercises import label
-from kvlab.course.verdict import Check, Key, Outcome, Verdict
+from kvlab.course.verdict import Check, CheckOutcome, Key, PieceVerdict
 from kvlab.course.verdict_text import failure_lines, paste_line
 from kvlab.errors import KvlabError, listed
 
 
-def as_json(verdict: Verdict) -> str:
+def as_json(verdict: PieceVerdict) -> str:
     results = {"passed": verdict.passed, "score": verdict.score, **msgspec.to_builtins(verdict)}
     return json.dumps(results)
 
 
-def _text(verdict: Verdict, check: Check) -> str:
+def _text(verdict: PieceVerdict, check: Check) -> str:
     if check.failure is None:
         return str(check.outcome)
     again = f"kvlab check {verdict.chapter}" if verdict.seed == 1 else ""
@@ -27,7 +27,7 @@ def _text(verdict: Verdict, check: Check) -> str:
     return "\n".join(line for line, _ in lines)
 
 
-def problem(verdict: Verdict) -> str:
+def problem(verdict: PieceVerdict) -> str:
     """Say why no check could run, or return ""."""
     if verdict.broken:
         return f"the check has a bug: {verdict.broken}"
@@ -36,12 +36,12 @@ def problem(verdict: Verdict) -> str:
     return f"{verdict.problem.place}: {verdict.problem.got}" if verdict.problem is not None else ""
 
 
-def junit(verdicts: Sequence[Verdict]) -> str:
+def junit(verdicts: Sequence[PieceVerdict]) -> str:
     """Format verdicts as JUnit XML: a suite per chapter, a case per check."""
     suites = ElementTree.Element("testsuites")
     for verdict in verdicts:
         why = problem(verdict)
-        skipped = sum(check.outcome is Outcome.NOT_TRIED for check in verdict.checks)
+        skipped = sum(check.outcome is CheckOutcome.NOT_TRIED for check in verdict.checks)
         suite = ElementTree.SubElement(
             suites,
             "testsuite",
@@ -57,7 +57,7 @@ def junit(verdicts: Sequence[Verdict]) -> str:
             ElementTree.SubElement(case, "error", message=_xml(why.splitlines()[0]))
         for check in verdict.checks:
             case = ElementTree.SubElement(suite, "testcase", name=check.name, time=f"{check.seconds:.3f}")
-            if check.outcome is Outcome.NOT_TRIED:
+            if check.outcome is CheckOutcome.NOT_TRIED:
                 ElementTree.SubElement(case, "skipped")
             elif not check.passed:
                 failure = ElementTree.SubElement(case, "failure", message=_xml(check.rule))
@@ -72,7 +72,7 @@ def _xml(text: str) -> str:
     return "".join(char if char in "\t\n\r" or ord(char) >= 32 else "?" for char in text)
 
 
-def gradescope(verdicts: Sequence[Verdict], by_hand: Mapping[Key, float] = {}, why: str = "") -> str:
+def gradescope(verdicts: Sequence[PieceVerdict], by_hand: Mapping[Key, float] = {}, why: str = "") -> str:
     """Format verdicts as Gradescope's results.json: one point per check, and fewer without the main idea.
 
     `by_hand` has the points that a person gave, by chapter. They count instead, and `why` tells the student.

@@ -10,7 +10,7 @@ Key = int | str
 """What stands for an exercise in commands and files: the number of a chapter, or the name of a project."""
 
 
-class Outcome(StrEnum):
+class CheckOutcome(StrEnum):
     PASSED = "passed"
     FAILED = "failed"
     TO_DO = "to do"  # the reader has not written it yet
@@ -79,7 +79,7 @@ class Check(msgspec.Struct, frozen=True):
     name: str
     rule: str
     """The rule that the piece must follow, in a sentence."""
-    outcome: Outcome
+    outcome: CheckOutcome
     seconds: float = 0.0
     failure: Failure | None = None
     isolated: bool = False
@@ -87,14 +87,14 @@ class Check(msgspec.Struct, frozen=True):
 
     @property
     def passed(self) -> bool:
-        return self.outcome is Outcome.PASSED
+        return self.outcome is CheckOutcome.PASSED
 
     @property
     def found_mistake(self) -> bool:
-        return self.outcome not in (Outcome.PASSED, Outcome.TO_DO)
+        return self.outcome not in (CheckOutcome.PASSED, CheckOutcome.TO_DO)
 
 
-class Verdict(msgspec.Struct, frozen=True):
+class PieceVerdict(msgspec.Struct, frozen=True):
     """The result of one piece."""
 
     chapter: Key
@@ -143,7 +143,9 @@ class Verdict(msgspec.Struct, frozen=True):
     @property
     def stopped_early(self) -> bool:
         """Return whether a project's checks ended at the first failure. Then its points aren't known."""
-        return isinstance(self.chapter, str) and any(one.outcome is Outcome.NOT_TRIED for one in self.checks)
+        return isinstance(self.chapter, str) and any(
+            one.outcome is CheckOutcome.NOT_TRIED for one in self.checks
+        )
 
     @property
     def is_grade(self) -> bool:
@@ -153,7 +155,7 @@ class Verdict(msgspec.Struct, frozen=True):
     @property
     def ours(self) -> str:
         """Return the bug of ours that the checks ran into, or "". With one, this verdict isn't a grade."""
-        bugs = [check.failure for check in self.checks if check.outcome is Outcome.OURS]
+        bugs = [check.failure for check in self.checks if check.outcome is CheckOutcome.OURS]
         return self.broken or next((f"{bug.why}: {bug.got}" for bug in bugs if bug is not None), "")
 
     @property
@@ -161,7 +163,7 @@ class Verdict(msgspec.Struct, frozen=True):
         """Return the checks that explain their failure. First those with a mistake, then those not written
         yet."""
         said = [check for check in self.checks if check.failure is not None]
-        return sorted(said, key=lambda check: check.outcome is Outcome.TO_DO)
+        return sorted(said, key=lambda check: check.outcome is CheckOutcome.TO_DO)
 
     @property
     def first(self) -> Check | None:

@@ -15,12 +15,12 @@ from msgspec.structs import replace
 
 from kvlab.course.chapters import Part, chapter
 from kvlab.course.exercises import Exercise, ProjectExercise, label
-from kvlab.course.verdict import Check, Failure, Key, Outcome, TrailKind, Verdict
+from kvlab.course.verdict import Check, CheckOutcome, Failure, Key, PieceVerdict, TrailKind
 from kvlab.fuzz.report import narrowed
 from kvlab.wrapping import WIDTH_MAX, sentences, with_command, wrapped
 
-MARKS = {Outcome.PASSED: "ok", Outcome.TO_DO: "..", Outcome.NOT_TRIED: "--"}
-COLORS = {Outcome.PASSED: "green", Outcome.TO_DO: "yellow", Outcome.NOT_TRIED: "bright_black"}
+MARKS = {CheckOutcome.PASSED: "ok", CheckOutcome.TO_DO: "..", CheckOutcome.NOT_TRIED: "--"}
+COLORS = {CheckOutcome.PASSED: "green", CheckOutcome.TO_DO: "yellow", CheckOutcome.NOT_TRIED: "bright_black"}
 
 HEADINGS = {
     TrailKind.CALLS: "the shortest way to see it",
@@ -50,7 +50,7 @@ def colored(text: str, color: str = "") -> list[Line]:
 
 
 def verdict_lines(
-    verdict: Verdict,
+    verdict: PieceVerdict,
     again: str,
     *,
     whole: bool = False,
@@ -91,13 +91,13 @@ def verdict_lines(
     return lines
 
 
-def _notes(verdict: Verdict, explained: int, whole: bool, folded: bool, columns: int) -> Iterator[Line]:
+def _notes(verdict: PieceVerdict, explained: int, whole: bool, folded: bool, columns: int) -> Iterator[Line]:
     if whole and (others := len(verdict.failures) - explained):
         yield f"For the same reasons, {others} more {'fails' if others == 1 else 'fail'}.", ""
     if (
         not folded
         and not verdict.stopped_early
-        and Outcome.NOT_TRIED in {one.outcome for one in verdict.checks}
+        and CheckOutcome.NOT_TRIED in {one.outcome for one in verdict.checks}
     ):
         yield "Your code never returned, so the checks marked -- weren't tried.", ""
     if not folded and any(check.isolated for check in verdict.checks):
@@ -116,7 +116,7 @@ def _notes(verdict: Verdict, explained: int, whole: bool, folded: bool, columns:
         yield f"{missing} Start with: {verdict.missed_idea[0].rule}", ""
 
 
-def last_part_that_works(verdict: Verdict) -> Part | None:
+def last_part_that_works(verdict: PieceVerdict) -> Part | None:
     """Return the last part that passes, with all before it. While any check finds a mistake, none is known to
     work: the checks of a later part also run the code of the earlier ones."""
     if any(check.found_mistake for check in verdict.checks):
@@ -125,7 +125,7 @@ def last_part_that_works(verdict: Verdict) -> Part | None:
     return done[-1][0] if done else None
 
 
-def _in_parts(verdict: Verdict) -> list[tuple[Part | None, list[Check]]]:
+def _in_parts(verdict: PieceVerdict) -> list[tuple[Part | None, list[Check]]]:
     """Divide the checks into the parts of the chapter. Without parts, or if all pass, they stay together."""
     parts = chapter(verdict.chapter).parts if isinstance(verdict.chapter, int) else ()
     checks = list(verdict.checks)
@@ -136,11 +136,16 @@ def _in_parts(verdict: Verdict) -> list[tuple[Part | None, list[Check]]]:
     return [(part, checks[begin:end]) for part, begin, end in zip(parts, ends, ends[1:], strict=False)]
 
 
-def _list(verdict: Verdict, whole: bool, columns: int) -> Iterator[Line]:
+def _list(verdict: PieceVerdict, whole: bool, columns: int) -> Iterator[Line]:
     """List the checks. A part that's done, or not begun, takes one line, unless you want the `whole` list."""
     for part, checks in _in_parts(verdict):
         outcomes = {check.outcome for check in checks}
-        if part and not whole and len(outcomes) == 1 and outcomes <= {Outcome.PASSED, Outcome.TO_DO}:
+        if (
+            part
+            and not whole
+            and len(outcomes) == 1
+            and outcomes <= {CheckOutcome.PASSED, CheckOutcome.TO_DO}
+        ):
             mark, color = MARKS[checks[0].outcome], COLORS[checks[0].outcome]
             yield f"  {mark}  {part.title}: {len(checks)} checks", color
             continue
@@ -162,11 +167,11 @@ def _different(failures: Sequence[Check]) -> list[Check]:
     for check in failures:
         assert check.failure is not None
         raised = (check.failure.line, check.failure.got) if check.failure.line else check.name
-        found.setdefault(Outcome.TO_DO if check.outcome is Outcome.TO_DO else raised, check)
+        found.setdefault(CheckOutcome.TO_DO if check.outcome is CheckOutcome.TO_DO else raised, check)
     return list(found.values())
 
 
-def summary(verdict: Verdict) -> str:
+def summary(verdict: PieceVerdict) -> str:
     """Say how many checks pass."""
     if verdict.stopped_early:
         return f"check {verdict.count + 1} of {len(verdict.checks)} is next ({verdict.seconds:.1f} s)"
@@ -208,7 +213,7 @@ def failure_lines(
     found = check.failure
     assert found is not None
     yield from colored(wrapped(check.rule, columns=columns), "bold")
-    if check.outcome is Outcome.TO_DO:
+    if check.outcome is CheckOutcome.TO_DO:
         place = f" ({found.place})" if found.line else ""
         yield from colored(wrapped(f"{found.got}{place}. Start here.", "  ", columns=columns), "yellow")
         return

@@ -8,8 +8,8 @@ from kvlab import stages
 from kvlab.core.raft import majority
 from kvlab.facts.requests import CONFIRMS, FINDS, PASSES_ON, answers_to, requests_of
 from kvlab.messages import NodeId
-from kvlab.trace.model import Model, Node
-from kvlab.trace.operation import Operation
+from kvlab.trace.model import Model, TracedNode
+from kvlab.trace.operation import TracedOperation
 
 
 class Count(msgspec.Struct, frozen=True):
@@ -22,7 +22,7 @@ class Count(msgspec.Struct, frozen=True):
     what: str  # confirmed, answered, voted or logged it
 
 
-def answers_needed(model: Model, op: Operation | None = None) -> int | None:
+def answers_needed(model: Model, op: TracedOperation | None = None) -> int | None:
     """Return how many nodes must answer this operation, or any write. None: the stage doesn't say."""
     config, stage = model.config, stages.find(model.config.stage)
     reads = op is not None and op.kind == "get"
@@ -39,7 +39,7 @@ def answers_needed(model: Model, op: Operation | None = None) -> int | None:
     return config.w or config.n
 
 
-def count_of(model: Model, op: Operation) -> Count | None:
+def count_of(model: Model, op: TracedOperation) -> Count | None:
     """Count the replicas that have answered an operation, also after its end. None: it needs no number."""
     needs, requests, reads = answers_needed(model, op), requests_of(op), op.kind == "get"
     if needs is None:
@@ -51,12 +51,12 @@ def count_of(model: Model, op: Operation) -> Count | None:
     )
 
 
-def votes_for(model: Model, node: Node) -> Count:
+def votes_for(model: Model, node: TracedNode) -> Count:
     """Count the votes that a node has got in its term."""
     return Count(node.node, node.votes, model.config.nodes, majority(model.config.nodes), "voted")
 
 
-def copies_of_entry(model: Model, leader: Node, index: int) -> Count:
+def copies_of_entry(model: Model, leader: TracedNode, index: int) -> Count:
     """Count the nodes that a leader knows to have this entry of its log."""
     got = (leader.node, *(name for name, last in leader.matched.items() if last >= index))
     return Count(leader.node, got, model.config.nodes, majority(model.config.nodes), "logged it")

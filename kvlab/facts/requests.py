@@ -12,7 +12,7 @@ import msgspec
 
 from kvlab.messages import NodeId
 from kvlab.trace import events as e
-from kvlab.trace.operation import Operation, causal_order
+from kvlab.trace.operation import TracedOperation, causal_order
 
 REFUSALS = ("Refused", "StaleRing")
 PASSES_ON = ("Forward", "Submit", "Read")
@@ -58,7 +58,7 @@ class RoundTrip(msgspec.Struct):
         return max(time for time in times if time is not None)
 
 
-def requests_of(op: Operation) -> list[RoundTrip]:
+def requests_of(op: TracedOperation) -> list[RoundTrip]:
     """Return the requests, oldest first."""
     events = causal_order(op.events)
     asked: dict[str, RoundTrip] = {}
@@ -94,7 +94,7 @@ def _counts(reply: str, values: tuple[bytes, ...] | None) -> bool:
     return reply not in REFUSALS and (reply != "FoundHint" or bool(values))
 
 
-def _own_answers(op: Operation, events: list[e.AnyEvent], sent: list[RoundTrip]) -> Iterable[RoundTrip]:
+def _own_answers(op: TracedOperation, events: list[e.AnyEvent], sent: list[RoundTrip]) -> Iterable[RoundTrip]:
     """Return what the nodes at work have done themselves, each thing once."""
     own: dict[tuple[NodeId, bool], RoundTrip] = {}
 
@@ -123,13 +123,13 @@ def answers_to(node: NodeId, requests: Iterable[RoundTrip], replies: Sequence[st
     return sorted((one for one in counted if one.answered_ms is not None), key=RoundTrip.last_ms)
 
 
-def end_of(op: Operation) -> float:
+def end_of(op: TracedOperation) -> float:
     """Return when the coordinator answered. Start plus duration is rounded, and can miss the last answer."""
     ends = (event.at_ms for event in op.events if isinstance(event, e.OpEnded))
     return next(ends, op.started_ms + op.took_ms)
 
 
-def timed_out(op: Operation, requests: Sequence[RoundTrip], timeout_ms: float) -> list[RoundTrip]:
+def timed_out(op: TracedOperation, requests: Sequence[RoundTrip], timeout_ms: float) -> list[RoundTrip]:
     """Return the requests that the coordinator waited for in vain: it went on only at their timeout."""
     mine = [one for one in requests if one.by == op.via and not one.local and one.asked_ms <= end_of(op)]
     went_on = [*(one.asked_ms for one in mine), end_of(op)]
@@ -145,7 +145,9 @@ def timed_out(op: Operation, requests: Sequence[RoundTrip], timeout_ms: float) -
     return waited
 
 
-def decisive_request(op: Operation, requests: Sequence[RoundTrip], needs: int | None) -> RoundTrip | None:
+def decisive_request(
+    op: TracedOperation, requests: Sequence[RoundTrip], needs: int | None
+) -> RoundTrip | None:
     """Return the request whose answer completed the operation, or None if there is none, or we can't tell.
 
     If it `needs` a number of answers, then the answer with that number was decisive, even if others came at

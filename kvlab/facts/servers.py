@@ -10,13 +10,13 @@ from kvlab import stages
 from kvlab.copies import Copy, Key
 from kvlab.facts.copies import KeyCopies, Standing, StoredCopy, ring_of
 from kvlab.messages import NodeId, RingSpec
-from kvlab.trace.model import Holdings, KeptHint, Model, Node, State
+from kvlab.trace.model import Holdings, KeptHint, Model, State, TracedNode
 
 
 class Server(msgspec.Struct, frozen=True, kw_only=True):
     """One server. While it's down, it has nothing, and `had` says what it had."""
 
-    node: Node
+    node: TracedNode
     name: NodeId
     state: State
     side: int  # of a cut

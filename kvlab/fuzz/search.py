@@ -26,7 +26,7 @@ from kvlab.errors import Outcome
 from kvlab.fuzz.judge import Judged, Kind, judge
 from kvlab.fuzz.plan import AT_ONCE_CHECKS, SETTLE_MS, Plan, calm_plan, death_plans, plan, short_plan
 from kvlab.promises import Fault
-from kvlab.script.commands import At, Cluster, Put
+from kvlab.script.commands import At, Put, StartCluster
 from kvlab.script.rehearsal import Rehearsal
 from kvlab.stage import Stage
 from kvlab.trace.events import OpEnded, Sent
@@ -52,7 +52,7 @@ def hurried(stage: int | Stage, given: Mapping[str, Any] = {}) -> ClusterConfig:
         hurry["hint_ttl_ms"] = 2000
     if has.trees:  # tombstones should go before the end, but not before it's safe
         hurry["grace_ms"] = 2 * IN_FLIGHT_MS_MAX + 1000
-    config = Rehearsal.of(Cluster(stage, {**hurry, **given})).config
+    config = Rehearsal.of(StartCluster(stage, {**hurry, **given})).config
     if {"r", "w", "preset"} & set(given):
         return config
     return replace(config, r=None, w=None)  # each run may choose

@@ -10,7 +10,7 @@ from kvlab.promises import Fault
 from kvlab.stage import Stage
 
 
-class Tally:
+class FuzzTally:
     """The runs of one stage so far."""
 
     def __init__(self, stage: Stage) -> None:

@@ -23,7 +23,7 @@ from kvlab.lab.story.narrator import SETTLE_MS
 from kvlab.lab.story.narrator import Narrator as Narrator
 from kvlab.lab.story.tell import crowd
 from kvlab.lab.story.tour import Tour
-from kvlab.script.commands import Cluster
+from kvlab.script.commands import StartCluster
 from kvlab.script.help import help_on
 from kvlab.script.step import Step
 from kvlab.trace.events import AnyEvent
@@ -96,7 +96,7 @@ class Plain:
         await self.driver.start()
         await self._settle()
         self.print(
-            f"The cluster: {Cluster.of(self.driver.config)}. Type a command, such as: put cart:42 milk"
+            f"The cluster: {StartCluster.of(self.driver.config)}. Type a command, such as: put cart:42 milk"
         )
         self.print("help lists all commands, save FILE saves what you did, and quit ends the cluster.")
         self.print("For a short tour of this stage, type: next")

@@ -1,4 +1,4 @@
-"""Question: which node an action is for, or which step of a demo. Pure: it takes keys, and returns a name."""
+"""Ask which node an action is for, or which step of a demo. Pure: it takes keys, and returns a name."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from kvlab.lab.actions import Action
 from kvlab.messages import NodeId
 
 
-class Question:
+class NumberPrompt:
     """Asks for the number of one of these nodes, digit by digit."""
 
     def __init__(self, action: Action, names: Sequence[NodeId]) -> None:

@@ -7,7 +7,7 @@ from collections.abc import Callable, Coroutine
 from typing import Any, TypeVar
 
 from kvlab.script.commands import At, Command, Delete, Get, Put, Then, Wait, WaitFor, WaitUntil
-from kvlab.script.session import Session
+from kvlab.script.session import ScriptSession
 from kvlab.script.step import Step
 from kvlab.world.control import Result
 from kvlab.world.world import World
@@ -15,7 +15,7 @@ from kvlab.world.world import World
 T = TypeVar("T")
 
 
-class CallSession(Session):
+class CallSession(ScriptSession):
     """If a call fails or is canceled, its waits and loads end. Any other command that has begun is finished.
 
     Otherwise a node could be half removed, or store a write that the history doesn't have.

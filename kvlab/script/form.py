@@ -20,7 +20,7 @@ import msgspec
 from kvlab.script.reader import Reader
 
 
-class Kind(NamedTuple):
+class WordKind(NamedTuple):
     """A kind of word: how to read it, how to write it, and what stands for it in the usage."""
 
     read: Callable[[Reader], object]
@@ -28,7 +28,7 @@ class Kind(NamedTuple):
     shown: str
 
 
-FLAG = Kind(lambda _: True, lambda _: "", "")
+FLAG = WordKind(lambda _: True, lambda _: "", "")
 """A word that is there or not, such as `blind`."""
 
 
@@ -98,7 +98,7 @@ def _joined(before: str, text: str) -> str:
 
 
 @cache
-def _parts(of: type[Form]) -> tuple[tuple[str, Kind, str], ...]:
+def _parts(of: type[Form]) -> tuple[tuple[str, WordKind, str], ...]:
     """Return (field, kind, the word before it) for each field."""
     hints = get_type_hints(of, include_extras=True)
     notes = ((field, hints[field].__metadata__) for field in of.__struct_fields__)

@@ -19,7 +19,7 @@ from kvlab import stages
 from kvlab.config import ClusterConfig
 from kvlab.errors import UserError
 from kvlab.quoting import Misread, split
-from kvlab.script.commands import USAGE, Cluster, Command, read_command
+from kvlab.script.commands import USAGE, Command, StartCluster, read_command
 from kvlab.script.reader import Reader
 from kvlab.settings import SETTINGS, require_settings
 
@@ -39,9 +39,9 @@ class Scenario(msgspec.Struct, frozen=True):
     lines: tuple[Line, ...]
 
     @property
-    def cluster(self) -> Cluster:
+    def cluster(self) -> StartCluster:
         first = self.lines[0].command
-        assert isinstance(first, Cluster)
+        assert isinstance(first, StartCluster)
         return first
 
     @property
@@ -113,7 +113,7 @@ def survey(source: str | bytes, name: str = "script") -> tuple[Scenario, list[Pr
                 continue
             first, begun = not begun, True
             command = read_command(Reader(text, words))
-            if isinstance(command, Cluster) is not first:
+            if isinstance(command, StartCluster) is not first:
                 begins = "a file must begin with `cluster`, because nothing runs yet"
                 said = begins if first else "a file has only one `cluster`, in the first line"
                 raise Misread(said, words[0].start, words[0].end, USAGE["cluster"] if first else "")
@@ -141,7 +141,7 @@ def changed_config(config: ClusterConfig, line: str) -> ClusterConfig:
     with _reading(line) as reader:
         reader.take("cluster")
         reader.usage = "cluster [OPTION=VALUE]..."
-        stage, given = Cluster.read_settings(reader)
+        stage, given = StartCluster.read_settings(reader)
         reader.done()
     if stage is not None and str(stage) != str(config.stage):
         raise UserError(f"this lab runs stage {config.stage}. For another one, type: kvlab lab {stage}")

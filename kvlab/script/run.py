@@ -11,10 +11,10 @@ import msgspec
 from kvlab.check.history import Operation
 from kvlab.config import ClusterConfig
 from kvlab.errors import KvlabError, OwnCodeFailed, UserError
-from kvlab.script.commands import At, Cluster, Then
+from kvlab.script.commands import At, StartCluster, Then
 from kvlab.script.parse import Line, Problem, Scenario, ScriptError
-from kvlab.script.session import Session
-from kvlab.script.step import Failure, Step
+from kvlab.script.session import ScriptSession
+from kvlab.script.step import Step, StepFailure
 from kvlab.world.world import World
 
 LAST_SHOWN = 5
@@ -33,7 +33,7 @@ class Report(msgspec.Struct, frozen=True):
     began_ms: float
     """The start, on the world's clock. That clock begins when the nodes start."""
     took_ms: float
-    failure: Failure | None = None
+    failure: StepFailure | None = None
     last: tuple[Operation, ...] = ()
     """The last operations before a failure, oldest first."""
     history: tuple[Operation, ...] = ()
@@ -54,7 +54,7 @@ class Played(msgspec.Struct, frozen=True):
     """Lines that ran together."""
 
     steps: tuple[Step, ...]
-    failure: Failure | None = None
+    failure: StepFailure | None = None
     """The first one."""
     error: KvlabError | None = None
     """Why one of them couldn't run at all. Then there are no steps."""
@@ -68,7 +68,7 @@ async def play(
         try:
             steps = tuple(await asyncio.gather(*map(do, lines)))
         except KvlabError as error:
-            yield Played((), Failure("; ".join(str(line.command) for line in lines), str(error)), error)
+            yield Played((), StepFailure("; ".join(str(line.command) for line in lines), str(error)), error)
             return
         failure = next((step.failure for step in steps if step.failure is not None), None)
         yield Played(steps, failure)
@@ -89,9 +89,9 @@ async def run_scenario(
     Stops at the first expectation or check that fails, because later ones would fail for the same reason.
     Raises ScriptError for a command that makes no sense when its turn comes, such as killing a dead node.
     """
-    session = Session(world, say)
+    session = ScriptSession(world, say)
     steps: list[Step] = []
-    failure: Failure | None = None
+    failure: StepFailure | None = None
     last: tuple[Operation, ...] = ()
     begun = world.at_ms()
 
@@ -125,4 +125,4 @@ def together(lines: Sequence[Line]) -> Iterator[list[Line]]:
             yield list(block)
         else:
             # The world is already what `cluster` asks for.
-            yield from ([line] for line in block if not isinstance(line.command, Cluster))
+            yield from ([line] for line in block if not isinstance(line.command, StartCluster))

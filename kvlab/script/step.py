@@ -20,7 +20,7 @@ class Finding(msgspec.Struct, frozen=True):
     found: str
 
 
-class Failure(msgspec.Struct, frozen=True):
+class StepFailure(msgspec.Struct, frozen=True):
     """An expectation or check that failed. `witness` is a check's proof."""
 
     expected: str
@@ -44,7 +44,7 @@ class Step(msgspec.Struct, frozen=True):
     took_ms: float = 0.0
     text: str = ""
     outcome: Outcome | None = None
-    failure: Failure | None = None
+    failure: StepFailure | None = None
     nodes: tuple[tuple[str, NodeId], ...] = ()
     line: int = 0
     error: str = ""
@@ -76,7 +76,7 @@ def expected(
 ) -> Step:
     if finding.holds:
         return Step(command, at_ms, text="yes")
-    failure = Failure(f"{condition}{within}", finding.found)
+    failure = StepFailure(f"{condition}{within}", finding.found)
     return Step(command, at_ms, text=f"no: {finding.found}", failure=failure)
 
 
@@ -84,5 +84,5 @@ def checked(command: Check, at_ms: float, judgement: Judgement) -> Step:
     if judgement.verdict is Verdict.OK:
         return Step(command, at_ms, text=f"yes: {judgement.sentence}")
     found = f"{judgement.verdict}: {judgement.sentence}"
-    failure = Failure(command.claim, found, 0, judgement.witness, judgement.verdict)
+    failure = StepFailure(command.claim, found, 0, judgement.witness, judgement.verdict)
     return Step(command, at_ms, text=found, failure=failure)

@@ -10,7 +10,7 @@ from kvlab.messages import NodeId, OpId, Write
 from kvlab.trace.events import AnsweredItself, AnyEvent, Repaired, Stored
 
 
-class Operation(msgspec.Struct, eq=False):
+class TracedOperation(msgspec.Struct, eq=False):
     """One client operation and its events, in order of arrival. `causal_order` sorts them."""
 
     op: OpId
@@ -36,7 +36,7 @@ class Operation(msgspec.Struct, eq=False):
     write: Write | None = None
     """As in OpStarted."""
 
-    def copy(self) -> Operation:
+    def copy(self) -> TracedOperation:
         """Return a copy that doesn't get this one's later events."""
         return msgspec.structs.replace(self, events=self.events.copy())
 

@@ -20,7 +20,7 @@ from kvlab.course.exercises import ProjectExercise, exercise, exercises
 from kvlab.course.released import is_given
 from kvlab.course.runner import examples, grader
 from kvlab.course.runner.project_grader import grade_project
-from kvlab.course.verdict import Check, Key, Outcome, Verdict
+from kvlab.course.verdict import Check, CheckOutcome, Key, PieceVerdict
 from kvlab.course.verdict_text import Line, failure_lines, summary, verdict_lines
 from kvlab.course.workspace import PROGRESS, done_in
 from kvlab.errors import KvlabError, UserError
@@ -96,7 +96,7 @@ class Exercises:
         if isinstance(chapter, ProjectExercise):
             verdict = grade_project(chapter, path, whole=False, report=hear)
         else:
-            verdict = grader.Run(chapter, path, whole=False, report=hear).grade()
+            verdict = grader.PieceRun(chapter, path, whole=False, report=hear).grade()
         found = verdict.problem or (verdict.first and verdict.first.failure)
         return {
             "passed": verdict.passed,
@@ -201,7 +201,7 @@ def _film(check: Check | None, folder: Path) -> dict[str, Any]:
     if (
         check is None
         or check.failure is None
-        or check.outcome is not Outcome.FAILED
+        or check.outcome is not CheckOutcome.FAILED
         or not check.failure.scenario
     ):
         return {}
@@ -218,7 +218,7 @@ def _in_list(check: Check) -> dict[str, str]:
     return {"rule": check.rule, "outcome": check.outcome.value}
 
 
-def _explained(verdict: Verdict) -> list[Line]:
+def _explained(verdict: PieceVerdict) -> list[Line]:
     """Explain the first failure, as lines with colors. The page shows the list of checks itself."""
     if verdict.problem is not None or verdict.broken:
         return verdict_lines(verdict, "", columns=COLUMNS)[2:]

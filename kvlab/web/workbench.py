@@ -23,11 +23,11 @@ from kvlab.web import run
 from kvlab.web.cluster.design import PHONES, DesignFigure
 from kvlab.web.cluster.drawn import Sentence
 from kvlab.web.cluster.filming import PHONE, ScenarioFilm
-from kvlab.web.cluster.plan import Plan
+from kvlab.web.cluster.plan import FigurePlan
 
 FILE = Path("mine.py")
 SHRINK_S = 10
-PLAN = Plan(
+PLAN = FigurePlan(
     task="These servers run your node. Try to break it.",
     how="Click a server to kill or restart it, or a cable to cut it.",
     config={"nodes": 3},

@@ -60,7 +60,7 @@ class Changed(msgspec.Struct, frozen=True):
     moved: int  # how many copies of keys moved
 
 
-class Call(msgspec.Struct, frozen=True, tag=True):
+class ControlCall(msgspec.Struct, frozen=True, tag=True):
     """Call a function of calls.py. Answered by what it returned."""
 
     function: str
@@ -106,7 +106,7 @@ class Returned(Reply, frozen=True):
     result: bytes = b""
 
 
-Command: TypeAlias = Call | SetPeers | SetLinks | Begin
+Command: TypeAlias = ControlCall | SetPeers | SetLinks | Begin
 Response: TypeAlias = Returned | Refused
 
 

@@ -18,9 +18,9 @@ from kvlab.course.checking import ROWS_DRAWN
 from kvlab.course.released import released
 from kvlab.course.runner import isolation, symptoms
 from kvlab.course.runner.debugging import run_here
-from kvlab.course.runner.grader import Run
+from kvlab.course.runner.grader import PieceRun
 from kvlab.course.runner.grader_process import run
-from kvlab.course.verdict import Check, Outcome
+from kvlab.course.verdict import Check, CheckOutcome
 from kvlab.course.verdict_text import verdict_lines
 from kvlab.own.files import execute
 from tests.helpers.pasting import isolated, not_shown
@@ -44,7 +44,7 @@ def test_solution_passes_and_each_check_of_the_starter_says_what_to_write(
     starter, solution = run({"chapter": number, "pieces": tried, "small": False}, limit_s=120).verdicts
 
     assert (starter.problem, starter.broken) == (None, "")
-    assert {check.outcome for check in starter.checks} == {Outcome.TO_DO}
+    assert {check.outcome for check in starter.checks} == {CheckOutcome.TO_DO}
     for check in starter.checks:
         assert 10 < len(check.rule) <= 100, f"a rule is one line: {check.name}: {check.rule!r}"
     assert [check for check in solution.checks if not check.passed] == []
@@ -59,7 +59,7 @@ def test_each_wrong_answer_is_caught_and_shown(number: int) -> None:
     assert len(found) >= WRONG_MIN
     assert [(path.name, one.problem) for path, one in found.items() if one.problem or one.ours] == []
     caught = [(path, check) for path, verdict in found.items() for check in verdict.checks]
-    mistakes = (Outcome.FAILED, Outcome.RAISED, Outcome.ENDLESS)
+    mistakes = (CheckOutcome.FAILED, CheckOutcome.RAISED, CheckOutcome.ENDLESS)
     escaped = [(path.name, check.name) for path, check in caught if check.outcome not in mistakes]
     assert escaped == [], "the check that they name didn't catch these"
     for path, check in caught:
@@ -86,9 +86,11 @@ def test_answer_without_the_main_idea_gets_less_than_half_of_the_points(number: 
         verdict = run_here(chapter, piece, 1, chapter.idea, limited=True)
         name = verdict.missed_idea[0].name
         about = isolation.functions(chapter, getattr(trail.setup.names[name], "about", ()))
-        assert not Run(chapter, piece, fenced=False).passes_with_only(name, about), "a second try excuses it"
+        assert not PieceRun(chapter, piece, fenced=False).passes_with_only(name, about), (
+            "a second try excuses it"
+        )
     assert len(verdict.checks) == len(chapter.idea)
-    others = [Check(f"check_{i}", "", Outcome.PASSED) for i in range(chapter.points - len(chapter.idea))]
+    others = [Check(f"check_{i}", "", CheckOutcome.PASSED) for i in range(chapter.points - len(chapter.idea))]
     whole = replace(verdict, checks=(*verdict.checks, *others))
     assert whole.score < chapter.points / 2 < whole.count
     assert f"so as homework, this gets {whole.score} points" in " ".join(

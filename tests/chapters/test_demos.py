@@ -23,7 +23,7 @@ from kvlab.script.commands import Delete, Get, Put
 from kvlab.script.demos import about, demo, demos
 from kvlab.script.rehearsal import read_scenario
 from kvlab.script.run import Report, config_of, play, run_scenario
-from kvlab.script.session import Session
+from kvlab.script.session import ScriptSession
 from kvlab.web.publish.demos import page
 from kvlab.world.sim import SimWorld
 from kvlab.world.world import World
@@ -91,7 +91,7 @@ def test_the_demos_pass_on_real_processes(some: list[int]) -> None:
 
 async def failure(stage: int, world: World) -> str:
     """Present a demo, with a pause before each key. Return the line that failed, or ""."""
-    presenter, session = Presenter(steps_of(read_scenario(demo(stage)))), Session(world)
+    presenter, session = Presenter(steps_of(read_scenario(demo(stage)))), ScriptSession(world)
     while True:
         async for played in play(presenter.groups(), lambda line: session.do(line.command, line.number)):
             if played.failure is not None:

@@ -23,7 +23,7 @@ from kvlab.cli import main
 from kvlab.course import pieces
 from kvlab.course.grade import autograder, batch, one_submission
 from kvlab.course.grade.one_submission import Settings
-from kvlab.course.verdict import Verdict
+from kvlab.course.verdict import PieceVerdict
 from kvlab.web.publish import pack
 from tests.helpers.gradescope import Results
 
@@ -108,9 +108,9 @@ def test_piece_that_uses_all_memory_hears_about_it_before_gradescope_ends_the_au
 ) -> None:
     limits = {}
 
-    def check_piece(chapter: pieces.Chapter, piece: Path, **given: float) -> Verdict:
+    def check_piece(chapter: pieces.Chapter, piece: Path, **given: float) -> PieceVerdict:
         limits.update(given)
-        return Verdict(1, "", str(piece), 1, ())
+        return PieceVerdict(1, "", str(piece), 1, ())
 
     monkeypatch.setattr(batch, "check_piece", check_piece)
     (tmp_path / STORE.piece).touch()
@@ -167,7 +167,7 @@ def test_workflow_is_written_again_with_only_the_new_wheel(tmp_path: Path, monke
 
 
 def test_student_hears_if_the_grader_has_failed(tmp_path: Path, monkeypatch) -> None:
-    monkeypatch.setattr(batch, "check_piece", lambda *_, **__: Verdict(1, "", "", 1, (), broken="a bug"))
+    monkeypatch.setattr(batch, "check_piece", lambda *_, **__: PieceVerdict(1, "", "", 1, (), broken="a bug"))
     (tmp_path / STORE.piece).touch()
     (tmp_path / "settings").write_bytes(msgspec.json.encode(Settings("gradescope", (1,))))
     with pytest.raises(SystemExit, match="Please tell your teacher"):

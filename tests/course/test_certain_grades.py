@@ -18,7 +18,7 @@ from kvlab.course import pieces
 from kvlab.course.exercises import unchecked
 from kvlab.course.grade import archives, batch, one_submission
 from kvlab.course.grade.gathering import gather
-from kvlab.course.verdict import Failure, Verdict
+from kvlab.course.verdict import Failure, PieceVerdict
 from tests.helpers.classes import OUT, answer, checked, grade, packed, points, rows, said, workbook
 
 __all__ = ["grade"]  # a fixture
@@ -377,7 +377,7 @@ def test_accident_of_the_machine_is_tried_again_and_never_saved(accidents, expec
     def check_piece(chapter, piece, **_):
         if not left:
             return checked(chapter, piece)
-        return Verdict(1, "", "", 1, (), Failure(got="ended"), accident=left.pop())
+        return PieceVerdict(1, "", "", 1, (), Failure(got="ended"), accident=left.pop())
 
     monkeypatch.setattr(batch, "check_piece", check_piece)
     assert (grade({"ann/store.py": GOOD}).exit_code, points()) == (accidents - 1, expected)
@@ -399,7 +399,7 @@ def test_verdict_is_saved_under_the_exact_grader_and_checks(tmp_path, monkeypatc
 @pytest.mark.skipif(sys.version_info >= (3, 12), reason="it reads this")
 def test_python_that_is_older_than_the_site_gives_no_zero_for_newer_syntax(grade, monkeypatch):
     monkeypatch.setattr(
-        batch, "check_piece", lambda *_, **__: Verdict(1, "", "", 1, (), Failure(got="?", line=1))
+        batch, "check_piece", lambda *_, **__: PieceVerdict(1, "", "", 1, (), Failure(got="?", line=1))
     )
     done = grade({"ann/store.py": 'a = f"{d["n"]}"', "bo/store.py": "def ("})
     assert "ann: no grade for chapter 1" in said(done)

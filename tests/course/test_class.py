@@ -21,7 +21,7 @@ from kvlab.course.grade.batch import Limits, grade_all
 from kvlab.course.grade.names import Student
 from kvlab.course.grade.output.feedback import file_names
 from kvlab.course.grade.submissions import Submission
-from kvlab.course.verdict import Check, Outcome, Verdict
+from kvlab.course.verdict import Check, CheckOutcome, PieceVerdict
 from tests.helpers.gradescope import Results
 
 STORE = pieces.chapter(1)
@@ -161,15 +161,17 @@ def handed_in(**texts: str) -> list[Submission]:
     ]
 
 
-def verdict_of(chapter: pieces.Chapter, piece: Path) -> Verdict:
-    return Verdict(chapter.number, chapter.title, str(piece), 1, (Check("check_a", "", Outcome.PASSED),))
+def verdict_of(chapter: pieces.Chapter, piece: Path) -> PieceVerdict:
+    return PieceVerdict(
+        chapter.number, chapter.title, str(piece), 1, (Check("check_a", "", CheckOutcome.PASSED),)
+    )
 
 
 def test_as_many_pieces_are_checked_at_once_as_asked(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Each check waits for the other. One after the other, they would wait forever."""
     both = threading.Barrier(2, timeout=20)
 
-    def check_piece(chapter: pieces.Chapter, piece: Path, **_: object) -> Verdict:
+    def check_piece(chapter: pieces.Chapter, piece: Path, **_: object) -> PieceVerdict:
         both.wait()
         return verdict_of(chapter, piece)
 
@@ -182,7 +184,7 @@ def test_interrupted_run_continues_and_only_changed_pieces_are_checked_again(
 ) -> None:
     checked: list[str] = []
 
-    def check_piece(chapter: pieces.Chapter, piece: Path, **_: object) -> Verdict:
+    def check_piece(chapter: pieces.Chapter, piece: Path, **_: object) -> PieceVerdict:
         if (text := piece.read_text(encoding="utf-8")) == "ctrl-c":
             raise KeyboardInterrupt
         checked.append(text)

@@ -11,7 +11,7 @@ from kvlab.course.grade.batch import Graded
 from kvlab.course.grade.names import Student
 from kvlab.course.grade.output.class_page import understood, write_class_page
 from kvlab.course.grade.submissions import Submission
-from kvlab.course.verdict import Check, Failure, Outcome, Verdict
+from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
 
 RING = pieces.chapter(3)
 TRAIL = ("ring = Ring(spec)", "ring.owner(b'k8')")
@@ -21,12 +21,14 @@ def graded(name: str, **wrong: str) -> Graded:
     """Return a student whose code gives these answers in these checks, and passes the others."""
     checks = [
         Check(
-            f"check_{check}", f"A rule about {check}.", Outcome.FAILED,
+            f"check_{check}", f"A rule about {check}.", CheckOutcome.FAILED,
             failure=Failure(trail=TRAIL, expected="'n2'", got=got, likely="upward?", file=f"{name}.py"),
         )
         for check, got in wrong.items()
     ]  # fmt: skip
-    verdict = Verdict(3, "Ring", f"{name}/ring.py", 1, (*checks, Check("check_x", "", Outcome.PASSED)))
+    verdict = PieceVerdict(
+        3, "Ring", f"{name}/ring.py", 1, (*checks, Check("check_x", "", CheckOutcome.PASSED))
+    )
     return Graded(Submission(Student(name)), {3: verdict})
 
 
@@ -60,8 +62,8 @@ def test_page_has_a_question_and_no_names(tmp_path: Path) -> None:
 
 
 def page_about(number: int, failed: str, folder: Path) -> str:
-    checks = (Check(failed, "A rule.", Outcome.FAILED, failure=Failure()),) if failed else ()
-    one = Graded(Submission(Student("Ann")), {number: Verdict(number, "", "piece.py", 1, checks)})
+    checks = (Check(failed, "A rule.", CheckOutcome.FAILED, failure=Failure()),) if failed else ()
+    one = Graded(Submission(Student("Ann")), {number: PieceVerdict(number, "", "piece.py", 1, checks)})
     write_class_page(folder / "class.html", [understood(pieces.chapter(number), [one])])
     return (folder / "class.html").read_text(encoding="utf-8")
 

@@ -17,7 +17,7 @@ from kvlab.course import checking, pieces, reports
 from kvlab.course.runner import grader_process
 from kvlab.course.runner.debugging import run_here
 from kvlab.course.runner.grader_process import GraderOutput, PieceGone, check_piece
-from kvlab.course.verdict import Check, Failure, Outcome, Verdict
+from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
 from kvlab.course.verdict_text import verdict_lines
 from kvlab.errors import KvlabError
 from tests.helpers.editors import saved
@@ -36,7 +36,7 @@ def piece(folder: Path, old: str, new: str, chapter: pieces.Chapter = STORE) -> 
     return path
 
 
-def text_of(verdict: Verdict) -> str:
+def text_of(verdict: PieceVerdict) -> str:
     lines = [line.rstrip() for line, _ in verdict_lines(verdict, f"kvlab check {verdict.chapter}")]
     text = re.sub(r"\(\d+\.\d s\)", "(0.0 s)", "\n".join(lines)) + "\n"
     return re.sub(
@@ -66,7 +66,7 @@ def test_file_that_disappears_during_its_check_has_no_verdict(
     def broken(job: dict[str, object], limit_s: float) -> GraderOutput:
         piece.unlink()
         ours = Failure(got="the check has a bug")
-        return GraderOutput((Verdict(1, "", str(piece), 1, (), problem=ours),), "", "")
+        return GraderOutput((PieceVerdict(1, "", str(piece), 1, (), problem=ours),), "", "")
 
     monkeypatch.setattr(grader_process, "run", broken)
     with pytest.raises(PieceGone, match="Put it back"):
@@ -134,14 +134,14 @@ def test_long_piece_is_listed_part_by_part() -> None:
     unwritten = Failure(got="judge is not written yet")
     table, last = gossip.parts[0], gossip.check_names.index(gossip.parts[0].last)
 
-    def verdict(passed: int) -> Verdict:
+    def verdict(passed: int) -> PieceVerdict:
         checks = (
-            Check(name, f"Rule {i}.", Outcome.PASSED)
+            Check(name, f"Rule {i}.", CheckOutcome.PASSED)
             if i < passed
-            else Check(name, f"Rule {i}.", Outcome.TO_DO, failure=unwritten)
+            else Check(name, f"Rule {i}.", CheckOutcome.TO_DO, failure=unwritten)
             for i, name in enumerate(gossip.check_names)
         )
-        return Verdict(7, "Gossip", "members.py", 1, tuple(checks))
+        return PieceVerdict(7, "Gossip", "members.py", 1, tuple(checks))
 
     begun = text_of(verdict(last + 3))
     assert f"  ok  {table.title}: {last + 1} checks\n" in begun
@@ -149,7 +149,7 @@ def test_long_piece_is_listed_part_by_part() -> None:
     assert f"{table.title} works. Watch it: {table.watch}\n" in begun.replace("\n    ", " ")
     assert "Rule 0." not in begun
     assert "works" not in text_of(verdict(last))
-    later = msgspec.structs.replace(verdict(43).checks[-1], outcome=Outcome.FAILED)
+    later = msgspec.structs.replace(verdict(43).checks[-1], outcome=CheckOutcome.FAILED)
     mistaken = msgspec.structs.replace(verdict(43), checks=(*verdict(43).checks[:-1], later))
     assert "works" not in text_of(mistaken), "the mistake may be in any part"
     assert all(f"  ok  Rule {i}.\n" in text_of(verdict(44)) for i in range(44))
@@ -235,7 +235,7 @@ def test_grader_goes_on_after_an_endless_loop_and_a_student_sees_only_the_first(
         tmp_path, "return None if item is None or expired(item, now_ms) else item", "while True: pass"
     )
     whole, first = (check_piece(STORE, path, whole=whole, tick_s=0.05) for whole in (True, False))
-    assert Outcome.NOT_TRIED not in {check.outcome for check in whole.checks}
+    assert CheckOutcome.NOT_TRIED not in {check.outcome for check in whole.checks}
     assert 0 < first.count < whole.count < len(whole.checks)
     assert "never returned, so the checks marked -- weren't tried" in text_of(first)
     assert "weren't tried" not in text_of(whole)
@@ -319,7 +319,7 @@ def test_mistakes_are_shown_before_unwritten_functions(tmp_path: Path) -> None:
     )
     only = ["check_digest_of_returns_the_same_16_bytes", "check_differing_keys_looks_at_both_sides"]
     verdict = check_piece(merkle, path, only=only)
-    assert [check.outcome for check in verdict.checks] == [Outcome.TO_DO, Outcome.FAILED]
+    assert [check.outcome for check in verdict.checks] == [CheckOutcome.TO_DO, CheckOutcome.FAILED]
     assert "call      differing_keys(" in text_of(verdict)
     assert "is not written yet" not in text_of(verdict)
 
@@ -361,7 +361,7 @@ def test_bug_that_our_solution_meets_too_is_no_grade(tmp_path: Path, monkeypatch
 
 
 def test_process_that_the_system_kills_is_an_accident_but_a_crash_is_a_fact(tmp_path: Path) -> None:
-    def ended_by(name: str) -> Verdict:
+    def ended_by(name: str) -> PieceVerdict:
         raising = f"import signal\n\nsignal.raise_signal(signal.{name})\n\n\nclass Store("
         return check_piece(STORE, piece(tmp_path, "class Store(", raising))
 
@@ -380,8 +380,10 @@ def test_time_by_the_clock_is_an_accident(tmp_path: Path, monkeypatch) -> None:
 
 
 def test_one_failed_check_of_the_main_idea_is_enough_for_less_than_half() -> None:
-    checks = [Check(f"check_{i}", "", Outcome.FAILED if i == 0 else Outcome.PASSED) for i in range(10)]
-    verdict = Verdict(1, "", "store.py", 1, tuple(checks), idea=("check_0", "check_1"))
+    checks = [
+        Check(f"check_{i}", "", CheckOutcome.FAILED if i == 0 else CheckOutcome.PASSED) for i in range(10)
+    ]
+    verdict = PieceVerdict(1, "", "store.py", 1, tuple(checks), idea=("check_0", "check_1"))
     assert verdict.score == 4
     assert msgspec.structs.replace(verdict, idea=("check_1",)).score == 9
 
@@ -413,13 +415,13 @@ def test_checks_work_without_the_private_names_of_hypothesis(tmp_path: Path, mon
 
 # -- reports -------------------------------------------------------------------------------------
 
-VERDICT = Verdict(
+VERDICT = PieceVerdict(
     1, "A <store>", "store.py", 3,
     (
-        Check("check_a", "A holds.", Outcome.PASSED, 0.1),
-        Check("check_b", "B & C hold.", Outcome.FAILED, 0.2,
+        Check("check_a", "A holds.", CheckOutcome.PASSED, 0.1),
+        Check("check_b", "B & C hold.", CheckOutcome.FAILED, 0.2,
               Failure(call="f(1)", expected="2", got="\x003 < 4", trail=("f(1)",))),
-        Check("check_c", "C holds.", Outcome.NOT_TRIED),
+        Check("check_c", "C holds.", CheckOutcome.NOT_TRIED),
     ),
     seconds=0.5,
 )  # fmt: skip
@@ -442,7 +444,7 @@ def test_gradescope_has_a_point_per_check() -> None:
 
 
 def test_gradescope_gives_less_than_half_without_the_main_idea() -> None:
-    done = tuple(Check(f"check_{i}", "", Outcome.PASSED) for i in range(9))
+    done = tuple(Check(f"check_{i}", "", CheckOutcome.PASSED) for i in range(9))
     without = msgspec.structs.replace(VERDICT, checks=(*done, VERDICT.checks[1]), idea=("check_b",))
     found = json.loads(reports.gradescope([without, VERDICT]))
     assert found["score"] == 4 + 1
@@ -455,7 +457,7 @@ def test_gradescope_gets_no_points_if_the_checks_have_a_bug() -> None:
 
 
 def test_file_that_cannot_be_read_is_an_error_in_every_report() -> None:
-    broken = Verdict(
+    broken = PieceVerdict(
         1, "A store", "store.py", 1, (), Failure(got="Python can't read this", file="store.py", line=3)
     )
     assert "store.py, line 3: Python can't read this" in reports.junit([broken])

@@ -6,7 +6,7 @@ import pytest
 
 from kvlab.course import checking, pieces
 from kvlab.course.runner.debugging import run_here
-from kvlab.course.verdict import Check, Outcome
+from kvlab.course.verdict import Check, CheckOutcome
 from kvlab.course.verdict_text import failure_lines, verdict_lines
 from tests.helpers.pasting import isolated
 
@@ -82,7 +82,9 @@ def shown(got, expected, columns=96) -> list[str]:
     checking.begin()
     with pytest.raises(checking.Wrong) as wrong:
         checking.same(got, expected)
-    lines = failure_lines(Check("check", "A rule.", Outcome.FAILED, 0, wrong.value.failure), "", 1, columns)
+    lines = failure_lines(
+        Check("check", "A rule.", CheckOutcome.FAILED, 0, wrong.value.failure), "", 1, columns
+    )
     return [line[12:] for line, _ in lines][2:]
 
 

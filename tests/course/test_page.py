@@ -7,7 +7,7 @@ import io
 import pytest
 
 from kvlab.course.measuring import Table, as_lines
-from kvlab.course.verdict import Check, Failure, Outcome, Verdict
+from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
 from kvlab.course.verdict_text import failure_lines, verdict_lines
 from kvlab.wrapping import WIDTH_MAX, rewrapped, sentences, width, with_command, wrapped
 
@@ -59,8 +59,8 @@ def test_paragraphs_and_lists_are_wrapped_again_but_code_is_not() -> None:
 
 def test_verdict_fits_a_small_terminal() -> None:
     failure = Failure(call="f(1)", expected="2", got="3", why="because " * 20, likely="likely " * 20)
-    verdict = Verdict(
-        1, "A store", "store.py", 1, (Check("check_a", "rule " * 30, Outcome.FAILED, 0, failure),)
+    verdict = PieceVerdict(
+        1, "A store", "store.py", 1, (Check("check_a", "rule " * 30, CheckOutcome.FAILED, 0, failure),)
     )
     lines = [line for line, _ in verdict_lines(verdict, "kvlab check 1", columns=50)]
     assert max(map(len, lines)) <= 50
@@ -68,7 +68,7 @@ def test_verdict_fits_a_small_terminal() -> None:
 
 
 def test_unwritten_function_is_reported_in_lines_that_fit() -> None:
-    to_do = Check("check_a", "rule", Outcome.TO_DO, 0, Failure(got="Store.__init__ is not written yet"))
+    to_do = Check("check_a", "rule", CheckOutcome.TO_DO, 0, Failure(got="Store.__init__ is not written yet"))
     lines = [line for line, _ in failure_lines(to_do, "kvlab check 1", 1, columns=50)]
     assert max(map(len, lines)) <= 50
     assert " ".join(" ".join(lines).split()).endswith("Start here.")
@@ -76,7 +76,7 @@ def test_unwritten_function_is_reported_in_lines_that_fit() -> None:
 
 def test_call_that_fails_alone_is_shown_only_once() -> None:
     alone, second = Failure(call="f(1)", trail=("f(1)",)), Failure(call="f(1)", trail=("f(0)", "f(1)"))
-    checks = [Check("check_a", "A.", Outcome.FAILED, 0, found) for found in (alone, second)]
+    checks = [Check("check_a", "A.", CheckOutcome.FAILED, 0, found) for found in (alone, second)]
     one, two = ("\n".join(line for line, _ in failure_lines(check, "kvlab check 1", 1)) for check in checks)
     assert one.count("f(1)") == 1
     assert "the shortest way" not in one

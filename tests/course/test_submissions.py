@@ -23,7 +23,7 @@ from kvlab.course.grade.class_list import read_class
 from kvlab.course.grade.gathering import gather
 from kvlab.course.grade.names import Student
 from kvlab.course.grade.submissions import Submission
-from kvlab.course.verdict import Check, Failure, Outcome, Verdict
+from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
 from kvlab.errors import KvlabError, UserError
 from tests.helpers.classes import checked, grade, packed, rows
 
@@ -826,7 +826,7 @@ def test_folder_name_that_is_not_utf_8_is_still_a_name(grade: Any, tmp_path: Pat
         assert [row[0] for row in rows(tmp_path / "out" / "table.csv")[1:]] == ["ann", "Jürgen"]
 
 
-def broken(piece: Path, kind: str) -> Verdict:
+def broken(piece: Path, kind: str) -> PieceVerdict:
     """Stand in for a grader with a bug."""
     match kind:
         case "the process ends":
@@ -834,9 +834,9 @@ def broken(piece: Path, kind: str) -> Verdict:
         case "the disk is full":
             raise OSError(28, "No space left on device")
         case "a check fails by itself":
-            bug = Check("check_x", "", Outcome.OURS, failure=Failure(got="KeyError: 'n4'"))
+            bug = Check("check_x", "", CheckOutcome.OURS, failure=Failure(got="KeyError: 'n4'"))
             return msgspec.structs.replace(checked(STORE, piece), checks=(*checked(STORE, piece).checks, bug))
-    return Verdict(1, "Hash map", str(piece), 1, (), broken="KeyError: 'n4'")
+    return PieceVerdict(1, "Hash map", str(piece), 1, (), broken="KeyError: 'n4'")
 
 
 @pytest.mark.parametrize(
@@ -847,7 +847,7 @@ def test_a_failure_of_the_grader_is_never_a_grade(
 ) -> None:
     """The student needs a person, and the others get their grades."""
 
-    def check_piece(chapter: pieces.Chapter, piece: Path, **_: object) -> Verdict:
+    def check_piece(chapter: pieces.Chapter, piece: Path, **_: object) -> PieceVerdict:
         return broken(piece, kind) if b"bug" in piece.read_bytes() else checked(chapter, piece)
 
     monkeypatch.setattr(batch, "check_piece", check_piece)

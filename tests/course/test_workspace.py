@@ -17,7 +17,7 @@ from click.testing import CliRunner, Result
 from kvlab.cli import main
 from kvlab.cli.watch import Progress
 from kvlab.course import pieces, workspace
-from kvlab.course.verdict import Check, Failure, Outcome, Verdict
+from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
 
 STORE = pieces.chapter(1)
 REFERENCE = STORE.file("solution.py")
@@ -368,26 +368,29 @@ def test_break_says_why_a_scenario_proves_nothing(script: str, said: str, mine: 
 # -- watch ---------------------------------------------------------------------------------------
 
 
-def stand(*outcomes: Outcome, next_chapter: int | None = 2) -> Progress:
+def stand(*outcomes: CheckOutcome, next_chapter: int | None = 2) -> Progress:
     failure = Failure(got="f is not written yet")
     checks = tuple(
-        Check(f"check_{i}", f"Rule {i}.", outcome, 0.0, None if outcome is Outcome.PASSED else failure)
+        Check(f"check_{i}", f"Rule {i}.", outcome, 0.0, None if outcome is CheckOutcome.PASSED else failure)
         for i, outcome in enumerate(outcomes)
     )
-    return Progress(STORE, Verdict(1, "A store", "store.py", 1, checks), next_chapter)
+    return Progress(STORE, PieceVerdict(1, "A store", "store.py", 1, checks), next_chapter)
 
 
 def test_watch_shows_only_the_keys_that_work_now() -> None:
-    assert list(stand(Outcome.TO_DO, Outcome.TO_DO).keys) == ["enter", "h", "q"]
-    assert list(stand(Outcome.FAILED, Outcome.FAILED).keys) == ["enter", "h", "a", "q"]
-    assert list(stand(Outcome.PASSED).keys) == ["enter", "n", "s", "q"]
-    assert list(stand(Outcome.PASSED, next_chapter=None).keys) == ["enter", "s", "q"]
+    assert list(stand(CheckOutcome.TO_DO, CheckOutcome.TO_DO).keys) == ["enter", "h", "q"]
+    assert list(stand(CheckOutcome.FAILED, CheckOutcome.FAILED).keys) == ["enter", "h", "a", "q"]
+    assert list(stand(CheckOutcome.PASSED).keys) == ["enter", "n", "s", "q"]
+    assert list(stand(CheckOutcome.PASSED, next_chapter=None).keys) == ["enter", "s", "q"]
 
 
 def test_first_screen_says_that_no_check_passes_yet() -> None:
-    first, *_ = stand(Outcome.TO_DO, Outcome.TO_DO).screen(Path("store.py"))
+    first, *_ = stand(CheckOutcome.TO_DO, CheckOutcome.TO_DO).screen(Path("store.py"))
     assert "No check passes yet" in first[0]
-    assert "No check" not in next(iter(stand(Outcome.PASSED, Outcome.TO_DO).screen(Path("store.py"))))[0]
+    assert (
+        "No check"
+        not in next(iter(stand(CheckOutcome.PASSED, CheckOutcome.TO_DO).screen(Path("store.py"))))[0]
+    )
 
 
 @pytest.mark.parametrize(
@@ -395,12 +398,12 @@ def test_first_screen_says_that_no_check_passes_yet() -> None:
     [([1], "Chapter 1 is done. This is chapter 2, and"), ([1, 3], "Chapters 1 and 3 are done.")],
 )
 def test_first_screen_of_a_later_chapter_says_what_is_done(done: list[int], said: str) -> None:
-    now = msgspec.structs.replace(stand(Outcome.TO_DO), chapter=pieces.chapter(2), done=done)
+    now = msgspec.structs.replace(stand(CheckOutcome.TO_DO), chapter=pieces.chapter(2), done=done)
     assert " ".join(line for line, _ in now.screen(Path("cap.py"))).startswith(said)
 
 
 def test_small_terminal_gets_a_verdict_without_the_list_of_checks() -> None:
-    now = stand(*[Outcome.PASSED] * 20, Outcome.FAILED, *[Outcome.TO_DO] * 12)
+    now = stand(*[CheckOutcome.PASSED] * 20, CheckOutcome.FAILED, *[CheckOutcome.TO_DO] * 12)
     lines = [line for line, _ in now.screen(Path("store.py"), rows=24)]
     assert len(lines) < 24
     assert lines[2] == "  kvlab check 1 lists all 33 checks"

@@ -16,10 +16,10 @@ from click.testing import CliRunner, Result
 from kvlab.cli import main
 from kvlab.course import pieces
 from kvlab.course.grade import batch
-from kvlab.course.grade.exam import Question
+from kvlab.course.grade.exam import ExamQuestion
 from kvlab.course.grade.output import class_page
 from kvlab.course.grade.sheet import read_rows
-from kvlab.course.verdict import Check, Outcome, Verdict
+from kvlab.course.verdict import Check, CheckOutcome, PieceVerdict
 
 OUT = Path("reports")
 
@@ -32,12 +32,12 @@ def packed(files: Mapping[str, str | bytes]) -> bytes:
     return buffer.getvalue()
 
 
-def checked(chapter: pieces.Chapter, piece: Path, **_: object) -> Verdict:
+def checked(chapter: pieces.Chapter, piece: Path, **_: object) -> PieceVerdict:
     """Stand in for the checks: as many pass as the piece says."""
     score = int((re.findall(r"#(\d+)$", piece.read_text(encoding="utf-8")) or ["0"])[0])
-    outcomes = [Outcome.PASSED] * score + [Outcome.NOT_TRIED] * (chapter.points - score)
+    outcomes = [CheckOutcome.PASSED] * score + [CheckOutcome.NOT_TRIED] * (chapter.points - score)
     checks = tuple(Check(f"check_{i}", "A rule.", outcome) for i, outcome in enumerate(outcomes))
-    return Verdict(chapter.number, chapter.title, str(piece), 1, checks)
+    return PieceVerdict(chapter.number, chapter.title, str(piece), 1, checks)
 
 
 @pytest.fixture
@@ -45,7 +45,7 @@ def grade(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Any:
     """Return a function that grades these files. Their checks don't run, nor the class page's question."""
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(batch, "check_piece", checked)
-    monkeypatch.setattr(class_page, "question", lambda *_, **__: Question("", ("",), 0, "", ""))
+    monkeypatch.setattr(class_page, "question", lambda *_, **__: ExamQuestion("", ("",), 0, "", ""))
 
     def run(files: Mapping[str, str | bytes], class_list: str = "", *options: str) -> Result:
         (tmp_path / "class.zip").write_bytes(packed(files))

@@ -17,7 +17,7 @@ import pytest
 from hypothesis import settings
 
 from kvlab.course import checking, pieces, trail
-from kvlab.course.verdict import Outcome, TrailKind
+from kvlab.course.verdict import CheckOutcome, TrailKind
 from kvlab.course.verdict_text import HEADINGS, failure_lines, paste_line
 from kvlab.own.files import execute
 
@@ -42,7 +42,7 @@ def isolated():
 def not_shown(chapter, piece: Path, check) -> str:
     """Return why the lines below this failure don't show the mistake, or "" if they do."""
     failure = check.failure
-    if not failure.trail or check.outcome is Outcome.ENDLESS:
+    if not failure.trail or check.outcome is CheckOutcome.ENDLESS:
         return ""  # there are no lines, or running them never ends
     with isolated():
         if failure.kind is TrailKind.SCENARIO:

@@ -16,7 +16,7 @@ from msgspec.structs import replace
 
 from kvlab.course import workspace
 from kvlab.course.chapters import chapter
-from kvlab.course.verdict import Check, Failure, Outcome, TrailKind, Verdict
+from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict, TrailKind
 from kvlab.errors import UserError
 from kvlab.lab import state
 from kvlab.lab.book.commands import BreakPage, MeasurePage
@@ -34,16 +34,16 @@ from kvlab.lab.tabs.view import Caption
 from kvlab.trace.events import Said
 from tests.lab.pilot import LIMIT_S, sim
 
-PASSES = Check("check_a", "A passes.", Outcome.PASSED)
-TO_DO = Check("check_c", "C is next.", Outcome.TO_DO, failure=Failure(got="c is not written yet"))
+PASSES = Check("check_a", "A passes.", CheckOutcome.PASSED)
+TO_DO = Check("check_c", "C is next.", CheckOutcome.TO_DO, failure=Failure(got="c is not written yet"))
 
 
-def fails(outcome: Outcome = Outcome.FAILED, **how: Any) -> Check:
+def fails(outcome: CheckOutcome = CheckOutcome.FAILED, **how: Any) -> Check:
     return Check("check_b", "B is the rule.", outcome, failure=Failure(call="get(1)", got="2", **how))
 
 
-def verdict(*checks: Check, **more: Any) -> Verdict:
-    return Verdict(1, "Hash map", "store.py", 1, checks, **more)
+def verdict(*checks: Check, **more: Any) -> PieceVerdict:
+    return PieceVerdict(1, "Hash map", "store.py", 1, checks, **more)
 
 
 class Reader:
@@ -115,7 +115,7 @@ class Reader:
         with self.desk.explained():
             link.method(*link.arguments)
 
-    def gets(self, found: Verdict | Exception, test: Callable[[], Awaitable[None]]) -> None:
+    def gets(self, found: PieceVerdict | Exception, test: Callable[[], Awaitable[None]]) -> None:
         """Run the test in the exercise, once it shows this verdict."""
 
         async def checked() -> None:
@@ -154,7 +154,7 @@ USUAL = {"Edit store.py", "Show a hint"}
         (verdict(PASSES, fails(), TO_DO), "✓ ✗ ○ 1 of 3 checks pass", USUAL),
         (verdict(fails(printed=("\x1b[2J",))), r"printed: \x1b[2J", USUAL),
         (verdict(fails(**STORY)), "as a scenario: put a 1", {*USUAL, "Watch it go wrong"}),
-        (verdict(fails(Outcome.ENDLESS, **STORY)), "B is the rule.", USUAL),
+        (verdict(fails(CheckOutcome.ENDLESS, **STORY)), "B is the rule.", USUAL),
         (verdict(fails(**STORY | {"trail": ()})), "B is the rule.", USUAL),
         (verdict(fails(trail=("get(1)",))), "B is the rule.", USUAL),
         (verdict(fails(trail=("a = 1", "get(1)"))), "paste.names(1) a = 1", {*USUAL, "Copy these lines"}),
@@ -169,12 +169,12 @@ USUAL = {"Edit store.py", "Show a hint"}
     ],
 )
 def test_the_exercise_offers_what_fits_the_verdict(
-    reader: Reader, found: Verdict | Exception, words: str, parts: set[str]
+    reader: Reader, found: PieceVerdict | Exception, words: str, parts: set[str]
 ) -> None:
     async def look() -> None:
         assert words in reader.text
         assert {part for part in SOMETIMES if part in reader.text} == parts
-        assert ("[+] All" in reader.text) == bool(isinstance(found, Verdict) and found.checks)
+        assert ("[+] All" in reader.text) == bool(isinstance(found, PieceVerdict) and found.checks)
 
     reader.gets(found, look)
 
@@ -223,7 +223,7 @@ def test_the_copied_lines_name_your_file(reader: Reader) -> None:
         (verdict(PASSES), []),
     ],
 )
-def test_the_editor_opens_at_the_mistake(reader: Reader, found: Verdict, line: list[str]) -> None:
+def test_the_editor_opens_at_the_mistake(reader: Reader, found: PieceVerdict, line: list[str]) -> None:
     async def edit() -> None:
         reader.presses("e")
         assert reader.app.lend.call_args.args[0][1:] == [*line, str(reader.piece)]

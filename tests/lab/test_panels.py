@@ -12,7 +12,7 @@ from kvlab.lab.tabs.panels import belief_about, matrix, matrix_rows
 from kvlab.lab.tabs.view import View
 from kvlab.messages import NodeId, OpId
 from kvlab.trace.events import AnyEvent, Hinted, NodePaused, Removed, Repaired
-from kvlab.trace.operation import Operation
+from kvlab.trace.operation import TracedOperation
 from tests.lab.stories import (
     KEY,
     believe,
@@ -84,9 +84,11 @@ def test_there_are_no_beliefs_before_stage_7() -> None:
 # -- latency ---------------------------------------------------------------------------------------
 
 
-def took(*times_ms: float, outcome: str = "ok") -> list[Operation]:
+def took(*times_ms: float, outcome: str = "ok") -> list[TracedOperation]:
     """Return operations that took this many ms."""
-    return [Operation(OpId("n1.0.1"), 0, NodeId("n1"), "get", KEY, None, ms, outcome) for ms in times_ms]
+    return [
+        TracedOperation(OpId("n1.0.1"), 0, NodeId("n1"), "get", KEY, None, ms, outcome) for ms in times_ms
+    ]
 
 
 def test_a_slow_operation_has_a_higher_bar_and_a_failed_one_a_sign() -> None:

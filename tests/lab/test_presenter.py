@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from kvlab.lab.demo.presenter import REPEATS, Group, Phase, Presenter, steps_of
 from kvlab.script.parse import parse
-from kvlab.script.step import Failure
+from kvlab.script.step import StepFailure
 
 TALK = """
 cluster stage=4
@@ -21,7 +21,7 @@ at 0ms  put k b
 at 5ms  put k c
 say     "Four, and the end."
 """
-WRONG = Failure("get k = a", "missing")
+WRONG = StepFailure("get k = a", "missing")
 
 
 def talk(text: str = TALK) -> Presenter:

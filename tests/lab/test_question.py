@@ -1,4 +1,4 @@
-"""Question: which number means which node."""
+"""NumberPrompt: which number means which node."""
 
 from __future__ import annotations
 
@@ -6,15 +6,15 @@ import pytest
 
 from kvlab.errors import UserError
 from kvlab.lab.actions import find
-from kvlab.lab.question import Question
+from kvlab.lab.question import NumberPrompt
 from kvlab.lab.tabs.view import View
 from tests.lab.stories import births, death, view
 
 
-def question(seen: View) -> Question:
+def question(seen: View) -> NumberPrompt:
     kill = find("kill")
     assert kill.nodes is not None
-    return Question(kill, kill.nodes(seen))
+    return NumberPrompt(kill, kill.nodes(seen))
 
 
 def test_one_digit_is_enough_if_no_longer_number_starts_with_it() -> None:

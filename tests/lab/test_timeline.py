@@ -25,7 +25,7 @@ from kvlab.trace.events import (
     Used,
 )
 from kvlab.trace.model import Model, summary_events
-from kvlab.trace.operation import Operation
+from kvlab.trace.operation import TracedOperation
 from kvlab.trace.series import Series
 from tests.lab.stories import KEY, births, config, cut, death, failure_noticed, hinted_write, mirrored, put
 
@@ -65,8 +65,8 @@ def comparable(value: Any) -> Any:
     match value:
         case Model() | Series():
             return {name: comparable(one) for name, one in vars(value).items()}
-        case Operation():
-            return {name: comparable(getattr(value, name)) for name in Operation.__slots__}
+        case TracedOperation():
+            return {name: comparable(getattr(value, name)) for name in TracedOperation.__slots__}
         case dict():
             return [(key, comparable(one)) for key, one in value.items()]
         case _:

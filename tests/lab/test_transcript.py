@@ -11,7 +11,7 @@ from kvlab.lab.drivers.transcript import Transcript
 from kvlab.script.parse import parse_line
 from kvlab.script.rehearsal import read_scenario, rehearsed
 from kvlab.script.run import config_of, run_scenario
-from kvlab.script.step import Failure, Step
+from kvlab.script.step import Step, StepFailure
 from kvlab.world.sim import SimWorld
 from tests.lab.stories import config
 
@@ -47,7 +47,7 @@ def test_a_failed_command_becomes_a_comment() -> None:
     transcript = Transcript(config())
     transcript.add(done("put k 1", 0, 1500, Outcome.UNKNOWN, "QuorumNotReached"))
     transcript.not_done("kill n9", 1510, "there is no node 'n9'")
-    unmet = Step(parse_line("expect get k = 2"), 1520, 1, "no: found 1", failure=Failure("", ""))
+    unmet = Step(parse_line("expect get k = 2"), 1520, 1, "no: found 1", failure=StepFailure("", ""))
     transcript.add(unmet)
     transcript.add(Step(parse_line("kill n8"), 1530, text="skipped: there is no node 'n8'", skipped=True))
     _, *lines = transcript.scenario().splitlines()

@@ -16,7 +16,7 @@ from typing import Any
 import msgspec
 import pytest
 
-from kvlab.script.commands import Cluster
+from kvlab.script.commands import StartCluster
 from kvlab.script.parse import Scenario
 from kvlab.script.rehearsal import read_scenario
 from kvlab.script.run import Report, config_of, run_scenario
@@ -170,7 +170,7 @@ def changed(scenario: Scenario, **options: Any) -> Scenario:
     if not options:
         return scenario
     stage = options.pop("stage", scenario.cluster.stage)
-    cluster = Cluster(stage, scenario.cluster.given | options)
+    cluster = StartCluster(stage, scenario.cluster.given | options)
     first = msgspec.structs.replace(scenario.lines[0], command=cluster)
     return Scenario(scenario.name, (first, *scenario.lines[1:]))
 

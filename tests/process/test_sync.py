@@ -14,7 +14,7 @@ import pytest
 
 from kvlab.config import ClusterConfig
 from kvlab.script.commands import Blackout
-from kvlab.script.session import Session
+from kvlab.script.session import ScriptSession
 from kvlab.trace import events
 from kvlab.world.process import syncing
 from kvlab.world.process.disk import SqliteDisk
@@ -134,7 +134,7 @@ def test_stage_10_syncs_and_a_real_node_says_why_it_stops(tmp_path) -> None:
             ok(await world.put(b"card", b"40", via="n1"))  # with it, n1 saves how far the log is committed
             await until(world, lambda: has_paid(world))
             term = (await world.standing("n1")).term
-            assert (await Session(world).do(Blackout(None))).text.startswith("only killed")
+            assert (await ScriptSession(world).do(Blackout(None))).text.startswith("only killed")
             assert [event.unsynced for event in told if isinstance(event, events.NodeKilled)] == [None] * 3
             for node in ("n2", "n3"):
                 await world.restart(node, empty=True)

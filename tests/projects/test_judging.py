@@ -13,7 +13,7 @@ from kvlab.course.projects import budgets, trials
 from kvlab.course.projects.figures import figures
 from kvlab.course.projects.judging import run_checks, verdict
 from kvlab.course.projects.project import Project, find
-from kvlab.course.verdict import Check, Failure, Outcome
+from kvlab.course.verdict import Check, CheckOutcome, Failure
 from kvlab.errors import UserError
 from kvlab.own.examples import EXAMPLES, example
 from kvlab.own.files import PieceError
@@ -38,7 +38,7 @@ def checked(project: Project, piece: Path, name: str, seed: int = 1) -> Check:
     return check
 
 
-def failure(project: Project, piece: Path, name: str, outcome: Outcome = Outcome.FAILED) -> Failure:
+def failure(project: Project, piece: Path, name: str, outcome: CheckOutcome = CheckOutcome.FAILED) -> Failure:
     check = checked(project, piece, name)
     assert check.outcome is outcome, check
     assert check.failure is not None
@@ -105,7 +105,7 @@ def test_wrong_node_hears_what_the_shop_notices(project: Project, node: str, nam
 
 
 def test_node_that_looks_for_the_others_in_memory_fails() -> None:
-    assert "a node can't use" in failure(BIG, design("other_object"), "answers", Outcome.RAISED).got
+    assert "a node can't use" in failure(BIG, design("other_object"), "answers", CheckOutcome.RAISED).got
 
 
 @pytest.mark.parametrize(
@@ -220,13 +220,13 @@ def test_seed_decides_the_run() -> None:
 def test_starter_is_to_do(tmp_path: Path, project: Project) -> None:
     (piece := tmp_path / project.piece).write_text(project.starter)
     found = verdict(project, piece, shrinks=False)
-    assert {check.outcome for check in found.checks} == {Outcome.TO_DO}
+    assert {check.outcome for check in found.checks} == {CheckOutcome.TO_DO}
 
 
 @pytest.mark.parametrize("name", ["answers", "serves_many_at_once"])
 def test_error_names_its_line_with_what_was_printed(tmp_path: Path, name: str) -> None:
     piece = changed(tmp_path, "never_pays", "self.store[key] = value", "print('here'); 1 / 0")
-    found = failure(BIG, piece, name, Outcome.RAISED)
+    found = failure(BIG, piece, name, CheckOutcome.RAISED)
     assert (found.got, found.line) == ("ZeroDivisionError: division by zero", 8)
     assert found.code == "print('here'); 1 / 0"
     assert found.printed[-1].endswith(" ms: here")
@@ -250,7 +250,7 @@ FRUGAL = replace(BIG, steps=50_000)
 
 @pytest.mark.parametrize("name", ["answers", "serves_many_at_once"])
 def test_endless_loop_ends_by_count_though_it_catches_errors(name: str) -> None:
-    found = failure(FRUGAL, design("burns_time"), name, Outcome.ENDLESS)
+    found = failure(FRUGAL, design("burns_time"), name, CheckOutcome.ENDLESS)
     assert "more than 1,000 steps without an `await`" in found.got
     assert "sum(" in found.code
 
@@ -267,7 +267,7 @@ def test_endless_loop_ends_by_count_though_it_catches_errors(name: str) -> None:
 def test_steps_count(tmp_path: Path, burns: str, said: str) -> None:
     store = "self.store[key] = value"
     piece = changed(tmp_path, "never_pays", store, f"{store}\n        {burns}")
-    assert said in failure(FRUGAL, piece, "answers", Outcome.ENDLESS).got
+    assert said in failure(FRUGAL, piece, "answers", CheckOutcome.ENDLESS).got
     assert checked(BIG, piece, "answers").passed
 
 

@@ -10,7 +10,7 @@ import redis
 
 from kvlab.world.process.resp.parser import Parser, Request
 from kvlab.world.process.resp.server import TURN_BYTES
-from kvlab.world.process.resp.session import Session
+from kvlab.world.process.resp.session import RedisSession
 from tests.resp.port import Port, request, serving
 
 KEYS = [b"k%d" % i for i in range(300)]
@@ -37,13 +37,13 @@ def turns(port: Port, monkeypatch: pytest.MonkeyPatch) -> Iterator[list[int]]:
     async def start() -> None:
         tasks.append(asyncio.create_task(count()))
 
-    def turn_is_over(_: Session) -> bool:
+    def turn_is_over(_: RedisSession) -> bool:
         turns.append(turn)
         return True
 
     with port.connect() as raw:
         raw.ask(request(b"MSET", *[word for key in KEYS for word in (key, b"v")]))
-    monkeypatch.setattr(Session, "turn_is_over", turn_is_over)
+    monkeypatch.setattr(RedisSession, "turn_is_over", turn_is_over)
     running, tasks = True, list[asyncio.Task[None]]()
     port.run(start)
     yield turns

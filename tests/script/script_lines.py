@@ -50,7 +50,7 @@ settings = {
     one.field: st.sampled_from(one.takes) if isinstance(one.takes, tuple) else written[one.takes]
     for one in SETTINGS
 }
-clusters = st.builds(c.Cluster, st.integers(1, 9), st.fixed_dictionaries({}, optional=settings))
+clusters = st.builds(c.StartCluster, st.integers(1, 9), st.fixed_dictionaries({}, optional=settings))
 
 links = st.tuples(nodes, st.none() | nodes).filter(lambda ends: ends[0] != ends[1])
 

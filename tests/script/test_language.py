@@ -13,7 +13,6 @@ from kvlab.quoting import RESERVED
 from kvlab.script.commands import (
     USAGE,
     At,
-    Cluster,
     Command,
     DecideMessage,
     Expect,
@@ -26,6 +25,7 @@ from kvlab.script.commands import (
     Say,
     Skew,
     Slow,
+    StartCluster,
     StopLoad,
     WaitUntil,
 )
@@ -57,7 +57,7 @@ def refused(text: str) -> str:
 def test_a_scenario_becomes_a_list_of_commands() -> None:
     first, third = ReplicaOf(b"cart:42", 1), ReplicaOf(b"cart:42", 3)
     commands = parse(A_SCENARIO).commands
-    assert commands[0] == Cluster(8, {"nodes": 5, "n": 3, "r": 2, "w": 2, "seed": 17})
+    assert commands[0] == StartCluster(8, {"nodes": 5, "n": 3, "r": 2, "w": 2, "seed": 17})
     assert commands[1] == Say("Three replicas; the third is about to die.")
     assert commands[2] == Put(b"cart:42", b"milk", first)
     assert commands[7] == WaitUntil(HintsAre(None, "=", 0), 5000)
@@ -88,7 +88,7 @@ def test_command_prints_one_line(command: Command) -> None:
 
 
 @given(script_lines.clusters, st.lists(script_lines.lines, max_size=5))
-def test_file_of_printed_commands_can_be_read_back(first: Cluster, others: list[Command]) -> None:
+def test_file_of_printed_commands_can_be_read_back(first: StartCluster, others: list[Command]) -> None:
     text = "".join(f"{command}\n" for command in (first, *others))
     assert parse(text.encode()).commands == (first, *others)
 
@@ -233,7 +233,7 @@ def test_hash_starts_a_comment_only_at_the_start_of_a_word() -> None:
 def test_windows_line_ends_and_a_byte_order_mark_are_ignored() -> None:
     for end in (b"\r\n", b"\r", b"\n"):
         source = b"\xef\xbb\xbfcluster stage=4" + end + b"heal" + end
-        assert parse(source).commands == (Cluster(4, {}), Heal())
+        assert parse(source).commands == (StartCluster(4, {}), Heal())
 
 
 @pytest.mark.parametrize(
@@ -241,7 +241,10 @@ def test_windows_line_ends_and_a_byte_order_mark_are_ignored() -> None:
     [
         ('put \'a b\' "c\\"d" via n2 w=1', Put(b"a b", b'c"d', NodeName("n2"), w=1)),
         ("put a\\ b c", Put(b"a b", b"c")),
-        ("cluster stage=1 memory=64kb timeout=1s", Cluster(1, {"memory_bytes": 65536, "timeout_ms": 1000})),
+        (
+            "cluster stage=1 memory=64kb timeout=1s",
+            StartCluster(1, {"memory_bytes": 65536, "timeout_ms": 1000}),
+        ),
         ("put k v ttl=1.5s blind", Put(b"k", b"v", ttl=1500, blind=True)),
         ("slow n1 n4 80ms+-20ms", Slow(NodeName("n1"), NodeName("n4"), (80, 20))),
         ("slow k#2 1s", Slow(ReplicaOf(b"k", 2), None, (1000, 0))),
@@ -300,5 +303,5 @@ def test_very_long_line_is_shown_only_around_the_mistake() -> None:
 )
 def test_cluster_line_can_be_rebuilt_from_its_configuration(line: str) -> None:
     command = parse_line(line)
-    assert isinstance(command, Cluster)
-    assert Cluster.of(checked(command.config())) == command
+    assert isinstance(command, StartCluster)
+    assert StartCluster.of(checked(command.config())) == command

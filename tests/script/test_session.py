@@ -26,7 +26,7 @@ from kvlab.script.load import LoadSummary, run_load
 from kvlab.script.parse import ScriptError, parse_line
 from kvlab.script.rehearsal import read_scenario, rehearsed
 from kvlab.script.run import Report, config_of, run_scenario
-from kvlab.script.session import Session
+from kvlab.script.session import ScriptSession
 from kvlab.script.step import Step
 from kvlab.trace import events
 from kvlab.trace.events import AnyEvent
@@ -288,7 +288,7 @@ def test_typed_command_that_makes_no_sense_leaves_no_event() -> None:
     async def main() -> None:
         async with world:
             world.watch(watched.append)
-            session = Session(world)
+            session = ScriptSession(world)
             for line in ("kill n9", "expect hints total = 0", "cluster stage=4"):
                 with pytest.raises(UserError):
                     await session.do(parse_line(line))
@@ -302,7 +302,7 @@ def test_commands_at_the_same_time_each_name_their_own_nodes() -> None:
 
     async def main() -> tuple[Step, Step]:
         async with world:
-            session = Session(world)
+            session = ScriptSession(world)
             slow = asyncio.create_task(session.do(parse_line("wait until get a via a#1 = v within 200ms")))
             await world.sleep(0.01)
             quick = await session.do(parse_line("get b via b#2"))
@@ -458,7 +458,7 @@ def test_rot_damages_only_one_replica() -> None:
 
 
 def test_history_stays_within_its_limit_and_a_check_says_so() -> None:
-    async def main(session: Session) -> list[Step]:
+    async def main(session: ScriptSession) -> list[Step]:
         await session.do(parse_line("put k x via n1"))
         for i in range(30):
             await session.do(parse_line(f"put other{i % 3} {i} via n1"))
@@ -473,7 +473,7 @@ def test_history_stays_within_its_limit_and_a_check_says_so() -> None:
 
 
 def test_failure_is_not_proven_if_a_removed_operation_may_explain_it() -> None:
-    async def main(session: Session) -> list[Step]:
+    async def main(session: ScriptSession) -> list[Step]:
         results = []
         for key in ("k", "fresh"):
             await session.do(parse_line(f"put {key} x via n1"))
@@ -494,20 +494,20 @@ def test_failure_is_not_proven_if_a_removed_operation_may_explain_it() -> None:
 
 
 def test_the_reads_of_a_check_push_no_write_out_before_it_is_judged() -> None:
-    async def main(session: Session) -> list[Step]:
+    async def main(session: ScriptSession) -> list[Step]:
         lines = ("load 400/s for 2s keys=200", "check no-lost-writes")
         return [await session.do(parse_line(line)) for line in lines]
 
     assert forgetful(main, history_max=650)[-1].text.startswith("yes: ")
 
 
-def forgetful(main: Callable[[Session], Awaitable[list[Step]]], history_max: int = 10) -> list[Step]:
+def forgetful(main: Callable[[ScriptSession], Awaitable[list[Step]]], history_max: int = 10) -> list[Step]:
     """Run this in a session that remembers so many operations."""
     world = SimWorld(config_of(rehearsed("cluster stage=2 nodes=3 choice=cp timeout=300ms")))
 
     async def do() -> list[Step]:
         async with world:
-            return await main(Session(world, history_max=history_max))
+            return await main(ScriptSession(world, history_max=history_max))
 
     return world.run(do())
 

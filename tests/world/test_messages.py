@@ -11,7 +11,7 @@ from kvlab.errors import UserError
 from kvlab.script.commands import Put
 from kvlab.script.parse import parse, parse_line
 from kvlab.script.run import Report, run_scenario
-from kvlab.script.session import Session
+from kvlab.script.session import ScriptSession
 from kvlab.trace import events
 from kvlab.trace.events import AnyEvent, Delivered, MessageDropped, Sent
 from kvlab.world.faults import Fate
@@ -149,7 +149,7 @@ def _results(decisions: list[str]) -> list[str]:
 
 @pytest.mark.processes
 def test_only_a_simulator_can_control_a_single_message() -> None:
-    session = Session(ProcessWorld(ClusterConfig(stage=4)))
+    session = ScriptSession(ProcessWorld(ClusterConfig(stage=4)))
     with pytest.raises(UserError, match="--world sim"):
         asyncio.run(session.do(parse_line("message n1.0.1 now")))
 

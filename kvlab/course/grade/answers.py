@@ -21,7 +21,7 @@ FORMAT = 2
 _SEAL = re.compile(r"\[(\d+):(\w+)\]")
 
 
-class Answers:
+class SavedAnswers:
     """The answers in a folder of reports. Raises UserError if a newer kvlab wrote them."""
 
     def __init__(self, out: Path | None = None) -> None:

@@ -23,7 +23,7 @@ from kvlab.course.exercises import Exercise, ProjectExercise, label, unchecked
 from kvlab.course.grade.same_code import syntax_error
 from kvlab.course.grade.submissions import Submission
 from kvlab.course.runner.grader_process import MEMORY_MB, check_piece
-from kvlab.course.verdict import Check, Key, Verdict
+from kvlab.course.verdict import Check, Key, PieceVerdict
 from kvlab.errors import KvlabError, listed
 from kvlab.own.files import described
 from kvlab.version import exact_version
@@ -48,7 +48,7 @@ class Graded(msgspec.Struct, frozen=True):
     """A submission and its verdicts, by chapter."""
 
     submission: Submission
-    verdicts: dict[Key, Verdict]
+    verdicts: dict[Key, PieceVerdict]
     ungraded: dict[Key, str] = {}
     """The chapters that have no grade because of the grader or the machine, and why."""
 
@@ -81,7 +81,7 @@ def grade_all(
     """Grade what isn't in the folder `saved` yet, and yield the students in order. `progress` gets the pieces
     that are done, and how many there are. If you leave early, those that have begun are still finished."""
     pool = ThreadPoolExecutor(jobs or os.cpu_count())
-    tasks: dict[Path, Future[Verdict | None]] = {}
+    tasks: dict[Path, Future[PieceVerdict | None]] = {}
     done, by_number = count(), {chapter.key: chapter for chapter in chapters}
 
     def begin(text: bytes, number: Key) -> Path:
@@ -92,7 +92,7 @@ def grade_all(
             tasks[to].add_done_callback(lambda _: progress(next(done) + 1, len(tasks)))
         return to
 
-    def end(path: Path) -> Verdict:
+    def end(path: Path) -> PieceVerdict:
         verdict = (tasks[path].result() if path in tasks else None) or _saved(path)
         assert verdict is not None
         return verdict
@@ -109,12 +109,12 @@ def grade_all(
         pool.shutdown(wait=False, cancel_futures=True)
 
 
-def _no_grade(verdict: Verdict) -> str:
+def _no_grade(verdict: PieceVerdict) -> str:
     """Return why this verdict isn't a fact about the code, or ""."""
     return verdict.accident or (verdict.ours and f"the grader failed: {verdict.ours}")
 
 
-def _graded(mine: Submission, found: dict[Key, list[Verdict]]) -> Graded:
+def _graded(mine: Submission, found: dict[Key, list[PieceVerdict]]) -> Graded:
     """Let the best version of each piece count: of equal ones, the first. If one has no verdict, it might be
     the best, unless another has all points."""
     done = Graded(replace(mine, versions={}, notes=list(mine.notes)), {})
@@ -152,14 +152,14 @@ def grader_version() -> tuple[str, str]:
     return exact_version(), metadata.version("hypothesis")  # it chooses the examples
 
 
-def _saved(path: Path) -> Verdict | None:
+def _saved(path: Path) -> PieceVerdict | None:
     try:
-        return msgspec.json.decode(path.read_bytes(), type=Verdict)
+        return msgspec.json.decode(path.read_bytes(), type=PieceVerdict)
     except (OSError, msgspec.MsgspecError):
         return None
 
 
-def _grade(text: bytes, chapter: Exercise, to: Path, limits: Limits) -> Verdict | None:
+def _grade(text: bytes, chapter: Exercise, to: Path, limits: Limits) -> PieceVerdict | None:
     """Grade a piece, and save the verdict. If it isn't a grade, return it instead."""
     verdict = _check(text, chapter, limits)
     if verdict.accident:
@@ -174,7 +174,7 @@ def _grade(text: bytes, chapter: Exercise, to: Path, limits: Limits) -> Verdict 
     return None
 
 
-def _check(text: bytes, chapter: Exercise, limits: Limits) -> Verdict:
+def _check(text: bytes, chapter: Exercise, limits: Limits) -> PieceVerdict:
     """Check a piece in a folder that names no student: another one may have the same code, and see the path
     in what it prints. If the grader fails, the verdict says so, and the other pieces still get theirs."""
     try:

@@ -5,7 +5,7 @@ from collections.abc import Iterator, Sequence
 from itertools import chain
 
 from kvlab.course.exercises import Exercise
-from kvlab.course.grade.answers import Answers
+from kvlab.course.grade.answers import SavedAnswers
 from kvlab.course.grade.archives import File
 from kvlab.course.grade.class_list import ClassList
 from kvlab.course.grade.owners import SubmittedFile
@@ -19,7 +19,9 @@ MISSING_MIN = 3
 """The fewest students without work that are implausible. They must also be half of the class."""
 
 
-def choose_assignment(files: list[SubmittedFile], named: list[Exercise], answers: Answers) -> dict[str, str]:
+def choose_assignment(
+    files: list[SubmittedFile], named: list[Exercise], answers: SavedAnswers
+) -> dict[str, str]:
     """Ask which assignment counts if `Lab 3` and `Lab 4` both have ring.py. Raises UserError."""
     having = defaultdict(set)
     for one in (one for one in files if one.upload.assignment):
@@ -39,7 +41,7 @@ def choose_assignment(files: list[SubmittedFile], named: list[Exercise], answers
 
 
 def implausible(
-    every: Sequence[Submission], class_list: ClassList | None, files: Sequence[File], answers: Answers
+    every: Sequence[Submission], class_list: ClassList | None, files: Sequence[File], answers: SavedAnswers
 ) -> dict[str, str]:
     """Return the first question that hasn't got an ok. Raises UserError for another answer."""
     for what, question in chain(_shared(every, class_list), _missing(every, class_list)):

@@ -49,7 +49,7 @@ class Asked(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """The text that it had when it was released, if it has another now. Then a seed gives the same case."""
 
 
-class Question(msgspec.Struct, frozen=True):
+class ExamQuestion(msgspec.Struct, frozen=True):
     """A question with its numbers, and the answer of a run."""
 
     text: str
@@ -75,12 +75,12 @@ def draw(chapter: Chapter, asked: Asked, seed: int) -> tuple[dict[str, str], int
     return case, cart
 
 
-def question(chapter: Chapter, asked: Asked, seed: int) -> Question:
+def question(chapter: Chapter, asked: Asked, seed: int) -> ExamQuestion:
     """Choose a case, and run it."""
     return fill(chapter, asked, *draw(chapter, asked, seed))
 
 
-def fill(chapter: Chapter, asked: Asked, case: Mapping[str, str], cart: int) -> Question:
+def fill(chapter: Chapter, asked: Asked, case: Mapping[str, str], cart: int) -> ExamQuestion:
     """Put a case into the template, and let a run answer it. Raises KvlabError unless one choice is right."""
     names = {"cart": f"cart:{cart}", "photo": PHOTO, "at_cart": _degrees(f"cart:{cart}")}
     names |= _tokens()
@@ -95,7 +95,7 @@ def fill(chapter: Chapter, asked: Asked, case: Mapping[str, str], cart: int) -> 
     proved = [f"expect {condition}" for condition in found.question.conditions[found.right[0]]]
     proof = "\n".join([cluster, commands, *proved])
     said = tuple(asked.shown.get(one) or _said(one) for one in found.question.choices)
-    return Question(" ".join(text.split()), said, found.right[0], asked.why, proof)
+    return ExamQuestion(" ".join(text.split()), said, found.right[0], asked.why, proof)
 
 
 def _tokens() -> dict[str, str]:

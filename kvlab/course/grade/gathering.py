@@ -8,7 +8,7 @@ import msgspec
 from msgspec.structs import replace
 
 from kvlab.course.exercises import Exercise, exercise
-from kvlab.course.grade.answers import Answers
+from kvlab.course.grade.answers import SavedAnswers
 from kvlab.course.grade.class_list import ClassList, read_lists
 from kvlab.course.grade.class_questions import choose_assignment, implausible
 from kvlab.course.grade.corrections import Corrections, read_corrections
@@ -30,7 +30,7 @@ class Gathered(msgspec.Struct, frozen=True):
     submissions: list[Submission]
     """With a class list, they are in its order, and a student that's missing has an empty one."""
     ownerless: list[SubmittedFile]
-    answers: Answers
+    answers: SavedAnswers
     corrections: Corrections
     question: dict[str, str]
     """The question about the whole class, if there's one. Then it's the only one, and nothing is imported."""
@@ -47,7 +47,7 @@ def gather(paths: Sequence[Path], numbers: Sequence[Key] = (), out: Path | None 
     if not (sources := [path for path in dict.fromkeys(paths) if not is_sheet(path)]):
         said = f"{paths[0]} is a class list. Which" if paths else "which"
         raise UserError(f"{said} submissions do you want to grade? Give the zip or the folder that has them")
-    listed, answers = read_lists([path for path in paths if path not in sources]), Answers(out)
+    listed, answers = read_lists([path for path in paths if path not in sources]), SavedAnswers(out)
     names, named = listed.names if listed else Names(), chosen(numbers)
     files = [one for path in sources for one in submitted_files(path, names, answers, named)]
     question = choose_assignment(files, named, answers)

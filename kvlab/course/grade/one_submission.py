@@ -14,7 +14,7 @@ import msgspec
 
 from kvlab.course import reports
 from kvlab.course.exercises import PROJECT_ENDING, exercise, unchecked
-from kvlab.course.grade.answers import Answers
+from kvlab.course.grade.answers import SavedAnswers
 from kvlab.course.grade.archives import files_in
 from kvlab.course.grade.batch import Graded, Limits, grade_all
 from kvlab.course.grade.names import Student
@@ -44,7 +44,7 @@ def grade(folder: Path, settings: Settings, home: Path = Path()) -> Graded:
         for key in map(str, settings.chapters)
     ]
     files = [SubmittedFile(file, folder, file.path) for file in files_in(folder)]
-    mine = submission(Student(""), files, chapters, Answers())
+    mine = submission(Student(""), files, chapters, SavedAnswers())
     with tempfile.TemporaryDirectory() as saved:
         (done,) = grade_all([mine], chapters, Path(saved), Limits(settings.seed, memory_mb=MEMORY_MB), jobs=1)
     got = f"this file is missing. You handed in {mine.handed_in or 'nothing'}"

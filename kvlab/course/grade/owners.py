@@ -10,7 +10,7 @@ from pathlib import Path
 import msgspec
 
 from kvlab.course.exercises import Exercise
-from kvlab.course.grade.answers import Answers
+from kvlab.course.grade.answers import SavedAnswers
 from kvlab.course.grade.archives import ARCHIVE, UNKNOWN_LETTER, File, as_text, files_in
 from kvlab.course.grade.class_list import ClassList, as_folder
 from kvlab.course.grade.file_names import GRADESCOPES, Upload, read_download, versions, without_drafts
@@ -50,7 +50,7 @@ class Owner(msgspec.Struct, frozen=True):
 
 
 def submitted_files(
-    source: Path, names: Names, answers: Answers, named: Sequence[Exercise] = ()
+    source: Path, names: Names, answers: SavedAnswers, named: Sequence[Exercise] = ()
 ) -> Iterator[SubmittedFile]:
     """Find the files in one folder, zip or file, and the names of their students. Raises UserError."""
     every = files_in(source)
@@ -70,7 +70,7 @@ def submitted_files(
 
 
 def find_owners(
-    files: Sequence[SubmittedFile], listed: ClassList | None, answers: Answers
+    files: Sequence[SubmittedFile], listed: ClassList | None, answers: SavedAnswers
 ) -> dict[Student, Owner]:
     """Decide who each name in the downloads is. Raises UserError for an answer that names no student."""
     sent = defaultdict(list)
@@ -119,7 +119,7 @@ def _owner(
 
 def _doubts(
     owners: dict[Student, Owner], sent: dict[Student, list[SubmittedFile]], listed: ClassList | None,
-    answers: Answers,
+    answers: SavedAnswers,
 ) -> Iterator[tuple[Student, str]]:  # fmt: skip
     """Yield the names that need an answer even if they fit a student, and why."""
     ids = {(one, *sender.keys[0]) for sender in sent if sender.keys for one in owners[sender].students}
@@ -138,7 +138,7 @@ def _doubts(
 
 
 def _answered(
-    sender: Student, answer: str, names: Names, listed: ClassList | None, answers: Answers
+    sender: Student, answer: str, names: Names, listed: ClassList | None, answers: SavedAnswers
 ) -> tuple[Student, ...]:
     """Return the students in an answer: none for `ignore`, and several for `Ann + Ben`. Raises UserError."""
     if answer.casefold() in ("ignore", "unlisted"):

@@ -10,7 +10,7 @@ from collections.abc import Mapping, Sequence
 import msgspec
 
 from kvlab.course.exercises import Exercise, ProjectExercise
-from kvlab.course.grade.answers import Answers
+from kvlab.course.grade.answers import SavedAnswers
 from kvlab.course.grade.archives import ARCHIVE, some_names
 from kvlab.course.grade.corrections import Correction
 from kvlab.course.grade.file_names import Upload
@@ -82,7 +82,7 @@ class Submission(msgspec.Struct):
 
 
 def submission(
-    student: Student, files: list[SubmittedFile], named: Sequence[Exercise], answers: Answers
+    student: Student, files: list[SubmittedFile], named: Sequence[Exercise], answers: SavedAnswers
 ) -> Submission:
     """Find the pieces among one student's files. If you have `named` no chapter, those count that this
     student has begun: a workspace has the starters of all. Raises UserError."""
@@ -124,7 +124,7 @@ def _designs_with_other_names(
 
 
 def _piece_in(
-    one: SubmittedFile, mine: Submission, named: Sequence[Exercise], answers: Answers
+    one: SubmittedFile, mine: Submission, named: Sequence[Exercise], answers: SavedAnswers
 ) -> Exercise | None:
     """Return the chapter that this file is the piece of. If there's none, note why."""
     file, name, path = one.file, one.inside[-1], "/".join(one.file.path)
@@ -166,7 +166,7 @@ def _without_solution(mine: Submission, chapter: Exercise, found: list[Submitted
     return kept
 
 
-def _choose(mine: Submission, chapter: Exercise, found: list[SubmittedFile], answers: Answers) -> None:
+def _choose(mine: Submission, chapter: Exercise, found: list[SubmittedFile], answers: SavedAnswers) -> None:
     """Take the versions of a piece from the last attempt in the last source that has one."""
     source = found[-1].source
     attempt = max(one.upload.attempt for one in found if one.source == source)

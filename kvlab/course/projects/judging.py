@@ -21,11 +21,11 @@ from kvlab.course.projects.counting import METER, CountedHost, run_counted
 from kvlab.course.projects.project import Project, Rung, Trial
 from kvlab.course.projects.random_runs import random_runs
 from kvlab.course.projects.shop import Complaint, Visit, crashed
-from kvlab.course.verdict import Check, Failure, Outcome, TrailKind, Verdict
+from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict, TrailKind
 from kvlab.errors import UserError
 from kvlab.own.declaring import of_node
 from kvlab.own.files import PieceError, described
-from kvlab.script.commands import Cluster, Command, Get, Put, Say, Wait
+from kvlab.script.commands import Command, Get, Put, Say, StartCluster, Wait
 from kvlab.textfile import read_text
 
 TRIALS: dict[Trial, Callable[[Visit, Rung], None]] = {
@@ -50,14 +50,17 @@ TRAIL_MAX = 14
 """The most lines of a run that a failure shows. Its scenario has all."""
 
 
-def verdict(project: Project, piece: Path, seed: int = 1, *, shrinks: bool = True) -> Verdict:
+def verdict(project: Project, piece: Path, seed: int = 1, *, shrinks: bool = True) -> PieceVerdict:
     """Run all checks. Raises UserError if there is no such file."""
-    began, empty = time.perf_counter(), Verdict(0, project.title, str(piece), seed, (), idea=project.idea)
+    began, empty = (
+        time.perf_counter(),
+        PieceVerdict(0, project.title, str(piece), seed, (), idea=project.idea),
+    )
     try:
         checks = tuple(run_checks(project, piece, seed, shrinks=shrinks))
     except PieceError as error:
         problem = Failure(got=error.what, file=piece.name, line=error.line, code=_code(piece, error.line))
-        untried = tuple(Check(rung.name, rung.rule, Outcome.NOT_TRIED) for rung in project.checks)
+        untried = tuple(Check(rung.name, rung.rule, CheckOutcome.NOT_TRIED) for rung in project.checks)
         return replace(empty, checks=untried, problem=problem)
     return replace(empty, checks=checks, seconds=time.perf_counter() - began)
 
@@ -93,7 +96,7 @@ def cluster_of(project: Project, piece: Path, seed: int) -> ClusterConfig:
     features = tuple(feature for feature in stage.features if feature not in unasked)
     stage = replace(stage, features=features, promises=(), host=f"{CountedHost.__module__}:CountedHost")
     given = {"nodes": project.nodes, "timeout_ms": project.timeout_ms, "chance": "named"}
-    return checked(Cluster(stage, given).config(seed))
+    return checked(StartCluster(stage, given).config(seed))
 
 
 def _checked(visit: Visit, rung: Rung, piece: Path, shrinks: bool) -> Check:
@@ -103,9 +106,9 @@ def _checked(visit: Visit, rung: Rung, piece: Path, shrinks: bool) -> Check:
     if METER.error is not None:
         why, lines = ("", ()) if complaint is None else (complaint.why, complaint.lines)
         complaint = crashed(METER.error, why, lines)
-        complaint.outcome = Outcome.ENDLESS
+        complaint.outcome = CheckOutcome.ENDLESS
     if complaint is None:
-        return Check(rung.name, rung.rule, Outcome.PASSED, time.perf_counter() - began)
+        return Check(rung.name, rung.rule, CheckOutcome.PASSED, time.perf_counter() - began)
     failure = _failure(visit, complaint, piece)
     return Check(rung.name, rung.rule, complaint.outcome, time.perf_counter() - began, failure)
 
@@ -123,17 +126,17 @@ def _complaint(visit: Visit, rung: Rung, shrinks: bool) -> Complaint | None:
         raise
     except SystemExit:
         stopped = Complaint("a server that keeps running", "your code has called exit()", "", ())
-        stopped.outcome = Outcome.RAISED
+        stopped.outcome = CheckOutcome.RAISED
         return stopped
     except Exception as error:
         ours = Complaint("", described(error), f"the check {rung.name} has a bug", ())
-        ours.outcome = Outcome.OURS
+        ours.outcome = CheckOutcome.OURS
         return ours
     return None
 
 
 def _failure(visit: Visit, complaint: Complaint, piece: Path) -> Failure:
-    cluster = Cluster(piece.name, Cluster.of(complaint.config or visit.config).given)
+    cluster = StartCluster(piece.name, StartCluster.of(complaint.config or visit.config).given)
     lines = [str(line) for line in (cluster, *_joined(_smallest(visit, complaint)))]
     noticed = " ".join(complaint.got.partition("\n")[0].split())
     scenario = [lines[0], str(Say(f"Watch for this: {noticed}")), *lines[1:]]

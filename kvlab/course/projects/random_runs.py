@@ -8,7 +8,7 @@ from kvlab import stages
 from kvlab.course.projects.counting import METER
 from kvlab.course.projects.project import Project, Rung
 from kvlab.course.projects.shop import PRINTED_MAX, Complaint, Visit, crashed
-from kvlab.course.verdict import Outcome
+from kvlab.course.verdict import CheckOutcome
 from kvlab.fuzz.judge import UNREPEATABLE, Judged, Kind, judge
 from kvlab.fuzz.search import search
 from kvlab.fuzz.shrink import shrink
@@ -50,7 +50,7 @@ def _complaint(project: Project, run: Judged) -> Complaint:
         complaint = crashed(fault, why, lines)
     elif run.kind is not Kind.VIOLATED:
         complaint = Complaint("a server that keeps running", run.sentence, why, lines)
-        complaint.outcome = Outcome.OURS if run.kind is Kind.OURS else Outcome.RAISED
+        complaint.outcome = CheckOutcome.OURS if run.kind is Kind.OURS else CheckOutcome.RAISED
     elif run.claim in GUARANTEES:
         noticed = NOTICED.get(run.claim, "a customer misses a write")
         if run.claim == LINEAR and project.cas:

@@ -15,16 +15,15 @@ import msgspec
 from kvlab.config import ClusterConfig
 from kvlab.copies import Key
 from kvlab.course.projects.project import Project
-from kvlab.course.verdict import Outcome
-from kvlab.errors import Outcome as Ended
-from kvlab.errors import ValueDiffers
+from kvlab.course.verdict import CheckOutcome
+from kvlab.errors import Outcome, ValueDiffers
 from kvlab.own.files import NotWritten, PieceError
 from kvlab.promises import LINEAR, SAME
 from kvlab.quoting import listed
 from kvlab.script.commands import Command, Expect, Get, Put, Wait
 from kvlab.script.conditions import GetIs, HeldIs, ResultIs
 from kvlab.script.noderef import NodeName
-from kvlab.script.session import Session
+from kvlab.script.session import ScriptSession
 from kvlab.script.step import Step
 from kvlab.trace import events
 from kvlab.world.control import Result
@@ -47,7 +46,7 @@ class Complaint(Exception):
     def __init__(self, expected: str, got: str, why: str, lines: Sequence[Command]) -> None:
         super().__init__(got)
         self.expected, self.got, self.why, self.lines = expected, got, why, tuple(lines)
-        self.outcome, self.line = Outcome.FAILED, 0
+        self.outcome, self.line = CheckOutcome.FAILED, 0
         self.key: Key | None = None
         """The only key that the failure is about."""
         self.config: ClusterConfig | None = None
@@ -63,11 +62,11 @@ def crashed(error: PieceError | events.NodeFault, why: str, lines: Sequence[Comm
         place = str(PieceError(error.file, error.line, ""))
         said, unwritten = error.error.removeprefix(place), error.unwritten
     complaint = Complaint("a server that keeps running", said, why, lines)
-    complaint.outcome, complaint.line = Outcome.TO_DO if unwritten else Outcome.RAISED, error.line
+    complaint.outcome, complaint.line = CheckOutcome.TO_DO if unwritten else CheckOutcome.RAISED, error.line
     return complaint
 
 
-class Tally(msgspec.Struct):
+class TimedRequests(msgspec.Struct):
     """Requests that should get their answer in time."""
 
     asked: int = 0
@@ -81,7 +80,7 @@ class Visit:
         self.project, self.config = project, config
         self.nodes = [NodeName(member.node) for member in config.members()]
         self.random = Random(f"project/{config.seed}")
-        self.calm, self.troubled = Tally(), Tally()
+        self.calm, self.troubled = TimedRequests(), TimedRequests()
 
     @contextmanager
     def shop(self) -> Iterator[Shop]:
@@ -121,7 +120,7 @@ class Shop:
         self.situation = CALM
         self.lines: list[Command] = []
         self.answer_ms: float = self.project.answer_ms
-        self._session = Session(self.world)
+        self._session = ScriptSession(self.world)
         self._faults: list[events.NodeFault] = []
         self._printed: deque[str] = deque(maxlen=PRINTED_MAX)
         # By key, each server's last write that the others may not know yet. Under None is what all know.
@@ -211,23 +210,23 @@ class Shop:
         if old in self.right(key):
             return
         has = listed(self.right(key)[0])
-        if self._change(Put(key, self.new_value(), via, only_if=old)).outcome is Ended.OK:
+        if self._change(Put(key, self.new_value(), via, only_if=old)).outcome is Outcome.OK:
             got = f"a card can pay twice: {via} paid from {listed(old)}, but {key.decode()} had {has}"
             raise self.complaint("`cas` returns False", got, Expect(ResultIs("!=", "ok")), key=key)
 
     def _change(self, put: Put) -> Result:
         self.right(put.key)
         result, latest = self._served(put), self._latest[put.key]
-        if result.outcome is Ended.UNKNOWN:
+        if result.outcome is Outcome.UNKNOWN:
             self._maybe[put.key].append((put.value,))
-        elif result.outcome is Ended.OK:
+        elif result.outcome is Outcome.OK:
             latest.pop(None, None)
             latest[None if LINEAR in self.project.promises else NodeName(result.via)] = (put.value,)
         return result
 
     def read(self, key: Key, via: NodeName) -> Result:
         result, right = self._served(Get(key, via)), self.right(key)
-        if result.outcome is Ended.OK and result.values not in right:
+        if result.outcome is Outcome.OK and result.values not in right:
             self.lines.pop()  # the `expect` is that read. A second one might find it repaired
             found = short(result.values) if result.values else "nothing"
             got = f"a customer asked {via} for {key.decode()} and found {found}"
@@ -242,7 +241,7 @@ class Shop:
         result = self.ask(command)
         tally = self.visit.calm if self.situation == CALM else self.visit.troubled
         tally.asked += 1
-        answered = result.outcome is Ended.OK or result.error == ValueDiffers.__name__
+        answered = result.outcome is Outcome.OK or result.error == ValueDiffers.__name__
         if answered and result.took_ms <= self.answer_ms:
             return result
         doing = (

@@ -21,9 +21,9 @@ from kvlab.course import checking, trail
 from kvlab.course.chapters import Chapter
 from kvlab.course.exercises import Exercise, ProjectExercise
 from kvlab.course.runner import examples, isolation
-from kvlab.course.runner.grader import Run
+from kvlab.course.runner.grader import PieceRun
 from kvlab.course.runner.project_grader import grade_project
-from kvlab.course.verdict import Check, Outcome, Verdict
+from kvlab.course.verdict import Check, CheckOutcome, PieceVerdict
 from kvlab.own.guard import TICK_S
 
 
@@ -51,12 +51,14 @@ class Debugger(pdb.Pdb):
             raise Quit
 
 
-def run_here(chapter: Exercise, piece: Path, seed: int, only: Sequence[str], *, limited: bool) -> Verdict:
+def run_here(
+    chapter: Exercise, piece: Path, seed: int, only: Sequence[str], *, limited: bool
+) -> PieceVerdict:
     """Check a piece without the fence. `limited`: end code that never returns."""
     with _here():
         if isinstance(chapter, ProjectExercise):
             return grade_project(chapter, piece, seed, only, whole=False, fenced=False)
-        return Run(
+        return PieceRun(
             chapter, piece, seed, only, whole=False, tick_s=TICK_S if limited else 0, fenced=False
         ).grade()
 
@@ -73,8 +75,8 @@ def _here() -> Iterator[None]:
 
 
 def debug(
-    chapter: Chapter, piece: Path, seed: int, only: Sequence[str], show: Callable[[Verdict], None]
-) -> Verdict:
+    chapter: Chapter, piece: Path, seed: int, only: Sequence[str], show: Callable[[PieceVerdict], None]
+) -> PieceVerdict:
     """Show the verdict. Then stop at each breakpoint() in the failing example, and at its failure.
 
     If nothing fails, stop at each breakpoint() in all checks. Raises Quit.
@@ -83,7 +85,7 @@ def debug(
         verdict = run_here(chapter, piece, seed, only, limited=True)
     show(verdict)
     failed = verdict.first
-    if failed is None or failed.failure is None or failed.outcome is Outcome.TO_DO:
+    if failed is None or failed.failure is None or failed.outcome is CheckOutcome.TO_DO:
         with _tracing(None), _breakpoints(Debugger(piece).set_trace):
             run_here(chapter, piece, seed, only, limited=False)
         return verdict
@@ -107,10 +109,10 @@ def _suspects(chapter: Chapter, piece: Path, seed: int, failed: Check) -> Sequen
 
     If that's a whole class, return those of its methods that the check is about.
     """
-    if failed.outcome is Outcome.ENDLESS:
+    if failed.outcome is CheckOutcome.ENDLESS:
         return ()
     about: Sequence[str] = getattr(trail.setup.names[failed.name], "about", ())
-    run = Run(chapter, piece, seed, fenced=False)
+    run = PieceRun(chapter, piece, seed, fenced=False)
     with _here(), run.guard:
         for function in dict.fromkeys(isolation.functions(chapter, about) + isolation.functions(chapter)):
             if not run.passes_with_only(failed.name, [function]):
@@ -129,7 +131,7 @@ class _Stops:
     def __init__(self, piece: Path, failed: Check, suspects: Sequence[str]) -> None:
         assert failed.failure is not None
         self._file = str(piece)
-        self._line = 0 if failed.outcome is Outcome.ENDLESS else failed.failure.line
+        self._line = 0 if failed.outcome is CheckOutcome.ENDLESS else failed.failure.line
         """If the reader's code raises an error, we stop there. Otherwise at the last call of a suspect."""
         self._suspects = suspects
         self._debugger = Debugger(piece)

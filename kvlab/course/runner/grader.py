@@ -43,7 +43,7 @@ from kvlab.course.runner import examples, fence, isolation, symptoms
 from kvlab.course.runner.judges import Judges
 from kvlab.course.runner.silent_mistakes import shared, uncalled
 from kvlab.course.trail import with_trail
-from kvlab.course.verdict import Check, Ending, Failure, Key, Outcome, TrailKind, Verdict
+from kvlab.course.verdict import Check, CheckOutcome, Ending, Failure, Key, PieceVerdict, TrailKind
 from kvlab.own import files
 from kvlab.own.files import NotWritten, PieceError, PieceFailed, compiled, execute, line_of
 from kvlab.own.guard import TICK_S, Guard, never_returns
@@ -107,7 +107,7 @@ class NeverReturns(BaseException):
 
 
 @dataclass(eq=False)
-class Run:
+class PieceRun:
     """One piece, and what its checks have found."""
 
     chapter: Chapter
@@ -138,7 +138,7 @@ class Run:
         with contextlib.suppress(OSError):  # loading the piece will say why it can't be read
             self.text = read_text(self.piece)
 
-    def grade(self) -> Verdict:
+    def grade(self) -> PieceVerdict:
         """Check the piece in this process."""
         begun, of = time.perf_counter(), self.chapter
         trail.setup.piece, trail.setup.seed = str(self.piece), self.seed
@@ -156,21 +156,21 @@ class Run:
                 problem, self.checks = error.failure, []
             except PieceError as error:
                 problem, self.checks = pieces.failure_of(error), []
-        verdict = Verdict(
+        verdict = PieceVerdict(
             of.number, of.title, str(self.piece), self.seed, tuple(self.checks), problem,
             round(time.perf_counter() - begun, 3), self.broken, is_older(of, self.text), of.idea,
             points=of.points,
         )  # fmt: skip
         return self._with_blame(verdict) if verdict.ours else verdict
 
-    def _with_blame(self, verdict: Verdict) -> Verdict:
+    def _with_blame(self, verdict: PieceVerdict) -> PieceVerdict:
         """Find out whose fault an error in kvlab's code is. If our solution gets through the same checks
         with the same seed, then the piece has handed over something that kvlab can't use."""
         solution = self.chapter.file("solution.py")
-        names = [check.name for check in verdict.checks if check.outcome is Outcome.OURS]
+        names = [check.name for check in verdict.checks if check.outcome is CheckOutcome.OURS]
         if self.piece == solution:
             return verdict
-        if not Run(self.chapter, solution, self.seed, names or self.only, small=False).grade().passed:
+        if not PieceRun(self.chapter, solution, self.seed, names or self.only, small=False).grade().passed:
             return verdict
         if verdict.broken:
             said = f"the checks can't begin with this file: {verdict.broken}"
@@ -208,10 +208,10 @@ class Run:
         if self.only or not done.found_mistake:
             return done
         others = about != isolation.functions(self.chapter)
-        has_ended = done.outcome not in (Outcome.ENDLESS, Outcome.NOT_TRIED)
+        has_ended = done.outcome not in (CheckOutcome.ENDLESS, CheckOutcome.NOT_TRIED)
         if others and has_ended and self.passes_with_only(name, about):
             self.excused.append(done)
-            return replace(done, outcome=Outcome.PASSED, failure=None, isolated=True)
+            return replace(done, outcome=CheckOutcome.PASSED, failure=None, isolated=True)
         self.wrong.update(about)
         return done
 
@@ -226,7 +226,7 @@ class Run:
         trail.setup.ours, trail.setup.shrink = ours, False
         try:
             with warnings.catch_warnings(action="ignore"):
-                return self._outcome(check, "")[0] is Outcome.PASSED
+                return self._outcome(check, "")[0] is CheckOutcome.PASSED
         finally:
             trail.setup.ours = ()
 
@@ -243,7 +243,7 @@ class Run:
     def _run_check(self, name: str, check: Callable[[], object], module: ModuleType) -> Check:
         rule, likely = rule_and_likely(inspect.getdoc(check) or "")
         if self.endless >= (ENDLESS_MAX if self.whole else 1):
-            return Check(name, rule, Outcome.NOT_TRIED)
+            return Check(name, rule, CheckOutcome.NOT_TRIED)
         trail.setup.shrink = self.small and (self.whole or self._no_mistake_yet)
         if not trail.setup.shrink:
             examples.dont_shrink(check)
@@ -260,9 +260,9 @@ class Run:
             failure = self._without_doubtful_guess(name, check, failure)
         if forgotten := self._never_awaited(noted):
             failure = replace(failure, likely=forgotten)
-        elif outcome in (Outcome.FAILED, Outcome.RAISED, Outcome.OURS):
+        elif outcome in (CheckOutcome.FAILED, CheckOutcome.RAISED, CheckOutcome.OURS):
             failure = self._with_silent_mistake(check, module, failure)
-        if outcome is Outcome.ENDLESS:
+        if outcome is CheckOutcome.ENDLESS:
             self.endless += 1 if failure.line else ENDLESS_MAX  # without a line, it took CHECK_S
         return Check(name, rule, outcome, round(time.perf_counter() - begun, 3), failure)
 
@@ -291,11 +291,11 @@ class Run:
         """Return whether this check passes if the objects can't share anything."""
         trail.setup.apart = True
         try:
-            return self._outcome(check, "")[0] is Outcome.PASSED
+            return self._outcome(check, "")[0] is CheckOutcome.PASSED
         finally:
             trail.setup.apart = False
 
-    def _outcome(self, check: Callable[[], object], likely: str) -> tuple[Outcome, Failure | None]:
+    def _outcome(self, check: Callable[[], object], likely: str) -> tuple[CheckOutcome, Failure | None]:
         printed: deque[str] = deque(maxlen=PRINTED_MAX)
         try:
             with _printing_to(printed) if self.fenced else contextlib.nullcontext():
@@ -305,7 +305,7 @@ class Run:
                 raise
             outcome, failure = self.judge(error, likely)
             return outcome, replace(failure, printed=tuple(printed))
-        return Outcome.PASSED, None
+        return CheckOutcome.PASSED, None
 
     def _never_awaited(self, noted: Sequence[warnings.WarningMessage]) -> str:
         """Explain a call of an async method that never ran."""
@@ -321,11 +321,11 @@ class Run:
                 return f"{said} Find the `{name}(` without an `await` before it."
         return ""
 
-    def judge(self, error: BaseException, guess: str) -> tuple[Outcome, Failure]:
+    def judge(self, error: BaseException, guess: str) -> tuple[CheckOutcome, Failure]:
         """Return what it means that a check has raised this error."""
         match error:
             case Flaky():
-                return Outcome.FAILED, Failure(
+                return CheckOutcome.FAILED, Failure(
                     call="the same calls, twice",
                     expected="the same answers",
                     got="different answers",
@@ -333,28 +333,28 @@ class Run:
                     "the order of a set, or data that objects share (a class attribute, a default argument).",
                 )
             case checking.Wrong():
-                return Outcome.FAILED, _guessed(error.failure, error.guess or guess)
+                return CheckOutcome.FAILED, _guessed(error.failure, error.guess or guess)
             case NeverReturns():
-                return Outcome.ENDLESS, with_trail(error.failure)
+                return CheckOutcome.ENDLESS, with_trail(error.failure)
             case trail.Unwritten():
                 return self.judge(error.error, guess)
             case NotImplementedError() | NotWritten():
-                return Outcome.TO_DO, pieces.failure_of(files.failed(error, self.piece))
+                return CheckOutcome.TO_DO, pieces.failure_of(files.failed(error, self.piece))
             case errors.NotWritten():  # reported by a simulated node
-                return Outcome.TO_DO, Failure(got=str(error))
+                return CheckOutcome.TO_DO, Failure(got=str(error))
             case PieceError():
-                return Outcome.RAISED, with_trail(pieces.failure_of(error))
+                return CheckOutcome.RAISED, with_trail(pieces.failure_of(error))
             case errors.OwnCodeFailed():
-                return Outcome.RAISED, with_trail(Failure(got=str(error)))
+                return CheckOutcome.RAISED, with_trail(Failure(got=str(error)))
             case MemoryError():
                 full = PieceFailed(self.piece, line_of(error, self.piece), "memory is full")
-                return Outcome.RAISED, with_trail(pieces.failure_of(full))
+                return CheckOutcome.RAISED, with_trail(pieces.failure_of(full))
         if line_of(error, self.piece):
             failure = pieces.failure_of(files.failed(error, self.piece))
             failure = with_trail(failure, mistakes.likely(failure.got))
-            return Outcome.RAISED, _guessed(failure, guess, type(error))
+            return CheckOutcome.RAISED, _guessed(failure, guess, type(error))
         place = f"{self.chapter.checks.name}, line {line_of(error, self.chapter.checks)}"
-        return Outcome.OURS, with_trail(Failure(got=files.described(error), why=place))
+        return CheckOutcome.OURS, with_trail(Failure(got=files.described(error), why=place))
 
 
 def _guessed(failure: Failure, guess: str, raised: type[BaseException] | None = None) -> Failure:
@@ -373,7 +373,7 @@ def _unusable(check: Check) -> Check:
         expected="results that kvlab can use",
         why="kvlab's code failed on what yours returned or stored. Compare its type with the starter",
     )
-    return replace(check, outcome=Outcome.RAISED, failure=failure)
+    return replace(check, outcome=CheckOutcome.RAISED, failure=failure)
 
 
 @contextlib.contextmanager
@@ -447,7 +447,7 @@ def _do(job: Job) -> None:
     chosen = job.only or [[] for _ in job.pieces]
     with Path(job.folder, "answer").open("wb") as answer:
 
-        def write(result: Check | Verdict) -> None:
+        def write(result: Check | PieceVerdict) -> None:
             answer.write(job.sign.encode() + msgspec.json.encode(result) + b"\n")
             answer.flush()
 
@@ -458,4 +458,4 @@ def _do(job: Job) -> None:
 
                 write(grade_project(chapter, Path(path), job.seed, only, whole=job.whole, report=write))
             else:
-                write(Run(chapter, Path(path), job.seed, only, job.whole, job.small, job.tick_s).grade())
+                write(PieceRun(chapter, Path(path), job.seed, only, job.whole, job.small, job.tick_s).grade())

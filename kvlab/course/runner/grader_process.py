@@ -19,7 +19,7 @@ import msgspec
 
 from kvlab.course import pieces
 from kvlab.course.exercises import Exercise, ProjectExercise, unchecked
-from kvlab.course.verdict import Check, Ending, Failure, Verdict
+from kvlab.course.verdict import Check, Ending, Failure, PieceVerdict
 from kvlab.errors import KvlabError, UserError
 from kvlab.own.files import PieceFailed
 from kvlab.own.guard import TICK_S
@@ -51,7 +51,7 @@ class PieceGone(UserError):
 class GraderOutput(msgspec.Struct, frozen=True):
     """What a grader's process has left behind."""
 
-    verdicts: tuple[Verdict, ...]
+    verdicts: tuple[PieceVerdict, ...]
     stderr: str
     """The last lines on stderr."""
     traceback: str | None
@@ -105,7 +105,9 @@ class GraderProcess:
             stderr.seek(max(0, stderr.seek(0, os.SEEK_END) - 4000))
             words = "\n".join(stderr.read().decode(errors="replace").strip().splitlines()[-5:])
             where = traceback.read_text(encoding="utf-8", errors="replace") if traceback.exists() else None
-            return GraderOutput(tuple(_signed(answer, sign, Verdict)), words, where, self._process.returncode)
+            return GraderOutput(
+                tuple(_signed(answer, sign, PieceVerdict)), words, where, self._process.returncode
+            )
 
     def kill(self) -> None:
         """End the process, and all that it started. Any thread may call this."""
@@ -165,7 +167,7 @@ def check_piece(
     tick_s: float = TICK_S,
     process: GraderProcess | None = None,
     report: Report | None = None,
-) -> Verdict:
+) -> PieceVerdict:
     """Check one piece in a new process, or in this one. Raises PieceGone, or KvlabError if it has a bug.
 
     Only a project takes long enough for a `report`. Without `whole`, it ends at its first failure.
@@ -188,7 +190,7 @@ def check_piece(
     return output.verdicts[0] if output.verdicts else _unfinished(empty, output, limit_s)
 
 
-def _unfinished(empty: Verdict, output: GraderOutput, limit_s: float) -> Verdict:
+def _unfinished(empty: PieceVerdict, output: GraderOutput, limit_s: float) -> PieceVerdict:
     """Say why a process wrote no verdict, and whether the piece or the machine is to blame."""
     if -output.code in _FROM_OUTSIDE:
         name = signal.Signals(-output.code).name
@@ -215,6 +217,6 @@ def _unfinished(empty: Verdict, output: GraderOutput, limit_s: float) -> Verdict
     return msgspec.structs.replace(empty, problem=pieces.failure_of(PieceFailed(empty.piece, line, said)))
 
 
-def _with_accident(empty: Verdict, what: str) -> Verdict:
+def _with_accident(empty: PieceVerdict, what: str) -> PieceVerdict:
     problem = Failure(got=f"the checks couldn't finish: {what}", file=Path(empty.piece).name)
     return msgspec.structs.replace(empty, problem=problem, accident=what)

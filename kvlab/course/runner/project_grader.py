@@ -18,7 +18,7 @@ from kvlab.course.projects.figures import figures
 from kvlab.course.projects.judging import run_checks
 from kvlab.course.runner import fence
 from kvlab.course.runner.judges import Judges
-from kvlab.course.verdict import Check, Outcome, Verdict
+from kvlab.course.verdict import Check, CheckOutcome, PieceVerdict
 from kvlab.own.files import PieceError
 
 
@@ -31,7 +31,7 @@ def grade_project(
     whole: bool = True,
     fenced: bool = True,
     report: Callable[[Check], None] = lambda _: None,
-) -> Verdict:
+) -> PieceVerdict:
     """Check a piece in this process. `whole`: go on after the first failure, and measure the design."""
     begun, judges, verdict = time.perf_counter(), Judges(), unchecked(of, piece, seed)
     if fenced:
@@ -59,7 +59,7 @@ def _climb(of: ProjectExercise, piece: Path, seed: int, only: Sequence[str], who
         if only and rung.name not in only:
             continue
         if failed and not whole and not only:
-            yield Check(rung.name, rung.rule, Outcome.NOT_TRIED)
+            yield Check(rung.name, rung.rule, CheckOutcome.NOT_TRIED)
             continue
         (check,) = run_checks(of.project, piece, seed, only=[rung.name], shrinks=not failed)
         failed = failed or not check.passed

@@ -20,7 +20,7 @@ from hashlib import sha256
 from pathlib import Path
 
 from kvlab.course.chapters import Chapter, chapter, chapters, read_toml, rule_and_likely
-from kvlab.course.verdict import Failure, Verdict
+from kvlab.course.verdict import Failure, PieceVerdict
 
 FILE = "symptoms.toml"
 LENGTH_MAX = 100
@@ -63,7 +63,7 @@ def caught_by(path: Path) -> dict[str, bool]:
     return {check: not silent for check, silent in _CAUGHT.findall(path.read_text(encoding="utf-8"))}
 
 
-def graded(of: Chapter) -> dict[Path, Verdict]:
+def graded(of: Chapter) -> dict[Path, PieceVerdict]:
     """Run each wrong answer through the checks that it names."""
     from kvlab.course.runner.grader_process import run  # a browser has no processes
 
@@ -78,7 +78,7 @@ def graded(of: Chapter) -> dict[Path, Verdict]:
     return dict(zip(wrong, output.verdicts, strict=True))
 
 
-def as_toml(of: Chapter, verdicts: Mapping[Path, Verdict]) -> str:
+def as_toml(of: Chapter, verdicts: Mapping[Path, PieceVerdict]) -> str:
     """Return the text of symptoms.toml for these verdicts of the wrong answers."""
     tables: dict[str, list[str]] = {name: [] for name in of.check_names}
     for path, verdict in verdicts.items():
@@ -90,7 +90,7 @@ def as_toml(of: Chapter, verdicts: Mapping[Path, Verdict]) -> str:
     return head + "".join(f"\n[{name}]\n{''.join(rows)}" for name, rows in tables.items() if rows)
 
 
-def never_said(of: Chapter, verdicts: Mapping[Path, Verdict]) -> Iterator[str]:
+def never_said(of: Chapter, verdicts: Mapping[Path, PieceVerdict]) -> Iterator[str]:
     """Yield the checks whose `Likely:` paragraph no wrong answer gets. No reader will see it either."""
     said = {one.failure.likely for verdict in verdicts.values() for one in verdict.checks if one.failure}
     for check in ast.parse(of.checks.read_text(encoding="utf-8")).body:

@@ -18,7 +18,7 @@ from pathlib import Path
 
 from kvlab.course.exercises import Exercise
 from kvlab.course.runner.grader_process import GraderProcess, PieceGone, Report, check_piece, ignore
-from kvlab.course.verdict import Check, Verdict
+from kvlab.course.verdict import Check, PieceVerdict
 from kvlab.course.workspace import Workspace
 from kvlab.own.files import file_state
 
@@ -54,7 +54,7 @@ class PieceWatcher:
             self._checked = None
         return before == self._looked != self._checked
 
-    def check(self, *, whole: bool = False, report: Report = ignore) -> Verdict | None:
+    def check(self, *, whole: bool = False, report: Report = ignore) -> PieceVerdict | None:
         """Check the file, and wait for the verdict. `whole`: explain every failure well, not only the first.
         `report` gets the checks of a project that are done. They take long, so a new save ends them.
 

@@ -10,7 +10,7 @@ from rich.text import Text
 from kvlab.course import pieces
 from kvlab.course.chapters import Chapter
 from kvlab.course.runner.watcher import PieceWatcher
-from kvlab.course.verdict import Check, Outcome, TrailKind, Verdict
+from kvlab.course.verdict import Check, CheckOutcome, PieceVerdict, TrailKind
 from kvlab.course.verdict_text import (
     Line,
     failure_lines,
@@ -35,7 +35,11 @@ OTHERS = {
     "measure": "Compare a number with the theory.",
 }
 NEEDS_A_CLUSTER = "Your code needs a fresh cluster."
-SIGNS = {Outcome.PASSED: ("✓", "green"), Outcome.TO_DO: ("○", "dim"), Outcome.NOT_TRIED: ("○", "dim")}
+SIGNS = {
+    CheckOutcome.PASSED: ("✓", "green"),
+    CheckOutcome.TO_DO: ("○", "dim"),
+    CheckOutcome.NOT_TRIED: ("○", "dim"),
+}
 
 
 def _sign(check: Check) -> tuple[str, str]:
@@ -48,18 +52,18 @@ def _lines(lines: Iterable[Line]) -> Verbatim:
     return Verbatim([Text.assemble(line) for line in safe])
 
 
-def _failing_scenario(verdict: Verdict) -> str:
+def _failing_scenario(verdict: PieceVerdict) -> str:
     """Return the scenario of the first failure, or "" if there is nothing to watch.
 
     Code that never returned would hang the lab too. An error in a node has no trail, only a line to fix.
     """
     first = verdict.first
-    if first is None or first.failure is None or first.outcome is not Outcome.FAILED:
+    if first is None or first.failure is None or first.outcome is not CheckOutcome.FAILED:
         return ""
     return first.failure.scenario if first.failure.kind is TrailKind.SCENARIO and first.failure.trail else ""
 
 
-def _calls(verdict: Verdict) -> Sequence[str]:
+def _calls(verdict: PieceVerdict) -> Sequence[str]:
     """Return the lines of Python that lead to the first failure, if it has any."""
     failure = verdict.first and verdict.first.failure
     if not failure or failure.kind is not TrailKind.CALLS or failure.trail == (failure.call,):
@@ -75,7 +79,7 @@ class ExercisePage(BookPage):
         self._desk, self._chapter, self._of = desk, desk.chapter, desk.exercise
         self._mine, self._watcher = mine, PieceWatcher(mine, desk.exercise)
         self._done = self._done_shown = 0  # of a project's checks, while they run
-        self._verdict: Verdict | None = None
+        self._verdict: PieceVerdict | None = None
         self._checking, self._missing, self._trouble = False, False, ""
         self.keys = {"e": ("edit", self._edit), "h": ("hint", self._hint), "r": ("run", self._run_mine)}
 
@@ -136,7 +140,7 @@ class ExercisePage(BookPage):
             yield Fold(f"All {len(rules)} checks", Unfold(0), [Group(rules, tight=True)])
         yield from self._others()
 
-    def _signs(self, verdict: Verdict | None) -> Block:
+    def _signs(self, verdict: PieceVerdict | None) -> Block:
         checking = f"Checking ... {self._done} of {self._of.points} done" if self._done else "Checking ..."
         if verdict is None or not verdict.checks:
             return said(checking if self._checking else "No check could run:", "dim")
@@ -147,7 +151,7 @@ class ExercisePage(BookPage):
             return Verbatim([Text.assemble(signs, "   ", line)])
         return Group([Prose(signs), Prose(line)], tight=True)
 
-    def _failure(self, verdict: Verdict | None, columns: int) -> Iterator[Block]:
+    def _failure(self, verdict: PieceVerdict | None, columns: int) -> Iterator[Block]:
         if verdict is None:
             yield said(self._trouble, "red")
             return
@@ -246,7 +250,7 @@ class ExercisePage(BookPage):
         # The number of the line that fails would mean nothing.
         await self._desk.runs.show(run._replace(failure=""), "the check", sentence)
 
-    async def _simulate(self, text: str, verdict: Verdict) -> tuple[Simulated, str]:
+    async def _simulate(self, text: str, verdict: PieceVerdict) -> tuple[Simulated, str]:
         """Run the scenario of the first failure. Also return what to say at its end."""
         assert verdict.first is not None
         scenario, stage = rehearsed(text, "check"), self._chapter.number

@@ -38,7 +38,7 @@ def read(path: Path, *, ascii: bool = False) -> list[Block]:
 
 def blocks_of(text: str, folder: Path) -> list[Block]:
     """Return the blocks of a text. Its links begin at this folder."""
-    return list(_Reader(folder).blocks(iter(Node(PARSER.parse(text)).children)))
+    return list(_LessonReader(folder).blocks(iter(Node(PARSER.parse(text)).children)))
 
 
 def _part(pattern: str, text: str) -> str:
@@ -46,7 +46,7 @@ def _part(pattern: str, text: str) -> str:
     return found[1] if found else ""
 
 
-class _Reader:
+class _LessonReader:
     def __init__(self, folder: Path) -> None:
         self._folder, self._folds = folder, count()
         self._chapter = int(found[1]) if (found := CHAPTER.fullmatch(folder.name)) else 0

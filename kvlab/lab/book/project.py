@@ -8,7 +8,7 @@ from itertools import takewhile
 from msgspec.structs import replace
 
 from kvlab.course.exercises import ProjectExercise
-from kvlab.course.verdict import Verdict
+from kvlab.course.verdict import PieceVerdict
 from kvlab.course.verdict_text import MEASURED
 from kvlab.course.workspace import Workspace
 from kvlab.errors import UserError
@@ -19,7 +19,7 @@ from kvlab.lab.book.links import CallPage
 from kvlab.lab.book.runs import Simulated, simulate
 from kvlab.lab.defaults import default_config
 from kvlab.own.declaring import declared
-from kvlab.script.commands import Cluster, Say, Wait
+from kvlab.script.commands import Say, StartCluster, Wait
 from kvlab.script.rehearsal import rehearsed
 
 
@@ -53,12 +53,14 @@ class ProjectPage(ExercisePage):
         desk = self._desk
         desk.after_asking(NEEDS_A_CLUSTER, lambda: desk.app.begin(desk.runs.replace_cluster(config)))
 
-    async def _simulate(self, text: str, verdict: Verdict) -> tuple[Simulated, str]:
+    async def _simulate(self, text: str, verdict: PieceVerdict) -> tuple[Simulated, str]:
         failure = verdict.failures[0].failure
         assert failure is not None
         scenario = rehearsed(text, "check", folder=self._watcher.piece.parent)
         # The check gives the nodes seconds to start. There is nothing to see in those.
-        start = list(takewhile(lambda line: isinstance(line.command, Cluster | Say | Wait), scenario.lines))
+        start = list(
+            takewhile(lambda line: isinstance(line.command, StartCluster | Say | Wait), scenario.lines)
+        )
         intro = " ".join(line.command.text for line in start if isinstance(line.command, Say))
         run = await simulate(scenario, start, scenario.lines[len(start) :] or start[-1:], intro=intro)
         return run, f"{failure.got[:1].upper()}{failure.got[1:]}."

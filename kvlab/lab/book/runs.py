@@ -25,7 +25,7 @@ from kvlab.lab.picture.film import SORT_S
 from kvlab.lab.picture.shapes import duration
 from kvlab.lab.tabs.view import Caption, View
 from kvlab.messages import NodeId
-from kvlab.script.commands import Cluster, Elect, Predict, Put, Say, Wait
+from kvlab.script.commands import Elect, Predict, Put, Say, StartCluster, Wait
 from kvlab.script.demos import chapters_folder
 from kvlab.script.parse import Line, Scenario
 from kvlab.script.rehearsal import read_scenario
@@ -104,7 +104,9 @@ def _tell(run: Run[SimWorld], sentence: str) -> None:
 def opening(scenario: Scenario) -> list[Line]:
     """Return the lines up to the first write, before anything goes wrong."""
     calm = list(
-        takewhile(lambda line: isinstance(line.command, Cluster | Elect | Say | Wait | Put), scenario.lines)
+        takewhile(
+            lambda line: isinstance(line.command, StartCluster | Elect | Say | Wait | Put), scenario.lines
+        )
     )
     end = next((at for at, line in enumerate(calm, start=1) if isinstance(line.command, Put)), len(calm))
     return [line for line in calm[:end] if not isinstance(line.command, Say)]

@@ -18,16 +18,16 @@ from kvlab.lab.tabs.lines import STATES, marks, value_color
 from kvlab.lab.tabs.panels import network
 from kvlab.lab.tabs.view import ShownOperation, View
 from kvlab.script.load import KEY
-from kvlab.trace.model import Node
+from kvlab.trace.model import TracedNode
 
 ROWS = 11
 """Rows that the board needs to show everything."""
 
 
-class Column(NamedTuple):
+class ServerColumn(NamedTuple):
     """What the board says about one server."""
 
-    node: Node
+    node: TracedNode
     about: str  # its state, or what is unusual about it
     texts: tuple[str, ...]  # its values, or how many keys it has
     color: str
@@ -59,7 +59,7 @@ def values(canvas: Canvas, view: View | Scene) -> int:
     return 1 + max(map(len, drawn), default=0)
 
 
-def columns(view: View | Scene) -> list[Column]:
+def columns(view: View | Scene) -> list[ServerColumn]:
     """Return a column for each replica of the key, or for each server if the news is how many keys it has."""
     if (view.stage.ring and not view.stage.replicated) or view.key.startswith(KEY):
         return [_keys(server, view) for server in view.servers]
@@ -74,7 +74,7 @@ def request(view: View) -> ShownOperation | None:
     return view.op
 
 
-def others(view: View) -> list[tuple[Node, str]]:
+def others(view: View) -> list[tuple[TracedNode, str]]:
     """Return the nodes without a column, and what is unusual about each."""
     shown = [column.node for column in columns(view)]
     return [(one.node, _unusual(one, view)) for one in view.servers if one.node not in shown]
@@ -90,27 +90,27 @@ def _unusual(server: Server, view: View | Scene) -> str:
     return ", ".join(found)
 
 
-def _state(node: Node) -> str:
+def _state(node: TracedNode) -> str:
     """Return the picture's word for a node's state."""
     return "dead" if node.state == "down" else node.state
 
 
-def _keys(server: Server, view: View | Scene) -> Column:
+def _keys(server: Server, view: View | Scene) -> ServerColumn:
     node = server.node
     text, color = (f"{node.keys}", TEXT) if node.state == "up" else (_state(node), DIM)
-    return Column(node, _unusual(server, view) or server.zone, (text,), color, counts_keys=True)
+    return ServerColumn(node, _unusual(server, view) or server.zone, (text,), color, counts_keys=True)
 
 
-def _values(server: Server, view: View | Scene) -> Column:
+def _values(server: Server, view: View | Scene) -> ServerColumn:
     node = server.node
     usual = f"{counted(node.keys, 'key')}, {printable(view.key)}:" if view.stage.atomic else _state(node)
     about = _unusual(server, view) or server.zone or usual
     if server.values:
-        return Column(node, about, tuple(map(printable, server.values)), value_color(view.servers))
+        return ServerColumn(node, about, tuple(map(printable, server.values)), value_color(view.servers))
     if node.state not in ("up", "paused"):
-        return Column(node, about, (_state(node),), DIM)
+        return ServerColumn(node, about, (_state(node),), DIM)
     nothing = "deleted" if server.copy else "nothing"
-    return Column(node, about, (nothing if server.known else "?",), DIM)
+    return ServerColumn(node, about, (nothing if server.known else "?",), DIM)
 
 
 def _large(texts: tuple[str, ...], width: int, height: int, theme: Theme) -> list[str]:

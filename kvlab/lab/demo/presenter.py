@@ -23,7 +23,7 @@ from kvlab.errors import listed
 from kvlab.script.commands import Check, Expect, Predict, Say, WaitUntil
 from kvlab.script.parse import Line, Scenario
 from kvlab.script.run import together
-from kvlab.script.step import Failure
+from kvlab.script.step import StepFailure
 
 Phase: TypeAlias = Literal["asked", "doing", "failed", "done"]
 """asked: the class is voting. doing: lines are due. failed: one of them failed. done: you can go on."""
@@ -74,7 +74,7 @@ class Presenter:
     def __init__(self, steps: Sequence[DemoStep]) -> None:
         self.steps = tuple(steps)
         self.at = 0  # the step whose lines run, from 0
-        self.failure: Failure | None = None
+        self.failure: StepFailure | None = None
         self.target: int | None = None
         """The step to reach before anything is shown again, or None if the class sees everything."""
         self.restarting = ""  # why a new cluster repeats the steps before the target, or "" if none does
@@ -120,7 +120,7 @@ class Presenter:
 
     # -- after the lines ran ---------------------------------------------------------------------
 
-    def played(self, failure: Failure | None = None) -> None:
+    def played(self, failure: StepFailure | None = None) -> None:
         """Go on after the due lines. If one of them failed, wait for a decision."""
         self.failure = failure
         if failure is None:

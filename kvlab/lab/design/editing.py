@@ -16,7 +16,7 @@ from kvlab.errors import UserError
 from kvlab.lab.actions import DESIGNING
 from kvlab.lab.controls import Controls
 from kvlab.lab.design import failed_run, hunt
-from kvlab.lab.design.hunt import Finding
+from kvlab.lab.design.hunt import HuntResult
 from kvlab.lab.lines import explained
 from kvlab.lab.story.words import safe
 from kvlab.lab.tabs.view import Caption, Design, View
@@ -36,7 +36,7 @@ class Editing:
         self._controls, self._runner = controls, controls.runner
         self._fuzz = hunt.in_slices if sys.platform == "emscripten" else hunt.in_a_process
         self.path = Path(stages.find(controls.driver.config.stage).file)
-        self.finding: Finding | None = None  # None: the fuzzer still runs
+        self.finding: HuntResult | None = None  # None: the fuzzer still runs
         self._loaded = self._saved = file_state(self.path)  # what your cluster runs, and the last save
         self._found_at = -1  # how many lines had begun then
         self._watched = self._busy = False
@@ -61,7 +61,7 @@ class Editing:
                 search.cancel()
 
     async def _look(self, saved: object) -> None:
-        gone = Finding("unusable", f"{self.path.name} is gone. When you save it again, the fuzzer runs.")
+        gone = HuntResult("unusable", f"{self.path.name} is gone. When you save it again, the fuzzer runs.")
         found = gone if saved is None else await self._fuzz(self.path)
         if file_state(self.path) == saved:
             self.finding, self._watched, self._runner.dirty = found, False, True

@@ -1,6 +1,6 @@
 """Fuzz a design while the lab goes on: in a process of its own, or in slices where there are no processes.
 
-That process is `python -m kvlab.lab.design.hunt FILE`. It prints one Finding, and ends with its input.
+That process is `python -m kvlab.lab.design.hunt FILE`. It prints one HuntResult, and ends with its input.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from kvlab.fuzz.judge import Judged, Kind
 from kvlab.fuzz.search import hurried, search
 from kvlab.fuzz.shrink import shrink
 from kvlab.own.declaring import declared
-from kvlab.script.commands import Cluster
+from kvlab.script.commands import StartCluster
 from kvlab.world.imports import same_imports
 
 SEEDS = range(1, 21)
@@ -33,7 +33,7 @@ REST_S = 0.05
 """Seconds for the keys and the picture between two slices."""
 
 
-class Finding(msgspec.Struct, frozen=True):
+class HuntResult(msgspec.Struct, frozen=True):
     """What came of a search. `unusable`: the file doesn't load. `unsure`: there is no run to watch."""
 
     kind: Literal["nothing", "failure", "unusable", "unsure"]
@@ -41,7 +41,7 @@ class Finding(msgspec.Struct, frozen=True):
     scenario: str = ""  # of a failure. Its first line stands for any file
 
 
-def searching(path: Path) -> Iterator[Finding | None]:
+def searching(path: Path) -> Iterator[HuntResult | None]:
     """Yield None after each run, and at last what was found."""
     passed, sizes = 0, set[int]()
     try:
@@ -55,28 +55,28 @@ def searching(path: Path) -> Iterator[Finding | None]:
                 sizes.add(run.plan.config().nodes)
             yield None
     except KvlabError as error:
-        yield Finding("unusable", str(error))
+        yield HuntResult("unusable", str(error))
         return
     more = f"To try more, type: kvlab fuzz {config.stage}"
     if not passed:
-        yield Finding("unsure", f"The fuzzer couldn't judge any run in {SEARCH_S:.0f} s. {more}")
+        yield HuntResult("unsure", f"The fuzzer couldn't judge any run in {SEARCH_S:.0f} s. {more}")
         return
     tried = f"{passed} runs on {listed([str(size) for size in sorted(sizes)])} nodes"
-    yield Finding("nothing", f"The fuzzer found nothing in {tried}, with the faults in `survives`. {more}")
+    yield HuntResult("nothing", f"The fuzzer found nothing in {tried}, with the faults in `survives`. {more}")
 
 
-def _failure(run: Judged) -> Finding:
+def _failure(run: Judged) -> HuntResult:
     if run.kind is Kind.OURS:
-        return Finding("unsure", f"The fuzzer has a bug of its own: {run.sentence}")
+        return HuntResult("unsure", f"The fuzzer has a bug of its own: {run.sentence}")
     small = shrink(run, within_s=SHRINK_S)
     sentence = small.headline[:1].upper() + small.headline[1:].rstrip(".") + "."
     if not small.repeats:
-        return Finding("unsure", sentence)
-    commands = [Cluster("mine.py", small.plan.cluster.given), *small.plan.commands()[1:]]
-    return Finding("failure", sentence, "".join(f"{command}\n" for command in commands))
+        return HuntResult("unsure", sentence)
+    commands = [StartCluster("mine.py", small.plan.cluster.given), *small.plan.commands()[1:]]
+    return HuntResult("failure", sentence, "".join(f"{command}\n" for command in commands))
 
 
-async def in_slices(path: Path) -> Finding:
+async def in_slices(path: Path) -> HuntResult:
     """Search here, one run at a time."""
     for found in searching(path):
         if found is not None:
@@ -86,7 +86,7 @@ async def in_slices(path: Path) -> Finding:
     return found
 
 
-async def in_a_process(path: Path) -> Finding:
+async def in_a_process(path: Path) -> HuntResult:
     """Search in another process. If you cancel this, the process ends."""
     pipe, nowhere = asyncio.subprocess.PIPE, asyncio.subprocess.DEVNULL
     child = await asyncio.create_subprocess_exec(
@@ -96,9 +96,9 @@ async def in_a_process(path: Path) -> Finding:
     assert child.stdout is not None
     try:
         output = await asyncio.wait_for(child.stdout.read(), SEARCH_S + SHRINK_S + SPARE_S)
-        return msgspec.json.decode(output, type=Finding)
+        return msgspec.json.decode(output, type=HuntResult)
     except (TimeoutError, msgspec.DecodeError):
-        return Finding("unusable", f"The fuzzer gave no result. To see why, type: kvlab fuzz {path.name}")
+        return HuntResult("unusable", f"The fuzzer gave no result. To see why, type: kvlab fuzz {path.name}")
     finally:
         with contextlib.suppress(ProcessLookupError):
             child.kill()

@@ -17,8 +17,8 @@ from kvlab.lab.drivers.moments import Moment, clock, description, is_news, is_st
 from kvlab.lab.drivers.timeline import Timeline
 from kvlab.lab.drivers.transcript import Transcript
 from kvlab.messages import NodeId
-from kvlab.script.commands import Cluster, Command
-from kvlab.script.session import RunningLoad, Session
+from kvlab.script.commands import Command, StartCluster
+from kvlab.script.session import RunningLoad, ScriptSession
 from kvlab.script.step import Step
 from kvlab.trace.events import AnyEvent, LinkChanged, ScriptLine
 from kvlab.trace.model import Model
@@ -270,7 +270,7 @@ class Run(Generic[W]):
     """One cluster from its start: its world, its session, its log, and a transcript of what was done."""
 
     def __init__(self, world: W) -> None:
-        self.world, self.session = world, Session(world, history_max=HISTORY_MAX)
+        self.world, self.session = world, ScriptSession(world, history_max=HISTORY_MAX)
         self.timeline, self.transcript = Timeline(world.config), Transcript(world.config)
         self.watchers: list[Watcher] = []
         world.watch(self._take)
@@ -285,7 +285,7 @@ class Run(Generic[W]):
         world = self.world
         await world.start()
         self.transcript.config = world.config  # a data directory can change it
-        world.tell(ScriptLine(world.at_ms(), NodeId(""), str(Cluster.of(world.config))))
+        world.tell(ScriptLine(world.at_ms(), NodeId(""), str(StartCluster.of(world.config))))
 
     async def do(self, command: Command) -> Step:
         """Do a command, and note it in the transcript."""

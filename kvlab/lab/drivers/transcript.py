@@ -11,9 +11,9 @@ from pathlib import Path
 
 from kvlab.config import ClusterConfig
 from kvlab.errors import Outcome, UserError
-from kvlab.script.commands import At, Cluster, Command, Wait, WaitUntil
+from kvlab.script.commands import At, Command, StartCluster, Wait, WaitUntil
 from kvlab.script.reader import duration
-from kvlab.script.step import Failure, Step
+from kvlab.script.step import Step, StepFailure
 
 WAIT_MS_MIN = 50.0
 """Milliseconds from which a pause gets a `wait`. Shorter ones are only typing."""
@@ -35,10 +35,10 @@ class Transcript:
 
     def not_done(self, command: Command, at_ms: float, why: str) -> None:
         """Add a command that the cluster refused."""
-        self.add(Step(command, at_ms, text=f"not done: {why}", failure=Failure(str(command), why)))
+        self.add(Step(command, at_ms, text=f"not done: {why}", failure=StepFailure(str(command), why)))
 
     def scenario(self) -> str:
-        lines = [str(Cluster.of(self.config))]
+        lines = [str(StartCluster.of(self.config))]
         now_ms = 0.0
         for together in _together(sorted(self._steps, key=lambda step: step.at_ms)):
             begun = together[0].at_ms

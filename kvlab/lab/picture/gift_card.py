@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from kvlab.copies import Key
-from kvlab.trace.operation import Operation
+from kvlab.trace.operation import TracedOperation
 
 AMOUNT = re.compile(rb"(\$?)(\d{1,6})")
 CARD = b"card:"
@@ -30,7 +30,7 @@ class GiftCard:
     def spent(self) -> int:
         return sum(self.paid.values())
 
-    def note(self, client: str, op: Operation) -> None:
+    def note(self, client: str, op: TracedOperation) -> None:
         """Take an operation that has ended with ok."""
         now = dollars(op.key, op.values if op.kind == "get" else (op.value or b"",))
         if now is None or (op.kind == "get" and op.key != self.key):

@@ -17,7 +17,7 @@ from kvlab.lab.picture.scene import Scene
 from kvlab.lab.picture.shapes import GOLD, briefly, first_that_fits, items_of, tint
 from kvlab.messages import Verdict, Write
 from kvlab.trace.events import LogEntry
-from kvlab.trace.model import Node
+from kvlab.trace.model import TracedNode
 
 PENCIL, SLATE = "✎", "#2f3640"
 ROLES = {
@@ -30,7 +30,7 @@ ROLES = {
 """The color of each role, and its names, the longest first."""
 
 
-def lines_of(node: Node, scene: Scene, width: int, rows: int) -> list[Line]:
+def lines_of(node: TracedNode, scene: Scene, width: int, rows: int) -> list[Line]:
     """Return all rows of the card. Each is as wide as the card, or empty."""
     head = [_role(node, width)]
     if rows > 3:
@@ -54,7 +54,7 @@ def lines_of(node: Node, scene: Scene, width: int, rows: int) -> list[Line]:
     return [*head, *log]
 
 
-def _role(node: Node, width: int) -> Line:
+def _role(node: TracedNode, width: int) -> Line:
     color, *names = (
         (BAD, "DEAD", "✗") if node.state == "down" else ROLES.get(node.role or "", (DIM, "starts", ""))
     )
@@ -62,7 +62,7 @@ def _role(node: Node, width: int) -> Line:
     return [Span(first_that_fits(width, *wordings), color, bold=color != DIM)]
 
 
-def _timer(node: Node, waited: float | None, width: int) -> Line:
+def _timer(node: TracedNode, waited: float | None, width: int) -> Line:
     """Return the bar that runs down while a follower hears no leader."""
     if waited is None:
         return (
@@ -74,7 +74,7 @@ def _timer(node: Node, waited: float | None, width: int) -> Line:
     return [Span(label), Span("━" * left, ACCENT if waited else DIM), Span("┈" * (cells - left), FAINT)]
 
 
-def _row(node: Node, index: int, entry: LogEntry | None, width: int, digits: int) -> Line:
+def _row(node: TracedNode, index: int, entry: LogEntry | None, width: int, digits: int) -> Line:
     if entry is None:
         folded = first_that_fits(width, f"{index:>{digits}} in a snapshot", f"{index:>{digits}} folded")
         return [Span(folded.ljust(width), FAINT)] if index <= node.log.snapshot else []

@@ -7,7 +7,7 @@ from kvlab.lab.drawing.spans import Line, Span, length
 from kvlab.lab.drawing.text import fit, printable
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, FAINT, GOOD, TEXT
 from kvlab.lab.picture.layout import Layout
-from kvlab.lab.picture.scene import Phone, Scene
+from kvlab.lab.picture.scene import Scene, ShownPhone
 from kvlab.lab.picture.shapes import (
     PHONE,
     Box,
@@ -21,7 +21,7 @@ from kvlab.lab.picture.shapes import (
     write,
 )
 from kvlab.messages import OpId
-from kvlab.trace.operation import Operation
+from kvlab.trace.operation import TracedOperation
 
 VERBS = {"put": ("writes ", "wrote "), "get": ("reads ", "got "), "delete": ("deletes ", "deleted ")}
 """While it runs or if it went wrong, and after an ok."""
@@ -52,7 +52,7 @@ def draw(canvas: Canvas, scene: Scene, layout: Layout) -> dict[OpId, list[Point]
     return ways
 
 
-def _request(op: Operation, width: int, color: str) -> Line:
+def _request(op: TracedOperation, width: int, color: str) -> Line:
     """Return what the client writes or reads. If it's tight, the verb goes."""
     doing, done = VERBS.get(op.kind, ("", ""))
     verb = done if op.outcome == "ok" else doing
@@ -66,7 +66,7 @@ def _request(op: Operation, width: int, color: str) -> Line:
     return [Span(verb, color), *in_a_row(values, room - len(verb)), Span(only_if, TEXT)]
 
 
-def _result(op: Operation, width: int, *, earlier: bool) -> Line:
+def _result(op: TracedOperation, width: int, *, earlier: bool) -> Line:
     """Return what the client heard, and the true time, not that of the slow motion."""
     if not op.outcome:
         return [Span("waiting")]
@@ -80,7 +80,9 @@ def _result(op: Operation, width: int, *, earlier: bool) -> Line:
     return [Span(text, color, bold=True), Span(first_that_fits(width - len(text), when, f", {took}"))]
 
 
-def _line(canvas: Canvas, box: Box, layout: Layout, op: Operation, phone: Phone, color: str) -> list[Point]:
+def _line(
+    canvas: Canvas, box: Box, layout: Layout, op: TracedOperation, phone: ShownPhone, color: str
+) -> list[Point]:
     """Draw the line to the server that the client talks to. Return its cells."""
     card = layout.cards.get(op.via)
     if card is None:

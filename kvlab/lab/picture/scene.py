@@ -25,18 +25,18 @@ from kvlab.messages import NodeId, RingSpec
 from kvlab.stages import Stage
 from kvlab.trace import events as e
 from kvlab.trace.model import State
-from kvlab.trace.operation import Operation
+from kvlab.trace.operation import TracedOperation
 
 BEN = "Ben"
 WITH_BEN = (Stage.mirrored, Stage.contexts, Stage.conditions)
 """The story of a stage that introduces one of these begins with two clients."""
 
 
-class Phone(NamedTuple):
+class ShownPhone(NamedTuple):
     """A client, and its last operation."""
 
     name: str
-    op: Operation | None
+    op: TracedOperation | None
     active: bool  # the scene is about this client
     earlier: bool  # something has happened to the cluster since
 
@@ -57,9 +57,9 @@ class Scene(msgspec.Struct, frozen=True, kw_only=True):
     key: Key
     servers: tuple[Server, ...]  # from left to right
     replicas: tuple[NodeId, ...]  # of the key, in the order of the ring
-    phones: tuple[Phone, ...]
+    phones: tuple[ShownPhone, ...]
     client: str
-    op: Operation | None
+    op: TracedOperation | None
     count: Count | None
     comparison: Comparison | None
     versions: Versions  # with their vector clocks, in the stage whose idea those are
@@ -142,7 +142,7 @@ def scene_of(film: Film) -> Scene:
     )
 
 
-def _phones(film: Film) -> tuple[Phone, ...]:
+def _phones(film: Film) -> tuple[ShownPhone, ...]:
     """Return Ann, and the other client that came last."""
     others = [name for name in (*film.asked, film.client) if name != ANN]
     if not others and any(map(film.stage.introduces, WITH_BEN)):
@@ -152,6 +152,6 @@ def _phones(film: Film) -> tuple[Phone, ...]:
         names = sorted(list(dict.fromkeys(others))[-2:])
     asked = {name: film.asked.get(name) for name in names}
     return tuple(
-        Phone(name, op, name == film.client, op is not None and op.started_ms < film.fault_ms)
+        ShownPhone(name, op, name == film.client, op is not None and op.started_ms < film.fault_ms)
         for name, op in asked.items()
     )

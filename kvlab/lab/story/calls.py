@@ -13,7 +13,7 @@ from kvlab.lab.story.own_code import trouble_of
 from kvlab.lab.story.words import client, contents, fitted, names, safe, they, thing, took, written
 from kvlab.trace import events as e
 from kvlab.trace.model import Model
-from kvlab.trace.operation import Operation
+from kvlab.trace.operation import TracedOperation
 
 
 def calling(sender: str, method: str, arguments: str, receivers: Iterable[str], more: str = "") -> str:
@@ -77,7 +77,7 @@ def news(model: Model, what: object) -> str:
     return ""
 
 
-def ended(model: Model, op: Operation) -> str:
+def ended(model: Model, op: TracedOperation) -> str:
     """Describe an operation that has ended."""
     who = client(op)
     if op.outcome != "ok":
@@ -94,7 +94,7 @@ def ended(model: Model, op: Operation) -> str:
     return f"{who} hears ok {when}." + (f" Now {they(have, 'has', 'have')} {written(op)}." if have else "")
 
 
-def _error(model: Model, op: Operation) -> str:
+def _error(model: Model, op: TracedOperation) -> str:
     who, text = client(op), safe(op.text or op.error).rstrip(".")
     if trouble := trouble_of(model, op):
         return f"Your {trouble}."
@@ -108,7 +108,7 @@ def _error(model: Model, op: Operation) -> str:
     return fitted(f"{who} gets no ok: {text}. It may be written, or not.", f"{who} gets no ok: {text}.")
 
 
-def _missed(model: Model, read: Operation) -> Operation | None:
+def _missed(model: Model, read: TracedOperation) -> TracedOperation | None:
     """Return the last write, if it had its ok before this read began, and the read didn't find it."""
     writes = [op for op in model.operations.values() if op.key == read.key and op.kind in ("put", "delete")]
     last = max((op for op in writes if op.outcome != "failed"), key=lambda op: op.started_ms, default=None)

@@ -11,10 +11,10 @@ from kvlab.lab.story.tell import unanswered
 from kvlab.lab.story.words import names, safe
 from kvlab.trace import events as e
 from kvlab.trace.model import Model
-from kvlab.trace.operation import Operation
+from kvlab.trace.operation import TracedOperation
 
 
-def result(model: Model, op: Operation, now_ms: float) -> str:
+def result(model: Model, op: TracedOperation, now_ms: float) -> str:
     """Say what the client has heard so far, and the reason."""
     known = not stages.find(model.config.stage).calls  # otherwise, we can't know what it waits for
     if not op.outcome:
@@ -31,7 +31,7 @@ def result(model: Model, op: Operation, now_ms: float) -> str:
     return ". ".join([f"ok{read}, {short_ms(op.took_ms)}", *(_waited(model, op) if known else ())])
 
 
-def _waited(model: Model, op: Operation) -> list[str]:
+def _waited(model: Model, op: TracedOperation) -> list[str]:
     """Say which answer the client waited for, and which nodes it didn't wait for."""
     requests = requests_of(op)
     others = [one for one in requests if not one.local]

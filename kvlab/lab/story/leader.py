@@ -7,10 +7,10 @@ from kvlab.lab.story.cart import CART
 from kvlab.lab.story.words import client, contents, fitted, names, safe, they, thing, took, written
 from kvlab.trace import events as e
 from kvlab.trace.model import Model
-from kvlab.trace.operation import Operation
+from kvlab.trace.operation import TracedOperation
 
 
-def on_its_way(op: Operation, first: Flight, to: str) -> str:
+def on_its_way(op: TracedOperation, first: Flight, to: str) -> str:
     """Describe a message of an operation, which goes to these servers. Return "" for an answer."""
     sender = first.sender
     match first.kind:
@@ -27,7 +27,7 @@ def on_its_way(op: Operation, first: Flight, to: str) -> str:
     return ""
 
 
-def decided(model: Model, op: Operation) -> str:
+def decided(model: Model, op: TracedOperation) -> str:
     """Describe an operation that has ended."""
     who, time, key = client(op), took(op.took_ms), thing(op.key)
     wanted = op.write.only_if if op.write is not None else None
@@ -44,7 +44,7 @@ def decided(model: Model, op: Operation) -> str:
     return f"{who} hears ok for {written(op)} in {time}.{majority}"
 
 
-def _error(model: Model, op: Operation, wanted: tuple[bytes, ...] | None) -> str:
+def _error(model: Model, op: TracedOperation, wanted: tuple[bytes, ...] | None) -> str:
     who, waits = client(op), f"{client(op)} waits {took(op.took_ms)} and gets"
     if op.error == "ValueDiffers" and wanted is not None:
         found = next((one.values for one in op.events if isinstance(one, e.Applied)), None)

@@ -8,7 +8,7 @@ from kvlab.copies import Key
 from kvlab.errors import listed
 from kvlab.lab.drawing.text import printable, short_ms, shortened, wrapped
 from kvlab.lab.story.cart import CART, GROCERIES
-from kvlab.trace.operation import Operation
+from kvlab.trace.operation import TracedOperation
 
 COLUMNS, ROWS = 76, 2
 """The room for a sentence."""
@@ -59,7 +59,7 @@ def _items(value: bytes) -> list[str]:
     return items if set(items) <= set(GROCERIES) else [",".join(items)]
 
 
-def written(op: Operation) -> str:
+def written(op: TracedOperation) -> str:
     """Return what a write stores."""
     if op.value is None:
         return "the delete" if op.kind == "delete" else "the write"
@@ -70,7 +70,7 @@ def thing(key: Key) -> str:
     return "Ann's cart" if key == CART else printable(key, 20)
 
 
-def client(op: Operation) -> str:
+def client(op: TracedOperation) -> str:
     return printable(op.client.capitalize().encode(), 12) if op.client else "Ann"
 
 

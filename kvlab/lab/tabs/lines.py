@@ -13,7 +13,7 @@ from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DEAD, DIM, GOOD, TE
 from kvlab.lab.tabs.view import View
 from kvlab.messages import NodeId
 from kvlab.trace.model import State
-from kvlab.trace.operation import Operation
+from kvlab.trace.operation import TracedOperation
 
 INDENT = "     "
 """As wide as a badge and the space after it."""
@@ -35,7 +35,7 @@ def badge(node: NodeId, view: View) -> Span:
     return Span(f"{node:>3} ", BACKGROUND, color, bold=True)
 
 
-def marks(server: Server, op: Operation | None) -> list[str]:
+def marks(server: Server, op: TracedOperation | None) -> list[str]:
     """Return short marks for everything unusual about this server, also if this operation has repaired it."""
     node = server.node
     found = [f"weight {node.weight}"] if node.weight != 1 else []

@@ -15,7 +15,7 @@ from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.text import fit, short_ms, size_of
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, FAINT, GOOD, TEXT, node_color
 from kvlab.lab.tabs.view import View
-from kvlab.trace.model import Node
+from kvlab.trace.model import TracedNode
 from kvlab.trace.series import QUARTER_MS, Quarter, percentile
 
 WIDE = 100
@@ -133,7 +133,7 @@ def _processes(canvas: Canvas, view: View) -> None:
         _process(canvas, y, node, view)
 
 
-def _process(canvas: Canvas, y: int, node: Node, view: View) -> None:
+def _process(canvas: Canvas, y: int, node: TracedNode, view: View) -> None:
     color = node_color(node.node, node.state)
     canvas.put(1, y, f"{node.node:>3} ", BACKGROUND, color, bold=True)
     used = view.model.used.get(node.node, ())

@@ -16,7 +16,7 @@ from kvlab.lab.tabs.view import ShownOperation, View
 from kvlab.lab.tabs.waterfall import rows_needed, waterfall
 from kvlab.messages import NodeId
 from kvlab.trace.events import AnyEvent, Delivered, MessageDropped, OpEnded, OpStarted, Removed, Sent, Stored
-from kvlab.trace.operation import Operation
+from kvlab.trace.operation import TracedOperation
 
 LIST_WIDTH = 38
 LANE = 6
@@ -177,7 +177,7 @@ def operations(canvas: Canvas, view: View) -> None:
         _short(canvas, y, first + y, op, first + y - 1 == at)
 
 
-def _short(canvas: Canvas, y: int, number: int, op: Operation, chosen: bool) -> None:
+def _short(canvas: Canvas, y: int, number: int, op: TracedOperation, chosen: bool) -> None:
     ground = canvas.mark(y, chosen)
     sign, color = result_sign(op.outcome)
     took = f"{op.took_ms:.0f} ms" if op.outcome == "ok" else op.outcome

@@ -12,7 +12,7 @@ from kvlab.lab.tabs.lines import STATES, badge, marks, put
 from kvlab.lab.tabs.view import View
 from kvlab.messages import NodeId
 from kvlab.trace.events import LineFailed, Said, ScriptLine
-from kvlab.trace.model import Node
+from kvlab.trace.model import TracedNode
 
 WITHOUT_PORTS, PORTS, ZONES = 29, 13, 5
 """Columns for the list of nodes, for ports and process ids, and for zones."""
@@ -75,7 +75,7 @@ def _node_row(canvas: Canvas, y: int, server: Server, view: View) -> None:
     canvas.put(x, y, fit(note, canvas.width - x), ACCENT)
 
 
-def _fault(node: Node, room: int) -> str:
+def _fault(node: TracedNode, room: int) -> str:
     """Return the error that the node raised, or a short sign if there's no room."""
     if not node.trouble or node.state != "up":
         return ""
@@ -192,7 +192,7 @@ def matrix(canvas: Canvas, view: View) -> None:
             canvas.put(right, y, fit(text, width - right), color)
 
 
-def _cell(canvas: Canvas, at: tuple[int, int], observer: Node, name: NodeId, step: int) -> None:
+def _cell(canvas: Canvas, at: tuple[int, int], observer: TracedNode, name: NodeId, step: int) -> None:
     x, y = at
     if name == observer.node:
         canvas.put(x, y, "·", DIM)
@@ -204,13 +204,13 @@ def _cell(canvas: Canvas, at: tuple[int, int], observer: Node, name: NodeId, ste
     canvas.put(x, y, glyph + letter, color, bold=belief != "alive")
 
 
-def last_gone(view: View) -> Node | None:
+def last_gone(view: View) -> TracedNode | None:
     """Return the node that was killed or paused last."""
     gone = [node for node in view.nodes if node.state in ("down", "paused") and node.gone_ms is not None]
     return max(gone, key=lambda node: node.gone_ms or 0.0, default=None)
 
 
-def belief_about(view: View, observer: Node, gone: Node) -> tuple[str, str]:
+def belief_about(view: View, observer: TracedNode, gone: TracedNode) -> tuple[str, str]:
     """Return what the observer believes about this node, since when, and a color."""
     assert gone.gone_ms is not None
     belief = observer.beliefs.get(gone.node, "alive")

@@ -21,13 +21,13 @@ from kvlab.messages import HEARTBEATS, NodeId, OpId
 from kvlab.script.help import Page
 from kvlab.stages import Stage
 from kvlab.trace.events import AnyEvent, Exchanged
-from kvlab.trace.model import Model, Node
-from kvlab.trace.operation import Operation
+from kvlab.trace.model import Model, TracedNode
+from kvlab.trace.operation import TracedOperation
 
 Tab: TypeAlias = Literal["cluster", "operation", "data", "messages", "load", "code", "servers"]
 
 
-class ShownOperation(Operation, kw_only=True):
+class ShownOperation(TracedOperation, kw_only=True):
     """The operation on the screen, with its events in causal order."""
 
     place: int  # among the last operations, from 1
@@ -50,7 +50,7 @@ class Caption(msgspec.Struct, frozen=True):
 class Design(msgspec.Struct, frozen=True):
     """The file of your own design, as you have saved it last."""
 
-    found: str = ""  # the kind of the fuzzer's Finding, or "" while it runs
+    found: str = ""  # the kind of the fuzzer's HuntResult, or "" while it runs
     edited: bool = False  # since your cluster started
 
 
@@ -79,7 +79,7 @@ class View(msgspec.Struct, frozen=True, kw_only=True):
     mine: tuple[str, ...] = ()  # the reader's own files, if they run
     simulated: bool = False
     ready: bool = True
-    nodes: tuple[Node, ...] = ()
+    nodes: tuple[TracedNode, ...] = ()
     groups: tuple[tuple[NodeId, ...], ...] = ()  # sides of a cut
 
     # Time
@@ -135,7 +135,7 @@ class View(msgspec.Struct, frozen=True, kw_only=True):
         names = [row.name for row in self.wire_shown]
         return self.picked if self.picked in names else next(iter(names), "")
 
-    def node(self, name: str) -> Node | None:
+    def node(self, name: str) -> TracedNode | None:
         return next((node for node in self.nodes if node.node == name), None)
 
     def chosen_event(self) -> AnyEvent | None:

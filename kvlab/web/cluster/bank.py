@@ -18,7 +18,7 @@ from kvlab.web.cluster.figure import ClusterFigure
 from kvlab.web.cluster.logs import Logs, Payment
 from kvlab.web.cluster.phone import Phone, Reason
 from kvlab.web.cluster.plan import PhonePlan
-from kvlab.web.cluster.shop import Shop
+from kvlab.web.cluster.shop import FigureShop
 from kvlab.web.cluster.storm import Storm
 from kvlab.world.control import Result
 
@@ -26,7 +26,7 @@ from kvlab.world.control import Result
 class CardPhone(Phone):
     """A phone that shows what it has last read on the card, and pays by writing what is left of that."""
 
-    def __init__(self, plan: PhonePlan, shop: Shop, *, only_if: bool) -> None:
+    def __init__(self, plan: PhonePlan, shop: FigureShop, *, only_if: bool) -> None:
         super().__init__(plan, shop)
         assert shop.logs is not None
         self.logs, self.only_if, self.items = shop.logs, only_if, shop.plan.value
@@ -74,7 +74,7 @@ class Bank(ClusterFigure):
 
     def _build(self) -> None:
         rule = self.rule()
-        self.shop = shop = Shop(self.plan, rule)
+        self.shop = shop = FigureShop(self.plan, rule)
         assert shop.logs is not None
         self.logs, self.todo = shop.logs, []
         only_if = rule.get("only_if", True)

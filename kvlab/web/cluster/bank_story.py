@@ -13,7 +13,7 @@ from kvlab.web.cluster.drawn import (
 )
 from kvlab.web.cluster.logs import Logs
 from kvlab.web.cluster.phone import Phone, Reason
-from kvlab.web.cluster.shop import TRAVEL_MS, Shop
+from kvlab.web.cluster.shop import TRAVEL_MS, FigureShop
 from kvlab.web.cluster.story import SceneTeller, arrival, names, they
 
 
@@ -21,7 +21,7 @@ class BankTeller(SceneTeller):
     """What happened after one action. Its method says how it began, and the events say the rest."""
 
     def __init__(
-        self, shop: Shop, logs: Logs, phones: dict[str, Phone], action: Act, before: DrawnFrame
+        self, shop: FigureShop, logs: Logs, phones: dict[str, Phone], action: Act, before: DrawnFrame
     ) -> None:
         super().__init__(shop, phones, action, before)
         self.logs, self.count = logs, len(shop.servers)

@@ -13,8 +13,8 @@ from kvlab.own.guard import Guard
 from kvlab.trace import events as e
 from kvlab.web.cluster.drawn import Act, DrawnFrame, DrawnScene, Sentence
 from kvlab.web.cluster.figure import ClusterFigure
-from kvlab.web.cluster.plan import PhonePlan, Plan
-from kvlab.web.cluster.shop import Shop
+from kvlab.web.cluster.plan import FigurePlan, PhonePlan
+from kvlab.web.cluster.shop import FigureShop
 from kvlab.web.cluster.story import SceneTeller, arrival, items_in, they
 
 PHONES = (
@@ -28,7 +28,7 @@ FIRST_WRITE_TRIES, TRY_MS = 10, 1000
 class DesignFigure(ClusterFigure):
     """The design in this file. Raises PieceError if it can't start."""
 
-    def __init__(self, plan: Plan, path: Path) -> None:
+    def __init__(self, plan: FigurePlan, path: Path) -> None:
         self._guard = Guard([path])  # in a browser, one for each step of the simulator would be slow
         with self._guard:
             super().__init__(replace(plan, config=plan.config | {"stage": declared(path)}))
@@ -103,5 +103,5 @@ class DesignTeller(SceneTeller):
         self.say(self.started, f"{node} {back}.")
 
 
-def _storing(shop: Shop, cart: str) -> list[str]:
+def _storing(shop: FigureShop, cart: str) -> list[str]:
     return [node for node, server in shop.servers.items() if server.up and cart in server.has]

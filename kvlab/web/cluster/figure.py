@@ -21,8 +21,8 @@ from kvlab.web.cluster.drawn import (
     Sentence,
 )
 from kvlab.web.cluster.phone import Phone
-from kvlab.web.cluster.plan import Plan
-from kvlab.web.cluster.shop import HOUR_MS, Shop
+from kvlab.web.cluster.plan import FigurePlan
+from kvlab.web.cluster.shop import HOUR_MS, FigureShop
 
 QUIET_MS = 1900.0
 """Quiet time that ends a scene. It gives the servers time to notice a dead one."""
@@ -34,7 +34,7 @@ LONGEST_MS = 9000.0
 class ClusterFigure:
     """A figure with servers. The page calls `begin`, `act` and `turn`."""
 
-    def __init__(self, plan: Plan) -> None:
+    def __init__(self, plan: FigurePlan) -> None:
         self.plan = plan
         self.on = bool(plan.switch and plan.switch["starts"])
         self.history: list[tuple[float, Act]] = []
@@ -95,7 +95,7 @@ class ClusterFigure:
 
     def _build(self) -> None:
         """Start the cluster, with the first value stored."""
-        self.shop = shop = Shop(self.plan, self.rule())
+        self.shop = shop = FigureShop(self.plan, self.rule())
         self.todo = [*self.plan.steps]
         self.phones = {plan.owner: Phone(plan, shop) for plan in self.plan.phones}
         self._write_first()

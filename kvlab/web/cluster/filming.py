@@ -23,8 +23,8 @@ from kvlab.web.cluster.drawn import (
     Sentence,
 )
 from kvlab.web.cluster.figure import ClusterFigure
-from kvlab.web.cluster.plan import Plan
-from kvlab.web.cluster.shop import TRAVEL_MS, Shop
+from kvlab.web.cluster.plan import FigurePlan
+from kvlab.web.cluster.shop import TRAVEL_MS, FigureShop
 
 PHONE = "Phone"
 """Who sends the scenario's reads and writes."""
@@ -37,11 +37,11 @@ SHOWN = {"ok": ("saved", "✓ ok"), "failed": ("failed", "✕ failed"), "unknown
 """How an operation ended: the kind of the answer, and what the phone says."""
 
 
-class FilmedShop(Shop):
+class FilmedShop(FigureShop):
     """The cluster of a scenario. It shows one key, and starts when the scenario does."""
 
     def open(self, rule: dict[str, Any]) -> None:
-        self.replicas = Shop(self.plan, rule).replicas
+        self.replicas = FigureShop(self.plan, rule).replicas
         self.others: set[str] = set()  # operations on other keys
         self.shown = [(0.0, DrawnPhone(title="A phone", via=self.replicas[0], buttons=[button("Write")]))]
         """What the phone shows, and since when. An answer takes a while to get there."""
@@ -93,7 +93,7 @@ class ScenarioFilm(ClusterFigure):
         """With `beliefs`, show which servers the others have marked as failed, and no carts."""
         key, config = shown_key(scenario), msgspec.structs.asdict(config_of(scenario))
         beliefs = (beliefs or not key) and not stages.find(config["stage"]).elections
-        self.plan = Plan(config=config, key=key, phones=(), beliefs=beliefs)
+        self.plan = FigurePlan(config=config, key=key, phones=(), beliefs=beliefs)
         self.shop: FilmedShop = FilmedShop(self.plan, {})
         for command in map(later, scenario.commands):
             if isinstance(command, Add):  # the picture has room for it from the beginning

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from kvlab.facts.counts import copies_of_entry
 from kvlab.messages import NodeId, Verdict
 from kvlab.trace import events as e
-from kvlab.trace.model import Model, Node
+from kvlab.trace.model import Model, TracedNode
 from kvlab.web.cluster.drawn import (
     DrawnEntry,
     DrawnLog,
@@ -82,7 +82,7 @@ class Logs:
                 receipt.ends = event.at_ms
                 del self._open[name, index]
 
-    def drawn(self, node: Node) -> DrawnLog:
+    def drawn(self, node: TracedNode) -> DrawnLog:
         """Return what a server shows of its log."""
         log = node.log
         shown = [entry for entry in log.entries[-LINES:] if entry.index > 1]  # each has the same first one

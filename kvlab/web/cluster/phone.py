@@ -14,7 +14,7 @@ from kvlab.web.cluster.drawn import (
     DrawnPhone,
 )
 from kvlab.web.cluster.plan import PhonePlan
-from kvlab.web.cluster.shop import TRAVEL_MS, Shop, together
+from kvlab.web.cluster.shop import TRAVEL_MS, FigureShop, together
 from kvlab.world.control import Result
 
 REFRESH_MS = 40.0
@@ -35,7 +35,7 @@ class Phone:
     """One phone. `items` is the cart as its owner sees it, `wrote` the last one that it tried to store, and
     `wanted` what was new in that, "" in a new cart."""
 
-    def __init__(self, plan: PhonePlan, shop: Shop) -> None:
+    def __init__(self, plan: PhonePlan, shop: FigureShop) -> None:
         self.plan, self.shop = plan, shop
         self.items = self.wrote = self.wanted = self.adding = self.status = ""
         self.state = "idle" if plan.pays else "saved"

@@ -24,7 +24,7 @@ class PhonePlan(msgspec.Struct, frozen=True):
     """A server that it uses only while that server's clock is wrong."""
 
 
-class Plan(msgspec.Struct, frozen=True, kw_only=True):
+class FigurePlan(msgspec.Struct, frozen=True, kw_only=True):
     """One figure of the book."""
 
     config: dict[str, Any]

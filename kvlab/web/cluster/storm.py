@@ -15,7 +15,7 @@ from kvlab.web.cluster.drawn import (
 )
 from kvlab.web.cluster.logs import Logs
 from kvlab.web.cluster.phone import Phone
-from kvlab.web.cluster.shop import Shop
+from kvlab.web.cluster.shop import FigureShop
 
 STEPS = ("Ann pays", "Let n3 win", "Let n1 win", "Let n3 try again", "Ben pays")
 """What the figure's button says before each step."""
@@ -33,7 +33,7 @@ SETTLE_MS = 30.0
 class Storm:
     """With `later`, the cable of the third step holds for one more entry."""
 
-    def __init__(self, shop: Shop, logs: Logs, phones: Mapping[str, Phone], *, later: bool) -> None:
+    def __init__(self, shop: FigureShop, logs: Logs, phones: Mapping[str, Phone], *, later: bool) -> None:
         self.shop, self.logs, self.phones, self.later = shop, logs, phones, later
         self.nodes = shop.model.nodes
         self.todo = [self._ann_pays, self._n3_wins, self._n1_wins, self._n3_tries_again, self._ben_pays]

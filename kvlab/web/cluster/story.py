@@ -19,12 +19,12 @@ from kvlab.web.cluster.drawn import (
     Sentence,
 )
 from kvlab.web.cluster.phone import Phone, Reason
-from kvlab.web.cluster.shop import LOST_MS, Shop
+from kvlab.web.cluster.shop import LOST_MS, FigureShop
 
 E = TypeVar("E", bound=e.Event)
 
 
-def where_it_is(shop: Shop) -> str:
+def where_it_is(shop: FigureShop) -> str:
     """Say which servers store the cart."""
     return f"{they(shop.replicas, 'store')} {shop.plan.thing}."
 
@@ -32,7 +32,7 @@ def where_it_is(shop: Shop) -> str:
 class SceneTeller:
     """What happened after one action. For each kind of action, the method of the same name tells it."""
 
-    def __init__(self, shop: Shop, phones: dict[str, Phone], action: Act, before: DrawnFrame) -> None:
+    def __init__(self, shop: FigureShop, phones: dict[str, Phone], action: Act, before: DrawnFrame) -> None:
         self.shop, self.phones = shop, phones
         self.action, self.started, self.before = action, before.t, before
         self.events, self.stage = shop.events, shop.world.stage

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 
 from kvlab.config_check import checked
 from kvlab.course.pieces import chapter
-from kvlab.lab.demo.board import Column, columns, others, outcome, request
+from kvlab.lab.demo.board import ServerColumn, columns, others, outcome, request
 from kvlab.lab.demo.presenter import DemoStep, Presenter, steps_of
 from kvlab.lab.demo.talk import PACE_S, READ_S, narration_of
 from kvlab.lab.drawing.text import counted
@@ -102,7 +102,7 @@ def screen(view: View) -> Iterator[str]:
         yield f"**And:** {' · '.join(below)}"
 
 
-def _column(column: Column) -> str:
+def _column(column: ServerColumn) -> str:
     """Return a column of the board: `n2 (repaired) **bread**`, or `n2 **22 keys**`."""
     text, about = " ".join(column.texts), column.about.removesuffix(":")
     if column.counts_keys and column.node.state == "up":

@@ -40,14 +40,14 @@ WHOLE_BACKUP = "To go back to a backup, replace the whole folder with it: later 
 _header = struct.Struct(">16s 44x i 4x i")  # the magic, user_version and application_id
 
 
-class Header(NamedTuple):
+class FileHeader(NamedTuple):
     """What a file says without its log: the format of its data, and the number of its log."""
 
     format: int
     log: int
 
 
-class Row(NamedTuple):
+class DiskRow(NamedTuple):
     table: str
     key: bytes
     data: bytes
@@ -124,7 +124,7 @@ def lock(path: Path, how: Callable[[int, int], object], descriptor: int) -> None
 
 
 @contextmanager
-def reading(path: Path, table: str = "") -> Iterator[Iterator[Row]]:
+def reading(path: Path, table: str = "") -> Iterator[Iterator[DiskRow]]:
     """Yield the rows of a node's file, or of one table. Raises UserError unless the file is whole."""
     if not path.exists() and path.is_symlink():
         raise BadFile(path, f"{path} is a link to {path.readlink()}, which is missing. Bring it back")
@@ -135,7 +135,7 @@ def reading(path: Path, table: str = "") -> Iterator[Iterator[Row]]:
         with ExitStack() as stack:
             database = _opened(path, stack) if path.exists() else None
             rows = () if database is None else database.execute(query, values)
-            yield map(Row._make, rows)
+            yield map(DiskRow._make, rows)
     except (OSError, sqlite3.DatabaseError) as error:
         raise unusable(path, error) from error
 
@@ -171,14 +171,14 @@ def _opened(path: Path, stack: ExitStack) -> sqlite3.Connection | None:
     return database if tables else None
 
 
-def _read_header(path: Path, file: BinaryIO) -> Header | None:
+def _read_header(path: Path, file: BinaryIO) -> FileHeader | None:
     """Read the header. None: the file is empty. Raises UserError if SQLite didn't write it."""
     if not (data := file.read(_header.size)):
         return None
     magic, *numbers = _header.unpack(data.ljust(_header.size, b"\0"))
     if magic != MAGIC:
         raise _foreign(path)
-    return Header(*numbers)
+    return FileHeader(*numbers)
 
 
 def _copied(path: Path, file: BinaryIO, stack: ExitStack) -> Path:

@@ -18,7 +18,7 @@ import msgspec
 
 from kvlab.env import Change
 from kvlab.messages import NodeId
-from kvlab.world.process.disk_reader import BadFile, Row, damaged
+from kvlab.world.process.disk_reader import BadFile, DiskRow, damaged
 
 TABLE, KEY = "node", b"label"
 
@@ -38,7 +38,7 @@ class Label(msgspec.Struct, frozen=True):
         return TABLE, KEY, msgspec.msgpack.encode(self)
 
 
-def is_new(path: Path, rows: Iterable[Row], own: Label) -> bool:
+def is_new(path: Path, rows: Iterable[DiskRow], own: Label) -> bool:
     """Return whether no node has used this file yet. Raises BadFile if one without this label has.
 
     `rows` are those of TABLE. The start of a cluster has looked at all files, but you can replace one later.

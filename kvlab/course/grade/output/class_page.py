@@ -15,7 +15,7 @@ from kvlab.course.exercises import Exercise
 from kvlab.course.grade.batch import Graded
 from kvlab.course.grade.exam import Asked, question, templates
 from kvlab.course.grade.output.html import choices, sentence, write_page
-from kvlab.course.verdict import Check, Failure, Outcome, Verdict
+from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
 
 EXAMPLES = 2
 """The examples of a misunderstanding."""
@@ -57,14 +57,14 @@ class Understood(msgspec.Struct, frozen=True):
     first: Missed | None
     """The misunderstanding to begin with: most students went wrong there first. What fails later is often a
     consequence."""
-    designs: list[Verdict] = []
+    designs: list[PieceVerdict] = []
     """For a project: the verdicts of the designs that could be measured, the most points first."""
 
 
 def understood(chapter: Exercise, done: Iterable[Graded]) -> Understood:
     """Count what went wrong in this chapter. What a student hasn't written yet doesn't count."""
     verdicts = [one.verdicts[chapter.key] for one in done if chapter.key in one.verdicts]
-    wrong = (Outcome.FAILED, Outcome.RAISED, Outcome.ENDLESS)
+    wrong = (CheckOutcome.FAILED, CheckOutcome.RAISED, CheckOutcome.ENDLESS)
     failed = [[check for check in one.checks if check.outcome in wrong] for one in verdicts]
     by_name: dict[str, list[Check]] = {}
     for check in (check for every in failed for check in every):
@@ -84,7 +84,7 @@ def _missed(checks: Sequence[Check]) -> Missed:
     counted = Counter(
         Failure(trail=one.trail, expected=one.expected, got=one.got)
         for check in checks
-        if check.outcome is Outcome.FAILED and (one := check.failure) and one.expected
+        if check.outcome is CheckOutcome.FAILED and (one := check.failure) and one.expected
         if 0 < len(one.trail) <= LINES_MAX and len(one.got) < GOT_MAX  # it fits on a screen
     )
     likely = next((one.likely for one in failures if one.likely), "")

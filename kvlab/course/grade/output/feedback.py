@@ -15,7 +15,7 @@ from kvlab.course.grade.batch import Graded
 from kvlab.course.grade.edited_results import Results
 from kvlab.course.grade.piece_names import all_chapters
 from kvlab.course.grade.submissions import Submission
-from kvlab.course.verdict import Verdict
+from kvlab.course.verdict import PieceVerdict
 from kvlab.course.verdict_text import verdict_lines
 
 KINDS = ("txt", "junit.xml", "gradescope.json")
@@ -89,7 +89,7 @@ def pack(out: Path, texts: Sequence[tuple[Submission, Path]]) -> Iterator[str]:
             yield f"{system.capitalize()} can send the reports: {path}, {where}.{rest}"
 
 
-def _text(submission: Submission, verdicts: Sequence[Verdict]) -> Iterator[str]:
+def _text(submission: Submission, verdicts: Sequence[PieceVerdict]) -> Iterator[str]:
     """Explain the results, and what to do next."""
     if submission.unrecognized:
         yield f"This can't be graded: {'. '.join(submission.unrecognized.values())}."
@@ -110,7 +110,7 @@ def _text(submission: Submission, verdicts: Sequence[Verdict]) -> Iterator[str]:
         yield ""
 
 
-def report(verdict: Verdict) -> Iterator[str]:
+def report(verdict: PieceVerdict) -> Iterator[str]:
     """Format a verdict as a text that explains every failure."""
     again = f"kvlab check {verdict.chapter}" if verdict.seed == 1 else ""
     return (line for line, _ in verdict_lines(verdict, again, whole=True))

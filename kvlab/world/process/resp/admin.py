@@ -10,8 +10,8 @@ from time import monotonic
 import kvlab
 from kvlab.world.process.resp.numbers import glob, integer_of
 from kvlab.world.process.resp.parser import Request
-from kvlab.world.process.resp.replies import OK, Complaint, array, bulk, integer, text_of, wrong_number
-from kvlab.world.process.resp.session import Session
+from kvlab.world.process.resp.replies import OK, ErrorReply, array, bulk, integer, text_of, wrong_number
+from kvlab.world.process.resp.session import RedisSession
 from kvlab.world.process.wire import LOOPBACK
 
 REDIS_VERSION = "7.0.15"
@@ -26,62 +26,62 @@ NAME_BYTES_MAX = 1024
 _visible = re.compile(rb"[!-~]*").fullmatch
 
 
-async def ping(session: Session, args: Request) -> bytes:
+async def ping(session: RedisSession, args: Request) -> bytes:
     if len(args) > 2:
         raise wrong_number("PING")
     return b"+PONG\r\n" if len(args) == 1 else bulk(args[1])
 
 
-async def echo(session: Session, args: Request) -> bytes:
+async def echo(session: RedisSession, args: Request) -> bytes:
     return bulk(args[1])
 
 
-async def quit_(session: Session, args: Request) -> bytes:
+async def quit_(session: RedisSession, args: Request) -> bytes:
     session.leaving = True
     return OK
 
 
-async def select(session: Session, args: Request) -> bytes:
+async def select(session: RedisSession, args: Request) -> bytes:
     if integer_of(args[1]) != 0:
-        raise Complaint("ERR DB index is out of range: a node has only database 0")
+        raise ErrorReply("ERR DB index is out of range: a node has only database 0")
     return OK
 
 
-async def auth(session: Session, args: Request) -> bytes:
+async def auth(session: RedisSession, args: Request) -> bytes:
     """Accept the password, alone or for Redis' user "default"."""
     match args[1:]:
         case [password] if session.serving.password:
             unlock(session, b"default", password)
         case [_]:  # client libraries compare these words
-            raise Complaint(
+            raise ErrorReply(
                 "ERR AUTH <password> called without any password configured for the default user. "
                 "Are you sure your configuration is correct?"
             )
         case [user, password]:
             unlock(session, user, password)
         case _:
-            raise Complaint("ERR syntax error: AUTH takes a user and a password")
+            raise ErrorReply("ERR syntax error: AUTH takes a user and a password")
     return OK
 
 
-def unlock(session: Session, user: bytes, password: bytes) -> None:
-    """Serve this client from now on. Like Redis, a node without a password accepts any. Raises Complaint."""
+def unlock(session: RedisSession, user: bytes, password: bytes) -> None:
+    """Serve this client from now on. Like Redis, a node without a password accepts any. Raises ErrorReply."""
     expected = session.serving.password
     if user != b"default" or (expected and not hmac.compare_digest(password, expected)):
-        raise Complaint("WRONGPASS invalid username-password pair or user is disabled. The user is default")
+        raise ErrorReply("WRONGPASS invalid username-password pair or user is disabled. The user is default")
     session.locked = False
 
 
-async def hello(session: Session, args: Request) -> bytes:
+async def hello(session: RedisSession, args: Request) -> bytes:
     """Agree on the version of the protocol. Both versions get a map of the node's properties."""
     version = session.version
     if len(args) > 1:
         version = integer_of(args[1], "ERR Protocol version is not an integer or out of range")
         if version not in (2, 3):
-            raise Complaint("NOPROTO unsupported protocol version: this node speaks 2 and 3")
+            raise ErrorReply("NOPROTO unsupported protocol version: this node speaks 2 and 3")
         _introduce(session, args[2:])
     if session.locked:
-        raise Complaint(LOCKED)
+        raise ErrorReply(LOCKED)
     session.speak(version)
     properties = {
         "server": bulk("kvlab"),
@@ -95,10 +95,10 @@ async def hello(session: Session, args: Request) -> bytes:
     return session.map(properties)
 
 
-def _introduce(session: Session, options: Request) -> None:
+def _introduce(session: RedisSession, options: Request) -> None:
     """Carry out AUTH user password and SETNAME name, in any order."""
     if len(options) > 5:
-        raise Complaint("ERR Syntax error in HELLO: it takes AUTH and SETNAME once")
+        raise ErrorReply("ERR Syntax error in HELLO: it takes AUTH and SETNAME once")
     while options:
         match [options[0].upper(), *options[1:]]:
             case [b"AUTH", user, password, *options]:
@@ -106,68 +106,68 @@ def _introduce(session: Session, options: Request) -> None:
             case [b"SETNAME", name, *options]:
                 session.name = visible("Client names", name)
             case [option, *_]:
-                raise Complaint(f"ERR Syntax error in HELLO option '{text_of(option)}'")
+                raise ErrorReply(f"ERR Syntax error in HELLO option '{text_of(option)}'")
 
 
 # -- CLIENT --------------------------------------------------------------------------------------
 
 
 def visible(what: str, word: bytes) -> bytes:
-    """Return a word that CLIENT LIST can show. Raises Complaint."""
+    """Return a word that CLIENT LIST can show. Raises ErrorReply."""
     if not _visible(word):
-        raise Complaint(f"ERR {what} cannot contain spaces, newlines or special characters.")
+        raise ErrorReply(f"ERR {what} cannot contain spaces, newlines or special characters.")
     if len(word) > NAME_BYTES_MAX:
-        raise Complaint(f"ERR {what} cannot have more than {NAME_BYTES_MAX} bytes")
+        raise ErrorReply(f"ERR {what} cannot have more than {NAME_BYTES_MAX} bytes")
     return word
 
 
-async def client_id(session: Session, args: Request) -> bytes:
+async def client_id(session: RedisSession, args: Request) -> bytes:
     return integer(session.id)
 
 
-async def client_getname(session: Session, args: Request) -> bytes:
+async def client_getname(session: RedisSession, args: Request) -> bytes:
     return bulk(session.name) if session.name else session.nil
 
 
-async def client_setname(session: Session, args: Request) -> bytes:
+async def client_setname(session: RedisSession, args: Request) -> bytes:
     session.name = visible("Client names", args[2])
     return OK
 
 
-async def client_setinfo(session: Session, args: Request) -> bytes:
+async def client_setinfo(session: RedisSession, args: Request) -> bytes:
     attribute = text_of(args[2]).lower()
     if attribute not in session.library:
-        raise Complaint(f"ERR Unrecognized option '{text_of(args[2])}': it takes lib-name and lib-ver")
+        raise ErrorReply(f"ERR Unrecognized option '{text_of(args[2])}': it takes lib-name and lib-ver")
     session.library[attribute] = visible(attribute, args[3])
     return OK
 
 
-async def client_info(session: Session, args: Request) -> bytes:
+async def client_info(session: RedisSession, args: Request) -> bytes:
     return session.text(session.describe())
 
 
-async def client_list(session: Session, args: Request) -> bytes:
+async def client_list(session: RedisSession, args: Request) -> bytes:
     match [word.lower() for word in args[2:]]:
         case [] | [b"type", b"normal"]:
             return session.text("".join([each.describe() for each in session.serving.clients.values()]))
         case [b"type", b"master" | b"replica" | b"pubsub"]:
             return session.text("")
         case [b"type", _]:
-            raise Complaint(f"ERR Unknown client type '{text_of(args[3])}'")
-    raise Complaint("ERR syntax error: CLIENT LIST takes TYPE and a type")
+            raise ErrorReply(f"ERR Unknown client type '{text_of(args[3])}'")
+    raise ErrorReply("ERR syntax error: CLIENT LIST takes TYPE and a type")
 
 
-async def client_on_off(session: Session, args: Request) -> bytes:
+async def client_on_off(session: RedisSession, args: Request) -> bytes:
     """NO-EVICT and NO-TOUCH: accepted without an effect, because a node evicts no clients."""
     if args[2].upper() not in (b"ON", b"OFF"):
-        raise Complaint("ERR syntax error: say ON or OFF")
+        raise ErrorReply("ERR syntax error: say ON or OFF")
     return OK
 
 
 # -- CONFIG and INFO -----------------------------------------------------------------------------
 
 
-async def config_get(session: Session, args: Request) -> bytes:
+async def config_get(session: RedisSession, args: Request) -> bytes:
     if len(args) > 2 + PATTERNS_MAX:
         raise wrong_number("CONFIG|GET", f"it takes {PATTERNS_MAX} patterns")
     budget_bytes, matches = session.host.config.memory_bytes, [glob(word.lower()) for word in args[2:]]
@@ -184,11 +184,11 @@ async def config_get(session: Session, args: Request) -> bytes:
     return session.map({name: bulk(settings[name]) for name in asked})
 
 
-async def config_set(session: Session, args: Request) -> bytes:
-    raise Complaint("ERR CONFIG SET failed: a node's settings never change. Start a new cluster with others")
+async def config_set(session: RedisSession, args: Request) -> bytes:
+    raise ErrorReply("ERR CONFIG SET failed: a node's settings never change. Start a new cluster with others")
 
 
-async def info(session: Session, args: Request) -> bytes:
+async def info(session: RedisSession, args: Request) -> bytes:
     """INFO [section]: the lines that redis-cli and client libraries look for."""
     host, serving, store = session.host, session.serving, session.host.node.store
     up_s, now_ms = int(monotonic() - serving.started), host.now_ms()

@@ -11,8 +11,8 @@ from kvlab.world.process.resp import admin, data, kv, transactions
 from kvlab.world.process.resp import help as help_
 from kvlab.world.process.resp.numbers import integer_of
 from kvlab.world.process.resp.parser import Request
-from kvlab.world.process.resp.replies import OK, Complaint, integer
-from kvlab.world.process.resp.session import Session
+from kvlab.world.process.resp.replies import OK, ErrorReply, integer
+from kvlab.world.process.resp.session import RedisSession
 from kvlab.world.process.resp.table import COMMANDS, Command, find, subcommand
 
 # fmt: off
@@ -119,7 +119,7 @@ def _short_form(usage: str, meaning: str) -> Command:
     takes, (stands_for, *words) = usage.split()[1:], meaning.split()
     known = COMMANDS[stands_for.encode()]
 
-    async def handle(session: Session, args: Request) -> bytes:
+    async def handle(session: RedisSession, args: Request) -> bytes:
         given = dict(zip(takes, args[1:], strict=False))
         request = args[:1]  # errors name the command that was sent
         for word in words:
@@ -146,10 +146,10 @@ NOT_QUEUED = {b"MULTI", b"EXEC", b"DISCARD", b"QUIT"}
 """What a client can do at once during a transaction."""
 
 
-def start(session: Session, request: Request) -> Work[bytes]:
-    """Return the work that a request asks for. Its result is the reply. Raises Complaint."""
+def start(session: RedisSession, request: Request) -> Work[bytes]:
+    """Return the work that a request asks for. Its result is the reply. Raises ErrorReply."""
     if session.locked and request[0].upper() not in FOR_STRANGERS:
-        raise Complaint(admin.LOCKED)
+        raise ErrorReply(admin.LOCKED)
     if session.transaction is not None and request[0].upper() not in NOT_QUEUED:
         return transactions.queue(session.transaction, request)
     return find(request).handler(session, request)

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from kvlab.world.process.resp.parser import Request
-from kvlab.world.process.resp.replies import Complaint, array, bulk, bulks, integer, wrong_number
-from kvlab.world.process.resp.session import Session
+from kvlab.world.process.resp.replies import ErrorReply, array, bulk, bulks, integer, wrong_number
+from kvlab.world.process.resp.session import RedisSession
 from kvlab.world.process.resp.table import COMMANDS, Command, described, subcommand
 
 FLAGS = {
@@ -25,7 +25,7 @@ def _all() -> list[Command]:
 
 
 def _asked(names: Request) -> Sequence[Command | None]:
-    """Return the commands with these names, or all. Raises Complaint."""
+    """Return the commands with these names, or all. Raises ErrorReply."""
     if len(names) > len(COMMANDS):
         raise wrong_number("COMMAND", f"there are only {len(COMMANDS)} commands")
     return [COMMANDS.get(name.upper()) for name in names] or _all()
@@ -38,19 +38,19 @@ def _keys(row: Command) -> tuple[int, int, int]:
     return (1, -1, 1 + ("value" in row.usage)) if "..." in row.usage else (1, 1, 1)
 
 
-async def command(session: Session, args: Request) -> bytes:
+async def command(session: RedisSession, args: Request) -> bytes:
     return await (command_info if len(args) == 1 else subcommand)(session, args)
 
 
-async def command_count(session: Session, args: Request) -> bytes:
+async def command_count(session: RedisSession, args: Request) -> bytes:
     return integer(len(_all()))
 
 
-async def command_list(session: Session, args: Request) -> bytes:
+async def command_list(session: RedisSession, args: Request) -> bytes:
     return bulks([row.name.lower() for row in COMMANDS.values()])
 
 
-async def command_info(session: Session, args: Request) -> bytes:
+async def command_info(session: RedisSession, args: Request) -> bytes:
     """Return what programs need to know of each command. The empty arrays are hints for Redis Cluster."""
     return array([session.nil if row is None else _info(row) for row in _asked(args[2:])])
 
@@ -62,32 +62,32 @@ def _info(row: Command) -> bytes:
     return array([*fields, bulks([f"@{row.group}"]), array([]), array([]), array([])])
 
 
-async def command_docs(session: Session, args: Request) -> bytes:
+async def command_docs(session: RedisSession, args: Request) -> bytes:
     """Return what redis-cli shows while a person types."""
     return session.map({row.name.lower(): _docs(session, row) for row in _asked(args[2:]) if row is not None})
 
 
-def _docs(session: Session, row: Command) -> bytes:
+def _docs(session: RedisSession, row: Command) -> bytes:
     takes = session.map({"name": bulk(row.usage.partition(" ")[2]), "type": bulk("string")})
     fields = {"summary": bulk(row.summary), "group": bulk(row.group), "arguments": array([takes])}
     return session.map(fields)
 
 
-async def command_getkeys(session: Session, args: Request) -> bytes:
+async def command_getkeys(session: RedisSession, args: Request) -> bytes:
     """Return those words of a request that are keys."""
     request = args[2:]
     row = COMMANDS.get(request[0].upper())
     if row is None:
-        raise Complaint("ERR Invalid command specified")
+        raise ErrorReply("ERR Invalid command specified")
     first, last, step = _keys(row)
     if not first:
-        raise Complaint("ERR The command has no key arguments")
+        raise ErrorReply("ERR The command has no key arguments")
     if not row.takes(request):
-        raise Complaint(f"ERR Invalid number of arguments specified for command: {row.usage}")
+        raise ErrorReply(f"ERR Invalid number of arguments specified for command: {row.usage}")
     return bulks(request[first : len(request) if last < 0 else last + 1 : step])
 
 
-def _of_a_design(session: Session) -> list[str]:
+def _of_a_design(session: RedisSession) -> list[str]:
     stage = session.host.stage
     return [
         f"This is {session.host.me}, a node of {stage.title}.",
@@ -100,7 +100,7 @@ def _of_a_design(session: Session) -> list[str]:
     ]
 
 
-async def kv_help(session: Session, args: Request) -> bytes:
+async def kv_help(session: RedisSession, args: Request) -> bytes:
     """List all commands, and say where they differ from Redis."""
     if session.host.stage.calls:
         return bulks(_of_a_design(session))

@@ -17,11 +17,11 @@ from kvlab.errors import UserError
 from kvlab.node import WithElections
 from kvlab.world.process.resp.numbers import integer_of
 from kvlab.world.process.resp.parser import Request
-from kvlab.world.process.resp.replies import OK, Complaint, array, bulk, bulks, integer
-from kvlab.world.process.resp.session import Session
+from kvlab.world.process.resp.replies import OK, ErrorReply, array, bulk, bulks, integer
+from kvlab.world.process.resp.session import RedisSession
 
 
-def options(session: Session, letter: str, words: Request) -> tuple[int | None, Context | None]:
+def options(session: RedisSession, letter: str, words: Request) -> tuple[int | None, Context | None]:
     """Return the number of replicas after R or W, and the context after CONTEXT."""
     replicas = context = None
     takes = [f"{letter} and a number of replicas"]
@@ -30,7 +30,7 @@ def options(session: Session, letter: str, words: Request) -> tuple[int | None, 
     for option, value in itertools.zip_longest(words[::2], words[1::2]):
         name = option.upper().decode("ascii", "replace")
         if value is None or name not in [take.split()[0] for take in takes] or len(words) > 2 * len(takes):
-            raise Complaint(f"ERR syntax error: at the end, this command takes {', or '.join(takes)}")
+            raise ErrorReply(f"ERR syntax error: at the end, this command takes {', or '.join(takes)}")
         if name == "CONTEXT":
             context = context_of(value)
         else:
@@ -38,7 +38,7 @@ def options(session: Session, letter: str, words: Request) -> tuple[int | None, 
     return replicas, context
 
 
-def _replicas(session: Session, word: bytes, letter: str) -> int:
+def _replicas(session: RedisSession, word: bytes, letter: str) -> int:
     """Return the number after R or W. Raises UserError if this cluster couldn't be started with it."""
     config, stage = session.host.config, session.host.stage
     if stage.mirrored:
@@ -51,7 +51,7 @@ def _replicas(session: Session, word: bytes, letter: str) -> int:
     return number
 
 
-async def kv_get(session: Session, args: Request) -> bytes:
+async def kv_get(session: RedisSession, args: Request) -> bytes:
     """Return [context, [value, ...]]. The context is nil before stage 6."""
     replicas, _ = options(session, "R", args[2:])
     copy = await session.get(args[1], replicas)
@@ -60,31 +60,31 @@ async def kv_get(session: Session, args: Request) -> bytes:
     return array([bulk(context) if context else session.nil, bulks([] if copy is None else copy.values)])
 
 
-async def kv_put(session: Session, args: Request) -> bytes:
+async def kv_put(session: RedisSession, args: Request) -> bytes:
     """Return the context for the next write of the key. Before stage 6, return OK."""
     written = await session.put(args[1], Item(args[2]), *options(session, "W", args[3:]))
     return OK if written is None else bulk(context_in(written))
 
 
-async def kv_del(session: Session, args: Request) -> bytes:
+async def kv_del(session: RedisSession, args: Request) -> bytes:
     replicas, context = options(session, "W", args[2:])
     if context == NOTHING:  # it isn't None: this client says that it has seen nothing
         return integer(0)
     return integer(bool(await session.delete(args[1], replicas, context)))
 
 
-async def kv_where(session: Session, args: Request) -> bytes:
+async def kv_where(session: RedisSession, args: Request) -> bytes:
     if session.host.stage.calls:
-        raise Complaint("ERR only your design knows where a key belongs. KEYS shows what a node stores")
+        raise ErrorReply("ERR only your design knows where a key belongs. KEYS shows what a node stores")
     return bulks(session.host.replicas(args[1]))
 
 
-async def kv_ring(session: Session, args: Request) -> bytes:
+async def kv_ring(session: RedisSession, args: Request) -> bytes:
     host = session.host
     if host.stage.calls:
-        raise Complaint(f"ERR {host.stage.title}, has no ring that kvlab knows. KV.MEMBERS lists the nodes")
+        raise ErrorReply(f"ERR {host.stage.title}, has no ring that kvlab knows. KV.MEMBERS lists the nodes")
     if not host.stage.ring:
-        raise Complaint(f"ERR {host.stage.title}, has no ring: every node stores every key. Stage 3 adds it")
+        raise ErrorReply(f"ERR {host.stage.title}, has no ring: every node stores every key. Stage 3 adds it")
     ring = Ring(host.ring)
     nodes: dict[str, bytes] = {
         member.node: session.map(
@@ -95,7 +95,7 @@ async def kv_ring(session: Session, args: Request) -> bytes:
     return session.map({"epoch": integer(ring.epoch), "nodes": session.map(nodes)})
 
 
-async def kv_members(session: Session, args: Request) -> bytes:
+async def kv_members(session: RedisSession, args: Request) -> bytes:
     """Return the zone and weight of each member, and from stage 7 on its row in the heartbeat table."""
     host = session.host
     members = {m.node: {"zone": bulk(m.zone), "weight": integer(m.weight)} for m in host.ring.members}
@@ -110,11 +110,11 @@ async def kv_members(session: Session, args: Request) -> bytes:
     return session.map({node: session.map(fields) for node, fields in members.items()})
 
 
-async def kv_hints(session: Session, args: Request) -> bytes:
+async def kv_hints(session: RedisSession, args: Request) -> bytes:
     return session.map({owner: integer(count) for owner, count in session.host.hints().items()})
 
 
-async def kv_state(session: Session, args: Request) -> bytes:
+async def kv_state(session: RedisSession, args: Request) -> bytes:
     host = session.host
     store = host.node.store
     state = {

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 
-from kvlab.world.process.resp.replies import Complaint
+from kvlab.world.process.resp.replies import ErrorReply
 
 _INTEGER = re.compile(rb"0|-?[1-9][0-9]{0,18}").fullmatch
 
@@ -25,7 +25,7 @@ def integer_of(word: bytes, complaint: str = "ERR value is not an integer or out
     """Return the 64-bit integer in this word. It has no plus, no leading zero and no space."""
     if _INTEGER(word) and -(2**63) <= int(word) < 2**63:
         return int(word)
-    raise Complaint(complaint)
+    raise ErrorReply(complaint)
 
 
 def moment(command: bytes, option: bytes, amount: bytes, now_ms: int) -> int:
@@ -34,17 +34,19 @@ def moment(command: bytes, option: bytes, amount: bytes, now_ms: int) -> int:
     amount_ms = integer_of(amount) * unit_ms
     at_ms = amount_ms + now_ms * relative
     if amount_ms < -(2**63) or at_ms >= 2**63:
-        raise Complaint(f"ERR invalid expire time in '{command.decode().lower()}' command: it's too far away")
+        raise ErrorReply(
+            f"ERR invalid expire time in '{command.decode().lower()}' command: it's too far away"
+        )
     return at_ms
 
 
 def glob(pattern: bytes) -> Callable[[bytes], object]:
     """Return a test for keys: `*` is any bytes, `?` one byte, `[a-z]` and `[^a]` one of a set, `\\\\` quotes.
 
-    Raises Complaint for a pattern longer than PATTERN_BYTES_MAX.
+    Raises ErrorReply for a pattern longer than PATTERN_BYTES_MAX.
     """
     if len(pattern) > PATTERN_BYTES_MAX:
-        raise Complaint(f"ERR this pattern has {len(pattern)} bytes. The limit is {PATTERN_BYTES_MAX}")
+        raise ErrorReply(f"ERR this pattern has {len(pattern)} bytes. The limit is {PATTERN_BYTES_MAX}")
     before, star, end = _PATTERN.sub(_translated, pattern).rpartition(_STAR)
     return re.compile(b"(?>%b).*%b" % (before, end) if star else end, re.DOTALL).fullmatch
 

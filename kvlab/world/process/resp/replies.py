@@ -9,13 +9,13 @@ SHOWN_BYTES_MAX = 128
 """The most bytes of a word that an error repeats."""
 
 
-class Complaint(Exception):
+class ErrorReply(Exception):
     """An error reply. First come Redis' own words, because clients look for them, then help for people."""
 
 
-def wrong_number(command: str, what: str = "") -> Complaint:
+def wrong_number(command: str, what: str = "") -> ErrorReply:
     """Return the error for too many or too few arguments."""
-    return Complaint(f"ERR wrong number of arguments for '{command.lower()}' command{what and ': '}{what}")
+    return ErrorReply(f"ERR wrong number of arguments for '{command.lower()}' command{what and ': '}{what}")
 
 
 def integer(number: int) -> bytes:

@@ -5,7 +5,7 @@ one write. Most commands never wait, so a connection makes no tasks: it runs a c
 that has to wait, and goes on when the wait is over. Meanwhile, later commands stay in the backlog.
 
 Invariant: what a client sends can end its own connection, and nothing else. It can't keep the node busy for
-    longer than a turn (`Session.give_way`), except with a transaction.
+    longer than a turn (`RedisSession.give_way`), except with a transaction.
 Invariant: no command begins for a client that doesn't read its replies.
 
 Many clients send a whole pipeline before they read the first reply. If the node stopped reading from them,
@@ -31,7 +31,7 @@ from kvlab.world.process.resp.commands import start
 from kvlab.world.process.resp.data import only
 from kvlab.world.process.resp.parser import Parser, Request
 from kvlab.world.process.resp.replies import OK, bulk, error
-from kvlab.world.process.resp.session import Serving, Session
+from kvlab.world.process.resp.session import RedisSession, Serving
 from kvlab.world.waiting import when
 
 WRITE_BYTES = 256 * 1024
@@ -84,7 +84,7 @@ class RespServer(Serving):
 
     def _connect(self) -> asyncio.Protocol:
         full = len(self.clients) >= self.clients_max
-        return OneTooMany() if full else Connection(self)
+        return OneTooMany() if full else RedisConnection(self)
 
 
 def other_user() -> str:
@@ -109,13 +109,13 @@ IDLE = object()
 """What a connection waits for when it has nothing to do."""
 
 
-class Connection(asyncio.Protocol):
+class RedisConnection(asyncio.Protocol):
     """One client."""
 
     _transport: asyncio.Transport
 
     def __init__(self, serving: Serving) -> None:
-        self._serving, self._session, self._parser = serving, Session(serving), Parser()
+        self._serving, self._session, self._parser = serving, RedisSession(serving), Parser()
         self._loop = asyncio.get_running_loop()
         self._backlog: deque[Request] = deque()
         self._unparsed = bytearray()  # it comes after the backlog

@@ -17,7 +17,7 @@ from kvlab.errors import OperationError
 from kvlab.messages import Decided, Write
 from kvlab.world.host import Host
 from kvlab.world.process.resp.parser import Request
-from kvlab.world.process.resp.replies import Complaint, array, bulk, error
+from kvlab.world.process.resp.replies import ErrorReply, array, bulk, error
 from kvlab.world.process.wire import LOOPBACK
 
 T = TypeVar("T")
@@ -36,7 +36,7 @@ class Serving:
         self.password = os.fsencode(password)
         self.port = 0
         self.started = monotonic()
-        self.clients: dict[asyncio.Transport, Session] = {}
+        self.clients: dict[asyncio.Transport, RedisSession] = {}
         self.accepted = 0
         self.commands = 0
 
@@ -51,7 +51,7 @@ class Transaction:
     """A command couldn't be queued, so none will be carried out."""
 
 
-class Session:
+class RedisSession:
     """One connection, as commands see it."""
 
     def __init__(self, serving: Serving) -> None:
@@ -105,7 +105,7 @@ class Session:
 
     def refusal(self, failure: BaseException) -> bytes:
         """Return the error reply: what went wrong, and what became of the write."""
-        if isinstance(failure, Complaint):
+        if isinstance(failure, ErrorReply):
             return error(str(failure))
         if not isinstance(failure, OperationError):
             return error(f"ERR {self.host.refusal(failure).text}")

@@ -8,10 +8,10 @@ from typing import TypeAlias
 
 from kvlab.env import Work
 from kvlab.world.process.resp.parser import Request
-from kvlab.world.process.resp.replies import Complaint, bulks, text_of, wrong_number
-from kvlab.world.process.resp.session import Session
+from kvlab.world.process.resp.replies import ErrorReply, bulks, text_of, wrong_number
+from kvlab.world.process.resp.session import RedisSession
 
-Handler: TypeAlias = Callable[[Session, Request], Work[bytes]]
+Handler: TypeAlias = Callable[[RedisSession, Request], Work[bytes]]
 
 
 class Command:
@@ -48,24 +48,24 @@ REFUSED = {
 
 
 def find(request: Request) -> Command:
-    """Return the command that a request names. Raises Complaint if there is none that takes these words."""
+    """Return the command that a request names. Raises ErrorReply if there is none that takes these words."""
     name = request[0].upper()
     row = COMMANDS.get(name)
     if row is None:
         unknown = f"ERR unknown command '{text_of(request[0])}'. KV.HELP lists those that a node has"
-        raise Complaint(REFUSED.get(name, unknown))
+        raise ErrorReply(REFUSED.get(name, unknown))
     if not row.takes(request):
         raise wrong_number(row.name, row.usage)
     return row
 
 
-async def subcommand(session: Session, args: Request) -> bytes:
+async def subcommand(session: RedisSession, args: Request) -> bytes:
     """Carry out a command with two words in its name. With HELP as the second word, list them."""
     name, word = args[0].upper(), args[1].upper()
     if word == b"HELP":
         return bulks(described(name.decode() + " "))
     if name + b"|" + word not in COMMANDS:
-        raise Complaint(f"ERR unknown subcommand '{text_of(args[1])}'. Try {name.decode()} HELP.")
+        raise ErrorReply(f"ERR unknown subcommand '{text_of(args[1])}'. Try {name.decode()} HELP.")
     return await find([name + b"|" + word, *args[1:]]).handler(session, args)
 
 

@@ -6,18 +6,18 @@ from typing import cast
 
 from kvlab.world.process.resp import data
 from kvlab.world.process.resp.parser import REQUEST_BYTES_MAX, Request
-from kvlab.world.process.resp.replies import OK, Complaint, array, error
-from kvlab.world.process.resp.session import Session, Transaction
+from kvlab.world.process.resp.replies import OK, ErrorReply, array, error
+from kvlab.world.process.resp.session import RedisSession, Transaction
 from kvlab.world.process.resp.table import find
 
 WORD_BYTES = 64
 """What a word takes in memory besides its own bytes, more or less."""
 
 
-async def multi(session: Session, args: Request) -> bytes:
+async def multi(session: RedisSession, args: Request) -> bytes:
     """Queue the commands that follow. EXEC refuses them all if the stage has no transactions."""
     if session.transaction is not None:
-        raise Complaint("ERR MULTI calls can not be nested. EXEC ends a transaction, and DISCARD forgets it")
+        raise ErrorReply("ERR MULTI calls can not be nested. EXEC ends a transaction, and DISCARD forgets it")
     session.transaction = Transaction()
     return OK
 
@@ -29,31 +29,31 @@ async def queue(transaction: Transaction, request: Request) -> bytes:
         transaction.size_bytes += sum([len(word) + WORD_BYTES for word in request])
         if transaction.size_bytes > REQUEST_BYTES_MAX:  # it may take as much memory as a request
             transaction.requests.clear()
-            raise Complaint(f"ERR a transaction may take {REQUEST_BYTES_MAX} bytes. Nothing was done")
-    except Complaint:
+            raise ErrorReply(f"ERR a transaction may take {REQUEST_BYTES_MAX} bytes. Nothing was done")
+    except ErrorReply:
         transaction.broken = True
         raise
     transaction.requests.append(request)
     return b"+QUEUED\r\n"
 
 
-async def discard(session: Session, args: Request) -> bytes:
+async def discard(session: RedisSession, args: Request) -> bytes:
     if session.transaction is None:
-        raise Complaint("ERR DISCARD without MULTI")
+        raise ErrorReply("ERR DISCARD without MULTI")
     session.transaction = None
     return OK
 
 
-async def exec_(session: Session, args: Request) -> bytes:
+async def exec_(session: RedisSession, args: Request) -> bytes:
     """Carry out the queued commands, and let no other client have a turn in between."""
     transaction, session.transaction = session.transaction, None
     if transaction is None:
-        raise Complaint("ERR EXEC without MULTI")
+        raise ErrorReply("ERR EXEC without MULTI")
     if transaction.broken:
-        raise Complaint("EXECABORT Transaction discarded because of previous errors. Nothing was done")
+        raise ErrorReply("EXECABORT Transaction discarded because of previous errors. Nothing was done")
     if not (stage := session.host.stage).atomic:
         why = "each entry of its log changes one key" if stage.journal else "its keys are on several nodes"
-        raise Complaint(
+        raise ErrorReply(
             f"ERR nothing was done: {stage.title}, has no transactions, because {why}. Send the commands "
             "without MULTI. In redis-py, use pipeline(transaction=False)"
         )
@@ -65,7 +65,7 @@ async def exec_(session: Session, args: Request) -> bytes:
     return array(replies)
 
 
-def _at_once(session: Session, request: Request) -> bytes:
+def _at_once(session: RedisSession, request: Request) -> bytes:
     """Carry out a command without giving other clients a turn."""
     work = find(request).handler(session, request)
     while True:
