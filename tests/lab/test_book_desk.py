@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import subprocess
 import sys
+import threading
 from collections.abc import Awaitable, Callable
 from pathlib import Path
 from typing import Any
@@ -16,6 +17,7 @@ from msgspec.structs import replace
 
 from kvlab.course import workspace
 from kvlab.course.chapters import chapter
+from kvlab.course.exercises import exercise
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict, TrailKind
 from kvlab.errors import UserError
 from kvlab.lab import state
@@ -26,6 +28,7 @@ from kvlab.lab.book.guess import PredictPage
 from kvlab.lab.book.lesson import LessonPage
 from kvlab.lab.book.links import BookLink, CallPage, OpenChapter, Unfold
 from kvlab.lab.book.page import BookPage
+from kvlab.lab.book.project import ProjectPage
 from kvlab.lab.book.runs import Runs
 from kvlab.lab.controls import Controls
 from kvlab.lab.drawing.theme import Theme
@@ -33,6 +36,7 @@ from kvlab.lab.runner import Runner
 from kvlab.lab.tabs.view import Caption
 from kvlab.trace.events import Said
 from tests.lab.pilot import LIMIT_S, sim
+from tests.projects.alone import ALONE
 
 PASSES = Check("check_a", "A passes.", CheckOutcome.PASSED)
 TO_DO = Check("check_c", "C is next.", CheckOutcome.TO_DO, failure=Failure(got="c is not written yet"))
@@ -125,7 +129,10 @@ class Reader:
             await test()
 
         self.grader.side_effect = lambda *_, **__: Mock(side_effect=[found])()
-        self(lambda desk: ExercisePage(desk, self.mine), checked)
+        if project := self.desk.project:
+            self(lambda desk: ProjectPage(desk, self.mine, project), checked)
+        else:
+            self(lambda desk: ExercisePage(desk, self.mine), checked)
 
 
 @pytest.fixture
@@ -327,6 +334,113 @@ def test_hints_come_one_by_one_and_giving_up_is_noted(reader: Reader, passed: bo
 
     reader.gets(verdict(PASSES if passed else TO_DO), ask)
     assert ((1, "solution") in reader.mine.noted()) != passed
+
+
+@pytest.mark.parametrize(("count", "rows"), [(23, 1), (24, 2)])
+def test_the_sum_stands_below_the_signs_if_it_does_not_fit_next_to_them(
+    reader: Reader, count: int, rows: int
+) -> None:
+    async def look() -> None:
+        assert f"all {count} checks pass" in reader.desk.page.viewport.page.rows[rows].plain
+
+    reader.desk.room = 77, 24
+    reader.gets(verdict(*[PASSES] * count), look)
+
+
+# -- a project -----------------------------------------------------------------------------------
+
+NOT_TRIED = Check("check_d", "D waits.", CheckOutcome.NOT_TRIED)
+MEASURED = {"available_percent": 50.0, "messages": 2.0, "ms": 40.0}
+
+
+@pytest.fixture
+def designer(reader: Reader) -> Reader:
+    """A reader who has begun the project "too-big"."""
+    project = reader.desk.project = exercise("too-big")
+    reader.piece = reader.mine.chapter_folder(project) / project.piece
+    reader.piece.parent.mkdir(parents=True)
+    reader.piece.write_text(ALONE)
+    return reader
+
+
+def design(*checks: Check, **more: Any) -> PieceVerdict:
+    return PieceVerdict("too-big", "Too big", "too_big.py", 1, checks, **more)
+
+
+@pytest.mark.parametrize(
+    ("found", "parts"),
+    [
+        (design(PASSES, measured=MEASURED), {"It works!", "Run the servers", "answers 50% of the writes"}),
+        (design(PASSES, PASSES, fails(), NOT_TRIED, idea=("check_b",)), {"Try all checks"}),
+        (design(problem=Failure(got="bad syntax")), set()),
+    ],
+)
+def test_a_project_offers_what_fits_the_verdict(
+    designer: Reader, found: PieceVerdict, parts: set[str]
+) -> None:
+    async def look() -> None:
+        every = ("It works!", "Run the servers", "answers 50% of the writes", "Try all checks", "main idea")
+        assert {part for part in (*every, "our solution", "More exercises") if part in designer.text} == parts
+        designer.presses("w")
+        await designer.waits()
+        assert "nothing to watch" in designer.desk.notice
+        for _ in range(9):
+            designer.presses("h")
+        assert designer.text.endswith("▶ Back to my code")
+
+    designer.gets(found, look)
+
+
+def test_all_checks_of_a_project_run_once_and_say_how_far_they_are(designer: Reader) -> None:
+    seen = threading.Event()
+
+    def slowly(*_: object, whole: bool, report: Callable[[list[Check]], None], **__: object) -> PieceVerdict:
+        report([PASSES])
+        seen.wait(LIMIT_S)
+        return design(PASSES if whole else TO_DO)
+
+    async def check_all() -> None:
+        designer.grader.side_effect = slowly
+        designer.presses("a")
+        designer.presses("a")
+        assert "is being checked" in designer.desk.notice
+        await designer.sees("○ Checking ... 1 of ")
+        seen.set()
+        await designer.sees("It works!")
+
+    designer.gets(design(TO_DO), check_all)
+
+
+@pytest.mark.parametrize("begun", [True, False])
+def test_r_runs_a_design_on_the_nodes_of_its_project(designer: Reader, begun: bool) -> None:
+    async def run() -> None:
+        designer.presses("r")
+        await designer.waits()
+        assert designer.controls.driver.config.nodes == (designer.desk.project.project.nodes if begun else 1)
+        assert ("nothing to run yet" in designer.desk.notice) != begun
+
+    if not begun:
+        designer.mine.reset(designer.desk.project)
+    designer.gets(design(TO_DO), run)
+
+
+@pytest.mark.parametrize(
+    ("lines", "told"), [("put a 1", []), ("", ["We wait for 2 s.", "It's 2 s later now."])]
+)
+def test_the_film_of_a_designs_failure_begins_when_its_nodes_have_started(
+    designer: Reader, lines: str, told: list[str]
+) -> None:
+    async def watch() -> None:
+        designer.presses("w")
+        await designer.waits()
+        events = designer.controls.driver.timeline.with_summary()
+        said = [event.text for event in events if isinstance(event, Said)]
+        assert said == ["A bad day.", "We wait for 2 s.", "A bad day.", *told]
+        assert designer.caption.sentence == "The cart is gone."
+
+    scenario = f'cluster stage=too_big.py\nsay "A bad day."\nwait 2s\n{lines}\n'
+    failure = Failure(got="the cart is gone", **STORY | {"scenario": scenario})
+    designer.gets(design(replace(fails(), failure=failure)), watch)
 
 
 # -- break and measure ---------------------------------------------------------------------------
