@@ -246,6 +246,14 @@ def test_a_plain_command_has_a_time_limit(solo, monkeypatch) -> None:
     assert result.exit_code == 2
 
 
+@pytest.mark.parametrize("survives", [["restart"], ["restart", "power"]])
+def test_power_fails_only_if_a_design_promises_to_survive_it(survives, solo) -> None:
+    config = hurried(declared(solo(f"survives = {survives}")))
+    plans = [plan(config, seed) for seed in range(20)]
+    assert {fault for one in plans for fault in one.faults} == set(survives)
+    assert all(one.checks for one in plans)
+
+
 def test_runs_under_a_fault_that_no_promise_covers_are_not_called_checked(solo) -> None:
     arguments = (solo(), "nodes=2", "--seeds", "2..2", "--faults", "amnesia")
     assert "runs checked nothing, because no promise covers" in kvlab_fuzz(*arguments).stdout
