@@ -112,9 +112,7 @@ def _episode(
         case Fault.RESTART:
             lines = [Kill(node), Restart(node)]
         case Fault.POWER:
-            dark = [node] if other is None else [node, *others]
-            cuts = [At(begins, Blackout(one)) for one in dark]
-            return Episode(fault, (*cuts, *(At(ends, Restart(one)) for one in dark)))
+            return _outage(fault, Blackout, [node] if other is None else [node, *others], begins, ends)
         case Fault.AMNESIA:
             lines = [Kill(node), Restart(node, empty=True)]
         case Fault.BACKUP:
@@ -124,6 +122,13 @@ def _episode(
         case Fault.CHANGE:
             lines = [_change(config, random, nodes)]
     return Episode(fault, tuple(At(ms, line) for ms, line in zip((begins, ends), lines, strict=False)))
+
+
+def _outage(
+    fault: Fault, stop: type[Kill | Blackout], nodes: list[NodeName], begins: int, ends: int
+) -> Episode:
+    stops = [At(begins, stop(node)) for node in nodes]
+    return Episode(fault, (*stops, *(At(ends, Restart(node)) for node in nodes)))
 
 
 def _backup(config: ClusterConfig, node: NodeName, begins: int, ends: int) -> Episode:
@@ -145,8 +150,7 @@ def _without_replicas(config: ClusterConfig, fault: Fault, begins: int, ends: in
     placement = Placement(Ring(RingSpec(0, members, config.vnodes)), config.n)
     replicas = [NodeName(node) for node in placement.replicas(b"k1")]
     if fault is Fault.RESTART:
-        kills = [At(begins, Kill(node)) for node in replicas]
-        return Episode(fault, (*kills, *(At(ends, Restart(node)) for node in replicas)))
+        return _outage(fault, Kill, replicas, begins, ends)
     others = [NodeName(member.node) for member in members if NodeName(member.node) not in replicas]
     return Episode(fault, (At(begins, Partition((tuple(replicas), tuple(others)))), At(ends, Heal())))
 
