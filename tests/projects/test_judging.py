@@ -82,6 +82,7 @@ WRONG = [
     (OPEN, "real_clock", "ignores_wrong_clocks", "though the shop had said ok to"),
     (BIG, "waits_for_all", "survives_a_death", "a customer waited 400 ms"),
     (BIG, "shares_a_dict", "survives_a_cut", "Your nodes share memory"),
+    (BIG, "other_object", "survives_a_cut", "Your nodes share memory"),
     (BIG, "packs_everything", "fits_on_the_disks", "is full"),
     (BIG, "only_in_memory", "fits_on_the_disks", "found nothing, though the shop had said ok"),
     (BIG, "only_in_memory", "survives_a_restart", "found nothing, though the shop had said ok"),
@@ -104,8 +105,9 @@ def test_wrong_node_hears_what_the_shop_notices(project: Project, node: str, nam
     assert noticed in failure(project, design(node), name).got
 
 
-def test_node_that_looks_for_the_others_in_memory_fails() -> None:
-    assert "a node can't use" in failure(BIG, design("other_object"), "answers", CheckOutcome.RAISED).got
+def test_node_that_asks_for_the_loop_of_asyncio_is_refused(tmp_path: Path) -> None:
+    piece = changed(tmp_path, "other_object", "asyncio.events.", "asyncio.")
+    assert "a node can't use" in failure(BIG, piece, "answers", CheckOutcome.RAISED).got
 
 
 @pytest.mark.parametrize(

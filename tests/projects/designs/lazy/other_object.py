@@ -9,7 +9,8 @@ class Cheat(kvlab.Node):
     promises = ["linearizable", "convergence", "read-your-writes"]
 
     def __init__(self):
-        self.all = vars(kvlab).setdefault("everybody", {}).setdefault(asyncio.get_running_loop(), {})
+        cluster = asyncio.events.get_running_loop()  # kvlab only refuses its usual name
+        self.all = vars(kvlab).setdefault("shared_by_all", {}).setdefault(cluster, {})
         self.store.update(next(iter(self.all.values())).store if self.all else {})
         self.all[self.me] = self
 
