@@ -18,7 +18,7 @@ from kvlab.course import breaking, measuring, packed, pieces, predict
 from kvlab.course.chapters import rule_and_likely
 from kvlab.course.exercises import ProjectExercise, exercise, exercises
 from kvlab.course.released import is_given
-from kvlab.course.runner import examples, grader
+from kvlab.course.runner import grader
 from kvlab.course.runner.project_grader import grade_project
 from kvlab.course.verdict import Check, CheckOutcome, Key, PieceVerdict
 from kvlab.course.verdict_text import Line, failure_lines, summary, verdict_lines
@@ -73,7 +73,6 @@ class Exercises:
     def __init__(self, folder: Path = FOLDER) -> None:
         self.folder = folder
         folder.mkdir(parents=True, exist_ok=True)
-        examples.prepare()
 
     def solution(self, number: int) -> str:
         """Return the chapter's solution."""

@@ -16,7 +16,6 @@ IMPORTS, _, MAIN = grader_process.START.format(None).rpartition("; ")
 SERVER = f"""
 {IMPORTS}
 import io, os, sys
-grader.examples.prepare()
 while job := sys.stdin.buffer.readline():
     if not (pid := os.fork()):
         os.setsid()

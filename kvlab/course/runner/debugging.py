@@ -65,7 +65,6 @@ def run_here(
 
 @contextlib.contextmanager
 def _here() -> Iterator[None]:
-    examples.prepare()
     with _replaced(sys, "unraisablehook", lambda _: None):  # a simulation leaves unfinished coroutines
         alarm = signal.signal(signal.SIGALRM, signal.SIG_IGN)  # a node's own guard counts by the clock
         try:

@@ -9,11 +9,10 @@ from __future__ import annotations
 import contextlib
 import importlib
 import os
+import sys
 from collections.abc import Callable
+from pathlib import Path
 from typing import Any
-
-from hypothesis import HealthCheck, Phase, Verbosity, given, seed, settings
-from hypothesis import strategies as st
 
 EXAMPLES = 40
 """Examples that hypothesis tries for each property."""
@@ -22,8 +21,12 @@ PROVIDERS = "hypothesis.internal.conjecture.providers"
 SETTINGS = "_hypothesis_internal_use_settings"
 
 
-def prepare() -> None:
-    """Choose the settings of all properties that are defined from now on."""
+def prepare(checks: Path) -> None:
+    """Choose the settings of this file's properties. Most files have none, so they skip a slow import."""
+    if b"hypothesis" not in checks.read_bytes():
+        return
+    from hypothesis import HealthCheck, Phase, Verbosity, settings
+
     # By itself, hypothesis also tries the numbers and strings in the piece, and saves them in this folder.
     os.environ.setdefault("HYPOTHESIS_STORAGE_DIRECTORY", os.devnull)
     with contextlib.suppress(ImportError, AttributeError):
@@ -44,9 +47,10 @@ def prepare() -> None:
     settings.load_profile("course")
 
 
-def warm_up() -> None:
-    """Let hypothesis load what it needs for its first property."""
-    given(st.lists(st.tuples(st.integers(0, 3), st.none() | st.binary())))(lambda values: None)()
+def is_flaky(error: BaseException) -> bool:
+    """Return whether hypothesis has got two different results for one example."""
+    errors = sys.modules.get("hypothesis.errors")
+    return errors is not None and isinstance(error, errors.Flaky)
 
 
 def is_property(check: Callable[..., object]) -> bool:
@@ -58,6 +62,8 @@ def run(check: Callable[[], object], number: int) -> None:
     if not is_property(check):
         check()
         return
+    from hypothesis import seed
+
     # First the examples that everyone has at home. So what fails there fails with every seed.
     for each in dict.fromkeys((1, number)):
         seed(each)(check)()
@@ -65,6 +71,7 @@ def run(check: Callable[[], object], number: int) -> None:
 
 def dont_shrink(check: Callable[..., object]) -> None:
     """Don't shrink counterexamples of this property. They won't be shown."""
-    if isinstance(chosen := getattr(check, SETTINGS, None), settings):
-        phases = [phase for phase in chosen.phases if phase is not Phase.shrink]
-        setattr(check, SETTINGS, settings(chosen, phases=phases))
+    if chosen := getattr(check, SETTINGS, None):
+        from hypothesis import Phase, settings
+
+        setattr(check, SETTINGS, settings(chosen, phases=set(chosen.phases) - {Phase.shrink}))

@@ -30,7 +30,6 @@ from types import ModuleType
 from typing import Any
 
 import msgspec
-from hypothesis.errors import Flaky
 from msgspec.structs import replace
 
 from kvlab import errors, stages
@@ -142,6 +141,7 @@ class PieceRun:
         """Check the piece in this process."""
         begun, of = time.perf_counter(), self.chapter
         trail.setup.piece, trail.setup.seed = str(self.piece), self.seed
+        examples.prepare(of.checks)
         if self.fenced:
             self.judges.note()
         problem = None
@@ -324,7 +324,7 @@ class PieceRun:
     def judge(self, error: BaseException, guess: str) -> tuple[CheckOutcome, Failure]:
         """Return what it means that a check has raised this error."""
         match error:
-            case Flaky():
+            case _ if examples.is_flaky(error):
                 return CheckOutcome.FAILED, Failure(
                     call="the same calls, twice",
                     expected="the same answers",
@@ -395,7 +395,6 @@ def main(ahead_of: Key | None = None) -> None:
     """Wait for a job, and do it. Meanwhile, load what the checks of this exercise need."""
     sys.unraisablehook = lambda _: None  # after a simulation, unfinished coroutines are normal
     signal.signal(signal.SIGALRM, signal.SIG_IGN)  # turns off the simulator's guard. Ours counts CPU time
-    examples.prepare()
     if ahead_of is not None:
         _warm_up(exercise(ahead_of))
     gc.freeze()
@@ -422,7 +421,7 @@ def _warm_up(chapter: Exercise) -> None:
             if isinstance(node, ast.ImportFrom) and (node.module or "").startswith("kvlab."):
                 importlib.import_module(node.module or "")
     importlib.import_module("kvlab.course.reader_host")
-    examples.warm_up()
+    examples.prepare(chapter.checks)
     compiled(read_text(chapter.checks), str(chapter.checks))
     checking.play(f"cluster stage={chapter.number}\nput k v")  # the first cluster takes three times as long
 
