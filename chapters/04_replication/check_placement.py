@@ -1,4 +1,8 @@
-"""The checks of chapter 4: the preference list on rings that you can draw, and then in a cluster."""
+"""The checks of chapter 4: the preference list on rings that you can draw, and then in a cluster.
+
+The piece is one function, so our solution can't stand in for a part of it. To count a mistake once, a check
+begins with rings on which only its own rule matters. Rings that mix rules follow if no mistake is known.
+"""
 
 from __future__ import annotations
 
@@ -12,7 +16,7 @@ from placement import preference_list
 from kvlab.config import ClusterConfig
 from kvlab.copies import Key
 from kvlab.core import placement as ours
-from kvlab.course.checking import begin, call, hold, play, same, saw, true
+from kvlab.course.checking import begin, call, hold, known_wrong, play, same, saw, true
 from kvlab.course.compare import for_sequences
 from kvlab.messages import Member, NodeId
 
@@ -41,6 +45,11 @@ class Circle(msgspec.Struct, frozen=True):
             yield NodeId(tokens[(slot + i) % len(tokens)])
 
 
+def in_own_zones(tokens_of: str) -> Circle:
+    """Return a ring on which each node has a zone of its own. There, no node is skipped for its zone."""
+    return Circle(tokens_of, " ".join(f"z{i + 1}" for i in range(len(set(tokens_of.split())))))
+
+
 def listed(circle: Circle, slot: int, n: int) -> list[NodeId]:
     begin()
     return call(preference_list, circle, slot, n)
@@ -56,15 +65,16 @@ def expect_in_any_order(
     circle: Circle, slot: int, n: int, nodes: str, why: str = "", likely: str = ""
 ) -> None:
     """Check that the list has these nodes. Other checks are about their order."""
-    likely, got = one_too_few() or likely, listed(circle, slot, n)
-    if not isinstance(got, list) or sorted(got, key=str) != sorted(nodes.split()):
-        same(got, nodes.split(), why, likely)
+    too_few, got, right = one_too_few(), listed(circle, slot, n), nodes.split()
+    allowed = [right, right[: n - 1]] if too_few and known_wrong() else [right]
+    if not isinstance(got, list) or sorted(got, key=str) not in map(sorted, allowed):
+        same(got, right, why, too_few or likely)
 
 
 def one_too_few() -> str:
-    """Explain lists that always lack one node. Most checks then fail, and only for this reason."""
+    """Explain lists that always lack one node. Several checks then fail, and only for this reason."""
     with redirect_stdout(StringIO()):  # these calls aren't the ones to look at
-        found = [listed(Circle("n1 n2 n3 n4"), 0, n) for n in (2, 3)]
+        found = [listed(in_own_zones("n1 n2 n3 n4"), 0, n) for n in (2, 3)]
     return saw(
         [isinstance(nodes, list) and len(nodes) for nodes in found] == [1, 2],
         "is your list one node too short? For n=3, you return two nodes. Does your loop end when n - 1 nodes "
@@ -72,7 +82,7 @@ def one_too_few() -> str:
     )
 
 
-# -- one zone ------------------------------------------------------------------------------------
+# -- the walk ------------------------------------------------------------------------------------
 
 
 def check_the_first_node_is_the_owner():
@@ -85,14 +95,15 @@ def check_the_first_node_is_the_owner():
 
 
 def check_the_list_goes_clockwise():
-    """With one zone, the list is the next n nodes clockwise, nearest first.
+    """If no node has to be skipped, the list is the next n nodes clockwise, nearest first.
 
-    Likely: is the list too short? Even with a single zone, it needs n nodes.
+    Likely: is the list too short? It needs n nodes, and the owner is only the first one.
     """
-    expect(Circle("n1 n2 n3 n4"), 0, 3, "n1 n2 n3")
+    expect(in_own_zones("n1 n2 n3 n4"), 0, 3, "n1 n2 n3")
     by_name = "did you sort the list by name? Keep the order of `ring.clockwise(slot)`."
-    expect(Circle("n1 n2 n3 n4"), 2, 3, "n3 n4 n1", "after the last token comes the first", by_name)
-    expect(Circle("n4 n2 n3 n1"), 0, 3, "n4 n2 n3")
+    expect(in_own_zones("n4 n2 n3 n1"), 0, 3, "n4 n2 n3", likely=by_name)
+    if not known_wrong():
+        expect(in_own_zones("n1 n2 n3 n4"), 2, 3, "n3 n4 n1", "after the last token comes the first")
 
 
 def check_no_node_is_listed_twice():
@@ -101,11 +112,10 @@ def check_no_node_is_listed_twice():
     Likely: did you take the next n *tokens*? Two of them may belong to the same machine. And if you remove
     the duplicates at the end, the list is too short.
     """
-    expect_in_any_order(Circle("n3 n4 n4 n2"), 0, 3, "n3 n4 n2", "n4 has two of the next three tokens")
+    expect_in_any_order(in_own_zones("n3 n4 n4 n2"), 0, 3, "n3 n4 n2", "n4 has two of the next three tokens")
     last = "do you compare a node only with the last one? Compare it with *all* nodes on the list."
-    expect_in_any_order(
-        Circle("n1 n2 n1 n2 n3"), 0, 3, "n1 n2 n3", "n1 comes again, but not right after itself", last
-    )
+    why = "n1 comes again, but not right after itself"
+    expect_in_any_order(in_own_zones("n1 n2 n1 n2 n3"), 0, 3, "n1 n2 n3", why, last)
 
 
 def check_a_small_ring_lists_all_nodes():
@@ -114,8 +124,10 @@ def check_a_small_ring_lists_all_nodes():
     Likely: do you walk on until you have n nodes? There may not be that many. Stop after one turn, without an
     error.
     """
-    expect_in_any_order(Circle("n1 n2 n1"), 1, 3, "n2 n1")
-    expect(Circle("n1"), 0, 3, "n1")
+    expect_in_any_order(in_own_zones("n1 n2"), 0, 3, "n1 n2")
+    expect_in_any_order(Circle("n1"), 0, 3, "n1")
+    if not known_wrong():
+        expect_in_any_order(in_own_zones("n1 n2 n1"), 1, 3, "n2 n1")
 
 
 # -- zones ---------------------------------------------------------------------------------------
@@ -136,7 +148,14 @@ def check_skipped_nodes_fill_the_list():
 
     Likely: does your list end when the zones do? With three copies and two zones, you still need three nodes.
     """
-    expect_in_any_order(Circle("n1 n2 n3 n4", "z1 z1 z1 z2"), 0, 3, "n1 n2 n4")
+    expect_in_any_order(Circle("n1 n4 n3 n2", "z1 z2 z2 z1"), 0, 3, "n1 n4 n3", "n4 is nearer than n2")
+    if not known_wrong():
+        expect_in_any_order(Circle("n1 n2 n3 n4", "z1 z1 z1 z2"), 0, 3, "n1 n2 n4")
+        why = "all nodes are in one zone"
+        expect_in_any_order(Circle("n1 n2 n3 n4"), 2, 3, "n3 n4 n1", why)
+        expect_in_any_order(Circle("n3 n4 n4 n2"), 0, 3, "n3 n4 n2", why)
+        expect_in_any_order(Circle("n1 n2 n1 n2 n3"), 0, 3, "n1 n2 n3", why)
+        expect_in_any_order(Circle("n1 n2 n1"), 1, 3, "n2 n1", why)
 
 
 def check_skipped_nodes_keep_their_place():
@@ -145,8 +164,13 @@ def check_skipped_nodes_keep_their_place():
     Likely: did you add the skipped nodes at the end? A skipped node is nearer than the ones that you found
     after it. The nearest is asked first.
     """
-    expect(Circle("n1 n2 n3", "z1 z1 z2"), 0, 3, "n1 n2 n3", "n2 is nearer than n3")
-    expect(Circle("n4 n2 n3 n1", "z1 z2 z2 z2"), 1, 3, "n2 n3 n1")
+    got, walk = listed(Circle("n1 n2 n3", "z1 z1 z2"), 0, 3), ["n1", "n2", "n3"]
+    if not isinstance(got, list) or got != [node for node in walk if node in got]:
+        same(got, walk, "n2 is nearer than n3")
+    if not known_wrong():
+        expect(Circle("n1 n2 n3", "z1 z1 z2"), 0, 3, "n1 n2 n3")
+        expect(Circle("n4 n2 n3 n1", "z1 z2 z2 z2"), 1, 3, "n2 n3 n1")
+        expect(Circle("n4 n2 n3 n1"), 0, 3, "n4 n2 n3", "all nodes are in one zone")
 
 
 def tokens(random):
@@ -210,10 +234,15 @@ def run(script: str) -> None:
     play(script, likely=one_too_few())
 
 
+def zone_count(usual: int, nodes: int) -> int:
+    """Return the zones of a cluster whose check isn't about zones. After a mistake, each node has its own."""
+    return nodes if known_wrong() else usual
+
+
 def check_every_replica_has_a_copy():
     """In a cluster with your lists, all three replicas have each write, and no other node does."""
-    run("""
-        cluster stage=4 nodes=5 n=3 seed=4
+    run(f"""
+        cluster stage=4 nodes=5 n=3 zones={zone_count(1, 5)} seed=4
         put     cart:42 milk via cart:42#out
         expect  result = ok
         expect  cart:42 at cart:42#1 = milk
@@ -227,8 +256,8 @@ def check_every_replica_has_a_copy():
 
 def check_any_two_nodes_can_die():
     """With three copies on three nodes, any two nodes can die."""
-    run("""
-        cluster stage=4 nodes=3 n=3 vnodes=32 timeout=100ms
+    run(f"""
+        cluster stage=4 nodes=3 n=3 zones={zone_count(1, 3)} vnodes=32 timeout=100ms
         put     cart:42 milk
         expect  result = ok
         load    200/s for 200ms reads=0% keys=20
@@ -256,11 +285,12 @@ def check_a_whole_zone_can_die():
 
 def check_copies_move_when_the_ring_changes():
     """When nodes join and leave, a key's new replicas get what the old ones had."""
-    run("""
-        cluster stage=4 nodes=4 n=3 zones=2 vnodes=8
+    at_least = 1 if known_wrong() else 16  # n5 has the only third zone, so it gets every key
+    run(f"""
+        cluster stage=4 nodes=4 n=3 zones={zone_count(2, 4)} vnodes=8
         load    200/s for 150ms reads=0% keys=20
-        add     n5 zone=z3
-        expect  keys at n5 > 15
+        add     n5 zone=z5
+        expect  keys at n5 >= {at_least}
         remove  n2
         wait    50ms
         check   no-lost-writes
@@ -271,4 +301,5 @@ def check_copies_move_when_the_ring_changes():
 
 def check_it_keeps_the_promises_of_stage_4():
     """With many clients, many faults and a changing ring, your nodes keep all promises of stage 4."""
-    hold(ClusterConfig(stage=4, nodes=5, n=3, zones=2, vnodes=4, timeout_ms=200), 4, likely=one_too_few())
+    config = ClusterConfig(stage=4, nodes=5, n=3, zones=zone_count(2, 5), vnodes=4, timeout_ms=200)
+    hold(config, 4, likely=one_too_few())

@@ -20,6 +20,7 @@ from kvlab.course.checking import (
     begin,
     call,
     hold,
+    known_wrong,
     part,
     play,
     raises,
@@ -28,7 +29,7 @@ from kvlab.course.checking import (
     true,
     watch,
 )
-from kvlab.course.compare import agree, for_sequences
+from kvlab.course.compare import agree, for_sequences, unwatched
 from kvlab.course.work import work
 
 N1, N2 = Actor("n1"), Actor("n2")
@@ -176,7 +177,8 @@ def check_digest_of_notices_where_a_value_ends():
         Siblings(SEEN, (Sibling(Dot(N1, 1), one, 100), Sibling(Dot(N2, 1), other, 100)))
         for one, other in ((b"ab", b"c"), (b"a", b"bc"))
     )
-    all_different(copy_of([part]) for dot in DOTS for part in (dot, (dot.actor, dot.count)))
+    if not known_wrong():
+        all_different(copy_of([part]) for dot in DOTS for part in (dot, (dot.actor, dot.count)))
 
 
 def expires_like_a_tombstone(parts):
@@ -500,8 +502,12 @@ def check_walk_asks_only_below_differences():
     tree = watch(tree_of_keys, 300, name="tree")
     theirs = watch(tree_of_keys, 300, name="theirs", after=tree)
     theirs.update(b"k7", D2)
-    asked = call(hashes_asked_for, walk_down(tree), theirs)
-    same(asked, [1, 16, 16, 16], "hashes for each level, if only k7 differs")
+    asked = call(hashes_asked_for, walk := walk_down(tree), theirs)
+    stays = saw(
+        len(asked) > 1 and unwatched(walk).level == 0,
+        "does `level` stay 0? Add 1 to it when you ask about the children.",
+    )
+    same(asked, [1, 16, 16, 16], "hashes for each level, if only k7 differs", stays)
 
 
 @about("Walk.heard")
@@ -519,12 +525,14 @@ def check_walk_counts_its_levels():
     leaf = tree.bucket(b"k7")
     walk = walk_down(tree)
     for level, asking in ((1, [0, 1]), (2, [leaf // 2 * 2, leaf // 2 * 2 + 1])):
-        walk.heard([EMPTY] * level)
+        walk.heard([EMPTY] * len(unwatched(walk).asking))
         same(walk.level, level)
-        same(walk.asking, asking, f"their tree is empty, and your k7 is in leaf bucket {leaf}")
-    walk.heard([EMPTY, EMPTY])
-    same(walk.asking, [])
-    same(walk.leaves, [leaf])
+        if not known_wrong():
+            same(walk.asking, asking, f"their tree is empty, and your k7 is in leaf bucket {leaf}")
+    walk.heard([EMPTY] * len(unwatched(walk).asking))
+    if not known_wrong():
+        same(walk.asking, [])
+        same(walk.leaves, [leaf])
     same(walk.differed, [1, 1, 1])
 
 
@@ -563,7 +571,8 @@ def walk_like_ours(shape, keys):
     leaves = walk.leaves
     lost = "did you skip buckets that are empty in your own tree? The other side may have keys there."
     same(leaves, ours.leaves, "the leaf buckets of the keys that differ", saw(not mine and got == [1], lost))
-    same(walk.differed, ours.differed, f"it asked for {got} hashes, and {asked} are needed")
+    if not known_wrong():
+        same(walk.differed, ours.differed, f"it asked for {got} hashes, and {asked} are needed")
 
 
 @about("Walk.heard")

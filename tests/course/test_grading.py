@@ -401,16 +401,38 @@ def test_check_keeps_its_guess_if_the_mistake_is_another_one(chapter, old, new, 
     assert not re.search(guess, " ".join(check.failure.likely for check in verdict.failures))
 
 
-def test_checks_work_without_the_private_names_of_hypothesis(tmp_path: Path, monkeypatch) -> None:
-    missing = "from kvlab.course.runner import examples; examples.PROVIDERS = examples.SETTINGS = 'gone'; "
-    monkeypatch.setattr(grader_process, "START", missing + grader_process.START)
-    monkeypatch.setattr(grader_process, "subprocess", subprocess)  # a fork has set hypothesis up already
+PROPERTIES = """
+from hypothesis import given, strategies as st
+from kvlab.course.checking import same
+
+TRIED = []
+
+@given(st.integers(0, 10**9))
+def check_small(number):
+    same(number, min(number, 1000))
+
+@given(st.integers(0, 10**9))
+def check_wrong_once(number):
+    TRIED.append(number)
+    same(len(TRIED) == 1, False)
+"""
+
+
+@pytest.mark.parametrize("private_names", [True, False])
+def test_a_check_can_be_a_property_of_hypothesis(private_names: bool, tmp_path: Path, monkeypatch) -> None:
+    """None of our chapters has one. A later version of hypothesis may lack the private names that we use."""
+    if not private_names:
+        monkeypatch.setattr(examples, "PROVIDERS", "gone")
+        monkeypatch.setattr(examples, "SETTINGS", "gone")
+    chapter = msgspec.structs.replace(PLACEMENT, folder=tmp_path)
+    chapter.starter.write_text(PLACEMENT.starter_text, encoding="utf-8")
+    chapter.checks.write_text(PROPERTIES, encoding="utf-8")
     monkeypatch.chdir(tmp_path)
-    path = piece(tmp_path, "            self.bytes -= footprint(key, self.held[key])\n", "            pass\n")
-    verdict = check_piece(STORE, path, whole=False)
-    assert verdict.is_grade
-    assert "check_bytes_adds_up" in [check.name for check in verdict.failures]
-    assert list(tmp_path.iterdir()) == [path]
+    with isolated():
+        small, flaky = run_here(chapter, chapter.starter, 1, (), limited=True).checks
+        assert settings().max_examples == examples.EXAMPLES
+    assert (small.failure.got, flaky.failure.got) == ("1001", "different answers")
+    assert {*tmp_path.iterdir()} == {chapter.starter, chapter.checks}
 
 
 # -- reports -------------------------------------------------------------------------------------

@@ -32,6 +32,8 @@ EXPIRY = "expires_ms <= now_ms", "expires_ms < now_ms"
 PEEK = "None if item is None or expired(item, now_ms) else item", "self.get(key, now_ms)"
 LOSS = "acknowledged and stays != mine", "acknowledged and mine is not None"
 OLD_VOTE = "Ballot(term, None)", "Ballot(term, ballot.vote)"
+ALL_BUCKETS = "for bucket in differ for child", "for bucket in (differ and self.asking) for child"
+NO_ZERO = "self.differed.append(len(differ))", "self.differed += [len(differ)] if differ else []"
 
 
 @pytest.mark.parametrize(
@@ -41,6 +43,8 @@ OLD_VOTE = "Ballot(term, None)", "Ballot(term, ballot.vote)"
         (1, [EXPIRY], ["an_item_is_gone_at_its_expiry"]),
         (1, [REMOVE, PEEK], ["remove_returns_whether_the_key_was_there", "peek_changes_nothing"]),
         (2, [LOSS], ["a_write_that_stays_is_not_reported"]),
+        (9, [ALL_BUCKETS], ["walk_asks_only_below_differences"]),
+        (9, [NO_ZERO], ["walk_counts_its_levels"]),
         (
             10,
             [OLD_VOTE],
@@ -55,9 +59,35 @@ OLD_VOTE = "Ballot(term, None)", "Ballot(term, ballot.vote)"
 def test_a_mistake_fails_only_checks_that_are_about_it(number, changes, checks, tmp_path):
     verdict = graded(tmp_path, number, *changes)
     assert failed(verdict) == checks, verdict.first
-    assert verdict.score == len(verdict.checks) - len(checks)
+    assert verdict.score == len(verdict.checks) - len(checks) or changes == [ALL_BUCKETS]  # the main idea
     said = " ".join(line for line, _ in verdict_lines(verdict, "", columns=999))
-    assert ("ours stood in" in said) == (number != 1)
+    assert ("ours stood in" in said) == (number in (2, 10))
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "rules"),
+    [
+        ("ring.clockwise(slot)", "ring.clockwise(0)", ["the_first_node_is_the_owner"]),
+        (", key=walk.index", "", ["the_list_goes_clockwise"]),
+        ("(firsts + others)", "firsts", ["skipped_nodes_fill_the_list"]),
+        (
+            "sorted((firsts + others)[:n], key=walk.index)",
+            "(firsts + others)[:n]",
+            ["skipped_nodes_keep_their_place"],
+        ),
+        (
+            "= list(first.values())",
+            "= walk",
+            [
+                "no_zone_gets_two_copies_before_each_has_one",
+                "a_whole_zone_can_die",
+            ],
+        ),
+    ],
+)
+def test_a_mistake_in_the_only_function_fails_its_own_rules(old, new, rules, tmp_path):
+    """And the check that asks for the right list on any ring."""
+    assert {*failed(graded(tmp_path, 4, (old, new)))} == {*rules, "the_list_is_right_on_any_ring"}
 
 
 def test_a_mistake_that_only_checks_about_other_functions_find_counts_once(tmp_path):

@@ -29,8 +29,8 @@ DONE = {
     "53ca71a": {"build": [1, 4], "predict": [1], "break": [4], "measure": []},
     "61bfbb8": {"build": [1], "predict": [10], "break": [], "measure": []},
 }
-HALF_DONE = {"2070343": (4, 8), "fcd6082": (2, 1)}
-"""A chapter whose piece isn't complete, and the points that it had."""
+HALF_DONE = {"2070343": (4, 10), "fcd6082": (2, 1)}
+"""A chapter whose piece isn't complete, and its points. They may only rise: the first one had 8."""
 VOTING_CHECKS = (
     "check_a_majority_is_more_than_half",
     "check_a_newer_term_has_no_vote_yet",
