@@ -1,14 +1,14 @@
 """Count the operations that ended in each quarter of a second, with their outcomes and latencies.
 
 The load tab plots this. Like the model, it has no clock, and its memory is bounded, however many operations
-end. A finished quarter is an immutable `Quarter`. The current one counts latencies in bins, eight for each
-doubling, so percentiles are accurate to 5%.
+end. Latencies are counted in bins, eight for each doubling, so percentiles are accurate to 5%.
 """
 
 from __future__ import annotations
 
 import math
 from collections import Counter, deque
+from collections.abc import Iterable
 from copy import copy
 from typing import TypeVar
 
@@ -34,6 +34,7 @@ class Quarter(msgspec.Struct, frozen=True):
     unknown: int = 0
     p50_ms: float = 0.0
     p99_ms: float = 0.0
+    bins: dict[int, int] = {}
 
     @property
     def ended(self) -> int:
@@ -48,6 +49,16 @@ def percentile(times: Counter[Number], share: float) -> float:
         if rank <= 0:
             return value
     return 0
+
+
+def latency_ms(quarters: Iterable[Quarter], share: float) -> float:
+    """Return this percentile of all operations in these quarters, or 0 if there are none."""
+    bins = sum((Counter(quarter.bins) for quarter in quarters), Counter[int]())
+    return _middle_ms(percentile(bins, share)) if bins else 0.0
+
+
+def _middle_ms(of_bin: float) -> float:
+    return float(SHORTEST_MS * 2 ** ((of_bin + 0.5) / BINS_A_DOUBLING))
 
 
 class Series:
@@ -78,9 +89,6 @@ class Series:
         """Return the quarters in which operations ended, oldest first. The last one may still be running."""
         if not self._bins:
             return ()
-        p50_ms, p99_ms = self._percentile(0.5), self._percentile(0.99)
-        return (*self._over, Quarter(self._number, p50_ms=p50_ms, p99_ms=p99_ms, **self._outcomes))
-
-    def _percentile(self, share: float) -> float:
-        """Return the middle of the bin that has the percentile."""
-        return float(SHORTEST_MS * 2 ** ((percentile(self._bins, share) + 0.5) / BINS_A_DOUBLING))
+        p50_ms, p99_ms = (_middle_ms(percentile(self._bins, share)) for share in (0.5, 0.99))
+        last = Quarter(self._number, p50_ms=p50_ms, p99_ms=p99_ms, bins=dict(self._bins), **self._outcomes)
+        return (*self._over, last)

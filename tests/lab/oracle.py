@@ -35,6 +35,7 @@ class Facts:
         self.stage, self.ops, self.committed = stages.find(config.stage), defaultdict(list), {}
         self.reported = defaultdict(dict)  # each node's last Stored or Removed of each key, since its start
         self.key, self.op, self.event = b"cart:42", "", None  # what the sentence is about
+        self.sent, self.landed, self.now_ms = {}, {}, 0.0  # messages by name, and the time on the screen
 
     def take(self, event):
         self.events.append(event)
@@ -42,6 +43,10 @@ class Facts:
         if getattr(event, "op", ""):
             self.ops[event.op].append(event)
         match event:
+            case e.Sent():
+                self.sent[event.msg] = event
+            case e.Delivered() | e.MessageDropped():
+                self.landed[event.msg] = event
             case e.NodeStarting():
                 self.state[node] = "starting"
                 self.reported.pop(node, None), self.committed.pop(node, None)

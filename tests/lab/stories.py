@@ -15,6 +15,7 @@ from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.tabs.snapshot import view_of
 from kvlab.lab.tabs.view import View
+from kvlab.lab.tabs.wire import in_flight
 from kvlab.messages import NodeId, OpId
 from kvlab.trace.events import (
     AnyEvent,
@@ -102,6 +103,7 @@ def view(*stories: list[AnyEvent], stage: int = 4, nodes: int = 5, **changes: ob
     model.config = msgspec.structs.replace(model.config, **settings)
     if changes.get("tab") == "data":
         changes.setdefault("keys", all_keys(model))
+    changes.setdefault("wire", in_flight(model, model.at_ms, None))
     return msgspec.structs.replace(view_of(model), **{"tab": "servers", **changes})
 
 

@@ -1,5 +1,6 @@
 """The oracle's rules for what the tabs after the picture say. They share no code with the lab either."""
 
+import math
 import re
 
 from kvlab.trace import events as e
@@ -125,6 +126,91 @@ def is_a(f, kind, /, **fields):
     return isinstance(f.event, kind) and all(getattr(f.event, key) == is_ for key, is_ in fields.items())
 
 
+def is_heartbeat(f, kind):
+    return not f.stage.calls and kind in ("Beat", "Heard", "Gossip", "Gossiped", "Heartbeat", "Followed")
+
+
+def flying(f, *, heartbeats):
+    """Return the messages without an end. One for a paused node may never get one: it's given up."""
+    found = [one for msg, one in f.sent.items() if msg not in f.landed]
+    slow = {pair: link.delay_ms for pair, link in f.links.items()}
+    young = [one for one in found if f.now_ms - one.at_ms <= 8000 + slow.get((one.node, one.to), 0)]
+    return [one for one in young if is_heartbeat(f, one.kind) == heartbeats]
+
+
+def is_for(f, sent, kind, op):
+    """Return whether the message belongs to this operation, or else to none."""
+    return sent.op == (op or "") and (not op or f.ops[op][0].kind == kind)
+
+
+def listed_in_flight(f, time, sender, to, kind, means, op_kind, op):
+    found = [one for one in flying(f, heartbeats=False) if (one.node, one.to, one.kind) == (sender, to, kind)]
+    return not (means and f.stage.calls) and any(
+        lasts(time, f.now_ms - one.at_ms) and is_for(f, one, op_kind, op) for one in found
+    )
+
+
+def landings(f, time, sender, to, kind, op_kind, op):
+    at_ms = float(time) * 1000
+    ends = [(end, f.sent[msg]) for msg, end in f.landed.items() if abs(end.at_ms - at_ms) < 5.1]
+    fitting = [(end, sent) for end, sent in ends if (sent.node, sent.to, sent.kind) == (sender, to, kind)]
+    return [end for end, sent in fitting if is_for(f, sent, op_kind, op) and not is_heartbeat(f, kind)]
+
+
+def listed_as_arrived(f, time, sender, to, kind, means, op_kind, op):
+    ends = landings(f, time, sender, to, kind, op_kind, op)
+    return not (means and f.stage.calls) and any(isinstance(end, e.Delivered) for end in ends)
+
+
+def listed_as_lost(f, time, sender, to, reason, kind, op_kind, op):
+    why = {"the network is cut": "partition", "the link loses messages": "loss"}.get(reason, "receiver down")
+    return any(getattr(end, "why", "") == why for end in landings(f, time, sender, to, kind, op_kind, op))
+
+
+def none_landed(f, how):
+    return not any(isinstance(end, how) and not is_heartbeat(f, end.kind) for end in f.landed.values())
+
+
+def last_second(f):
+    """Return the outcome and the time of each operation that ended in the last four full quarters."""
+    end_ms, found = f.now_ms // 250 * 250, []
+    for start, *rest in f.ops.values():
+        ends = [(one.at_ms, one.outcome) for one in rest if isinstance(one, e.OpEnded)]
+        if not ends:
+            kills = [one for one in f.ever(e.NodeKilled, node=start.node) if one.at_ms >= start.at_ms]
+            ends = [(one.at_ms, "unknown") for one in kills[:1]]
+        found += [(how, at_ms - start.at_ms) for at_ms, how in ends if end_ms - 1000 <= at_ms < end_ms]
+    return found
+
+
+def is_percentile(f, share, time):
+    times = sorted(ms for _, ms in last_second(f))
+    true_ms = max(0.01, times[math.ceil(len(times) * int(share) / 100) - 1])
+    return abs(float(time) - true_ms) <= 0.05 * true_ms + 0.051
+
+
+def is_its_line(f):
+    return f.event.line == f.line and (f.event.file or f.file) == f.file
+
+
+def sent_it(f, msg):
+    return f.sent[msg].line == f.line
+
+
+def is_handler(f, kind):
+    """Return whether the line begins the method for this kind of message, or adds that to the table."""
+    if "self.handlers" not in f.code:
+        return re.search(rf"def (on_)?{kind}\(", f.code, re.IGNORECASE)
+    return {"KeepHint": "handoff", "FindHint": "handoff", "Keep": "mirror"}.get(kind, "Following") in f.code
+
+
+def is_called(f):
+    own = "cas" if f.stage.calls else "write"
+    return f"def {own if f.start.write else f.start.kind}(" in f.code
+
+
+MESSAGE = rf"{NODE} → {NODE} (\w+)(: [a-zI'?, ]+)? (?:\w+:\d+ )?(?:background|for (put|get|delete) (\S+))"
+
 # fmt: off
 RULES = {
     # The copies of a key
@@ -189,6 +275,45 @@ RULES = {
     r"commits up to entry (\d+)": lambda f, index: is_a(f, e.Committed, index=int(index)),
     r"carries out entry (\d+): (.+)":
         lambda f, index, verdict: is_a(f, e.Applied, index=int(index), verdict=verdict),
+    # Messages
+    r"IN FLIGHT (\d+)(?:, newest first)?(?: (\d+) heartbeats? hidden)?":
+        lambda f, shown, hidden: int(shown) == len(flying(f, heartbeats=False))
+            and int(hidden or 0) == len(flying(f, heartbeats=True)),
+    r"(No message is|Only heartbeats are) in flight": lambda f, none: not flying(f, heartbeats=False)
+        and bool(flying(f, heartbeats=True)) == none.startswith("Only"),
+    r"Without delays, a message takes 3 ms at most\. To catch some, .*? twice \(t\)":
+        lambda f: len(f.state) > 1 and (f.ever(e.LinkChanged) or f.ever(e.NodePaused)
+            or all(end.at_ms - f.sent[msg].at_ms <= 3.001 for msg, end in f.landed.items())),
+    r"A single node sends no messages": lambda f: len(f.state) - len(f.in_state("left")) == 1,
+    rf"{TIME} ago {MESSAGE}(?: in {TIME})?": lambda f, *found: listed_in_flight(f, *found[:-1]),
+    rf"([\d.]+) s {MESSAGE}": listed_as_arrived,
+    rf"([\d.]+) s {NODE} ✗ {NODE} (the network is cut|the link loses messages|the receiver is down): (\w+)"
+    r"(?: \w+:\d+)?(?: for (put|get|delete) (\S+))?": listed_as_lost,
+    r"LAST ARRIVED(, without heartbeats)?( none yet)?":
+        lambda f, without, none: bool(without) != f.stage.calls and bool(none) == none_landed(f, e.Delivered),
+    r"LOST: messages that never arrive( none yet)?":
+        lambda f, none: bool(none) == none_landed(f, e.MessageDropped),
+    # The load
+    r"last second: (\d+) ok (\d+) failed (\d+) unknown":
+        lambda f, *counts: [*map(int, counts)]
+            == [[how for how, _ in last_second(f)].count(how) for how in ("ok", "failed", "unknown")],
+    r"p(50|99) ([\d.]+) ms": is_percentile,
+    # What an event has to do with a line of code
+    r"is sent from here": lambda f: is_a(f, e.Sent) and is_its_line(f),
+    r"is stored here": lambda f: is_a(f, e.Stored) and is_its_line(f),
+    r"is removed here": lambda f: is_a(f, e.Removed) and is_its_line(f),
+    r"is raised here": lambda f: f.event.outcome != "ok" and is_its_line(f),
+    r"begins here": lambda f: is_a(f, e.OpStarted) and is_called(f),
+    r"has ended": lambda f: is_a(f, e.OpEnded) and is_called(f),
+    r"was sent from here": lambda f: is_a(f, e.MessageDropped)
+        and (f.sent[f.event.msg].answers or sent_it(f, f.event.msg)),
+    r"arrives here": lambda f: is_a(f, e.Delivered) and is_handler(f, f.event.kind),
+    r"is created here": lambda f: f"return {f.event.kind}(" in f.code,
+    r"is the answer from here": lambda f: is_handler(f, f.sent[f.event.answers].kind),
+    r"answers what this line sent": lambda f: sent_it(f, f.sent[f.event.msg].answers),
+    r"comes after this line": lambda f: any(
+        getattr(one, "line", 0) == f.line and one.node == f.event.node and one.at_ms <= f.event.at_ms
+        for one in f.ops[f.op]),
     # Trees
     r"(?:(\d+) keys? differed|the trees are equal), and the hashes took [\d.]+ K?B":
         lambda f, keys: is_a(f, e.Exchanged, keys=int(keys or 0)),

@@ -217,7 +217,7 @@ def test_an_event_without_a_line_shows_the_whole_file(size: tuple[int, int]) -> 
     )
     screen = drawn(view(births(), put(), stage=4, source=pure), size)
     words = " ".join(" ".join(line.split("│")[0] for line in screen).split())
-    assert "It comes from the caller, or from the network." in words
+    assert "It comes from another part of kvlab." in words
     assert any(line.startswith("    4  def preference_list(ring):") for line in screen)
 
 

@@ -6,17 +6,26 @@ Each stage runs with disks and without. For a long run: KVLAB_TRUTH_SEEDS=100 py
 import contextlib
 import os
 import re
+from functools import cache
+from itertools import chain
 from pathlib import Path
 from random import Random
 
 import pytest
+from msgspec.structs import replace
 
 from kvlab.errors import UserError
 from kvlab.facts.copies import copies_of
 from kvlab.lab.drawing.text import wrapped
+from kvlab.lab.screen.compose import DRAWN
 from kvlab.lab.story.comparison import on_a_dead_node, verdict
 from kvlab.lab.story.instruments import deed, result, trees_compared
 from kvlab.lab.story.words import COLUMNS, ROWS
+from kvlab.lab.tabs import load as load_tab
+from kvlab.lab.tabs import messages as messages_tab
+from kvlab.lab.tabs.snapshot import view_of
+from kvlab.lab.tabs.source import place, source_of
+from kvlab.lab.tabs.wire import in_flight
 from kvlab.own.declaring import declared
 from kvlab.own.examples import example
 from kvlab.script.parse import parse_line
@@ -40,12 +49,14 @@ from tests.lab.oracle import (
     writes,
 )
 from tests.lab.reader import Reader
+from tests.lab.stories import panel
 
 SEEDS = int(os.environ.get("KVLAB_TRUTH_SEEDS", "2"))
 ACTIONS = 25 if SEEDS > 2 else 12
 MESSAGES = e.Sent | e.Delivered | e.MessageDropped | e.AnsweredItself
 ELEVENTH = declared(Path(__file__).parents[1] / "stages" / "eleventh.py")
 CUT_OFF = ["elect n2", "put cart:42 milk", "wait 1s", "partition n1 | n2 n3", "put cart:42 bread via n2"]
+source_once = cache(source_of)
 
 
 class Skeptic(Reader):
@@ -100,6 +111,29 @@ class Skeptic(Reader):
         if model.found is not None:
             facts.event = model.found
             yield "".join(trees_compared(model, model.found))
+
+    def watch(self):
+        said = super().watch()
+        for text in self.last_tabs():
+            self.hold(text, tab_oracle.CLAUSES)
+        return said
+
+    def last_tabs(self):
+        """Yield what tabs 4 to 6 say. They have no slow motion, so they are about the present."""
+        model, facts, world = self.model, self.facts, self.run.world
+        facts.now_ms = world.at_ms()
+        known = None if facts.ever(e.NodePaused) else world.in_flight()  # to it, a paused node has its mail
+        view = view_of(model, now_ms=facts.now_ms)
+        view = replace(view, simulated=True, wire=in_flight(model, facts.now_ms, known))
+        yield " ".join(" ".join(panel(messages_tab.draw, (110, 24), view)).split())
+        yield " ".join(panel(load_tab.draw, (70, 10), view)[1].split())
+        source = source_once(view.stage)
+        for event in view.op.events if view.op else ():
+            if found := place(source, view.op.events, event):
+                facts.op, facts.event, facts.line = view.op.op, event, found.line
+                facts.file = Path(found.source.path).name
+                facts.code = "".join(text for text, _ in found.source.lines[found.line - 1])
+                yield found.how
 
     def hold(self, text, clauses):
         if why := objection(self.facts, text, clauses):
@@ -207,6 +241,21 @@ def test_each_sentence_around_a_power_failure_is_true(stage, sync):
 
 
 @pytest.mark.parametrize(
+    ("stage", "steps"),
+    [
+        (5, {"slow n2 900ms": 1, "load 200/s for 400ms": 400, "wait 1ms": 700}),  # more than a screen shows
+        (4, {"kill n3": 1, "get cart:42 via n1": 1, "kill n1": 500}),  # no node reports its end
+        (9, {"kill n3": 1, "wait 1ms": 4000, "put cart:42 milk via n2": 100}),  # a handler of stage 8
+        (10, {"wait 1ms": 3000, "put cart:42 milk if missing": 100}),
+    ],
+)
+def test_the_last_tabs_are_true_in_rare_runs(stage, steps):
+    with Skeptic(stage, gossip_ms=400) as reader:
+        for line, ms in steps.items():
+            reader.begin(line, ms)
+
+
+@pytest.mark.parametrize(
     "lie",
     [
         "Ann gets bread.",
@@ -235,6 +284,10 @@ def test_the_oracle_objects_to_a_lie(lie):
         (1, ["put cart:42 milk", "kill n1"], "n1 is down, and its memory is gone"),
         (1, ["put cart:42 milk", "kill n1"], "No node stores this key. Press w to write it."),
         (1, ["put cart:42 milk", "kill n1"], "n1 is down. Its disk has bread"),
+        (1, ["put cart:42 milk", "wait 500ms"], "last second: 2 ok 0 failed 0 unknown"),
+        (4, ["put cart:42 milk", "wait 500ms"], "p50 0.5 ms"),
+        (4, ["put cart:42 milk"], "IN FLIGHT 1"),
+        (4, ["put cart:42 milk"], "LAST ARRIVED, without heartbeats none yet"),
     ],
 )
 def test_the_oracle_objects_to_a_lie_in_a_tab(stage, lines, lie):
@@ -314,3 +367,27 @@ def test_each_sentence_about_a_design_agrees_with_the_events(name, nodes, monkey
             reader.begin(random_line(reader, random, number), random.choice([3, 100, 100, 2000]))
     assert len(set(reader.said)) > 10
     assert not re.search(r"replica|ring\b|quorum|Stage|timestamp", " ".join(reader.said))
+
+
+def screens(file):
+    """Return what the lab shows and says of a design, in small letters."""
+    with Reader(declared(file), nodes=3) as reader:
+        for line in ["put cart:42 milk via n2", "kill n3", "put cart:42 bread via n2"]:
+            reader.do(line)
+        reader.watch()
+        view = replace(view_of(reader.model), source=source_of(reader.film.stage))
+    drawn = [
+        panel(DRAWN[tab], (120, 40), replace(view, tab=tab)) for tab in ("operation", "messages", "code")
+    ]
+    return [text.lower() for text in (*reader.said, *chain(*drawn))]
+
+
+@pytest.mark.parametrize("name", ["Gossip", "Heartbeat", "Keep", "Append", "Refused", "Forward"])
+def test_a_method_with_the_name_of_one_of_our_messages_is_a_call_like_any_other(name, tmp_path, monkeypatch):
+    shown = []
+    for number, method in enumerate((name, name.lower())):
+        (folder := tmp_path / str(number)).mkdir()
+        monkeypatch.chdir(folder)
+        Path("mine.py").write_text(example("primary_backup").read_text().replace("keep", method))
+        shown.append(screens("mine.py"))
+    assert shown[0] == shown[1]

@@ -243,8 +243,8 @@ def test_a_load_without_a_node_says_so() -> None:
     dead = view(
         births(1), loaded(), death("n1", 6000), stage=1, nodes=1, tab="load", loading="load 100/s for 30s"
     )
-    assert "no node is up, so all operations fail" in drawn(dead)
-    assert "so all operations fail" not in drawn(
+    assert "no node is up to take a request" in drawn(dead)
+    assert "to take a request" not in drawn(
         view(births(1), loaded(), tab="load", loading="load", stage=1, nodes=1)
     )
 

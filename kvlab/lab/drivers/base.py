@@ -13,14 +13,14 @@ from typing import ClassVar, Generic, Literal, TypeVar
 
 from kvlab.config import ClusterConfig
 from kvlab.errors import KvlabError, UserError
-from kvlab.lab.drivers.moments import Moment, clock, description, is_news, is_step, time_of
+from kvlab.lab.drivers.moments import Moment, clock, description, is_news, time_of
 from kvlab.lab.drivers.timeline import Timeline
 from kvlab.lab.drivers.transcript import Transcript
 from kvlab.messages import NodeId
 from kvlab.script.commands import Command, StartCluster
 from kvlab.script.session import RunningLoad, ScriptSession
 from kvlab.script.step import Step
-from kvlab.trace.events import AnyEvent, LinkChanged, ScriptLine
+from kvlab.trace.events import AnyEvent, Delivered, LinkChanged, MessageDropped, ScriptLine, Sent, Used
 from kvlab.trace.model import Model
 from kvlab.trace.recording import Recorder
 from kvlab.world.sim.network import InFlight
@@ -183,11 +183,16 @@ class Driver(ABC):
 
     def step(self) -> str:
         """Show the next event."""
-        return self._go(self.timeline.after(self.timeline.at, is_step), "Nothing newer yet.")
+        return self._go(self.timeline.after(self.timeline.at, self._is_step), "Nothing newer yet.")
 
     def back(self) -> str:
         """Show the previous event."""
-        return self._go(self.timeline.before(self.timeline.at, is_step), self._at_first())
+        return self._go(self.timeline.before(self.timeline.at, self._is_step), self._at_first())
+
+    def _is_step(self, event: AnyEvent) -> bool:
+        if isinstance(event, Sent | Delivered | MessageDropped):
+            return event.kind not in self.model.heartbeats
+        return not isinstance(event, Used)
 
     def next(self) -> str:
         """Show the next event that a person would mention."""
@@ -240,7 +245,7 @@ class Driver(ABC):
         """Show the next event with this text in its description. After the end, go on from the start."""
 
         def wanted(event: AnyEvent) -> bool:
-            return is_step(event) and text.lower() in description(event).lower()
+            return self._is_step(event) and text.lower() in description(event).lower()
 
         log = self.timeline
         later = log.after(log.at, wanted)

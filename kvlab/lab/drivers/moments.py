@@ -12,17 +12,12 @@ import msgspec
 
 from kvlab.lab.drawing.text import printable
 from kvlab.lab.drivers.timeline import Timeline
-from kvlab.messages import HEARTBEATS
 from kvlab.trace.events import (
     AnyEvent,
     Believed,
-    Delivered,
     Exchanged,
     Hinted,
     LinkChanged,
-    MessageDropped,
-    Sent,
-    Used,
 )  # fmt: skip
 from kvlab.trace.model import ALWAYS_NEWS
 
@@ -49,13 +44,6 @@ def is_news(log: Timeline, place: int) -> bool:
         case Exchanged():
             return event.keys > 0
     return type(event) in ALWAYS_NEWS or isinstance(event, Believed | Hinted)
-
-
-def is_step(event: AnyEvent) -> bool:
-    """Whether a person steps to this event."""
-    if isinstance(event, Sent | Delivered | MessageDropped):
-        return event.kind not in HEARTBEATS
-    return not isinstance(event, Used)
 
 
 def description(event: AnyEvent) -> str:

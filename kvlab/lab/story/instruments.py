@@ -1,6 +1,8 @@
-"""What the tabs after the picture say about an operation, each of its events, and the cluster's trees."""
+"""What the tabs after the picture say about operations, events, messages, the load and trees."""
 
 from __future__ import annotations
+
+from collections.abc import Sequence
 
 from kvlab import stages
 from kvlab.copies import Key
@@ -12,6 +14,45 @@ from kvlab.lab.story.words import names, safe
 from kvlab.trace import events as e
 from kvlab.trace.model import Model
 from kvlab.trace.operation import TracedOperation
+from kvlab.trace.series import Quarter, latency_ms
+
+MEANS = {
+    "Keep": "keep this copy",
+    "Kept": "I have it",
+    "Fetch": "what do you have?",
+    "Fetched": "my copy, or none",
+    "Forward": "write this for me",
+    "Forwarded": "it's written",
+    "Drop": "delete this key",
+    "Dropped": "it's deleted",
+    "KeepHint": "keep this for a peer",
+    "FindHint": "do you have a hint?",
+    "FoundHint": "my hint, or none",
+    "Ping": "are you there?",
+    "GetRing": "which ring do you use?",
+    "RingIs": "this is my ring",
+    "Submit": "log this for me",
+    "Read": "read this for me",
+    "Decided": "this is the result",
+    "Append": "log this entry",
+    "Appended": "how far my log agrees",
+    "Heartbeat": "I still lead",
+    "Followed": "this is my term",
+    "AskVote": "may I have your vote?",
+    "Voted": "yes, or no",
+    "Refused": "no",
+    "StaleRing": "your ring is old",
+}
+"""What each of kvlab's messages means, whatever is in it."""
+REASONS = {
+    "partition": "the network is cut",
+    "loss": "the link loses messages",
+    "no connection": "no node listens there",
+    "receiver down": "the receiver is down",
+    "buffer full": "too much is waiting to be sent",
+    "by hand": "dropped by hand",
+}
+"""Why a message never arrives, in words."""
 
 
 def result(model: Model, op: TracedOperation, now_ms: float) -> str:
@@ -84,3 +125,20 @@ def trees_compared(model: Model, event: e.Exchanged) -> tuple[str, str]:
         f"{found}, and the hashes took {size_of(event.size)}",
         ". They have compared again: equal" if repaired else "",
     )
+
+
+def meaning(model: Model, kind: str) -> str:
+    """Say what this kind of message means, or "" if we don't know. A reader's method may have any name."""
+    return "" if stages.find(model.config.stage).calls else MEANS.get(kind, "")
+
+
+def none_in_flight(heartbeats: int, *, simulated: bool) -> str:
+    """Say why there is no message to see, besides this many hidden heartbeats."""
+    none = "Only heartbeats are in flight" if heartbeats else "No message is in flight"
+    return f"{none}. Without delays, a message takes {'3 ms at most' if simulated else 'about 1 ms'}."
+
+
+def latencies(quarters: Sequence[Quarter]) -> str:
+    """Say how long the operations took that ended in these quarters of a second, or "" if none did."""
+    half, most = (latency_ms(quarters, share) for share in (0.5, 0.99))
+    return f"p50 {short_ms(half)}  p99 {short_ms(most)}" if most else ""

@@ -15,7 +15,7 @@ from kvlab.lab.picture.messages import Flight
 from kvlab.lab.picture.pace import TOGETHER_MS
 from kvlab.lab.story.calls import calling
 from kvlab.lab.story.tell import about
-from kvlab.messages import HEARTBEATS, NodeId
+from kvlab.messages import NodeId
 from kvlab.script.load import KEY
 from kvlab.trace import events as e
 from kvlab.trace.model import Model
@@ -148,7 +148,7 @@ class _Story:
 
     def _brought(self, event: e.AnyEvent) -> Flight | None:
         """Return the message in the background that made a node store the last operation's key."""
-        if isinstance(event, e.Delivered) and not event.op and event.kind not in HEARTBEATS:
+        if isinstance(event, e.Delivered) and not event.op and event.kind not in self._film.model.heartbeats:
             self._heard[event.node] = event
         elif isinstance(event, e.Stored) and not event.op and event.key == self._film.key:
             heard = self._heard.pop(event.node, None)

@@ -15,6 +15,7 @@ from kvlab.lab.tabs.operation import events
 from kvlab.lab.tabs.source import CodeLine, Role, Source, place
 from kvlab.lab.tabs.view import ShownOperation, View
 from kvlab.trace.events import AnyEvent, NodeFault, Sent
+from kvlab.trace.model import Model
 
 LIST_WIDTH = 40
 ROLES: dict[Role, str] = {
@@ -46,7 +47,7 @@ def draw(canvas: Canvas, view: View) -> None:
         code, listed = canvas.part(0, 0, left), canvas.part(left + 1, 0)
     else:
         code, listed = canvas.part(0, 0, height=height - 5), canvas.part(0, height - 4)
-    _code(code, source, op, event, found)
+    _code(code, view.model, source, op, event, found)
     listed.put(1, 0, fit(title(op), listed.width - 10), TEXT, bold=True)
     listed.put(listed.width - 4, 0, ", .", DIM)
     events(listed.part(0, 1), view, op)
@@ -56,14 +57,14 @@ def _crash(view: View) -> NodeFault | None:
     """Return the error in a design that the chosen event reports, or else one since the operation began."""
     faults = [node.fault for node in view.nodes if view.stage.calls and node.fault and node.fault.line]
     event = view.chosen_event()
-    if isinstance(event, Sent) and event.kind == "Refused":
+    if isinstance(event, Sent) and event.answers and event.kind == "Refused":
         return next((one for one in faults if one.node == event.node), None)
     since_ms = view.op.started_ms if view.op is not None and view.op.outcome == "ok" else 0.0
     return next((one for one in faults if view.chosen < 0 and one.at_ms >= since_ms), None)
 
 
 def _code(
-    canvas: Canvas, source: Source, op: ShownOperation, event: AnyEvent, found: CodeLine | None
+    canvas: Canvas, model: Model, source: Source, op: ShownOperation, event: AnyEvent, found: CodeLine | None
 ) -> None:
     """Draw a header, the event, and the lines around the one where it happened."""
     source = source if found is None else found.source
@@ -72,11 +73,11 @@ def _code(
     x = canvas.put(1, 1, f"{event.at_ms - op.started_ms:.1f} ms ", DIM)
     how = f" · {found.how}" if found is not None else ""
     words: list[Piece] = [(f"{event.node} ", node_color(event.node))]
-    words += event_words(event, op.key, width - x - len(how) - 6)
+    words += event_words(model, event, op.key, width - x - len(how) - 6)
     for text, color in [*words, (how, ACCENT)]:
         x = canvas.put(x, 1, fit(text, max(0, width - x - 1)), color, bold=True)
     if found is None:
-        note = "This event has no line in this file. It comes from the caller, or from the network."
+        note = "This event has no line in this file. It comes from another part of kvlab."
         y = canvas.write(1, 2, wrapped(note, width - 2))
         # Code that only computes has no line for any event. Begin with its first method.
         _to_the_end(canvas, y + 1, source, min((method.first for method in source.methods), default=1))

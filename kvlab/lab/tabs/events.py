@@ -8,7 +8,7 @@ from kvlab.copies import Key
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.text import fit, printable
 from kvlab.lab.drawing.theme import ACCENT, BAD, DIM, GOOD, TEXT, node_color
-from kvlab.lab.story.instruments import deed
+from kvlab.lab.story.instruments import deed, meaning
 from kvlab.lab.story.words import safe
 from kvlab.lab.tabs.view import ShownOperation
 from kvlab.trace.events import (
@@ -22,37 +22,10 @@ from kvlab.trace.events import (
     Sent,
     Stored,
 )  # fmt: skip
+from kvlab.trace.model import Model
 
 Piece: TypeAlias = tuple[str, str]
 """Text and its color."""
-
-MEANS = {
-    "Keep": "keep this copy",
-    "Kept": "I have it",
-    "Fetch": "what do you have?",
-    "Fetched": "I have this",
-    "Forward": "write this for me",
-    "Forwarded": "it's written",
-    "Drop": "delete this key",
-    "Dropped": "it's deleted",
-    "KeepHint": "keep this for a peer",
-    "FindHint": "do you have a hint?",
-    "FoundHint": "I have this hint",
-    "GetRing": "are you there?",
-    "RingIs": "yes, this is my ring",
-    "Submit": "log this for me",
-    "Read": "read this for me",
-    "Decided": "this is the result",
-    "Append": "log this entry",
-    "Appended": "my log ends here",
-    "Heartbeat": "I still lead",
-    "Followed": "this is my term",
-    "AskVote": "vote for me",
-    "Voted": "this is my vote",
-    "Refused": "no",
-    "StaleRing": "your ring is old",
-}
-"""What each message means, for windows with enough room."""
 
 TIME = 9
 """Columns for the pointer and the time."""
@@ -71,13 +44,20 @@ def title(op: ShownOperation) -> str:
 
 
 def event_row(
-    canvas: Canvas, y: int, event: AnyEvent, op: ShownOperation, *, x: int = TIME, chosen: bool = False
+    canvas: Canvas,
+    y: int,
+    event: AnyEvent,
+    op: ShownOperation,
+    model: Model,
+    *,
+    x: int = TIME,
+    chosen: bool = False,
 ) -> str:
     """Write an event, from column `x` on. Returns the background."""
     ground = canvas.mark(y, chosen)
     canvas.put(1, y, f"{event.at_ms - op.started_ms:>7.1f}", DIM, ground)
     x = canvas.put(x, y, f"{event.node:<3} ", node_color(event.node), ground, bold=True)
-    words = event_words(event, op.key, canvas.width - x)
+    words = event_words(model, event, op.key, canvas.width - x)
     if isinstance(event, Delivered) and _first_arrival(op, event.msg) is not event:
         words.append((" again", ACCENT))
     for text, color in words:
@@ -89,11 +69,11 @@ def _first_arrival(op: ShownOperation, msg: str) -> Delivered:
     return next(one for one in op.events if isinstance(one, Delivered) and one.msg == msg)
 
 
-def event_words(event: AnyEvent, key: Key, room: int) -> list[Piece]:
+def event_words(model: Model, event: AnyEvent, key: Key, room: int) -> list[Piece]:
     """Describe an event. These words come after the name of its node."""
     match event:
         case Sent():
-            means = f"  {MEANS[event.kind]}" if event.kind in MEANS and room >= 30 else ""
+            means = f"  {meaning(model, event.kind)}".rstrip() if room >= 30 else ""
             if event.shown:
                 means = f" {safe(event.shown)}" if event.answers else f"({safe(event.shown)})"
             peer = node_color(event.to)

@@ -14,8 +14,9 @@ from typing import TypeAlias
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.text import fit, short_ms, size_of
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, FAINT, GOOD, TEXT, node_color
+from kvlab.lab.story.instruments import latencies
 from kvlab.lab.tabs.view import View
-from kvlab.trace.model import TracedNode
+from kvlab.trace.model import USED_MAX, TracedNode
 from kvlab.trace.series import QUARTER_MS, Quarter, percentile
 
 WIDE = 100
@@ -52,6 +53,8 @@ def _load(canvas: Canvas, view: View) -> None:
         x = canvas.put(x, 0, view.loading, ACCENT, bold=True)
         left = f"   {max(0.0, view.load_left_ms / 1000):.0f} s left. l stops it, up and down change its rate"
         canvas.put(x, 0, fit(left, canvas.width - x - 1), DIM)
+    elif view.moment.in_past or view.moment.kind == "replay":  # no event says whether a load was running
+        canvas.put(x, 0, "all operations up to this moment", DIM)
     else:
         begin = f"none. l starts {view.load_rate} operations per second, up and down change the rate"
         canvas.put(x, 0, fit(begin, canvas.width - x - 1))
@@ -61,13 +64,9 @@ def _load(canvas: Canvas, view: View) -> None:
         count = sum(getattr(quarter, name) for quarter in last)
         x = canvas.put(x, 1, f"{count} {name}  ", color if count else DIM, bold=count > 0)
     if view.loading and not view.in_state("up"):
-        canvas.put(x, 1, "no node is up, so all operations fail", BAD, bold=True)
-        return
-    worst = max((quarter.p99_ms for quarter in last), default=0.0)
-    if worst:
-        middle = sorted(quarter.p50_ms for quarter in last if quarter.ended)
-        text = f"p50 {short_ms(middle[len(middle) // 2])}  p99 {short_ms(worst)}"
-        canvas.put(x, 1, fit(text, canvas.width - x - 1))
+        canvas.put(x, 1, "no node is up to take a request", BAD, bold=True)
+    else:
+        canvas.put(x, 1, fit(latencies(last), canvas.width - x - 1))
 
 
 def last_quarters(view: View, count: int) -> list[Quarter]:
@@ -125,15 +124,16 @@ def _plot(
 
 def _processes(canvas: Canvas, view: View) -> None:
     """Draw a row for each process, with its CPU and memory."""
-    if view.simulated:
+    if view.simulated or any(node.state == "up" and not node.pid for node in view.nodes):  # or its recording
         canvas.write(1, 0, ("CPU and memory aren't measured:", "simulated nodes share one process"), DIM)
         return
-    canvas.put(1, 0, "NODE   CPU MEMORY  CPU, LAST MINUTE", DIM)
+    seconds = min(canvas.width - 21, USED_MAX)
+    canvas.put(1, 0, f"NODE   CPU MEMORY  CPU, LAST {seconds} s", DIM)
     for y, node in enumerate(view.nodes[: canvas.height - 1], start=1):
-        _process(canvas, y, node, view)
+        _process(canvas, y, node, view, seconds)
 
 
-def _process(canvas: Canvas, y: int, node: TracedNode, view: View) -> None:
+def _process(canvas: Canvas, y: int, node: TracedNode, view: View, seconds: int) -> None:
     color = node_color(node.node, node.state)
     canvas.put(1, y, f"{node.node:>3} ", BACKGROUND, color, bold=True)
     used = view.model.used.get(node.node, ())
@@ -143,10 +143,8 @@ def _process(canvas: Canvas, y: int, node: TracedNode, view: View) -> None:
         return
     last = used[-1]
     canvas.put(6, y, f"{last.cpu:>4.0f}% {size_of(last.rss):>6}")
-    room = min(canvas.width - 21, 60)
     shares = [each.cpu for each in used]
-    line = spark(shares[-room:], scale(max(100.0, *shares)))
-    canvas.put(20, y, line, color)
+    canvas.put(20, y, spark(shares[-seconds:], scale(max(100.0, *shares))), color)
 
 
 # -- in the servers tab --------------------------------------------------------------------------

@@ -11,25 +11,16 @@ from collections.abc import Sequence
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.text import counted, fit, printable, wrapped
 from kvlab.lab.drawing.theme import BAD, DIM, TEXT, node_color
-from kvlab.lab.tabs.events import MEANS, window
+from kvlab.lab.story.instruments import REASONS, meaning, none_in_flight
+from kvlab.lab.tabs.events import window
 from kvlab.lab.tabs.view import View
 from kvlab.lab.tabs.wire import MessageRow, arrived, lost
-from kvlab.messages import HEARTBEATS
 
 WIDE = 100
-REASONS = {
-    "partition": "the network is cut",
-    "loss": "the link loses messages",
-    "no connection": "no node listens there",
-    "receiver down": "the receiver is down",
-    "buffer full": "too much is waiting to be sent",
-    "by hand": "dropped by hand",
-}
-"""Why a message never arrives, in words."""
 
 
 def draw(canvas: Canvas, view: View) -> None:
-    height = canvas.height
+    height, model = canvas.height, view.model
     left = height - max(3, height // 5)
     below = left - max(7, left // 3)
     if view.simulated:  # here, you look at messages in flight for longer
@@ -37,20 +28,23 @@ def draw(canvas: Canvas, view: View) -> None:
     _table(canvas.part(0, 0, height=left - below), _in_flight(view), view.wire_shown, view, _how_to(view))
     # Without delays, the messages that arrived last are the only ones to see.
     last = canvas.part(0, left - below, height=below - 1)
-    _table(last, "LAST ARRIVED, without heartbeats", arrived(view.model), view)
-    what, dropped = "messages", view.model.dropped
-    if view.heartbeats:
-        what, dropped = "heartbeats", view.model.dropped_heartbeats
-    _table(canvas.part(0, left), f"LOST: {what} that never arrive", lost(view.model, dropped), view)
+    _table(last, f"LAST ARRIVED{', without heartbeats' if model.heartbeats else ''}", arrived(model), view)
+    what, dropped = "messages", model.dropped
+    if view.heartbeats and model.heartbeats:
+        what, dropped = "heartbeats", model.dropped_heartbeats
+    _table(canvas.part(0, left), f"LOST: {what} that never arrive", lost(model, dropped), view)
 
 
 def _in_flight(view: View) -> str:
     """Return the title of the messages in flight, with their number."""
-    rows = view.wire_shown
-    beats = sum(row.copies for row in view.wire if row.kind in HEARTBEATS)
+    rows, beats = view.wire_shown, _hidden(view)
     order = ", newest first" if len(rows) > 1 else ""
-    hidden = f"   {counted(beats, 'heartbeat')} hidden" if beats and not view.heartbeats else ""
+    hidden = f"   {counted(beats, 'heartbeat')} hidden" if beats else ""
     return f"IN FLIGHT {sum(row.copies for row in rows)}{order}{hidden}"
+
+
+def _hidden(view: View) -> int:
+    return sum(row.copies for row in view.wire) - sum(row.copies for row in view.wire_shown)
 
 
 def _table(
@@ -83,7 +77,7 @@ def _row(canvas: Canvas, y: int, row: MessageRow, view: View, ground: str) -> No
         x = canvas.put(x, y, f"{REASONS.get(row.lost, row.lost)}: ", BAD, ground)
         words = " ".join(filter(None, (row.kind, printable(row.key, 16), about)))
     else:  # in columns
-        kind = f"{row.kind}: {MEANS[row.kind]}" if wide and row.kind in MEANS else row.kind
+        kind = f"{row.kind}: {means}" if wide and (means := meaning(view.model, row.kind)) else row.kind
         due = f"in {_time(row.due_ms - view.now_ms)}" if row.due_ms is not None else ""
         due += f" x{row.copies}" if row.copies > 1 else ""
         words = f"{kind:<{34 if wide else 12}} {printable(row.key, 16):<9} {about or 'background':<17} {due}"
@@ -100,14 +94,17 @@ def _time(ms: float) -> str:
 def _how_to(view: View) -> str:
     """Say why the list is empty, and how to fill it."""
     if view.moment.in_past or view.moment.kind == "replay":
-        return "No message is in flight at this moment. n goes one step on, > jumps to the next event."
-    fast = "No message is in flight. Without delays, each one arrives within"
+        none = "Only heartbeats are" if _hidden(view) else "No message is"
+        return f"{none} in flight at this moment. n goes one step on, > jumps to the next event."
+    if len(view.nodes) == 1:
+        return "A single node sends no messages."
+    why = none_in_flight(_hidden(view), simulated=view.simulated)
     if view.simulated:
         return (
-            f"{fast} 3 ms. To catch some, press space to stop time, then w to write, and n for one step at a "
+            f"{why} To catch some, press space to stop time, then w to write, and n for one step at a "
             "time. Choose a message, and let it arrive now (Enter), never (d) or twice (t)."
         )
     return (
-        f"{fast} 1 ms. To see some, press s and a number to slow a node, then press w. You can't stop real "
+        f"{why} To see some, press s and a number to slow a node, then press w. You can't stop real "
         "messages. With kvlab lab N --world sim, you can."
     )

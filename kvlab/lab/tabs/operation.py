@@ -80,7 +80,7 @@ def events(canvas: Canvas, view: View, op: ShownOperation) -> None:
     first, last = window(len(op.events), at, canvas.height)
     for y, event in enumerate(op.events[first:last]):
         marked = event is chosen and view.tab in ("operation", "code")
-        ground = event_row(canvas, y, event, op, x=_end_of(lanes), chosen=marked)
+        ground = event_row(canvas, y, event, op, view.model, x=_end_of(lanes), chosen=marked)
         for x in lanes.values():
             canvas.put(x, y, "╎", FAINT, ground)
         if lanes:

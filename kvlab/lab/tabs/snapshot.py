@@ -12,7 +12,6 @@ from kvlab.facts.copies import copies_of
 from kvlab.facts.servers import servers_of
 from kvlab.lab.defaults import DEFAULT_KEY
 from kvlab.lab.tabs.view import ShownOperation, View
-from kvlab.lab.tabs.wire import in_flight
 from kvlab.messages import OpId
 from kvlab.trace.model import Model
 from kvlab.trace.operation import causal_order
@@ -28,7 +27,6 @@ def view_of(
     """
     config = model.config
     stage = stages.find(config.stage)
-    now = model.at_ms if now_ms is None else now_ms
     op = _shown_operation(model, shown)
     key = chosen or (op.key if op is not None and op.key else DEFAULT_KEY)
     nodes = tuple(node for node in model.nodes.values() if node.state != "left")
@@ -38,7 +36,7 @@ def view_of(
         model=model,
         stage=stage,
         mine=tuple(PurePath(file).name for file in mine),
-        now_ms=now,
+        now_ms=model.at_ms if now_ms is None else now_ms,
         nodes=nodes,
         groups=model.groups,
         op=op,
@@ -46,7 +44,6 @@ def view_of(
         copies=copies,
         servers=servers_of(model, copies),
         compared=max(model.exchanges.values(), key=lambda event: event.at_ms, default=None),
-        wire=in_flight(model, now, None),
     )
 
 

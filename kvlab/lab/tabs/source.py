@@ -4,7 +4,7 @@ A stage that extends an earlier one has several files. The tab shows the one wit
 
 Events about sending and storing know their line (trace/events.py). For the others, we find one: a request
 arrives at its handler, a reply leaves where the handler creates it, and an answer arrives at the line that
-waits for it.
+sent the request.
 
 A stage's file is read only once. If you edit it while nodes run, the tab still shows what they run.
 """
@@ -13,7 +13,7 @@ from __future__ import annotations
 
 import ast
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from functools import lru_cache
 from itertools import groupby
 from pathlib import Path
@@ -23,7 +23,7 @@ import msgspec
 
 from kvlab.config import OwnCode
 from kvlab.course.pieces import chapter
-from kvlab.stages import Stage, source_files
+from kvlab.stages import STAGES, Stage, source_files
 from kvlab.textfile import read_text
 from kvlab.trace.events import AnyEvent, Delivered, MessageDropped, OpEnded, OpStarted, Removed, Sent, Stored
 
@@ -60,6 +60,7 @@ class Source(msgspec.Struct, frozen=True):
     calls: dict[str, str] = {}
     """Your function that a node calls for an event, by the event's name. Only your pieces have this."""
     yours: bool = False
+    messages: Collection[str] = ()  # that the stage in this file sends
 
     def file(self, name: str) -> Source:
         """Return the file that an event calls by this name, or "" is this file."""
@@ -81,11 +82,12 @@ class Source(msgspec.Struct, frozen=True):
     def handler(self, kind: str) -> tuple[Source, Method] | None:
         """Find what answers this type of message: `on_keep` for Keep, or else a line of the table."""
         ours = "on" + re.sub("([A-Z])", r"_\1", kind).lower()
-        return self.named(kind) or self.named(ours) or self._in_table()
+        return self.named(kind) or self.named(ours) or self._in_table(kind)
 
-    def _in_table(self) -> tuple[Source, Method] | None:
-        """Find the last line of the table `handlers`. It names the method that answers many messages."""
-        for source in (self, *self.inherited):
+    def _in_table(self, kind: str) -> tuple[Source, Method] | None:
+        """Find the last line of the table `handlers`, in the first stage that has this type of message."""
+        files = (self, *self.inherited)
+        for source in (*(one for one in reversed(files) if kind in one.messages), *files):
             for number in range(len(source.lines), 0, -1):
                 if "self.handlers" in "".join(text for text, _ in source.lines[number - 1]):
                     return source, Method("", "handlers", number, number, {})
@@ -129,9 +131,11 @@ def _yours(stage: Stage, own_code: OwnCode) -> Iterator[Source | None]:
 def _parse_file(path: Path) -> Source | None:
     """Read and parse a file. Return None if that fails, as it can while you edit the file."""
     try:
-        return parsed(short_path(path), read_text(path))
+        source = parsed(short_path(path), read_text(path))
     except (OSError, SyntaxError, ValueError):
         return None
+    messages = next((stage.messages for stage in STAGES if f".{path.stem}:" in stage.path), {})
+    return msgspec.structs.replace(source, messages=messages)
 
 
 read = lru_cache(maxsize=9)(_parse_file)
@@ -210,7 +214,7 @@ def _called(source: Source, event: AnyEvent, sent: Mapping[str, Sent]) -> CodeLi
     for yours in (source, *source.inherited):
         for method in yours.methods:
             if method.name == yours.calls.get(name):
-                how = "has returned" if isinstance(event, OpEnded) else "calls this"
+                how = "has ended" if isinstance(event, OpEnded) else "calls this"
                 return CodeLine(yours, method.first, how)
     return None
 
@@ -222,29 +226,29 @@ def _place(
         return _at_line(source, event, _HOW[type(event).__name__])
     match event:
         case OpStarted():
-            return _at_method(source.named(event.kind), "begins here")
+            return _at_method(_operation(source, events), "begins here")
         case OpEnded():
             if last := _last_step(events, event):
-                return _at_line(source, last, "was the last thing to do")
-            return _at_method(source.named(event.kind), "has returned")
+                return _at_line(source, last, "comes after this line")
+            return _at_method(_operation(source, events), "has ended")
         case Sent(answers=question) if question in sent:
             handler = source.handler(sent[question].kind)
             if handler is not None and event.kind in handler[1].makes:
                 return CodeLine(handler[0], handler[1].makes[event.kind], "is created here")
-            return _at_method(handler, "has returned")
+            return _at_method(handler, "is the answer from here")
         case MessageDropped(msg=msg) if msg in sent:
             found = _place(source, events, sent[msg], sent)
             return None if found is None else msgspec.structs.replace(found, how="was sent from here")
         case Delivered(msg=msg) if msg in sent and not sent[msg].answers:
             return _at_method(source.handler(sent[msg].kind), "arrives here")
-        case Delivered(msg=msg):  # an answer arrives at the line that waits for it
+        case Delivered(msg=msg):
             asked = sent.get(sent[msg].answers) if msg in sent else None
-            return _at_line(source, asked, "is what this line waits for") if asked and asked.line else None
+            return _at_line(source, asked, "answers what this line sent") if asked and asked.line else None
         case Sent() | MessageDropped():
             return None
         case _:
             last = _last_step(events, event)
-            return _at_line(source, last, "is a result of this") if last else None
+            return _at_line(source, last, "comes after this line") if last else None
 
 
 _HOW = {
@@ -253,6 +257,14 @@ _HOW = {
     "Removed": "is removed here",
     "OpEnded": "is raised here",
 }
+
+
+def _operation(source: Source, events: Sequence[AnyEvent]) -> tuple[Source, Method] | None:
+    """Find the method that a client has called. A write that depends on the old value has its own."""
+    ends = [one for one in events if isinstance(one, OpStarted | OpEnded)]
+    if isinstance(ends[0], OpStarted) and ends[0].write is not None:
+        return source.named("cas") or source.named("write")
+    return source.named(ends[0].kind)
 
 
 def _at_line(source: Source, event: Sent | Stored | Removed | OpEnded, how: str) -> CodeLine:

@@ -17,7 +17,7 @@ from kvlab.lab.defaults import DEFAULT_KEY
 from kvlab.lab.drivers.moments import Moment
 from kvlab.lab.tabs.source import Source
 from kvlab.lab.tabs.wire import MessageRow
-from kvlab.messages import HEARTBEATS, NodeId, OpId
+from kvlab.messages import NodeId, OpId
 from kvlab.script.help import Page
 from kvlab.stages import Stage
 from kvlab.trace.events import AnyEvent, Exchanged
@@ -100,7 +100,7 @@ class View(msgspec.Struct, frozen=True, kw_only=True):
     compared: Exchanged | None = None  # the last exchange of Merkle trees
 
     # Messages
-    wire: tuple[MessageRow, ...] = ()  # in flight, newest first
+    wire: tuple[MessageRow, ...] = ()  # in the messages tab, those in flight
     heartbeats: bool = False  # shown among the messages
     picked: str = ""  # may have arrived
 
@@ -127,7 +127,7 @@ class View(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def wire_shown(self) -> tuple[MessageRow, ...]:
         """The rows of the messages tab."""
-        return tuple(row for row in self.wire if self.heartbeats or row.kind not in HEARTBEATS)
+        return tuple(row for row in self.wire if self.heartbeats or row.kind not in self.model.heartbeats)
 
     @property
     def message(self) -> str:

@@ -7,17 +7,15 @@ each message will arrive, and which ones arrive twice.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 
 import msgspec
 
-from kvlab.messages import HEARTBEATS, NodeId
+from kvlab.messages import NodeId
 from kvlab.trace.events import Delivered, MessageDropped, Sent
 from kvlab.trace.model import Model
 from kvlab.world.sim.network import InFlight
 
-ROWS_MAX = 60
-"""More than any window shows."""
 AGE_MS_MAX = 8000
 """A message counts as lost after this long. Its sender may have died before it could report the loss."""
 
@@ -51,22 +49,16 @@ def lost(model: Model, dropped: Sequence[MessageDropped]) -> tuple[MessageRow, .
 def in_flight(model: Model, now_ms: float, known: Sequence[InFlight] | None) -> tuple[MessageRow, ...]:
     """Return the messages in flight, newest first, then the heartbeats. `known`: by the simulator."""
     if known is None:
-        rows = [_row(model, sent, sent.at_ms) for sent, _ in flying(model, now_ms, 4 * ROWS_MAX)]
+        sent = (one for one in model.in_flight.values() if now_ms <= _given_up_ms(model, one))
+        rows = [_row(model, one, one.at_ms) for one in sent]
     else:
         rows = _by_simulator(model, known)
-    rows.sort(key=lambda row: -(row.at_ms or 0.0))
-    beats = [row for row in rows if row.kind in HEARTBEATS]
-    others = [row for row in rows if row.kind not in HEARTBEATS]
-    return (*others[:ROWS_MAX], *beats[:ROWS_MAX])
+    return tuple(sorted(rows, key=lambda row: (row.kind in model.heartbeats, -(row.at_ms or 0.0))))
 
 
-def flying(model: Model, now_ms: float, most: int) -> Iterator[tuple[Sent, float]]:
-    """Yield the newest messages in flight by the events, each with the delay of its link."""
-    for sent in list(model.in_flight.values())[-most:]:
-        link = model.links.get((sent.node, sent.to))
-        delay_ms = link.delay_ms if link is not None else 0.0
-        if now_ms - sent.at_ms <= AGE_MS_MAX + delay_ms:
-            yield sent, delay_ms
+def _given_up_ms(model: Model, sent: Sent) -> float:
+    link = model.links.get((sent.node, sent.to))
+    return sent.at_ms + AGE_MS_MAX + (0.0 if link is None else link.delay_ms)
 
 
 def _by_simulator(model: Model, known: Sequence[InFlight]) -> list[MessageRow]:
