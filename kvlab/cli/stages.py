@@ -58,15 +58,16 @@ def diff_command(older: int, newer: int) -> None:
     stage 2.
     """
     before, after = (stages.source_files(stages.find(number).load()) for number in (older, newer))
+    fork = stages.Stage.mirrored.stages[0]  # a leader is the other way to have all keys on all nodes
     if older == newer:
         shown = min(older + 1, max(stage.number for stage in stages.STAGES if not stage.elections))
-        base, shown = (2, older) if stages.find(older).elections else (shown - 1, shown)
+        base, shown = (fork, older) if stages.find(older).elections else (shown - 1, shown)
         raise UserError(
             f"both are stage {older}. `kvlab diff {base} {shown}` shows what stage {shown} changes"
         )
     if stages.find(newer).elections and len(before) > 1:
-        note = f"Stage {newer} doesn't build on stage {older}. It takes the other road from stage 2: see "
-        click.echo(wrapped(f"{note}`kvlab diff 2 {newer}`.", ""), err=True)
+        note = f"Stage {newer} doesn't build on stage {older}. It takes the other road from stage {fork}: "
+        click.echo(wrapped(f"{note}see `kvlab diff {fork} {newer}`.", ""), err=True)
     for old, new in zip_longest(reversed(before), reversed(after)):
         if old != new:
             _print_diff(old, new)

@@ -4,8 +4,14 @@ import os
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
+from kvlab.config import ClusterConfig
+from kvlab.config_check import checked
+from kvlab.lab.picture.film import Film
+from kvlab.lab.picture.insets import inset_of
 from kvlab.lab.picture.scene import scene_of
+from kvlab.trace.model import Model
 from tests.lab.filming import painted
 from tests.lab.reader import Reader
 
@@ -24,3 +30,9 @@ def test_a_stage_looks_like_its_golden_picture(stage):
     if os.environ.get("GOLDEN") == "write":
         golden.write_text(drawn, encoding="utf-8")
     assert drawn == golden.read_text(encoding="utf-8")
+
+
+@pytest.mark.parametrize("number", range(2, 11))
+def test_a_stage_without_a_number_gets_the_inset_of_its_features(number):
+    scene = scene_of(Film(Model(checked(ClusterConfig(stage=number)))))
+    assert inset_of(replace(scene, stage=replace(scene.stage, number=0))) is inset_of(scene) is not None

@@ -26,6 +26,7 @@ from kvlab.lab.picture.shapes import (
     write,
 )
 from kvlab.messages import NodeId
+from kvlab.stage import Stage
 
 DAY_MS = 86_400_000
 FANOUT = MerkleTree().fanout
@@ -184,23 +185,21 @@ def bank(canvas: Canvas, box: Box, scene: Scene) -> None:
 
 
 BANK = Inset((32, 24), bank)
-RING = Inset((), ring.draw, ring.columns_beside)
 INSETS = {
-    2: Inset((26,), switch),
-    3: RING,
-    4: RING,
-    5: Inset((32,), quorum),
-    6: Inset((), clocks.draw, clocks.columns_beside),
-    7: Inset((36,), rumor),
-    8: Inset((34,), stand_ins),
-    9: Inset((79, 47), trees),
-    10: Inset((24,), bank),
+    Stage.elections: Inset((24,), bank),
+    Stage.trees: Inset((79, 47), trees),
+    Stage.hints: Inset((34,), stand_ins),
+    Stage.gossip: Inset((36,), rumor),
+    Stage.contexts: Inset((), clocks.draw, clocks.columns_beside),
+    Stage.quorum: Inset((32,), quorum),
+    Stage.ring: Inset((), ring.draw, ring.columns_beside),
+    Stage.mirrored: Inset((26,), switch),
 }
-"""By stage."""
+"""A stage shows the first of these features that it has: the one that the course brings last."""
 
 
 def inset_of(scene: Scene) -> Inset | None:
-    usual = INSETS.get(scene.stage.number)
+    usual = next((inset for feature, inset in INSETS.items() if scene.stage.has(feature)), None)
     card = scene.gift_card
     if usual is None or card.key != scene.key or scene.comparison is not None:
         return usual

@@ -107,7 +107,7 @@ def scene_of(film: Film) -> Scene:
     settled = not film.busy and (film.op is None or bool(film.op.outcome))
     if not settled or copies.version is None:  # a copy is on its way, or no server could tell which is old
         servers = tuple(replace(one, old=False) for one in servers)
-    clocked = [one.copy for one in servers if film.stage.introduces(Stage.contexts)]
+    clocked = [one.copy for one in servers if film.stage.contexts and not film.stage.gossip]  # for its inset
     comparison = None
     if film.compared is not None:
         event, since_s = film.compared

@@ -239,7 +239,11 @@ LIMITS = (
         f"{resp_session.CONTEXTS_MAX:,}",
         "the connection forgets the oldest. A write may then keep a sibling",
     ),
-    ("nodes in stage 10", str(stages.find(10).nodes_max), "the command says so, and nothing starts"),
+    *(
+        (f"nodes in {stage.short}", str(stage.nodes_max), "the command says so, and nothing starts")
+        for stage in stages.STAGES
+        if stage.elections
+    ),
     (
         "keys in stage 10",
         f"{ledger.KEYS_MAX:,}",
