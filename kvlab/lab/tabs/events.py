@@ -11,17 +11,7 @@ from kvlab.lab.drawing.theme import ACCENT, BAD, DIM, GOOD, TEXT, node_color
 from kvlab.lab.story.instruments import deed, meaning
 from kvlab.lab.story.words import safe
 from kvlab.lab.tabs.view import ShownOperation
-from kvlab.trace.events import (
-    AnyEvent,
-    Delivered,
-    MessageDropped,
-    OpEnded,
-    OpStarted,
-    Removed,
-    Repaired,
-    Sent,
-    Stored,
-)  # fmt: skip
+from kvlab.trace import events as e
 from kvlab.trace.model import Model
 
 Piece: TypeAlias = tuple[str, str]
@@ -46,7 +36,7 @@ def title(op: ShownOperation) -> str:
 def event_row(
     canvas: Canvas,
     y: int,
-    event: AnyEvent,
+    event: e.AnyEvent,
     op: ShownOperation,
     model: Model,
     *,
@@ -58,42 +48,42 @@ def event_row(
     canvas.put(1, y, f"{event.at_ms - op.started_ms:>7.1f}", DIM, ground)
     x = canvas.put(x, y, f"{event.node:<3} ", node_color(event.node), ground, bold=True)
     words = event_words(model, event, op.key, canvas.width - x)
-    if isinstance(event, Delivered) and _first_arrival(op, event.msg) is not event:
+    if isinstance(event, e.Delivered) and _first_arrival(op, event.msg) is not event:
         words.append((" again", ACCENT))
     for text, color in words:
         x = canvas.put(x, y, fit(text, canvas.width - x), color, ground)
     return ground
 
 
-def _first_arrival(op: ShownOperation, msg: str) -> Delivered:
-    return next(one for one in op.events if isinstance(one, Delivered) and one.msg == msg)
+def _first_arrival(op: ShownOperation, msg: str) -> e.Delivered:
+    return next(one for one in op.events if isinstance(one, e.Delivered) and one.msg == msg)
 
 
-def event_words(model: Model, event: AnyEvent, key: Key, room: int) -> list[Piece]:
+def event_words(model: Model, event: e.AnyEvent, key: Key, room: int) -> list[Piece]:
     """Describe an event. These words come after the name of its node."""
     match event:
-        case Sent():
+        case e.Sent():
             means = f"  {meaning(model, event.kind)}".rstrip() if room >= 30 else ""
             if event.shown:
                 means = f" {safe(event.shown)}" if event.answers else f"({safe(event.shown)})"
             peer = node_color(event.to)
             return [("→ ", DIM), (f"{event.to:<3} ", peer), (event.kind, TEXT), (means, DIM)]
-        case Delivered():
+        case e.Delivered():
             peer = node_color(event.sender)
             return [("← ", DIM), (f"{event.sender:<3} ", peer), (event.kind, DIM)]
-        case MessageDropped():
+        case e.MessageDropped():
             kind = f"{event.kind}: " if room >= 30 else ""
             return [(fit(f"✗ {event.to:<3} {kind}{event.why}", room), BAD)]
-        case Stored():
+        case e.Stored():
             sign, color = "■", node_color(event.node)
-        case Removed():
+        case e.Removed():
             sign, color = "✗", DIM
-        case OpStarted():
+        case e.OpStarted():
             sign, color = "▶", ACCENT
-        case OpEnded():
+        case e.OpEnded():
             sign, color = result_sign(event.outcome)
         case _:
-            sign, color = "◉", ACCENT if isinstance(event, Repaired) else TEXT
+            sign, color = "◉", ACCENT if isinstance(event, e.Repaired) else TEXT
     return [(fit(f"{sign} {deed(event, key)}", room), color)]
 
 
