@@ -23,7 +23,7 @@ def test_list_opens_the_letter_and_one_key_plays_the_failure(tmp_path, monkeypat
         await pilot.press("h")
         await shows(pilot, app, "Hint 1 of")
         await pilot.press("escape", "w")
-        await shows(pilot, app, "too_big.py · the check")
+        await shows(pilot, app, "too_big.py · the check", "Tab letter")
         await pilot.press("escape")
         await shows(pilot, app, "Watch it go wrong")
         await pilot.press("escape")

@@ -116,6 +116,7 @@ class View(msgspec.Struct, frozen=True, kw_only=True):
     pointed: str = ""  # what a click would do at the place of the mouse
     title: str = ""  # for the header, in place of the stage
     more_keys: tuple[str, ...] = ()  # names of actions that the footer must show
+    text_side: str = "lesson"  # what Tab opens
     notice: str = ""
     notices: tuple[str, ...] = ()  # the last ones, newest first
     prompt: str = ""  # a question for the next keys
