@@ -58,6 +58,10 @@ def _one_register(operations: Sequence[Operation], order: Iterable[bytes] | None
     return by_glance(operations) or (by_zones if suits(operations) else by_search)(operations)
 
 
+def _has_read(op: Operation) -> bool:
+    return op.kind in ("get", "cas") and op.outcome is Outcome.OK and not op.mismatch
+
+
 def by_glance(operations: Sequence[Operation]) -> Judgement | None:
     """Judge an operation that found what no write can have left by then. None if there is none.
 
@@ -66,9 +70,7 @@ def by_glance(operations: Sequence[Operation]) -> Judgement | None:
     writes = sorted((op for op in operations if op.perhaps_done), key=lambda op: op.start_ms, reverse=True)
     first = {op.value: op for op in writes}  # the earliest write of each value
     done = min((op for op in writes if op.outcome is Outcome.OK), key=lambda op: op.end_ms, default=None)
-    for op in operations:
-        if op.kind not in ("get", "cas") or op.outcome is not Outcome.OK or op.mismatch:
-            continue
+    for op in filter(_has_read, operations):
         source = first.get(_state(op.found))
         if source is not None and source.start_ms <= op.end_ms:
             continue

@@ -67,17 +67,18 @@ def _one_key(operations: Sequence[Operation], last: Operation | None) -> Judgeme
         return Judgement(Verdict.UNDECIDED, f"couldn't read {in_words([writes[0].key])} at the end")
     if len({op.value for op in writes if op.value is not None}) < sum(op.value is not None for op in writes):
         return Judgement(Verdict.UNDECIDED, "two writes have the same value, and look alike to reads")
+    return _last_read(operations, writes, last)
+
+
+def _last_read(operations: Sequence[Operation], writes: Sequence[Operation], last: Operation) -> Judgement:
+    """Judge whether it has found all values that no write replaced, and no others."""
     certain_last = sorted(writes, key=lambda op: op.outcome is Outcome.OK)  # in `replaced`, the last one wins
     writers = writers_of(operations)
     replaced = {value: op for op in certain_last for value in covered_among(writers, op)}
     for op in writes:
         if _must_be_there(op, writes, replaced) and op.value not in last.found:
-            return illegal(
-                f"put {in_words([op.value or b''])} was acknowledged and never replaced, but the last read "
-                f"found {in_words(last.found)}",
-                op,
-                last,
-            )
+            kept = f"put {in_words([op.value or b''])} was acknowledged and never replaced"
+            return illegal(f"{kept}, but the last read found {in_words(last.found)}", op, last)
     for value in last.found:
         by = replaced.get(value)
         if by is not None and by.outcome is Outcome.OK:

@@ -69,14 +69,15 @@ def _last_write_is_there(operations: Sequence[Operation], last: Operation | None
         return illegal(f"{_name(latest[0])} was acknowledged, but the key is missing", latest[0], last)
     if any(op.value in last.found for op in allowed) or _gone_with_context(operations, latest, allowed):
         return Judgement(Verdict.OK)
+    return _wrong_value(operations, latest, last)
+
+
+def _wrong_value(operations: Sequence[Operation], latest: Sequence[Operation], last: Operation) -> Judgement:
+    """Say where the value of the last read came from."""
     older = [op for op in operations if op.value in last.found]
     if done := [op for op in older if op.outcome is Outcome.OK]:
-        return illegal(
-            f"{_name(latest[0])} was acknowledged, but the last read found {in_words(last.found)}",
-            done[-1],
-            latest[0],
-            last,
-        )
+        sentence = f"{_name(latest[0])} was acknowledged, but the last read found {in_words(last.found)}"
+        return illegal(sentence, done[-1], latest[0], last)
     if older:
         return illegal(f"{_name(older[0])} failed, but a read found it", older[0], last)
     return illegal(f"a read found {in_words(last.found)}, which no client wrote", *latest[:1], last)

@@ -14,7 +14,6 @@ import click
 from kvlab.cli.options import FILE
 from kvlab.cli.say import no_piece, not_written, say, show_lines
 from kvlab.course import reports, workspace
-from kvlab.course.chapters import Chapter
 from kvlab.course.exercises import Exercise, ProjectExercise, exercise, scenario_in
 from kvlab.course.released import checks_named
 from kvlab.course.runner.grader_process import Report, check_piece, ignore
@@ -69,59 +68,74 @@ def check_command(
     Exit code: 0 if everything passes, 1 if not, 2 if there is nothing to check or a file can't be written.
     """
     try:
-        if piece is None:
-            mine = workspace.find()
-            of = workspace.chosen(mine, chapter)
-            path, version = mine.piece(of), mine.version(of)
-        elif chapter is None:
-            raise UserError(
-                "which chapter is this piece from? Type `kvlab check 1 --piece store.py`, for example"
-            )
-        elif not piece.is_file():
-            raise UserError(f"there is no file {piece}")
-        else:
-            mine, of, path, version = None, exercise(chapter), piece.resolve(), ""
-        every = whole or as_json or junit is not None or gradescope is not None
+        mine, of, path = _to_check(chapter, piece)
+        version = "" if mine is None else mine.version(of)
+        reported = any((as_json, junit, gradescope))
         only = tuple(checks_named(of, only))
-        again = f"kvlab check {shlex.quote(chapter if chapter and of.key != of.found_by else str(of.key))}"
-        again += f" --piece {shlex.quote(str(piece))}" if piece else ""
+        again = _command(of, chapter, piece)
         lines_of = partial(verdict_lines, again=again, whole=whole, columns=width(), piece=str(piece or ""))
-        if debugged and (as_json or junit or gradescope):
+        if debugged and reported:
             raise UserError("a run with --pdb is never a grade. Leave out --json, --junit and --gradescope")
         if debugged:
-            if isinstance(of, ProjectExercise):
-                raise UserError(
-                    "--pdb is for the pieces of chapters. In a project, use print(): a failed check shows "
-                    "the last lines, and its saved run shows all"
-                )
             sys.exit(0 if _debug(of, path, seed, only, lines_of) else 1)
         with showing_progress(of, only) as report:
-            verdict = check_piece(of, path, seed=seed, only=only, whole=every, report=report)
+            verdict = check_piece(of, path, seed=seed, only=only, whole=whole or reported, report=report)
     except KvlabError as error:
         say(f"kvlab check: {error}", err=True)
         sys.exit(2)
+    progress = None if only else mine  # a part of the checks is no progress
     if as_json:
         click.echo(reports.as_json(verdict))
+    elif progress and verdict.passed:
+        show_lines([*lines_of(verdict), ("", ""), *next_steps(of)])
     else:
-        lines = lines_of(verdict)
-        if mine is not None and verdict.passed and not only:
-            lines += [("", ""), *next_steps(of)]
-        show_lines(lines)
+        show_lines(lines_of(verdict))
     unsaved: list[str] = []
-    if mine is not None and verdict.is_grade and not only:
+    if progress and verdict.is_grade:
         with _saving(unsaved):
-            mine.note_checked(of, version, verdict.passed, f"seed={seed}")
+            progress.note_checked(of, version, verdict.passed, f"seed={seed}")
     for file, formatted in ((junit, reports.junit), (gradescope, reports.gradescope)):
         if file is not None:
             with _saving(unsaved):
                 file.write_text(formatted([verdict]), encoding="utf-8")
-    if mine is not None or (isinstance(of, ProjectExercise) and not as_json):
-        with _saving(unsaved):
-            if (run := saved_failure(of, verdict, mine.folder if mine else Path())) and not as_json:
-                click.echo(with_command("To watch the first failure:", run))
+    with _saving(unsaved):
+        _offer_failure(mine, of, verdict, quiet=as_json)
     for why in unsaved:
         say(f"kvlab check: {why}", err=True)
-    sys.exit(2 if unsaved else 0 if verdict.passed else 1)
+    if unsaved:
+        sys.exit(2)
+    sys.exit(0 if verdict.passed else 1)
+
+
+def _to_check(chapter: str | None, piece: Path | None) -> tuple[workspace.Workspace | None, Exercise, Path]:
+    """Return your folder, unless you have named a file. Then the exercise, and the file. Raises UserError."""
+    if piece is None:
+        mine = workspace.find()
+        of = workspace.chosen(mine, chapter)
+        return mine, of, mine.piece(of)
+    if chapter is None:
+        raise UserError(
+            "which chapter is this piece from? Type `kvlab check 1 --piece store.py`, for example"
+        )
+    if not piece.is_file():
+        raise UserError(f"there is no file {piece}")
+    return None, exercise(chapter), piece.resolve()
+
+
+def _command(of: Exercise, chapter: str | None, piece: Path | None) -> str:
+    """Return the command that checks the same file again."""
+    name = chapter if chapter and of.key != of.found_by else str(of.key)
+    return shlex.join(["kvlab", "check", name, *(["--piece", str(piece)] if piece else [])])
+
+
+def _offer_failure(
+    mine: workspace.Workspace | None, of: Exercise, verdict: PieceVerdict, quiet: bool
+) -> None:
+    """Save the run of the first failure, and say how to watch it."""
+    if mine is not None or (isinstance(of, ProjectExercise) and not quiet):
+        run = saved_failure(of, verdict, mine.folder if mine else Path())
+        if run and not quiet:
+            click.echo(with_command("To watch the first failure:", run))
 
 
 def saved_failure(of: Exercise, verdict: PieceVerdict, folder: Path) -> str:
@@ -159,10 +173,16 @@ def showing_progress(of: Exercise, only: Sequence[str] = ()) -> Iterator[Report]
 
 
 def _debug(
-    of: Chapter, path: Path, seed: int, only: Sequence[str], lines_of: Callable[[PieceVerdict], list[Line]]
+    of: Exercise, path: Path, seed: int, only: Sequence[str], lines_of: Callable[[PieceVerdict], list[Line]]
 ) -> bool:
     """Show the verdict, and let the reader step through their code. Return whether all checks passed."""
     from kvlab.course.runner.debugging import Quit, debug  # slow to import
+
+    if isinstance(of, ProjectExercise):
+        raise UserError(
+            "--pdb is for the pieces of chapters. In a project, use print(): a failed check shows "
+            "the last lines, and its saved run shows all"
+        )
 
     def show(verdict: PieceVerdict) -> None:
         show_lines(lines_of(verdict))

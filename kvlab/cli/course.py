@@ -178,13 +178,7 @@ def progress_command(as_json: bool) -> None:
     if changed:
         again = listed([f"`kvlab check {number}`" for number in changed])
         say(f"\nYou have changed code that had passed. Check it again: {again}")
-    parts = [number for row in ROWS.values() for number in row]
-    yours = [number for number in mine.begun() if number in parts and (number, "build") in done]
-    click.echo(f"\nYour database: {len(yours)} of its {len(parts)} parts are yours.\n")
-    for line in _drawn(yours):
-        click.echo(line)
-    if yours:
-        click.echo(f"\nTo run it, with kvlab's code for the rest: kvlab lab {max(yours)} --mine")
+    _show_database(mine)
     count = sum((number, step) in done for number in known for step in EXERCISES)
     now = workspace.chosen(mine, None)
     click.echo(f"\n{count} of {len(known) * len(EXERCISES)} done. Next: kvlab check {now.key}")
@@ -193,6 +187,16 @@ def progress_command(as_json: bool) -> None:
             click.echo(f"Chapter {number}, {of.title}, is optional. It counts when you start on it.")
     each = [name if how_far(of) == "-" else f"{name} ({how_far(of)})" for name, of in our_projects().items()]
     say(f"Projects, for a design of your own: {', '.join(each)}.")
+
+
+def _show_database(mine: workspace.Workspace) -> None:
+    parts = [number for row in ROWS.values() for number in row]
+    yours = [number for number in mine.begun() if number in parts and (number, "build") in mine.done()]
+    click.echo(f"\nYour database: {len(yours)} of its {len(parts)} parts are yours.\n")
+    for line in _drawn(yours):
+        click.echo(line)
+    if yours:
+        click.echo(f"\nTo run it, with kvlab's code for the rest: kvlab lab {max(yours)} --mine")
 
 
 ROWS = {"answers clients": (5, 6), "finds the servers": (3, 4, 7), "keeps the data": (1, 8, 9)}

@@ -23,19 +23,22 @@ def slips(tree: ast.Module, node: type) -> Iterator[tuple[int, str]]:
                 func=ast.Attribute(attr="sleep", value=ast.Name(id="self")), args=[ast.Constant(ms)]
             ) if in_node and isinstance(ms, float) and 0 < ms < 1:
                 yield found.lineno, f"`sleep` takes milliseconds. For {ms} s, write self.sleep({ms * 1000:g})"
-            case ast.Call(func=ast.Attribute(attr=name, value=owner)):
-                match ast.unparse(owner):
-                    case "self":
-                        is_async = in_node and inspect.iscoroutinefunction(getattr(node, name, None))
-                    case "asyncio":
-                        is_async = name in ("sleep", "gather")
-                    case _:
-                        is_async = name in _MESSAGES and name not in plain
-                if is_async and _is_dropped(around):
+            case ast.Call(func=ast.Attribute() as called):
+                if _is_async(called, node if in_node else None, plain) and _is_dropped(around):
                     yield found.lineno, f"this does nothing yet. Write `await {ast.unparse(found)}`"
             case ast.ExceptHandler(type=None | ast.Name(id="BaseException"), body=body):
                 if any(isinstance(one, ast.While) for one in around) and not isinstance(body[-1], ast.Raise):
                     yield found.lineno, "this would also catch the node's end. Write `except kvlab.Unknown:`"
+
+
+def _is_async(called: ast.Attribute, node: type | None, plain: set[str]) -> bool:
+    """`node` is the class of `self`, if that is a node. `plain` are the file's functions without `async`."""
+    match ast.unparse(called.value):
+        case "self":
+            return inspect.iscoroutinefunction(getattr(node, called.attr, None))
+        case "asyncio":
+            return called.attr in ("sleep", "gather")
+    return called.attr in _MESSAGES and called.attr not in plain
 
 
 def _around(part: ast.AST, parents: dict[ast.AST, ast.AST]) -> Iterator[ast.AST]:

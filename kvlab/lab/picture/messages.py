@@ -13,7 +13,6 @@ FLIGHT_S = 0.8
 """Seconds on the screen that a message needs from one server to another, at least."""
 
 COPIES = ("Keep", "KeepHint", "Forward")
-ASKS = ("Fetch", "FindHint")
 ANSWERS = ("Fetched", "FoundHint")
 CONFIRMS = ("Kept", "Dropped", "Forwarded")
 RAFT = ("AskVote", "Voted", "Append", "Appended", "Restore")

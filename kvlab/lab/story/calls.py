@@ -32,17 +32,19 @@ def in_flight(film: Film) -> str:
     last = next((one for one in flying if one.again), flying[-1])
     if last.again:
         return f"The call of {safe(last.kind)} from {last.sender} arrives at {last.to} a second time."
-    wave = [one for one in calls if _alike(one, last)]
-    if last.answer:
-        return _answering(last, [one for one in wave if one.to == last.to])
-    wave = [one for one in wave if one.sender == last.sender]
+    wave = [one for one in calls if _wave_of(one) == _wave_of(last)]
+    return _answering(last, wave) if last.answer else _asking(last, wave)
+
+
+def _wave_of(flight: Flight) -> tuple[object, ...]:
+    """Return what the calls of one wave have in common, or their answers."""
+    return flight.op, flight.kind, flight.shown, flight.answer, flight.to if flight.answer else flight.sender
+
+
+def _asking(last: Flight, wave: list[Flight]) -> str:
     lost = [one.to for one in wave if one.lost]
     more = f" It never reaches {names(lost)}." if lost else ""
     return calling(last.sender, last.kind, last.shown or "", (one.to for one in wave), more)
-
-
-def _alike(one: Flight, other: Flight) -> bool:
-    return (one.op, one.kind, one.shown, one.answer) == (other.op, other.kind, other.shown, other.answer)
 
 
 def _answering(last: Flight, wave: list[Flight]) -> str:

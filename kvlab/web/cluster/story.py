@@ -11,6 +11,7 @@ from collections.abc import Collection, Iterable, Sequence
 from typing import TypeVar
 
 from kvlab.errors import listed
+from kvlab.messages import NodeId
 from kvlab.trace import events as e
 from kvlab.web.cluster.drawn import (
     Act,
@@ -187,32 +188,40 @@ class SceneTeller:
     # -- servers and cables ------------------------------------------------------------------------
 
     def kill(self) -> None:
-        node, replicas, thing = self.action.node, self.shop.replicas, self.shop.plan.thing
+        node = self.action.node
+        text, aloud = self._killed(node)
+        self.say(
+            self.started, text, next(iter(self.phones), None) if node in self.shop.replicas else None, aloud
+        )
+
+    def _killed(self, node: NodeId) -> tuple[str, str]:
+        """Return the sentence, and what Ann would ask."""
+        replicas, thing, worry = self.shop.replicas, self.shop.plan.thing, "Is my cart gone?"
         left = [replica for replica in replicas if self.servers[replica].up]
         next_question, hope = "Can Ann still add something?", "Can I still buy something?"
         if self.shop.plan.card:
             next_question, hope = "Can they still pay?", "Can I still pay?"
-        ann, aloud = next(iter(self.phones), None), "Is my cart gone?"
         if self.shop.plan.beliefs:
-            text = f"{node} is down."
-            if any(server.up and node not in server.failed for server in self.servers.values()):
-                text += " The others don't know it yet."
-        elif notes := self.before.servers[node].notes:
-            text = f"{node} is down, and its note for {names(note.owner for note in notes)} with it."
-        elif node not in replicas:
+            unaware = any(server.up and node not in server.failed for server in self.servers.values())
+            return f"{node} is down." + (" The others don't know it yet." if unaware else ""), worry
+        if notes := self.before.servers[node].notes:
+            return f"{node} is down, and its note for {names(note.owner for note in notes)} with it.", worry
+        if node not in replicas:
             unnoticed = ", so Ann won't notice" if left == replicas else ""
-            text = f"{node} is down. It didn't store {thing}{unnoticed}."
-        elif left:
-            text, aloud = f"{node} is down. {upper(thing)} is still on {names(left)}. {next_question}", hope
-        elif len(replicas) == 1:
+            return f"{node} is down. It didn't store {thing}{unnoticed}.", worry
+        if left:
+            return f"{node} is down. {upper(thing)} is still on {names(left)}. {next_question}", hope
+        return self._last_killed(node, next_question), worry
+
+    def _last_killed(self, node: str, next_question: str) -> str:
+        thing = self.shop.plan.thing
+        if len(self.shop.replicas) == 1:
             known = any(phone.items for phone in self.phones.values())
             only = f" It was the only server with {thing}." if known else ""
-            text = f"{node} is down.{only} Start it again."
-        elif keepers := [name for name, server in self.servers.items() if server.up and server.notes]:
-            text = f"{node} is down too. {upper(thing)} is now only in the notes of {names(keepers)}."
-        else:
-            text = f"{node} is down too. No server with {thing} is left. {next_question}"
-        self.say(self.started, text, ann if node in replicas else None, aloud)
+            return f"{node} is down.{only} Start it again."
+        if keepers := [name for name, server in self.servers.items() if server.up and server.notes]:
+            return f"{node} is down too. {upper(thing)} is now only in the notes of {names(keepers)}."
+        return f"{node} is down too. No server with {thing} is left. {next_question}"
 
     def restart(self) -> None:
         node = self.action.node
@@ -358,16 +367,18 @@ class SceneTeller:
             missing = "their copies" if len(keepers) > 1 else "its copy"
             self.say(copies[0].at_ms, text, sender, f"{away} can't hear me. {stand_ins}, keep {missing}.")
         elif copies:
-            sender, to = copies[0].node, names(event.to for event in first)
-            stores = "stores the new cart, and " if sender in self.shop.replicas else ""
-            text = f"{sender} {stores}sends {'a copy' if len(first) == 1 else 'copies'} to {to}."
-            aloud = f"{'A copy' if len(first) == 1 else 'Copies'} for {to}!"
-            if self.servers[sender].clock_h and not self.stage.contexts:
-                time = self.shop.time_of(copies[0].op)
-                text = f"{sender} writes its time on the new cart: {time}. It sends copies to {to}."
-                aloud = f"It's {time}."
-            self.say(copies[0].at_ms, text, sender, aloud)
-            self._thrown_away(copies[0].op)
+            self._to_replicas(copies[0], [event.to for event in first])
+
+    def _to_replicas(self, first: e.Sent, replicas: list[str]) -> None:
+        sender, to, copies = first.node, names(replicas), "a copy" if len(replicas) == 1 else "copies"
+        stores = "stores the new cart, and " if sender in self.shop.replicas else ""
+        text, aloud = f"{sender} {stores}sends {copies} to {to}.", f"{upper(copies)} for {to}!"
+        if self.servers[sender].clock_h and not self.stage.contexts:
+            time = self.shop.time_of(first.op)
+            text = f"{sender} writes its time on the new cart: {time}. It sends copies to {to}."
+            aloud = f"It's {time}."
+        self.say(first.at_ms, text, sender, aloud)
+        self._thrown_away(first.op)
 
     def _copies_lost(self, via: str) -> None:
         lost = self._lost()
