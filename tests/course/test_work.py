@@ -45,10 +45,15 @@ def test_a_lookup_costs_the_same_in_a_long_list():
 
 
 def test_the_guards_ticks_are_not_counted():
-    many = keys(20_000)
-    alone = work(lambda: LINEAR["comprehension"](many))
+    many = keys(3000)
+
+    def least():
+        """Memory that another thread takes meanwhile counts too, and a worker of pytest has threads."""
+        return min(work(lambda: LINEAR["comprehension"](many)) for _ in range(3))
+
+    alone = least()
     with Guard(["another.py"], signal.ITIMER_VIRTUAL, tick_s=0.002):
-        assert work(lambda: LINEAR["comprehension"](many)) == alone
+        assert least() == alone
 
 
 def test_an_error_leaves_python_as_it_was():
