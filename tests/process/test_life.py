@@ -424,7 +424,7 @@ def test_nodes_report_nothing_unless_something_watches(folder: Path, monkeypatch
 def test_cpu_and_memory_are_reported_only_while_a_node_runs_and_is_watched(
     folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(supervisor, "MEASURE_S", 0.05)
+    monkeypatch.setattr(supervisor, "MEASURE_S", 0)
 
     async def main() -> None:
         world = ProcessWorld(CONFIG, port=next_ports())
@@ -439,7 +439,7 @@ def test_cpu_and_memory_are_reported_only_while_a_node_runs_and_is_watched(
 
         async with world:
             for _ in range(3):
-                await world.sleep(0.05)
+                await world.count("n1")  # meanwhile, the world has its turn to measure
             assert not told_of(unasked)
             told: list[AnyEvent] = []
             world.watch(told.append)

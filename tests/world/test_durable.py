@@ -56,10 +56,14 @@ def test_a_restarted_node_has_its_data_and_an_emptied_one_has_none(kind: str, st
             assert (await world.put(b"k%d" % i, b"v%d" % i)).outcome is Outcome.OK
         await world.delete(b"k3")
         await put_seen(world, b"k4", b"again", NodeId("n1"))
-        await world.sleep(0.1)
-        before = await every_copy(world, "n1")
-        assert before.get(b"k4", (b"again",)) == (b"again",)  # in stage 3, its only copy may be elsewhere
-        assert b"k3" not in before
+        written = {b"k%d" % i: (b"v%d" % i,) for i in range(20) if i != 3} | {b"k4": (b"again",)}
+        before = {key: values for key, values in written.items() if N1 in await world.replicas(key)}
+        assert before
+
+        async def has_its_data() -> bool:
+            return await every_copy(world, "n1") == before
+
+        await until(world, has_its_data)
         await world.kill("n1")
         await world.restart("n1")
         if world.stage.leader:  # its log has the last write, and it waits to hear that this is committed
