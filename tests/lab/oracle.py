@@ -36,9 +36,11 @@ class Facts:
         self.reported = defaultdict(dict)  # each node's last Stored or Removed of each key, since its start
         self.key, self.op, self.event = b"cart:42", "", None  # what the sentence is about
         self.sent, self.landed, self.now_ms = {}, {}, 0.0  # messages by name, and the time on the screen
+        self.by_type, self.parsed = defaultdict(list), {}
 
     def take(self, event):
         self.events.append(event)
+        self.by_type[type(event)].append(event)
         node = event.node
         if getattr(event, "op", ""):
             self.ops[event.op].append(event)
@@ -94,7 +96,7 @@ class Facts:
         return having(self.ops[self.op], kind, fields)
 
     def ever(self, kind, /, **fields):
-        return having(self.events, kind, fields)
+        return having(self.by_type[kind] if isinstance(kind, type) else self.events, kind, fields)
 
     def later(self, kind, /, **fields):
         return having(self.log, kind, fields)
@@ -523,13 +525,23 @@ CLAUSES = [(re.compile(pattern), rule) for pattern, rule in RULES.items()]
 
 def objection(facts, sentence, clauses=CLAUSES):
     """Return the first clause of this sentence that is false or unknown, or "" if all are true."""
+    if (sentence, id(clauses)) not in facts.parsed:  # the same ones come in frame after frame
+        facts.parsed[sentence, id(clauses)] = list(clauses_of(sentence, clauses))
+    for text, rule, groups in facts.parsed[sentence, id(clauses)]:
+        if rule is None:
+            return f"no rule for: {text}"
+        if not rule(facts, *groups):
+            return f"false: {text}"
+    return ""
+
+
+def clauses_of(sentence, clauses):
     at = 0
     while (at := GLUE.match(sentence, at).end()) < len(sentence):
         found = next(((m, rule) for pattern, rule in clauses if (m := pattern.match(sentence, at))), None)
         if found is None:
-            return f"no rule for: {sentence[at:]}"
+            yield sentence[at:], None, ()
+            return
         match, rule = found
-        if not rule(facts, *match.groups()):
-            return f"false: {match[0]}"
+        yield match[0], rule, match.groups()
         at = match.end()
-    return ""

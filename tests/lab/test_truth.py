@@ -76,7 +76,7 @@ class Skeptic(Reader):
                 self.hold(deed(event, self.film.key), tab_oracle.CLAUSES)
 
         self.film.show = show_and_note
-        self.checked, self.running = None, 0
+        self.checked, self.running, self.placed = None, 0, set()
 
     def look(self, text):
         film, facts = self.film, self.facts
@@ -129,6 +129,9 @@ class Skeptic(Reader):
         yield " ".join(panel(load_tab.draw, (70, 10), view)[1].split())
         source = source_once(view.stage)
         for event in view.op.events if view.op else ():
+            if id(event) in self.placed:
+                continue
+            self.placed.add(id(event))
             if found := place(source, view.op.events, event):
                 facts.op, facts.event, facts.line = view.op.op, event, found.line
                 facts.file = Path(found.source.path).name
