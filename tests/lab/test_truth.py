@@ -248,6 +248,7 @@ def test_each_sentence_around_a_power_failure_is_true(stage, sync):
     [
         (5, {"slow n2 900ms": 1, "load 200/s for 400ms": 400, "wait 1ms": 700}),  # more than a screen shows
         (4, {"kill n3": 1, "get cart:42 via n1": 1, "kill n1": 500}),  # no node reports its end
+        (4, {"load 200/s for 200ms": 250, "slow n3 200ms": 1, "put cart:42 milk via n2": 750}),  # one is slow
         (9, {"kill n3": 1, "wait 1ms": 4000, "put cart:42 milk via n2": 100}),  # a handler of stage 8
         (10, {"wait 1ms": 3000, "put cart:42 milk if missing": 100}),
     ],
