@@ -32,7 +32,7 @@ def values_of(event):
 def compared(f):
     """Return the values on each replica that runs."""
     replicas = f.replicas(f.key) if f.stage.ring else f.state
-    running = f.in_state("up", "paused") & set(replicas)
+    running = (f.in_state("up", "paused") | f.in_state("starting") & set(reported(f))) & set(replicas)
     return {node: values_of(reported(f)[node]) if node in reported(f) else None for node in running}
 
 
@@ -72,7 +72,7 @@ def behind_by_clock(f, nodes, old, missing):
 
 
 def behind_by_time(f, nodes, time, value):
-    newest = max(reported(f).values(), key=lambda one: (one.copy.timestamp_ms, one.copy.value or b""))
+    newest = max(reported(f).values(), key=lambda one: (one.copy.timestamp_ms, one.copy.value or b"\xff"))
     by_ms = [newest.copy.timestamp_ms - reported(f)[node].copy.timestamp_ms for node in named(nodes)]
     return values(value) == values_of(newest) and all(lasts(time or "0.0 ms", ms) for ms in by_ms)
 
@@ -186,7 +186,7 @@ def last_second(f):
 def is_percentile(f, share, time):
     times = sorted(ms for _, ms in last_second(f))
     true_ms = max(0.01, times[math.ceil(len(times) * int(share) / 100) - 1])
-    return abs(float(time) - true_ms) <= 0.05 * true_ms + 0.051
+    return abs(float(time) - true_ms) <= 0.05 * true_ms + (0.051 if "." in time else 0.51)
 
 
 def is_its_line(f):
@@ -201,7 +201,8 @@ def is_handler(f, kind):
     """Return whether the line begins the method for this kind of message, or adds that to the table."""
     if "self.handlers" not in f.code:
         return re.search(rf"def (on_)?{kind}\(", f.code, re.IGNORECASE)
-    return {"KeepHint": "handoff", "FindHint": "handoff", "Keep": "mirror"}.get(kind, "Following") in f.code
+    services = {"KeepHint": "handoff", "FindHint": "handoff", "Keep": "mirror"}
+    return services.get(kind, "transfer" if f.stage.ring else "Following") in f.code
 
 
 def is_called(f):
@@ -218,6 +219,8 @@ RULES = {
         lambda f, nodes: reported(f) and among(nodes, [x for x, has in compared(f).items() if has is None]),
     rf"{NODES} {BE} behind: (?:its timestamp is {TIME} older|the timestamps are equal and its value is "
     rf"smaller), so {VALUE} replaces it": behind_by_time,
+    rf"{NODES} {BE} behind: the timestamps are equal, and then a delete wins":
+        lambda f, nodes: behind_by_time(f, nodes, None, "a delete"),
     rf"{NODES} {BE} behind: at entry (\d+) of the log, while {NODE} has committed entry (\d+)": behind_by_log,
     rf"{NODES} {BE} behind: (?:{WRITES} {BE} replaced)?(?: and )?(?:{WRITES} {BE} missing)?\.":
         behind_by_clock,

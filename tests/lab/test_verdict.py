@@ -83,6 +83,10 @@ def test_the_later_timestamp_wins_and_on_a_tie_the_greater_value() -> None:
         "n4 is behind: its timestamp is 250 ms older, so bread replaces it.",
         "n2 is behind: the timestamps are equal and its value is smaller, so bread replaces it.",
     ]
+    deleted = [Removed(402, NodeId("n2"), KEY, "deleted", 0, 0, copy=Version(None, 1250), tombstones=1)]
+    assert verdict(view(births(), [stores("n3", new, 400), stores("n4", tie, 401)], deleted, stage=5)) == [
+        "n3 and n4 are behind: the timestamps are equal, and then a delete wins."
+    ]
     much_older = Version(b"tea", 0)
     assert verdict(replicas(new, much_older, much_older, stage=5)) == [
         "n4 and n2 are behind: its timestamp is 1.2 s older, so bread replaces it."

@@ -85,12 +85,13 @@ def _behind(model: Model, one: StoredCopy, copies: KeyCopies) -> str:
         case Version(), Version():
             by_ms = current.timestamp_ms - copy.timestamp_ms
             older = f"{round(by_ms, 3):g} ms" if by_ms < 1000 else f"{by_ms / 1000:.1f} s"
-            why = (
-                f"its timestamp is {older} older"
-                if by_ms
-                else "the timestamps are equal and its value is smaller"
+            if by_ms:
+                return f"its timestamp is {older} older, so {_value(current.value)} replaces it"
+            if current.value is None:
+                return "the timestamps are equal, and then a delete wins"
+            return (
+                f"the timestamps are equal and its value is smaller, so {_value(current.value)} replaces it"
             )
-            return f"{why}, so {_value(current.value)} replaces it"
         case Siblings(), Siblings():
             has, wanted = ({sibling.dot for sibling in each.siblings} for each in (copy, current))
             groups = ((has - wanted, "replaced"), (wanted - has, "missing"))
