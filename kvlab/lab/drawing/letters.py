@@ -87,11 +87,12 @@ HALVES = " ▀▄█"
 QUARTERS = " ▘▝▀▖▌▞▛▗▚▐▜▄▙▟█"
 
 
+@lru_cache(maxsize=256)
 def large(text: str, width: int) -> tuple[str, ...]:
     """Return the text as rows of large letters, or () if it's too long, or has a character we can't draw."""
-    pixels = _pixels(text)
-    if not pixels or len(pixels[0]) > 2 * width:
+    if not _fits(text, width):
         return ()
+    pixels = _pixels(text)
     return _packed(pixels, 1, HALVES) if len(pixels[0]) <= width else _narrow(pixels)
 
 
@@ -104,12 +105,18 @@ def large_lines(text: str, width: int, *, wide: bool = False) -> tuple[str, ...]
     lines = [""]
     for word in text.split():
         longer = f"{lines[-1]} {word}".lstrip()
-        if large(longer, width if not wide else width // 2):
+        if _fits(longer, width // 2 if wide else width):
             lines[-1] = longer
         else:
             lines.append(word)
     drawn = [large(line, width) if wide else _narrow(_pixels(line)) for line in lines]
     return tuple(row for rows in drawn for row in rows) if all(drawn) else ()
+
+
+def _fits(text: str, width: int) -> bool:
+    """Return whether we can draw the text in this width, at least in narrow letters."""
+    pixels = _pixels(text)
+    return bool(pixels) and len(pixels[0]) <= 2 * width
 
 
 def _pixels(text: str) -> list[str]:
