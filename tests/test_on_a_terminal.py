@@ -20,6 +20,7 @@ from kvlab.config import ClusterConfig
 from kvlab.course import pieces, workspace
 from kvlab.script.parse import Line, parse_line
 from kvlab.world.sim import SimWorld
+from tests.helpers.forked import ForkedCommand
 
 COLUMNS = 76
 WRONG = "cluster stage=5 nodes=5 n=3 r=2 w=2\nput cart:42 milk via cart:42#out\nexpect get cart:42 = honey\n"
@@ -27,27 +28,18 @@ WRONG = "cluster stage=5 nodes=5 n=3 r=2 w=2\nput cart:42 milk via cart:42#out\n
 
 def kvlab(folder: Path, *words: str, terminal: bool) -> str:
     """Run a command in this folder, in a terminal or a pipe, and return its output."""
-    command = [sys.executable, "-c", "from kvlab.cli import main; main()", *words]
-    env = {
-        **os.environ,
-        "HOME": str(folder),
-        "PYTHONPATH": os.pathsep.join(sys.path),
-        "NO_COLOR": "1",
-        "TERM": "xterm",
-    }
+    env = {**os.environ, "HOME": str(folder), "NO_COLOR": "1", "TERM": "xterm"}
     env.pop("COLUMNS", None)
-    if not terminal:
-        return subprocess.run(
-            command, cwd=folder, env=env, stdin=subprocess.DEVNULL,
-            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False,
-        ).stdout  # fmt: skip
-    ours, theirs = pty.openpty()
-    fcntl.ioctl(theirs, termios.TIOCSWINSZ, struct.pack("HHHH", 24, COLUMNS, 0, 0))
-    with subprocess.Popen(command, cwd=folder, env=env, stdin=theirs, stdout=theirs, stderr=theirs):
-        os.close(theirs)
-        read = b""
-        while chunk := _read(ours):
-            read += chunk
+    ours, theirs = pty.openpty() if terminal else os.pipe()
+    if terminal:
+        fcntl.ioctl(theirs, termios.TIOCSWINSZ, struct.pack("HHHH", 24, COLUMNS, 0, 0))
+    with Path(os.devnull).open() as nothing:
+        command = ForkedCommand(words, folder, env, theirs if terminal else nothing.fileno(), theirs)
+    os.close(theirs)
+    read = b""
+    while chunk := _read(ours):
+        read += chunk
+    command.wait()
     os.close(ours)
     return re.sub(r"\x1b\[[0-9;?]*[A-Za-z]", "", read.decode().replace("\r\n", "\n"))
 
@@ -73,11 +65,13 @@ def folder(tmp_path: Path) -> Path:
         "check 2", "check 2 --piece nowhere.py", "break 5", "break 5 wrong.scenario", "fuzz 4 zones=9",
         "fuzz 5 r=2 w=2 repair=off --check linearizable --faults loss,partition --seeds 28..28",
         "run wrong.scenario --world sim", "run nowhere.scenario", "demo --list", "stages", "progress",
-        "replay wrong.scenario",        "predict 5 --answers 1", "measure 1 --quick",
+        "replay wrong.scenario", "predict 5 --answers 1", "measure 1 --quick",
     ],
 )  # fmt: skip
 def test_no_word_is_split_and_paths_and_commands_stay_whole(folder: Path, words: str) -> None:
     shown = kvlab(folder, *words.split(), terminal=True)
+    assert shown
+    assert "Traceback" not in shown
     for line in shown.splitlines():
         copied = "kvlab " in line or "/" in line
         assert len(line) <= COLUMNS or copied, line

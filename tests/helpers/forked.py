@@ -1,7 +1,7 @@
-"""Start nodes and graders as forks of a process that has imported kvlab already.
+"""Start nodes, graders and commands as forks of a process that has imported kvlab already.
 
 The tests start some 700 of them, and a new Python takes up to half a second for its imports. A fork is a real
-process too, with the same files, limits and signals. The tests in tests/process, those of the fence, and all
+process too, with the same files, limits and signals. The tests in tests/process, those of the fence, and most
 that start `kvlab` as a program, start them as users do. Only there does each have its own seed for `hash`.
 """
 
@@ -11,18 +11,28 @@ import multiprocessing
 import os
 import subprocess
 import sys
+from functools import partial
 from itertools import pairwise
 from multiprocessing import forkserver
 from multiprocessing.reduction import DupFd
+from pathlib import Path
 from types import SimpleNamespace
 from unittest import mock
 
+from kvlab import cli
 from kvlab.course.runner import grader_process
 from kvlab.world.imports import same_imports
 from kvlab.world.process import child, node
 
 FORKS = multiprocessing.get_context("forkserver")
-IMPORTED = [__name__, "kvlab.world.process.disk", "kvlab.stages.s09_merkle", "kvlab.course.runner.grader"]
+IMPORTED = [
+    __name__,
+    "kvlab.world.process.disk",
+    "kvlab.stages.s09_merkle",
+    "kvlab.stages.s10_leader",
+    "kvlab.course.runner.grader",
+    *(f"kvlab.{module}" for module, _ in cli.COMMANDS.values()),
+]
 FILES_MAX = 1024
 
 
@@ -100,3 +110,17 @@ class ForkedGrader(Forked):
 def _grader(code: str, stdin: int) -> None:
     sys.stdin = os.fdopen(stdin)
     exec(code, {})
+
+
+class ForkedCommand(Forked):
+    """`kvlab` with these words, in this folder. It reads from `stdin`, and writes everything to `output`."""
+
+    def __init__(self, words, folder: Path, environment: dict[str, str], stdin: int, output: int) -> None:
+        super().__init__(partial(_command, words), str(folder), environment, output, output, stdin)
+
+
+def _command(words, folder: str, stdin: int) -> None:
+    os.chdir(folder)
+    os.dup2(stdin, 0)
+    sys.stdin, sys.stdout = os.fdopen(0), os.fdopen(1, "w")  # now Python sees whether it's a terminal
+    cli.main(words, prog_name="kvlab")
