@@ -72,6 +72,13 @@ def served(tmp_path: Path) -> Iterator[Served]:
         yield server
 
 
+@pytest.fixture(scope="module")
+def shared(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Served]:
+    """One server for the tests that neither end it nor count its labs."""
+    with serving(tmp_path_factory.mktemp("shared")) as server:
+        yield server
+
+
 async def sees(tab: aiohttp.ClientWebSocketResponse, *words: str) -> None:
     """Wait until all these words have been drawn. Ignore codes that move the cursor."""
     drawn = ""
@@ -187,21 +194,21 @@ def test_other_pages_and_host_names_are_refused(served: Served) -> None:
     assert listening == {"127.0.0.1"}
 
 
-def test_localhost_works_through_a_tunnel_from_any_port(served: Served) -> None:
+def test_localhost_works_through_a_tunnel_from_any_port(shared: Served) -> None:
     for host in ("localhost:9000", "127.0.0.1:80", "[::1]:9000", "LOCALHOST"):
-        assert status(served, host, f"http://{host}") == 101, host
+        assert status(shared, host, f"http://{host}") == 101, host
 
 
-def test_second_server_takes_another_port(served: Served, tmp_path: Path) -> None:
+def test_second_server_takes_another_port(shared: Served, tmp_path: Path) -> None:
     with serving(tmp_path) as second:
-        assert second.port != served.port
+        assert second.port != shared.port
         assert status(second, f"localhost:{second.port}") == 101
 
 
-def test_port_that_is_taken_is_an_error(served: Served) -> None:
-    done = CliRunner().invoke(main, ["serve", "--port", str(served.port)])
+def test_port_that_is_taken_is_an_error(shared: Served) -> None:
+    done = CliRunner().invoke(main, ["serve", "--port", str(shared.port)])
     assert done.exit_code == 1
-    assert f"port {served.port} is taken by python" in done.output
+    assert f"port {shared.port} is taken by python" in done.output
     assert "leave it out to get a free one" in done.output
 
 
@@ -235,17 +242,17 @@ def test_codespace_needs_no_option(tmp_path: Path) -> None:
         assert status(server, "odd-plum-80.app.github.dev") == 403
 
 
-def test_page_works_at_any_path(served: Served) -> None:
+def test_page_works_at_any_path(shared: Served) -> None:
     """A proxy may show it at /user/ann/proxy/8000/."""
-    addresses = re.findall(r"""(?:href|src)="(?!data:)(.*?)"|url\("(.*?)"\)""", text(served))
+    addresses = re.findall(r"""(?:href|src)="(?!data:)(.*?)"|url\("(.*?)"\)""", text(shared))
     assert len(addresses) == 3
     for address in map("".join, addresses):
         assert not address.startswith(("/", "http"))
-        assert "404: Not Found" not in text(served, f"/{address}")
+        assert "404: Not Found" not in text(shared, f"/{address}")
 
 
 @needs_stranger
-def test_browser_of_another_user_is_refused(served: Served) -> None:
-    reply = stranger(served.port, b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n")
+def test_browser_of_another_user_is_refused(shared: Served) -> None:
+    reply = stranger(shared.port, b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n")
     assert reply.startswith(b"HTTP/1.1 403 Forbidden\r\n")
     assert b"This lab serves only the user who started it" in reply
