@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 import pytest
 
 from kvlab.course import pieces
+from kvlab.course.exercises import exercise
 from kvlab.course.grade.batch import Graded
 from kvlab.course.grade.names import Student
-from kvlab.course.grade.output.class_page import understood, write_class_page
+from kvlab.course.grade.output.class_page import FIGURES, understood, write_class_page
 from kvlab.course.grade.submissions import Submission
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
 
@@ -56,7 +58,8 @@ def test_page_has_a_question_and_no_names(tmp_path: Path) -> None:
     write_class_page(tmp_path / "class.html", [understood(RING, CLASS)])
     page = (tmp_path / "class.html").read_text(encoding="utf-8")
     assert "Which server stores it?" in page
-    assert "<td" in page
+    assert "Right: <code>&#x27;n2&#x27;</code>. \nSome got <code>&#x27;n1&#x27;</code>" in page
+    assert "Still broken" not in page
     assert "4 of 5" in page
     assert [name for name in ("Ann.py", "Ben", "Cho", "Dan", "Eve", "home") if name in page] == []
 
@@ -91,3 +94,34 @@ def test_page_has_only_examples_that_fit_on_a_screen_and_the_usual_misunderstand
     write_class_page(tmp_path / "class.html", [found])
     page = (tmp_path / "class.html").read_text(encoding="utf-8")
     assert ("xxx" in page, "yyy" in page, "Ask yourself:</b> Upward?" in page) == (False, True, True)
+
+
+def design(passes: int, figure: float | None) -> Graded:
+    """Return a student whose design passes so many of two checks, and has this figure in each column."""
+    failure = Failure(trail=("put a 1",), expected="ok", got="a cart is gone")
+    failed = Check("check_b", "B.", CheckOutcome.FAILED, failure=failure)
+    checks = (*[Check("check_a", "A.", CheckOutcome.PASSED)] * passes, *[failed] * (2 - passes))
+    measured = {} if figure is None else dict.fromkeys(FIGURES, figure)
+    verdict = PieceVerdict("too-big", "", "", 1, checks, idea=("check_b",), points=2, measured=measured)
+    return Graded(Submission(Student("Ann")), {"too-big": verdict})
+
+
+@pytest.mark.parametrize(
+    ("designs", "rows", "unmeasured"),
+    [
+        (
+            [design(1, 10), design(2, 40), design(2, 20)],
+            ["1 2 of 2 kept 50%", "2 2 of 2 kept 100%", "3 0 of 2 broken 25%"],
+            [],
+        ),
+        ([design(1, 0), design(0, None)], ["1 0 of 2 broken 0%"], ["1"]),
+        ([design(0, None)], [], []),
+    ],
+)
+def test_designs_stand_in_the_order_of_their_points_and_figures(designs, rows, unmeasured, tmp_path) -> None:
+    write_class_page(tmp_path / "class.html", [understood(exercise("too-big"), designs)])
+    page = (tmp_path / "class.html").read_text(encoding="utf-8")
+    found = re.findall(r'<tr><td>(.+)<td>(.+)<td>(.+)\n<td style="--part: (.+)">', page)
+    assert [" ".join(row) for row in found] == rows
+    assert re.findall(r"(\d+) more couldn't be measured", page) == unmeasured
+    assert ("side by side" in page, "noticed:</b> a cart is gone." in page) == (bool(rows), True)
