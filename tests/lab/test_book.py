@@ -15,10 +15,13 @@ from textual.pilot import Pilot
 
 from kvlab.course import workspace
 from kvlab.course.chapters import chapter
+from kvlab.course.exercises import exercise
 from kvlab.lab import state
 from kvlab.lab.app import LabApp
 from kvlab.lab.book.layout import console
+from kvlab.lab.book.lesson import LAST_LESSON_FILE
 from kvlab.lab.book.links import OpenChapter, OpenPage, PlayFigure, ReadFile
+from kvlab.lab.book.page import BookPage
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.widgets import LabCanvas
 from tests.lab.pilot import click_on, did, lab, lines_done, shows, sim, text, until
@@ -195,6 +198,83 @@ def test_one_folder_serves_every_page_that_asked_for_it(tmp_path: Path) -> None:
     workspace.begin(tmp_path / "kv")
     book(choose, 1, "exercise")
     assert state.bookmark().folder == str(tmp_path / "kv")
+
+
+def bars(app: LabApp) -> list[str]:
+    """Return the header and the footer of the page."""
+    canvas, rows = app.book.text.query_one(LabCanvas), range(app.size.height)
+    return [" ".join(canvas.render_line(y).text.split()) for y in (0, *rows[app.book.desk.rows + 1 :])]
+
+
+def test_each_link_leads_to_its_page_and_the_bookmark_follows_at_once() -> None:
+    sides, moves = "1 Hash map lesson exercise cluster", "↑↓ Space move Enter"
+    last = [ReadFile(LAST_LESSON_FILE), "Your own design", "c contents / search Tab cluster Esc back", 2]
+    way = [
+        [OpenPage("exercise"), sides, "↑↓ move Enter go Tab cluster Esc chapters ? keys", 1],
+        [OpenChapter(1), sides, f"{moves} play c contents / search Tab exercise Esc chapters", 1],
+        last,
+        last,
+        [OpenChapter(1), sides, "Tab exercise Esc chapters", 1],
+        [OpenPage("predict"), f"{sides} predict", "↑↓ move Enter answer Tab exercise Esc back ? keys", 2],
+    ]
+
+    async def follow(pilot: Pilot[None], app: LabApp) -> None:
+        await shows(pilot, app, "(1 of ")
+        await pilot.press("k", "1")  # so another chapter would ask first
+        await until(pilot, app, lambda: app.controls.runner.played_with, "the kill")
+        for link, header, footer, pages in way:
+            app.book.follow(link)
+            await until(pilot, app, lambda: bars(app)[0], "the page")
+            assert (bars(app)[0], len(app.book.desk.stack), app.book.desk.notice) == (header, pages, "")
+            assert footer in bars(app)[1]
+            colors = [part.style.bgcolor for part in app.book.text.query_one(LabCanvas).render_line(0)]
+            assert len(set(colors)) == (2 if sides in header else 1), "the side in front stands out"
+            assert state.bookmark().side == app.book.desk.side
+        app.book.follow(OpenChapter(2))
+        assert app.book.desk.confirmed
+        app.book.press("question_mark")  # any other key does what it always does
+        assert (app.book.desk.page.title, app.book.desk.confirmed) == ("keys", None)
+        app.book.press("escape")
+        app.book.press("enter")
+        await shows(pilot, app, "your guess", "Back to the questions.")
+        assert app.controls.view().title == "chapter 1 · your guess"
+
+    book(follow, 1, "cluster")
+
+
+def test_a_project_has_its_own_pages_and_leaves_your_place_in_the_chapter_alone() -> None:
+    async def visit(pilot: Pilot[None], app: LabApp) -> None:
+        await shows(pilot, app, "contents")
+        app.book.press("end")
+        place = app.book.desk.page.viewport.block
+        app.book.open_project(project := exercise("too-big"))
+        assert bars(app)[0] == f"{project.title} letter exercise cluster"
+        app.book.press("end")
+        app.book.press("enter")
+        assert "You write too_big.py in a folder of your own." in text(app)
+        assert (state.bookmark().side, state.bookmark().places) == ("", {1: place})
+        app.book.open(1)
+        assert (app.book.desk.project, app.book.desk.page.viewport.block) == (None, place)
+
+    book(visit, 1)
+
+
+@pytest.mark.parametrize(
+    ("size", "columns", "footer"),
+    [
+        ((60, 24), 60, ["↑↓ Space move Enter play Tab exercise Esc chapters"]),
+        ((140, 30), 66, ["↑↓ Space move Enter play c contents / search Tab exercise",
+                         "Esc chapters f full width ? keys"]),
+    ],
+)  # fmt: skip
+def test_a_narrow_page_shows_fewer_keys_or_two_rows_of_them(size, columns, footer) -> None:
+    async def look(pilot: Pilot[None], app: LabApp) -> None:
+        await shows(pilot, app, "Enter play")
+        assert (app.book.desk.room[0], bars(app)[1:]) == (columns, footer)
+        app.book.desk.push(BookPage("x" * 50))
+        assert text(app).startswith(f" 1 Hash map   lesson  exercise  cluster   {'x' * (columns - 44)}… ")
+
+    book(look, 1, size=size)
 
 
 def test_tab_goes_round_escape_leads_back_and_the_book_opens_where_you_left_it() -> None:

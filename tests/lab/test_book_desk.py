@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import asyncio
+import re
 import subprocess
 import sys
 import threading
 from collections.abc import Awaitable, Callable
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
-from unittest.mock import Mock
+from unittest.mock import AsyncMock, Mock
 
 import psutil
 import pytest
@@ -18,6 +20,7 @@ from msgspec.structs import replace
 from kvlab.course import workspace
 from kvlab.course.chapters import chapter
 from kvlab.course.exercises import exercise
+from kvlab.course.runner.grader_process import PieceGone
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict, TrailKind
 from kvlab.errors import UserError
 from kvlab.lab import state
@@ -29,11 +32,12 @@ from kvlab.lab.book.lesson import LessonPage
 from kvlab.lab.book.links import BookLink, CallPage, OpenChapter, Unfold
 from kvlab.lab.book.page import BookPage
 from kvlab.lab.book.project import ProjectPage
-from kvlab.lab.book.runs import Runs
+from kvlab.lab.book.runs import Runs, simulate
 from kvlab.lab.controls import Controls
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.runner import Runner
 from kvlab.lab.tabs.view import Caption
+from kvlab.script.rehearsal import rehearsed
 from kvlab.trace.events import Said
 from tests.lab.pilot import LIMIT_S, sim
 from tests.projects.alone import ALONE
@@ -146,6 +150,17 @@ def reader(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Reader:
     return Reader(tmp_path / "kv", grader)
 
 
+@pytest.mark.parametrize(
+    ("room", "text"),
+    [((20, 29), (40, 27)), ((99, 30), (96, 27)), ((100, 30), (96, 28)), ((80, 24), (77, 22))],
+)
+def test_the_text_gets_what_the_bars_leave(
+    reader: Reader, room: tuple[int, int], text: tuple[int, int]
+) -> None:
+    reader.desk.room = room
+    assert (reader.desk.columns, reader.desk.rows) == text
+
+
 # -- the exercise --------------------------------------------------------------------------------
 
 STORY = {"kind": TrailKind.SCENARIO, "trail": ("put a 1",), "scenario": "cluster stage=1\nput a 1\n"}
@@ -199,6 +214,39 @@ def test_a_piece_that_passes_leads_on(reader: Reader) -> None:
     reader.mine.note(1, "predict")
     reader.gets(verdict(PASSES), go_on)
     assert reader.grader.process.return_value.close.call_count == 2  # the one that checked, and the next
+
+
+@pytest.mark.parametrize(("number", "button"), [(8, ["Next chapter"]), (9, ["One more"]), (10, [])])
+def test_only_the_last_chapter_is_optional(reader: Reader, number: int, button: list[str]) -> None:
+    async def look() -> None:
+        assert re.findall("Next chapter|One more", reader.text) == button
+        assert [span.style for span in reader.desk.page.viewport.page.rows[1].spans] == ["green", "green"]
+
+    of = reader.desk.chapter = chapter(number)
+    reader.mine.reset(of)
+    reader.gets(verdict(PASSES), look)
+
+
+def test_a_part_that_works_can_be_watched(reader: Reader) -> None:
+    async def look() -> None:
+        assert f"{first.title}: done. To watch it in the servers, press r." in reader.text
+
+    first, *others = chapter(10).parts
+    to_do = [replace(TO_DO, name=part.last) for part in others]
+    reader.gets(replace(verdict(replace(PASSES, name=first.last), *to_do), chapter=10), look)
+
+
+def test_a_check_that_was_overtaken_by_a_save_changes_nothing(reader: Reader) -> None:
+    async def save() -> None:
+        reader.desk.page.viewport.scroll(5)
+        before, reader.grader.side_effect = reader.text, PieceGone("store.py")
+        reader.piece.write_text("# saved again\n")
+        reader.desk.page.poll()
+        reader.desk.page.poll()
+        await reader.tasks[-1]
+        assert (len(reader.tasks), reader.text, reader.desk.page.viewport.top) == (2, before, 5)
+
+    reader.gets(verdict(fails(printed=("line",) * 40)), save)
 
 
 def test_a_new_verdict_is_shown_from_its_top(reader: Reader) -> None:
@@ -281,9 +329,11 @@ def test_r_asks_before_it_ends_a_cluster_that_you_played_with(reader: Reader) ->
             await reader.waits()
         reader.presses("r")
         assert "Your code needs a fresh cluster." in reader.desk.notice
-        assert reader.controls.driver.config.own_code is None
+        before = reader.controls.driver.config
+        assert before.own_code is None
         reader.desk.confirmed()
         await reader.until(lambda: reader.controls.driver.config.own_code)
+        assert replace(reader.controls.driver.config, own_code=None) == before
         reader.app.shown.assert_called_once()
 
     reader.piece.write_text(chapter(1).file("solution.py").read_text())
@@ -475,6 +525,8 @@ def test_each_save_of_your_scenario_ends_the_last_try(
         reader.presses("e")
         assert reader.app.lend.call_args.args[0][1:] == ["+2", str(file)]
         file.write_text("three\n")
+        reader.desk.page.poll()
+        assert reader.text.endswith("Show all commands Running ...")
         await reader.until(lambda: len(started) == 2)
         assert [process.is_running() for process in started] == [False, True]
         reader.presses("Show all commands")
@@ -513,13 +565,19 @@ def test_predict_counts_once_all_questions_are_answered(reader: Reader) -> None:
             link.method(*link.arguments)
             await reader.sees("Now watch the servers.")
             await reader.waits()
-            assert reader.caption.sentence.startswith(("Yes: ", "You said: "))
+            said.append(reader.caption.sentence)
+            assert said[-1].startswith(("Yes: ", "You said: "))
             events = reader.controls.driver.timeline.with_summary()
             assert sum(isinstance(event, Said) and "Let's see" in event.text for event in events) == 1
         assert "2 of 5 right. ▶ Done" in reader.text
         assert (reader.text.count("Yes: "), reader.text.count("You said: ")) == (2, 3)
+        styles = [span.style for row in reader.desk.page.viewport.page.rows for span in row.spans]
+        assert (styles.count("green"), styles.count("red")) == (2, 3)
+        assert reader.link("Watch it again").label == "watch"
 
+    said: list[str] = []
     reader(PredictPage, guess)
+    assert said[0] == "Yes: bread. A put replaces everything, also the expiry."
     assert reader.mine.done()[1, "predict"] == "2/5"
 
 
@@ -580,6 +638,33 @@ def test_a_run_tells_what_a_film_would_skip(reader: Reader, lines: str, told: li
         )
 
     (file := reader.piece.with_name("break.scenario")).write_text(f"cluster stage=1\nput a 1\n{lines}\n")
+    reader(lambda _: BookPage(), watch)
+
+
+@pytest.mark.parametrize("meanwhile", ["nothing", "a command", "Esc"])
+def test_a_film_ends_in_time_unless_you_play_on_and_a_cancelled_one_never_begins(
+    reader: Reader, meanwhile: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    runner, skip = reader.controls.runner, Mock()
+
+    async def too_slow(_: float) -> None:
+        if meanwhile == "a command":
+            await runner.do("get cart")
+        monkeypatch.setattr(runner.player, "skip", skip)
+        raise TimeoutError
+
+    async def watch() -> None:
+        scenario = rehearsed("cluster stage=1\nput cart milk", "film")
+        run = await simulate(scenario, (), scenario.lines)
+        monkeypatch.setattr(run.driver, "close", close := AsyncMock(wraps=run.driver.close))
+        monkeypatch.setattr(runner.player, "watched", too_slow)
+        if meanwhile == "Esc":
+            monkeypatch.setattr(reader.desk.runs, "settled", AsyncMock(side_effect=asyncio.CancelledError))
+        with suppress(asyncio.CancelledError):
+            await reader.desk.runs.show(run, "a film")
+        assert (skip.called, close.called) == (meanwhile == "nothing", meanwhile == "Esc")
+        assert runner.visiting == (meanwhile != "Esc")
+
     reader(lambda _: BookPage(), watch)
 
 

@@ -13,7 +13,7 @@ from kvlab.course.chapters import chapter, chapters
 from kvlab.errors import UserError
 from kvlab.lab import state
 from kvlab.lab.book import folder, glossary, markdown
-from kvlab.lab.book.blocks import Button, Code, Group, GuessHere, folds_with, said, words_in
+from kvlab.lab.book.blocks import Block, Button, Code, Group, GuessHere, folds_with, said, words_in
 from kvlab.lab.book.layout import GOES_ON, lay_out
 from kvlab.lab.book.links import (
     BookLink,
@@ -184,6 +184,9 @@ FIGURE = "<figure markdown{}>\n![A ring](a.svg)\n<figcaption markdown>Five.</fig
         ("| a | b |\n| - | - |\n| c | d |", ["a b", "───", "c d"]),
         ('```text title="a.txt"\nb\n```', ["a.txt", " b"]),
         (f"```\n  {'word ' * 9}\n```", [f"   {'word ' * 7}".rstrip(), "     → word word"]),
+        (f"```\na {'b' * 18} {'c' * 17} d\n```", [f" a {'b' * 18} {'c' * 17}", "   → d"]),
+        (f"```\na {'b' * 40}\n```", [f" a {'b' * 36}", "   → bbbb"]),
+        (f"```\n{'a' * 38}\n```", [f" {'a' * 38}"]),
         (FOLD, ["[+] The why", "", "After."]),
         (FIGURE.format(""), ["│ On the site, a figure shows this: A", "│ ring", "│", "│ Five."]),
         (
@@ -200,6 +203,25 @@ FIGURE = "<figure markdown{}>\n![A ring](a.svg)\n<figcaption markdown>Five.</fig
 )
 def test_markdown_becomes_rows(text: str, rows: list[str]) -> None:
     assert rows_of(text) == rows
+
+
+@pytest.mark.parametrize(
+    ("block", "rows"),
+    [
+        (Button("go", Unfold(0), "a" * 12), [f" ▶ go   {'a' * 12}"]),
+        (Button("go", Unfold(0), "a" * 13), [" ▶ go", f"   {'a' * 13}"]),
+        (Button(f"{'a' * 15} b", Unfold(0)), [f" ▶ {'a' * 15}", "   b"]),
+        (Button("a" * 16, Unfold(0)), [f" ▶ {'a' * 16}"]),
+        (Group([said("a"), said("b" * 19)], "1 ", "  "), ["1 a", "", f"  {'b' * 18}", "  b"]),
+    ],
+)
+def test_what_is_too_long_for_20_columns_goes_on_below(block: Block, rows: list[str]) -> None:
+    assert [row.plain.rstrip() for row in lay_out([block], 20, Theme()).rows[1:-1]] == rows
+
+
+@pytest.mark.parametrize(("width", "head"), [(70, "a b"), (71, "a  b")])
+def test_a_table_has_wider_gaps_in_a_wide_page(width: int, head: str) -> None:
+    assert rows_of("| a | b |\n| - | - |\n| c | d |", width)[0] == head
 
 
 def test_a_search_opens_only_the_folds_that_have_the_words() -> None:
