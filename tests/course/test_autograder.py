@@ -25,6 +25,7 @@ from kvlab.course.grade import autograder, batch, one_submission
 from kvlab.course.grade.one_submission import Settings
 from kvlab.course.verdict import PieceVerdict
 from kvlab.web.publish import pack
+from tests.helpers.classes import checked
 from tests.helpers.gradescope import Results
 
 STORE, CAP = pieces.chapter(1), pieces.chapter(2)
@@ -128,14 +129,22 @@ def test_github_shows_the_points_of_each_push(tmp_path: Path) -> None:
     install, check = re.findall(r"^ +run: (.+)$", workflow, re.MULTILINE)
     run(install, repository, PATH=path)
     right = STORE.file("solution.py").read_text(encoding="utf-8")
-    (repository / STORE.piece).write_text(right, encoding="utf-8")
-    said = run(check, repository, PATH=path, GITHUB_STEP_SUMMARY=str(summary))
-    assert "::notice title=kvlab::16 of 16 points" in said
     (repository / STORE.piece).write_text(right.replace("<= now_ms", "< now_ms"), encoding="utf-8")
-    run(f"! {check}", repository, PATH=path, GITHUB_STEP_SUMMARY=str(summary))
+    said = run(f"! {check}", repository, PATH=path, GITHUB_STEP_SUMMARY=str(summary))
     text = summary.read_text(encoding="utf-8")
-    assert re.match(r"## \d+ of 16 points\n\n<pre>\n", text)
+    assert "::notice title=kvlab::15 of 16 points" in said
+    assert text.startswith("## 15 of 16 points\n\n<pre>\n")
     assert "  no  An item is there until its expires_ms, and at that millisecond it&#x27;s gone." in text
+
+
+def test_push_with_all_points_is_green(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(batch, "check_piece", checked)
+    monkeypatch.chdir(tmp_path)
+    Path(STORE.piece).write_text("a = 1 #16")
+    Path("settings.json").write_bytes(msgspec.json.encode(Settings("github", (1,))))
+    with pytest.raises(SystemExit, match=r"^0$"):
+        one_submission.main("settings.json", ".", "summary")
+    assert "all 16 checks pass" in Path("summary").read_text(encoding="utf-8")
 
 
 @pytest.mark.parametrize(

@@ -341,10 +341,9 @@ def test_whole_clone_of_kvlab_has_only_starters(tmp_path):
     with zipfile.ZipFile(tmp_path / "all.zip", "w") as into:
         for path in kept:
             into.write(path, f"ann/{path.relative_to(root)}")
-    (mine,) = gather([tmp_path / "all.zip"], list(pieces.chapters())).submissions
+    (mine,) = gather([tmp_path / "all.zip"], [*pieces.chapters(), "gift-card"]).submissions
     starters = [f"chapters/{one.folder.name}/{one.piece}" for one in pieces.chapters().values()]
     assert [name for found in mine.versions.values() for name in found.values()] == starters
-    assert not gather([tmp_path / "all.zip"], ["gift-card"]).submissions[0].versions
     assert mine.unrecognized == mine.doubts == {}
 
 
