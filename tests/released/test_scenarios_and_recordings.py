@@ -49,13 +49,19 @@ def unpacked(kind: str, version: str, name: str, folder: Path) -> str:
     return str(path)
 
 
+def lines_of(text: bytes) -> tuple[bytes, ...]:
+    return tuple(line for line in text.splitlines() if line and not line.startswith(b"#"))
+
+
 def different_scenarios() -> list[tuple[str, str]]:
-    """Leave out a scenario if an earlier one has the same lines between its comments."""
-    found = {}
+    """Leave out a scenario if an earlier one has the same lines between its comments. Or if one of today's
+    pitfalls or demos has them: other tests run those. Once that file changes, the old one runs here."""
+    root, found = Path(__file__).parents[2], {}
+    today = [*root.glob("tests/pitfalls/*.scenario"), *root.glob("chapters/*/demo.scenario")]
+    tested = {lines_of(path.read_bytes()) for path in today}
     for (version, name), text in archives("scenarios").items():
-        if name.endswith(".scenario"):
-            commands = tuple(line for line in text.splitlines() if line and not line.startswith(b"#"))
-            found.setdefault(commands, (version, name))
+        if name.endswith(".scenario") and (lines_of(text) not in tested or (version, name) in EXIT_CODES):
+            found.setdefault(lines_of(text), (version, name))
     assert found
     return list(found.values())
 
