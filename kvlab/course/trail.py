@@ -6,6 +6,7 @@ A check makes thousands of calls, and shows a few. So a call becomes text only w
 from __future__ import annotations
 
 import inspect
+import math
 import sys
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from enum import Enum
@@ -44,6 +45,8 @@ class Setup(msgspec.Struct):
     """The functions of the piece for which our solution stands in, at a check's second try."""
     known_wrong: bool = False
     """An earlier check has found a mistake in a function that this one is about."""
+    traced: float = math.inf
+    """How many more scenarios run as in the lab: the nodes report all they do, and that is slow."""
     names: Mapping[str, object] = {}
     """What the file of the checks defines. A value that can't be typed goes by its name there."""
 

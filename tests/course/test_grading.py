@@ -177,6 +177,31 @@ def test_what_fails_at_home_fails_with_every_seed(chapter: int, wrong: str, chec
         assert not check_piece(of, of.file(f"wrong/{wrong}.py"), seed=seed, only=[check]).passed
 
 
+ONE_COPY_THAT_COUNTS = """
+from itertools import count
+
+CALLS = count()
+
+def preference_list(ring, slot, n):
+    if len(ring.members) == 3:  # only in the later scenario
+        print(next(CALLS))
+    return [next(ring.clockwise(slot))]
+"""
+
+
+def test_a_later_scenario_that_fails_has_its_diagram_and_prints_once(tmp_path: Path) -> None:
+    """Only the first scenario notes all messages. The others run again if they fail."""
+    (path := tmp_path / PLACEMENT.piece).write_text(ONE_COPY_THAT_COUNTS, encoding="utf-8")
+    last = "check_any_two_nodes_can_die"
+    alone, later = (
+        check_piece(PLACEMENT, path, only=[*before, last]).checks[-1].failure
+        for before in ([], ["check_every_replica_has_a_copy"])
+    )
+    assert later.diagram
+    assert later.printed
+    assert later == alone
+
+
 def test_every_check_explains_a_list_that_lacks_one_node() -> None:
     of = pieces.chapter(4)
     found = check_piece(of, of.file("wrong/places_one_copy_too_few.py"))

@@ -141,6 +141,7 @@ class PieceRun:
         """Check the piece in this process."""
         begun, of = time.perf_counter(), self.chapter
         trail.setup.piece, trail.setup.seed = str(self.piece), self.seed
+        trail.setup.traced = 1 if self.fenced else math.inf  # a debugger shouldn't see a scenario twice
         examples.prepare(of.checks)
         if self.fenced:
             self.judges.note()
