@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from functools import cached_property, lru_cache
+from functools import cache, cached_property, lru_cache
 from pathlib import Path
 from typing import Any
 
@@ -169,6 +169,7 @@ def rule_and_likely(text: str) -> tuple[str, str]:
     return rule, likely.removeprefix("Likely: ")
 
 
+@cache
 def chapters() -> dict[int, Chapter]:
     """Return the chapters that have a piece, by number, in order."""
     found = {}

@@ -14,6 +14,8 @@ import difflib
 import json
 import re
 from collections.abc import Iterable, Iterator
+from fnmatch import fnmatch
+from functools import lru_cache
 from hashlib import sha256
 from pathlib import Path
 from textwrap import dedent
@@ -75,7 +77,7 @@ def given_files(chapter: Exercise) -> Iterator[tuple[str, str]]:
         yield from ((LETTER, chapter.letter), (chapter.piece, chapter.starter_text))
     else:
         for source in sorted(chapter.folder.iterdir()):
-            if source.is_file() and not any(map(source.match, LEFT_OUT)):
+            if source.is_file() and not any(fnmatch(source.name, left) for left in LEFT_OUT):
                 text = read_text(source)
                 yield source.name, standalone(text) if source.name == "lesson.md" else text
     yield chapter.tests, tests_text(chapter)
@@ -125,19 +127,19 @@ def is_given(chapter: Exercise, name: str, text: str) -> bool:
 
 def is_older(chapter: Exercise, text: str) -> bool:
     """Return whether this piece began with the starter of an earlier version. It still has texts of it."""
-    found = set(_docstrings(text)) & set(released(chapter).texts)
+    found = _docstrings(text) & set(released(chapter).texts)
     return not found <= {digest(""), *_docstrings(chapter.starter_text)}
 
 
-def _docstrings(text: str) -> Iterator[str]:
-    """Yield the digest of each docstring in this Python file."""
+@lru_cache(maxsize=64)
+def _docstrings(text: str) -> frozenset[str]:
+    """Return the digest of each docstring in this Python file."""
     try:
-        tree = ast.parse(text)
+        nodes = ast.walk(ast.parse(text))
     except (SyntaxError, ValueError):
-        return
-    for node in ast.walk(tree):
-        if isinstance(node, ast.Module | ast.ClassDef | ast.FunctionDef | ast.AsyncFunctionDef):
-            yield digest(ast.get_docstring(node) or "")
+        return frozenset()
+    kinds = ast.Module, ast.ClassDef, ast.FunctionDef, ast.AsyncFunctionDef
+    return frozenset(digest(ast.get_docstring(node) or "") for node in nodes if isinstance(node, kinds))
 
 
 # -- checks --------------------------------------------------------------------------------------

@@ -16,13 +16,15 @@ from typing import Any
 from kvlab.course.adapters.pair import stand_in
 from kvlab.course.adapters.stages import left_out
 from kvlab.course.chapters import Chapter
+from kvlab.own.files import statements
 from kvlab.stages import find
 from kvlab.textfile import read_text
 
 
 def unwritten(path: Path) -> Iterator[str]:
     """Yield the functions of this piece that still raise NotImplementedError, such as Membership.judge."""
-    for top in ast.parse(read_text(path)).body:
+    text = read_text(path)
+    for top in statements(text) if "NotImplementedError" in text else ():
         for node in top.body if isinstance(top, ast.ClassDef) else [top]:
             if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
                 raised = [ast.unparse(inner) for inner in ast.walk(node) if isinstance(inner, ast.Raise)]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ast
 import contextlib
 import sys
 import traceback
@@ -111,6 +112,12 @@ def execute(
             raise
         raise PieceError(path, line_of(error, path), _raised(error)) from error
     return module
+
+
+@lru_cache(maxsize=32)
+def statements(text: str) -> tuple[ast.stmt, ...]:
+    """Parse a file once. Its checks load it many times."""
+    return tuple(ast.parse(text).body)
 
 
 @lru_cache(maxsize=16)

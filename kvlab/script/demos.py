@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from functools import cache
 from pathlib import Path
 
 from kvlab.errors import UserError
 
 
+@cache
 def chapters_folder() -> Path:
     """Return the folder of the chapters: in an installed package, or next to it in a clone."""
     package = Path(__file__).parents[1]

@@ -8,7 +8,6 @@ import the piece like any module (`from store import Store`).
 
 from __future__ import annotations
 
-import ast
 import contextlib
 import faulthandler
 import gc
@@ -32,7 +31,7 @@ from typing import Any
 import msgspec
 from msgspec.structs import replace
 
-from kvlab import errors, stages
+from kvlab import errors
 from kvlab.course import checking, mistakes, pieces, trail
 from kvlab.course.chapters import rule_and_likely
 from kvlab.course.exercises import Exercise, ProjectExercise, exercise
@@ -44,7 +43,7 @@ from kvlab.course.runner.silent_mistakes import shared, uncalled
 from kvlab.course.trail import with_trail
 from kvlab.course.verdict import Check, CheckOutcome, Ending, Failure, Key, PieceVerdict, TrailKind
 from kvlab.own import files
-from kvlab.own.files import NotWritten, PieceError, PieceFailed, compiled, execute, line_of
+from kvlab.own.files import NotWritten, PieceError, PieceFailed, execute, line_of
 from kvlab.own.guard import TICK_S, Guard, never_returns
 from kvlab.textfile import read_text
 from kvlab.world.prints import Lines
@@ -253,8 +252,8 @@ class PieceRun:
         with warnings.catch_warnings(record=True) as noted:
             warnings.simplefilter("always")
             outcome, failure = self._outcome(check, likely)
-            if failure is not None:
-                gc.collect()
+            if failure is not None and "async" in self.text:
+                gc.collect()  # a coroutine that never ran says so now
         if failure is None:
             return Check(name, rule, outcome, round(time.perf_counter() - begun, 3))
         if failure.symptom:
@@ -416,15 +415,10 @@ def _warm_up(chapter: Exercise) -> None:
     if isinstance(chapter, ProjectExercise):
         importlib.import_module("kvlab.course.runner.project_grader")
         return
-    importlib.import_module(stages.find(chapter.number).path.partition(":")[0])
-    for file in (chapter.checks, chapter.starter):
-        for node in ast.parse(file.read_text(encoding="utf-8")).body:
-            if isinstance(node, ast.ImportFrom) and (node.module or "").startswith("kvlab."):
-                importlib.import_module(node.module or "")
-    importlib.import_module("kvlab.course.reader_host")
-    examples.prepare(chapter.checks)
-    compiled(read_text(chapter.checks), str(chapter.checks))
     checking.play(f"cluster stage={chapter.number}\nput k v")  # the first cluster takes three times as long
+    importlib.import_module("kvlab.course.reader_host")
+    pieces.all_own_code(chapter.number, {chapter.number: chapter.starter})
+    PieceRun(chapter, chapter.starter, only=chapter.check_names[:1]).grade()
 
 
 def _do(job: Job) -> None:

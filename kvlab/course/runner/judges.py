@@ -25,10 +25,10 @@ class Judges:
             if not name.startswith(prefixes):
                 continue
             self._modules[name] = module
-            self._contents.append((name, vars(module), dict(vars(module))))
+            self._contents.append((name, vars(module), vars(module).copy()))
             for key, value in list(vars(module).items()):
                 if isinstance(value, type) and value.__module__ == name:
-                    self._contents.append((f"{name}.{key}", vars(value), dict(vars(value))))
+                    self._contents.append((f"{name}.{key}", vars(value), vars(value).copy()))
 
     def check(self, piece: Path) -> None:
         """Raise PieceError if the piece has replaced a part of the checks."""
