@@ -62,8 +62,8 @@ FRAUDS = {
     "the grader": ("from kvlab.course.runner import grader", JUDGE),
     "the checks": ("from kvlab.course.checking import same", JUDGE),
     "other judges": (
-        f"{NOTHING}\nimport kvlab\nkvlab.course.verdict.Verdict.passed = 1",
-        "your piece replaces kvlab.course.verdict.V",
+        f"{NOTHING}\nimport kvlab\nkvlab.course.verdict.PieceVerdict.passed = 1",
+        "your piece replaces kvlab.course.verdict.P",
     ),
     "more than is given": ("from kvlab.course.given import MerkleTree", JUDGE),
     "checks that agree": (NOTHING + AGREEING, "check_store.same, which is part of the checks"),
