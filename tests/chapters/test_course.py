@@ -70,9 +70,10 @@ def test_each_wrong_answer_is_caught_and_shown(number: int) -> None:
     assert symptoms.as_toml(chapter, found) == chapter.file(symptoms.FILE).read_text(encoding="utf-8"), (
         f"run `python -m kvlab.course.runner.symptoms {number}`"
     )
-    unseen = [
-        (path.name, check.name, why) for path, check in caught if (why := not_shown(chapter, path, check))
-    ]
+    with isolated():
+        unseen = [
+            (path.name, one.name, why) for path, one in caught if (why := not_shown(chapter, path, one))
+        ]
     assert not unseen, "pasted, `the shortest way to see it` doesn't show these:\n" + "\n".join(
         map(str, unseen)
     )

@@ -14,15 +14,16 @@ from random import Random
 import pytest
 from msgspec.structs import replace
 
-from kvlab.course import pieces
+from kvlab.course import measuring, pieces
 from kvlab.course.breaking import Became, objections, try_to_break
-from kvlab.course.measuring import as_csv, as_lines, explained, measured
+from kvlab.course.measuring import Table, as_csv, as_lines, explained, measured
 from kvlab.course.predict import COUNT, Answered, ask_all, with_answers
 from kvlab.course.runner.grader_process import run
 from kvlab.own.files import execute
 from kvlab.script.commands import Predict
 from kvlab.script.parse import ScriptError
 from kvlab.script.rehearsal import read_scenario, rehearsed
+from kvlab.web.exercises import Exercises
 
 CHAPTERS = pieces.chapters()
 OTHER_STYLES = Path(__file__).with_name("other_styles")
@@ -155,9 +156,34 @@ def test_a_message_in_flight_at_the_end_does_not_break_convergence() -> None:
     assert tried.became is Became.HELD, tried.sentence
 
 
+@cache
+def experiment(number: int) -> Table:
+    return measured(CHAPTERS[number], quick=True, tell=lambda text: None)
+
+
+@pytest.fixture
+def site(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Exercises:
+    """The exercises of the site. They take the results of experiments that have run already."""
+    monkeypatch.setattr(measuring, "measured", lambda chapter, **_: experiment(chapter.number))
+    return Exercises(tmp_path)
+
+
+@pytest.mark.parametrize("number", CHAPTERS)
+def test_slider_of_each_guess_has_the_answer(number: int, site: Exercises) -> None:
+    curve = site.measure(number)["curve"]
+    assert 0 < curve["measured"][curve["at"]] <= CHAPTERS[number].estimate.top
+
+
+def test_experiment_fits_on_a_phone(site: Exercises) -> None:
+    lines = [line for line, _ in site.measure(8, columns=38)["lines"]]
+    plot = next(i for i, line in enumerate(lines) if "#" in line)
+    assert plot > 4, "the table comes first"
+    assert all(len(line) <= 38 for line in lines[:plot])
+
+
 @pytest.mark.parametrize("number", CHAPTERS)
 def test_each_experiment_has_a_table_a_plot_and_a_csv_file(number: int) -> None:
-    table = measured(CHAPTERS[number], quick=True, tell=lambda text: None)
+    table = experiment(number)
     assert len(table.rows) >= 3
     assert all(len(row) == len(table.columns) for row in table.rows)
     values, theory = table.values(table.measured), table.values(table.theory)

@@ -61,16 +61,26 @@ def lab(number: int, mine: Workspace, *lines: str, options: Sequence[str] = ()) 
         return CliRunner().invoke(main, command, input="\n".join([*lines, ""]), catch_exceptions=False).output
 
 
-@pytest.mark.parametrize("world", ["sim", "process"])
-def test_unwritten_function_is_not_called_a_mistake_in_the_script(world: str, mine: Workspace) -> None:
-    script = mine.folder / "x.scenario"
-    script.write_text("cluster stage=4 nodes=3\nexpect k at k#1 = missing\n")
+def run(mine: Workspace, world: str, script: str) -> tuple[int, str, str]:
+    """Return the exit code and the two outputs of `kvlab run --mine`. Real nodes start as for a reader."""
+    (mine.folder / "x.scenario").write_text(script)
+    command = ["run", "x.scenario", "--mine", "--world", world]
+    if world == "sim":
+        with contextlib.chdir(mine.folder):
+            result = CliRunner().invoke(main, command, catch_exceptions=False)
+        return result.exit_code, result.stdout, result.stderr
     done = subprocess.run(
-        [sys.executable, "-m", "kvlab", "run", str(script), "--mine", "--world", world],
+        [sys.executable, "-m", "kvlab", *command],
         cwd=mine.folder, capture_output=True, text=True, timeout=LIMIT_S, check=False,
     )  # fmt: skip
-    assert done.returncode == 2
-    (said,) = done.stderr.splitlines()
+    return done.returncode, done.stdout, done.stderr
+
+
+@pytest.mark.parametrize("world", ["sim", "process"])
+def test_unwritten_function_is_not_called_a_mistake_in_the_script(world: str, mine: Workspace) -> None:
+    code, _, errors = run(mine, world, "cluster stage=4 nodes=3\nexpect k at k#1 = missing\n")
+    assert code == 2
+    (said,) = errors.splitlines()
     assert re.fullmatch(r"kvlab run: placement.py, line \d+: preference_list is not written yet", said)
 
 
@@ -81,15 +91,10 @@ def test_print_in_a_piece_is_shown_with_the_name_of_its_node(world: str, mine: W
     prints = "    import sys; print('slot', type(slot)); print('oops', file=sys.stderr)\n"
     assert first in solution
     mine.piece(CHAPTERS[4]).write_text(solution.replace(first, prints + first))
-    script = mine.folder / "x.scenario"
-    script.write_text("cluster stage=4 nodes=3\nput k v via n2\n")
-    done = subprocess.run(
-        [sys.executable, "-m", "kvlab", "run", str(script), "--mine", "--world", world],
-        cwd=mine.folder, capture_output=True, text=True, timeout=LIMIT_S, check=False,
-    )  # fmt: skip
-    assert done.returncode == 0, done.stderr
-    assert "n2 prints: slot <class 'int'>\n" in done.stdout
-    assert "n2 prints: oops\n" in done.stdout
+    code, said, errors = run(mine, world, "cluster stage=4 nodes=3\nput k v via n2\n")
+    assert code == 0, errors
+    assert "n2 prints: slot <class 'int'>\n" in said
+    assert "n2 prints: oops\n" in said
     assert "n2 prints: slot <class 'int'>" in lab(4, mine, "put k v via n2", options=["--world", world])
 
 
@@ -115,7 +120,6 @@ def test_installed_package_has_the_whole_course(tmp_path: Path) -> None:
     assert "0 of 16 checks pass" in kvlab("check", folder=mine.folder)
     given_up = kvlab("solution", "1", "--give-up", folder=mine.folder)
     mine.piece(CHAPTERS[1]).write_text(given_up, encoding="utf-8")
-    assert "all 16 checks pass" in kvlab("check", "1", folder=mine.folder)
     reports = mine.folder / "store.xml", mine.folder / "results.json"
     several = kvlab(
         "check", "1", "--junit", str(reports[0]), "--gradescope", str(reports[1]), folder=mine.folder

@@ -40,16 +40,14 @@ def isolated():
 
 
 def not_shown(chapter, piece: Path, check) -> str:
-    """Return why the lines below this failure don't show the mistake, or "" if they do."""
+    """Return why the lines below this failure don't show the mistake, or "". Call it inside `isolated`."""
     failure = check.failure
     if not failure.trail or check.outcome is CheckOutcome.ENDLESS:
         return ""  # there are no lines, or running them never ends
-    with isolated():
-        if failure.kind is TrailKind.SCENARIO:
-            return _scenario(piece, check)
-        if failure.kind is TrailKind.CALLS:
-            return _calls(chapter, piece, check)
-    return ""
+    trail.setup.piece = None
+    if failure.kind is TrailKind.SCENARIO:
+        return _scenario(piece, check)
+    return _calls(chapter, piece, check) if failure.kind is TrailKind.CALLS else ""
 
 
 def _calls(chapter, piece: Path, check) -> str:

@@ -104,19 +104,6 @@ def test_measure_reports_how_far_it_is_and_shows_the_tables(exercises: Exercises
     assert set(plot) <= set(said.splitlines())
 
 
-@pytest.mark.parametrize("number", pieces.chapters())
-def test_slider_of_each_guess_has_the_answer(number: int, exercises: Exercises) -> None:
-    curve = exercises.measure(number)["curve"]
-    assert 0 < curve["measured"][curve["at"]] <= pieces.chapter(number).estimate.top
-
-
-def test_experiment_fits_on_a_phone(exercises: Exercises) -> None:
-    lines = [line for line, _ in exercises.measure(8, columns=38)["lines"]]
-    plot = next(i for i, line in enumerate(lines) if "#" in line)
-    assert plot > 4, "the table comes first"
-    assert all(len(line) <= 38 for line in lines[:plot])
-
-
 def test_zip_of_a_workspace_has_your_work_and_no_starters(exercises: Exercises, tmp_path: Path) -> None:
     mine = workspace.begin(tmp_path / "kv")
     mine.piece(pieces.chapter(3)).write_text("mine = 1\n")
