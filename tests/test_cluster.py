@@ -13,9 +13,13 @@ import psutil
 import pytest
 
 import kvlab
+from kvlab.course import workspace
+from kvlab.course.chapters import chapter
+from kvlab.errors import OwnCodeFailed
 from kvlab.script import commands
 from kvlab.script.session import ScriptSession
 from kvlab.world.sim import SimWorld
+from tests.projects.alone import ALONE
 
 ROOT = Path(__file__).parents[1]
 EXAMPLES = re.findall(
@@ -273,3 +277,24 @@ def test_mine_runs_the_readers_piece(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     with pytest.raises(kvlab.UserError, match="kvlab init"):
         kvlab.Cluster(stage=4, mine=True)
+
+
+def test_mine_fills_in_what_a_begun_piece_of_a_workspace_lacks(tmp_path, monkeypatch):
+    mine = workspace.begin(tmp_path / "kv")
+    piece = mine.piece(chapter(1))
+    piece.write_text(f"{piece.read_text()}\n\ndef footprint(key, value):\n    return 1\n")
+    monkeypatch.chdir(mine.folder)
+    with kvlab.Cluster(stage=1, mine=True) as cluster:
+        assert cluster.put("cart", "milk").ok
+        assert cluster.get("cart").value == "milk"
+
+
+def test_a_design_has_no_pieces_and_its_first_crash_is_raised_once(tmp_path):
+    crash = "    async def run(self):\n        await self.sleep(1000 + int(self.me[1]))\n        1 / 0\n"
+    (file := tmp_path / "mine.py").write_text(f"{ALONE}\n{crash}")
+    with pytest.raises(kvlab.UserError, match="Leave out `mine`"):
+        kvlab.Cluster(file, mine=True)
+    with kvlab.Cluster(file, nodes=2) as cluster:
+        with pytest.raises(OwnCodeFailed, match=r"n1 has a bug: .*ZeroDivisionError"):
+            cluster.wait("2s")
+        cluster.wait("2s")
