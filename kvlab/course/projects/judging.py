@@ -52,10 +52,8 @@ TRAIL_MAX = 14
 
 def verdict(project: Project, piece: Path, seed: int = 1, *, shrinks: bool = True) -> PieceVerdict:
     """Run all checks. Raises UserError if there is no such file."""
-    began, empty = (
-        time.perf_counter(),
-        PieceVerdict(0, project.title, str(piece), seed, (), idea=project.idea),
-    )
+    began = time.perf_counter()
+    empty = PieceVerdict(0, project.title, str(piece), seed, (), idea=project.idea)
     try:
         checks = tuple(run_checks(project, piece, seed, shrinks=shrinks))
     except PieceError as error:
