@@ -18,10 +18,11 @@ from kvlab.lab.drivers.moments import Moment
 from kvlab.lab.screen.compose import compose
 from kvlab.lab.tabs.load import columns, scale, spark
 from kvlab.lab.tabs.view import View
-from kvlab.lab.tabs.wire import arrived
+from kvlab.lab.tabs.wire import arrived, in_flight
 from kvlab.messages import NodeId, OpId
-from kvlab.trace.events import AnyEvent, Delivered, OpEnded, Used
+from kvlab.trace.events import AnyEvent, Delivered, NodeReady, OpEnded, Used
 from kvlab.world.process.supervisor import ProcessWorld
+from kvlab.world.sim.network import InFlight
 from tests.lab.pilot import did, lab, shows, sim, text, type_line, until, view_in
 from tests.lab.stories import KEY, births, config, death, loaded, messages_in_flight, model_of, put, view
 
@@ -260,3 +261,19 @@ def test_an_ascii_plot_has_only_the_signs_of_its_legend() -> None:
     canvas = Canvas((2, 2), Theme(ascii=True))
     columns(canvas, [(1, 16), (11, 11)], 16, ("red", "blue"))
     assert canvas.text() == [":#", "##"]
+
+
+@pytest.mark.parametrize("moment", [Moment(in_past=True), Moment(kind="replay")])
+def test_the_past_never_says_that_there_was_no_load(moment: Moment) -> None:
+    assert "LOAD  all operations up to this" in drawn(view(births(), loaded(), tab="load", moment=moment))
+
+
+def test_a_recording_of_the_simulator_does_not_wait_for_cpu_numbers() -> None:
+    ready: list[AnyEvent] = [NodeReady(0.0, NodeId("n1"), 0)]
+    assert "simulated nodes share one process" in drawn(view(ready, tab="load", moment=Moment(kind="replay")))
+
+
+def test_a_message_whose_event_is_forgotten_has_no_age() -> None:
+    known = [InFlight("n1.0.9", NodeId("n1"), NodeId("n2"), "Keep", OpId(""), KEY, 300.0)]
+    seen = view(births(), tab="messages", wire=in_flight(model_of(births()), 0.0, known))
+    assert re.search(r"\n +n1  → n2  Keep", drawn(seen))
