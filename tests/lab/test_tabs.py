@@ -3,11 +3,13 @@
 import pytest
 from msgspec.structs import replace
 
+from kvlab import stages
 from kvlab.config import OwnCode
 from kvlab.facts.copies import all_keys
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.screen.compose import compose
 from kvlab.lab.tabs.snapshot import view_of
+from kvlab.lab.tabs.source import source_of
 from tests.lab.reader import Reader
 from tests.lab.stories import births, model_of
 
@@ -19,8 +21,8 @@ def after(stage, *lines, **settings):
         return reader.model.copy()
 
 
-def text(model, tab, size=(80, 24)):
-    view = replace(view_of(model), tab=tab, keys=all_keys(model))
+def text(model, tab, size=(80, 24), **more):
+    view = replace(view_of(model), tab=tab, keys=all_keys(model), **more)
     return " ".join(" ".join(compose(view, size, Theme()).text()).split())
 
 
@@ -53,3 +55,11 @@ def test_the_header_names_a_file_with_a_space_in_one_piece(files, header):
     model = model_of(births())
     model.config = replace(model.config, own_code=OwnCode(files=files, host=""))
     assert header in text(model, "data", (120, 40))
+
+
+@pytest.mark.parametrize("tab", ["operation", "code"])
+def test_a_tab_offers_w_only_where_you_can_write(tab):
+    model = model_of(births())
+    source = source_of(stages.find(4))
+    assert "ress w to write" in text(model, tab, source=source)
+    assert "ress w to write" not in text(model, tab, source=source, why_not_do="this is a recording")

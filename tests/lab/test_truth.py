@@ -286,7 +286,7 @@ def test_the_oracle_objects_to_a_lie(lie):
         (10, CUT_OFF, "n2 is behind: at entry 2 of the log, while n3 has committed entry 3."),
         (10, CUT_OFF, "All 3 copies are equal."),
         (1, ["put cart:42 milk", "kill n1"], "n1 is down, and its memory is gone"),
-        (1, ["put cart:42 milk", "kill n1"], "No node stores this key. Press w to write it."),
+        (1, ["put cart:42 milk", "kill n1"], "No node stores this key."),
         (1, ["put cart:42 milk", "kill n1"], "n1 is down. Its disk has bread"),
         (1, ["put cart:42 milk", "wait 500ms"], "last second: 2 ok 0 failed 0 unknown"),
         (4, ["put cart:42 milk", "wait 500ms"], "p50 0.5 ms"),

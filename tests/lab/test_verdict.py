@@ -103,7 +103,7 @@ def test_without_versions_we_cannot_tell_which_copy_is_newer() -> None:
         "The copies differ, and nothing on them says which is newer"
     )
     assert verdict(view(births(), put())) == ["All 3 copies are equal."]
-    assert verdict(view(births())) == ["No node stores this key. Press w to write it."]
+    assert verdict(view(births())) == ["No node stores this key."]
 
 
 def test_dead_replicas_and_stand_ins_are_not_compared() -> None:

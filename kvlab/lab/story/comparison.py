@@ -60,7 +60,7 @@ def _in_stores(compared: list[StoredCopy]) -> Remark:
 def _none_behind(compared: list[StoredCopy], copies: KeyCopies) -> Remark:
     if all(one.nothing for one in compared):
         if all(one.known and one.nothing for one in copies.stored):
-            return Remark("No node stores this key. Press w to write it.")
+            return Remark("No node stores this key.")
         return Remark("No replica that runs has reported a copy.", True)
     if any(one.standing != "current" for one in compared):
         advice = " Stage 5 adds timestamps." if copies.replicas else ""

@@ -37,7 +37,9 @@ def draw(canvas: Canvas, view: View) -> None:
     if op is None or event is None:  # draw the file from its first line
         canvas.put(1, 0, "CODE  ", DIM)
         canvas.put(7, 0, source.path, TEXT, bold=True)
-        canvas.put(1, 1, "press w to write, and see which lines run", DIM)
+        canvas.put(
+            1, 1, "no operation yet" if view.why_not_do else "press w to write, and see which lines run", DIM
+        )
         _to_the_end(canvas, 3, source, 1)
         return
     found = place(source, op.events, event)

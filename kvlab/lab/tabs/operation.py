@@ -38,7 +38,9 @@ def _operation(canvas: Canvas, view: View) -> None:
     width, height = canvas.size
     op = view.op
     if op is None:
-        canvas.write(1, 0, ("OPERATION", "none yet: press w to write"), DIM)
+        canvas.write(
+            1, 0, ("OPERATION", "none yet" if view.why_not_do else "none yet: press w to write"), DIM
+        )
         return
     _title(canvas, view, op)
     fall = min(rows_needed(view), max(0, height - 3 - EVENTS_MIN))
