@@ -338,7 +338,7 @@ def test_whole_clone_of_kvlab_has_only_starters(tmp_path):
         path for top in ("kvlab", "chapters", "tests", "bench", "docs") for path in (root / top).rglob("*.*")
     ]
     kept = [path for path in every if path.suffix in (".py", ".zip", ".txz")]
-    with zipfile.ZipFile(tmp_path / "all.zip", "w") as into:
+    with zipfile.ZipFile(tmp_path / "all.zip", "w", strict_timestamps=False) as into:
         for path in kept:
             into.write(path, f"ann/{path.relative_to(root)}")
     (mine,) = gather([tmp_path / "all.zip"], [*pieces.chapters(), "gift-card"]).submissions
