@@ -43,6 +43,17 @@ def test_a_wait_ends_when_it_should(start, lines, expected):
     assert start(body, TOP, nodes=1).get("k").value == expected
 
 
+def test_gather_raises_the_first_error_without_waiting_for_the_others(start):
+    body = """
+    async def put(self, key, value):
+        await asyncio.gather(self.sleep(99_000), self.refuse())
+
+    async def refuse(self):
+        raise kvlab.Failed("full")
+    """
+    assert start(body, TOP, nodes=1).put("k", "v").outcome == "failed"
+
+
 def test_a_skewed_clock_moves_the_time_of_day_but_not_the_steady_clock(start):
     body = """
     async def get(self, key):
