@@ -178,7 +178,8 @@ def test_file_that_is_named_like_its_student_is_one_question_when_it_changes(gra
 
 def test_gradescope_may_lack_a_name_or_an_id():
     text = "submission_1:\n  :submitters:\n  - :sid: null\n    :email: a@uni.example\n  - :name: ''\n"
-    source = saved("c.zip", packed({"submission_metadata.yml": text, "submission_1/store.py": GOOD}))
+    lists = {"submission_metadata.yml": text, "old_submission_metadata.yml": text.replace("a@", "b@")}
+    source = saved("c.zip", packed(lists | {"submission_1/store.py": GOOD}))
     found = [(one.name, one.student.ids) for one in gather([source]).submissions]
     assert found == [("a@uni.example", ("a@uni.example",)), ("submission_1", ())]
 
@@ -276,6 +277,7 @@ def test_program_that_was_saved_as_a_text_is_no_class_list():
         ("Ann Lee;é\n".encode("cp1252"), ["Ann Lee", "é"]),
         ("Ева Рис;1\n".encode("cp1251"), ["Ева Рис", "1"]),
         ("Иван;1\n".encode("cp1251"), ["Иван", "1"]),
+        ("Muñöz;1\n".encode("cp1252"), ["Muñöz", "1"]),  # no single language has both letters
     ],
 )
 def test_short_table_is_read_right(data, expected):
@@ -417,6 +419,17 @@ def test_only_names_of_your_own_can_change_in_the_same_code(old, new, is_same):
     assert (
         structure_of(mine.encode(), STORE.starter_text) == structure_of(other.encode(), STORE.starter_text)
     ) == is_same
+
+
+@pytest.mark.parametrize(
+    ("starter", "is_same"),
+    [("", True), ("a.given", False), ("from a import known", False), ("def known(): ...", False),
+     ("class A:\n    def given(): ...", False), ("def given(): ...", True)],
+)  # fmt: skip
+def test_name_that_the_starter_gives_is_not_your_own(starter, is_same):
+    mine = b"def f(a):\n" + b"    known(a.given)\n" * 30
+    other = mine.replace(b"known", b"b").replace(b"given", b"c")
+    assert (structure_of(mine, starter) == structure_of(other, starter)) == is_same
 
 
 def test_first_line_of_a_function_is_code_unless_it_is_a_docstring():
