@@ -103,6 +103,13 @@ def test_with_all_nodes_dead_an_operation_fails_and_raises_nothing(via):
             cluster.get("cart", via="n9")
 
 
+def test_a_place_that_no_running_node_has_is_a_wrong_argument():
+    with kvlab.Cluster(stage=10, nodes=3) as cluster:
+        cluster.run("kill n1\nkill n2")
+        with pytest.raises(kvlab.UserError, match="no node leads"):
+            cluster.get("cart", via="leader")
+
+
 @pytest.mark.parametrize("world", ["sim", "process"])
 def test_it_works_inside_a_running_loop(world):
     async def cell():
