@@ -3,6 +3,7 @@
 import pytest
 
 import kvlab
+from kvlab.own.files import described
 
 PUT = "async def put(self, key, value):\n    "
 KEEP = "\n\nasync def keep(self, key):\n    pass"
@@ -107,6 +108,13 @@ def test_a_file_without_a_node_says_what_it_needs(tmp_path):
         kvlab.Cluster(path)
     with pytest.raises(kvlab.UserError, match="there is no file"):
         kvlab.Cluster(tmp_path / "other.py")
+    path.write_text("import kvlab\0")
+    with pytest.raises(kvlab.UserError, match="this isn't a text"):
+        kvlab.Cluster(path)
+
+
+def test_the_text_of_an_error_keeps_its_lines_but_cannot_change_the_terminal():
+    assert described(ValueError("a\nb\x1b[2J")) == "ValueError: a\nb\\x1b[2J"
 
 
 def test_a_value_on_the_disk_that_can_no_longer_be_saved_stops_the_node(start):
