@@ -3,7 +3,7 @@
 import pytest
 
 import kvlab
-from kvlab.own.files import described
+from kvlab.own.files import described, failed
 
 PUT = "async def put(self, key, value):\n    "
 KEEP = "\n\nasync def keep(self, key):\n    pass"
@@ -128,6 +128,15 @@ def test_an_endless_loop_ends_even_if_it_catches_every_exception(start):
     body = f"{PUT}while True:\n        try:\n            while True: pass\n        except Exception: pass"
     with pytest.raises(kvlab.UserError, match=r"line \d+: this never returns"):
         start(body).put("k", "v")
+
+
+def test_a_loop_may_catch_everything_if_it_raises_it_again(start):
+    assert start(f"{PUT}while key:\n        try: return\n        except: raise").put("k", "v").ok
+
+
+@pytest.mark.parametrize(("files", "name"), [(["a.py"], "a.py"), (["a.py", "b.py"], "one of your pieces")])
+def test_an_error_outside_your_code_blames_what_it_returned(files, name):
+    assert str(failed(KeyError(1), *files)).startswith(f"{name}: kvlab can't use what it returned: KeyError")
 
 
 def test_a_call_may_be_awaited_later(start):
