@@ -1,11 +1,13 @@
 """What is in `store` and `disk` survives a kill, and nothing else does."""
 
+from types import SimpleNamespace
+
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
 import kvlab
-from kvlab.own.packing import Packer
+from kvlab.own.packing import MODULE, Packer
 from kvlab.own.saving import NodeDisk
 
 TOP = "import dataclasses\n\n@dataclasses.dataclass\nclass Box:\n    n: int = 0\n"
@@ -169,3 +171,14 @@ def test_a_list_that_the_code_no_longer_has_is_not_packed_again(start):
     for key in "abcde":
         cluster.put(key, "v")
     assert cluster.get("k").value == "10"  # each when it was assigned, and before the ok
+
+
+def test_saved_bytes_can_name_only_a_class_that_your_file_defines():
+    packer = Packer()
+    packer.module = SimpleNamespace(
+        Box=type("Box", (), {"__module__": MODULE}), Imported=SimpleNamespace, n=1
+    )
+    assert packer.class_named("Box") is packer.module.Box
+    for name in ("Imported", "n", "Gone"):
+        with pytest.raises(TypeError, match=f"there is no class {name}"):
+            packer.class_named(name)
