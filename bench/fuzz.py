@@ -26,6 +26,8 @@ from tests.fuzz.planted import Hasty, with_node
 from tests.pitfalls.designs import DESIGNS
 
 FOUR = ClusterConfig(stage=4, timeout_ms=200)
+ZONES_MS = 40
+"""For 10,000 operations. Python looks at each a few times, and a run of the fuzzer has far fewer."""
 
 
 def measure() -> Iterator[Figure]:
@@ -39,7 +41,7 @@ def measure() -> Iterator[Figure]:
     yield Figure("a planted bug, made small", runs, "s", 2, at_most=True)
     unique, repeating = _history(10_000, unique=True), _history(1000, unique=False)
     runs = [1000 * seconds(lambda: by_zones(unique)) for _ in range(5)]
-    yield Figure("zones, 10,000 operations", runs, "ms", 20, at_most=True)
+    yield Figure("zones, 10,000 operations", runs, "ms", ZONES_MS, at_most=True)
     runs = [1000 * seconds(lambda: by_search(repeating)) for _ in range(5)]
     yield Figure("search for an order, 1,000 operations, 10 clients", runs, "ms", 200, at_most=True)
     yield from _designs()

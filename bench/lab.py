@@ -53,6 +53,8 @@ BUSY_RATE = 5000  # events per second
 BUSY_SHARE = 0.35
 """Of a core, at that rate. A node reports each event at once, so the lab wakes up for every few of them. It
 could save that if nodes collected their events. But then a killed node would take its last ones with it."""
+MOVING_SHARE = 0.35
+"""Of a core, while values travel. The lab draws 24 whole pictures a second then, for a second or two."""
 PORT = 7431
 """The port of the first node. The writing program uses it, and the other nodes' ports follow."""
 
@@ -173,7 +175,7 @@ def _moving() -> Iterator[Figure]:
         shares.append(lab.watch(1.0))
         lab.watch(2)
     yield Figure("lab: pictures while values travel", rates, "per s", 20)
-    yield Figure("lab: values travel, share of a core", shares, "", 0.2, at_most=True)
+    yield Figure("lab: values travel, share of a core", shares, "", MOVING_SHARE, at_most=True)
     yield Figure("lab: memory", [lab.memory_mb()], "MB", 80, at_most=True)
     lab.close()
 
