@@ -20,7 +20,7 @@ from kvlab.lab.drawing.letters import large_lines
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.tabs.view import Narration
 from kvlab.script.commands import Delete, Get, Put
-from kvlab.script.demos import about, demo, demos
+from kvlab.script.demos import about, chapters_folder, demo, demos
 from kvlab.script.rehearsal import read_scenario
 from kvlab.script.run import Report, config_of, play, run_scenario
 from kvlab.script.session import ScriptSession
@@ -252,6 +252,7 @@ def test_demos_are_found_inside_a_wheel(monkeypatch: pytest.MonkeyPatch, tmp_pat
     inside.mkdir(parents=True)
     (inside / "demo.scenario").write_text("# Stage 3\ncluster stage=3\n", encoding="utf-8")
     monkeypatch.setattr("kvlab.script.demos.__file__", str(tmp_path / "kvlab" / "script" / "demos.py"))
+    monkeypatch.setattr("kvlab.script.demos.chapters_folder", chapters_folder.__wrapped__)  # it's cached
     assert demos() == {3: inside / "demo.scenario"}
 
 
