@@ -14,7 +14,10 @@ import click
 from tests.released.shapes import shapes
 
 HERE = Path(__file__).parent
-LISTS = ("python_in_pages", "python_in_packages", "commands", "redis", "checks", "output", "addresses")
+LISTS = (
+    "python_in_pages", "python_in_packages", "python_in_recordings", "commands", "redis", "checks", "designs",
+    "projects", "output", "addresses",
+)  # fmt: skip
 """The functions of offers.py. Each has a file in offered/."""
 
 

@@ -23,6 +23,7 @@ from subprocess import DEVNULL, PIPE
 
 import click
 from click.testing import CliRunner
+from msgspec import inspect as types
 
 # -- Python --------------------------------------------------------------------------------------
 
@@ -86,6 +87,7 @@ def python_in_pages():
     """Yield what pages, starters, solutions, checks and experiments import or name."""
     paths = [Path("README.md"), *Path("docs").glob("*.md"), *Path("docs").glob("setup/*.md")]
     paths += [*Path("chapters").glob("*/*.md"), *Path("chapters").glob("*/*.py")]
+    paths += Path("docs").glob("designs/*.py")
     text = "\n".join(path.read_text(encoding="utf-8") for path in paths)
     used = set(re.findall(r"\.(\w+)", text))
     names = set(NAMED.findall(text))
@@ -116,6 +118,15 @@ def python_in_packages():
                 yield from _described(f"{module.__name__}:{name}", lambda kind, member: member in vars(kind))
     for name in ("__version__", *getattr(import_module("kvlab"), "__all__", ())):
         yield from _described(f"kvlab:{name}", lambda *_: True)
+
+
+def python_in_recordings():
+    """Yield the classes that the first line of a recording can name."""
+    stages = [import_module("kvlab.stages").find(number) for number in range(1, 11)]
+    yield from (name for stage in stages for name in (stage.path, stage.host, stage.registers) if name)
+    for name in ("kvlab.own.node_host:NodeHost", "kvlab.own.stage_host:StageHost"):
+        find(name)
+        yield name
 
 
 # -- what people type ----------------------------------------------------------------------------
@@ -159,11 +170,55 @@ def checks():
                 yield f"{int(path.parent.name[:2])} {node.name}"
 
 
+def designs():
+    """Yield the words that a design can declare, its defaults, the examples, and the features of a stage."""
+    node = import_module("kvlab").Node
+    for name, words in import_module("kvlab.own.inspecting").DECLARED.items():
+        yield from (f"{name} {word}" for word in words)
+        yield f"{name}, if left out: {' '.join(sorted(getattr(node, name)))}"
+    yield from (f"example {name}" for name in import_module("kvlab.own.examples").EXAMPLES)
+    yield from (f"feature {name}" for name in import_module("kvlab.stage").FEATURES)
+
+
+def _settings(kind, path):
+    """Yield each setting of a table in a TOML file, its default, and the words that it can have."""
+    match kind:
+        case types.StructType():
+            for field in kind.fields:
+                yield (inner := f"{path}.{field.encode_name}")
+                if not field.required:
+                    yield f"{inner}, if left out: {json.dumps(field.default)}"
+                yield from _settings(field.type, inner)
+        case types.CollectionType():
+            yield from _settings(kind.item_type, path)
+        case types.LiteralType():
+            yield from (f"{path} = {word}" for word in kind.values)
+        case types.EnumType():
+            yield from (f"{path} = {member.value}" for member in kind.cls)
+
+
+def projects():
+    """Yield what a project's file can say, and our projects with their pieces and checks."""
+    module = import_module("kvlab.course.projects.project")
+    yield from _settings(types.type_info(module.Written), "project")
+    for trial, faults in module.FAULTS.items():
+        yield from (f"trial {trial} takes {fault}" for fault in faults)
+    released = import_module("kvlab.course.released").released
+    for name, exercise in import_module("kvlab.course.exercises").our_projects().items():
+        yield f"{name} {exercise.piece}"
+        renamed = [old for old, new in released(exercise).checks.items() if new in exercise.check_names]
+        yield from (f"{name} check {check}" for check in (*exercise.check_names, *renamed))
+
+
 # -- what programs read --------------------------------------------------------------------------
 
 INPUTS = {
     "fails.scenario": "cluster stage=1\nsay Hello\nput cart milk\nexpect get cart = bread\n",
     "two.scenario": "cluster stage=1\nput cart milk\nput fault milk\n",
+    "forgetful.py": (
+        "import kvlab\nclass Forgetful(kvlab.Node):\n"
+        "    async def put(self, key, value): pass\n    async def get(self, key): pass\n"
+    ),
 }
 
 PIECES = {
@@ -181,7 +236,9 @@ RUNS = (
     "run two.scenario --world sim --piece talks/store.py",
     "fuzz 1 --seeds 1",
     "fuzz 1 --seeds 3 --piece forgets/store.py",
+    "fuzz forgetful.py --seeds 3",
     "check 1 --piece forgets/store.py",
+    "check too-big",
     "progress",
     "grade class --chapter 1 --out reports",
 )

@@ -1,0 +1,89 @@
+"""Designs that were written for an earlier version still run, and what they saved opens whole."""
+
+from __future__ import annotations
+
+import json
+import runpy
+import tarfile
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+
+from kvlab.cli import main
+from kvlab.own.declaring import declared
+from kvlab.world.sim import SimWorld
+from tests.helpers.archives import AS_DATA, unpacked_data
+from tests.helpers.data_folder import opened
+from tests.helpers.operations import ok
+
+CARTS = {b"cart:%d" % number: (b"v%d" % number,) for number in range(40)}
+"""What the clients of objects.py were told before its nodes were killed."""
+
+
+@pytest.fixture(autouse=True)
+def in_the_old_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    for kind in ("designs", "counterexample", "recordings"):
+        with tarfile.open(Path(__file__).parent / f"{kind}-ac4810b7.txz") as archive:
+            archive.extractall(tmp_path, **AS_DATA)
+    monkeypatch.chdir(tmp_path)
+
+
+async def on_each_node(world: SimWorld, key: bytes) -> list[tuple[bytes, ...]]:
+    return [ok(await world.get(key, via=node)) for node in world.members()]
+
+
+def test_objects_of_a_killed_design_open_whole_and_stay_whole_beside_new_ones(tmp_path: Path) -> None:
+    """The design compares its own `disk` and `disk.log` with what it wrote, if a client reads "?"."""
+    folder = unpacked_data("ac4810b7-own", tmp_path) / "own"
+
+    def start(carts: dict[bytes, tuple[bytes, ...]], then_write: bytes) -> None:
+        world, said = opened(folder, declared("designs/objects.py"))
+        assert not said
+
+        async def body() -> None:
+            async with world:
+                assert await on_each_node(world, b"?") == [(b"%d whole" % len(carts),)] * 3
+                for key, values in carts.items():
+                    assert await on_each_node(world, key) == [values] * 3
+                ok(await world.put(then_write, b"tea"))
+                assert await on_each_node(world, b"?") == [(b"%d whole" % (len(carts) + 1),)] * 3
+
+        world.run(body())
+
+    start(CARTS, then_write=b"one more")
+    start(CARTS | {b"one more": (b"tea",)}, then_write=b"and another")
+
+
+def test_each_name_that_a_disk_can_have_in_it_still_opens(tmp_path: Path) -> None:
+    """For each value that it saved, kinds.py answers whether it's the same as one that it makes now."""
+    unpacked_data("ac4810b7-kinds", tmp_path)
+    names = json.loads(Path("kinds.json").read_text(encoding="utf-8"))
+    world, said = opened(tmp_path / "kinds", declared("kinds.py"), nodes=1)
+    assert not said
+
+    async def body() -> dict[str, tuple[bytes, ...]]:
+        async with world:
+            return {name: ok(await world.get(name.encode())) for name in names}
+
+    assert world.run(body()) == dict.fromkeys(names, (b"whole",))
+
+
+def test_design_that_uses_all_of_node_runs_to_its_end(capsys: pytest.CaptureFixture[str]) -> None:
+    runpy.run_path("use_designs.py")
+    assert capsys.readouterr().out == "all held\n"
+
+
+def test_counterexample_still_breaks_its_promise(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir("found")
+    done = CliRunner().invoke(main, ["run", "fuzz-mine-1.scenario", "--world", "sim", "--json"])
+    assert done.exit_code == 1, done.output
+    report = json.loads(done.stdout.splitlines()[-1])
+    assert (report["holds"], report["expected"]) == (False, "linearizable")
+    assert report["witness"]
+
+
+@pytest.mark.parametrize("name", ["own", "stage9", "stage10"])
+def test_scenario_of_a_recording_still_runs(name: str) -> None:
+    done = CliRunner().invoke(main, ["run", f"recordings/{name}.scenario", "--world", "sim"])
+    assert done.exit_code == 0, done.output
