@@ -1,15 +1,13 @@
 """Measure this machine: `make bench`, or `python -m bench [NAME ...] [--json]`.
 
-Every figure comes with its target. Absolute times depend on the machine and on what else runs there. So where
-possible, a figure is the ratio of two things that one run measures in turn.
+It fails if a ratio misses its goal in every round, or if a run was wrong. Plain times get no verdict.
 """
 
 from __future__ import annotations
 
-import json
 import sys
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 
 import click
 
@@ -31,7 +29,7 @@ from bench import (
     verdict,
     write,
 )
-from bench.figure import Figure
+from bench.figure import Figure, report
 
 BENCHMARKS: dict[str, Callable[[], Iterator[Figure]]] = {
     "resp": resp.measure,
@@ -58,17 +56,17 @@ BENCHMARKS: dict[str, Callable[[], Iterator[Figure]]] = {
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object per line.")
 def main(names: tuple[str, ...], as_json: bool) -> None:
     """Run the benchmarks NAMES, or all of them."""
-    missed = 0
-    for name in names or tuple(BENCHMARKS):
-        if not as_json:
+    sys.exit(report(_measured(names or BENCHMARKS, quiet=as_json), as_json=as_json))
+
+
+def _measured(names: Iterable[str], *, quiet: bool) -> Iterator[Figure]:
+    for name in names:
+        if not quiet:
             click.echo(f"{name} ...", err=True)
         started = time.monotonic()
-        for figure in BENCHMARKS[name]():
-            missed += not figure.on_target
-            click.echo(json.dumps(figure.fields()) if as_json else figure.line())
-        if not as_json:
+        yield from BENCHMARKS[name]()
+        if not quiet:
             click.echo(f"{name} took {time.monotonic() - started:.0f} s", err=True)
-    sys.exit(1 if missed else 0)
 
 
 if __name__ == "__main__":

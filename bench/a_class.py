@@ -33,4 +33,4 @@ def measure() -> Iterator[Figure]:
         if any(one.total != of.points for one in done):
             raise RuntimeError(f"the right design of {name} doesn't pass")
         what = f"{name} for a class of {CLASS}: {rounds} times {cores} designs"
-        yield Figure(what, [rounds * minutes], "min", 120, at_most=True)
+        yield Figure(what, [rounds * minutes], "min")

@@ -28,4 +28,4 @@ def measure() -> Iterator[Figure]:
             lab.press("\r")
             took_s.append(lab.wait_for(f"{number}. {of.title}", pressed))
             lab.close()
-    yield Figure("book: the first lesson opens, each chapter once", took_s, "s", 0.3, at_most=True)
+    yield Figure("book: the first lesson opens, each chapter once", took_s, "s")

@@ -26,7 +26,7 @@ from redis.asyncio import Redis
 from redis.asyncio.retry import Retry
 from redis.backoff import NoBackoff
 
-from bench.figure import Figure
+from bench.figure import Figure, Invariant, report
 from kvlab.config import ClusterConfig
 from kvlab.errors import Outcome
 from kvlab.world.process.supervisor import ProcessWorld
@@ -154,14 +154,14 @@ async def _run(seconds: float, seed: int) -> list[Figure]:
     outcomes = Counter(payment.outcome for payment in books.payments)
     least, most = books.till[Outcome.OK], books.till[Outcome.OK] + books.till[Outcome.UNKNOWN]
     return [
-        Figure("dollars that were spent twice", [spent_twice(books.payments)], "dollars", 0, at_most=True),
-        Figure("gaps in the card's books", [unexplained(books.payments, balance)], "gaps", 0, at_most=True),
-        Figure("error of the till", [max(0, least - till, till - most)], "dollars", 0, True),
-        Figure("reads that missed a payment", [books.stale_reads], "reads", 0, at_most=True),
-        Figure(f"payments in {seconds:g} s that were ok", [outcomes[Outcome.OK]], "payments", 1),
-        Figure("those that failed, or came too late", [outcomes[Outcome.FAILED]], "payments", 0),
-        Figure("those that stayed unknown", [outcomes[Outcome.UNKNOWN]], "payments", 0),
-        *(Figure(f"the leader was {fault}", [hits[fault]], "times", 1) for fault in FAULTS),
+        Invariant("dollars that were spent twice", [spent_twice(books.payments)], "dollars", at_most=0),
+        Invariant("gaps in the card's books", [unexplained(books.payments, balance)], "gaps", at_most=0),
+        Invariant("error of the till", [max(0, least - till, till - most)], "dollars", at_most=0),
+        Invariant("reads that missed a payment", [books.stale_reads], "reads", at_most=0),
+        Invariant(f"payments in {seconds:g} s that were ok", [outcomes[Outcome.OK]], "payments", at_least=1),
+        Figure("those that failed, or came too late", [outcomes[Outcome.FAILED]], "payments"),
+        Figure("those that stayed unknown", [outcomes[Outcome.UNKNOWN]], "payments"),
+        *(Invariant(f"the leader was {fault}", [hits[fault]], "times", at_least=1) for fault in FAULTS),
     ]
 
 
@@ -174,9 +174,7 @@ def measure(seconds: float = SECONDS, seed: int = 1) -> Iterator[Figure]:
 @click.option("--seed", type=int, default=1, show_default=True, help="Choose prices and times.")
 def main(seconds: int, seed: int) -> None:
     """Let eight clients pay from one card, and check the books."""
-    figures = list(measure(seconds, seed))
-    click.echo("\n".join(figure.line() for figure in figures))
-    sys.exit(0 if all(figure.on_target for figure in figures) else 1)
+    sys.exit(report(measure(seconds, seed)))
 
 
 if __name__ == "__main__":

@@ -7,7 +7,7 @@ import subprocess
 import sys
 from collections.abc import Iterator
 
-from bench.figure import Figure
+from bench.figure import Figure, Invariant
 
 SEEDS = [str(seed) for seed in range(1, 21)]
 
@@ -23,4 +23,4 @@ def measure() -> Iterator[Figure]:
             check=True,
         )
         printed.add(done.stdout)
-    yield Figure("digests of the trace for each of 20 seeds", [len(printed)], "digests", 1, at_most=True)
+    yield Invariant("digests of the trace for each of 20 seeds", [len(printed)], "digests", at_most=1)

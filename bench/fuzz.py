@@ -26,33 +26,31 @@ from tests.fuzz.planted import Hasty, with_node
 from tests.pitfalls.designs import DESIGNS
 
 FOUR = ClusterConfig(stage=4, timeout_ms=200)
-ZONES_MS = 40
-"""For 10,000 operations. Python looks at each a few times, and a run of the fuzzer has far fewer."""
 
 
 def measure() -> Iterator[Figure]:
     virtual_s = (SPAN_MS + SETTLE_MS) / 1000
     runs = [seconds(partial(_judge, first)) for first in (1, 101, 201)]
     scaled = [run * 20 / virtual_s for run in runs]
-    yield Figure("100 seeds of 20 virtual s, stage 4, checked", scaled, "s", 15, at_most=True)
+    yield Figure("100 seeds of 20 virtual s, stage 4, checked", scaled, "s")
     made = with_node(Hasty)
     failing = [judged for seed in range(1, 60) if (judged := judge_seed(FOUR, seed, make_world=made)).failed]
     runs = [seconds(partial(shrink, judged, made)) for judged in failing[:10]]
-    yield Figure("a planted bug, made small", runs, "s", 2, at_most=True)
+    yield Figure("a planted bug, made small", runs, "s")
     unique, repeating = _history(10_000, unique=True), _history(1000, unique=False)
     runs = [1000 * seconds(lambda: by_zones(unique)) for _ in range(5)]
-    yield Figure("zones, 10,000 operations", runs, "ms", ZONES_MS, at_most=True)
+    yield Figure("zones, 10,000 operations", runs, "ms")
     runs = [1000 * seconds(lambda: by_search(repeating)) for _ in range(5)]
-    yield Figure("search for an order, 1,000 operations, 10 clients", runs, "ms", 200, at_most=True)
+    yield Figure("search for an order, 1,000 operations, 10 clients", runs, "ms")
     yield from _designs()
 
 
 def _designs() -> Iterator[Figure]:
     runs = [_to_the_counterexample() for _ in range(3)]
-    yield Figure("from a saved node with a mistake to its counterexample", runs, "s", 3, at_most=True)
+    yield Figure("from a saved node with a mistake to its counterexample", runs, "s")
     runs = sorted(seconds(partial(_find, path)) for path in (DESIGNS / "wrong").glob("*.py"))
-    yield Figure("ten wrong nodes, the ninth to be found", runs[8:9], "s", 5, at_most=True)
-    yield Figure("ten wrong nodes, the last to be found", runs[9:], "s", 45, at_most=True)
+    yield Figure("ten wrong nodes, the ninth to be found", runs[8:9], "s")
+    yield Figure("ten wrong nodes, the last to be found", runs[9:], "s")
 
 
 def _to_the_counterexample() -> float:

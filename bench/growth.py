@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from functools import partial
 from pathlib import Path
 
-from bench.figure import Figure, seconds
+from bench.figure import Figure, Ratio, seconds
 from kvlab.check.history import Operation
 from kvlab.check.linear import linearizable
 from kvlab.config import ClusterConfig
@@ -30,7 +30,7 @@ def measure() -> Iterator[Figure]:
             ("check", _Work.check),
         ):
             runs = [seconds(partial(do, large)) / seconds(partial(do, small)) / 10 for _ in range(5)]
-            yield Figure(f"{what} that is ten times as long, cost by length", runs, "x", 1.5, at_most=True)
+            yield Ratio(f"{what} that is ten times as long, cost by length", runs, at_most=1.5)
 
 
 class _Work:

@@ -29,7 +29,7 @@ from statistics import quantiles
 import psutil
 from msgspec.structs import replace
 
-from bench.figure import Figure
+from bench.figure import Figure, Ratio, divided
 from kvlab.lab.controls import Controls
 from kvlab.lab.defaults import default_config
 from kvlab.lab.drawing.theme import Theme
@@ -44,17 +44,24 @@ AT_REST = "(1 of "
 """The lab shows this when the film of its first write has ended."""
 COLUMNS, ROWS = 120, 40
 STARTS = 5
+EMPTY_APP = """
+from textual.app import App
+from textual.widgets import Static
+
+class Empty(App):
+    def compose(self):
+        yield Static("empty")
+
+Empty().run()
+"""
+START_AT_MOST = 3
+"""Times the start of that app. It has the lab's library for terminals, and nothing else."""
 KEYS = 40
 WATCH_S = 5.0
 FRAME_GAP_S = 0.01
 """Output that follows within this time belongs to the same picture."""
 LOAD_RATE = 2000  # operations per second
 BUSY_RATE = 5000  # events per second
-BUSY_SHARE = 0.35
-"""Of a core, at that rate. A node reports each event at once, so the lab wakes up for every few of them. It
-could save that if nodes collected their events. But then a killed node would take its last ones with it."""
-MOVING_SHARE = 0.35
-"""Of a core, while values travel. The lab draws 24 whole pictures a second then, for a second or two."""
 PORT = 7431
 """The port of the first node. The writing program uses it, and the other nodes' ports follow."""
 
@@ -62,12 +69,12 @@ PORT = 7431
 class Terminal:
     """A program on a terminal of 120x40. Its output is only read while this waits for something."""
 
-    def __init__(self, *arguments: str) -> None:
+    def __init__(self, *arguments: str, program: tuple[str, ...] = ("-m", "kvlab")) -> None:
         self.started = time.perf_counter()
         self.pid, self.file = pty.fork()
         if self.pid == 0:
             os.environ.update(TERM="xterm-256color", COLORTERM="truecolor", LC_ALL="C.UTF-8")
-            os.execv(sys.executable, [sys.executable, "-m", "kvlab", *arguments])
+            os.execv(sys.executable, [sys.executable, *program, *arguments])
         fcntl.ioctl(self.file, termios.TIOCSWINSZ, struct.pack("HHHH", ROWS, COLUMNS, 0, 0))
         self.process = psutil.Process(self.pid)
 
@@ -129,14 +136,18 @@ def measure() -> Iterator[Figure]:
 
 
 def _starting() -> Iterator[Figure]:
-    paints, ready = [], []
+    paints, ready, empty = [], [], []
     for _ in range(STARTS):
+        app = Terminal("-c", EMPTY_APP, program=())
+        empty.append(app.wait_for("empty", app.started))
+        app.close()
         lab = Terminal("lab", "4")
         paints.append(lab.wait_for("stage 4", lab.started))
         ready.append(lab.wait_for("5/5 up", lab.started))
         lab.close()
-    yield Figure("lab: start to first picture", paints, "s", 1.5, at_most=True)
-    yield Figure("lab: start to five nodes ready", ready, "s", 2.0, at_most=True)
+    yield Ratio("start to first picture, lab / empty app", divided(paints, empty), at_most=START_AT_MOST)
+    yield Figure("lab: start to first picture", paints, "s")
+    yield Figure("lab: start to five nodes ready", ready, "s")
 
 
 def _key_to_paint(lab: Terminal) -> list[float]:
@@ -158,7 +169,7 @@ def _at_rest(stage: int) -> Iterator[Figure]:
     lab.wait_for(AT_REST, lab.started)
     lab.watch(2)
     shares = [lab.watch(WATCH_S) for _ in range(3)]
-    yield Figure(f"lab: at rest at stage {stage}, share of a core", shares, "", 0.03, at_most=True)
+    yield Figure(f"lab: at rest at stage {stage}, share of a core", shares, "")
     yield _slowest(f"lab: key to paint at rest at stage {stage}, p95 of 40", _key_to_paint(lab))
     lab.close()
 
@@ -174,9 +185,9 @@ def _moving() -> Iterator[Figure]:
         rates.append(lab.frames(0.8))
         shares.append(lab.watch(1.0))
         lab.watch(2)
-    yield Figure("lab: pictures while values travel", rates, "per s", 20)
-    yield Figure("lab: values travel, share of a core", shares, "", MOVING_SHARE, at_most=True)
-    yield Figure("lab: memory", [lab.memory_mb()], "MB", 80, at_most=True)
+    yield Figure("lab: pictures while values travel", rates, "per s")
+    yield Figure("lab: values travel, share of a core", shares, "")
+    yield Figure("lab: memory", [lab.memory_mb()], "MB")
     lab.close()
 
 
@@ -207,13 +218,13 @@ def _busy() -> Iterator[Figure]:
     with _writing(rate):
         lab.watch(3)
         shares = [lab.watch(WATCH_S) for _ in range(3)]
-        yield Figure("lab: folding 5,000 events/s, share of a core", shares, "", BUSY_SHARE, at_most=True)
+        yield Figure("lab: folding 5,000 events/s, share of a core", shares, "")
         yield _slowest("lab: key to paint at 5,000 events/s, p95 of 40", _key_to_paint(lab))
         before = lab.memory_mb()
         lab.watch(6 * WATCH_S)
         after = lab.memory_mb()
-    yield Figure("lab: memory at 5,000 events/s", [after], "MB", 80, at_most=True)
-    yield Figure("lab: memory growth in 30 s at 5,000 events/s", [after / before], "ratio", 1.1, at_most=True)
+    yield Figure("lab: memory at 5,000 events/s", [after], "MB")
+    yield Ratio("lab: memory growth in 30 s at 5,000 events/s", [after / before], at_most=1.1)
     lab.close()
 
 
@@ -239,12 +250,12 @@ def _write(rate: int) -> None:
 
 
 def _slowest(what: str, took_ms: list[float]) -> Figure:
-    return Figure(what, [quantiles(took_ms, n=20)[-1]], "ms", 50, at_most=True)
+    return Figure(what, [quantiles(took_ms, n=20)[-1]], "ms")
 
 
 def _frames() -> Iterator[Figure]:
-    yield Figure("lab: one frame, 5 nodes, 120x40", _draw(5, (120, 40)), "ms", 5, at_most=True)
-    yield Figure("lab: one frame, 12 nodes, 200x60", _draw(12, (200, 60)), "ms", 8, at_most=True)
+    yield Figure("lab: one frame, 5 nodes, 120x40", _draw(5, (120, 40)), "ms")
+    yield Figure("lab: one frame, 12 nodes, 200x60", _draw(12, (200, 60)), "ms")
 
 
 def _draw(nodes: int, size: tuple[int, int]) -> list[float]:

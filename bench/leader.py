@@ -27,7 +27,7 @@ import psutil
 import uvloop
 
 from bench.etcd import Etcd
-from bench.figure import Figure
+from bench.figure import Figure, Ratio, report
 from bench.ports import missing_tools
 from bench.writers import RedisWriter
 from kvlab.config import ClusterConfig
@@ -42,6 +42,8 @@ SMALL, LARGE = 100, 1024
 LOAD_S = 2.0
 """How long each store gets one load, in each round."""
 ROUNDS, KILLS = 5, 21
+KILLS_OF_A_ROUND = 7
+"""The timeouts are random, so a single pair of pauses says nothing. A round compares two medians."""
 TRY_EVERY_S = 0.02
 PATIENCE_S = 60
 
@@ -84,15 +86,15 @@ class Workload(NamedTuple):
     size: int
     clients: int
     via: str
-    goal: float
-    """For our writes per second, divided by those of etcd. 0: there is none."""
+    goal: float | None
+    """For our writes per second, divided by those of etcd."""
 
 
 WORKLOADS = (
     Workload(SMALL, CLIENTS, "all nodes", 1.5),
     Workload(SMALL, CLIENTS, "the leader", 1),
     Workload(LARGE, CLIENTS, "all nodes", 1),
-    Workload(SMALL, 1, "the leader", 0),
+    Workload(SMALL, 1, "the leader", None),
 )
 
 
@@ -119,10 +121,11 @@ async def _beside_etcd(rounds: int, kills: int) -> AsyncIterator[Figure]:
         if kills:
             pauses = [[await _pause_s(store) for store in both] for _ in range(kills)]
             ours_s, theirs_s = zip(*pauses, strict=True)
-            ratio = median(ours_s) / median(theirs_s)  # the timeouts are random, so single pairs say nothing
-            yield Figure("pause after a killed leader, stage 10 / etcd", [ratio], "ratio", 1.2, at_most=True)
-            yield Figure("the same of stage 10", ours_s, "s", 0)
-            yield Figure("the same of etcd", theirs_s, "s", 0)
+            parts = [slice(first, first + KILLS_OF_A_ROUND) for first in range(0, kills, KILLS_OF_A_ROUND)]
+            ratios = [median(ours_s[part]) / median(theirs_s[part]) for part in parts]
+            yield Ratio("pause after a killed leader, stage 10 / etcd", ratios, at_most=1.2)
+            yield Figure("the same of stage 10", ours_s, "s")
+            yield Figure("the same of etcd", theirs_s, "s")
         for workload in WORKLOADS:
             for figure in await _compared(both, workload, rounds):
                 yield figure
@@ -138,10 +141,10 @@ async def _compared(both: Sequence[Kvlab | Etcd], workload: Workload, rounds: in
             done.append(await _load(store, ports, _for_s(LOAD_S), size, clients))
     ratios = [ours.per_second / theirs.per_second for ours, theirs in zip(*loads, strict=True)]
     who = "one client" if clients == 1 else f"{clients} clients"
-    figures = [Figure(f"{size} bytes, {who} via {via}, stage 10 / etcd", ratios, "ratio", goal)]
+    figures: list[Figure] = [Ratio(f"{size} bytes, {who} via {via}, stage 10 / etcd", ratios, at_least=goal)]
     for name, done in zip(("stage 10", "etcd"), loads, strict=True):
-        figures.append(Figure(f"writes of {name}", [load.per_second for load in done], "1/s", 0))
-        figures.append(Figure("  CPU of a write, all nodes", [load.cpu_us for load in done], "µs", 0))
+        figures.append(Figure(f"writes of {name}", [load.per_second for load in done], "1/s"))
+        figures.append(Figure("  CPU of a write, all nodes", [load.cpu_us for load in done], "µs"))
     return figures
 
 
@@ -238,13 +241,13 @@ async def _long_load(writes: int) -> list[Figure]:
             disk.append(_disk_mb(folder))
         elections = await store.term() - term
     figures = [
-        Figure(f"of {writes} writes of {LARGE} bytes, not ok", [errors], "writes", 0, at_most=True),
-        Figure("elections meanwhile", [elections], "terms", 0, at_most=True),
+        Figure(f"of {writes} writes of {LARGE} bytes, not ok", [errors], "writes"),
+        Figure("elections meanwhile", [elections], "terms"),
     ]
     for what, sizes in (("memory", memory), ("disk", disk)):
         growth = max(sizes[20:]) / max(sizes[:20])
-        figures.append(Figure(f"peak of a node's {what}, second half / first", [growth], "ratio", 1.2, True))
-        figures.append(Figure("the peak", [max(sizes)], "MB", 0))
+        figures.append(Ratio(f"peak of a node's {what}, second half / first", [growth], at_most=1.2))
+        figures.append(Figure("the peak", [max(sizes)], "MB"))
     return figures
 
 
@@ -254,9 +257,7 @@ async def _long_load(writes: int) -> list[Figure]:
 @click.option("--writes", type=click.IntRange(0), default=LONG_WRITES, help="Of the long load.")
 def main(rounds: int, kills: int, writes: int) -> None:
     """Compare stage 10 with etcd."""
-    figures = list(measure(rounds, kills, writes))
-    click.echo("\n".join(figure.line() for figure in figures))
-    sys.exit(0 if all(figure.on_target for figure in figures) else 1)
+    sys.exit(report(measure(rounds, kills, writes)))
 
 
 if __name__ == "__main__":

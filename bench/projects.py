@@ -19,10 +19,10 @@ OBVIOUS = (("always-open", "tells_once"), ("too-big", "one_copy"), ("too-big", "
 
 def measure() -> Iterator[Figure]:
     slowest = max(_to_the_first_failure(project, node) for project, node in OBVIOUS)
-    yield Figure("from a save to a project's first failed check, at worst", [slowest], "s", 5, at_most=True)
+    yield Figure("from a save to a project's first failed check, at worst", [slowest], "s")
     for project, (node, _) in RIGHT.items():
         took = seconds(partial(_passes, project, node))
-        yield Figure(f"all checks of a right node, {project}", [took], "s", 60, at_most=True)
+        yield Figure(f"all checks of a right node, {project}", [took], "s")
 
 
 def _to_the_first_failure(project: str, node: str) -> float:

@@ -17,7 +17,7 @@ from collections.abc import Iterator
 
 import psutil
 
-from bench.figure import Figure
+from bench.figure import Figure, Ratio, divided
 from bench.ports import free_ports, missing_tools, wait_for
 from kvlab.config import ClusterConfig
 from kvlab.world.process.supervisor import ProcessWorld
@@ -69,11 +69,10 @@ def _compare(servers: list[tuple[int, int]], pipeline: int) -> Iterator[Figure]:
     for what in rounds[0][0]:
         ours, bare, redis = ([results[i][what] for results in rounds] for i in range(3))
         title = f"{what}, {pipeline} at once, stage 1"
-        ratios = [a / b for a, b in zip(ours, bare, strict=True)]
         if what == CPU:
-            yield Figure(f"{title} / bare", ratios, "ratio", AT_MOST[pipeline], at_most=True)
-            yield Figure(title, ours, "µs", 0)
-        yield Figure(f"{title} / redis-server", [a / b for a, b in zip(ours, redis, strict=True)], "ratio", 0)
+            yield Ratio(f"{title} / bare", divided(ours, bare), at_most=AT_MOST[pipeline])
+            yield Figure(title, ours, "µs")
+        yield Ratio(f"{title} / redis-server", divided(ours, redis))
 
 
 def _round(port: int, pid: int, pipeline: int) -> dict[str, float]:

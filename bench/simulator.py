@@ -11,7 +11,7 @@ from random import Random
 from typing import cast
 
 from bench import bare_replica
-from bench.figure import Figure, seconds
+from bench.figure import Figure, Ratio, seconds
 from kvlab.config import ClusterConfig
 from kvlab.messages import Frame, decode, encode
 from kvlab.world.sim import SimWorld
@@ -26,13 +26,13 @@ AT_MOST = 12
 def measure() -> Iterator[Figure]:
     rounds = [(_once(seed), _bare_once(seed)) for seed in range(ROUNDS)]
     ratios = [bare / ours for ours, bare in rounds]
-    yield Figure("CPU of a simulated message, stage 5 / bare", ratios, "ratio", AT_MOST, at_most=True)
-    yield Figure("simulated messages a second, stage 5", [ours for ours, _ in rounds], "1/s", 0)
+    yield Ratio("CPU of a simulated message, stage 5 / bare", ratios, at_most=AT_MOST)
+    yield Figure("simulated messages a second, stage 5", [ours for ours, _ in rounds], "1/s")
 
     world = _stepped(20_000)
     back = [seconds(lambda: list(world.rewinding(SimWorld(world.config), world.steps - 1))) for _ in range(5)]
     what = "making the world of step 20,000 again, to branch there"  # to look back, the lab uses its log
-    yield Figure(what, [1000 * run for run in back], "ms", 0)
+    yield Figure(what, [1000 * run for run in back], "ms")
 
 
 def _stepped(steps: int) -> SimWorld:

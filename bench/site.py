@@ -111,7 +111,7 @@ def measure() -> Iterator[Figure]:
 
     files = json.loads(engine.read_text(encoding="utf-8"))["files"]
     size = sum(files[name]["size"] for name in FOR_FIGURES) / 1e6
-    yield Figure("download of the engine", [size], "MB", 9, at_most=True)
+    yield Figure("download of the engine", [size], "MB")
     with sync_playwright() as playwright, serving(SITE) as address:
         browser = playwright.chromium.launch(executable_path=shutil.which("chromium"))
         home = home_page(browser, address)
@@ -120,12 +120,12 @@ def measure() -> Iterator[Figure]:
         practice = [seconds_to_practice(browser, address) for _ in range(ROUNDS)]
         browser.close()
     packed = sum(len(gzip.compress(body)) for body in home) / 1000
-    yield Figure("home page without the engine, with gzip", [packed], "kB", 600, at_most=True)
-    yield Figure("home page without the engine, as it is", [sum(map(len, home)) / 1000], "kB", 0)
-    yield Figure("the database answers, on a reader's first page", first, "s", 5, at_most=True)
-    yield Figure("the database answers, on the next page", later, "s", 5, at_most=True)
-    yield Figure("a click on a server shows", clicks, "ms", 50, at_most=True)
+    yield Figure("home page without the engine, with gzip", [packed], "kB")
+    yield Figure("home page without the engine, as it is", [sum(map(len, home)) / 1000], "kB")
+    yield Figure("the database answers, on a reader's first page", first, "s")
+    yield Figure("the database answers, on the next page", later, "s")
+    yield Figure("a click on a server shows", clicks, "ms")
     exercises, checks, lab = zip(*practice, strict=True)
-    yield Figure("the exercises are ready, on the next visit", exercises, "s", 6, at_most=True)
-    yield Figure("the checks of chapter 3 answer", checks, "s", 5, at_most=True)
-    yield Figure("the lab is ready, on the next visit", lab, "s", 6, at_most=True)
+    yield Figure("the exercises are ready, on the next visit", exercises, "s")
+    yield Figure("the checks of chapter 3 answer", checks, "s")
+    yield Figure("the lab is ready, on the next visit", lab, "s")

@@ -26,7 +26,7 @@ def measure() -> Iterator[Figure]:
                 solution = chapter.file("solution.py").read_text(encoding="utf-8")
                 runs = [_save(watcher, solution) for _ in range(SAVES)]
             what = f"chapter {number}: from saving a right piece to its verdict"
-            yield Figure(what, runs, "s", 0.5 if number <= 4 else 2, at_most=True)
+            yield Figure(what, runs, "s")
 
 
 def _save(watcher: PieceWatcher, text: str) -> float:

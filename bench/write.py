@@ -10,10 +10,11 @@ import asyncio
 import subprocess
 import sys
 from collections.abc import Iterator
+from contextlib import contextmanager
 
 import psutil
 
-from bench.figure import Figure
+from bench.figure import Figure, Ratio, divided
 from bench.ports import free_ports, missing_tools, wait_for
 from kvlab.config import ClusterConfig
 from kvlab.world.process.supervisor import ProcessWorld
@@ -32,44 +33,42 @@ def measure() -> Iterator[Figure]:
         return
     for stage, most in AT_MOST.items():
         ours, bare = asyncio.run(_measure(stage))
-        ratios = [a / b for a, b in zip(ours, bare, strict=True)]
-        yield Figure(f"CPU of a write, all nodes, stage {stage} / bare", ratios, "ratio", most, at_most=True)
-        yield Figure(f"the same of stage {stage}", ours, "µs", 0)
-        yield Figure(f"the same of the bare program, stage {stage}'s messages", bare, "µs", 0)
+        yield Ratio(f"CPU of a write, all nodes, stage {stage} / bare", divided(ours, bare), at_most=most)
+        yield Figure(f"the same of stage {stage}", ours, "µs")
+        yield Figure(f"the same of the bare program, stage {stage}'s messages", bare, "µs")
 
 
 async def _measure(stage: int) -> tuple[list[float], list[float]]:
     """Microseconds for each write, in turn: the cluster's and the bare program's."""
-    client_ports = free_ports(NODES)
-    bare = _start_bare(stage, client_ports)
-    try:
-        for port in client_ports:
-            wait_for(port)
-        ms = PATIENCE_MS
-        config = ClusterConfig(stage=stage, nodes=NODES, timeout_ms=ms, suspect_ms=ms, fail_ms=ms)
+    ms = PATIENCE_MS
+    config = ClusterConfig(stage=stage, nodes=NODES, timeout_ms=ms, suspect_ms=ms, fail_ms=ms)
+    with bare_cluster(stage) as bare:
         async with ProcessWorld(config) as world:
             nodes = [world.info(f"n{i + 1}") for i in range(NODES)]
-            clusters = [
-                (nodes[0].port, [node.pid for node in nodes]),
-                (client_ports[0], [node.pid for node in bare]),
-            ]
+            clusters = [(nodes[0].port, [node.pid for node in nodes]), bare]
             every = [[cost_us(*cluster, number) for cluster in clusters] for number in range(1 + ROUNDS)]
-            rounds = every[1:]  # the first round warms up
-    finally:
-        for process in bare:
-            process.kill()
-            process.wait()
+    rounds = every[1:]  # the first round warms up
     return [ours for ours, _ in rounds], [theirs for _, theirs in rounds]
 
 
-def _start_bare(stage: int, client_ports: list[int]) -> list[subprocess.Popen[bytes]]:
-    """Start the bare program: a process for each of these ports."""
-    peer_ports = free_ports(len(client_ports))
+@contextmanager
+def bare_cluster(stage: int) -> Iterator[tuple[int, list[int]]]:
+    """Run the bare program. When all its nodes are ready, yield the first one's port and all their pids."""
+    ports = free_ports(2 * NODES)
+    client_ports, peer_ports = ports[:NODES], ports[NODES:]
     command = [sys.executable, "-m", "bench.bare_replica", str(stage)]
-    return [
+    processes = [
         subprocess.Popen([*command, *map(str, (index, port, *peer_ports))])
         for index, port in enumerate(client_ports)
     ]
+    try:
+        for port in client_ports:
+            wait_for(port)
+        yield client_ports[0], [process.pid for process in processes]
+    finally:
+        for process in processes:
+            process.kill()
+            process.wait()
 
 
 def cost_us(port: int, pids: list[int], round_number: int) -> float:
