@@ -16,6 +16,8 @@ from kvlab.world.sim import SimWorld
 from tests.helpers.archives import AS_DATA, unpacked_data
 from tests.helpers.data_folder import opened
 from tests.helpers.operations import ok
+from tests.released import offers
+from tests.released.freeze import promised
 
 CARTS = {b"cart:%d" % number: (b"v%d" % number,) for number in range(40)}
 """What the clients of objects.py were told before its nodes were killed."""
@@ -87,3 +89,8 @@ def test_counterexample_still_breaks_its_promise(monkeypatch: pytest.MonkeyPatch
 def test_scenario_of_a_recording_still_runs(name: str) -> None:
     done = CliRunner().invoke(main, ["run", f"recordings/{name}.scenario", "--world", "sim"])
     assert done.exit_code == 0, done.output
+
+
+def test_design_can_declare_what_it_could() -> None:
+    gone = sorted(set(promised("designs")) - set(offers.designs()))
+    assert not gone, "These are gone:\n" + "\n".join(gone)

@@ -12,6 +12,8 @@ from click.testing import CliRunner
 
 from kvlab.cli import main
 from tests.helpers.archives import AS_DATA
+from tests.released import offers
+from tests.released.freeze import promised
 
 PIECES = ("chapters/04_replication/placement.py", "projects/too-big/too_big.py", "projects/corner/corner.py")
 CORNER_CHECKS = ["answers", "shares", "restart", "clocks", "idle", "messages", "time", "data", "away"]
@@ -80,3 +82,8 @@ def test_class_gets_the_same_grades_for_its_teachers_project(monkeypatch: pytest
         ["Cleo Cruz", "0072", "9"],
     ]
     assert sorted(row[1] for row in rows(reports / "answers.csv")) == ["Cleo Cruz", "ignore"]
+
+
+def test_projects_keep_their_settings_and_the_names_of_their_checks() -> None:
+    gone = sorted(set(promised("projects")) - set(offers.projects()))
+    assert not gone, "These are gone:\n" + "\n".join(gone)
