@@ -3,10 +3,14 @@
 from __future__ import annotations
 
 import hashlib
+import re
 from pathlib import Path
 
 from kvlab import __version__
 from kvlab.script.demos import chapters_folder
+
+_COUNTS = re.compile(r"(?!chapters/|docs/|[^/]+/wrong/).*\.(py|toml)")
+"""Only a wheel has chapters and docs inside the package, and only a clone has the wrong answers."""
 
 
 def exact_version() -> str:
@@ -14,8 +18,7 @@ def exact_version() -> str:
     digest = hashlib.sha256()
     package = Path(__file__).parent
     for folder in (package, chapters_folder()):
-        files = {path.relative_to(folder).as_posix(): path for path in folder.rglob("*.py")}
-        for name, path in sorted(files.items()):
-            if folder != package or not name.startswith("chapters/"):  # a wheel has them inside the package
-                digest.update(f"{name}\0{path.stat().st_size}\0".encode() + path.read_bytes())
+        files = {path.relative_to(folder).as_posix(): path for path in folder.rglob("*.*")}
+        for name in sorted(name for name in files if _COUNTS.fullmatch(name)):
+            digest.update(f"{name}\0".encode() + files[name].read_bytes().replace(b"\r\n", b"\n") + b"\0")
     return f"{__version__}, code {digest.hexdigest()[:7]}"
