@@ -58,7 +58,7 @@ def with_kvlabs_clock(*args):
 
 def clock_works():
     """Return whether the reader's clock is right. If it isn't, its own checks say so, not those of part 1."""
-    times = list(accumulate((0, 30, 2 * PERIOD, 60_000, -4000, 30), initial=START))
+    times = list(accumulate((0, 30, 2 * PERIOD, 60_000, -4000, 30, -1), initial=START))
     ours = reference.AwakeClock(PERIOD, START)
     try:
         return list(map(AwakeClock(PERIOD, START).read, times)) == list(map(ours.read, times))
@@ -648,6 +648,7 @@ def check_awake_clock_goes_on_after_it_is_set_back():
     same(clock.read(5100), 100)
     same(clock.read(1100), 200)
     same(clock.read(1150), 250)
+    same(clock.read(1149), 350, "the clock was set back by 1 ms, and that counts as one period too")
     if not known_wrong():
         for_sequences(lambda random: [some_step_ms(random) for _ in range(8)], read_like_ours, 20)
 
