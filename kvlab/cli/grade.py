@@ -372,7 +372,7 @@ def _summary(done: Sequence[Graded], same: Sequence[table.Alike], more: Sequence
 def _difficult(found: Sequence[Understood], page: Path) -> None:
     """Say what most students got wrong, and where the whole page is."""
     lines = [
-        f"{short_label(one.chapter.key)}, {missed.failed} of {one.handed_in}: {missed.rule}"
+        f"{short_label(one.chapter.key)}, {missed.failed} of {missed.tried}: {missed.rule}"
         for one in found
         for missed in one.missed[:MISSED_MAX]
     ]

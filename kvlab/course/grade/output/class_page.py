@@ -40,6 +40,8 @@ class Missed(msgspec.Struct, frozen=True):
     name: str
     rule: str
     failed: int
+    tried: int
+    """How many pieces it could judge. The others can't run, or lack the function."""
     likely: str
     """The usual misunderstanding behind it."""
     examples: list[Failure]
@@ -52,6 +54,7 @@ class Understood(msgspec.Struct, frozen=True):
     chapter: Exercise
     handed_in: int
     passed: int
+    without_points: int
     missed: list[Missed]
     """The check that most students failed comes first."""
     first: Missed | None
@@ -69,16 +72,20 @@ def understood(chapter: Exercise, done: Iterable[Graded]) -> Understood:
     by_name: dict[str, list[Check]] = {}
     for check in (check for every in failed for check in every):
         by_name.setdefault(check.name, []).append(check)
-    missed = {name: _missed(checks) for name, checks in by_name.items()}
+    ran = [one for one in verdicts if one.problem is None]
+    skipped = (CheckOutcome.TO_DO, CheckOutcome.NOT_TRIED)
+    untried = Counter(check.name for one in ran for check in one.checks if check.outcome in skipped)
+    missed = {name: _missed(checks, len(ran) - untried[name]) for name, checks in by_name.items()}
     starts = Counter(every[0].name for every in failed if every)
     ordered = sorted(missed.values(), key=lambda one: -one.failed)
     first = missed[starts.most_common(1)[0][0]] if starts else None
     designs = [one for one in verdicts if one.measured]
     designs.sort(key=lambda one: (-one.score, *one.measured.values()))  # the order must not tell the names
-    return Understood(chapter, len(verdicts), sum(one.passed for one in verdicts), ordered, first, designs)
+    passed, without_points = sum(one.passed for one in verdicts), sum(not one.score for one in verdicts)
+    return Understood(chapter, len(verdicts), passed, without_points, ordered, first, designs)
 
 
-def _missed(checks: Sequence[Check]) -> Missed:
+def _missed(checks: Sequence[Check], tried: int) -> Missed:
     """Put together how students failed a check. All get the same examples, so equal mistakes look alike."""
     failures = [check.failure for check in checks if check.failure is not None]
     counted = Counter(
@@ -89,7 +96,7 @@ def _missed(checks: Sequence[Check]) -> Missed:
     )
     likely = next((one.likely for one in failures if one.likely), "")
     examples = [one for one, _ in counted.most_common(EXAMPLES)]
-    return Missed(checks[0].name, checks[0].rule, len(checks), likely, examples)
+    return Missed(checks[0].name, checks[0].rule, len(checks), tried, likely, examples)
 
 
 def write_class_page(path: Path, found: Iterable[Understood]) -> None:
@@ -108,7 +115,7 @@ def _question(chapter: Chapter, found: Understood) -> Iterator[str]:
     yield f"<h3>First, a question</h3><p>{sentence(asked.text)}</p>{choices(asked.choices)}"
     yield f"<details><summary>Answer</summary><p><b>{escape(asked.choices[asked.right])}</b>. "
     yield f"{sentence(asked.why)}</p></details>"
-    if found.first is None:
+    if found.passed == found.handed_in:
         yield "<p>No check failed. Go on with “Still broken”, at the end of the lesson.</p>"
 
 
@@ -134,8 +141,8 @@ def _designs(found: Understood) -> Iterator[str]:
 
 def _chapter(found: Understood) -> Iterator[str]:
     yield f"<h2>{found.chapter.label.capitalize()}: {escape(found.chapter.title)}</h2>"
-    piece = f"<code>{found.chapter.piece}</code>"
-    yield f"<p>{found.handed_in} handed in {piece}, and {found.passed} have all points.</p>"
+    points = f"{found.passed} with all points, and {found.without_points} with none"
+    yield f"<p>{found.handed_in} handed in <code>{found.chapter.piece}</code>: {points}.</p>"
     yield from _question(found.chapter, found) if isinstance(found.chapter, Chapter) else _designs(found)
     if found.first is None:
         return
@@ -149,8 +156,8 @@ def _chapter(found: Understood) -> Iterator[str]:
             yield f"<p><b>What the shop noticed:</b> {escape(example.got)}.</p>"
     if likely := found.first.likely:
         yield f"<p><b>Ask yourself:</b> {sentence(likely[0].upper() + likely[1:])}</p>"
-    yield "<h3>All checks that failed</h3><table>"
+    yield "<h3>All checks that failed</h3><p>Each counts the pieces that got far enough to try it.</p><table>"
     for one in found.missed:
-        part = f"--part: {one.failed / found.handed_in:.0%}"
-        yield f'<tr><td style="{part}">{one.failed} of {found.handed_in}<td>{sentence(one.rule)}'
+        part = f"--part: {one.failed / one.tried:.0%}"
+        yield f'<tr><td style="{part}">{one.failed} of {one.tried}<td>{sentence(one.rule)}'
     yield "</table>"
