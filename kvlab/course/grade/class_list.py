@@ -26,10 +26,11 @@ WHO = {
 POINTS_ROW = "    Points Possible"
 """How Canvas begins the row with the most points of each assignment."""
 _NOBODY = re.compile(
-    r"# .*|total|sum|summe|gesamt|average|overall average|mean|median|durchschnitt|mittelwert|student, test",
+    r"# .*|total|sum|summe|gesamt|(overall |class )?average|mean|median|durchschnitt|mittelwert|date|points"
+    r"|student, test",
     re.IGNORECASE,
 )
-"""What isn't a student: a row below the table, or the test student of Canvas."""
+"""What isn't a student: a row above or below the students, or the test student of Canvas."""
 
 
 class ClassList(msgspec.Struct):
@@ -78,7 +79,7 @@ def read_lists(paths: Sequence[Path]) -> ClassList | None:
     gradebook has those of GitHub."""
     if not (lists := {path: read_class(path) for path in paths}):
         return None
-    whole = lists.pop(first := max(lists, key=lambda path: bool(lists[path].system)))
+    whole = lists.pop(first := max(lists, key=lambda path: _rank(lists[path])))
     for path, other in lists.items():
         found = {one: _same_student(one, whole.names) for one in other.rows}
         count, strangers = Counter(found.values()), []
@@ -92,6 +93,12 @@ def read_lists(paths: Sequence[Path]) -> ClassList | None:
         whole.understood += f"\n{other.understood}"
         whole.understood += f" Not in {first.name}: {'; '.join(strangers)}." if strangers else ""
     return whole
+
+
+def _rank(one: ClassList) -> tuple[bool, bool]:
+    """GitHub Classroom's roster and its file of grades only add logins, in whatever order you give them."""
+    heads = set(map(key, one.columns))
+    return bool(one.system), "githubusername" not in heads or not heads & {"identifier", "rosteridentifier"}
 
 
 def _same_student(student: Student, names: Names) -> Student | None:
@@ -115,7 +122,7 @@ def read_class(path: Path) -> ClassList:
         student = _student(cells, heads, found, system)
         if system == "canvas" and _is_points_row(cells, student, result):
             result.points = cells
-        elif not joined(student.name) or _NOBODY.fullmatch(student.name) or _NOBODY.fullmatch(cells[0]):
+        elif _is_nobody(cells, student, found, result):
             left_out.append(student.name or next(filter(None, cells)))
         elif student in result.rows and not student.ids:
             raise UserError(f"{path} has {student.name} twice. Give each student an ID, or remove one line")
@@ -128,6 +135,17 @@ def read_class(path: Path) -> ClassList:
         raise UserError(f"{path} has no students")
     result.understood = _understood(path, result, found, left_out)
     return result
+
+
+def _is_nobody(cells: list[str], student: Student, found: Columns, above: ClassList) -> bool:
+    """Ka Ho Sum is a student, and `Sum,25` isn't. Above the students, Google Classroom has rows such as
+    `Points,,,100` in your language: half a name, no ID, and a number."""
+    if not joined(student.name) or _NOBODY.fullmatch(student.name):
+        return True
+    if sum(bool(cells[place]) and not columns.is_id(cells[place]) for place in found.name) > 1:
+        return 0 not in found.name and bool(_NOBODY.fullmatch(cells[0]))
+    is_head = len(found.name) > 1 and bool(found.ids) and not student.ids and not above.rows
+    return bool(_NOBODY.fullmatch(cells[0])) or (is_head and any(map(columns.is_id, cells)))
 
 
 def _is_points_row(cells: list[str], student: Student, above: ClassList) -> bool:

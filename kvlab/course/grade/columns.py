@@ -37,7 +37,7 @@ _IDS = """
     matrikel idnummer emailadresse matricule identifiant numeroetudiant adressedecourriel adressemail
     courriel matricola direcciondecorreo correo correoelectronico numeroid matricula numerodeidentificacion
     numerodidentification studentnummer studienummer nrindeksu numeralbumu numerindeksu osobnicislo uco
-    neptunkod 学号 学籍番号 학번
+    rosteridentifier neptunkod 学号 学籍番号 학번
 """
 
 _ID, _NAME = re.compile(r"(?=(\D*\d){4})[\w/-]+(\.0)?"), re.compile(r"[^\d@#]+ [^\d@#]+")

@@ -78,7 +78,7 @@ def read_download(files: list[File], names: Names) -> Places:
 
 def _system_of(places: dict[Place, File], *, has_list: bool) -> tuple[str, dict[Place, re.Match[str]]] | None:
     """Return the system that most of these names are from. Without a list, ILIAS and Sakai are folders."""
-    others = {place for place, file in places.items() if file.name.endswith(".py") or place != file.path}
+    others = {place for place, one in places.items() if one.name.lower().endswith(".py") or place != one.path}
     for system, pattern in _PATTERNS.items():
         found = {place: said for place in places if (said := re.fullmatch(pattern, place[-1]))}
         if len(found) > len(others - found.keys()) and (has_list or system not in ("ilias", "sakai")):

@@ -22,6 +22,9 @@ NUMBERED = ("canvas", "moodle", "brightspace")
 
 _ENDING = re.compile(r"(\.(py|txt|ipynb|pdf|7z|rar))+$", re.IGNORECASE)
 
+_MARKS = re.compile(r"['`\u00b4\u2019-]")
+"""What people and course systems leave out of O'Dorn and Anna-Lena."""
+
 Words = tuple[str, ...]
 Key = tuple[str, str]
 """An ID and its kind: one of NUMBERED, "login", "github", "email", or "ID" for any other."""
@@ -73,7 +76,7 @@ def spellings(name: str) -> set[Words]:
     """Return the ways to write a whole name: last name first, ae for ä, or as one word, as Canvas does. Some
     registries add what a student prefers to be called: "Doe, Anna (Ann)"."""
     short = unicodedata.normalize("NFC", re.sub(r"\(.*?\)", "", name)).casefold()
-    found = {words(name), words(short), words(short.translate(_GERMAN))}
+    found = {words(name), words(short), words(short.translate(_GERMAN)), words(_MARKS.sub("", short))}
     turned = {one[turn:] + one[:turn] for one in found for turn in range(len(one))}
     return turned | {("".join(one),) for one in turned}
 
@@ -107,7 +110,7 @@ class Names:
         return self._known.get((kind, plain(text)), set())
 
     def with_name(self, text: str) -> set[Student]:
-        return self._known.get((words(text),), set())
+        return self._known.get((words(text),)) or self._known.get((words(_MARKS.sub("", text)),), set())
 
     def exactly(self, text: str) -> set[Student]:
         """Return the students whose ID or whole name this is, also as the name of a file: Ann Lee.py."""
@@ -152,17 +155,28 @@ class Names:
         ids = {one: word for word in said if len(said) > 1 for one in self.with_id(word)}
         if found := {one for one in ids if said - set(chain(*spellings(one.name))) == {ids[one]}}:
             return found
+        if found := self._with_id_beside_a_title(every):
+            return found
         parts = [" ".join(every[start:end]) for end in range(len(every) + 1) for start in range(end)]
         found = {one for part in parts for one in self._known.get(("long", part), ())}
         named = [self.with_name(part) for part in parts if found and " " in part]
         return found.union(*(some for some in named if not some & found))  # another's name is a doubt
 
+    def _with_id_beside_a_title(self, every: Words) -> set[Student]:
+        """Find the students of `7312_hw4` or `lab 4 7312`, if 7312 is no year, and the rest no name."""
+        numbers = [word for word in every if re.fullmatch(r"(?!19|20)\d{4}", word)]
+        rest = [word for word in every if word not in numbers]
+        is_title = re.fullmatch(r"[^\W\d]+ ?\d\d?", " ".join(rest)) and rest[0] not in self._by_word
+        return self.with_id(numbers[0]) if is_title and len(numbers) == 1 else set()
+
     def _with_name_inside(self, text: str) -> set[Student]:
         """Find the students of `Nora Vale - homework` or `hw4_Nora_Vale`, but not of `Ada Nora Vale`: the
-        name must stand apart. A number of three digits or more must be their ID."""
-        marks = r" - |(?<![^\W_])([A-Za-z]+\d\d?|\d{3,})(?![^\W_])" + ("|_" if " " in text else "")
+        name must stand apart. A number of three digits or more must be their ID. The (1) of a second copy
+        must not be another student's."""
+        marks = r" - |\(\d\)|(?<![^\W_])([A-Za-z]+\d\d?|\d{3,})(?![^\W_])" + ("|_" if " " in text else "")
         found = {one for part in re.split(marks, text) if part for one in self.with_name(part)}
-        return {one for one in found if all(one in self.with_id(id_) for id_ in re.findall(r"\d{3,}", text))}
+        ids = [*re.findall(r"\d{3,}", text), *filter(self.with_id, re.findall(r"\((\d)\)", text))]
+        return found.intersection(*map(self.with_id, ids))
 
     def suggest(self, text: str) -> str:
         """Ask about the students with the most words of this text in their name and IDs, if they are few."""
