@@ -124,7 +124,7 @@ def _to_check(chapter: str | None, piece: Path | None) -> tuple[workspace.Worksp
 
 def _command(of: Exercise, chapter: str | None, piece: Path | None) -> str:
     """Return the command that checks the same file again."""
-    name = chapter if chapter and of.key != of.found_by else str(of.key)
+    name = chapter if chapter and of.is_teachers else str(of.key)
     return shlex.join(["kvlab", "check", name, *(["--piece", str(piece)] if piece else [])])
 
 

@@ -81,6 +81,8 @@ class Chapter(msgspec.Struct, frozen=True, forbid_unknown_fields=True, dict=True
     """The book is complete without it, so it counts only for a reader who has begun it."""
     number: int = 0
     folder: Path = Path()
+    is_teachers = False
+    """It comes from a teacher's file, so neither kvlab nor its site has it."""
     limit_s = 60.0
     """The most seconds of CPU time for all checks. After two seconds, own/guard.py ends an endless loop. This
     limit is for what no signal can interrupt, such as computing a number with a billion digits."""

@@ -60,8 +60,12 @@ class ProjectExercise(msgspec.Struct, frozen=True):
         return f"projects/{self.name}"
 
     @property
+    def is_teachers(self) -> bool:
+        return self.key.endswith(PROJECT_ENDING)
+
+    @property
     def found_by(self) -> str:
-        return str(self.checks) if self.key.endswith(PROJECT_ENDING) else self.key
+        return str(self.checks) if self.is_teachers else self.key
 
     @property
     def starter_text(self) -> str:
@@ -129,12 +133,13 @@ def chapter_with(what: str, typed: Key) -> Chapter:
     """Return the chapter for a command that only chapters have. Raises UserError for a project."""
     of = exercise(typed)
     if isinstance(of, ProjectExercise):
-        raise UserError(f"{of.label} has no {what}. {INSTEAD[what].format(of=of)}")
+        helps = "hint" if of.hints else "check"
+        raise UserError(f"{of.label} has no {what}. {INSTEAD[what].format(of=of, helps=helps)}")
     return of
 
 
 INSTEAD = {
-    "solution": "Many designs are right, and kvlab comes with none. `kvlab hint {of.key}` helps you along",
+    "solution": "Many designs are right, and kvlab comes with none. `kvlab {helps} {of.key}` helps you along",
     "questions": "What its cluster does depends on your design. `kvlab lab {of.place}/{of.piece}` shows it",
     "promise to break": "To find a run that breaks your own design, type `kvlab fuzz {of.place}/{of.piece}`",
     "experiment": "`kvlab check {of.key} --all` measures your design",

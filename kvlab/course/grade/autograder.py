@@ -79,7 +79,7 @@ def write_autograder(service: str, chapters: Sequence[Exercise], seed: int, out:
             "students can read the workflow in their repository, so your seed wouldn't be secret. Leave out "
             "--seed here, and use it when you grade the final versions yourself"
         )
-    files = {str(one.key): one.checks.read_bytes() for one in chapters if one.key != one.found_by}
+    files = {str(one.key): one.checks.read_bytes() for one in chapters if one.is_teachers}
     files["settings.json"] = msgspec.json.encode(Settings(service, tuple(one.key for one in chapters), seed))
     return _for_gradescope(files, out) if service == "gradescope" else _for_github(files, out)
 

@@ -49,7 +49,8 @@ def gather(paths: Sequence[Path], numbers: Sequence[Key] = (), out: Path | None 
         raise UserError(f"{said} submissions do you want to grade? Give the zip or the folder that has them")
     listed, answers = read_lists([path for path in paths if path not in sources]), SavedAnswers(out)
     names, named = listed.names if listed else Names(), chosen(numbers)
-    files = [one for path in sources for one in submitted_files(path, names, answers, named)]
+    found = (submitted_files(path, names, answers, named) for path in sources)
+    files = [replace(one, source_number=at) for at, some in enumerate(found) for one in some]
     question = choose_assignment(files, named, answers)
     owners = find_owners(files, listed, answers)
     theirs, ownerless = _hand_out(files, owners, listed)

@@ -35,10 +35,15 @@ class SubmittedFile(msgspec.Struct, gc=False):
     result: str = ""
     chapter: Key = 0
     """Set instead of `result`, if the checks decide whether it counts."""
+    source_number: int = 0  # in the order of the command: a later source is a later attempt
 
     @property
     def path(self) -> str:
         return f"{as_text(str(self.source))}: {'/'.join(self.file.path)}"
+
+    @property
+    def attempt(self) -> tuple[int, str]:
+        return self.source_number, self.upload.attempt
 
 
 class Owner(msgspec.Struct, frozen=True):
@@ -56,7 +61,8 @@ def submitted_files(
     every = files_in(source)
     files = without_drafts([file for file in every if not file.skipped])
     places = read_download(files, names)
-    if rest := [file for file in files if file.place_in(places) is None and not file.name.endswith(_LISTS)]:
+    unplaced = (file for file in files if file.place_in(places) is None)
+    if rest := [file for file in unplaced if not file.name.lower().endswith(_LISTS)]:
         whole = source.resolve().parent if source.is_file() and not ARCHIVE.search(source.name) else source
         folders = read_folders(rest, names, ARCHIVE.sub("", as_text(whole.resolve().name)), named)
         places |= folders | versions(folders, rest)

@@ -1,11 +1,13 @@
 """Piece names: recognize a piece by its file, whatever a student or a browser has called it."""
 
+import ast
 import re
 from collections.abc import Sequence
 from functools import cache
 
 from kvlab.course.chapters import Chapter
 from kvlab.course.exercises import Exercise, exercises
+from kvlab.course.grade.same_code import parsed, syntax_error
 from kvlab.textfile import text_of
 
 _PIECE = re.compile(r"(.+?)(?:-(\d+)| ?\((\d+)\))?\.py", re.IGNORECASE)
@@ -20,13 +22,19 @@ def _ours() -> list[Exercise]:
 
 def all_chapters(named: Sequence[Exercise] = ()) -> list[Exercise]:
     """Return the chapters and the projects. A teacher's own, if it's `named`, may replace one of ours."""
-    theirs = {one.piece: one for one in named if one.key != one.found_by}
+    theirs = {one.piece: one for one in named if one.is_teachers}
     return [*(one for one in _ours() if one.piece not in theirs), *theirs.values()] if theirs else _ours()
 
 
 def _pattern(chapter: Exercise) -> str:
     """gift_card.py may arrive as gift-card.py."""
     return chapter.module.lower().replace("_", "[-_ ]?")
+
+
+def _mentioned(name: str, named: Sequence[Exercise]) -> list[Exercise]:
+    """Return the chapters whose piece is in this name. A teacher's session_store.py hides our store.py."""
+    found = [one for one in all_chapters(named) if re.search(_pattern(one), name.lower())]
+    return [one for one in found if sum(one.module.lower() in other.module.lower() for other in found) == 1]
 
 
 def counts(chapter: Exercise, named: Sequence[Exercise]) -> bool:
@@ -49,10 +57,8 @@ def chapter_meant(name: str, named: Sequence[Exercise] = ()) -> Exercise | None:
     """Return the only chapter whose piece's name is a part of this one, as in ring_final.py or my ring.py."""
     is_code = re.fullmatch(r"(?!test_|check_).*\.py(\.txt)?", name, re.IGNORECASE)
     word = r"(?<![^\W\d_]){}(?![^\W\d_])"  # no letter before it, and none after it
-    found = [
-        one for one in all_chapters(named) if is_code and re.search(word.format(_pattern(one)), name.lower())
-    ]
-    return found[0] if len(found) == 1 else None
+    found = [one for one in _mentioned(name, named) if re.search(word.format(_pattern(one)), name.lower())]
+    return found[0] if is_code and len(found) == 1 else None
 
 
 def chapter_written(data: bytes) -> Exercise | None:
@@ -62,10 +68,16 @@ def chapter_written(data: bytes) -> Exercise | None:
 
 
 def is_design(name: str, data: bytes) -> bool:
-    """Return whether this file has a `kvlab.Node`. Nothing in it says for which project."""
-    return name.lower().endswith(".py") and bool(
-        re.search(r"(?m)^class \w+\((kvlab\.)?Node\)", text_of(data))
-    )
+    """Return whether this file derives a class and uses kvlab's `Node`, under whatever name. Nothing in it
+    says for which project. If Python can't read it, its words must do: the checks then name the line."""
+    if syntax_error(data):
+        return ".py" in name.lower() and {"class", "Node"} <= set(re.findall(r"\w+", text_of(data)))
+    parts = list(ast.walk(parsed(data)))
+    classes = [one for one in parts if isinstance(one, ast.ClassDef)]
+    uses = {one.attr for one in parts if isinstance(one, ast.Attribute)}
+    uses |= {one.name for one in parts if isinstance(one, ast.alias)}
+    uses |= {one.id for one in parts if isinstance(one, ast.Name)} - {one.name for one in classes}
+    return "Node" in uses and any(one.bases for one in classes)
 
 
 def copy_number(name: str) -> int:
@@ -76,7 +88,7 @@ def copy_number(name: str) -> int:
 
 def split_name(name: str, named: Sequence[Exercise] = ()) -> tuple[str, str]:
     """Split ann_store.py or store_ann.py into the student, who may be "", and the piece."""
-    for chapter in all_chapters(named):
+    for chapter in _mentioned(name, named):
         if found := re.fullmatch(rf"(.+?)[ _.-]+({_pattern(chapter)}\b.*)", name, re.I):
             return found[1], found[2]
         if found := re.fullmatch(rf"{_pattern(chapter)}[ _.-]+(.+)\.py", name, re.IGNORECASE):

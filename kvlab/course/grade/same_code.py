@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from functools import cache
 
 from kvlab.course.exercises import Exercise
+from kvlab.course.released import digest, released
 from kvlab.textfile import text_of
 
 NODES_MIN = 150
@@ -17,7 +18,9 @@ students often have the same idea."""
 
 
 def is_begun(text: bytes, chapter: Exercise) -> bool:
-    """Return whether a piece has code in it that isn't the starter's."""
+    """Return whether a piece has code in it that isn't the starter's, of this version or a released one."""
+    if digest(text_of(text)) in released(chapter).files.get(chapter.piece, ()):
+        return False
     return code_of(text.strip()) not in (code_of(chapter.starter_text.encode()), code_of(b""))
 
 

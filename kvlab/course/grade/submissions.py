@@ -94,8 +94,9 @@ def submission(
             one.result = "another chapter" if named else "not begun"  # unless it's chosen below
             if not named and not counts(chapter, named):
                 one.result = f"counts only with --{chapter.label}"
-    found |= _designs_with_other_names(files, found, named)
-    chapters = [one for one in all_chapters(named) if one.key in found and counts(one, named)]
+    for project in (one for one in named if isinstance(one, ProjectExercise)):
+        _add_designs(mine, project, found[project.key], named)
+    chapters = [one for one in all_chapters(named) if found[one.key] and counts(one, named)]
     begun = [one for one in chapters if any(is_begun(by.file.content, one) for by in found[one.key])]
     for chapter in chapters if named else begun or chapters[:1]:
         _choose(mine, chapter, _without_solution(mine, chapter, found[chapter.key]), answers)
@@ -104,23 +105,21 @@ def submission(
     return mine
 
 
-def _designs_with_other_names(
-    files: list[SubmittedFile], found: Mapping[Key, list[SubmittedFile]], named: Sequence[Exercise]
-) -> dict[Key, list[SubmittedFile]]:
-    """If you grade one project, and no file with its name is begun, take `mine.py` for its piece."""
-    projects = [one for one in named if isinstance(one, ProjectExercise)]
-    if len(projects) != 1 or any(
-        is_begun(by.file.content, projects[0]) for by in found.get(projects[0].key, [])
-    ):
-        return {}
-    designs = [
-        one
-        for one in files
-        if one.result in ("not a piece", "another chapter")
-        and is_design(one.inside[-1], one.file.content)
-        and not isinstance(chapter_meant(one.inside[-1], named), ProjectExercise)
-    ]
-    return {projects[0].key: designs} if designs else {}
+def _add_designs(
+    mine: Submission, project: Exercise, found: list[SubmittedFile], named: Sequence[Exercise]
+) -> None:
+    """Take `mine.py` for a project's piece, in each attempt in which no file with its name is begun."""
+    begun = {one.attempt: one.inside[-1] for one in found if is_begun(one.file.content, project)}
+    for one in (one for one in mine.files if one.result in ("not a piece", "another chapter")):
+        name = one.inside[-1]
+        if not is_design(name, one.file.content) or isinstance(chapter_meant(name, named), ProjectExercise):
+            continue
+        if one.attempt in begun:
+            mine.notes.append(f"{name} isn't graded, because there's work in {begun[one.attempt]}")
+        elif sum(isinstance(of, ProjectExercise) for of in named) > 1:
+            mine.unrecognized["/".join(one.file.path)] = f"{name} doesn't say which project it's for"
+        else:
+            found.append(one)
 
 
 def _piece_in(
@@ -167,22 +166,31 @@ def _without_solution(mine: Submission, chapter: Exercise, found: list[Submitted
 
 
 def _choose(mine: Submission, chapter: Exercise, found: list[SubmittedFile], answers: SavedAnswers) -> None:
-    """Take the versions of a piece from the last attempt in the last source that has one."""
-    source = found[-1].source
-    attempt = max(one.upload.attempt for one in found if one.source == source)
-    last = sorted((one for one in found if (one.source, one.upload.attempt) == (source, attempt)), key=_rank)
+    """Take the versions of a piece from the last attempt in the last source that has work in it."""
+    begun = [one for one in found if is_begun(one.file.content, chapter)] or found
+    latest = max(one.attempt for one in begun)
+    last = sorted((one for one in begun if one.attempt == latest), key=_rank)
     texts = mine.versions[chapter.key] = {}
     for one in last:
         one.chapter, one.result = chapter.key, ""
         texts.setdefault(one.file.content, "/".join(one.inside))
-    if chapter_meant(last[0].inside[-1], [chapter]) != chapter:
+    if not _says(last[0], chapter):
         mine.notes.append(f"{last[0].inside[-1]} is graded as {chapter.piece}")
+    strays = [one for one in mine.files if one.result == "not a piece" and ".py" in one.inside[-1].lower()]
+    if later := [one.file for one in (*found, *strays) if one.attempt > latest]:
+        said = f"kvlab finds no work for it in the later {some_names(later)}"
+        mine.notes.append(f"{chapter.piece} is from an earlier attempt. {said}")
     what = f"{mine.student.label}: {chapter.piece}"
     if len(last) > VERSIONS_MAX and not answers.is_ok(what, [one.file for one in last]):
         said = "If they are all this student's, answer `ok`. If not, give each student a folder"
         mine.doubts[what] = f"{len(last)} files have {chapter.piece}. {said}"
     for one in (one for one in found if not one.chapter):
-        _supersede(mine, chapter, one, last[0])
+        _supersede(mine, chapter, one, last[0], answers)
+
+
+def _says(one: SubmittedFile, chapter: Exercise) -> bool:
+    """Return whether the name of a file says that it's this piece."""
+    return chapter_meant(one.inside[-1], [chapter]) == chapter
 
 
 def _rank(one: SubmittedFile) -> tuple[bool, int, int]:
@@ -190,18 +198,25 @@ def _rank(one: SubmittedFile) -> tuple[bool, int, int]:
     return not chapter_named(one.inside[-1]), -copy_number(one.inside[-1]), len(one.inside)
 
 
-def _supersede(mine: Submission, chapter: Exercise, old: SubmittedFile, new: SubmittedFile) -> None:
+def _supersede(
+    mine: Submission, chapter: Exercise, old: SubmittedFile, new: SubmittedFile, answers: SavedAnswers
+) -> None:
     """Leave out an older attempt. Raises UserError if the sources may have two students with this name."""
-    old.result = "an older attempt"
+    is_work = is_begun(old.file.content, chapter)
+    old.result = "an older attempt" if is_work else "not begun"
     if old.source != new.source and not mine.student.system:
         raise UserError(
             f"{mine.name} handed in {chapter.piece} twice, as {old.path} and as {new.path}. If these "
             "are two students, rename one folder. If not, remove one of the files"
         )
-    if old.file.data in mine.versions[chapter.key]:
+    if not is_work or old.file.data in mine.versions[chapter.key]:
         return
     if old.source != new.source:
         mine.notes.append(f"graded {new.path}, not {old.path}")
     elif "?" in old.upload.attempt + new.upload.attempt:
         said = "kvlab can't read the date of each attempt. Answer `ignore` for the older ones"
         mine.doubts |= {"/".join(either.file.path): said for either in (old, new)}
+    elif isinstance(chapter, ProjectExercise) and _says(old, chapter) and not _says(new, chapter):
+        what = "/".join(new.file.path)  # it may only be an experiment
+        if not answers.is_ok(what, [new.file]):
+            mine.doubts[what] = f"does {new.inside[-1]} replace {old.inside[-1]}? Answer `ok` or `ignore`"
