@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import bdb
 import pdb
+import shlex
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -18,17 +19,22 @@ from kvlab.course.reports import problem
 from kvlab.course.runner.debugging import Quit, run_here
 from kvlab.course.verdict import Key
 from kvlab.course.verdict_text import failure_lines, paste_line
+from kvlab.wrapping import short_path
 
 
 def check(chapter: Key, name: str, test_file: str) -> None:
     """Run this check on the piece that is next to the test's file, and fail as `kvlab check` would."""
     __tracebackhide__ = True
+    folder = Path(test_file).resolve().parent
+    if (folder / str(chapter)).is_file():  # a teacher's project
+        chapter = str(short_path((folder / str(chapter)).resolve()))
     of = exercise(chapter)
-    piece = Path(test_file).resolve().with_name(of.piece)
+    piece = folder / of.piece
     with _quitting_ends_pytest():
         verdict = run_here(of, piece, 1, checks_named(of, [name]), limited=not _is_debugged())
     if verdict.first is not None:
-        lines = failure_lines(verdict.first, f"kvlab check {chapter}", 1, paste=paste_line(chapter))
+        again = f"kvlab check {shlex.quote(str(chapter))}"
+        lines = failure_lines(verdict.first, again, 1, paste=paste_line(chapter))
         pytest.fail("\n".join(line for line, _ in lines), pytrace=False)
     if not verdict.passed:
         pytest.fail(problem(verdict), pytrace=False)

@@ -12,6 +12,7 @@ from __future__ import annotations
 import ast
 import difflib
 import json
+import os
 import re
 from collections.abc import Iterable, Iterator
 from fnmatch import fnmatch
@@ -71,8 +72,8 @@ def digest(text: str) -> str:
 # -- files ---------------------------------------------------------------------------------------
 
 
-def given_files(chapter: Exercise) -> Iterator[tuple[str, str]]:
-    """Yield each file that goes into a workspace, by name, with its text."""
+def given_files(chapter: Exercise, home: Path | None = None) -> Iterator[tuple[str, str]]:
+    """Yield each file that goes into the workspace `home`, by name, with its text."""
     if isinstance(chapter, ProjectExercise):
         yield from ((LETTER, chapter.letter), (chapter.piece, chapter.starter_text))
     else:
@@ -80,10 +81,10 @@ def given_files(chapter: Exercise) -> Iterator[tuple[str, str]]:
             if source.is_file() and not any(fnmatch(source.name, left) for left in LEFT_OUT):
                 text = read_text(source)
                 yield source.name, standalone(text) if source.name == "lesson.md" else text
-    yield chapter.tests, tests_text(chapter)
+    yield chapter.tests, tests_text(chapter, home)
 
 
-def tests_text(chapter: Exercise) -> str:
+def tests_text(chapter: Exercise, home: Path | None) -> str:
     """Write a test for each check. They are plain functions, so editors put their buttons next to them."""
     head = (
         f'"""The checks of {chapter.label} as tests, for pytest and for your editor\'s buttons.\n\n'
@@ -91,7 +92,10 @@ def tests_text(chapter: Exercise) -> str:
         f'progress.\n"""\n\nfrom kvlab.course.as_test import check\n'
     )
     names = [name.removeprefix("check_") for name in chapter.check_names]
-    which = json.dumps(chapter.found_by)
+    found_by = chapter.found_by
+    if chapter.is_teachers and home and chapter.checks.is_relative_to(home := home.resolve()):
+        found_by = os.path.relpath(chapter.checks, home / chapter.place)  # it moves with the workspace
+    which = json.dumps(found_by, ensure_ascii=False)
     return head + "".join(
         f'\n\ndef test_{name}():\n    check({which}, "{name}", __file__)\n' for name in names
     )

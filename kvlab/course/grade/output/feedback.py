@@ -48,7 +48,7 @@ def write_feedback(results: Results, name: str, one: Graded, named: Sequence[Exe
     if one.ungraded or not (one.scores or one.submission.unrecognized):
         return None
     by_hand = [f"{label(key).capitalize()}: {by.said}." for key, by in one.submission.corrected.items()]
-    text = "\n".join([*([*by_hand, ""] if by_hand else []), *_text(one.submission, verdicts)])
+    text = "\n".join([*([*by_hand, ""] if by_hand else []), *_text(one.submission, verdicts, named)])
     points = {number: by.points for number, by in one.submission.corrected.items()}
     texts = text, reports.junit(verdicts), reports.gradescope(verdicts, points, "\n".join(by_hand))
     for kind, text in zip(KINDS, texts, strict=True):
@@ -89,11 +89,14 @@ def pack(out: Path, texts: Sequence[tuple[Submission, Path]]) -> Iterator[str]:
             yield f"{system.capitalize()} can send the reports: {path}, {where}.{rest}"
 
 
-def _text(submission: Submission, verdicts: Sequence[PieceVerdict]) -> Iterator[str]:
+def _text(
+    submission: Submission, verdicts: Sequence[PieceVerdict], named: Sequence[Exercise]
+) -> Iterator[str]:
     """Explain the results, and what to do next."""
     if submission.unrecognized:
         yield f"This can't be graded: {'. '.join(submission.unrecognized.values())}."
-        yield "Hand in the file that you completed, such as store.py, or your whole kvlab folder as a zip."
+        piece = (named or all_chapters())[0].piece
+        yield f"Hand in the file that you completed, such as {piece}, or your whole kvlab folder as a zip."
         yield ""
     for verdict in verdicts:
         yield from report(verdict)
@@ -101,8 +104,11 @@ def _text(submission: Submission, verdicts: Sequence[PieceVerdict]) -> Iterator[
             yield f"The checks couldn't start, so they give 0 of {verdict.points} points."
         yield ""
     if failed := next((verdict for verdict in verdicts if not verdict.passed), None):
-        yield f"To go on, type `kvlab check {failed.chapter}`, or press Check on the book's site."
-        yield f"`kvlab hint {failed.chapter}` gives you a hint, and so does the site."
+        of = next(one for one in all_chapters(named) if one.key == failed.chapter)
+        site = "" if of.is_teachers else ", or press Check on the book's site"
+        yield f"To go on, type `kvlab check {of.key}`{site}."
+        if of.hints:
+            yield f"`kvlab hint {of.key}` gives you a hint{site and ', and so does the site'}."
         if failed.problem is None:
             yield "Does everything pass there? It tries other examples. Your code fails for those above."
         else:
