@@ -2,7 +2,7 @@
 # run (.venv, from constraints.txt) and starts at once from then on.
 #
 #   make lab STAGE=3            another stage
-#   make test ARGS='-k ring'    only these tests, without lint and types
+#   make test ARGS='-k ring'    only these tests, whatever their marks, without lint and types
 #   make lab PYTHON=/a/python3  the Python to build .venv with
 #   make test VERSIONS=lowest   the oldest packages that pyproject.toml allows, or `newest`
 
@@ -29,7 +29,7 @@ PAGES := $(MKDOCS)
 # In containers Python is often told not to keep what it has compiled; each node would then compile kvlab again.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: help lab test quick coverage generated lint check bench site zensical read test-site clean
+.PHONY: help lab test test-rest test-all coverage generated lint check bench site zensical read test-site clean
 
 help:  ## this list
 	@grep -hE '^[a-z-]+:.*## ' Makefile | sed -E 's/^([a-z-]+):.*## (.*)/  make \1	\2/'
@@ -39,22 +39,25 @@ lab: $(READY)  ## open the lab: five real servers, and the whole book
 
 # mypy uses one core, so it runs beside the tests. In a new clone, one process collects them first: otherwise
 # each worker would compile all of them. What goes wrong there, the real run reports.
-test: $(if $(ARGS),$(READY),lint)  ## lint, types and all tests but the site's
+test: $(if $(ARGS),$(READY),lint)  ## lint, types, the short tests that start no process, and four real runs
 ifeq ($(ARGS),)
 	@$(RUN) mypy & types=$$!; trap 'kill $$types 2>/dev/null; exit 130' INT TERM; \
 	[ -d .hypothesis/constants ] || $(RUN) pytest -n 0 --collect-only >/dev/null; \
-	$(RUN) pytest; tests=$$?; \
+	$(RUN) pytest --part=first; tests=$$?; \
 	wait $$types || { echo 'The types are wrong. `make check` shows where.' >&2; exit 1; }; exit $$tests
 else
 	$(RUN) pytest $(ARGS)
 endif
 
-quick: check  ## lint, types and the store's tests that start no process
-	$(RUN) pytest --quick $(ARGS)
+test-rest: $(READY)  ## the tests that `make test` leaves out, but not the site's
+	$(RUN) pytest --part=rest $(ARGS)
+
+test-all: check  ## lint, types and all tests but the site's
+	$(RUN) pytest $(ARGS)
 
 coverage: $(READY)-coverage  ## the branches that no test takes, in build/coverage/index.html
 	@mkdir -p build
-	$(RUN) pytest --cov --cov-report=term:skip-covered --cov-report=html $(or $(ARGS),--quick)
+	$(RUN) pytest --cov --cov-report=term:skip-covered --cov-report=html $(or $(ARGS),--part=first)
 
 # The lists of what a release offered are left out: only a release may write them (see CONTRIBUTING.md).
 GENERATED := reference symptoms stills formats golden movie

@@ -12,6 +12,8 @@ import pytest
 
 from tests.helpers.nohup import children_get_signals
 
+pytestmark = pytest.mark.processes
+
 RUN = Path(__file__).parents[1] / ".ci" / "run"
 
 GITHUB_HAS = ["make", "git", "curl", "python3", "chromium", "firefox", "Xvfb"]
@@ -24,7 +26,9 @@ UBUNTU = {
 """Each package, and the programs that it brings."""
 
 
-def ci_run(folder: Path, programs: list[str], packages: dict[str, str]) -> subprocess.CompletedProcess[str]:
+def ci_run(
+    folder: Path, programs: list[str], packages: dict[str, str], *targets: str
+) -> subprocess.CompletedProcess[str]:
     """Run the script with only these programs. As the real one, apt-get fails on one unknown name."""
     for name in ("env", "dirname", "cp"):
         (folder / name).symlink_to(shutil.which(name))
@@ -37,7 +41,9 @@ def ci_run(folder: Path, programs: list[str], packages: dict[str, str]) -> subpr
     for name, script in scripts.items():
         (folder / name).write_text(f"#!/bin/bash\n{script}\n")
         (folder / name).chmod(0o755)
-    return subprocess.run(["/bin/bash", RUN], env={"PATH": str(folder)}, capture_output=True, text=True)
+    return subprocess.run(
+        ["/bin/bash", RUN, *targets], env={"PATH": str(folder)}, capture_output=True, text=True
+    )
 
 
 @pytest.mark.parametrize(
@@ -52,8 +58,22 @@ def ci_run(folder: Path, programs: list[str], packages: dict[str, str]) -> subpr
 def test_ci_installs_what_is_missing_and_runs_all_tests(tmp_path: Path, programs, packages) -> None:
     done = ci_run(tmp_path, programs, packages)
     assert done.returncode == 0, done.stderr
-    assert done.stdout.endswith("make test\nmake test-site\n")
+    assert done.stdout.endswith("make test\nmake test-rest\nmake test-site\n")
     assert all((tmp_path / name).exists() for brings in packages.values() for name in brings.split())
+
+
+def test_ci_runs_only_the_targets_that_it_gets_and_needs_browsers_only_for_the_site(tmp_path: Path) -> None:
+    done = ci_run(tmp_path, ["make", "git", "curl", "python3"], UBUNTU, "test", "test-rest")
+    assert done.returncode == 0, done.stderr
+    assert done.stdout.endswith("installing redis-server\nmake test\nmake test-rest\n")
+
+
+def test_ci_stops_at_the_first_target_that_fails(tmp_path: Path) -> None:
+    (make := tmp_path / "make").write_text('#!/bin/bash\necho "make $1"; [ "$1" != test-rest ]\n')
+    make.chmod(0o755)
+    done = ci_run(tmp_path, [name for name in GITHUB_HAS if name != "make"], UBUNTU)
+    assert done.returncode == 1
+    assert done.stdout.endswith("make test\nmake test-rest\n")
 
 
 def test_ci_fails_and_names_a_program_that_it_cannot_install(tmp_path: Path) -> None:

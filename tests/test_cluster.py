@@ -27,6 +27,7 @@ EXAMPLES = re.findall(
 )
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize(("code", "output"), EXAMPLES, ids=range(len(EXAMPLES)))
 def test_each_example_prints_what_the_page_says(code, output, capsys):
     exec(code, {"kvlab": kvlab})
@@ -121,6 +122,7 @@ def test_it_works_inside_a_running_loop(world):
     assert asyncio.run(cell()) == "milk"
 
 
+@pytest.mark.processes
 def test_no_process_outlives_an_error_in_the_with():
     before = set(psutil.Process().children(recursive=True))
     with pytest.raises(ZeroDivisionError), kvlab.Cluster(stage=2, world="process") as cluster:  # noqa: PT012
@@ -139,6 +141,7 @@ def test_a_closed_cluster_says_so(world):
         cluster.get("cart")
 
 
+@pytest.mark.processes
 def test_import_kvlab_imports_nothing_else():
     code = "import sys; had = {*sys.modules}; import kvlab; print(*{*sys.modules} - had)"
     assert subprocess.check_output([sys.executable, "-c", code], text=True, cwd=ROOT) == "kvlab\n"

@@ -81,6 +81,7 @@ def test_ctrl_c_ends_a_wait_at_once_and_the_next_lines_never_run(lines, before):
         assert cluster.up == ["n1", "n2", "n3"]
 
 
+@pytest.mark.processes
 def test_ctrl_c_ends_a_wait_on_real_processes_too(before):
     with kvlab.Cluster(stage=1, world="process") as cluster:
         before(ScriptSession, "do", ctrl_c)
@@ -107,6 +108,7 @@ def test_ctrl_c_never_leaves_a_node_half_removed(before):
         assert cluster.nodes == ["n1", "n2", "n3", "n4"]
 
 
+@pytest.mark.processes
 def test_the_error_of_a_line_that_ctrl_c_gave_up_is_not_logged(monkeypatch, caplog):
     given_up = threading.Event()
 
@@ -166,6 +168,7 @@ def test_threads_take_turns(world):
         assert list(found) == keys
 
 
+@pytest.mark.processes
 def test_closing_ends_the_call_that_another_thread_waits_for(before):
     waits = threading.Event()
     with ThreadPoolExecutor() as threads, kvlab.Cluster(stage=1, world="process") as cluster:
@@ -196,6 +199,7 @@ def in_a_fork(work):
         worker.join()
 
 
+@pytest.mark.processes
 def test_a_fork_can_neither_use_nor_end_the_processes_of_its_parent():
     with kvlab.Cluster(stage=1, world="process") as cluster:
         assert "cluster.ports" in str(in_a_fork(lambda: cluster.put("cart", "milk")))
@@ -203,12 +207,14 @@ def test_a_fork_can_neither_use_nor_end_the_processes_of_its_parent():
         assert cluster.put("cart", "eggs").ok
 
 
+@pytest.mark.processes
 def test_a_fork_has_its_own_copy_of_a_simulation():
     with kvlab.Cluster(stage=1) as cluster:
         assert in_a_fork(lambda: cluster.put("cart", "milk")).ok
         assert cluster.get("cart").value is None
 
 
+@pytest.mark.processes
 def test_a_fork_refuses_a_simulation_that_another_thread_was_running(before):
     inside, forked = threading.Event(), threading.Event()
     with kvlab.Cluster(stage=1) as cluster, ThreadPoolExecutor() as threads:
@@ -244,6 +250,7 @@ def test_every_error_comes_back_from_a_pool_as_it_was():
 # -- the end ---------------------------------------------------------------------------------------
 
 
+@pytest.mark.processes
 def test_a_program_that_never_closes_ends_quietly_and_leaves_nothing(tmp_path):
     program = """
 import pathlib, sys, kvlab
@@ -257,6 +264,7 @@ print([cluster.put("cart", "milk").ok for cluster in clusters])
     assert (done.stdout, done.stderr, list(tmp_path.iterdir())) == ("[True, True, True]\n", "", [])
 
 
+@pytest.mark.processes
 def test_a_cell_that_runs_again_ends_its_old_cluster():
     earlier = set(psutil.Process().children(recursive=True))
     cluster = kvlab.Cluster(stage=1, world="process")
@@ -266,6 +274,7 @@ def test_a_cell_that_runs_again_ends_its_old_cluster():
     assert not node.is_running()
 
 
+@pytest.mark.processes
 def test_a_cluster_that_cannot_start_leaves_no_thread(tmp_path):
     piece = tmp_path / "store.py"
     solution = (ROOT / "chapters/01_hashmap/solution.py").read_text()
@@ -290,12 +299,14 @@ def traced(work):
         tracemalloc.stop()
 
 
+@pytest.mark.long
 def test_an_operation_keeps_little_even_if_no_time_passes():
     with kvlab.Cluster(stage=1) as cluster:
         kept, _ = traced(lambda: all(cluster.put("cart", "milk").ok for _ in range(400)))
     assert kept / 400 < 1000
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     "call",
     [

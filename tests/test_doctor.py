@@ -70,17 +70,20 @@ def test_slow_python_is_a_warning_but_not_a_distribution_python() -> None:
 # -- the machine --------------------------------------------------------------------------------
 
 
+@pytest.mark.processes
 def test_this_machine_can_connect_and_pause_processes() -> None:
     assert doctor.check_loopback().verdict is Health.OK
     assert [finding.verdict for finding in doctor.check_child()] == [Health.OK, Health.OK]
 
 
+@pytest.mark.processes
 def test_doctor_ends_its_child_process() -> None:
     before = {child.pid for child in psutil.Process().children()}
     list(doctor.check_child())
     assert {child.pid for child in psutil.Process().children()} <= before
 
 
+@pytest.mark.processes
 def test_python_that_cannot_start_is_a_failure(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setattr(sys, "executable", str(tmp_path / "no-python"))
     (finding,) = doctor.check_child()
@@ -185,6 +188,7 @@ def fake_node(tmp_path: Path) -> list[str]:
     return [sys.executable, str(program), doctor.NODE_MODULE]
 
 
+@pytest.mark.processes
 def test_node_of_a_running_cluster_is_not_left_over(tmp_path: Path) -> None:
     with subprocess.Popen(
         fake_node(tmp_path), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
@@ -195,6 +199,7 @@ def test_node_of_a_running_cluster_is_not_left_over(tmp_path: Path) -> None:
         assert not doctor.is_orphan(psutil.Process(node.pid))
 
 
+@pytest.mark.processes
 def test_node_without_a_cluster_is_named_but_not_killed(tmp_path: Path) -> None:
     # A shell starts the node in the background and ends. Its standard input stays open until we close it.
     line = 'exec 3<&0; "$0" "$1" "$2" <&3 &'
@@ -237,6 +242,7 @@ def logs(folder: Path, *names: str) -> Path:
     return folder
 
 
+@pytest.mark.processes
 def test_logs_of_a_dead_cluster_are_removed_only_if_you_ask(temporary: Path) -> None:
     assert doctor.check_logs() == Diagnosis("old logs", Health.OK, "none")
     left = logs(temporary / f"kvlab-{dead_pid()}-a1_b")
@@ -251,6 +257,7 @@ def test_logs_of_a_dead_cluster_are_removed_only_if_you_ask(temporary: Path) -> 
     assert "There are no old logs" in CliRunner().invoke(doctor.doctor_command, ["--clean"]).output
 
 
+@pytest.mark.processes
 def test_clean_removes_only_logs_of_dead_clusters(temporary: Path) -> None:
     dead = dead_pid()
     logs(temporary / f"kvlab-{os.getpid()}-alive")
@@ -268,6 +275,7 @@ def test_clean_removes_only_logs_of_dead_clusters(temporary: Path) -> None:
     assert sorted(temporary.rglob("*")) == before
 
 
+@pytest.mark.processes
 def test_clean_also_removes_the_disks_of_a_dead_durable_cluster(temporary: Path) -> None:
     left = logs(temporary / f"kvlab-{dead_pid()}-x", "n1.log", "n1.sqlite", "n1.sqlite-wal", "n1.sqlite-shm")
     assert list(doctor.clean()) == [f"removed {left}"]
@@ -280,6 +288,7 @@ def test_new_process_with_the_same_number_does_not_keep_old_logs(temporary: Path
     assert str(left) in doctor.check_logs().says
 
 
+@pytest.mark.processes
 def test_doctor_finds_the_logs_of_a_killed_cluster(temporary: Path) -> None:
     with Up(temporary, "1", "--json") as cluster:
         cluster.ready(1)
@@ -323,6 +332,7 @@ def test_exit_code_is_0_with_warnings_and_1_with_a_failure(monkeypatch: pytest.M
     }
 
 
+@pytest.mark.processes
 def test_nothing_fails_on_this_machine() -> None:
     findings = list(doctor.examine())
     assert [finding for finding in findings if finding.verdict is Health.FAILED] == []
@@ -330,6 +340,7 @@ def test_nothing_fails_on_this_machine() -> None:
     assert len({finding.check for finding in findings}) == len(findings)
 
 
+@pytest.mark.processes
 def test_doctor_does_not_import_the_packages_that_it_checks() -> None:
     """If one were missing, the doctor couldn't start and say so."""
     looked_for = {"mmh3", "psutil", "uvloop", "textual"}

@@ -75,6 +75,7 @@ def test_a_cluster_line_in_a_replay_runs_no_code():
     assert not Path("ran").exists()
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize(
     "command",
     [

@@ -58,6 +58,7 @@ def folder(tmp_path: Path) -> Path:
     return mine.folder
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize(
     "words",
     [
@@ -80,6 +81,7 @@ def test_no_word_is_split_and_paths_and_commands_stay_whole(folder: Path, words:
         assert re.sub(varies, "", shown).split() == re.sub(varies, "", piped).split()
 
 
+@pytest.mark.processes
 def test_each_student_has_a_line_while_the_grader_counts(tmp_path: Path) -> None:
     solution = pieces.chapter(1).file("solution.py").read_text()
     for name in ("ann", "ben", "cleo", "dana"):
@@ -90,12 +92,14 @@ def test_each_student_has_a_line_while_the_grader_counts(tmp_path: Path) -> None
     assert re.findall(r"left *(ann|ben|cleo|dana)", shown) == []
 
 
+@pytest.mark.processes
 def test_row_of_the_scorecard_does_not_share_a_line_with_the_progress_bar(tmp_path: Path) -> None:
     shown = kvlab(tmp_path, "scorecard", "1", terminal=True)
     assert "0/1" in shown
     assert re.search(r"^\r?1 hashmap +[0-9.]+ ", shown, re.MULTILINE), shown
 
 
+@pytest.mark.processes
 def test_lab_ends_when_its_terminal_is_gone_and_no_signal_says_so() -> None:
     """After `su ann`, closing the window ends only `su`. The lab would go on, and keep a core busy."""
     ours, theirs = pty.openpty()
@@ -114,6 +118,7 @@ def test_lab_ends_when_its_terminal_is_gone_and_no_signal_says_so() -> None:
             lab.kill()
 
 
+@pytest.mark.processes
 def test_table_of_promises_becomes_sentences_if_it_is_too_wide(folder: Path) -> None:
     shown = " ".join(kvlab(folder, "stages", "5", "--claims", terminal=True).split())
     assert (

@@ -132,6 +132,7 @@ def wheel(tmp_path_factory: pytest.TempPathFactory) -> Iterator[zipfile.ZipFile]
         yield built
 
 
+@pytest.mark.processes
 def test_wheel_has_every_module_the_chapters_and_the_mark_of_typing(wheel: zipfile.ZipFile) -> None:
     names = set(wheel.namelist())
     modules = {path.relative_to(ROOT).as_posix() for path in (ROOT / "kvlab").rglob("*.py")}
@@ -143,6 +144,7 @@ def test_wheel_has_every_module_the_chapters_and_the_mark_of_typing(wheel: zipfi
     assert any(name.endswith("/licenses/LICENSE") for name in names)
 
 
+@pytest.mark.processes
 def test_wheel_has_all_that_its_pages_include(wheel: zipfile.ZipFile) -> None:
     pages = "".join(wheel.read(name).decode() for name in wheel.namelist() if name.endswith(".md"))
     included = {f"kvlab/{path}" for path in re.findall(r'--8<-- "(?:kvlab/)?([^":]+)', pages)}
@@ -150,12 +152,14 @@ def test_wheel_has_all_that_its_pages_include(wheel: zipfile.ZipFile) -> None:
     assert included <= set(wheel.namelist())
 
 
+@pytest.mark.processes
 def test_wheel_has_nothing_else(wheel: zipfile.ZipFile) -> None:
     names = wheel.namelist()
     assert {name.split("/")[0] for name in names} == {"kvlab", f"kvlab-{__version__}.dist-info"}
     assert [name for name in names if "__pycache__" in name or name.endswith(".pyc")] == []
 
 
+@pytest.mark.processes
 def test_wheel_has_the_command_and_names_its_dependencies(wheel: zipfile.ZipFile) -> None:
     info = f"kvlab-{__version__}.dist-info"
     assert "kvlab = kvlab.cli:main" in wheel.read(f"{info}/entry_points.txt").decode()
@@ -165,6 +169,7 @@ def test_wheel_has_the_command_and_names_its_dependencies(wheel: zipfile.ZipFile
         assert f"Requires-Dist: {bare_name(requirement)}" in metadata_text
 
 
+@pytest.mark.processes
 def test_sdist_has_everything_that_a_wheel_needs(tmp_path: Path) -> None:
     tree = tmp_path / "kvlab"
     shutil.copytree(ROOT, tree, ignore=NOT_COPIED)
@@ -244,6 +249,7 @@ def committed_lines_with(text: str) -> list[str]:
 
 
 # The names are split, so this file doesn't contain them.
+@pytest.mark.processes
 @pytest.mark.parametrize(
     "host", ["py" + "pi.org", "python" + "hosted.org", "npm" + "js.org", "deb." + "debian.org"]
 )
@@ -252,6 +258,7 @@ def test_no_file_names_a_package_registry(host: str) -> None:
     assert committed_lines_with(host) == []
 
 
+@pytest.mark.processes
 def test_no_file_names_a_path_of_one_machine() -> None:
     places = [f"/{home}/" for home in ("root", "home", "Users")]
     if ROOT.parent not in (Path("/"), TEMPORARY, Path.home()):

@@ -10,6 +10,8 @@ from pathlib import Path
 
 import pytest
 
+pytestmark = pytest.mark.processes
+
 ROOT = Path(__file__).parents[1]
 LIMIT_S = 60.0
 LIBRARIES = {"click", "hypothesis", "msgspec", "psutil", "pytest", "rich", "textual", "uvloop"}

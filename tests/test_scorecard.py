@@ -31,6 +31,7 @@ def card() -> dict[str, Score]:
     return measured(1, 2, 3, 4, 5, 8, 9, 10)
 
 
+@pytest.mark.long
 def test_one_server_is_the_fastest_but_loses_all_its_data(card: dict[str, Score]) -> None:
     one = card["1 hashmap"]
     assert all(one.p50_ms <= other.p50_ms for other in card.values())
@@ -39,6 +40,7 @@ def test_one_server_is_the_fastest_but_loses_all_its_data(card: dict[str, Score]
     assert one.lost == one.keys > 100
 
 
+@pytest.mark.long
 def test_cp_has_no_stale_reads_and_ap_refuses_nothing(card: dict[str, Score]) -> None:
     cp, ap = card["2 cap, cp"], card["2 cap, ap"]
     assert cp.stale == 0 < ap.stale
@@ -48,6 +50,7 @@ def test_cp_has_no_stale_reads_and_ap_refuses_nothing(card: dict[str, Score]) ->
     assert cp.data == ap.data == 1
 
 
+@pytest.mark.long
 def test_a_leader_ends_stale_reads_and_pays_with_time_availability_and_size(card: dict[str, Score]) -> None:
     nine, ten = card["9 merkle"], card["10 leader"]
     assert (ten.stale, ten.lost, ten.differ, ten.dead) == (0, 0, 0, 1)
@@ -58,18 +61,21 @@ def test_a_leader_ends_stale_reads_and_pays_with_time_availability_and_size(card
     assert (ten.data, ten.moved) == (1, None)
 
 
+@pytest.mark.long
 def test_ring_multiplies_what_one_server_can_store_and_replicas_reduce_it(card: dict[str, Score]) -> None:
     assert card["3 ring"].data > 3
     assert card["3 ring"].requests > 1.5
     assert 1 < card["4 replication"].data < card["3 ring"].data / 2
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("stage", [3, 4, 5, 8, 9])
 def test_new_node_gets_about_its_share(card: dict[str, Score], stage: int) -> None:
     (score,) = (score for score in card.values() if score.stage == stage)
     assert score.moved == pytest.approx(1 / 6, abs=0.08)
 
 
+@pytest.mark.long
 def test_replicas_survive_a_dead_node_and_a_quorum_does_not_wait_for_it(card: dict[str, Score]) -> None:
     assert card["3 ring"].lost > 0  # there was only one copy
     assert card["4 replication"].dead < 0.95  # a write waits for all replicas
@@ -79,6 +85,7 @@ def test_replicas_survive_a_dead_node_and_a_quorum_does_not_wait_for_it(card: di
     assert card["5 quorum"].stale == 0
 
 
+@pytest.mark.long
 def test_sloppy_quorum_works_through_a_partition_but_has_stale_reads(card: dict[str, Score]) -> None:
     strict, sloppy = card["5 quorum"], card["8 sloppy quorum"]
     assert strict.cut is not None
@@ -87,16 +94,19 @@ def test_sloppy_quorum_works_through_a_partition_but_has_stale_reads(card: dict[
     assert strict.stale == 0 < sloppy.stale
 
 
+@pytest.mark.long
 def test_only_trees_make_all_replicas_equal_without_reads(card: dict[str, Score]) -> None:
     assert card["9 merkle"].differ == 0
     assert all(card[name].differ > 0 for name in ("4 replication", "5 quorum", "8 sloppy quorum"))
     assert card["9 merkle"].lost == 0
 
 
+@pytest.mark.long
 def test_same_seed_gives_the_same_card(card: dict[str, Score]) -> None:
     assert measured(2)["2 cap, ap"] == card["2 cap, ap"]
 
 
+@pytest.mark.long
 def test_rows_are_aligned_and_fit_a_terminal(card: dict[str, Score]) -> None:
     for score in card.values():
         line = scorecard.row(score)
@@ -104,6 +114,7 @@ def test_rows_are_aligned_and_fit_a_terminal(card: dict[str, Score]) -> None:
         assert line.startswith(score.name)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("page", ["docs/index.md", "chapters/09_merkle/lesson.md"])
 def test_pages_show_the_current_card(page: str, card: dict[str, Score]) -> None:
     lines = (Path(__file__).parents[1] / page).read_text(encoding="utf-8").splitlines()

@@ -28,6 +28,7 @@ def kvlab(*arguments: str | Path) -> Result:
     return done
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize(
     ("command", "result"),
     [
@@ -55,6 +56,7 @@ def test_command_that_cannot_write_says_so_after_its_result(
     assert "Not a directory" in last
 
 
+@pytest.mark.processes
 def test_check_shows_its_verdict_when_it_cannot_save_your_progress(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -1,5 +1,6 @@
-# Runs all tests for each push: with the usual packages, and with the oldest and newest that pyproject.toml allows.
-# Also once a week, because the newest packages change without a push.
+# Runs the tests for each push: with the usual packages, and with the oldest and newest that pyproject.toml allows.
+# Also once a week, because the newest packages change without a push. The site's tests take longest, so a push
+# runs them once, with the usual packages. The oldest and newest get their turn once a week.
 name: Tests
 
 on:
@@ -26,7 +27,21 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-python@v6
         with: { python-version: "${{ matrix.python }}" }
-      - run: bash .ci/run
+      - run: bash .ci/run test test-rest
+
+  site:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        versions: ${{ fromJSON(github.event_name == 'schedule' && '["lowest", "newest"]' || '["pinned"]') }}
+    env: { PYTHON: python3, VERSIONS: "${{ matrix.versions }}" }
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-python@v6
+        with: { python-version: "${{ matrix.versions == 'lowest' && '3.11' || '3.13' }}" }
+      - run: bash .ci/run test-site
 
   macos:
     if: github.event_name != 'schedule'
@@ -40,4 +55,4 @@ jobs:
       - run: brew install redis tmux
       # Without one of these, its tests would be skipped.
       - run: for program in redis-server redis-cli redis-benchmark tmux curl git; do which "$program"; done
-      - run: make test
+      - run: make test-all

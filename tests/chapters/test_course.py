@@ -32,6 +32,7 @@ INHERITING = (1, 2, 5, 7, 8, 9)
 """The chapters whose classes inherit from kvlab's."""
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize("number", CHAPTERS)
 def test_solution_passes_and_each_check_of_the_starter_says_what_to_write(
     number: int, tmp_path: Path
@@ -51,6 +52,7 @@ def test_solution_passes_and_each_check_of_the_starter_says_what_to_write(
     assert solution.passed
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize("number", CHAPTERS)
 def test_each_wrong_answer_is_caught_and_shown(number: int) -> None:
     """Pasted into Python, its calls give what the failure says: `got` with it, and `expected` with ours."""

@@ -84,6 +84,7 @@ def test_a_demo_says_when_a_request_needs_fewer_replicas_than_usual(stage: int) 
                     assert f"{name}={needed}" in said, command
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize("some", [STAGES[first::3] for first in range(3)])
 def test_the_demos_pass_on_real_processes(some: list[int]) -> None:
     assert failures_on_processes({f"stage {stage}": read_scenario(demo(stage)) for stage in some}) == {}
@@ -103,6 +104,7 @@ async def failure(stage: int, world: World) -> str:
         presenter.next()
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("stage", STAGES)
 def test_a_demo_passes_if_you_talk_between_the_steps(stage: int) -> None:
     world = SimWorld(checked(config_of(read_scenario(demo(stage)))))

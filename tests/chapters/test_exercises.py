@@ -168,6 +168,7 @@ def site(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Exercises:
     return Exercises(tmp_path)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("number", CHAPTERS)
 def test_slider_of_each_guess_has_the_answer(number: int, site: Exercises) -> None:
     curve = site.measure(number)["curve"]
@@ -199,6 +200,7 @@ def test_each_experiment_has_a_table_a_plot_and_a_csv_file(number: int) -> None:
     assert len(list(csv.reader(io.StringIO(as_csv(table))))) == len(table.rows) + 1
 
 
+@pytest.mark.long
 def test_the_staleness_model_gives_the_numbers_of_its_paper() -> None:
     """Bailis et al. 2012: how long it takes until 99.9% of reads find a write, in four real stores."""
     table = execute(CHAPTERS[5].file("measure.py"), "measure_5").paper(40_000, Random(1))
@@ -214,6 +216,7 @@ def test_each_chapter_has_at_least_three_hints(number: int) -> None:
     assert all(len(hint.text) > 80 for hint in found)
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize("piece", sorted(OTHER_STYLES.glob("*.py")), ids=lambda piece: piece.name)
 def test_right_piece_in_another_style_passes_all_checks(piece: Path) -> None:
     """These were written from the starter alone. So a check that fails one asks for more than it promises."""

@@ -37,6 +37,7 @@ def written_until(name):
     return solution[: begin.search(solution).start()] + starter[begin.search(starter).start() :]
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize(("part", "unwritten"), [(0, "take"), (1, "committed"), (2, "campaign")])
 def test_a_part_passes_its_checks_while_later_ones_are_unwritten(part, unwritten, tmp_path):
     (piece := tmp_path / LEADER.piece).write_text(written_until(unwritten))
@@ -45,6 +46,7 @@ def test_a_part_passes_its_checks_while_later_ones_are_unwritten(part, unwritten
     assert passed == LEADER.check_names[: LEADER.check_names.index(LEADER.parts[part].last) + 1]
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize(
     ("check", "wrong"),
     [

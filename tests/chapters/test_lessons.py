@@ -112,10 +112,15 @@ def test_a_lesson_has_its_parts_in_order_and_gets_to_the_point(lesson: Path) -> 
     assert len(text.split()) <= WORDS_MAX
 
 
+def marks_of(command: str) -> list[pytest.MarkDecorator]:
+    """The fuzzer starts workers for many seeds, and tries a failure again in other Pythons."""
+    return [pytest.mark.processes(sometimes=True)] if command.startswith("kvlab fuzz") else []
+
+
 @pytest.mark.parametrize(
     ("page", "command", "told"),
     [
-        pytest.param(page, command, told, id=f"{page.parent.name}: {command}")
+        pytest.param(page, command, told, id=f"{page.parent.name}: {command}", marks=marks_of(command))
         for page in PAGES
         for command, told in console_output(page)
     ],

@@ -22,6 +22,7 @@ def test_a_scenario_passes_in_the_simulator(story: str) -> None:
     assert done.exit_code == 0, done.output
 
 
+@pytest.mark.processes
 def test_the_scenarios_pass_on_processes() -> None:
     assert (
         failures_on_processes({story: read_scenario(CHAPTERS / f"{story}.scenario") for story in STORIES})

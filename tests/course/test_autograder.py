@@ -68,6 +68,7 @@ def installers(folder: Path) -> Path:
     return tools
 
 
+@pytest.mark.processes
 def test_gradescope_gets_a_point_for_each_check(tmp_path: Path) -> None:
     """Gradescope unpacks the zip to /autograder/source, and runs a copy of run_autograder next to it."""
     done = grade(
@@ -119,6 +120,7 @@ def test_piece_that_uses_all_memory_hears_about_it_before_gradescope_ends_the_au
     assert limits["memory_mb"] < GRADESCOPE_MB - OURS_MB
 
 
+@pytest.mark.processes
 def test_github_shows_the_points_of_each_push(tmp_path: Path) -> None:
     """GitHub runs the commands of the workflow in a clone, and shows a file as the summary."""
     repository = tmp_path / "template"

@@ -81,6 +81,8 @@ def graded(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return out
 
 
+@pytest.mark.processes
+@pytest.mark.smoke
 def test_each_student_gets_their_own_report(graded: Path) -> None:
     for student, (_, said) in CLASS.items():
         report = (graded / "feedback" / f"{student}.txt").read_text(encoding="utf-8")
@@ -89,12 +91,14 @@ def test_each_student_gets_their_own_report(graded: Path) -> None:
         assert report.count("Start here") == (student == "bea"), "there is one place to start"
 
 
+@pytest.mark.processes
 def test_only_a_report_with_examples_says_that_they_fail(graded: Path) -> None:
     examples = "Your code fails for those above"
     assert examples in (graded / "feedback" / "cid.txt").read_text(encoding="utf-8")
     assert examples not in (graded / "feedback" / "eve.txt").read_text(encoding="utf-8")
 
 
+@pytest.mark.processes
 def test_no_report_for_a_student_has_the_secret_seed(graded: Path) -> None:
     """With the seed, students could write code for its examples."""
     reports = [path.read_text(encoding="utf-8") for path in (graded / "feedback").iterdir()]
@@ -102,11 +106,13 @@ def test_no_report_for_a_student_has_the_secret_seed(graded: Path) -> None:
     assert [text for text in reports if SEED in text] == []
 
 
+@pytest.mark.processes
 def test_other_users_of_the_machine_cannot_read_the_reports(graded: Path) -> None:
     """They have your seed, and everyone's work."""
     assert graded.stat().st_mode & 0o077 == 0
 
 
+@pytest.mark.processes
 def test_table_has_a_row_for_each_student(graded: Path) -> None:
     printed = [line.split() for line in (graded / "said").read_text(encoding="utf-8").splitlines()[1:13]]
     assert [row[0] for row in printed] == list(CLASS)
@@ -124,6 +130,7 @@ def test_table_has_a_row_for_each_student(graded: Path) -> None:
     assert notes["eve"].startswith("store.py, line 1: Python")
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize("student", CLASS)
 def test_gradescope_and_junit_can_read_their_reports(student: str, graded: Path) -> None:
     found = msgspec.json.decode(
@@ -241,6 +248,7 @@ def test_results_next_to_the_submissions_are_not_graded_as_submissions(
     assert "Choose another --out" in CliRunner().invoke(main, ["grade", ".", "--out", "."]).output
 
 
+@pytest.mark.processes
 def test_a_problem_that_many_students_have_is_said_once(tmp_path: Path) -> None:
     for student in ("ann", "bo"):
         (tmp_path / "work" / student).mkdir(parents=True)
@@ -249,6 +257,7 @@ def test_a_problem_that_many_students_have_is_said_once(tmp_path: Path) -> None:
     assert "\n  ann; bo, ch 1: store.py: this file is empty" in done.output
 
 
+@pytest.mark.processes
 def test_chapter_that_is_named_twice_counts_once(tmp_path: Path) -> None:
     (tmp_path / "ann").mkdir()
     (tmp_path / "ann" / STORE.piece).write_text("def (", encoding="utf-8")

@@ -17,6 +17,7 @@ from kvlab.errors import KvlabError
 CHAPTERS = pieces.chapters()
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("number", CHAPTERS)
 def test_other_numbers_give_other_answers(number: int) -> None:
     """Each case is run. `fill` refuses a question that has no right choice, or more than one."""

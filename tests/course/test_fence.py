@@ -20,6 +20,8 @@ from kvlab.world.imports import same_imports
 from tests.helpers.real_grader import RealGraders
 from tests.resp.port import wait_until
 
+pytestmark = pytest.mark.processes
+
 STORE, CAP = pieces.chapter(1), pieces.chapter(2)
 NOTHING = STORE.starter.read_text(encoding="utf-8")
 IMPORTED = "import importlib\ns = importlib.import_module('kvlab.core.store')\n"

@@ -272,6 +272,7 @@ def test_reason_can_be_a_whole_sentence_in_an_old_code_page(page, reason, grade)
     assert points(place=-1) == {"Ada Brook": f"chapter 1: 12.5 points, corrected by hand: {reason}"}
 
 
+@pytest.mark.processes
 def test_names_of_any_alphabet_work_where_python_expects_ascii(tmp_path):
     (tmp_path / "class.zip").write_bytes(packed({"Иван Донев/notes.pdf": ""}))
     (tmp_path / "list.csv").write_text("Name\nИван Донев\n", encoding="utf-8")  # noqa: RUF001

@@ -52,6 +52,7 @@ def is_golden(name: str, text: str) -> bool:
     return path.read_text(encoding="utf-8") == text
 
 
+@pytest.mark.processes
 def test_missing_file_is_reported(tmp_path: Path) -> None:
     with pytest.raises(PieceGone, match="Put it back"):
         check_piece(STORE, tmp_path / "store.py")
@@ -85,6 +86,7 @@ CASES = {
 }
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize("name", CASES)
 def test_failure_is_printed_like_the_golden_text(name: str, tmp_path: Path) -> None:
     chapter, old, new = CASES[name]
@@ -112,6 +114,7 @@ ADVICE = {
 }  # fmt: skip
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize("name", ADVICE)
 def test_advice_names_the_real_mistake(name: str, tmp_path: Path) -> None:
     number, check, said, *changes = ADVICE[name]
@@ -155,12 +158,14 @@ def test_long_piece_is_listed_part_by_part() -> None:
     assert all(f"  ok  Rule {i}.\n" in text_of(verdict(44)) for i in range(44))
 
 
+@pytest.mark.processes
 def test_check_leaves_no_files_behind(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     check_piece(STORE, STORE.file("solution.py"), only=["check_bytes_adds_up"], whole=False)
     assert not list(tmp_path.iterdir())
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize(
     ("chapter", "wrong", "check"),
     [
@@ -189,6 +194,7 @@ def preference_list(ring, slot, n):
 """
 
 
+@pytest.mark.processes
 def test_a_later_scenario_that_fails_has_its_diagram_and_prints_once(tmp_path: Path) -> None:
     """Only the first scenario notes all messages. The others run again if they fail."""
     (path := tmp_path / PLACEMENT.piece).write_text(ONE_COPY_THAT_COUNTS, encoding="utf-8")
@@ -202,6 +208,7 @@ def test_a_later_scenario_that_fails_has_its_diagram_and_prints_once(tmp_path: P
     assert later == alone
 
 
+@pytest.mark.processes
 def test_every_check_explains_a_list_that_lacks_one_node() -> None:
     of = pieces.chapter(4)
     found = check_piece(of, of.file("wrong/places_one_copy_too_few.py"))
@@ -210,6 +217,7 @@ def test_every_check_explains_a_list_that_lacks_one_node() -> None:
     assert all("one node too short" in likely for likely in said if likely)
 
 
+@pytest.mark.processes
 def test_same_seed_gives_the_same_verdict(tmp_path: Path) -> None:
     path = piece(tmp_path, "            self.bytes -= footprint(key, self.held[key])\n", "            pass\n")
     only = ["check_bytes_adds_up"]
@@ -218,6 +226,7 @@ def test_same_seed_gives_the_same_verdict(tmp_path: Path) -> None:
     assert "--seed 7" in text_of(first)
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize(
     ("old", "new", "said"),
     [
@@ -248,6 +257,7 @@ def test_file_that_cannot_be_checked_is_reported_with_its_line(
     assert re.search(said, text_of(verdict))
 
 
+@pytest.mark.processes
 def test_solution_is_right_however_an_editor_saves_it(tmp_path: Path) -> None:
     text = piece(tmp_path, '"""', '"""Müller\'s. ').read_text(encoding="utf-8")
     files = saved(tmp_path, text)
@@ -255,6 +265,7 @@ def test_solution_is_right_however_an_editor_saves_it(tmp_path: Path) -> None:
     assert {name for name, found in zip(files, answer.verdicts, strict=True) if found.passed} == set(files)
 
 
+@pytest.mark.processes
 def test_grader_goes_on_after_an_endless_loop_and_a_student_sees_only_the_first(tmp_path: Path) -> None:
     path = piece(
         tmp_path, "return None if item is None or expired(item, now_ms) else item", "while True: pass"
@@ -266,6 +277,7 @@ def test_grader_goes_on_after_an_endless_loop_and_a_student_sees_only_the_first(
     assert "weren't tried" not in text_of(whole)
 
 
+@pytest.mark.processes
 def test_code_that_ignores_signals_ends_when_the_time_is_up(tmp_path: Path) -> None:
     path = piece(
         tmp_path, "    return OVERHEAD_BYTES +", "    sum(range(10**15))\n    return OVERHEAD_BYTES +"
@@ -277,6 +289,7 @@ def test_code_that_ignores_signals_ends_when_the_time_is_up(tmp_path: Path) -> N
     assert verdict.is_grade
 
 
+@pytest.mark.processes
 def test_time_sleep_in_a_node_is_refused(tmp_path: Path) -> None:
     path = piece(
         tmp_path,
@@ -288,6 +301,7 @@ def test_time_sleep_in_a_node_is_refused(tmp_path: Path) -> None:
     assert "time.sleep stops the whole node" in text_of(verdict)
 
 
+@pytest.mark.processes
 def test_failure_shows_what_the_reader_code_printed(tmp_path: Path) -> None:
     path = piece(
         tmp_path, "        item = self.held.get(key)\n", "        print('got', key)\n        item = None\n"
@@ -296,12 +310,14 @@ def test_failure_shows_what_the_reader_code_printed(tmp_path: Path) -> None:
     assert "the last lines your code printed:\n    got b'a'\n" in text_of(verdict)
 
 
+@pytest.mark.processes
 def test_line_printed_by_a_node_begins_with_its_name(tmp_path: Path) -> None:
     path = piece(tmp_path, "    firsts = ", "    print('seen')\n    return []\n    firsts = ", PLACEMENT)
     verdict = check_piece(PLACEMENT, path, only=["check_every_replica_has_a_copy"])
     assert "the last lines your code printed:\n    n1: seen\n" in text_of(verdict)
 
 
+@pytest.mark.processes
 def test_mistake_in_the_result_itself_comes_before_the_usual_misunderstanding(tmp_path: Path) -> None:
     path = piece(tmp_path, "    return OVERHEAD_BYTES +", "    OVERHEAD_BYTES +")
     verdict = check_piece(STORE, path, only=["check_footprint_counts_key_value_and_overhead"])
@@ -316,6 +332,7 @@ def test_list_in_place_of_a_tuple_is_called_right_except_for_its_type(got: objec
     assert "The content is right" in caught.value.failure.likely
 
 
+@pytest.mark.processes
 def test_diagram_without_operations_shows_what_nodes_believe(tmp_path: Path) -> None:
     others = "        others = self.membership.others()\n"
     living = (
@@ -335,6 +352,7 @@ def test_judged_part_of_a_result_is_named_after_the_call() -> None:
     assert caught.value.failure.call == "sorted([3, 1])  # its length"
 
 
+@pytest.mark.processes
 def test_mistakes_are_shown_before_unwritten_functions(tmp_path: Path) -> None:
     begins = "def digest_of(copy: Siblings) -> Digest:\n"
     merkle = pieces.chapter(9)
@@ -352,6 +370,7 @@ def test_mistakes_are_shown_before_unwritten_functions(tmp_path: Path) -> None:
 # -- whose fault it is ---------------------------------------------------------------------------
 
 
+@pytest.mark.processes
 def test_result_of_a_wrong_type_is_a_grade_and_no_bug_of_the_checks(tmp_path: Path) -> None:
     path = tmp_path / PLACEMENT.piece
     path.write_text(
@@ -385,6 +404,7 @@ def test_bug_that_our_solution_meets_too_is_no_grade(tmp_path: Path, monkeypatch
     assert not verdict.is_grade
 
 
+@pytest.mark.processes
 def test_process_that_the_system_kills_is_an_accident_but_a_crash_is_a_fact(tmp_path: Path) -> None:
     def ended_by(name: str) -> PieceVerdict:
         raising = f"import signal\n\nsignal.raise_signal(signal.{name})\n\n\nclass Store("
@@ -397,6 +417,7 @@ def test_process_that_the_system_kills_is_an_accident_but_a_crash_is_a_fact(tmp_
         reports.gradescope([killed])
 
 
+@pytest.mark.processes
 def test_time_by_the_clock_is_an_accident(tmp_path: Path, monkeypatch) -> None:
     monkeypatch.setattr(grader_process, "patience_s", lambda _: 0.3)
     waiting = "import threading\n\nthreading.Event().wait()\n\n\nclass Store("
@@ -413,6 +434,7 @@ def test_one_failed_check_of_the_main_idea_is_enough_for_less_than_half() -> Non
     assert msgspec.structs.replace(verdict, idea=("check_1",)).score == 9
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize(
     ("chapter", "old", "new", "guess"),
     [

@@ -37,6 +37,7 @@ def mine(tmp_path: Path) -> Workspace:
     return workspace.begin(tmp_path / "kv")
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize("number", CHAPTERS)
 def test_piece_of_each_chapter_runs_in_the_lab_on_real_processes(number: int, mine: Workspace) -> None:
     """First with the starter, which must fail, to prove that the piece is really used."""
@@ -98,6 +99,7 @@ def test_print_in_a_piece_is_shown_with_the_name_of_its_node(world: str, mine: W
     assert "n2 prints: slot <class 'int'>" in lab(4, mine, "put k v via n2", options=["--world", world])
 
 
+@pytest.mark.processes
 def test_installed_package_has_the_whole_course(tmp_path: Path) -> None:
     """The chapters, their checks and solutions are in the wheel, so you don't need the clone."""
     subprocess.run(
@@ -184,6 +186,7 @@ def watching(mine: Workspace) -> Iterator[Watching]:
     watching.kill()
 
 
+@pytest.mark.processes
 def test_saving_shows_the_verdict_and_n_opens_the_next_chapter(mine: Workspace, watching: Watching) -> None:
     first = watching.until("q: quit")
     assert "No check passes yet, because you haven't written anything" in " ".join(first.split())
@@ -209,6 +212,7 @@ def test_saving_shows_the_verdict_and_n_opens_the_next_chapter(mine: Workspace, 
     assert watching.end() == 0
 
 
+@pytest.mark.processes
 def test_keys_of_another_alphabet_are_explained_and_other_bytes_end_nothing(watching: Watching) -> None:
     watching.until("q: quit")
     watching.press("й")
@@ -221,6 +225,7 @@ def test_keys_of_another_alphabet_are_explained_and_other_bytes_end_nothing(watc
     assert watching.end() == 0
 
 
+@pytest.mark.processes
 def test_keys_need_no_enter_after_ctrl_z_and_fg(watching: Watching) -> None:
     watching.until("q: quit")
     watching.suspend_and_resume()
@@ -228,6 +233,7 @@ def test_keys_need_no_enter_after_ctrl_z_and_fg(watching: Watching) -> None:
     assert watching.end() == 0
 
 
+@pytest.mark.processes
 def test_watch_waits_for_a_file_that_was_moved_away(mine: Workspace, watching: Watching) -> None:
     piece = mine.piece(CHAPTERS[1])
     away = piece.with_suffix(".away")

@@ -36,6 +36,7 @@ ALL_BUCKETS = "for bucket in differ for child", "for bucket in (differ and self.
 NO_ZERO = "self.differed.append(len(differ))", "self.differed += [len(differ)] if differ else []"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("number", "changes", "checks"),
     [
@@ -64,6 +65,7 @@ def test_a_mistake_fails_only_checks_that_are_about_it(number, changes, checks, 
     assert ("ours stood in" in said) == (number in (2, 10))
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("old", "new", "rules"),
     [
@@ -101,6 +103,7 @@ def test_a_chosen_check_runs_the_piece_as_it_is(tmp_path):
     assert graded(tmp_path, 6, (">= count", "> count"), only=only).count == 0
 
 
+@pytest.mark.long
 def test_the_commit_rule_that_pays_130_gets_less_than_half_of_the_points(tmp_path):
     verdict = graded(tmp_path, 10, (" and log[index].term == term", ""))
     assert failed(verdict) == ["the_card_never_pays_130", "only_what_no_leader_can_erase_is_committed"]

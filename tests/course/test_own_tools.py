@@ -52,6 +52,7 @@ def test_debugger_stops_in_the_call_that_gives_the_wrong_answer(mine):
     assert code == 1
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("number", "old", "new", "check", "function"),
     [
@@ -91,6 +92,7 @@ def test_debugger_stops_in_a_right_piece_too_and_notes_no_progress(stop, mine):
     assert "never a grade" in CliRunner().invoke(main, ["check", "1", "--pdb", "--json"]).output
 
 
+@pytest.mark.processes
 def test_pytest_has_one_test_for_each_check_also_after_an_update(mine):
     of = CHAPTERS[4]
     (mine.chapter_folder(of) / of.tests).unlink()  # as in a folder of an earlier version
@@ -106,6 +108,7 @@ def test_pytest_has_one_test_for_each_check_also_after_an_update(mine):
     assert mine.done() == {}
 
 
+@pytest.mark.processes
 def test_q_in_the_debugger_ends_pytest(mine):
     write(mine, 4, "    firsts = ", "    breakpoint()\n    firsts = ")
     tests = "every_replica_has_a_copy or the_first_node_is_the_owner"
@@ -166,6 +169,7 @@ def _place_for(node, parent) -> int:
     return imports[-1] + 1 if imports and isinstance(node, ast.Import | ast.ImportFrom) else len(parent.body)
 
 
+@pytest.mark.processes
 def test_each_starter_passes_mypy_when_it_is_filled_in(tmp_path):
     """mypy shares the cache of `make check`, which has kvlab in it already."""
     for chapter in CHAPTERS.values():

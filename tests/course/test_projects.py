@@ -81,6 +81,7 @@ def test_update_gives_an_old_folder_the_projects_and_changes_nothing_else(mine: 
     )
 
 
+@pytest.mark.processes
 def test_check_ends_at_the_first_failure_and_saves_a_run_that_fails() -> None:
     put("projects/too-big/too_big.py", ALONE)
     done = kvlab("check")
@@ -94,6 +95,7 @@ def test_check_ends_at_the_first_failure_and_saves_a_run_that_fails() -> None:
     assert "too-big (begun)" in said(kvlab("progress"))
 
 
+@pytest.mark.processes
 def test_a_teachers_file_stands_for_a_name(mine: workspace.Workspace) -> None:
     assert "kvlab reset rush.toml" in said(kvlab("check rush.toml"))
     kvlab("reset rush.toml")
@@ -117,6 +119,7 @@ def test_watch_fits_a_failure_into_a_small_window() -> None:
     assert list(now.keys) == ["enter", "h", "a", "q"]
 
 
+@pytest.mark.processes
 def test_a_new_save_ends_the_checks_of_the_old_file(mine: workspace.Workspace) -> None:
     piece = put("projects/too-big/too_big.py", ALONE.replace("self.store[key] = value", "sum(iter(int, 1))"))
     with PieceWatcher(mine, exercise("too-big")) as watcher:
@@ -173,6 +176,7 @@ def test_two_windows_lose_no_note(mine: workspace.Workspace) -> None:
     assert len(mine.noted()) == 120
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize(
     ("line", "refusal"),
     [
@@ -188,6 +192,7 @@ def test_a_design_is_fenced_like_any_piece(line: str, refusal: str) -> None:
     assert refusal in verdict.problem.got if refusal else verdict.passed
 
 
+@pytest.mark.processes
 def test_a_slow_machine_gives_no_grade() -> None:
     piece = put("rush.py", ALONE.replace("self.store[key] = value", "sum(iter(int, 1))"))
     verdict = check_piece(exercise("rush.toml"), piece, limit_s=1)
@@ -212,6 +217,7 @@ def test_a_project_counts_only_if_it_is_named() -> None:
     assert list(pieces("too-big", "always-open")[0]) == []
 
 
+@pytest.mark.processes
 def test_a_class_gets_its_points_its_copies_and_its_designs_side_by_side() -> None:
     for name, text in {"Ann Lee": RIGHT, "Bo Roe": RIGHT, "Cy Poe": ALONE, "Di Moe": "import"}.items():
         put(f"class/{name}_rush.py", text)
@@ -230,6 +236,7 @@ def test_a_class_gets_its_points_its_copies_and_its_designs_side_by_side() -> No
     assert Path("reports/project-rush/graded/Cy Poe/rush.py").read_text() == ALONE
 
 
+@pytest.mark.processes
 def test_no_report_has_the_seed_in_the_fuzzers_last_value() -> None:
     put(
         "rush.toml",
@@ -243,6 +250,7 @@ def test_no_report_has_the_seed_in_the_fuzzers_last_value() -> None:
     assert "471" not in report
 
 
+@pytest.mark.processes
 def test_an_autograder_brings_the_teachers_file(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("kvlab.course.grade.autograder.write_wheel", lambda to: put(f"{to}/k.whl", ""))
     assert kvlab("grade --autograder gradescope --project rush.toml").exit_code == 0

@@ -140,6 +140,7 @@ def download(system, everyone, random):
     return dict(random.sample(list(files.items()), len(files))), last
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("system", PATHS)
 def test_each_file_is_with_its_student_or_is_a_question(system, tmp_path):
     questions = 0

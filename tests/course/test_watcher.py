@@ -11,6 +11,8 @@ from kvlab.course import pieces, workspace
 from kvlab.course.runner import grader_process, watcher
 from kvlab.course.runner.watcher import PieceWatcher
 
+pytestmark = pytest.mark.processes
+
 PLACEMENT = pieces.chapter(4)
 
 

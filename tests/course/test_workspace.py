@@ -97,6 +97,7 @@ def test_workspace_is_found_from_a_folder_inside_it(mine: workspace.Workspace) -
     assert workspace.find(mine.chapter_folder(STORE)).folder == mine.folder.resolve()
 
 
+@pytest.mark.processes
 def test_check_saves_what_passes_and_goes_on_to_the_next_chapter(mine: workspace.Workspace) -> None:
     assert kvlab("check").exit_code == 1
     assert mine.done() == {}
@@ -106,6 +107,7 @@ def test_check_saves_what_passes_and_goes_on_to_the_next_chapter(mine: workspace
     assert workspace.current(mine) != 1
 
 
+@pytest.mark.processes
 def test_check_goes_on_with_the_piece_that_was_saved_last(mine: workspace.Workspace) -> None:
     ring = pieces.chapter(3)
     assert "chapter 1: " in kvlab("check").output
@@ -136,6 +138,7 @@ def test_init_names_the_python_that_has_kvlab(tmp_path: Path, monkeypatch: pytes
     assert f"type {sys.executable}." in kvlab("init", str(tmp_path / "shared")).output
 
 
+@pytest.mark.processes
 def test_failing_cluster_is_saved_as_a_scenario(mine: workspace.Workspace) -> None:
     of = pieces.chapter(5)
     text = of.file("solution.py").read_text(encoding="utf-8")
@@ -149,6 +152,7 @@ def test_failing_cluster_is_saved_as_a_scenario(mine: workspace.Workspace) -> No
     assert kvlab("run", str(kept_file), "--world", "sim").exit_code == 0
 
 
+@pytest.mark.processes
 def test_command_after_a_failure_shows_the_same_failure(mine: workspace.Workspace) -> None:
     text = REFERENCE.read_text(encoding="utf-8")
     mine.piece(STORE).write_text(text.replace("self.bytes -= footprint(key, self.held[key])", "pass"))
@@ -158,6 +162,7 @@ def test_command_after_a_failure_shows_the_same_failure(mine: workspace.Workspac
     assert explained in kvlab(*again.split()).output
 
 
+@pytest.mark.processes
 def test_wrong_call_of_tell_is_reported_with_the_name_that_you_wrote(mine: workspace.Workspace) -> None:
     text = REFERENCE.read_text(encoding="utf-8")
     mine.piece(STORE).write_text(text.replace('self.tell(key, item, "put")', 'self.tell("put")'))
@@ -251,6 +256,7 @@ def test_progress_tells_a_piece_that_is_begun_from_a_starter(mine):
     assert shown.count("begun") == 1
 
 
+@pytest.mark.processes
 def test_piece_that_changed_since_it_passed_is_not_done_until_it_passes_again(
     mine: workspace.Workspace,
 ) -> None:
@@ -272,6 +278,7 @@ def test_piece_that_changed_since_it_passed_is_not_done_until_it_passes_again(
     assert (1, "build") in mine.done()
 
 
+@pytest.mark.processes
 def test_piece_that_fails_is_not_done_whatever_an_earlier_kvlab_noted(mine: workspace.Workspace) -> None:
     mine.piece(STORE).write_text(REFERENCE.read_text().replace("return item", "return None"))
     mine.note(1, "build", "seed=1")
@@ -280,6 +287,7 @@ def test_piece_that_fails_is_not_done_whatever_an_earlier_kvlab_noted(mine: work
     assert (1, "build") not in mine.done()
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
 def test_workspace_works_whatever_editor_you_use(encoding: str, mine: workspace.Workspace) -> None:
     """Notepad marks each file that it saves. An untouched starter stays one."""
@@ -411,6 +419,7 @@ def test_small_terminal_gets_a_verdict_without_the_list_of_checks() -> None:
     assert lines[-1] == now.screen(Path("store.py"))[-1][0]
 
 
+@pytest.mark.processes
 def test_watch_checks_at_once_and_ends_with_q(mine: workspace.Workspace) -> None:
     done = subprocess.run(
         [sys.executable, "-m", "kvlab", "watch", "1"],

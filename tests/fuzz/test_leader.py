@@ -24,6 +24,7 @@ FIRST_SEEDS = dict(zip(FOUND, (1, 1, 4, 6, 21, 1, 1, 5, 5, 8, 1, 5, 1, 1, 8, 1, 
 """What `python -m tests.pitfalls.leader` prints."""
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("mistake", FOUND)
 def test_each_classic_mistake_is_found_within_100_seeds(mistake) -> None:
     assert first_failure(mistake, [FIRST_SEEDS[mistake], *range(1, 101)])
@@ -35,6 +36,7 @@ def test_the_order_of_the_log_explains_a_run_without_a_search(nodes, monkeypatch
     assert judge_seed(replace(HURRIED, nodes=nodes), 5).kind is Kind.HOLDS
 
 
+@pytest.mark.processes
 def test_it_runs_the_readers_store_and_rules_in_a_process_that_has_imported_nothing(tmp_path) -> None:
     mine = workspace.begin(tmp_path / "kv")
     for chapter in (pieces.chapter(1), pieces.chapter(10)):

@@ -13,6 +13,7 @@ import psutil
 import pytest
 
 
+@pytest.mark.processes
 @pytest.mark.skipif((os.cpu_count() or 1) < 2, reason="one core: kvlab fuzz starts no workers")
 def test_workers_end_when_kvlab_fuzz_is_killed(tmp_path: Path) -> None:
     command = [sys.executable, "-m", "kvlab", "fuzz", "1", "--seeds", "100000", "--out", str(tmp_path)]

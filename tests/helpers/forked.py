@@ -61,7 +61,6 @@ class Forked:
     """What kvlab uses of subprocess.Popen."""
 
     def __init__(self, main, text: str, environment: dict[str, str], *files: int) -> None:
-        sys.audit("tests.fork")
         self._process = FORKS.Process(target=_live, args=(main, text, environment, *map(Inherited, files)))
         self._process.start()
         self.pid, self.kill, self.wait = self._process.pid, self._process.kill, self._process.join

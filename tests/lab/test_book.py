@@ -182,6 +182,7 @@ def test_escape_and_another_chapter_cancel_a_run() -> None:
     book(cancel, 1)
 
 
+@pytest.mark.processes
 def test_one_folder_serves_every_page_that_asked_for_it(tmp_path: Path) -> None:
     async def choose(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "store.py, about", "Use my folder ~/kv")
@@ -455,6 +456,7 @@ def test_an_idle_window_leaves_your_place_alone(idle_in: int) -> None:
     assert (state.bookmark().chapter, state.bookmark().places) == (5, {3: 4, 5: 30})
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize("inside", [True, False])
 def test_a_moved_folder_is_followed_or_asked_for(
     inside: bool, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
@@ -473,6 +475,7 @@ def test_a_moved_folder_is_followed_or_asked_for(
     assert state.bookmark().folder == str(tmp_path / "course" if inside else mine.folder)
 
 
+@pytest.mark.processes
 def test_no_window_is_too_small(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(workspace.begin(tmp_path / "kv").folder)
 
@@ -490,6 +493,7 @@ def test_no_window_is_too_small(tmp_path: Path, monkeypatch: pytest.MonkeyPatch)
     book(shrink, 1, "exercise")
 
 
+@pytest.mark.processes
 def test_a_solved_break_it_says_that_you_won(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     mine = workspace.begin(tmp_path / "kv")
     monkeypatch.chdir(mine.folder)
@@ -505,6 +509,7 @@ def test_a_solved_break_it_says_that_you_won(tmp_path: Path, monkeypatch: pytest
     book(solve, 1)
 
 
+@pytest.mark.processes
 def test_from_no_folder_to_the_last_green_check(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     editor = tmp_path / "editor.py"
     editor.write_text(
@@ -529,6 +534,7 @@ def test_from_no_folder_to_the_last_green_check(tmp_path: Path, monkeypatch: pyt
     assert (1, "build") in state.progress().done
 
 
+@pytest.mark.processes
 def test_you_can_watch_your_code_fail_a_check(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     mine, leader = workspace.begin(tmp_path / "kv"), chapter(10)
     monkeypatch.chdir(mine.folder)

@@ -510,6 +510,7 @@ def instead_of_kvlab(script: str, monkeypatch: pytest.MonkeyPatch) -> list[psuti
     return started
 
 
+@pytest.mark.processes
 def test_each_save_of_your_scenario_ends_the_last_try(
     reader: Reader, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -538,6 +539,7 @@ def test_each_save_of_your_scenario_ends_the_last_try(
     assert psutil.Process().num_fds() == files
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize("rows", [3, 40])
 def test_measure_says_when_its_results_are_out_of_sight(
     reader: Reader, rows: int, monkeypatch: pytest.MonkeyPatch

@@ -49,6 +49,7 @@ def test_the_tour_shows_the_same_clocks_whichever_replica_is_the_fastest(size, s
     assert seen == IN_THE_TOUR
 
 
+@pytest.mark.processes
 def test_the_tour_shows_them_on_real_processes():
     async def run():
         world = ProcessWorld(checked(ClusterConfig(stage=6, **DEFAULTS)), port=next_ports())

@@ -215,6 +215,7 @@ def test_going_back_repeats_the_earlier_steps_on_a_new_cluster() -> None:
     demo(back)
 
 
+@pytest.mark.long
 def test_a_line_that_ends_as_you_go_back_is_repeated_too() -> None:
     async def back(pilot: Pilot[None], app: LabApp) -> None:
         for turns in range(5, 10):
@@ -356,6 +357,7 @@ def test_an_early_next_skips_the_pauses_of_that_step() -> None:
     demo(hurried)
 
 
+@pytest.mark.processes
 def test_real_processes_run_a_demo_and_all_end() -> None:
     def live(scenario: Scenario) -> WorldDriver[Any]:
         return LiveDriver(ProcessWorld(config_of(scenario), port=next_ports()))
@@ -453,6 +455,7 @@ class Slowly(Talk):
             await asyncio.sleep(0)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     "path", sorted(Path("chapters").glob("*/demo.scenario")), ids=lambda path: path.parent.name
 )

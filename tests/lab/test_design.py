@@ -164,6 +164,7 @@ def test_a_second_save_ends_the_first_search_and_so_does_quitting(mine, monkeypa
     assert cancelled == [mine, mine]
 
 
+@pytest.mark.processes
 def test_the_fuzzers_process_reports_and_ends_when_cancelled(mine):
     def fuzzers():
         return [one for one in psutil.Process().children() if hunt.__name__ in one.cmdline()]

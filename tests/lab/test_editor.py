@@ -86,6 +86,7 @@ def open_editor(terminal: Terminal, home: Path, monkeypatch: pytest.MonkeyPatch)
     terminal.shows("the editor is open")
 
 
+@pytest.mark.processes
 def test_the_editor_has_the_terminal_to_itself(
     terminal: Terminal, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -112,6 +113,7 @@ def test_the_editor_has_the_terminal_to_itself(
     terminal.shows("ready> echo is on")
 
 
+@pytest.mark.processes
 def test_a_lab_that_is_ended_from_outside_ends_its_editor_first(
     terminal: Terminal, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

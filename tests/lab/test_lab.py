@@ -447,6 +447,7 @@ def test_actions_without_a_command_can_be_typed_too() -> None:
     lab(type_words, first_put=False)
 
 
+@pytest.mark.processes
 def test_real_processes_keep_running_while_you_look_back() -> None:
     world = ProcessWorld(config())
     seen: list[int] = []

@@ -113,6 +113,7 @@ def test_a_click_can_replace_the_cluster_and_go_on_there(tmp_path: Path) -> None
     lab(switch, driver, size=(200, 40), recorder=Recorder(path, driver.config, "sim"))
 
 
+@pytest.mark.processes
 def test_real_processes_are_replaced_unless_they_have_a_data_folder(tmp_path: Path) -> None:
     async def replace(pilot: Pilot[None], app: LabApp) -> None:
         await ended(pilot, app, "put", "milk")

@@ -148,6 +148,7 @@ def test_closed_output_ends_the_lab() -> None:
     assert isinstance(plain.output_error, BrokenPipeError)
 
 
+@pytest.mark.processes
 def test_a_lab_that_nohup_started_goes_on_after_a_hang_up(tmp_path):
     command = [sys.executable, "-m", "kvlab", "lab", "1", "--plain", "--world", "sim"]
     pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}

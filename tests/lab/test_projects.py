@@ -1,5 +1,7 @@
 """A project in the terminal's book: its letter, its checks, and a failure in the picture."""
 
+import pytest
+
 from kvlab.course import workspace
 from kvlab.course.exercises import exercise
 from kvlab.lab import state
@@ -7,6 +9,7 @@ from tests.lab.pilot import lab, shows, sim
 from tests.projects.alone import ALONE
 
 
+@pytest.mark.processes
 def test_list_opens_the_letter_and_one_key_plays_the_failure(tmp_path, monkeypatch):
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
     mine = workspace.begin(tmp_path / "kv")

@@ -21,6 +21,8 @@ from kvlab.cli import main
 from tests.helpers.nohup import nohup
 from tests.helpers.stranger import needs_stranger, stranger
 
+pytestmark = pytest.mark.processes
+
 ROOT = Path(__file__).parents[2]
 LIMIT_S = 30.0
 

@@ -10,7 +10,10 @@ import pytest
 from kvlab.trace.recording import Recording
 from tests.lab.tmux import LIMIT_S, Terminal, check_terminal, nodes_of
 
+pytestmark = pytest.mark.processes
 
+
+@pytest.mark.smoke
 def test_quitting_the_lab_ends_every_process(terminal: Terminal) -> None:
     terminal.start("4", "--nodes", "3")
     terminal.shows("3/3 up", "real processes", "1 of ")

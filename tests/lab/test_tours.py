@@ -34,6 +34,7 @@ def missed(stage, said):
     return [point for point in POINTS[stage] if not any(point in text for text in rest)]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("stage", [stage.number for stage in STAGES])
 def test_a_tour_makes_its_points_legibly_in_eight_presses_and_then_ends(stage):
     with Proofreader(stage, **QUICK) as reader:

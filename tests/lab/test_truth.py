@@ -218,6 +218,7 @@ def random_line(reader, random, number):
     return random.choices(list(lines), list(lines.values()))[0]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("seed", range(SEEDS))
 @pytest.mark.parametrize("stage", [*STAGES, ELEVENTH], ids=lambda stage: stage.name)
 def test_each_sentence_and_each_advice_agrees_with_the_events(stage, seed):

@@ -186,6 +186,7 @@ def test_keys_start_a_load_change_its_rate_and_stop_it() -> None:
     lab(load, first_put=False)
 
 
+@pytest.mark.processes
 def test_real_processes_are_measured() -> None:
     async def measure(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "5/5 up")

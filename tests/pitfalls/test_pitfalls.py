@@ -198,6 +198,7 @@ def test_the_pitfall_is_avoided_in_the_simulator(path: Path) -> None:
         assert report.holds, f"seed {seed}, {why(report)}"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("name", "stage"), list(later_stages()))
 def test_later_stages_avoid_the_pitfall_too(name: str, stage: int) -> None:
     report = run(changed(scenario_of(name), stage=stage))
@@ -210,6 +211,7 @@ def test_the_pitfalls_are_avoided_on_processes(some: tuple[str, ...]) -> None:
     assert failures_on_processes({name: scenario_of(name) for name in some}) == {}
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("name", "how"),
     [pytest.param(name, how, id=f"{name}-{how.name}") for name, ways in PLANTED.items() for how in ways],

@@ -143,6 +143,7 @@ REFUSALS = {
 }
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize("spoil", REFUSALS, ids=lambda spoil: spoil.__name__)
 def test_a_refused_start_changes_no_file(tmp_path: Path, spoil) -> None:
     with ExitStack() as stack:
@@ -160,6 +161,7 @@ def test_a_refused_start_changes_no_file(tmp_path: Path, spoil) -> None:
         assert files(start.folder) == before
 
 
+@pytest.mark.processes
 def test_a_folder_belongs_to_its_cluster_even_while_all_nodes_are_down(tmp_path: Path) -> None:
     async def main() -> None:
         async with ProcessWorld(ClusterConfig(stage=1), port=next_ports(), data_dir=tmp_path) as world:
@@ -173,6 +175,7 @@ def test_a_folder_belongs_to_its_cluster_even_while_all_nodes_are_down(tmp_path:
     asyncio.run(main())
 
 
+@pytest.mark.processes
 def test_other_files_stay_as_they_are_from_start_to_end(tmp_path: Path) -> None:
     """The cluster runs a reader's piece, so it starts on a copy first."""
     folder = tmp_path / "data"

@@ -149,6 +149,7 @@ def name_of(value: object) -> str:
     return getattr(value, "__name__", str(value))
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize(
     ("stage", "spoil"),
     [(stage, one) for stage in WITH_COPIES for one in (ALONE + AMONG_OTHERS if stage in (4, 10) else COMMON)],
@@ -164,6 +165,7 @@ def test_one_bad_file_costs_no_write_that_another_node_has(case: Case, stage: in
     assert cost in note
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize(
     ("stage", "spoil"), [(1, one) for one in ALONE] + [(3, one) for one in ALONE + AMONG_OTHERS], ids=name_of
 )
@@ -179,6 +181,7 @@ def test_without_copies_the_advice_says_what_is_lost(case: Case, stage: int, spo
     assert cost in said
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize("stage", STAGES)
 def test_files_that_were_copied_without_any_log_keep_their_older_data(case: Case, stage: int) -> None:
     for log in case.folder.glob("*-wal"):
@@ -188,6 +191,7 @@ def test_files_that_were_copied_without_any_log_keep_their_older_data(case: Case
     assert read(case.folder, stage)[0] == {b"monday"}
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize("stage", [10])
 @pytest.mark.parametrize("seed", range(4))
 def test_payment_outlives_the_log_of_one_of_its_two_nodes_whichever_is_elected(case: Case, seed: int) -> None:
@@ -196,6 +200,7 @@ def test_payment_outlives_the_log_of_one_of_its_two_nodes_whichever_is_elected(c
     assert read(case.folder, 10, seed=seed)[0] == {b"tuesday"}
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize("stage", [10])
 def test_bank_says_that_payments_are_lost_with_most_of_its_files(case: Case) -> None:
     case.missing_log("n1.sqlite")
@@ -234,6 +239,7 @@ def test_backup_is_advised_only_as_a_whole(case: Case, stage: int, spoil) -> Non
     assert read(shutil.copytree(case.history / "monday", case.folder), stage) == ({b"monday"}, "")
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize("stage", [5])
 def test_files_that_were_set_aside_before_stay(case: Case) -> None:
     for _ in range(2):

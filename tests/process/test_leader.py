@@ -101,6 +101,7 @@ def folder(used, tmp_path):
     return shutil.copytree(used, tmp_path / "data")
 
 
+@pytest.mark.processes
 def test_the_data_outlives_the_cluster_and_the_loss_of_one_file(folder) -> None:
     erase(folder / "n1.sqlite")
     told = []
@@ -117,6 +118,7 @@ def test_the_data_outlives_the_cluster_and_the_loss_of_one_file(folder) -> None:
     assert next(e.role for e in told if isinstance(e, events.RoleChanged) and e.node == "n1") == "recovering"
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize(
     ("change", "said"),
     [

@@ -50,6 +50,7 @@ async def is_down(world: ProcessWorld, node: str) -> bool:
     return world.info(node).state is NodeState.DOWN
 
 
+@pytest.mark.processes
 def test_a_node_that_dies_by_itself_is_noticed_and_can_be_restarted(folder: Path) -> None:
     told: list[AnyEvent] = []
 
@@ -75,6 +76,7 @@ def test_a_node_that_dies_by_itself_is_noticed_and_can_be_restarted(folder: Path
     assert not any(isinstance(event, events.Sent | events.OpStarted) for event in told)
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize("given", [True, False], ids=["ports given", "ports found"])
 def test_a_restart_on_a_taken_port_names_the_other_program_and_starts_nothing(
     folder: Path, monkeypatch: pytest.MonkeyPatch, given: bool
@@ -121,6 +123,7 @@ def test_port_of_another_user_is_called_that(monkeypatch: pytest.MonkeyPatch) ->
         assert ports.owner(server.getsockname()[1]) == "another user's program"
 
 
+@pytest.mark.processes
 def test_a_node_that_cannot_restart_is_reported_as_dead(
     folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -140,6 +143,7 @@ def test_a_node_that_cannot_restart_is_reported_as_dead(
     assert told[-1].why.startswith("n2 ended with status 1")
 
 
+@pytest.mark.processes
 def test_a_paused_node_can_be_killed_and_restarted_and_its_world_closed(folder: Path) -> None:
     async def main() -> None:
         world = ProcessWorld(CONFIG, port=next_ports())
@@ -159,6 +163,7 @@ def test_a_paused_node_can_be_killed_and_restarted_and_its_world_closed(folder: 
     assert list(folder.iterdir()) == []
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize("stage", [1, 4])
 def test_a_node_can_be_restarted_once_even_before_its_kill_is_done(folder: Path, stage: int) -> None:
     config = ClusterConfig(stage=stage, nodes=1 if stage == 1 else 3)
@@ -175,6 +180,7 @@ def test_a_node_can_be_restarted_once_even_before_its_kill_is_done(folder: Path,
     asyncio.run(main())
 
 
+@pytest.mark.processes
 def test_a_bug_in_a_node_is_reported_and_the_node_goes_on(
     folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -201,6 +207,7 @@ def test_a_bug_in_a_node_is_reported_and_the_node_goes_on(
     assert [event.node for event in told if isinstance(event, events.NodeFault)] == ["n1", "n1"]
 
 
+@pytest.mark.processes
 def test_if_several_nodes_cannot_start_one_is_reported(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """asyncio must not print a warning about the errors of the other nodes."""
     unheard: list[dict[str, Any]] = []
@@ -219,6 +226,7 @@ def test_if_several_nodes_cannot_start_one_is_reported(folder: Path, monkeypatch
     assert unheard == []
 
 
+@pytest.mark.processes
 def test_a_closing_world_starts_nothing(folder: Path) -> None:
     async def main() -> None:
         world = ProcessWorld(CONFIG, port=next_ports())
@@ -235,6 +243,7 @@ def test_a_closing_world_starts_nothing(folder: Path) -> None:
     assert list(folder.iterdir()) == []
 
 
+@pytest.mark.processes
 def test_an_exception_inside_a_world_leaves_nothing_behind(folder: Path) -> None:
     async def main() -> None:
         async with ProcessWorld(CONFIG, port=next_ports()):
@@ -246,6 +255,7 @@ def test_an_exception_inside_a_world_leaves_nothing_behind(folder: Path) -> None
     assert list(folder.iterdir()) == []
 
 
+@pytest.mark.processes
 def test_a_world_canceled_at_its_start_or_end_leaves_nothing_behind(folder: Path) -> None:
     async def main() -> None:
         world = ProcessWorld(CONFIG, port=next_ports())
@@ -263,6 +273,7 @@ def test_a_world_canceled_at_its_start_or_end_leaves_nothing_behind(folder: Path
     assert list(folder.iterdir()) == []
 
 
+@pytest.mark.processes
 def test_cpu_and_memory_are_reported_only_while_a_node_runs_and_is_watched(
     folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -46,6 +46,7 @@ def test_socket_that_is_closed_or_never_existed_has_no_owner(server: socket.sock
     assert owner(("127.0.0.1", 1), ("127.0.0.1", 2)) is None
 
 
+@pytest.mark.processes
 @needs_stranger
 def test_every_port_of_a_cluster_turns_other_users_away() -> None:
     async def main() -> dict[int, bytes]:

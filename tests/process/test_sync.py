@@ -108,6 +108,7 @@ def syncs_its_log(world, node) -> bool:
     return [file.path[-4:] for file in psutil.Process(world.info(node).pid).open_files()].count("-wal") == 2
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize(
     ("stage", "sync", "folder", "syncs"),
     [(10, False, True, False), (10, None, False, False), (1, None, True, False), (1, True, True, True)],
@@ -121,6 +122,7 @@ def test_which_nodes_sync(stage, sync, folder, syncs, tmp_path) -> None:
     asyncio.run(main())
 
 
+@pytest.mark.processes
 def test_stage_10_syncs_and_a_real_node_says_why_it_stops(tmp_path) -> None:
     told = []
 

@@ -23,6 +23,8 @@ from tests.helpers.nohup import nohup
 from tests.helpers.worlds import next_ports
 from tests.process.up import ROOT, Up, eventually, runs
 
+pytestmark = pytest.mark.processes
+
 STOPS = pytest.mark.parametrize("stop", [signal.SIGTERM, signal.SIGINT, signal.SIGHUP])
 
 
@@ -112,6 +114,7 @@ def test_each_ready_node_is_reported_at_once_in_exactly_these_words(tmp_path: Pa
         assert len(listening) == 3 * 2  # two for each node
 
 
+@pytest.mark.smoke
 def test_the_output_says_where_to_connect_and_a_redis_client_can(tmp_path: Path) -> None:
     """Then the nodes die one by one."""
     port = next_ports()

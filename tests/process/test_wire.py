@@ -117,6 +117,7 @@ NOISE: dict[str, tuple[Callable[[str], bytes], str]] = {
 }
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize("noise", NOISE)
 def test_noise_on_a_peer_port_closes_that_connection_and_the_log_says_so(run: Run[None], noise: str) -> None:
     say, expected = NOISE[noise]
@@ -139,6 +140,7 @@ def test_noise_on_a_peer_port_closes_that_connection_and_the_log_says_so(run: Ru
     run(body)
 
 
+@pytest.mark.processes
 def test_values_of_megabytes_reach_other_nodes(run: Run[None]) -> None:
     async def body(world: ProcessWorld) -> None:
         value = bytes(range(256)) * (8 * MB // 256)
@@ -151,6 +153,7 @@ def test_values_of_megabytes_reach_other_nodes(run: Run[None]) -> None:
     run(body)
 
 
+@pytest.mark.processes
 def test_a_value_above_the_limit_is_refused_and_the_connection_goes_on(run: Run[None]) -> None:
     async def body(world: ProcessWorld) -> None:
         result = await world.put(b"film", bytes(FRAME_BYTES_MAX), via="n1")

@@ -52,6 +52,7 @@ def changed(folder: Path, name: str, old: str, new: str) -> Path:
     return path
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("project", "node", "names"),
     [

@@ -4,10 +4,13 @@ import runpy
 import tarfile
 from pathlib import Path
 
+import pytest
+
 from kvlab.course.measuring import as_lines
 from tests.helpers.archives import AS_DATA
 
 
+@pytest.mark.long
 def test_old_experiments_keep_their_note_and_their_second_table(tmp_path):
     with tarfile.open(Path(__file__).parent / "experiments-2070343.txz") as archive:
         archive.extractall(tmp_path, **AS_DATA)
@@ -20,6 +23,7 @@ def test_old_experiments_keep_their_note_and_their_second_table(tmp_path):
         assert " ".join(table.note.split()[:5]) in shown
 
 
+@pytest.mark.processes
 def test_program_that_uses_all_of_cluster_runs_to_its_end(tmp_path, monkeypatch, capsys):
     for name in ("program", "workspace"):
         with tarfile.open(Path(__file__).parent / f"{name}-61bfbb8.txz") as archive:

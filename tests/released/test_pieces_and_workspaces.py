@@ -62,6 +62,7 @@ def kvlab(*arguments: str) -> Result:
     return CliRunner().invoke(main, arguments)
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize("number", range(1, 11))
 def test_solved_piece_has_all_points(number: int, tmp_path: Path) -> None:
     chapter = pieces.chapter(number)
@@ -84,6 +85,7 @@ def done(mine: Workspace) -> dict[str, list[int]]:
     }
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize("mine", HALF_DONE, indirect=True)
 def test_workspace_opens_and_can_be_renewed(mine: Workspace, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("CI", "true")  # a piece has the same points at home and on GitHub
@@ -122,6 +124,7 @@ def test_update_keeps_the_work_and_renews_all_else(mine: Workspace) -> None:
         assert lesson.read_text(encoding="utf-8") == dict(given_files(chapter))["lesson.md"]
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize("mine", ["61bfbb8"], indirect=True)
 def test_half_done_piece_of_the_bank_keeps_its_checks_and_its_hint(mine: Workspace) -> None:
     piece = mine.piece(pieces.chapter(10))
@@ -136,6 +139,7 @@ def test_half_done_piece_of_the_bank_keeps_its_checks_and_its_hint(mine: Workspa
     assert {renamed.get(name, name) for name in VOTING_CHECKS} <= passed
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize("mine", ["61bfbb8"], indirect=True)
 def test_book_opens_where_it_was_left_and_keeps_the_guess(
     mine: Workspace, monkeypatch: pytest.MonkeyPatch
@@ -172,6 +176,7 @@ def test_lesson_with_notes_stays(mine: Workspace) -> None:
     assert lesson.read_text(encoding="utf-8") == noted
 
 
+@pytest.mark.processes
 def test_check_is_found_by_its_old_name(mine: Workspace) -> None:
     assert "all 1 checks pass" in kvlab("check", "1", "--only", "check_peek_leaves_no_trace").output
     gone = kvlab("check", "2", "--only", "check_doubt_is_told_at_once")

@@ -75,6 +75,7 @@ def test_python_names_take_the_arguments_that_they_took(name):
     assert not problems, "\n".join(problems)
 
 
+@pytest.mark.processes
 @pytest.mark.parametrize("name", ["commands", "redis", "output"])
 def test_commands_take_and_print_what_they_did(name):
     gone = sorted(set(promised(name)) - set(getattr(offers, name)()))

@@ -15,6 +15,8 @@ from kvlab.cli import main
 from kvlab.course import pieces
 from tests.helpers.archives import AS_DATA
 
+pytestmark = pytest.mark.processes
+
 ARCHIVES = sorted((Path(__file__).parent / "reports").glob("*.txz"))
 
 

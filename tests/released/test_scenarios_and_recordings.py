@@ -66,6 +66,7 @@ def different_scenarios() -> list[tuple[str, str]]:
     return list(found.values())
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("version", "name"), different_scenarios())
 def test_scenario_has_its_old_exit_code(version: str, name: str, tmp_path: Path) -> None:
     path = unpacked("scenarios", version, name, tmp_path)

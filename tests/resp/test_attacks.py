@@ -59,6 +59,7 @@ def test_each_part_of_an_attack_can_arrive_by_itself(port: Port) -> None:
         assert raw.rest() == b""
 
 
+@pytest.mark.processes
 @pytest.mark.skipif(shutil.which("curl") is None, reason="curl is not installed")
 def test_curl_cannot_write(port: Port) -> None:
     url = f"http://127.0.0.1:{port.port}/"

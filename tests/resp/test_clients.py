@@ -84,6 +84,7 @@ def run(*command: str, stdin: bytes = b"") -> str:
     return done.stdout.decode()
 
 
+@pytest.mark.processes
 @needs_cli
 def test_redis_cli_works(port: Port) -> None:
     cli = ["redis-cli", "-p", str(port.port)]
@@ -95,12 +96,14 @@ def test_redis_cli_works(port: Port) -> None:
     assert "KV.WHERE" in run(*cli, "KV.HELP")
 
 
+@pytest.mark.processes
 @needs_cli
 def test_redis_cli_can_pipe_arrays_and_lines(port: Port) -> None:
     sent = b"".join(request(b"SET", b"k%d" % i, b"v") for i in range(20_000)) + b"SET last 1\r\n"
     assert "errors: 0, replies: 20001" in run("redis-cli", "-p", str(port.port), "--pipe", stdin=sent)
 
 
+@pytest.mark.processes
 @needs_benchmark
 @pytest.mark.parametrize("pipeline", ["1", "16"])
 def test_redis_benchmark_works(port: Port, pipeline: str) -> None:

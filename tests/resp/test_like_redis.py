@@ -140,6 +140,7 @@ SESSIONS = {
 }
 
 
+@pytest.mark.processes
 @needs_redis
 @pytest.mark.parametrize("version", [2, 3])
 @pytest.mark.parametrize("name", SESSIONS)
@@ -153,6 +154,7 @@ def test_stage_1_replies_as_redis_does(redis: int, ours: Port, name: str, versio
     assert ours.faults() == []
 
 
+@pytest.mark.processes
 @needs_redis
 @pytest.mark.parametrize("path", SENT, ids=lambda path: path.stem)
 def test_client_libraries_get_the_same_replies_as_from_redis(redis: int, ours: Port, path: Path) -> None:
@@ -177,6 +179,7 @@ def test_client_libraries_get_no_errors(ours: Port, path: Path) -> None:
             assert (b"MAINT_NOTIFICATIONS" in sent) == (b"-ERR" in raw.ask(sent)), sent
 
 
+@pytest.mark.processes
 @needs_redis
 def test_a_node_describes_redis_commands_as_redis_does(redis: int, ours: Port) -> None:
     with client.Redis(port=redis, protocol=2) as theirs, client.Redis(port=ours.port, protocol=2) as mine:
@@ -209,6 +212,7 @@ BROKEN = [
 ]
 
 
+@pytest.mark.processes
 @needs_redis
 @pytest.mark.parametrize("data", BROKEN, ids=lambda data: repr(data[:30]))
 def test_a_broken_request_ends_the_connection_after_the_replies_to_others(
@@ -237,6 +241,7 @@ ODD = [
 ]
 
 
+@pytest.mark.processes
 @needs_redis
 @pytest.mark.parametrize("data", ODD, ids=lambda data: repr(data[:30]))
 def test_unusual_requests_are_understood(redis: int, ours: Port, data: bytes) -> None:

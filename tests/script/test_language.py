@@ -98,6 +98,7 @@ def test_no_bytes_crash_the_parser(data: bytes) -> None:
     assert all(problem.message for problem in _problems(data))
 
 
+@pytest.mark.long
 @given(st.text(max_size=80) | script_lines.commands.map(str).flatmap(lambda line: _mangled(line)))
 def test_no_line_crashes_the_parser(line: str) -> None:
     """Each problem has a place inside the line, or just after it."""

@@ -117,6 +117,7 @@ def test_the_run_has_a_cut_and_both_kinds_of_snapshots() -> None:
     assert {bool(event.sender) for event in told if isinstance(event, events.Snapshotted)} == {True, False}
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("trouble", ["all die", "full"])
 def test_trouble_at_any_write_loses_no_payment(trouble) -> None:
     assert next(at for at in count() if run(trouble, at) is None) > 40

@@ -60,6 +60,7 @@ def test_the_fuzzer_holds_it_to_its_promises_and_saves_a_run_that_finds_the_file
         read_scenario(saved)
 
 
+@pytest.mark.long
 def test_the_scorecard_measures_it():
     score = json.loads(CliRunner().invoke(scorecard_command, [str(FILE), "--json"]).stdout)
     assert (score["name"], score["nodes"], score["data"], score["moved"]) == ("eleventh.py", 5, 1, None)

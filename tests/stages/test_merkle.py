@@ -114,6 +114,7 @@ def test_a_read_that_one_hint_can_answer_is_not_promised_everything(r: int, w: i
     assert ("all-siblings" in {claim.guarantee for claim in claims}) == claimed
 
 
+@pytest.mark.long
 def test_when_all_replicas_agree_repairs_stop() -> None:
     """Pitfall: with a serialization that isn't canonical, replicas would differ forever."""
 

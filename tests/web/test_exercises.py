@@ -59,6 +59,7 @@ def test_messages_never_name_a_command_that_the_page_cannot_run(exercises: Exerc
         assert "kvlab check" not in said
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("number", pieces.chapters())
 def test_questions_and_answers_are_those_of_the_terminal(number: int, exercises: Exercises) -> None:
     asked = exercises.predict(number)

@@ -40,6 +40,7 @@ def run(pieces: dict[int, str]) -> None:
     engine.run_pieces(max(pieces), json.dumps(pieces))
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("chapter", FIGURES)
 def test_figures_with_the_solution_show_what_they_show_without_it(chapter: int) -> None:
     before = [begin(name) for name in FIGURES[chapter]]

@@ -248,6 +248,7 @@ def test_a_leaving_node_hands_over_every_key(kind: str) -> None:
     run_in(kind, ClusterConfig(stage=3, nodes=4, timeout_ms=3000), body)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("stage", [3, 4])
 def test_writes_during_joins_and_leaves_are_not_lost(kind: str, stage: int) -> None:
     async def body(world: World) -> None:

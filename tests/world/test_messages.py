@@ -147,7 +147,6 @@ def _results(decisions: list[str]) -> list[str]:
     return [str(step.outcome) for step in world.run(main()).steps if isinstance(step.command, Put)]
 
 
-@pytest.mark.processes
 def test_only_a_simulator_can_control_a_single_message() -> None:
     session = ScriptSession(ProcessWorld(ClusterConfig(stage=4)))
     with pytest.raises(UserError, match="--world sim"):

@@ -429,6 +429,7 @@ def test_a_node_that_is_up_but_not_yet_a_member_cannot_be_removed() -> None:
     world.run(main())
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("killed", [False, True], ids=["the run ends", "it is killed"])
 def test_a_paused_node_ends_without_a_traceback(killed: bool, monkeypatch: pytest.MonkeyPatch) -> None:
     """Python prints one if it collects a sleeping coroutine before the one that awaits it."""

@@ -343,6 +343,7 @@ def tell(stage: int, seed: int) -> None:
         ) from error
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("seeds", [range(0, 5), range(5, 10)], ids=str)
 @pytest.mark.parametrize("stage", [3, 4])
 def test_no_fault_during_a_ring_change_loses_a_write_or_leaves_anything_stuck(
