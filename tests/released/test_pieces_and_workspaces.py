@@ -22,12 +22,13 @@ from tests.helpers.archives import AS_DATA
 from tests.lab.pilot import lab, shows, sim
 
 HERE = Path(__file__).parent
-VERSIONS = ("2070343", "fcd6082", "53ca71a", "61bfbb8")
+VERSIONS = ("2070343", "fcd6082", "53ca71a", "61bfbb8", "ac4810b7")
 DONE = {
     "2070343": {"build": [1, 3, 5, 6, 9], "predict": [1, 3, 5], "break": [1, 3, 5], "measure": []},
     "fcd6082": {"build": [1, 3, 6, 7], "predict": [1], "break": [1], "measure": []},
     "53ca71a": {"build": [1, 4], "predict": [1], "break": [4], "measure": []},
     "61bfbb8": {"build": [1], "predict": [10], "break": [], "measure": []},
+    "ac4810b7": {"build": [4], "predict": [], "break": [], "measure": []},
 }
 HALF_DONE = {"2070343": (4, 10), "fcd6082": (2, 1)}
 """A chapter whose piece isn't complete, and its points. They may only rise: the first one had 8."""
@@ -177,6 +178,7 @@ def test_lesson_with_notes_stays(mine: Workspace) -> None:
 
 
 @pytest.mark.processes
+@pytest.mark.parametrize("mine", [one for one in VERSIONS if 1 in DONE[one]["build"]], indirect=True)
 def test_check_is_found_by_its_old_name(mine: Workspace) -> None:
     assert "all 1 checks pass" in kvlab("check", "1", "--only", "check_peek_leaves_no_trace").output
     gone = kvlab("check", "2", "--only", "check_doubt_is_told_at_once")

@@ -69,7 +69,7 @@ def broken(line):
     return ""
 
 
-@pytest.mark.parametrize("name", ["python_in_pages", "python_in_packages"])
+@pytest.mark.parametrize("name", ["python_in_pages", "python_in_packages", "python_in_recordings"])
 def test_python_names_take_the_arguments_that_they_took(name):
     problems = list(filter(None, map(broken, promised(name))))
     assert not problems, "\n".join(problems)
@@ -98,6 +98,7 @@ def test_lists_are_there_for_each_release():
         "fcd6082",
         "53ca71a",
         "61bfbb8",
+        "ac4810b7",
     }
     assert all(promised(name) for name in LISTS)
     assert set(frozen("withdrawn")) <= {line for name in LISTS for line in frozen(name)}

@@ -92,14 +92,19 @@ def test_recording_plays_to_its_end(version: str, name: str, tmp_path: Path) -> 
 
 
 @pytest.mark.parametrize(
-    ("stage", "story"),
+    ("version", "name", "story"),
     [
-        (5, ["milk", "n3", "bread", "n3", "bread", "honey"]),
-        (10, ["100", "40", "30", "honey", "40"]),
+        ("61bfbb8", "stage5", ["milk", "n3", "bread", "n3", "bread", "honey"]),
+        ("61bfbb8", "stage10", ["100", "40", "30", "honey", "40"]),
+        ("ac4810b7", "own", ["milk", "honey"]),
+        ("ac4810b7", "stage9", ["eggs", "tea"]),
+        ("ac4810b7", "stage10", ["100", "40", "bread"]),
     ],
 )
-def test_recording_shows_its_values_in_their_order(stage: int, story: list[str], tmp_path: Path) -> None:
-    path = unpacked("recordings", "61bfbb8", f"recordings/stage{stage}.kvlab", tmp_path)
+def test_recording_shows_its_values_in_their_order(
+    version: str, name: str, story: list[str], tmp_path: Path
+) -> None:
+    path = unpacked("recordings", version, f"recordings/{name}.kvlab", tmp_path)
     words = iter(re.findall(r"\w+", CliRunner().invoke(main, ["replay", path, "--plain"]).output))
     assert [word for word in story if word in words] == story
 
