@@ -6,7 +6,6 @@ import asyncio
 import sys
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import click
 from msgspec.structs import replace
@@ -14,15 +13,13 @@ from msgspec.structs import replace
 from kvlab.cli.lab import driver_for, terminal_kept
 from kvlab.cli.options import mine_of, mine_options, world_option
 from kvlab.cli.say import say
+from kvlab.config import ClusterConfig
 from kvlab.config_check import checked
 from kvlab.errors import KvlabError
 from kvlab.script.demos import about, demo, demos
 from kvlab.script.parse import Scenario
 from kvlab.script.rehearsal import read_scenario
 from kvlab.script.run import config_of
-
-if TYPE_CHECKING:
-    from kvlab.config import ClusterConfig
 
 EPILOG = """\b
 Examples:
@@ -53,7 +50,7 @@ def demo_command(
 ) -> None:
     """Present STAGE to an audience: it shows what to say and what to ask, and a cluster does it.
 
-    Without STAGE, list the demos. With --plain, the exit code is 1 if an expectation fails.
+    Without STAGE, list the demos. With --plain, the exit code is 1 after a failed step or a crash.
     """
     if listed or stage is None:
         for path in demos().values():

@@ -18,10 +18,9 @@ from pathlib import Path
 import msgspec
 
 from kvlab.check.history import CheckerFailed
-from kvlab.fuzz.judge import Judged, Kind, broken, checker_failed, counted, fault_name, of_report
+from kvlab.fuzz.judge import Judged, Kind, checker_failed, counted, fault_name, of_report
 from kvlab.fuzz.plan import Plan
 from kvlab.script.run import run_scenario
-from kvlab.trace.events import AnyEvent, NodeDied, NodeFault
 from kvlab.world.imports import same_imports
 
 Search = Callable[[Sequence[int]], Iterable[Judged]]
@@ -79,22 +78,11 @@ def on_processes(plans: Iterable[Plan]) -> Generator[list[Judged]]:
     from kvlab.world.process.supervisor import ProcessWorld
 
     async def run(planned: Plan) -> Judged:
-        faulty: list[NodeFault] = []
-        stops: list[NodeDied] = []
         fault_names: list[str] = []
-
-        def note(event: AnyEvent) -> None:
-            fault_names.append(fault_name(event))
-            if isinstance(event, NodeFault):
-                faulty.append(event)
-            elif isinstance(event, NodeDied) and event.on_purpose:
-                stops.append(event)
-
         async with ProcessWorld(planned.config()) as world:
-            world.watch(note, traffic=False)
+            world.watch(lambda event: fault_names.append(fault_name(event)), traffic=False)
             report = await run_scenario(planned.scenario(), world)
-        judged = broken(planned, faulty[0]) if faulty else of_report(planned, report, stops)
-        return msgspec.structs.replace(judged, struck=counted(fault_names))
+        return msgspec.structs.replace(of_report(planned, report, world), struck=counted(fault_names))
 
     for planned in map(Plan.without_trees, plans):
         try:

@@ -11,12 +11,12 @@ import contextlib
 import io
 import threading
 import time
-from typing import TextIO
+from typing import Any, TextIO
 
 from kvlab.errors import KvlabError
 from kvlab.lab import actions
 from kvlab.lab.crash import crashed
-from kvlab.lab.drivers.base import Driver
+from kvlab.lab.drivers.base import WorldDriver
 from kvlab.lab.lines import do_line, explained, result_of
 from kvlab.lab.signals import ending_signals
 from kvlab.lab.story.narrator import SETTLE_MS
@@ -39,9 +39,10 @@ class Plain:
 
     result_of = staticmethod(result_of)
 
-    def __init__(self, driver: Driver, source: TextIO, sink: TextIO) -> None:
+    def __init__(self, driver: WorldDriver[Any], source: TextIO, sink: TextIO) -> None:
         self.driver, self.source, self.sink = driver, source, sink
         self.output_error: OSError | None = None  # the reader of our output is gone, so the lab ends
+        self.crash = ""  # in a cluster that a fresh one has replaced
         self._narrator = Narrator()
         self._lines: asyncio.Queue[str | None] = asyncio.Queue()
         self._stop = asyncio.Event()
@@ -160,6 +161,7 @@ class Plain:
         """Run a command, and print its sentences, then its result. Return whether it was possible."""
         said: list[str] = []
         result = _trouble_of if quiet else self.result_of
+        self.crash = self.crash or self.driver.world.crash
         done = await do_line(text, self.driver, said.append, result=result)
         await self._settle()
         self._print_all(said)
@@ -180,8 +182,8 @@ def _trouble_of(step: Step) -> str:
 async def run_plain(plain: Plain) -> None:
     """Run the lab or a demo as plain text.
 
-    Raises OSError if the output can't be written. After an unexpected error, writes a report and raises
-    LabCrashed.
+    Raises OSError if the output can't be written, and KvlabError if a node has crashed. After an unexpected
+    error, writes a report and raises LabCrashed.
     """
     try:
         await plain.run()
@@ -191,3 +193,5 @@ async def run_plain(plain: Plain) -> None:
         raise crashed(error, plain.driver) from error
     if plain.output_error is not None:
         raise plain.output_error
+    if crash := plain.crash or plain.driver.world.crash:
+        raise KvlabError(crash)

@@ -17,14 +17,9 @@ from kvlab import stages
 from kvlab.config import ClusterConfig
 from kvlab.config_check import checked, load_named_code
 from kvlab.env import Work
-from kvlab.errors import (
-    NoSuchNode,
-    OperationError,
-    OwnCodeFailed,
-    UserError,
-)
+from kvlab.errors import NoSuchNode, OperationError, OwnCodeFailed, UserError
 from kvlab.messages import Member, NodeId, Refused, RingSpec
-from kvlab.trace.events import AnyEvent
+from kvlab.trace.events import AnyEvent, NodeDied, NodeFault
 from kvlab.world import calls
 from kvlab.world.control import Command, Response
 from kvlab.world.faults import Faults
@@ -76,6 +71,8 @@ class BaseWorld(ABC):
         self.call_timeout_ms = 4.0 * self.config.timeout_ms
         if self.stage.elections:
             self.call_timeout_ms += self.config.patience_ms
+        self.bug = self.stop = ""
+        """The first error that a node's code has raised, and why the first node stopped by itself."""
         self._watchers: list[Watcher] = []
         self._traced_by: list[Watcher] = []  # the watchers that want the nodes' own events
 
@@ -211,5 +208,14 @@ class BaseWorld(ABC):
 
     def tell(self, event: AnyEvent) -> None:
         """Pass an event to every watcher."""
+        if type(event) is NodeFault:
+            self.bug = self.bug or f"{event.node} has a bug: {event.error}"
+        elif type(event) is NodeDied and (event.on_purpose or self.stage.file):
+            self.stop = self.stop or f"{event.node} has stopped: {event.why}"
         for watcher in self._watchers:
             watcher(event)
+
+    @property
+    def crash(self) -> str:
+        """Say how a node's code has crashed, or "". If stage 10 stops a node, that's to save its data."""
+        return self.bug or (self.stop if self.stage.file else "")

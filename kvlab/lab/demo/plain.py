@@ -23,8 +23,6 @@ NEXT = ("", "y", "next")
 class PlainDemo(Plain):
     """A talk on clusters from `make_driver`: one to begin with, and a new one to repeat steps."""
 
-    driver: WorldDriver[Any]
-
     def __init__(
         self, scenario: Scenario, make_driver: Callable[[], WorldDriver[Any]], source: TextIO, sink: TextIO
     ) -> None:
@@ -101,6 +99,7 @@ class PlainDemo(Plain):
         self.print(f"\n  {self.presenter.restarting}")
         self._introduced = -1
         await self.driver.close()
+        self.crash = self.crash or self.driver.world.crash
         self.driver = self.make_driver()
         self.driver.fixed = FIXED
         await self.driver.start()
