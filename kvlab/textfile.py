@@ -9,7 +9,13 @@ from __future__ import annotations
 import codecs
 import errno
 import io
+import json
+import os
+import shutil
+import tempfile
 import tokenize
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 TEXT_BYTES_MAX = 10_000_000
@@ -42,7 +48,7 @@ def text_of(data: bytes) -> str:
 
 def read_data(path: Path) -> bytes:
     """Read a text file, without decoding it. Raises OSError, also if it's too large for a text."""
-    with path.open("rb") as file:
+    with source_of(path).open("rb") as file:
         data = file.read(TEXT_BYTES_MAX + 1)
     if len(data) > TEXT_BYTES_MAX:
         raise OSError(errno.EFBIG, f"it's larger than {TEXT_BYTES_MAX // 1_000_000} MB", str(path))
@@ -52,3 +58,21 @@ def read_data(path: Path) -> bytes:
 def read_text(path: Path) -> str:
     """Read a text file. Raises what read_data does."""
     return text_of(read_data(path))
+
+
+@contextmanager
+def pinned(paths: Iterable[Path]) -> Iterator[None]:
+    """In this block, these files read as they do now, also in each process that it starts."""
+    with tempfile.TemporaryDirectory(prefix="kvlab-pinned-") as folder:
+        copies = {str(path.resolve()): shutil.copy2(path, tempfile.mkdtemp(dir=folder)) for path in paths}
+        os.environ["KVLAB_PINNED"] = json.dumps(copies)
+        try:
+            yield
+        finally:
+            del os.environ["KVLAB_PINNED"]
+
+
+def source_of(path: Path) -> Path:
+    """Return the file to read for this one: itself, or its pinned copy."""
+    copies = os.environ.get("KVLAB_PINNED")
+    return Path(json.loads(copies).get(str(path.resolve()), path)) if copies else path

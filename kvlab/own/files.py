@@ -13,7 +13,7 @@ from stat import S_ISREG
 from types import CodeType, ModuleType
 
 from kvlab import errors
-from kvlab.textfile import read_text
+from kvlab.textfile import read_text, source_of
 
 
 class PieceError(errors.OwnCodeFailed):
@@ -72,7 +72,7 @@ def failed(error: BaseException, *files: str | Path) -> PieceFailed:
 def file_state(path: Path) -> object:
     """Return a value that changes whenever the file is saved. None if there is no such file."""
     with contextlib.suppress(OSError):
-        stat = path.stat()
+        stat = source_of(path).stat()
         if S_ISREG(stat.st_mode):
             return stat.st_mtime_ns, stat.st_size
     return None
