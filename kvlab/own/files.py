@@ -14,6 +14,7 @@ from types import CodeType, ModuleType
 
 from kvlab import errors
 from kvlab.textfile import read_text, source_of
+from kvlab.world.prints import with_own_logging
 
 
 class PieceError(errors.OwnCodeFailed):
@@ -98,7 +99,7 @@ def execute(
     module = ModuleType(name)
     module.__file__ = str(path)
     if builtins is not None:
-        vars(module)["__builtins__"] = builtins
+        vars(module)["__builtins__"] = with_own_logging(builtins)
     before = sys.modules.get(name)
     sys.modules[name] = module  # dataclasses and others look here
     try:
