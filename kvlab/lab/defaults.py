@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from kvlab.config import ClusterConfig, OwnCode
+from kvlab.config import ClusterConfig, OwnCode, usual_for
 from kvlab.config_check import checked
 from kvlab.stage import Stage
 
@@ -17,4 +17,4 @@ DEFAULT_KEY = b"cart:42"
 
 def default_config(stage: int | Stage, own_code: OwnCode | None = None) -> ClusterConfig:
     """Return the lab's cluster of this stage. Raises UserError if there is no such stage."""
-    return checked(ClusterConfig(stage=stage, own_code=own_code, **DEFAULTS))
+    return checked(ClusterConfig(stage=stage, own_code=own_code, **DEFAULTS | usual_for(stage)))

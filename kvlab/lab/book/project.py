@@ -49,7 +49,8 @@ class ProjectPage(ExercisePage):
 
     def _run_mine(self) -> None:
         self._must_be_runnable()
-        config = replace(default_config(declared(self._watcher.piece)), nodes=self._project.nodes)
+        config = default_config(declared(self._watcher.piece))
+        config = replace(config, nodes=self._project.nodes, timeout_ms=self._project.timeout_ms)
         desk = self._desk
         desk.after_asking(NEEDS_A_CLUSTER, lambda: desk.app.begin(desk.runs.replace_cluster(config)))
 

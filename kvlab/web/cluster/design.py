@@ -7,6 +7,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
+from kvlab.config import usual_for
 from kvlab.errors import Outcome
 from kvlab.own.declaring import declared
 from kvlab.own.guard import Guard
@@ -31,7 +32,8 @@ class DesignFigure(ClusterFigure):
     def __init__(self, plan: FigurePlan, path: Path) -> None:
         self._guard = Guard([path])  # in a browser, one for each step of the simulator would be slow
         with self._guard:
-            super().__init__(replace(plan, config=plan.config | {"stage": declared(path)}))
+            stage = declared(path)
+            super().__init__(replace(plan, config=usual_for(stage) | plan.config | {"stage": stage}))
 
     def act(self, action: dict[str, Any], at_ms: float | None = None, done: int = 0) -> dict[str, Any]:
         with self._guard:

@@ -1,0 +1,132 @@
+"""A design behaves the same wherever it runs: its timeout, the order of its sets, and its logging."""
+
+from __future__ import annotations
+
+import logging
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+
+from kvlab import scorecard
+from kvlab.cli import main
+from kvlab.cli.options import config_of
+from kvlab.course.exercises import our_projects
+from kvlab.fuzz.search import hurried
+from kvlab.lab.defaults import default_config
+from kvlab.own.declaring import declared
+from kvlab.script.rehearsal import rehearsed
+from kvlab.web.cluster.design import DesignFigure
+from kvlab.web.workbench import PLAN
+
+DESIGN = """import kvlab
+class Mine(kvlab.Node):
+    promises = survives = []
+    async def put(self, key, value):
+        await self.call("n1", self.keep, key, value)
+    async def get(self, key):
+        return await self.call("n1", self.read, key)
+    async def keep(self, key, value):
+        self.store[key] = value
+    async def read(self, key):
+        return self.store.get(key)
+"""
+
+
+@pytest.fixture
+def mine(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    monkeypatch.chdir(tmp_path)
+    (path := tmp_path / "mine.py").write_text(DESIGN, encoding="utf-8")
+    return path
+
+
+# -- timeouts ------------------------------------------------------------------------------------
+
+
+def test_call_of_a_design_waits_200_ms_wherever_you_have_not_chosen(mine: Path) -> None:
+    stage = declared(mine)
+    configs = {
+        "fuzz": hurried(stage),
+        "up": config_of(stage),
+        "lab": default_config(stage),
+        "scorecard": scorecard.entries([stage], 1)[0][1],
+        "site": DesignFigure(PLAN, mine).shop.config,
+    }
+    assert {name: config.timeout_ms for name, config in configs.items()} == dict.fromkeys(configs, 200)
+    assert {one.project.timeout_ms for one in our_projects().values()} == {200}
+
+
+@pytest.mark.parametrize(("options", "ms"), [([], 200), (["--timeout", "500"], 500)])
+def test_lab_waits_as_long_and_saves_a_scenario_that_does_too(
+    mine: Path, options: list[str], ms: int
+) -> None:
+    words, typed = (
+        ["lab", "mine.py", "--plain", "--world", "sim"],
+        "kill n1\nput a 1 via n2\nsave s.scenario\n",
+    )
+    assert f"within {ms} ms" in CliRunner().invoke(main, [*words, *options], input=typed).output
+    assert rehearsed(Path("s.scenario").read_bytes()).cluster.config().timeout_ms == ms
+
+
+def test_scenario_without_a_timeout_and_the_ten_stages_keep_theirs(mine: Path) -> None:
+    assert rehearsed("cluster stage=mine.py").cluster.config().timeout_ms == 500
+    assert (config_of(5).timeout_ms, default_config(5).timeout_ms) == (500, 1500)
+
+
+# -- sets ----------------------------------------------------------------------------------------
+
+
+@pytest.mark.processes
+def test_processes_agree_on_the_order_of_a_set_also_after_a_restart(mine: Path) -> None:
+    order = "    async def get(self, key):\n        return ''.join(set('abcdefghijklmnop'))\n"
+    mine.write_text(DESIGN + order, encoding="utf-8")
+    gets = "get a via n1\nget a via n2\nkill n1\nrestart n1\nget a via n1\n"
+    Path("s.scenario").write_text(f"cluster stage=mine.py nodes=2\n{gets}", encoding="utf-8")
+    # As a program, because the nodes that tests start are forks, which have one order anyway.
+    said = subprocess.check_output([sys.executable, "-m", "kvlab", "run", "s.scenario"], text=True)
+    first, *others = re.findall(r"\b[a-p]{16}\b", said)
+    assert others == [first, first]
+
+
+# -- logging -------------------------------------------------------------------------------------
+
+LOGGING = {
+    "basicConfig": "import logging\nlogging.basicConfig(level='INFO')\nsay = logging.getLogger('a').info",
+    "nothing set up": "from logging import warning as say",
+    "a handler": (
+        "import logging, sys\nlog = logging.getLogger('mine')\nlog.setLevel('DEBUG')\n"
+        "log.addHandler(logging.StreamHandler(sys.stdout))\nsay = log.debug"
+    ),
+}
+LOGS = "    async def keep(self, key, value):\n        say('KEEP %s', key)\n        self.store[key] = value\n"
+
+
+@pytest.mark.parametrize("world", ["sim", pytest.param("process", marks=pytest.mark.processes)])
+@pytest.mark.parametrize("how", LOGGING)
+def test_logged_line_is_shown_once_as_a_print_of_its_node(mine: Path, world: str, how: str) -> None:
+    mine.write_text(f"{LOGGING[how]}\n{DESIGN}{LOGS}", encoding="utf-8")
+    Path("s.scenario").write_text("cluster stage=mine.py nodes=2\nput a 1 via n2", encoding="utf-8")
+    before = logging.root.level, [*logging.root.handlers]
+    said = CliRunner().invoke(main, ["run", "s.scenario", "--world", world]).output
+    (line,) = [line for line in said.splitlines() if "KEEP a" in line]
+    assert "n1 prints: " in line
+    assert (logging.root.level, logging.root.handlers) == before
+
+
+@pytest.mark.processes
+def test_process_leaves_pythons_own_root_logger_to_the_design(mine: Path) -> None:
+    top = "import logging.config\nlogging.basicConfig(level='INFO')\nsay = logging.info"
+    mine.write_text(f"{top}\n{DESIGN}{LOGS}", encoding="utf-8")
+    Path("s.scenario").write_text("cluster stage=mine.py nodes=1\nput a 1", encoding="utf-8")
+    said = subprocess.check_output([sys.executable, "-m", "kvlab", "run", "s.scenario"], text=True)
+    assert "n1 prints: INFO:root:KEEP a" in said
+
+
+@pytest.mark.processes
+def test_fuzzer_leaves_out_the_logged_lines_of_runs_that_pass(mine: Path) -> None:
+    mine.write_text(f"{LOGGING['basicConfig']}\n{DESIGN}{LOGS}", encoding="utf-8")
+    command = [sys.executable, "-m", "kvlab", "fuzz", "mine.py", "--seeds", "1"]
+    assert "KEEP" not in subprocess.check_output(command, stderr=subprocess.STDOUT, text=True)
