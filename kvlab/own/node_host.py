@@ -8,7 +8,7 @@ from contextlib import AbstractContextManager
 from functools import cache
 from pathlib import Path
 from types import ModuleType
-from typing import Any, cast
+from typing import Any, TypeVar, cast
 
 from msgspec.structs import replace
 
@@ -17,7 +17,7 @@ from kvlab.config import ClusterConfig
 from kvlab.copies import Item, Key
 from kvlab.core.store import Store
 from kvlab.env import Handlers, Work
-from kvlab.errors import Failed, NotInThisStage, NotKept, Unknown, ValueDiffers
+from kvlab.errors import Failed, NotInThisStage, NotKept, OperationError, Unknown, ValueDiffers
 from kvlab.messages import Decided, Frame, NodeId, RingSpec, Verdict, Write
 from kvlab.node import StageNode
 from kvlab.own.calling import NO_REPLY, Calls, Invoke, Invoked, came_from_a_call
@@ -27,30 +27,40 @@ from kvlab.own.host import OwnHost
 from kvlab.own.inspecting import misplaced, node_in, writes
 from kvlab.own.node import started
 from kvlab.own.packing import MODULE, Packer, bytes_of, text_of
-from kvlab.own.saving import NodeDisk, Values
+from kvlab.own.parts import may_thaw
+from kvlab.own.rows import Saver
+from kvlab.own.saving import NodeDisk, Values, made
 from kvlab.own.surroundings import builtins_for
 from kvlab.own.tasks import Endless, Tasks, stop
 from kvlab.stage import Stage
+from kvlab.textfile import read_text
 from kvlab.trace import events
+
+T = TypeVar("T")
 
 
 class AsStage:
     """Offers a world what node.py asks of a stage, and lets your Node do it."""
 
     def __init__(self, host: NodeHost, config: ClusterConfig, ring: RingSpec) -> None:
-        self.host, self.tasks, packer = host, Tasks(host, host.save), Packer()
+        self.host, self.tasks, packer = host, Tasks(host, host.try_to_save), Packer()
         # Each start runs the file again. So simulated nodes share no global, and a restart loads an edit.
         packer.module = module = host.run_file(self.tasks)
         if (node_class := node_in(module)) is None:
             raise PieceError(host.stage.file, 0, "this no longer has a class with `kvlab.Node` as its base")
         calls = Calls(host, self.tasks, packer, host.post)
         self.store: Store[Item] = Store(None, host.changed)
-        self.handlers: Handlers = {Invoke: calls.answer}
-        self.disk = NodeDisk(host, packer)
-        self.yours = calls.node = started(node_class, calls, Values(self.store), self.disk)
+        self.handlers: Handlers = {Invoke: self._answer}
+        self._calls = calls
+        self.values = made(Values, self.store, lambda key: host.changed(key, None, "deleted"))
+        self.saver = Saver(host, packer, not may_thaw(read_text(Path(host.stage.file))))
+        self.yours = calls.node = started(node_class, calls, self.values, made(NodeDisk, self.saver))
 
     def begin(self) -> None:
         """Start your node. By now, its store has what the disk had."""
+        for key, item in self.store.items(0):
+            self.values._follow(key, item)
+        self.store.watch(lambda key, item, _: self.values._follow(key, item))
         node_class = type(self.yours)
         node_class.__init__(self.yours)
         for _, meant in misplaced(vars(self.yours)):
@@ -61,13 +71,17 @@ class AsStage:
         if writes(node_class, "run"):
             self.tasks.spawn(self.yours.run, ())
 
+    def _answer(self, sender: NodeId, request: Invoke) -> Work[Invoked]:
+        self.host.require_room()
+        return self._calls.answer(sender, request)
+
     async def put(self, key: Key, item: Item, w: int | None = None) -> None:
-        result = await self._for_client(self.yours.put(text_of(key), text_of(item.value)))
+        result = await self._for_client(self.yours.put, text_of(key), text_of(item.value))
         if result is False or inspect.iscoroutine(result):
             raise self._wrong("put", result, "nothing, which means ok. To say no, raise kvlab.Failed")
 
     async def get(self, key: Key, r: int | None = None) -> Item | None:
-        found = await self._for_client(self.yours.get(text_of(key)))
+        found = await self._for_client(self.yours.get, text_of(key))
         if not isinstance(found, str | None):
             raise self._wrong("get", found, "a str, or None")
         return None if found is None else Item(bytes_of(found))
@@ -77,7 +91,7 @@ class AsStage:
             raise NotInThisStage(
                 f"{self.host.stage.title}, has no `delete`. Write that method, and start the cluster again"
             )
-        existed = await self._for_client(self.yours.delete(text_of(key)))
+        existed = await self._for_client(self.yours.delete, text_of(key))
         if not isinstance(existed, bool):
             raise self._wrong("delete", existed, "True or False: whether the key had a value")
         return existed
@@ -89,24 +103,27 @@ class AsStage:
                 "Nothing was written"
             )
         old = text_of(write.only_if[0]) if write.only_if else None
-        done = await self._for_client(self.yours.cas(text_of(write.key), old, text_of(write.value)))
+        done = await self._for_client(self.yours.cas, text_of(write.key), old, text_of(write.value))
         if not isinstance(done, bool):
             raise self._wrong("cas", done, "True or False: whether it has written")
         if not done:
             raise ValueDiffers(b"")  # `cas` doesn't say which value was in the way
         return Decided(Verdict.DONE)
 
-    async def _for_client(self, work: Work[Any]) -> Any:
+    async def _for_client(self, method: Callable[..., Work[Any]], *args: object) -> Any:
+        """Whatever the method says, the client hears it only if the save has worked."""
+        self.host.require_room()
         try:
-            return await self.tasks.run(work)
-        except Failed as error:
-            if came_from_a_call(error):  # it may have arrived twice, and the first time it worked
+            result = await self.tasks.run(method(*args))
+        except (Failed, Unknown) as error:
+            self.host.save()
+            if isinstance(error, Failed) and came_from_a_call(error):  # it may have worked, and come twice
                 raise Unknown(
                     f"a call raised {error!r}, which doesn't show that nothing was written"
                 ) from None
             raise
-        finally:
-            self.host.save()
+        self.host.save()
+        return result
 
     def _wrong(self, method: str, result: object, expected: str) -> PieceFailed:
         said = f"`{method}` has returned {result!r}, but must return {expected}"
@@ -121,18 +138,22 @@ class NodeHost(OwnHost):
 
     A real kill can come between two lines. So all changes go to the disk together, before the next message.
     On real processes, the messages of one turn of the loop wait for one such write.
+
+    While the disk is full, the node knows more than its disk. So its messages are lost, and it takes no
+    request, until a save has worked.
     """
 
     def __init__(self, *arguments: Any, **more: Any) -> None:
         self._unsaved: dict[tuple[str, bytes], bytes | None] = {}
         self._unsent: list[tuple[NodeId, Frame, str]] = []  # they leave after the next write
+        self._full = False
         super().__init__(*arguments, **more)
         self._design = cast("AsStage", self.node)
         try:
             self._design.begin()
         except Exception as error:
             raise self._explained(error) from error
-        self.save()
+        self.try_to_save()
 
     @staticmethod
     def decoder(stage: Stage) -> Callable[[bytes | memoryview], Frame]:
@@ -161,13 +182,22 @@ class NodeHost(OwnHost):
         body: object = frame.body
         if body is NO_REPLY:
             return
-        if self._unsaved and self.address and isinstance(body, Invoke | Invoked):
-            if not self._unsent:
-                self._loop.call_soon(self.save)
-            self._unsent.append((to, frame, question))
-        else:
-            self.save()
+        if not isinstance(body, Invoke | Invoked):  # a refusal tells nothing of the node's data
             super()._send(to, frame, question)
+        elif self.address and (self._unsaved or self._design.saver.behind):
+            if not self._unsent:
+                self._loop.call_soon(self.try_to_save)
+            self._unsent.append((to, frame, question))
+        elif self.try_to_save():
+            super()._send(to, frame, question)
+
+    async def held_back(self, work: Work[T]) -> T:
+        """Also a "no" waits for the disk: `cas` may have seen a value that a power failure would lose."""
+        try:
+            return await super().held_back(work)
+        except OperationError:
+            await self.synced()
+            raise
 
     def detailed(self, sent: events.Sent, message: object) -> events.Sent:
         if isinstance(message, Invoke):
@@ -178,21 +208,38 @@ class NodeHost(OwnHost):
         self._unsaved[table, key] = data
 
     def save(self) -> None:
-        """Write all changes since the last time. If that fails, stop: the node knows more than its disk."""
+        """Write all changes since the last time. Raises NotKept."""
         try:
-            self._design.disk._keep_changes()
-            if self._unsaved:
-                self.keep_all([(table, key, data) for (table, key), data in self._unsaved.items()])
-                self._unsaved.clear()
-        except (TypeError, NotKept) as error:
-            if isinstance(error, TypeError) and not self.dead:
+            self._design.values._changed()
+            if self._design.saver.behind:
+                self._design.saver.keep_changes()
+        except TypeError as error:
+            if not self.dead:
                 self.fault(PieceFailed(self.stage.file, 0, str(error)))
             stop(self, f"it can't save what it has changed: {error}")
-            return
-        if self._unsent:
-            held, self._unsent = self._unsent, []
-            for message in held:
-                super()._send(*message)
+        if self.dead:
+            raise NotKept(f"{self.me} has stopped before it could save its changes")
+        held, self._unsent = self._unsent, []
+        if self._unsaved:
+            self._full = True
+            self.keep_all([(table, key, data) for (table, key), data in self._unsaved.items()])
+            self._unsaved.clear()
+        self._full = False
+        for message in held:
+            super()._send(*message)
+
+    def try_to_save(self) -> bool:
+        """Return whether it has worked. If not, the next request hears why."""
+        try:
+            self.save()
+        except NotKept:
+            return False
+        return True
+
+    def require_room(self) -> None:
+        """Raise NotKept if the disk is still full."""
+        if self._full:
+            self.save()
 
 
 @cache

@@ -1,301 +1,346 @@
-"""What a node of your own saves: `store`, `disk` and `disk.log`.
+"""What a node of your own saves: `store` and `disk` are real dicts, and `disk.log` is a real list.
 
-`disk` is a dict in every way. So `self.disk["votes"].append(name)` is saved too, and so is a change to a list
-that you got from it long ago. For that, each value that the node's code could change is packed again before
-each message, for as long as the code can still reach it.
+Invariant: a change checks its values first, then marks its rows as due (rows.py), and then happens in one
+    call of `dict` or `list`. So it happens completely or not at all, whatever interrupts it.
+Deviation: a loop over `store` or `disk` sees the keys from its start. So it may delete some, or await.
 """
 
 from __future__ import annotations
 
-import gc
-import sys
 from ast import literal_eval
-from collections import Counter
-from collections.abc import Iterable, Iterator, MutableMapping, MutableSequence
-from enum import Enum
-from types import FunctionType, ModuleType
-from typing import Any, overload
+from collections.abc import Callable, Hashable, ItemsView, Iterable, Iterator, KeysView, Sequence, ValuesView
+from typing import Any, Self, TypeVar
 
-from kvlab.copies import Item
+from kvlab.copies import Item, Key
 from kvlab.core.store import Store
-from kvlab.env import Env
-from kvlab.errors import UserError
 from kvlab.own.packing import Packer, bytes_of, text_of
+from kvlab.own.parts import ATOMS
+from kvlab.own.rows import GONE, Rows, Saver
 
-_DICT, _LOG = "own", "own log"
-"""Two tables of the disk."""
-
-_UNCHANGING = (str, int, float, type(None), bytes, Enum, type, FunctionType, ModuleType)
-
-
-class Values(MutableMapping[str, str]):
-    """`Node.store`: a Store that looks like a dict."""
-
-    def __init__(self, store: Store[Item]) -> None:
-        self._store = store
-
-    def __getitem__(self, key: str) -> str:
-        if (item := self._store.get(_encoded(key), 0)) is None:
-            raise KeyError(key)
-        return text_of(item.value)
-
-    def get(self, key: str, default: Any = None) -> Any:
-        """Faster than a Mapping's own, which raises and catches an error for a missing key."""
-        item = self._store.get(_encoded(key), 0)
-        return default if item is None else text_of(item.value)
-
-    def __setitem__(self, key: str, value: str) -> None:
-        self._store.put(_encoded(key), Item(_encoded(value)), 0)
-
-    def __delitem__(self, key: str) -> None:
-        if not self._store.remove(_encoded(key)):
-            raise KeyError(key)
-
-    def __iter__(self) -> Iterator[str]:
-        return map(text_of, self._store.keys(0))
-
-    def __len__(self) -> int:
-        return len(self._store)
-
-    def __repr__(self) -> str:
-        return repr(self.copy())
-
-    def copy(self) -> dict[Any, Any]:
-        return dict(self)
+T = TypeVar("T")
 
 
-def _encoded(text: object) -> bytes:
-    if not isinstance(text, str):
-        instead = (
-            "To delete a key, use self.store.pop(key, None)" if text is None else "Use self.disk for that"
-        )
-        raise TypeError(f"`store` has only the clients' keys and values, each a str, not {text!r}. {instead}")
-    return bytes_of(text)
+class _View:
+    def __reversed__(self: Any) -> Iterator[Any]:
+        return iter([*self][::-1])
 
 
-class Rows:
-    """One table of the disk, with all its values in memory."""
-
-    def __init__(self, env: Env, table: str, packer: Packer) -> None:
-        self._env, self._table, self._packer = env, table, packer
-        self._saved = env.kept(table)
-        self.values = {name: self._unpacked(name) for name in self._saved}
-        self.lent: dict[bytes, None] = {}  # the rows whose values the node's code could change
-
-    def get(self, name: bytes) -> Any:
-        value = self.values[name]
-        if _can_change(value):
-            self.lent[name] = None
-        return value
-
-    def put(self, name: bytes, value: object) -> None:
-        self._keep(name, self._packer.pack(value))
-        self.values[name] = value
-        if _can_change(value):
-            self.lent[name] = None
-
-    def remove(self, name: bytes) -> None:
-        del self.values[name], self._saved[name]
-        self.lent.pop(name, None)
-        self._env.keep(self._table, name, None)
-
-    def keep_changes(self) -> None:
-        """Keep the values that were changed in place. Raises TypeError."""
-        for name in [*self.lent]:
-            try:
-                self._keep(name, self._packer.pack(self.values[name]))
-            except TypeError as error:
-                raise TypeError(f"{self._called(name)} was changed, and now {error}") from None
-            if _most_references(self.values, name) <= _NO_REFERENCES:
-                del self.lent[name]
-
-    def _unpacked(self, name: bytes) -> Any:
-        try:
-            return self._packer.unpack(self._saved[name])
-        except (TypeError, AttributeError, ValueError) as error:
-            raise UserError(
-                f"{self._env.me} can't start, because your file no longer fits its {self._called(name)}: "
-                f"{error}. The disk is unchanged. Undo that edit, or start the node empty"
-            ) from None
-
-    def _called(self, name: bytes) -> str:
-        return "`disk.log`" if self._table == _LOG else f"`disk[{name.decode()}]`"
-
-    def _keep(self, name: bytes, data: bytes) -> None:
-        if data != self._saved.get(name):
-            self._saved[name] = data
-            self._env.keep(self._table, name, data)
+class _Keys(_View, KeysView[Any]): ...
 
 
-def _can_change(value: object) -> bool:
-    if isinstance(value, tuple | frozenset):
-        return any(map(_can_change, value))
-    return not isinstance(value, _UNCHANGING)
+class _Values(_View, ValuesView[Any]): ...
 
 
-def _most_references(values: dict[bytes, Any], name: bytes) -> float:
-    """Return the most references from outside to any part of this value, plus those of this function."""
-    parts, inside = _parts(values[name])
-    return max((sys.getrefcount(parts[at]) - inside[at] for at in parts), default=0)
+class _Items(_View, ItemsView[Any, Any]): ...
 
 
-def _parts(value: object) -> tuple[dict[int, object], Counter[int]]:
-    """Return the parts that can change, by their ids, and how often the value itself refers to each."""
-    parts: dict[int, object] = {}
-    inside: Counter[int] = Counter()
-    waiting = [value]
-    while waiting:
-        if not _can_change(part := waiting.pop()):
-            continue
-        inside[id(part)] += 1
-        if id(part) in parts:
-            continue
-        parts[id(part)] = part
-        waiting += gc.get_referents(part)
-    return parts, inside
+class _SavedDict(dict[Any, Any]):
+    """A dict whose changes all pass `_check` and `_mark`. Each copy of it is a plain dict."""
 
+    def _check(self, key: Any, value: Any) -> None:
+        raise NotImplementedError
 
-_NO_REFERENCES = _most_references({b"": []}, b"")
+    def _mark(self, keys: Iterable[Any]) -> None:
+        raise NotImplementedError
 
+    def _changed(self) -> None: ...
 
-class DiskLog(MutableSequence[Any]):
-    """`Node.disk.log`: a list with a row for each entry, so appending and cutting either end are cheap."""
+    def __new__(cls, *values: Any) -> Any:
+        """`dataclasses.asdict` and others copy with `type(thing)(...)`. kvlab doesn't come through here."""
+        return dict(*values)
 
-    def __init__(self, rows: Rows) -> None:
-        self._rows = rows
-        self._first = min(map(int, rows.values), default=0)
-
-    def __len__(self) -> int:
-        return len(self._rows.values)
-
-    @overload
-    def __getitem__(self, index: int) -> Any: ...
-
-    @overload
-    def __getitem__(self, index: slice) -> list[Any]: ...
-
-    def __getitem__(self, index: int | slice) -> Any:
-        if isinstance(index, slice):
-            return [self._rows.get(self._name(one)) for one in range(len(self))[index]]
-        return self._rows.get(self._name(self._inside(index)))
-
-    def __setitem__(self, index: int | slice, value: Any) -> None:
-        if not isinstance(index, slice):
-            self._rows.put(self._name(self._inside(index)), value)
-            return
-        start, stop = self._ends(index)
-        self._replace_from(start, [*value, *self[stop:]])
-
-    def __delitem__(self, index: int | slice) -> None:
-        start, stop = self._ends(index) if isinstance(index, slice) else (at := self._inside(index), at + 1)
-        if start:
-            self._replace_from(start, self[stop:])
-            return
-        for one in range(stop):
-            self._rows.remove(self._name(one))
-        self._first += stop
-
-    def insert(self, index: int, value: Any) -> None:
-        self[index:index] = [value]
-
-    def __eq__(self, other: object) -> bool:
-        return isinstance(other, list | DiskLog) and self[:] == other[:]
-
-    def __add__(self, other: list[Any]) -> list[Any]:
-        return self.copy() + other
-
-    def __repr__(self) -> str:
-        return repr(self.copy())
-
-    def copy(self) -> list[Any]:
-        return self[:]
-
-    def _replace_from(self, start: int, entries: list[Any]) -> None:
-        for one in range(start + len(entries), len(self)):
-            self._rows.remove(self._name(one))
-        for one, entry in enumerate(entries, start):
-            self._rows.put(self._name(one), entry)
-
-    def _ends(self, part: slice) -> tuple[int, int]:
-        start, stop, step = part.indices(len(self))
-        if step != 1:
-            raise ValueError("you can only change entries of the log that follow each other")
-        return start, max(start, stop)
-
-    def _inside(self, index: int) -> int:
-        if not -len(self) <= index < len(self):
-            raise IndexError(f"there is no log[{index}]: the length of the log is {len(self)}")
-        return index % len(self)
-
-    def _name(self, index: int) -> bytes:
-        return b"%d" % (self._first + index)
-
-
-class NodeDisk(MutableMapping[Any, Any]):
-    """`Node.disk`: a dict that survives a restart. A key is a str, an int, or a tuple of those."""
-
-    def __init__(self, env: Env, packer: Packer) -> None:
-        self._rows, self._entries = Rows(env, _DICT, packer), Rows(env, _LOG, packer)
-        self._log = DiskLog(self._entries)
-
-    @property
-    def log(self) -> DiskLog:
-        """A list that survives a restart."""
-        return self._log
-
-    @log.setter
-    def log(self, entries: Iterable[Any]) -> None:
-        if entries is not self._log:  # `+=` has changed it already
-            self._log[:] = entries
-
-    def __setattr__(self, name: str, value: object) -> None:
-        if name not in ("log", "_log", "_rows", "_entries"):
-            raise AttributeError(f"this wouldn't be saved. Write self.disk[{name!r}] = ...")
-        super().__setattr__(name, value)
-
-    def __getitem__(self, key: object) -> Any:
-        try:
-            return self._rows.get(_name(key))
-        except KeyError:
-            raise KeyError(key) from None
-
-    def get(self, key: object, default: Any = None) -> Any:
-        name = _name(key)
-        return self._rows.get(name) if name in self._rows.values else default
-
-    def __setitem__(self, key: object, value: object) -> None:
-        self._rows.put(_name(key), value)
-
-    def __delitem__(self, key: object) -> None:
-        if key not in self:
-            raise KeyError(key)
-        self._rows.remove(_name(key))
+    def __reduce_ex__(self, _: object) -> tuple[Any, ...]:
+        return dict, (self.copy(),)
 
     def __iter__(self) -> Iterator[Any]:
-        return iter([literal_eval(name.decode()) for name in self._rows.values])
+        """Because this is replaced, `dict(self)`, `copy` and `|` get each value through `__getitem__`."""
+        return iter([*dict.keys(self)])
 
-    def __len__(self) -> int:
-        return len(self._rows.values)
+    def keys(self) -> Any:
+        return _Keys(self)
 
-    def __repr__(self) -> str:
-        return repr(self.copy())
+    def values(self) -> Any:
+        return _Values(self)
 
-    def copy(self) -> dict[Any, Any]:
-        return dict(self)
+    def items(self) -> Any:
+        return _Items(self)
 
-    def _keep_changes(self) -> None:
-        if self._rows.lent or self._entries.lent:  # this runs before each message
-            self._rows.keep_changes()
-            self._entries.keep_changes()
+    def __setitem__(self, key: Any, value: Any) -> None:
+        self._check(key, value)
+        self._mark((key,))
+        dict.__setitem__(self, key, value)
+        self._changed()
+
+    def update(self, other: Any = (), /, **more: Any) -> None:
+        new = dict(other, **more)
+        for key, value in new.items():
+            self._check(key, value)
+        self._mark(new)
+        dict.update(self, new)
+        self._changed()
+
+    def __ior__(self, other: Any) -> Self:  # type: ignore[misc]
+        self.update(other)
+        return self
+
+    def setdefault(self, key: Any, default: Any = None, /) -> Any:
+        if key not in self:
+            self[key] = default
+        return self[key]
+
+    def pop(self, key: Any, default: Any = GONE) -> Any:
+        if key not in self:
+            return self[key] if default is GONE else default
+        self._mark((key,))
+        value = dict.pop(self, key)
+        self._changed()
+        return value
+
+    def __delitem__(self, key: Any) -> None:
+        self.pop(key)
+
+    def popitem(self) -> tuple[Any, Any]:
+        if not self:
+            raise KeyError("popitem(): dictionary is empty")
+        return (key := next(reversed(self))), self.pop(key)
+
+    def clear(self) -> None:
+        self._mark(self)
+        dict.clear(self)
+        self._changed()
 
 
-def _name(key: object) -> bytes:
-    return repr(key if type(key) is str else _plain(key)).encode()
+class Values(_SavedDict):
+    """`Node.store`. Each change also goes to the Store that the rest of kvlab sees, which saves it."""
+
+    def __init__(self, store: Store[Item], report_gone: Callable[[Key], None]) -> None:
+        self._store, self._report_gone = store, report_gone
+        self._due: dict[str, None] = {}
+
+    def _check(self, key: Any, value: Any) -> None:
+        for text in (key, value):
+            if not isinstance(text, str):
+                how = "Use self.disk for that"
+                if text is None:
+                    how = "To delete a key, use self.store.pop(key, None)"
+                raise TypeError(
+                    f"`store` has only the clients' keys and values, each a str, not {text!r}. {how}"
+                )
+            bytes_of(text)
+
+    def _mark(self, keys: Iterable[Any]) -> None:
+        self._due.update(dict.fromkeys(keys))
+
+    def _changed(self) -> None:
+        """A save calls this too, in case it was interrupted."""
+        for key in self._due:
+            if key in self:
+                self._store.put(bytes_of(key), Item(bytes_of(self[key])), 0)
+            elif not self._store.remove(bytes_of(key)):
+                self._report_gone(bytes_of(key))
+        self._due.clear()
+
+    def _follow(self, key: Key, item: Item | None) -> None:
+        """Take over what kvlab itself has put into the Store: a saved value, or one that has decayed."""
+        if self._due:
+            return
+        if item is None:
+            dict.pop(self, text_of(key), None)
+        else:
+            dict.__setitem__(self, text_of(key), text_of(item.value))
 
 
-def _plain(key: object) -> object:
-    if isinstance(key, tuple):
-        return tuple(map(_plain, key))
-    if type(key) not in (str, int):
-        raise TypeError(f"a key of `disk` is a str, an int or a tuple of those, not {key!r}")
-    return key
+class NodeDisk(_SavedDict):
+    """`Node.disk`: a dict that survives a restart."""
+
+    log: DiskLog
+    """A list that survives a restart."""
+    _packer: Packer
+    _rows: Rows
+
+    def __init__(self, saver: Saver) -> None:
+        rows = Rows("own", lambda key: f"`disk[{key!r}]`", self._name, lambda key: dict.get(self, key, GONE))
+        vars(self).update(_packer=saver.packer, _rows=rows, log=made(DiskLog, saver))
+        dict.update(self, saver.load(rows, self._key))
+
+    def __setattr__(self, name: str, value: Any) -> None:
+        if name != "log":
+            raise AttributeError(f"this wouldn't be saved. Write self.disk[{name!r}] = ...")
+        if value is not self.log:  # `+=` has changed it already
+            self.log[:] = value
+
+    def __getitem__(self, key: Any) -> Any:
+        if key in self._rows.changeable:
+            self._rows.due[key] = None
+        return dict.__getitem__(self, key)
+
+    def get(self, key: Any, default: Any = None) -> Any:
+        if key in self._rows.changeable:
+            self._rows.due[key] = None
+        return dict.get(self, key, default)
+
+    def _check(self, key: Any, value: Any) -> None:
+        if key not in self and not _is_literal(key) and self._key(self._name(key)) != key:
+            raise TypeError(f"{key!r} can't be a key of `disk`: after a restart, no key would be equal to it")
+        _check(self._packer, value)
+
+    def _mark(self, keys: Iterable[Any]) -> None:
+        self._rows.due.update(dict.fromkeys(keys))
+
+    def _name(self, key: Hashable) -> bytes:
+        return repr(key).encode() if _is_literal(key) else self._packer.pack(key)
+
+    def _key(self, name: bytes) -> Any:
+        return self._packer.unpack(name) if name.startswith(b"\x80") else literal_eval(name.decode())
+
+
+class DiskLog(list[Any]):
+    """`Node.disk.log`: a list with a row for each entry, so appending and cutting either end are cheap."""
+
+    def __new__(cls, *values: Any) -> Any:
+        return list(*values)
+
+    def __init__(self, saver: Saver) -> None:
+        self._packer = saver.packer
+        self._rows = Rows("own log", lambda _: "`disk.log`", b"%d".__mod__, self._entry)
+        entries = saver.load(self._rows, int)
+        self._first: int = min(entries, default=0)
+        list.extend(self, [entries[row] for row in sorted(entries)])
+
+    def __reduce_ex__(self, _: object) -> tuple[Any, ...]:
+        return list, (self[:],)
+
+    def _entry(self, row: int) -> object:
+        return list.__getitem__(self, row - self._first) if 0 <= row - self._first < len(self) else GONE
+
+    # -- reading: the node's code gets entries that it may change ----------------------------------
+
+    def __getitem__(self, index: Any) -> Any:
+        try:
+            found = list.__getitem__(self, index)
+        except IndexError:
+            raise IndexError(f"there is no log[{index}]: the length of the log is {len(self)}") from None
+        if changeable := self._rows.changeable:
+            rows = range(self._first, self._first + len(self))[index]
+            self._mark(changeable.intersection(rows if isinstance(rows, range) else (rows,)))
+        return found
+
+    def __iter__(self) -> Iterator[Any]:
+        return Sequence.__iter__(self)
+
+    def __reversed__(self) -> Iterator[Any]:
+        return Sequence.__reversed__(self)
+
+    def copy(self) -> Any:
+        return self[:]
+
+    def __add__(self, other: Any) -> Any:
+        return self[:] + other
+
+    def __radd__(self, other: Any) -> Any:
+        """Leave it to the other list, or its `+=` would make a new one."""
+        self.copy()
+        return NotImplemented
+
+    def __mul__(self, times: Any) -> Any:
+        return self[:] * times
+
+    __rmul__ = __mul__
+
+    # -- changing --------------------------------------------------------------------------------
+
+    def __setitem__(self, index: Any, value: Any) -> None:
+        if not isinstance(at := range(len(self))[index], range):
+            self._replace(at, at + 1, [value])
+        elif at.step == 1:
+            self._replace(at.start, at.start + len(at), [*value])
+        else:
+            self.rewrite(list.__setitem__, index, value)
+
+    def __delitem__(self, index: Any) -> None:
+        if not isinstance(at := range(len(self))[index], range):
+            self._replace(at, at + 1, [])
+        elif at.step == 1:
+            self._replace(at.start, at.start + len(at), [])
+        else:
+            self.rewrite(list.__delitem__, index)
+
+    def append(self, entry: Any) -> None:
+        _check(self._packer, entry)
+        self._rows.due[self._first + len(self)] = None
+        list.append(self, entry)
+
+    def extend(self, entries: Iterable[Any]) -> None:
+        new = [*entries]
+        self._replace(len(self), len(self), new)
+
+    def __iadd__(self, entries: Iterable[Any]) -> Self:  # type: ignore[misc]
+        self.extend(entries)
+        return self
+
+    def __imul__(self, times: Any) -> Self:
+        self[:] = self * times
+        return self
+
+    def insert(self, index: Any, entry: Any) -> None:
+        self[index:index] = [entry]
+
+    def pop(self, index: Any = -1) -> Any:
+        entry = self[index]
+        del self[index]
+        return entry
+
+    def remove(self, entry: Any) -> None:
+        del self[self.index(entry)]
+
+    def clear(self) -> None:
+        del self[:]
+
+    def reverse(self) -> None:
+        self.rewrite(list.reverse)
+
+    def sort(self, **how: Any) -> None:
+        self[:] = sorted(self, **how)
+
+    def rewrite(self, change: Callable[..., T], *arguments: Any) -> T:
+        """Let a function change a plain copy of the list, and take that over."""
+        result = change(entries := self[:], *arguments)
+        self[:] = entries
+        return result
+
+    def _replace(self, start: int, stop: int, entries: list[Any]) -> None:
+        for entry in entries:
+            _check(self._packer, entry)
+        first, length, more = self._first, len(self), len(entries) - (stop - start)
+        if start or entries:
+            self._mark(range(first + start, first + (length + max(0, more) if more else stop)))
+            list.__setitem__(self, slice(start, stop), entries)
+            return
+        try:  # at the front, the other entries keep their rows
+            self._mark(range(first, first + stop))
+            list.__delitem__(self, slice(stop))
+            self._first += stop
+        except BaseException:
+            self._mark(range(first, first + length))
+            raise
+
+    def _mark(self, rows: Iterable[Hashable]) -> None:
+        self._rows.due.update(dict.fromkeys(rows))
+
+
+def made(kind: type[T], *arguments: Any) -> T:
+    """Return a new `store`, `disk` or log. Calling their classes gives a plain dict or list."""
+    base: Any = list if kind is DiskLog else dict
+    thing = base.__new__(kind)
+    thing.__init__(*arguments)
+    return thing  # type: ignore[no-any-return]
+
+
+def _check(packer: Packer, value: object) -> None:
+    """Raise TypeError now, at the reader's line, if the next save couldn't pack this."""
+    if not (type(value) in ATOMS or (type(value) is tuple and ATOMS.issuperset(map(type, value)))):
+        packer.pack(value)
+
+
+def _is_literal(key: object) -> bool:
+    return all(map(_is_literal, key)) if type(key) is tuple else type(key) in (str, int)

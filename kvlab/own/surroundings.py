@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import asyncio
 import builtins
+import heapq
 import random
 import sys
 import time
@@ -21,6 +22,7 @@ from typing import Any, NoReturn
 
 import mmh3
 
+from kvlab.own.saving import DiskLog
 from kvlab.own.tasks import Tasks
 
 _FILES = "Nodes share no files. Use self.disk"
@@ -98,6 +100,9 @@ def _modules(tasks: Tasks | None) -> dict[str, ModuleType]:
             {name: getattr(chance, name) for name in random.__all__ if hasattr(chance, name)}
             | {"Random": Random, "SystemRandom": _refusing("SystemRandom", _CHANCE)},
         ),
+        "heapq": _standing_in(
+            heapq, {name: _also_for_a_log(getattr(heapq, name)) for name in heapq.__all__ if "heap" in name}
+        ),
         "uuid": _standing_in(
             uuid,
             {"uuid4": lambda: uuid.UUID(int=chance.getrandbits(128), version=4)}
@@ -111,6 +116,11 @@ def _modules(tasks: Tasks | None) -> dict[str, ModuleType]:
             "self.until(...) or timeout_ms= to limit a wait",
         ),
     }
+
+
+def _also_for_a_log(change: Callable[..., Any]) -> Callable[..., Any]:
+    """`heapq` is the one module that changes a list behind its back. `disk.log` wouldn't save that."""
+    return lambda heap, *rest: heap.rewrite(change, *rest) if type(heap) is DiskLog else change(heap, *rest)
 
 
 def _standing_in(real: ModuleType, own: dict[str, Any], otherwise: str = "") -> ModuleType:

@@ -45,7 +45,7 @@ class Endless(BaseException):
 class Tasks:
     """The running methods of one node."""
 
-    def __init__(self, host: OwnHost, after_step: Callable[[], None]) -> None:
+    def __init__(self, host: OwnHost, after_step: Callable[[], object]) -> None:
         self.host, self._after_step = host, after_step
         self.caller: str | None = None
         """Of the method that runs now."""

@@ -3,6 +3,8 @@
 import pytest
 import redis
 
+pytestmark = pytest.mark.processes
+
 CAS = """
 async def cas(self, key, old, new):
     if self.store.get(key) != old:

@@ -43,7 +43,7 @@ def said_about(path):
         (f"{PUT}self.disk.term = 1  # <", "Write self.disk['term'] = "),
         (f"{PUT}self.store[key] = (1, value)  # <", "Use self.disk for that"),
         (f"{PUT}self.store[key] = None  # <", "self.store.pop(key, None)"),
-        (f"{PUT}self.disk[1.5] = value  # <", "a str, an int or a tuple"),
+        (f"{PUT}self.disk[float('nan')] = value  # <", "no key would be equal to it"),
         (f"{PUT}self.disk[key] = self.keep  # <{KEEP}", "can't travel or be saved"),
         (f"{PUT}self.disk.log[0]  # <", "the length of the log is 0"),
         (f"{PUT}self.keep(key)  # <{KEEP}", "Write `await self.keep(key)`"),

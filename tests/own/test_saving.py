@@ -1,14 +1,12 @@
 """What is in `store` and `disk` survives a kill, and nothing else does."""
 
+import pickle
 from types import SimpleNamespace
 
 import pytest
-from hypothesis import given, settings
-from hypothesis import strategies as st
 
 import kvlab
 from kvlab.own.packing import MODULE, Packer
-from kvlab.own.saving import NodeDisk
 
 TOP = "import dataclasses\n\n@dataclasses.dataclass\nclass Box:\n    n: int = 0\n"
 TOP += """
@@ -110,54 +108,6 @@ def test_a_file_that_no_longer_fits_its_disk_says_what_to_do(start, design):
         cluster.restart("n1")
 
 
-class Memory:
-    """The part of an Env that a disk uses."""
-
-    def __init__(self):
-        self.tables, self.writes = {}, 0
-
-    def kept(self, table):
-        return dict(self.tables.get(table, {}))
-
-    def keep(self, table, key, data):
-        self.writes += 1
-        rows = self.tables.setdefault(table, {})
-        rows.pop(key) if data is None else rows.update({key: data})
-
-
-INDEX = st.integers(-6, 6)
-PLACE = INDEX | st.builds(slice, st.none() | INDEX, st.none() | INDEX)
-CHANGE = st.one_of(
-    st.tuples(st.just("extend"), st.lists(INDEX, max_size=4)),
-    st.tuples(st.just("insert"), INDEX, INDEX),
-    st.tuples(st.sampled_from(["__delitem__", "__getitem__"]), PLACE),
-    st.tuples(st.just("__setitem__"), PLACE, st.lists(INDEX, max_size=2)),
-)
-
-
-def outcome(target, method, *arguments):
-    try:
-        return getattr(target, method)(*arguments)
-    except IndexError:
-        return IndexError
-
-
-@settings(max_examples=100, derandomize=True, deadline=None)
-@given(st.lists(CHANGE, max_size=12))
-def test_the_log_is_a_list_also_after_a_restart(changes):
-    memory, expected = Memory(), []
-    for change in changes:
-        assert outcome(NodeDisk(memory, Packer()).log, *change) == outcome(expected, *change)
-        assert NodeDisk(memory, Packer()).log == expected
-
-
-def test_a_change_at_either_end_of_the_log_writes_only_its_own_rows():
-    log = NodeDisk(memory := Memory(), Packer()).log
-    log.extend(range(100))
-    del log[:2], log[-1]
-    assert memory.writes == 103
-
-
 def test_a_list_that_the_code_no_longer_has_is_not_packed_again(start):
     top = "PACKED = []\n\nclass Box:\n    def __getstate__(self):\n        PACKED.append(1)\n"
     body = """
@@ -173,12 +123,124 @@ def test_a_list_that_the_code_no_longer_has_is_not_packed_again(start):
     assert cluster.get("k").value == "10"  # each when it was assigned, and before the ok
 
 
-def test_saved_bytes_can_name_only_a_class_that_your_file_defines():
+def test_saved_bytes_can_name_only_what_your_file_defines():
     packer = Packer()
-    packer.module = SimpleNamespace(
-        Box=type("Box", (), {"__module__": MODULE}), Imported=SimpleNamespace, n=1
-    )
-    assert packer.class_named("Box") is packer.module.Box
+    packer.module = SimpleNamespace(Box=type("Box", (), {"__module__": MODULE}), Imported=Packer, n=1)
+    assert packer.named("Box") is packer.module.Box
     for name in ("Imported", "n", "Gone"):
         with pytest.raises(TypeError, match=f"there is no class {name}"):
-            packer.class_named(name)
+            packer.named(name)
+    with pytest.raises(TypeError, match="len is neither plain data nor a class of your file"):
+        packer.unpack(pickle.dumps(len))
+
+
+COUNTED = """
+import dataclasses
+PACKED = []
+
+@dataclasses.dataclass(frozen={frozen})
+class Ballot:
+    round: int
+
+    def __reduce__(self):
+        PACKED.append(1)
+        return Ballot, (self.round,)
+"""
+
+
+@pytest.mark.parametrize(
+    ("frozen", "write", "packs"),
+    [
+        (True, "self.disk.log.append((self.ballot, key))", 2),  # when it's assigned, and before the ok
+        (True, "self.disk['a', key] = self.disk['b', key] = self.kept[key] = Ballot(2)", 4),
+        (True, "self.disk.log.append((self.ballot, key)); list(self.disk.log)", 2),
+        (False, "self.disk.log.append((self.ballot, key))", 5),  # also the ballot alone, at each save
+        (False, "self.disk.log.append(new := Ballot(2)); self.disk['last'] = new", 10),
+    ],
+)
+def test_a_write_packs_no_more_however_many_rows_share_a_ballot(start, frozen, write, packs):
+    body = f"""
+    def __init__(self):
+        self.ballot, self.kept = Ballot(1), {{}}
+
+    async def put(self, key, value):
+        PACKED.clear()
+        {write}
+
+    async def get(self, key):
+        return str(len(PACKED))
+    """
+    cluster = start(body, COUNTED.format(frozen=frozen), nodes=1)
+    for number in range(30):
+        cluster.put(str(number), "v")
+    assert 0 < int(cluster.get("k").value) <= packs
+
+
+@pytest.mark.parametrize(
+    ("first", "later"),
+    [
+        ("self.x = vars(self.disk.setdefault('a', Box()))", "self.x['n'] = 1"),
+        ("self.x = weakref.ref(self.disk.setdefault('a', Box()))", "self.x().n = 1"),
+        ("self.x = self.disk['a'] = Frozen()", "object.__setattr__(self.x, 'n', 1)"),
+        ("self.x = self.disk['a'] = Text(); self.x.n = 0", "self.x.n = 1"),
+        ("self.x = Box(); self.disk['a'] = Error(self.x)", "self.x.n = 1"),
+        ("self.x = Box(); self.disk['a'] = collections.defaultdict(self.x)", "self.x.n = 1"),
+        ("self.x = Box(); self.disk['a'] = functools.partial(list, self.x)", "self.x.n = 1"),
+        ("self.x = Box(); self.disk['a'] = functools.partial(dict, a=self.x)", "self.x.n = 1"),
+        ("self.x = Box(); self.disk['a'] = collections.deque([self.x])", "self.x.n = 1"),
+        ("self.disk['a'] = self.store", "self.store['n'] = 'n=1'"),
+        ("self.disk['a'] = Box(); self.x = self.disk.values()", "[*self.x][0].n = 1"),
+        ("self.disk['a'] = Box()", "(self.disk | {})['a'].n = 1"),
+        ("self.disk['a'] = Box()", "{**self.disk}['a'].n = 1"),
+        ("self.disk.log.append(Box())", "([0] + self.disk.log)[1].n = 1"),
+        ("self.disk.log.append(Box())", "(2 * self.disk.log)[1].n = 1"),
+        ("self.disk.log.append(Box())", "next(reversed(self.disk.log)).n = 1"),
+        ("self.x = iter(self.disk.log); self.disk.log.append(Box())", "next(self.x).n = 1"),
+        ("self.disk.log.append('z')", "heapq.heappush(self.disk.log, 'n=1')"),
+    ],
+)
+def test_a_change_is_saved_however_the_code_has_reached_the_value(start, first, later):
+    top = """
+    import collections, dataclasses, functools, heapq, weakref
+
+    @dataclasses.dataclass
+    class Box:
+        n: int = 0
+        def __call__(self): ...
+
+    @dataclasses.dataclass(frozen=True)
+    class Frozen:
+        n: int = 0
+
+    class Text(str):
+        def __repr__(self):
+            return f"n={self.n}"
+
+    class Error(Exception): ...
+    """
+    body = f"""
+    async def put(self, key, value):
+        if value == "first":
+            {first}
+        elif value == "later":
+            {later}
+
+    async def get(self, key):
+        return f"{{self.disk}} {{self.disk.log}}"
+    """
+    cluster = start(body, top, nodes=1)
+    for value in ("first", "between", "between", "later"):
+        assert cluster.put("k", value).ok
+    cluster.kill("n1")
+    cluster.restart("n1")
+    assert "n=1" in cluster.get("k").value
+
+
+def test_a_no_waits_for_the_disk_too(start):
+    """Otherwise, a client could hear of a value that a power failure then takes away."""
+    body = "async def cas(self, key, old, new):\n    return self.store.get(key) == old"
+    cluster = start(body, nodes=1, disk="20ms")
+    said = cluster.run(
+        "at 0ms put k a as ann\nat 1ms put k b as ben if missing\nat 10ms blackout n1\nwait 1s"
+    )
+    assert not [line for line in said if "failed" in line or "another value" in line]

@@ -1,0 +1,254 @@
+"""Random changes of `store`, `disk` and `disk.log`, next to two plain dicts and a list.
+
+The node runs each line that a client writes to it. Between them come kills, a full disk, edits of its file,
+and an interrupt at any line of kvlab's own work, as the guard would make one.
+"""
+
+import copy
+import sys
+import tempfile
+from contextlib import suppress
+from pathlib import Path
+from types import SimpleNamespace
+from unittest.mock import patch
+
+from hypothesis import settings
+from hypothesis import strategies as st
+from hypothesis.stateful import RuleBasedStateMachine, invariant, rule
+
+import kvlab
+from kvlab.errors import NotKept
+from kvlab.own.tasks import Endless
+from kvlab.world.sim import MemoryDisk
+
+CLASSES = """
+import collections, dataclasses, enum, heapq, typing
+
+@dataclasses.dataclass(frozen=True)
+class Ballot:
+    round: int = 0
+    node: str = "n1"
+
+@dataclasses.dataclass
+class Box:
+    items: list
+
+class Pair(typing.NamedTuple):
+    left: object = None
+    right: object = None
+
+class Role(enum.Enum):
+    LEADER = enum.auto()
+    FOLLOWER = enum.auto()
+
+def plain(thing):
+    if isinstance(thing, dict):
+        return sorted((repr(plain(key)), plain(value)) for key, value in thing.items())
+    if isinstance(thing, Ballot | Box | Pair):
+        names = ("round", "node", "items", "left", "right")
+        return [(name, plain(getattr(thing, name))) for name in names if hasattr(thing, name)]
+    if isinstance(thing, list | tuple):
+        return [plain(one) for one in thing]
+    return thing.name if isinstance(thing, Role) else thing
+
+def lists_in(thing):
+    if isinstance(thing, Box):
+        thing = thing.items
+    inside = thing if isinstance(thing, list | tuple) else thing.values() if isinstance(thing, dict) else ()
+    return [thing] * (type(thing) is list) + [found for one in inside for found in lists_in(one)]
+"""
+
+NODE = """
+import kvlab
+
+class Mine(kvlab.Node):
+    def __init__(self):
+        self.held = [[]]
+
+    async def put(self, key, value):
+        try:
+            exec(value, {**globals(), "my": self, "disk": self.disk, "log": self.disk.log})
+        except (LookupError, TypeError, ValueError) as error:
+            raise kvlab.Failed(type(error).__name__)
+
+    async def get(self, key):
+        # Reading through `dict` and `list` themselves marks nothing, so it can't hide a missing mark.
+        disk, log = dict(dict.items(self.disk)), list.copy(self.disk.log)
+        return repr(plain([self.store, disk, log]))
+"""
+
+EDITS = [
+    ("frozen=True)", "frozen=True, slots=True)"),
+    ("    round: int = 0\n", "    round: int = 0\n    extra: int = 7\n"),
+    ("    LEADER = ", "    CANDIDATE = enum.auto()\n    LEADER = "),
+    ("    left: object = None\n", "    first: int = 0\n    left: object = None\n"),
+    ("dataclass\nclass Box", "dataclass(slots=True)\nclass Box"),
+]
+
+
+def one_of(*forms, **parts):
+    return st.builds(str.format, st.sampled_from(forms), **parts)
+
+
+INDEX = st.integers(-4, 4)
+END = st.just("") | INDEX
+KEY = st.sampled_from(["'a'", "'b'", "1", "('a', 1)", "Role.LEADER", "Ballot(round=1)"])
+TEXT = st.sampled_from(["'a'", "'b'", "'c'", "'a'", "'b'", "None"])
+VALUE = one_of(
+    "{n}", "[{n}]", "({n}, [])", "{{'k': [{n}]}}", "Ballot(round={n}, node='n2')", "Box([[{n}]])",
+    "Role.FOLLOWER", "Pair(left={n}, right=[])", "my.held[-1]", "({n}, my.held[-1])", "Box(my.held[0])",
+    n=INDEX,
+)  # fmt: skip
+CHANGE = one_of(
+    "my.store[{s}] = {t}", "my.store.update({{'c': 'new', {s}: {t}}})", "del my.store[{s}]",
+    "my.store.pop({s}, None)", "my.store.setdefault({s}, {t})", "my.store.clear()",
+    "disk[{k}] = {v}", "disk[{k}] = {w}", "disk.update({{{k}: {v}, 'b': {w}}})", "disk |= {{{k}: {v}}}",
+    "del disk[{k}]", "disk.setdefault({k}, {v})", "disk.clear()", "disk.pop({k}, None)",
+    "log.append({v})", "log.extend([{v}, {w}, 3])", "log += [{v}, {w}]", "log.insert({i}, {v})",
+    "log[{i}] = {v}", "log[{a}:{b}] = [{v}, {w}]", "log[::2] = [{v}, {w}]", "del log[{i}]",
+    "del log[{a}:{b}]", "del log[:{i}]", "del log[::2]", "log[:] = log[{a}:{b}] + [{v}]",
+    "log.pop({i})", "log.reverse()", "log.remove({i})", "log.clear()",
+    "log.sort(key=lambda one: repr(plain(one)))", "log *= len(log) < 9 and 2",
+    "my.held.append(lists_in(disk[{k}])[-1])", "my.held.append(lists_in(log[{i}])[0])", "my.held[1:] = []",
+    "my.held[-1].append({i})", "my.held[0].append({i})", "lists_in(disk.get({k}))[0].append({i})",
+    "lists_in(log[{a}:{b}])[-1].append({i})", "lists_in([*disk.values()] * (len(disk) == 1))[-1].append({i})",
+    k=KEY, s=TEXT, t=TEXT, v=VALUE, w=VALUE, i=INDEX, a=END, b=END,
+)  # fmt: skip
+REFUSED = one_of(
+    "disk.update({{'a': 1, {k}: 2, 'z': len}})", "log[{a}:{b}] = [9, len]", "log += [9, [len]]",
+    "log.extend(1 // n for n in (1, None))", k=KEY, a=END, b=END,
+)  # fmt: skip
+
+NAMES = {"__name__": __name__}
+exec(CLASSES, NAMES)
+SAVING = ("kvlab.own.saving", "kvlab.own.rows", "kvlab.own.parts", "kvlab.own.packing", "kvlab.core.store")
+
+
+class Texts(dict):
+    """A dict that takes only texts, and all of an update or nothing."""
+
+    def __setitem__(self, key, value):
+        self.update({key: value})
+
+    def setdefault(self, key, value):
+        self[key] = self.get(key, value)
+
+    def update(self, new):
+        "".join([*new, *new.values()])
+        super().update(new)
+
+
+def changed(model, line):
+    """Return the model after this line, and the name of its error."""
+    my = copy.deepcopy(model)
+    try:
+        exec(line, {**NAMES, "my": my, "disk": my.disk, "log": my.log})
+    except (LookupError, TypeError, ValueError) as error:
+        return model, type(error).__name__
+    return my, ""
+
+
+def shown(model):
+    return repr(NAMES["plain"]([model.store, model.disk, model.log]))
+
+
+def restarted(model):
+    """Each value is saved by itself, so no two share a part any more."""
+    disk = {key: copy.deepcopy(value) for key, value in model.disk.items()}
+    return SimpleNamespace(store=model.store, disk=disk, log=[*map(copy.deepcopy, model.log)], held=[[]])
+
+
+class Saving(RuleBasedStateMachine):
+    def __init__(self):
+        super().__init__()
+        self.folder = tempfile.TemporaryDirectory()
+        self.file = Path(self.folder.name, "mine.py")
+        self.file.write_text(CLASSES + NODE)
+        self.cluster = kvlab.Cluster(self.file, nodes=2)
+        self.model = SimpleNamespace(store=Texts(), disk={}, log=[], held=[[]])
+
+    def teardown(self):
+        self.kill()
+        self.node_and_picture_have_what_the_model_has()
+        self.cluster.close()
+        self.folder.cleanup()
+
+    @rule(lines=st.lists(CHANGE, min_size=1, max_size=4))
+    def change(self, lines):
+        for line in lines:
+            self.model, error = changed(self.model, line)
+            assert self.cluster.put("k", line).why == error
+
+    @rule(line=REFUSED)
+    def refused_change(self, line):
+        assert self.cluster.put("k", line).why == "TypeError"
+
+    @rule()
+    def kill(self):
+        self.cluster.kill("n1")
+        self.cluster.restart("n1")
+        self.model = restarted(self.model)
+
+    @rule(edit=st.sampled_from(EDITS))
+    def edit(self, edit):
+        self.file.write_text(CLASSES.replace(*edit) + NODE)
+        self.kill()
+
+    @rule(line=CHANGE, at=st.integers(0, 25) | st.integers(0, 300), kill=st.booleans())
+    def interrupted_change(self, line, at, kill):
+        lines = iter(range(at, -1, -1))
+
+        def interrupt(frame, event, _):
+            if frame.f_globals["__name__"] not in SAVING:
+                return None
+            inside = frame
+            while inside is not None and inside.f_code.co_filename != str(self.file):
+                inside = inside.f_back
+            if event == "line" and inside is not None and next(lines, None) == 0:
+                raise Endless(str(self.file), 1)
+            return interrupt
+
+        before = sys.gettrace()
+        sys.settrace(interrupt)
+        try:
+            with suppress(kvlab.UserError):  # sending makes it save within the node's own call
+                self.cluster.put("k", f"{line}\nmy.send('n2', my.get, 'k')")
+        finally:
+            sys.settrace(before)
+        self.settle_on([changed(self.model, line)[0], self.model])
+        if kill:
+            self.kill()
+
+    @rule(line=CHANGE, kill=st.booleans())
+    def full_disk(self, line, kill):
+        after = changed(self.model, line)[0]
+        with patch.object(MemoryDisk, "keep_all", side_effect=NotKept("full")) as write:
+            answer = self.cluster.put("k", line)
+            if shown(after) != shown(self.model):
+                assert write.called
+            if write.called:
+                assert (answer.outcome, answer.why) == ("unknown", "full")
+                assert self.cluster.put("k", "log.append('never')").why == "full"
+                assert self.cluster.get("k").why == "full"
+            if kill:
+                self.kill()
+        self.model = self.model if kill else after
+
+    def settle_on(self, models):
+        """A change has happened completely or not at all. What the node holds may be either: forget it."""
+        now = self.cluster.get("k").value
+        assert now in map(shown, models)
+        if shown(models[0]) == shown(models[1]):
+            self.kill()
+        else:
+            self.model = next(model for model in models if shown(model) == now)
+
+    @invariant()
+    def node_and_picture_have_what_the_model_has(self):
+        assert self.cluster.get("k").value == shown(self.model)
+        for key in "abc":
+            assert "".join(self.cluster.stored(key, at="n1")) == self.model.store.get(key, "")
+
+
+TestSaving = Saving.TestCase
+TestSaving.settings = settings(max_examples=20, stateful_step_count=25)
