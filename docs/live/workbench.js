@@ -147,7 +147,8 @@ class Workbench extends HTMLElement {
     this.$(".kv-stop").hidden = false;
     try {
       await this.free();
-      await ask("save", { text: this.editor.getValue() });
+      const { warning } = await ask("save", { text: this.editor.getValue() });
+      if (warning) this.$(".kv-kept").textContent = `Warning: ${warning}`;
       await work.call(this, ask);
     } catch ({ message, line }) {
       if (turn !== this.turn) return;

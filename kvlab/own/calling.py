@@ -6,15 +6,14 @@ import asyncio
 import inspect
 import reprlib
 from collections.abc import Callable, Coroutine, Iterable, Sequence
-from contextlib import suppress
 from functools import partial
 from typing import Any, TypeAlias
 
-from kvlab.errors import Failed, OperationError, PeerRefused, PeerSilent, Unknown
+from kvlab.errors import OperationError, PeerRefused, PeerSilent, Unknown
 from kvlab.messages import FRAME_BYTES_MAX, NodeId, Reply, Request
 from kvlab.own.files import PieceFailed
 from kvlab.own.host import OwnHost
-from kvlab.own.packing import Packer
+from kvlab.own.packing import Packer, sendable
 from kvlab.own.tasks import Tasks, is_meant, line_in
 from kvlab.trace.events import PREVIEW, Labeled
 
@@ -75,7 +74,7 @@ class Calls:
     def show(self, label: str) -> None:
         if label != self._label:
             self._label = label
-            self.host.note(Labeled, label[:PREVIEW])
+            self.host.note(Labeled, sendable(label)[:PREVIEW])
 
     # -- calling ---------------------------------------------------------------------------------
 
@@ -165,7 +164,7 @@ class Calls:
             raise self._slip(str(error)) from None
         if not self.host.watched:
             return Invoke(name, packed, waits)
-        shown = ", ".join(map(_SHORT.repr, args))[:PREVIEW]
+        shown = sendable(", ".join(map(_SHORT.repr, args)))[:PREVIEW]
         return Invoke(name, packed, waits, shown, line_in(self.host.stage.file))
 
     def _name_of(self, method: Any, args: Sequence[object]) -> str:
@@ -217,17 +216,20 @@ class Calls:
             if not is_meant(error):
                 raise
             packed = self._packed(error)
-            return Invoked(f"{request.called}_no", packed, repr(error)[:PREVIEW], raised=True)
+            return Invoked(f"{request.called}_no", packed, sendable(repr(error))[:PREVIEW], raised=True)
         try:
             packed = self._packed(result)
         except (TypeError, ValueError) as error:
             raise self.host.mistake(getattr(self.node, request.called), f"its result: {error}") from None
-        shown = _SHORT.repr(result)[:PREVIEW] if self.host.watched and result is not None else ""
-        return Invoked(f"{request.called}_ok", packed, shown)
+        shown = sendable(_SHORT.repr(result)) if self.host.watched and result is not None else ""
+        return Invoked(f"{request.called}_ok", packed, shown[:PREVIEW])
 
     async def _unanswered(self, sender: NodeId, request: Invoke) -> None:
-        with suppress(Failed, Unknown):  # to the sender, that is like a lost message
+        try:
             await self._invoked(sender, request)
+        except Exception as error:
+            if not is_meant(error):  # to the sender, a "no" is like a lost message
+                raise
 
     def _invoked(self, sender: NodeId, request: Invoke) -> Any:
         work = getattr(self.node, request.called)(*self._packer.unpack(request.packed))

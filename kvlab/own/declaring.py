@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import inspect
 import re
+import sys
 from functools import lru_cache
 from pathlib import Path
 from types import ModuleType
@@ -12,9 +13,13 @@ from msgspec.structs import replace
 
 from kvlab.errors import UserError
 from kvlab.own.files import PieceError, execute, file_state
+from kvlab.own.guard import Guard
 from kvlab.promises import DENIED, Fault, Promised
 from kvlab.stage import Stage
 from kvlab.textfile import read_text
+
+WARNINGS: dict[Path, list[PieceError]] = {}
+"""What looks like a mistake in each design, as it was read last. Each is printed once."""
 
 
 def declared(stage: int | str | Path | Stage) -> int | Stage:
@@ -33,7 +38,9 @@ def _declared(path: Path, state: object) -> Stage:
     if not re.search(r"^STAGE = Stage\(", read_text(path), re.MULTILINE):
         from kvlab.own import packing, surroundings
 
-        return of_node(path, execute(path, packing.MODULE, surroundings.builtins_for(None)))
+        with Guard([path]):
+            module = execute(path, packing.MODULE, surroundings.builtins_for(None), surroundings.compiled)
+        return of_node(path, module)
     from kvlab.own.stage_host import stage_module
 
     stage: Stage = stage_module(path, state).STAGE
@@ -47,7 +54,11 @@ def of_node(path: Path, module: ModuleType) -> Stage:
     node = inspecting.node_in(module)
     if node is None:
         raise PieceError(path, 0, "expected a class such as `class Mine(kvlab.Node):`, but there is none")
-    inspecting.check(node, path, read_text(path))
+    said = {guess.what for guess in WARNINGS.pop(path, ())}
+    guesses = WARNINGS[path] = inspecting.check(node, path, read_text(path))
+    for guess in guesses:
+        if guess.what not in said:
+            print(f"Warning: {guess}", file=sys.stderr)
     optional = {"delete": "deletes", "cas": "conditions"}
     features = [feature for method, feature in optional.items() if inspecting.writes(node, method)]
     methods = [name for name, of in inspecting.own_names(node).items() if inspect.iscoroutinefunction(of)]

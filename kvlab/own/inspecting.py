@@ -12,7 +12,7 @@ from types import ModuleType
 from kvlab.errors import listed
 from kvlab.own.files import PieceError
 from kvlab.own.node import Node
-from kvlab.own.slips import slips
+from kvlab.own.slips import Slip, slips
 from kvlab.promises import GUARANTEES, ONE_LEADER, SIBLINGS, TREES, Fault
 
 WRITTEN = {"put": "key value", "get": "key", "delete": "key", "cas": "key old new", "run": ""}
@@ -43,30 +43,32 @@ def own_names(node: type[Node]) -> dict[str, object]:
     }
 
 
-def check(node: type[Node], path: Path, text: str) -> None:
-    """Raise PieceError at the first mistake."""
+def check(node: type[Node], path: Path, text: str) -> list[PieceError]:
+    """Raise PieceError at the first certain mistake. Return those that are only guesses."""
     tree = ast.parse(text)
     lines = _lines(tree)
     used = {one.attr for one in ast.walk(tree) if isinstance(one, ast.Attribute)}
-    mistakes = [*_misspelled(own_names(node), used), *_methods(node), *_declarations(node)]
-    if mistakes:
-        raise PieceError(path, lines.get(mistakes[0][0], lines.get(node.__name__, 0)), mistakes[0][1])
-    for line, what in slips(tree, node):
-        raise PieceError(path, line, what)
 
+    def placed(name: str, what: str, *, certain: bool) -> Slip:
+        return Slip(lines.get(name, lines.get(node.__name__, 0)), what, certain)
 
-def misplaced(attributes: Mapping[str, object]) -> list[tuple[str, str]]:
-    """Return the attributes that look like a declaration, each with the declaration that it should be."""
-    return [
-        (name, meant)
-        for name, value in attributes.items()
-        for meant, words in DECLARED.items()
-        if isinstance(value, list | tuple | set) and value and all(word in words for word in value)
-    ]
+    found = [placed(*one, certain=True) for one in (*_methods(node), *_declarations(node))]
+    found += [placed(*one, certain=False) for one in _misspelled(own_names(node), used)]
+    found += slips(tree, node)
+    for slip in found:
+        if slip.certain:
+            raise PieceError(path, slip.line, slip.what)
+    return [PieceError(path, slip.line, slip.what) for slip in found]
 
 
 def _misspelled(names: Mapping[str, object], used: set[str]) -> list[tuple[str, str]]:
-    found = [(name, f"`{meant}`") for name, meant in misplaced(names) if name != meant]
+    found = [
+        (name, f"`{meant}`")
+        for name, value in names.items()
+        for meant, words in DECLARED.items()
+        if name not in (meant, *used) and isinstance(value, list | tuple) and value
+        if all(isinstance(word, str) and word in words for word in value)
+    ]
     missing = [name for name in (*WRITTEN, "__init__") if name not in names]
     for name, value in names.items():
         if inspect.isfunction(value) and name not in (*used, *WRITTEN) and not hasattr(object, name):

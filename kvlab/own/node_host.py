@@ -24,14 +24,14 @@ from kvlab.own.calling import NO_REPLY, Calls, Invoke, Invoked, came_from_a_call
 from kvlab.own.files import PieceError, PieceFailed, execute
 from kvlab.own.guard import Guard
 from kvlab.own.host import OwnHost
-from kvlab.own.inspecting import misplaced, node_in, writes
+from kvlab.own.inspecting import node_in, writes
 from kvlab.own.node import started
-from kvlab.own.packing import MODULE, Packer, bytes_of, text_of
+from kvlab.own.packing import MODULE, Packer, bytes_of, sendable, text_of
 from kvlab.own.parts import may_thaw
 from kvlab.own.rows import Saver
 from kvlab.own.saving import NodeDisk, Values, made
-from kvlab.own.surroundings import builtins_for
-from kvlab.own.tasks import Endless, Tasks, stop
+from kvlab.own.surroundings import builtins_for, compiled
+from kvlab.own.tasks import Endless, Tasks, crash_of, stop
 from kvlab.stage import Stage
 from kvlab.textfile import read_text
 from kvlab.trace import events
@@ -45,7 +45,7 @@ class AsStage:
     def __init__(self, host: NodeHost, config: ClusterConfig, ring: RingSpec) -> None:
         self.host, self.tasks, packer = host, Tasks(host, host.try_to_save), Packer()
         # Each start runs the file again. So simulated nodes share no global, and a restart loads an edit.
-        packer.module = module = host.run_file(self.tasks)
+        packer.module = self.tasks.module = module = host.run_file(self.tasks)
         if (node_class := node_in(module)) is None:
             raise PieceError(host.stage.file, 0, "this no longer has a class with `kvlab.Node` as its base")
         calls = Calls(host, self.tasks, packer, host.post)
@@ -63,11 +63,6 @@ class AsStage:
         self.store.watch(lambda key, item, _: self.values._follow(key, item))
         node_class = type(self.yours)
         node_class.__init__(self.yours)
-        for _, meant in misplaced(vars(self.yours)):
-            said = (
-                f"kvlab reads `{meant}` before a node starts. Write it right below `class`, without `self.`"
-            )
-            raise self.host.mistake(node_class.__init__, said)
         if writes(node_class, "run"):
             self.tasks.spawn(self.yours.run, ())
 
@@ -121,6 +116,8 @@ class AsStage:
                 raise Unknown(
                     f"a call raised {error!r}, which doesn't show that nothing was written"
                 ) from None
+            if (text := sendable(str(error))) != str(error):
+                raise (Failed if isinstance(error, Failed) else Unknown)(text) from None
             raise
         self.host.save()
         return result
@@ -153,6 +150,8 @@ class NodeHost(OwnHost):
             self._design.begin()
         except Exception as error:
             raise self._explained(error) from error
+        except BaseException as error:
+            raise crash_of(error, self.stage.file) or error from None
         self.try_to_save()
 
     @staticmethod
@@ -168,7 +167,7 @@ class NodeHost(OwnHost):
         return cast("type[StageNode]", AsStage)
 
     def run_file(self, tasks: Tasks) -> ModuleType:
-        return execute(Path(self.stage.file), MODULE, builtins_for(tasks))
+        return execute(Path(self.stage.file), MODULE, builtins_for(tasks), compiled)
 
     def write(self, write: Write) -> Work[Decided]:
         return self._tried(super().write(write))

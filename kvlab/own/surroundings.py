@@ -8,6 +8,7 @@ Deviation: this prevents accidents. It's no sandbox, and code that wants to can 
 
 from __future__ import annotations
 
+import ast
 import asyncio
 import builtins
 import heapq
@@ -17,13 +18,15 @@ import time
 import uuid
 from collections.abc import Callable, Coroutine
 from enum import Enum
-from types import ModuleType
+from functools import lru_cache
+from types import CodeType, ModuleType
 from typing import Any, NoReturn
 
 import mmh3
 
+from kvlab.own.packing import MODULE
 from kvlab.own.saving import DiskLog
-from kvlab.own.tasks import Tasks
+from kvlab.own.tasks import Endless, Tasks
 
 _FILES = "Nodes share no files. Use self.disk"
 _THREADS = "It would outlive a kill of the node. Use self.spawn"
@@ -37,6 +40,7 @@ REFUSED = {
 }
 """Modules that a node can't import, and why."""
 
+_ENDS = "__kvlab_ends__"
 _WITHOUT_TASKS = ("Event", "Lock", "Queue", "Condition", "Semaphore", "Future")
 _ERRORS = ("QueueEmpty", "QueueFull", "TimeoutError", "CancelledError")
 
@@ -47,6 +51,8 @@ def builtins_for(tasks: Tasks | None) -> dict[str, object]:
 
     def imported(name: str, *rest: Any, **more: Any) -> ModuleType:
         top = name.partition(".")[0]
+        if name == MODULE:  # `pickle` looks for a class there
+            return sys.modules[MODULE]
         if top in REFUSED:
             raise ImportError(f"a node can't use {top}. {REFUSED[top]}")
         if top not in (*sys.stdlib_module_names, "kvlab", "mmh3"):
@@ -54,7 +60,25 @@ def builtins_for(tasks: Tasks | None) -> dict[str, object]:
         return modules.get(top) or __import__(name, *rest, **more)
 
     own = {"__import__": imported, "hash": stable_hash, "open": _refusing("open", _FILES)}
-    return vars(builtins) | own
+    ends = {"exit": sys.exit, "quit": sys.exit, _ENDS: (GeneratorExit, KeyboardInterrupt, Endless)}
+    return vars(builtins) | own | ends  # Python's own `exit` would close the keyboard
+
+
+def parsed(text: str, path: str) -> ast.Module:
+    """Read a node's file, so that an `except:` for everything lets a kill and the guard pass."""
+    tree = ast.parse(text, path)
+    for found in ast.walk(tree):
+        if isinstance(found, ast.Try) and found.handlers:
+            last = found.handlers[-1]
+            if last.type is None or ast.unparse(last.type) == "BaseException":
+                passing = ast.ExceptHandler(ast.Name(_ENDS, ast.Load()), None, [ast.Raise()])
+                found.handlers.insert(-1, ast.copy_location(passing, last))
+    return ast.fix_missing_locations(tree)
+
+
+@lru_cache(maxsize=16)
+def compiled(text: str, path: str) -> CodeType:
+    return compile(parsed(text, path), path, "exec", dont_inherit=True)
 
 
 def stable_hash(thing: object) -> int:

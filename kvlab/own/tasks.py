@@ -7,7 +7,9 @@ time to look at the conditions of `until`.
 from __future__ import annotations
 
 import asyncio
+import dis
 import inspect
+import sys
 import types
 from collections.abc import Awaitable, Callable, Coroutine, Generator, Sequence
 from contextlib import suppress
@@ -16,8 +18,8 @@ from typing import Any, TypeVar
 
 from kvlab.env import Env
 from kvlab.errors import Failed, NodeDown, OperationError, Unknown
-from kvlab.own.files import PieceFailed
-from kvlab.own.guard import never_returns
+from kvlab.own.files import PieceFailed, failed, line_of
+from kvlab.own.guard import line_now, never_returns
 from kvlab.own.host import OwnHost
 from kvlab.own.packing import MODULE
 from kvlab.world.waiting import Incoming, wake
@@ -50,7 +52,10 @@ class Tasks:
         self.caller: str | None = None
         """Of the method that runs now."""
         self._loop, self._began_ms = asyncio.get_running_loop(), host.at_ms()
-        self._waiting: dict[asyncio.Future[None], tuple[Callable[[], object], str | None]] = {}
+        self._waiting: dict[asyncio.Future[None], tuple[Callable[[], object], str | None, bool]] = {}
+        """Each condition, its caller, and whether a timer looks at it because it has read a clock."""
+        self.module = sys.modules[__name__]
+        """The node's file, once it has run."""
         self._settling = self._clock_read = False
         self._second_ms, self._left = -1000.0, 0
         self._operations: set[str] = set()
@@ -63,6 +68,7 @@ class Tasks:
         try:
             while True:
                 before, self.caller = self.caller, caller
+                sys.modules[MODULE] = self.module  # where `pickle` and `typing` look for this node's classes
                 try:
                     waits_for = work.send(None)
                 finally:
@@ -72,14 +78,14 @@ class Tasks:
                         self._loop.call_soon(self._settle)
                 with suppress(Exception):  # a task throws the future's error in, but the method asks for it
                     yield waits_for
-        except Endless as endless:
-            raise endless.error from None
         except StopIteration as end:
             result: T = end.value
             return result
-        except BaseException:
-            with suppress(Exception):  # if the node was killed, what its `finally` does no longer counts
+        except BaseException as error:
+            with suppress(Exception, SystemExit):  # after a kill, what its `finally` does no longer counts
                 work.close()
+            if (crash := crash_of(error, self.host.stage.file)) is not None:
+                raise crash from None
             raise
 
     def _settle(self) -> None:
@@ -87,12 +93,15 @@ class Tasks:
         if self.host.dead:
             return
         self._after_step()
-        for waiter, (condition, caller) in [*self._waiting.items()]:
-            self.caller = caller
+        for waiter, (condition, caller, timed) in [*self._waiting.items()]:
+            self.caller, self._clock_read = caller, False
             try:
-                if condition():
+                # `self.ready and self.now() > due` reads the clock only when ready, and needs a timer then
+                if condition() or (self._clock_read and not timed):
                     wake(waiter)
-            except (Exception, Endless):  # `until` gets the same error, and raises it at its own line
+            except BaseException as error:  # `until` gets the same error, and raises it at its own line
+                if not isinstance(error, Exception) and crash_of(error, self.host.stage.file) is None:
+                    raise
                 wake(waiter)
         self.caller = None
 
@@ -171,7 +180,7 @@ class Tasks:
     async def _changed(self, condition: Callable[[], object], limit_ms: float | None) -> None:
         waiter: asyncio.Future[None] = self._loop.create_future()
         timer = None if limit_ms is None else self._loop.call_later(limit_ms / 1000, wake, waiter)
-        self._waiting[waiter] = condition, self.caller
+        self._waiting[waiter] = condition, self.caller, self._clock_read
         try:
             await waiter
         finally:
@@ -200,6 +209,25 @@ class Tasks:
             stop(host, "it sent a flood of messages")
 
 
+def crash_of(error: BaseException, file: str) -> PieceFailed | None:
+    """Return the bug of a node whose code has raised what would end all of Python, as `exit()` does.
+
+    None if it's an ordinary Exception, or if it isn't the node's: a Ctrl-C, or the end of a dead node's work.
+    """
+    if isinstance(error, Endless):
+        return error.error
+    if isinstance(error, SystemExit):
+        return PieceFailed(file, line_of(error, file), "a node can't exit. To say no, raise kvlab.Failed")
+    if isinstance(error, Exception):
+        return None
+    last: Any = error.__traceback__
+    while last.tb_next is not None:
+        last = last.tb_next
+    code = last.tb_frame.f_code
+    by_a_raise = code.co_filename == file and dis.opname[code.co_code[last.tb_lasti]] == "RAISE_VARARGS"
+    return failed(error, file) if by_a_raise else None
+
+
 def is_meant(error: Exception) -> bool:
     """Return whether this is an answer that a method meant to give. Anything else is a bug."""
     return isinstance(error, Failed | Unknown) or type(error).__module__ == MODULE
@@ -207,7 +235,7 @@ def is_meant(error: Exception) -> bool:
 
 def line_in(file: str) -> int:
     """Return the line of this file that runs now, or called what runs now. 0 if there is none."""
-    return next((line for frame, line in walk_stack(None) if frame.f_code.co_filename == file), 0)
+    return next((line_now(frame) for frame, _ in walk_stack(None) if frame.f_code.co_filename == file), 0)
 
 
 def stop(env: Env, why: str) -> None:

@@ -14,7 +14,7 @@ from kvlab.fuzz import report
 from kvlab.fuzz.judge import Judged, Kind
 from kvlab.fuzz.search import hurried, search
 from kvlab.fuzz.shrink import shrink
-from kvlab.own.declaring import declared
+from kvlab.own.declaring import WARNINGS, declared
 from kvlab.own.files import PieceError
 from kvlab.own.guard import Guard
 from kvlab.quoting import listed
@@ -43,11 +43,10 @@ class Workbench:
         if not FILE.exists() or FILE.read_bytes() != text.encode():
             FILE.write_bytes(text.encode())
         try:
-            with Guard([FILE.absolute()]):
-                declared(FILE)
+            declared(FILE)
         except KvlabError as error:
             return _problem(error)
-        return {}
+        return next(({"warning": str(one)} for one in WARNINGS.get(FILE.absolute(), ())), {})
 
     def begin(self) -> dict[str, Any]:
         try:

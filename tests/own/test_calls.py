@@ -105,6 +105,31 @@ class NotLeader(Exception):
 """
 
 
+@pytest.mark.parametrize(("nodes", "needed"), [(1, 1), (2, 2), (3, 2), (4, 3), (5, 3)])
+def test_a_majority_is_more_than_half(start, nodes, needed):
+    cluster = start(asking("len(await self.majority(self.vote, []))"), nodes=nodes)
+    assert cluster.get("k").value == f"0 {needed}"
+
+
+def test_each_calls_a_node_once_and_a_set_of_nodes_in_order(start):
+    body = """
+    async def get(self, key):
+        self.calls = 0
+        await self.each(["n1", "n1"], self.note)
+        try:
+            await self.each(Backward(), self.note)
+        except Exception as error:
+            return f"{self.calls} {error}"
+
+    async def note(self):
+        self.calls += 1
+    """
+    top = "class Backward(set):\n    def __iter__(self):\n        return iter(['n9', 'n8'])"
+    with pytest.raises(kvlab.UserError, match="there is no node 'n8'"):
+        start(body, top).get("k")
+    assert start(body, "class Backward:\n    pass").get("k").value.startswith("1 ")
+
+
 def test_values_travel_as_copies_with_their_types(start):
     body = """
     async def get(self, key):

@@ -1,5 +1,8 @@
 """Nothing goes wrong silently: each mistake names its line, which is marked with `# <` here."""
 
+import socket
+from concurrent.futures import ThreadPoolExecutor
+
 import pytest
 
 import kvlab
@@ -24,15 +27,9 @@ def said_about(path):
 @pytest.mark.parametrize(
     ("body", "advice"),
     [
-        ("promise = ['linearizable']  # <", "Did you mean `promises`?"),
-        ("faults = ('loss',)  # <", "Did you mean `survives`?"),
         ("promises = 'linearizable'  # <", 'expected a list, such as promises = ["'),
         ("promises = ['linearisable']  # <", "Did you mean 'linearizable'?"),
         ("survives = ['fire']  # <", "Choose from delay, loss"),
-        ("def __init__(self):  # <\n    self.promises = ['convergence']", "right below `class`"),
-        ("async def Run(self):  # <\n    pass", "Did you mean `run`?"),
-        ("async def delet(self, key):  # <\n    pass", "Did you mean `delete`?"),
-        ("def _init_(self):  # <\n    pass", "Did you mean `__init__`?"),
         ("def put(self, key, value):  # <\n    pass", "expected `async def put(self, key, value)`"),
         ("async def get(self):  # <\n    pass", "expected `async def get(self, key)`"),
         ("def __init__(self, me):  # <\n    pass", "expected `def __init__(self)`"),
@@ -44,18 +41,24 @@ def said_about(path):
         (f"{PUT}self.store[key] = (1, value)  # <", "Use self.disk for that"),
         (f"{PUT}self.store[key] = None  # <", "self.store.pop(key, None)"),
         (f"{PUT}self.disk[float('nan')] = value  # <", "no key would be equal to it"),
+        (f"{PUT}self.disk.log.append((key, [len]))  # <", "len can't travel or be saved"),
+        (f"{PUT}self.disk[key] = lambda: self.me  # <", "<lambda> can't travel or be saved"),
+        (f"{PUT}self.disk[key] = lambda one: 0  # <", "<lambda> can't travel or be saved"),
+        (f"{PUT}self.disk[key] = lambda: print(1)  # <", "<lambda> can't travel or be saved"),
+        (f"{PUT}self.store[key] = chr(0xD800)  # <", "UnicodeEncodeError"),
+        (f"{PUT}exit()  # <", "a node can't exit"),
+        (f"{PUT}import sys; sys.exit(0)  # <", "a node can't exit"),
+        (f"{PUT}raise KeyboardInterrupt  # <", "KeyboardInterrupt"),
+        (f"{PUT}raise GeneratorExit  # <", "GeneratorExit"),
+        (f"{PUT}self.send('n2', self.odd)\n\nasync def odd(self):\n    raise BaseException  # <", "BaseExc"),
+        ("def __init__(self):\n    quit()  # <", "a node can't exit"),
+        ("async def run(self):\n    await self.until(lambda: self.store and exit())  # <", "can't exit"),
         (f"{PUT}self.disk[key] = self.keep  # <{KEEP}", "can't travel or be saved"),
         (f"{PUT}self.disk.log[0]  # <", "the length of the log is 0"),
         (f"{PUT}self.keep(key)  # <{KEEP}", "Write `await self.keep(key)`"),
-        (f"{PUT}r = self.call('n2', self.keep, key)  # <{KEEP}", "Write `await self.call("),
-        (f"{PUT}[self.keep(key) for _ in self.peers]  # <{KEEP}", "Write `await self.keep(key)`"),
-        (f"{PUT}node = self\n    node.majority(self.keep, key)  # <{KEEP}", "Write `await node.majority("),
         (f"{PUT}await self.until(lambda: self.keep(key))  # <{KEEP}", "a condition can't call"),
-        (f"{PUT}await self.sleep(0.5)  # <", "write self.sleep(500)"),
-        (f"{PUT}while key:\n        try: pass\n        except: pass  # <", "Write `except kvlab.Unknown:`"),
         (f"{PUT}try: self.send('n2', self.keep)  # <\n    except Exception: pass{KEEP}", "don't fit `keep`"),
         (f"{PUT}self.sleep(5)  # <", "Write `await self.sleep(5)`"),
-        (f"{PUT}if not self.until(list):  # <\n        pass", "Write `await self.until(list)`"),
         (f"{PUT}await self.until(key == value)  # <", "lambda:"),
         (f"{PUT}await self.call('n2', self.keep(key))  # <{KEEP}", "not `self.keep(key)`"),
         (f"{PUT}await self.call('n2', self.keep)  # <{KEEP}", "don't fit `keep`"),
@@ -97,6 +100,34 @@ def test_a_mistake_names_its_line_and_what_to_write(design, body, advice):
     assert advice in said
 
 
+@pytest.mark.parametrize(
+    ("body", "advice"),
+    [
+        ("promise = ['linearizable']  # <", "Did you mean `promises`?"),
+        ("faults = ('loss',)  # <", "Did you mean `survives`?"),
+        ("def __init__(self):\n    self.promises = ['convergence']  # <", "right below `class`"),
+        ("async def Run(self):  # <\n    pass", "Did you mean `run`?"),
+        ("async def delet(self, key):  # <\n    pass", "Did you mean `delete`?"),
+        ("def _init_(self):  # <\n    pass", "Did you mean `__init__`?"),
+        (f"{PUT}r = self.call('n2', self.keep, key)  # <{KEEP}", "Write `await self.call("),
+        (f"{PUT}[self.keep(key) for _ in self.peers]  # <{KEEP}", "Write `await self.keep(key)`"),
+        (f"{PUT}node = self\n    node.majority(self.keep, key)  # <{KEEP}", "Write `await node.majority("),
+        (f"{PUT}await self.sleep(0.5)  # <", "write self.sleep(500)"),
+        (f"{PUT}if not self.until(list):  # <\n        pass", "Write `await self.until(list)`"),
+    ],
+)  # fmt: skip
+def test_a_guess_is_a_warning_that_is_said_once(design, capsys, body, advice):
+    path = design(body)
+    [line] = [number for number, text in enumerate(path.read_text().splitlines(), 1) if "# <" in text]
+    for _ in range(2):
+        with kvlab.Cluster(path, nodes=3) as cluster:
+            assert cluster.get("k").ok
+        path.write_text(f"{path.read_text()}\n")
+    [warning] = capsys.readouterr().err.splitlines()
+    assert warning.startswith(f"Warning: mine.py, line {line}: ")
+    assert advice in warning
+
+
 def test_a_file_without_a_node_says_what_it_needs(tmp_path):
     (path := tmp_path / "mine.py").write_text("import kvlab\n")
     with pytest.raises(kvlab.UserError, match=r"expected a class such as `class Mine\(kvlab.Node\):`"):
@@ -124,10 +155,34 @@ def test_a_value_on_the_disk_that_can_no_longer_be_saved_stops_the_node(start):
     assert cluster.up == ["n2", "n3"]
 
 
-def test_an_endless_loop_ends_even_if_it_catches_every_exception(start):
-    body = f"{PUT}while True:\n        try:\n            while True: pass\n        except Exception: pass"
+@pytest.fixture
+def impatient(monkeypatch):
+    monkeypatch.setattr("kvlab.own.guard.TICKS_MAX", 2)
+
+
+@pytest.mark.usefixtures("impatient")
+@pytest.mark.parametrize("caught", ["", " Exception", " BaseException"])
+def test_an_endless_loop_ends_even_if_it_catches_everything(start, caught):
+    body = f"{PUT}while True:\n        try:\n            while True: pass\n        except{caught}: pass"
     with pytest.raises(kvlab.UserError, match=r"line \d+: this never returns"):
         start(body).put("k", "v")
+
+
+@pytest.mark.usefixtures("impatient")
+def test_an_endless_loop_ends_in_a_thread_too(start):
+    cluster = start(f"{PUT}while True: pass")
+    with ThreadPoolExecutor(1) as pool, pytest.raises(kvlab.UserError, match="line 13: this never returns"):
+        pool.submit(cluster.put, "k", "v").result()
+
+
+@pytest.mark.parametrize("line", ["self.disk[key] = []; self.disk[key].append(len)", "self.flood()"])
+@pytest.mark.processes
+def test_a_redis_client_hears_no_ok_from_a_node_that_has_stopped_before_its_save(start, line):
+    flood = "\n\ndef flood(self):\n    for _ in range(101_000):\n        self.spawn(self.sleep, 1)"
+    cluster = start(f"{PUT}{line}\n    self.store[key] = value{flood}", world="process", nodes=1)
+    with socket.create_connection(("127.0.0.1", cluster.ports["n1"])) as client:
+        client.sendall(b"SET k v\r\n")
+        assert not client.recv(100).startswith(b"+OK")
 
 
 def test_a_loop_may_catch_everything_if_it_raises_it_again(start):

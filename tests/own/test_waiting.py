@@ -16,6 +16,7 @@ TOP = "import asyncio, random, time, uuid\nfrom time import monotonic"
         ("await self.until(lambda: self.flag, timeout_ms=900)", "100 True"),
         ("await self.until(lambda: self.uptime() > began + 28)", "30 True"),
         ("await self.until(lambda: time.time() > wall + 0.028)", "30 True"),
+        ("await self.until(lambda: self.flag and self.uptime() > began + 128)", "130 True"),
         ("await self.event.wait()", "100 True"),
         ("await asyncio.gather(self.after(30), self.after(20))", "30 [30, 20]"),
         ("await asyncio.gather(self.after(-1), self.after(20), return_exceptions=True)", "20 [Failed(), 20]"),

@@ -21,7 +21,7 @@ from kvlab.messages import Frame, NodeId
 from kvlab.own.files import PieceFailed, execute
 from kvlab.own.node_host import NodeHost
 from kvlab.own.packing import MODULE
-from kvlab.own.surroundings import builtins_for
+from kvlab.own.surroundings import builtins_for, parsed
 from kvlab.own.tasks import Tasks, line_in
 
 _STEP, _WAIT = "__kvlab_step__", "__kvlab_wait__"
@@ -97,7 +97,7 @@ def run_counted(path: Path, tasks: Tasks | None = None) -> ModuleType:
 
 @lru_cache(maxsize=4)
 def _compiled(text: str, path: str) -> CodeType:
-    tree = ast.parse(text, path)
+    tree = parsed(text, path)
     for node in list(ast.walk(tree)):
         match node:
             case ast.FunctionDef() | ast.AsyncFunctionDef() | ast.While() | ast.For() | ast.AsyncFor():

@@ -9,7 +9,7 @@ from __future__ import annotations
 import io
 import time
 from collections.abc import Callable, Collection, Iterator, Sequence
-from contextlib import redirect_stdout
+from contextlib import redirect_stderr, redirect_stdout
 from pathlib import Path
 
 from msgspec.structs import replace
@@ -23,7 +23,7 @@ from kvlab.course.projects.random_runs import random_runs
 from kvlab.course.projects.shop import Complaint, Visit, crashed
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict, TrailKind
 from kvlab.errors import UserError
-from kvlab.own.declaring import of_node
+from kvlab.own.declaring import WARNINGS, of_node
 from kvlab.own.files import PieceError, described
 from kvlab.script.commands import Command, Get, Put, Say, StartCluster, Wait
 from kvlab.textfile import read_text
@@ -84,7 +84,8 @@ def cluster_of(project: Project, piece: Path, seed: int) -> ClusterConfig:
     if not path.is_file():
         raise UserError(f"there is no file {piece}")
     METER.begin(str(path), project.steps)
-    with redirect_stdout(io.StringIO()):  # each node prints it again when it starts
+    # Each node prints it again when it starts, and a failed check shows the warnings.
+    with redirect_stdout(io.StringIO()), redirect_stderr(io.StringIO()):
         stage = of_node(path, run_counted(path))
     if project.cas and not stage.conditions:
         raise PieceError(
@@ -122,10 +123,6 @@ def _complaint(visit: Visit, rung: Rung, shrinks: bool) -> Complaint | None:
         return complaint
     except MemoryError:
         raise
-    except SystemExit:
-        stopped = Complaint("a server that keeps running", "your code has called exit()", "", ())
-        stopped.outcome = CheckOutcome.RAISED
-        return stopped
     except Exception as error:
         ours = Complaint("", described(error), f"the check {rung.name} has a bug", ())
         ours.outcome = CheckOutcome.OURS
@@ -144,6 +141,7 @@ def _failure(visit: Visit, complaint: Complaint, piece: Path) -> Failure:
         expected=complaint.expected,
         got=complaint.got,
         why=complaint.why,
+        likely=next(map(str, WARNINGS.get(piece.absolute(), ())), ""),
         trail=tuple(line if len(line) <= 100 else f"{line[:97]}..." for line in lines),
         file=piece.name,
         line=complaint.line,

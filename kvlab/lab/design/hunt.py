@@ -21,7 +21,7 @@ from kvlab.errors import KvlabError, listed
 from kvlab.fuzz.judge import Judged, Kind
 from kvlab.fuzz.search import hurried, search
 from kvlab.fuzz.shrink import shrink
-from kvlab.own.declaring import declared
+from kvlab.own.declaring import WARNINGS, declared
 from kvlab.script.commands import StartCluster
 from kvlab.world.imports import same_imports
 
@@ -42,7 +42,15 @@ class HuntResult(msgspec.Struct, frozen=True):
 
 
 def searching(path: Path) -> Iterator[HuntResult | None]:
-    """Yield None after each run, and at last what was found."""
+    """Yield None after each run, and at last what was found, behind the file's first warning."""
+    for found in _searching(path):
+        if found is not None and (warnings := WARNINGS.get(path)):
+            yield msgspec.structs.replace(found, sentence=f"Warning: {warnings[0]}. {found.sentence}")
+        else:
+            yield found
+
+
+def _searching(path: Path) -> Iterator[HuntResult | None]:
     passed, sizes = 0, set[int]()
     try:
         config = hurried(declared(path))
