@@ -12,7 +12,7 @@ from pathlib import Path
 from types import SimpleNamespace
 from unittest.mock import patch
 
-from hypothesis import settings
+from hypothesis import Phase, settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, rule
 
@@ -191,7 +191,8 @@ class Saving(RuleBasedStateMachine):
 
     @rule(edit=st.sampled_from(EDITS))
     def edit(self, edit):
-        self.file.write_text(CLASSES.replace(*edit) + NODE)
+        if edit[1] not in (text := self.file.read_text()):
+            self.file.write_text(text.replace(*edit))
         self.kill()
 
     @rule(line=CHANGE, at=st.integers(0, 25) | st.integers(0, 300), kill=st.booleans())
@@ -251,4 +252,4 @@ class Saving(RuleBasedStateMachine):
 
 
 TestSaving = Saving.TestCase
-TestSaving.settings = settings(max_examples=20, stateful_step_count=25)
+TestSaving.settings = settings(max_examples=20, stateful_step_count=25, phases=set(Phase) - {Phase.explain})
