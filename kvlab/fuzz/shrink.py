@@ -35,6 +35,8 @@ def shrink(failing: Judged, make_world: MakeWorld = SimWorld, *, within_s: float
 
     If the plan doesn't fail again, return `failing` with `repeats` off.
     """
+    if failing.stuck:  # the line of the loop says it all
+        return failing
     until = time.time() + within_s
     runs = itertools.count(1)
 

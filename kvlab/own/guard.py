@@ -77,6 +77,7 @@ class Guard:
         self._signal = signal.SIGALRM if timer == signal.ITIMER_REAL else signal.SIGVTALRM
         self._seen: list[FrameType] = []
         self._ticks, self._worked_s = 0.0, 0.0
+        self.has_ended_a_call = False
         self._undo: list[Callable[[], object]] = []  # for each `with` that has begun
 
     def __enter__(self) -> Guard:
@@ -164,7 +165,7 @@ class Guard:
             self._seen = at_work if self._ticks == 1 else still
             self._ticks += max(part, PART_MIN) if 0.05 < part < 0.5 else 1
         if self._ticks >= TICKS_MAX:
-            self._seen, self._ticks = [], 0
+            self._seen, self._ticks, self.has_ended_a_call = [], 0, True
             stuck = still[-1]  # the innermost call that never returned
             raise self._error(stuck.f_code.co_filename, line_now(stuck))
 
