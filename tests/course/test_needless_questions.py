@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from kvlab.course.grade.class_list import read_class
+from kvlab.course.grade.class_list import read_class, read_lists
 from tests.helpers.classes import OUT, asked, grade, points, rows
 
 __all__ = ["grade"]  # a fixture
@@ -27,6 +27,7 @@ OTHERS = {"Anna-Lena Roe/store.py": POOR, "ko7/store.py": POOR}
         ("7312 lab 4/store.py", "Vale, Nora"),
         ("store - Nora Vale(1).py", "Vale, Nora"),
         ("Nora Vale (2)/store.py", "Vale, Nora"),
+        ("Nora Vale_homework(1)/store.py", "Vale, Nora"),
         ("Kasia ODorn/store.py", "O'Dorn, Kasia"),
         ("Ivo D\u2019Amico/store.py", "DAmico, Ivo"),
         ("AnnaLena Roe/store.py", "Roe, Anna-Lena"),
@@ -83,6 +84,12 @@ def test_grades_of_github_classroom_link_its_logins_to_your_list(known_as, is_fi
     done = grade(files, github if is_first else mine, "second.csv")
     assert done.exit_code == 0, done.output
     assert points() == {"Nora Vale": "1", "Omar Tarn": "2", "Pia Wren": "3"}
+
+
+def test_your_own_list_with_logins_of_github_still_counts_if_it_comes_first(tmp_path):
+    (mine := tmp_path / "mine.csv").write_text("Name,GitHub username\nNora Vale,nora-codes\n")
+    (registry := tmp_path / "registry.csv").write_text("Name,ID\nNora Vale,7312\n")
+    assert read_lists([mine, registry]).columns == ["Name", "GitHub username"]
 
 
 def test_list_next_to_the_students_is_no_student_with_a_capital_ending_either(grade):

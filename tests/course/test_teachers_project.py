@@ -82,6 +82,13 @@ def test_reset_renews_the_letter_only_if_it_differs() -> None:
     assert "within 100 ms" in LETTER.with_name("letter.1.bak").read_text()
 
 
+def test_letter_of_ours_with_your_notes_in_it_stays() -> None:
+    put("projects/too-big/letter.md", "My notes")
+    kvlab("reset too-big")
+    assert "You have changed" in said(kvlab("init --update ."))
+    assert Path("projects/too-big/letter.md").read_text() == "My notes"
+
+
 def test_file_that_is_named_like_one_of_ours_gets_its_own_letter_and_keeps_it() -> None:
     put("too-big.toml", QUICK)
     kvlab("reset too-big.toml")
