@@ -46,6 +46,14 @@ def never_returns(path: str, line: int) -> PieceFailed:
     return PieceFailed(path, line, endless if line else repeated)
 
 
+class Endless(BaseException):
+    """Ends a call that never returns. It isn't an Exception, so `except Exception` can't swallow it."""
+
+    def __init__(self, path: str, line: int) -> None:
+        self.error = never_returns(path, line)
+        super().__init__(str(self.error))
+
+
 _monitoring: Any = getattr(sys, "monitoring", None)  # from Python 3.12 on
 _TOOL = 4
 """The guard's number in sys.monitoring. Debuggers, coverage and profilers have 0, 1 and 2."""

@@ -22,7 +22,7 @@ from kvlab.messages import Decided, Frame, NodeId, RingSpec, Verdict, Write
 from kvlab.node import StageNode
 from kvlab.own.calling import NO_REPLY, Calls, Invoke, Invoked, came_from_a_call
 from kvlab.own.files import PieceError, PieceFailed, execute
-from kvlab.own.guard import Guard
+from kvlab.own.guard import Endless, Guard
 from kvlab.own.host import OwnHost
 from kvlab.own.inspecting import node_in, writes
 from kvlab.own.node import started
@@ -31,7 +31,7 @@ from kvlab.own.parts import may_thaw
 from kvlab.own.rows import Saver
 from kvlab.own.saving import NodeDisk, Values, made
 from kvlab.own.surroundings import builtins_for, compiled
-from kvlab.own.tasks import Endless, Tasks, crash_of, stop
+from kvlab.own.tasks import Tasks, crash_of, stop
 from kvlab.stage import Stage
 from kvlab.textfile import read_text
 from kvlab.trace import events

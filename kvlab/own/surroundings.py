@@ -24,9 +24,10 @@ from typing import Any, NoReturn
 
 import mmh3
 
+from kvlab.own.guard import Endless
 from kvlab.own.packing import MODULE
 from kvlab.own.saving import DiskLog
-from kvlab.own.tasks import Endless, Tasks
+from kvlab.own.tasks import Tasks
 
 _FILES = "Nodes share no files. Use self.disk"
 _THREADS = "It would outlive a kill of the node. Use self.spawn"

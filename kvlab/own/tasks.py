@@ -19,7 +19,7 @@ from typing import Any, TypeVar
 from kvlab.env import Env
 from kvlab.errors import Failed, NodeDown, OperationError, Unknown
 from kvlab.own.files import PieceFailed, failed, line_of
-from kvlab.own.guard import line_now, never_returns
+from kvlab.own.guard import Endless, line_now
 from kvlab.own.host import OwnHost
 from kvlab.own.packing import MODULE
 from kvlab.world.waiting import Incoming, wake
@@ -35,13 +35,6 @@ BUSY_PER_OPERATION = 200
 """How many more each operation of a client allows."""
 CLOCK_MS = 5
 """How often a condition that reads a clock is looked at."""
-
-
-class Endless(BaseException):
-    """Ends a method that never returns. It isn't an Exception, so `except Exception` can't swallow it."""
-
-    def __init__(self, path: str, line: int) -> None:
-        self.error = never_returns(path, line)
 
 
 class Tasks:

@@ -18,7 +18,7 @@ from hypothesis.stateful import RuleBasedStateMachine, invariant, rule
 
 import kvlab
 from kvlab.errors import NotKept
-from kvlab.own.tasks import Endless
+from kvlab.own.guard import Endless
 from kvlab.world.sim import MemoryDisk
 
 CLASSES = """

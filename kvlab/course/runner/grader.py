@@ -44,7 +44,7 @@ from kvlab.course.trail import with_trail
 from kvlab.course.verdict import Check, CheckOutcome, Ending, Failure, Key, PieceVerdict, TrailKind
 from kvlab.own import files
 from kvlab.own.files import NotWritten, PieceError, PieceFailed, execute, line_of
-from kvlab.own.guard import TICK_S, Guard, never_returns
+from kvlab.own.guard import TICK_S, Endless, Guard
 from kvlab.textfile import read_text
 from kvlab.world.prints import Lines
 from kvlab.world.sim.loop import life
@@ -89,18 +89,6 @@ class Job(msgspec.Struct, kw_only=True):
     tick_s: float = TICK_S
 
 
-class NeverReturns(BaseException):
-    """The reader's code never returns. It isn't an Exception, so their `except Exception` can't catch it."""
-
-    def __init__(self, path: str, line: int) -> None:
-        self.error = never_returns(path, line)
-        super().__init__(str(self.error))
-
-    @property
-    def failure(self) -> Failure:
-        return pieces.failure_of(self.error)
-
-
 # -- one piece -----------------------------------------------------------------------------------
 
 
@@ -132,7 +120,7 @@ class PieceRun:
 
     def __post_init__(self) -> None:
         limit_s = CHECK_S if self.tick_s else math.inf
-        self.guard = Guard([self.piece], signal.ITIMER_VIRTUAL, NeverReturns, self.tick_s, limit_s=limit_s)
+        self.guard = Guard([self.piece], signal.ITIMER_VIRTUAL, Endless, self.tick_s, limit_s=limit_s)
         with contextlib.suppress(OSError):  # loading the piece will say why it can't be read
             self.text = read_text(self.piece)
 
@@ -152,8 +140,8 @@ class PieceRun:
                 self.judges.check(self.piece)
                 self.check(module)
                 self.judges.check(self.piece)
-            except NeverReturns as error:
-                problem, self.checks = error.failure, []
+            except Endless as error:
+                problem, self.checks = pieces.failure_of(error.error), []
             except PieceError as error:
                 problem, self.checks = pieces.failure_of(error), []
         verdict = PieceVerdict(
@@ -334,8 +322,8 @@ class PieceRun:
                 )
             case checking.Wrong():
                 return CheckOutcome.FAILED, _guessed(error.failure, error.guess or guess)
-            case NeverReturns():
-                return CheckOutcome.ENDLESS, with_trail(error.failure)
+            case Endless():
+                return CheckOutcome.ENDLESS, with_trail(pieces.failure_of(error.error))
             case trail.Unwritten():
                 return self.judge(error.error, guess)
             case NotImplementedError() | NotWritten():
