@@ -41,6 +41,11 @@ def result_of(step: Step) -> str:
     return ""
 
 
+def failure_of(step: Step) -> str:
+    """Return the result of a command only if it's a failure. For a key or a tour, only that is news."""
+    return result_of(step) if step.failure is not None else ""
+
+
 async def do_line(
     text: str,
     driver: Driver,

@@ -17,7 +17,7 @@ from kvlab.errors import KvlabError
 from kvlab.lab import actions
 from kvlab.lab.crash import crashed
 from kvlab.lab.drivers.base import WorldDriver
-from kvlab.lab.lines import do_line, explained, result_of
+from kvlab.lab.lines import do_line, explained, failure_of, result_of
 from kvlab.lab.signals import ending_signals
 from kvlab.lab.story.narrator import SETTLE_MS
 from kvlab.lab.story.narrator import Narrator as Narrator
@@ -25,7 +25,6 @@ from kvlab.lab.story.tell import crowd
 from kvlab.lab.story.tour import Tour
 from kvlab.script.commands import StartCluster
 from kvlab.script.help import help_on
-from kvlab.script.step import Step
 from kvlab.trace.events import AnyEvent
 from kvlab.wrapping import sentences as sentences_of
 from kvlab.wrapping import width
@@ -160,7 +159,7 @@ class Plain:
     async def _run_line(self, text: str, *, quiet: bool = False) -> bool:
         """Run a command, and print its sentences, then its result. Return whether it was possible."""
         said: list[str] = []
-        result = _trouble_of if quiet else self.result_of
+        result = failure_of if quiet else self.result_of
         self.crash = self.crash or self.driver.world.crash
         done = await do_line(text, self.driver, said.append, result=result)
         await self._settle()
@@ -172,11 +171,6 @@ class Plain:
         if self._narrator.waiting:
             await asyncio.sleep(SETTLE_MS / 1000)
             self._print_all(self._narrator.rest(self.driver.model))
-
-
-def _trouble_of(step: Step) -> str:
-    """Return the result of a line of the tour, which is only news if it failed."""
-    return result_of(step) if step.failure is not None else ""
 
 
 async def run_plain(plain: Plain) -> None:

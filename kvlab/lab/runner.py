@@ -8,15 +8,10 @@ from collections.abc import Callable, Sequence
 
 from kvlab.config import ClusterConfig
 from kvlab.lab.drivers.base import Driver
-from kvlab.lab.lines import do_line, result_of
+from kvlab.lab.lines import do_line, failure_of, result_of
 from kvlab.lab.notices import Notices
 from kvlab.lab.player import Player, SimulationStopped
 from kvlab.script.step import Step
-
-
-def failure_of(step: Step) -> str:
-    """Return the result of a command only if it's a failure. The picture shows the others."""
-    return result_of(step) if step.failure is not None else ""
 
 
 class Runner:
