@@ -110,10 +110,16 @@ def _error(model: Model, op: TracedOperation) -> str:
     return fitted(f"{who} gets no ok: {text}. It may be written, or not.", f"{who} gets no ok: {text}.")
 
 
-def _missed(model: Model, read: TracedOperation) -> TracedOperation | None:
-    """Return the last write, if it had its ok before this read began, and the read didn't find it."""
+def last_write(model: Model, read: TracedOperation) -> TracedOperation | None:
+    """Return the key's last write, if it was acknowledged before this read began."""
     writes = [op for op in model.operations.values() if op.key == read.key and op.kind in ("put", "delete")]
     last = max((op for op in writes if op.outcome != "failed"), key=lambda op: op.started_ms, default=None)
-    if last is None or last.outcome != "ok" or last.value is None or end_of(last) > read.started_ms:
+    if last is None or last.outcome != "ok" or end_of(last) > read.started_ms:
         return None
-    return None if last.value in read.values else last
+    return last
+
+
+def _missed(model: Model, read: TracedOperation) -> TracedOperation | None:
+    """Return the last write, if it had its ok before this read began, and the read didn't find it."""
+    last = last_write(model, read)
+    return None if last is None or last.value is None or last.value in read.values else last
