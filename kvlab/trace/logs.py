@@ -26,7 +26,6 @@ class NodeLog(msgspec.Struct, frozen=True):
     snapshot_term: int = 0
     erased: tuple[LogEntry, ...] = ()
     """What the last cut has removed."""
-    erased_ms: float = 0.0
 
     @property
     def end(self) -> int:
@@ -42,7 +41,7 @@ class NodeLog(msgspec.Struct, frozen=True):
             case LogCut(index=index):
                 staying = self._before(index)
                 erased = self.entries[len(staying) :]
-                return replace(self, entries=staying, erased=erased, erased_ms=event.at_ms)
+                return replace(self, entries=staying, erased=erased)
             case Committed(index=index):
                 return replace(self, committed=index)
             case Applied(index=index):
