@@ -6,6 +6,8 @@ import gc
 import os
 import sys
 import tempfile
+from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 from hypothesis import settings
@@ -47,3 +49,14 @@ def _forks() -> None:
 def _temporary_folder(tmp_path_factory: pytest.TempPathFactory) -> None:
     """Put what tests leave behind, such as logs of killed nodes, where pytest removes it."""
     tempfile.tempdir = os.environ["TMPDIR"] = str(tmp_path_factory.mktemp("left"))
+
+
+@pytest.fixture(autouse=True)
+def _own_modules(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
+    """Forget the modules that a test wrote and ran. The next one may use the same name for another file."""
+    before = set(sys.modules)
+    yield
+    for name in sys.modules.keys() - before:
+        file = getattr(sys.modules[name], "__file__", None)
+        if file and Path(file).is_relative_to(tmp_path_factory.getbasetemp()):
+            del sys.modules[name]
