@@ -34,7 +34,7 @@ def not_written(error: OSError) -> str:
 
 def no_piece(context: click.Context, argument: click.Parameter, typed: str | None) -> str | None:
     """Refuse the file of a piece where its chapter belongs, before anything else can go wrong."""
-    if typed is not None and typed.endswith(".py"):
+    if typed is not None and typed.lower().endswith(".py"):
         raise click.BadParameter(typed)
     return typed
 

@@ -89,3 +89,9 @@ def test_right_example_survives_a_seed(name):
 def test_fuzzer_breaks_what_the_lesson_says(name, faults):
     runs = search(hurried(declared(example(name))), range(1, 21), faults=faults)
     assert next(run for run in runs if run.failed).claim == "linearizable"
+
+
+def test_a_design_runs_with_its_ending_in_capitals():
+    Path("MINE.PY").write_bytes(example("abd").read_bytes())
+    with kvlab.Cluster("MINE.PY", nodes=3) as cluster:
+        assert cluster.put("cart", "milk").ok
