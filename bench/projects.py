@@ -10,9 +10,9 @@ from functools import partial
 from tempfile import TemporaryDirectory
 
 from bench.figure import Figure, seconds
-from kvlab.course.projects.judging import verdict
 from kvlab.course.projects.project import find
 from tests.projects.designs import RIGHT, design
+from tests.projects.grading import graded
 
 OBVIOUS = (("always-open", "tells_once"), ("too-big", "one_copy"), ("too-big", "burns_time"))
 
@@ -37,4 +37,4 @@ def _to_the_first_failure(project: str, node: str) -> float:
 
 
 def _passes(project: str, node: str) -> None:
-    assert verdict(find(project), design(node)).passed
+    assert graded(find(project), design(node)).passed

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 import kvlab
 from kvlab.course.projects import budgets, trials
 from kvlab.course.projects.figures import figures
-from kvlab.course.projects.judging import run_checks, verdict
+from kvlab.course.projects.judging import run_checks
 from kvlab.course.projects.project import Project, find
 from kvlab.course.verdict import Check, CheckOutcome, Failure
 from kvlab.errors import UserError
@@ -21,6 +21,7 @@ from kvlab.script.parse import parse
 from kvlab.script.run import config_of, run_scenario
 from kvlab.world.sim import SimWorld
 from tests.projects.designs import FUZZED, design
+from tests.projects.grading import graded
 
 OPEN, BIG, CARD = find("always-open"), find("too-big"), find("gift-card")
 CASPAXOS = FUZZED / "right" / "caspaxos.py"
@@ -160,7 +161,7 @@ def test_example_of_the_book_breaks_a_main_promise_of_each_project(name: str) ->
 
 def test_store_without_the_main_promise_gets_just_under_half() -> None:
     cheap = [check for check in OPEN.checks if check.trial != "random" and not check.faults]
-    found = verdict(replace(OPEN, checks=tuple(cheap)), design("tells_once"))
+    found = graded(replace(OPEN, checks=tuple(cheap)), design("tells_once"))
     assert (found.count, found.score, len(found.checks)) == (6, 4, 9)
 
 
@@ -222,7 +223,7 @@ def test_seed_decides_the_run() -> None:
 @pytest.mark.parametrize("project", [OPEN, BIG, CARD], ids=lambda project: project.name)
 def test_starter_is_to_do(tmp_path: Path, project: Project) -> None:
     (piece := tmp_path / project.piece).write_text(project.starter)
-    found = verdict(project, piece, shrinks=False)
+    found = graded(project, piece)
     assert {check.outcome for check in found.checks} == {CheckOutcome.TO_DO}
 
 
@@ -237,11 +238,11 @@ def test_error_names_its_line_with_what_was_printed(tmp_path: Path, name: str) -
 
 def test_file_that_is_no_node_is_a_problem(tmp_path: Path) -> None:
     (piece := tmp_path / "mine.py").write_text("import kvlab\nif True\n")
-    found = verdict(BIG, piece)
+    found = graded(BIG, piece)
     assert found.problem is not None
     assert (found.problem.line, found.problem.code, found.score) == (2, "if True", 0)
     with pytest.raises(UserError, match="there is no file"):
-        verdict(BIG, tmp_path / "none.py")
+        graded(BIG, tmp_path / "none.py")
     with pytest.raises(UserError, match="too-big has no check nope"):
         run_checks(BIG, piece, only=["nope"])
 
@@ -282,7 +283,7 @@ def test_endless_loop_outside_the_class_ends(tmp_path: Path) -> None:
 
 def test_bug_in_a_check_is_no_grade(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(trials, "KEYS", None)
-    assert not verdict(replace(BIG, checks=BIG.checks[:1]), design("shards")).is_grade
+    assert not graded(replace(BIG, checks=BIG.checks[:1]), design("shards")).is_grade
 
 
 # -- figures -----------------------------------------------------------------------------------------

@@ -7,11 +7,11 @@ from pathlib import Path
 
 import pytest
 
-from kvlab.course.projects.judging import verdict
 from kvlab.course.projects.project import find, projects
 from kvlab.course.verdict import PieceVerdict
 from kvlab.own.examples import EXAMPLES, example
 from tests.projects.designs import HALF, LAZY, RIGHT, design
+from tests.projects.grading import graded
 
 SEEDS = [int(seed) for seed in os.environ.get("SEEDS", "1").split()]
 OTHERS = {path.stem: path for path in LAZY} | {name: example(name) for name in EXAMPLES}
@@ -23,25 +23,25 @@ def pairs(nodes: dict[str, tuple[str, ...]]) -> list[tuple[str, str]]:
     return [(project, node) for project in projects() for node in nodes[project]]
 
 
-def graded(project: str, piece: Path, seed: int) -> PieceVerdict:
-    found = verdict(find(project), piece, seed, shrinks=False)
+def grade(project: str, piece: Path, seed: int) -> PieceVerdict:
+    found = graded(find(project), piece, seed)
     assert found.is_grade, found.ours
     return found
 
 
 @pytest.mark.parametrize(("project", "node"), pairs(RIGHT))
 def test_right_node_gets_all_points(project: str, node: str, seed: int) -> None:
-    found = graded(project, design(node), seed)
+    found = grade(project, design(node), seed)
     assert found.passed, [check.name for check in found.checks if not check.passed]
 
 
 @pytest.mark.parametrize(("project", "node"), pairs(HALF))
 def test_half_right_node_gets_between_one_and_two_thirds(project: str, node: str, seed: int) -> None:
     points = find(project).points
-    assert points <= 3 * graded(project, design(node), seed).score <= 2 * points
+    assert points <= 3 * grade(project, design(node), seed).score <= 2 * points
 
 
 @pytest.mark.parametrize("node", OTHERS)
 @pytest.mark.parametrize("project", projects())
 def test_no_lazy_node_and_no_example_gets_all_points(project: str, node: str, seed: int) -> None:
-    assert not graded(project, OTHERS[node], seed).passed
+    assert not grade(project, OTHERS[node], seed).passed

@@ -21,7 +21,7 @@ from kvlab.course.projects.counting import METER, CountedHost, run_counted
 from kvlab.course.projects.project import Project, Rung, Trial
 from kvlab.course.projects.random_runs import random_runs
 from kvlab.course.projects.shop import Complaint, Visit, crashed
-from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict, TrailKind
+from kvlab.course.verdict import Check, CheckOutcome, Failure, TrailKind
 from kvlab.errors import UserError
 from kvlab.own.declaring import WARNINGS, of_node
 from kvlab.own.files import PieceError, described
@@ -48,19 +48,6 @@ TRIALS: dict[Trial, Callable[[Visit, Rung], None]] = {
 
 TRAIL_MAX = 14
 """The most lines of a run that a failure shows. Its scenario has all."""
-
-
-def verdict(project: Project, piece: Path, seed: int = 1, *, shrinks: bool = True) -> PieceVerdict:
-    """Run all checks. Raises UserError if there is no such file."""
-    began = time.perf_counter()
-    empty = PieceVerdict(0, project.title, str(piece), seed, (), idea=project.idea)
-    try:
-        checks = tuple(run_checks(project, piece, seed, shrinks=shrinks))
-    except PieceError as error:
-        problem = Failure(got=error.what, file=piece.name, line=error.line, code=_code(piece, error.line))
-        untried = tuple(Check(rung.name, rung.rule, CheckOutcome.NOT_TRIED) for rung in project.checks)
-        return replace(empty, checks=untried, problem=problem)
-    return replace(empty, checks=checks, seconds=time.perf_counter() - began)
 
 
 def run_checks(
