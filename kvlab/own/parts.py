@@ -45,7 +45,7 @@ def can_change(value: Any, frozen_is_fixed: bool) -> bool:
 def held(values: list[object], frozen_is_fixed: bool) -> list[object]:
     """Return the parts that something else refers to. `values` has one value, which its table has too."""
     parts, inside = _parts(values[0], frozen_is_fixed)
-    if not all(is_plain(type(part)) or is_yours(type(part)) for part in parts.values()):
+    if not all(map(_is_known, parts.values())):
         return values
     inside[id(values[0])] += 1
     return [parts[at] for at in parts if _references(parts, at) - inside[at] > _OWN_REFERENCES]
@@ -69,8 +69,13 @@ def _parts(value: object, frozen_is_fixed: bool) -> tuple[dict[int, object], Cou
         inside[id(part)] += 1
         if id(part) not in parts:
             parts[id(part)] = part
-            waiting += _inside(part)
+            waiting += _inside(part) if _is_known(part) else ()
     return parts, inside
+
+
+def _is_known(part: object) -> bool:
+    """Behind anything else, such as `self.store`, may be all of kvlab."""
+    return is_plain(type(part)) or is_yours(type(part))
 
 
 def _inside(part: Any) -> list[object]:
