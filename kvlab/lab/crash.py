@@ -49,7 +49,8 @@ def crashed(error: BaseException, driver: Driver) -> LabCrashed:
 def _report(error: BaseException, driver: Driver, events: Sequence[AnyEvent]) -> str:
     from importlib import metadata  # slow to import, and only needed here
 
-    versions = {"kvlab": exact_version(), "Python": platform.python_version(), "system": platform.platform()}
+    system = f"{platform.system()} {platform.release()} {platform.machine()}"  # `platform()` starts a process
+    versions = {"kvlab": exact_version(), "Python": platform.python_version(), "system": system}
     versions |= {name: metadata.version(name) for name in ("textual", "rich", "msgspec")}
     settings = msgspec.structs.asdict(driver.config)
     last = events[-EVENTS_SHOWN:]
