@@ -27,6 +27,11 @@ def test_guard_names_the_loop_also_if_its_first_tick_came_before_that_call():
         run("def keep():\n    while True: tick()\ndef put():\n    tick()\n    keep()\nput()")
 
 
+def test_guard_names_the_loop_and_not_a_slow_call_in_it():
+    with pytest.raises(PieceFailed, match="line 4: this never returns"):
+        run("def slow():\n    tick(); tick()\ntick(); tick()\nwhile True: slow()")
+
+
 def test_the_jump_at_the_end_of_a_loop_has_a_line():
     lines = []
 

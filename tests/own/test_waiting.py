@@ -2,6 +2,11 @@
 
 import pytest
 
+from kvlab.config import ClusterConfig
+from kvlab.own.declaring import declared
+from kvlab.trace.events import NodeFault
+from kvlab.world.sim import SimWorld
+
 TOP = "import asyncio, random, time, uuid\nfrom time import monotonic"
 
 
@@ -87,6 +92,29 @@ def test_a_hash_is_the_same_in_every_process(start):
     assert real == start(body).get("cart:42").value
     assert len(set(real.split())) == 2
     assert real.startswith("1618059682 1618059682 ")
+
+
+def test_a_hash_tells_apart_what_differs_and_nothing_else(start):
+    body = """
+    async def get(self, key):
+        same = hash(frozenset("ab")) == hash(frozenset("ba")), hash(Role.A) == hash("A"), hash(1) == hash(1.0)
+        return f"{same} {hash((1, 'b')) == hash(('b', 1))} {hash(None)} {hash((7,)) == (7,).__hash__()}"
+    """
+    top = "import enum\nRole = enum.Enum('Role', 'A')"
+    assert start(body, top).get("k").value == "(True, True, True) False 0 True"
+
+
+def test_a_flood_is_reported_once_and_stops_only_its_node(design):
+    body = "async def put(self, key, value):\n    for _ in range(6000):\n        self.spawn(self.sleep, 5)"
+    world, told = SimWorld(ClusterConfig(stage=declared(design(body)), nodes=2, n=2)), []
+    world.watch(told.append, traffic=False)
+
+    async def main():
+        async with world:
+            return (await world.put(b"k", b"v", via="n1")).outcome, world.up()
+
+    assert world.run(main()) == ("unknown", ["n2"])
+    assert [event.line for event in told if isinstance(event, NodeFault)] == [14]
 
 
 def test_work_in_the_background_ends_with_a_kill(start):

@@ -1,4 +1,4 @@
-"""What the projects' checks say to right, half-right and lazy nodes. ladders.py climbs the whole ladders."""
+"""What the projects' checks say to right, half-right and lazy nodes. test_ladders.py has all checks."""
 
 from __future__ import annotations
 
