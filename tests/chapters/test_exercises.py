@@ -183,6 +183,7 @@ def test_experiment_fits_on_a_phone(site: Exercises) -> None:
 
 
 @pytest.mark.parametrize("number", CHAPTERS)
+@pytest.mark.long
 def test_each_experiment_has_a_table_a_plot_and_a_csv_file(number: int) -> None:
     table = experiment(number)
     assert len(table.rows) >= 3

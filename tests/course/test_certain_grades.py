@@ -332,6 +332,7 @@ def test_code_that_comes_with_a_clone_of_kvlab_gives_no_points(ours, grade):
     assert points("files.csv", 3)[f"class.zip: ann/kvlab/{ours}"] == "kvlab's own"
 
 
+@pytest.mark.long
 def test_whole_clone_of_kvlab_has_only_starters(tmp_path):
     root = Path(__file__).parents[2]
     every = [

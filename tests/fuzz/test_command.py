@@ -40,6 +40,7 @@ def save_after_the_first_seed(monkeypatch: pytest.MonkeyPatch, text: str) -> Non
 
 
 @pytest.mark.parametrize("options", ["", "--faults partition,death,restart"])
+@pytest.mark.long
 def test_right_design_passes_on_one_node(options: str) -> None:
     result = fuzz(f"mine.py nodes=1 --seeds 2 {options}", source("abd"))
     assert result.exit_code == 0, result.output

@@ -84,6 +84,7 @@ async def _played(scenario, world):
 
 
 @pytest.mark.parametrize(("name", "seed"), [("09_abd", 1), ("11_caspaxos", 1), ("19_chain", 6)])
+@pytest.mark.long
 def test_short_runs_find_a_wrong_node(name, seed) -> None:
     """For all ten: python -m bench fuzz."""
     assert first_failure(DESIGNS / "wrong" / f"{name}.py", [seed]).claim == "linearizable"
@@ -148,6 +149,7 @@ def test_an_endless_loop_names_its_line(solo, monkeypatch) -> None:
     assert "mine.py, line 16: this never returns" in bad.headline
 
 
+@pytest.mark.long
 def test_an_endless_loop_is_waited_for_only_once(solo, monkeypatch) -> None:
     """Each wait takes seconds, so neither the other nodes nor a smaller plan get their turn."""
     monkeypatch.setattr("kvlab.own.guard.TICKS_MAX", 1)

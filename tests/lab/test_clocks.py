@@ -76,6 +76,7 @@ async def all_stored(model, line):
     return verb != "put" or sum(value.encode() in values_on(model, n, b"cart:42") for n in model.nodes) == 3
 
 
+@pytest.mark.long
 def test_the_demo_shows_two_clocks_and_then_the_merged_one():
     steps = demo_steps(6, DemoProofreader)
     seen = [table("\n".join(painted(scene, DEMO, large=True).text())) for _, scene in steps]

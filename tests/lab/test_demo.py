@@ -75,6 +75,7 @@ def demo(
     asyncio.run(run())
 
 
+@pytest.mark.long
 def test_one_key_goes_through_the_steps_and_shows_the_answers() -> None:
     async def present(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "1 of 4", "Three copies of the milk.", "5/5 up", "right arrow: next")
@@ -108,6 +109,7 @@ def test_a_step_begins_without_the_request_of_the_step_before() -> None:
     demo(present)
 
 
+@pytest.mark.long
 def test_what_you_try_between_two_steps_is_undone_before_the_next_question() -> None:
     async def improvise(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "right arrow: next")
@@ -195,6 +197,7 @@ def test_r_restarts_a_node_if_no_step_failed() -> None:
     demo(restart)
 
 
+@pytest.mark.long
 def test_going_back_repeats_the_earlier_steps_on_a_new_cluster() -> None:
     async def back(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "right arrow: next")
@@ -234,6 +237,7 @@ def test_a_line_that_ends_as_you_go_back_is_repeated_too() -> None:
     demo(back)
 
 
+@pytest.mark.long
 def test_you_can_jump_to_any_step_and_look_at_the_past() -> None:
     async def jump(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "right arrow: next")

@@ -115,6 +115,7 @@ def in_slices(monkeypatch):
     monkeypatch.setattr(hunt, "REST_S", 0)
 
 
+@pytest.mark.long
 def test_save_then_watch_the_failure_then_load_the_repair(mine, in_slices):
     mine.write_text(source("one_server").replace("self.store[key] = value", "pass"), encoding="utf-8")
 

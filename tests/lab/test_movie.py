@@ -5,6 +5,8 @@ from __future__ import annotations
 from pathlib import Path
 from xml.etree import ElementTree
 
+import pytest
+
 from kvlab.lab.drawing import svg
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.theme import Theme
@@ -24,6 +26,7 @@ def test_a_cell_is_written_once_for_all_frames_in_which_it_stays() -> None:
     assert "@keyframes k2{0%{visibility:hidden}50.00%{visibility:visible}" in drawn
 
 
+@pytest.mark.long
 def test_the_movie_writes_kills_reads_and_cuts_in_less_than_500_kb() -> None:
     driver = sim(STAGE)
     made = movie(driver).encode()

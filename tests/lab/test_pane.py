@@ -59,6 +59,7 @@ def test_at_rest_nothing_is_drawn() -> None:
     lab(rest, sim(8))
 
 
+@pytest.mark.long
 def test_enter_goes_through_the_tour_and_on_to_the_next_chapter() -> None:
     async def tour(pilot: Pilot[None], app: LabApp) -> None:
         app.driver.change_speed(3)

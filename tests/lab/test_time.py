@@ -180,6 +180,7 @@ def text_of(app: LabApp) -> str:
     return f"{view.nodes} {view.op} {view.copies.stored}"
 
 
+@pytest.mark.long
 def test_a_command_in_the_past_begins_a_branch(tmp_path: Path) -> None:
     path = tmp_path / "run.kvlab"
 
@@ -290,6 +291,7 @@ def test_the_badge_counts_the_steps_of_a_new_branch() -> None:
 
 
 @pytest.mark.parametrize("keys", ["w", "wg"])
+@pytest.mark.long
 def test_escape_stops_a_branch_that_takes_too_long(keys: str) -> None:
     async def leave(pilot: Pilot[None], app: LabApp) -> None:
         driver = app.driver
@@ -319,6 +321,7 @@ def test_escape_stops_a_branch_that_takes_too_long(keys: str) -> None:
     lab(leave, SimDriver(SimWorld(config(7))))
 
 
+@pytest.mark.long
 def test_the_simulator_runs_to_a_moment_in_the_future() -> None:
     async def run(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "5/5 up")

@@ -79,6 +79,7 @@ def test_new_refuses_and_changes_no_file(file, said):
 
 
 @pytest.mark.parametrize("name", ["abd", "chain"])
+@pytest.mark.long
 def test_right_example_survives_a_seed(name):
     assert not [run.headline for run in search(hurried(declared(example(name))), [1]) if run.failed]
 

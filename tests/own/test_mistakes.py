@@ -162,6 +162,7 @@ def impatient(monkeypatch):
 
 @pytest.mark.usefixtures("impatient")
 @pytest.mark.parametrize("caught", ["", " Exception", " BaseException"])
+@pytest.mark.long
 def test_an_endless_loop_ends_even_if_it_catches_everything(start, caught):
     body = f"{PUT}while True:\n        try:\n            while True: pass\n        except{caught}: pass"
     with pytest.raises(kvlab.UserError, match=r"line \d+: this never returns"):

@@ -190,6 +190,7 @@ def run(scenario: Scenario) -> Report:
 
 
 @pytest.mark.parametrize("path", FILES, ids=lambda path: path.stem)
+@pytest.mark.long
 def test_the_pitfall_is_avoided_in_the_simulator(path: Path) -> None:
     """It's tried with three seeds, so it doesn't pass by luck."""
     scenario = read_scenario(path)

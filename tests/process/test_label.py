@@ -51,6 +51,7 @@ def replace_n3(folder: Path, source: Path) -> None:
 
 
 @pytest.mark.parametrize("writes", range(6))
+@pytest.mark.long
 def test_start_that_is_killed_while_it_labels_old_files_is_finished_by_the_next(
     old: Path, writes: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -151,6 +151,7 @@ def test_each_limit_of_time_counts_alone(best_ms: int, worst_ms: int) -> None:
 
 
 @pytest.mark.parametrize("name", EXAMPLES)
+@pytest.mark.long
 def test_example_of_the_book_breaks_a_main_promise_of_each_project(name: str) -> None:
     assert not checked(OPEN, example(name), "answers_alone").passed
     assert not checked(BIG, example(name), "fits_on_the_disks").passed
@@ -221,6 +222,7 @@ def test_seed_decides_the_run() -> None:
 
 
 @pytest.mark.parametrize("project", [OPEN, BIG, CARD], ids=lambda project: project.name)
+@pytest.mark.long
 def test_starter_is_to_do(tmp_path: Path, project: Project) -> None:
     (piece := tmp_path / project.piece).write_text(project.starter)
     found = graded(project, piece)

@@ -44,6 +44,7 @@ def test_redis_py_works(port: Port, protocol: int) -> None:
 
 
 @pytest.mark.parametrize("protocol", [2, 3])
+@pytest.mark.long
 def test_the_asyncio_client_works_with_a_pipeline_of_thousands(port: Port, protocol: int) -> None:
     async def main() -> None:
         async with redis.asyncio.Redis(port=port.port, protocol=protocol) as client:

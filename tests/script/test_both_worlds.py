@@ -60,6 +60,7 @@ def test_call_of_a_design_waits_200_ms_wherever_you_have_not_chosen(mine: Path) 
 
 
 @pytest.mark.parametrize(("options", "ms"), [([], 200), (["--timeout", "500"], 500)])
+@pytest.mark.long
 def test_lab_waits_as_long_and_saves_a_scenario_that_does_too(
     mine: Path, options: list[str], ms: int
 ) -> None:

@@ -94,6 +94,7 @@ def test_fuzzer_finds_a_crash_while_real_processes_start() -> None:
 
 
 @pytest.mark.parametrize("line", ["scorecard mine.py", "scorecard mine.py --json"])
+@pytest.mark.long
 def test_scorecard_prints_its_row_and_then_names_the_crash(line: str) -> None:
     result = kvlab(line, AT_ONCE)
     assert result.exit_code == 1

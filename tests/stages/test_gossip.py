@@ -241,6 +241,7 @@ def test_a_node_that_joins_again_under_its_old_name_is_a_replica_at_once() -> No
 
 
 @pytest.mark.parametrize("detector", ["heartbeat", "phi"])
+@pytest.mark.long
 def test_a_paused_coordinator_goes_on_as_if_nothing_had_happened(detector: str) -> None:
     """Pitfall 19: the node heard nothing while it was paused, but must not believe that all have failed."""
     told: list[AnyEvent] = []

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import mmh3
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -13,6 +14,7 @@ seeds = st.integers(0, 2**32 - 1)
 
 
 @given(keys, seeds, st.booleans())
+@pytest.mark.long
 def test_both_hashes_match_the_mmh3_package(key: bytes | str, seed: int, signed: bool) -> None:
     assert murmur.hash(key, seed, signed=signed) == mmh3.hash(key, seed, signed=signed)
     assert murmur.hash64(key, seed, signed=signed) == mmh3.hash64(key, seed, signed=signed)
