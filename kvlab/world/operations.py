@@ -34,13 +34,16 @@ class Operations(BaseWorld):
         expires_ms: int | None = None,
         op: OpId = NO_NAME,
         client: str = "",
+        within_ms: int | None = None,
     ) -> Result:
         """Write through `via`, by default the first node that is up. If that fails, the Result says so.
 
         `context` comes from the Result with which the client last saw the key. Without one, the write is
         blind. `op` names the operation in its messages. "": the node picks a name. `client` is for events.
         """
-        return await self._operate(calls.put, key, via, op, client, value, w, expires_ms, context)
+        return await self._operate(
+            calls.put, key, via, op, client, value, w, expires_ms, context, within_ms=within_ms
+        )
 
     async def put_if(
         self,
@@ -51,9 +54,10 @@ class Operations(BaseWorld):
         via: str | None = None,
         op: OpId = NO_NAME,
         client: str = "",
+        within_ms: int | None = None,
     ) -> Result:
         """Write only if the key has this one value. (): only if it has none."""
-        result = await self._operate(calls.put_if, key, via, op, client, value, only_if)
+        result = await self._operate(calls.put_if, key, via, op, client, value, only_if, within_ms=within_ms)
         return msgspec.structs.replace(result, kind="put")
 
     async def get(
@@ -76,13 +80,19 @@ class Operations(BaseWorld):
         return await self._operate(calls.delete, key, via, op, client, w, context)
 
     async def _operate(
-        self, operation: Callable[..., Work[Result]], key: Key, via: str | None, op: OpId, *arguments: object
+        self,
+        operation: Callable[..., Work[Result]],
+        key: Key,
+        via: str | None,
+        op: OpId,
+        *arguments: object,
+        within_ms: int | None = None,
     ) -> Result:
         """Let `via` coordinate the operation. If it can't answer any more, make the Result here."""
         node = self.info(via).node if via is not None else self._any_up()
         started = self.at_ms()
         try:
-            response = await self.call(node, calls.call(operation, key, op, *arguments))
+            response = await self.call(node, calls.call(operation, key, op, *arguments), within_ms)
         except OperationError as error:
             outcome, name, text = error.outcome, type(error).__name__, str(error)
         else:

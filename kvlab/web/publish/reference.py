@@ -65,6 +65,8 @@ EXAMPLES = {
         "slow": "slow n1 n2 80ms+-20ms",
         "lose": "lose n1 10%",
         "duplicate": "duplicate n1 n2 50%",
+        "hold": "hold Keep from n1 to n2 for 5ms as old",
+        "release": "release old",
         "message": "message n1.0.7 lost",
         "skew": "skew n2 -1m",
         "rot": "rot cart:42 at n3",

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
 from kvlab.env import Change
@@ -37,6 +37,20 @@ class MemoryDisk:
 
     def row(self, table: str, key: bytes) -> bytes | None:
         return self._tables.get(table, {}).get(key)
+
+
+class TappedDisk:
+    """Tells a function of each write, before the disk has it."""
+
+    def __init__(self, disk: Disk, tap: Callable[[Sequence[Change]], None]) -> None:
+        self._disk, self._tap, self.kept, self.row = disk, tap, disk.kept, disk.row
+
+    def keep(self, table: str, key: bytes, data: bytes | None) -> None:
+        self.keep_all([(table, key, data)])
+
+    def keep_all(self, changes: Sequence[Change]) -> None:
+        self._tap(changes)
+        self._disk.keep_all(changes)
 
 
 class Unsynced(NamedTuple):
