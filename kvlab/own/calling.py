@@ -14,7 +14,7 @@ from kvlab.messages import FRAME_BYTES_MAX, NodeId, Reply, Request
 from kvlab.own.files import PieceFailed
 from kvlab.own.host import OwnHost
 from kvlab.own.packing import Packer, sendable
-from kvlab.own.tasks import Tasks, is_meant, line_in
+from kvlab.own.tasks import Tasks, is_meant, line_in, require_fit
 from kvlab.trace.events import PREVIEW, Labeled
 
 Method: TypeAlias = Callable[..., Any]
@@ -100,11 +100,13 @@ class Calls:
         if isinstance(nodes, str):
             raise self._slip(f"expected a list of nodes, not {nodes!r}. For one node, use self.call")
         # The order of a set of texts differs from one Python to the next, and so would the run.
-        ordered = sorted(nodes) if isinstance(nodes, set | frozenset) else nodes
+        ordered = sorted(nodes) if isinstance(nodes, (set, frozenset)) else nodes
         peers = [self._named(node) for node in dict.fromkeys(ordered)]
         if need is not None and not 0 <= need <= len(peers):
             raise self._slip(f"need={need} is impossible: this calls {len(peers)} different nodes")
-        request, results, reasons = self._request(method, args), dict[str, Any](), list[str]()
+        request = self._request(method, args)
+        results: dict[str, Any] = {}
+        reasons: list[str] = []
         self.tasks.count(len(peers))
         answers = self.host.each(peers, partial(self._ask, request, _limit(timeout_ms)))
         while len(results) != need and len(results) + len(reasons) < len(peers):
@@ -152,7 +154,7 @@ class Calls:
     def _named(self, node: str) -> NodeId:
         if node not in self.nodes:
             raise self._slip(f"there is no node {node!r}. The nodes are {', '.join(self.nodes)}")
-        return NodeId(node)
+        return node  # type: ignore[return-value]
 
     def _request(self, method: Method, args: Sequence[object], *, waits: bool = True) -> Invoke:
         shape = getattr(method, "__func__", None), len(args)
@@ -175,12 +177,13 @@ class Calls:
             raise self._slip(f"write `self.{name}, key`, not `self.{name}(key)`: the other node calls it")
         if not (inspect.ismethod(method) and method.__self__ is self.node):
             raise self._slip("expected a method of your node, and then its arguments: self.keep, key, value")
-        kind = type(self.node)
-        name = next((name for name in dir(kind) if getattr(kind, name) is method.__func__), "")
+        kind, function = type(self.node), method.__func__
+        names = [name for base in kind.__mro__[:-1] for name, of in vars(base).items() if of is function]
+        name = min((name for name in names if getattr(kind, name) is function), default="")
         if not (name and inspect.iscoroutinefunction(method)):
             raise self._slip(f"a message calls `{method.__name__}`, so write `async def {method.__name__}`")
         try:
-            inspect.signature(method).bind(*args)
+            require_fit(method, args)
         except TypeError as error:
             raise self._slip(f"these arguments don't fit `{name}`: {error}") from None
         return name

@@ -85,7 +85,10 @@ def execute(
     builtins: Mapping[str, object] | None = None,
     compiler: Callable[[str, str], CodeType] | None = None,
 ) -> ModuleType:
-    """Run a file as a module with this name. Raises PieceError. Python saves no bytecode next to it."""
+    """Run a file as a module with this name. Raises PieceError. Python saves no bytecode next to it.
+
+    The module's `__source__` is the text that has run.
+    """
     try:
         text = read_text(path)
     except OSError as error:
@@ -97,7 +100,7 @@ def execute(
     except SyntaxError as error:
         raise PieceError(path, error.lineno or 0, _no_python(error)) from None
     module = ModuleType(name)
-    module.__file__ = str(path)
+    vars(module).update(__file__=str(path), __source__=text)
     if builtins is not None:
         vars(module)["__builtins__"] = with_own_logging(builtins)
     before = sys.modules.get(name)

@@ -33,8 +33,8 @@ from kvlab.own.saving import NodeDisk, Values, made
 from kvlab.own.surroundings import builtins_for, compiled
 from kvlab.own.tasks import Tasks, crash_of, stop
 from kvlab.stage import Stage
-from kvlab.textfile import read_text
 from kvlab.trace import events
+from kvlab.world.observer import unwatched
 
 T = TypeVar("T")
 
@@ -53,7 +53,7 @@ class AsStage:
         self.handlers: Handlers = {Invoke: self._answer}
         self._calls = calls
         self.values = made(Values, self.store, lambda key: host.changed(key, None, "deleted"))
-        self.saver = Saver(host, packer, not may_thaw(read_text(Path(host.stage.file))))
+        self.saver = Saver(host, packer, not may_thaw(module.__source__))
         self.yours = calls.node = started(node_class, calls, self.values, made(NodeDisk, self.saver))
 
     def begin(self) -> None:
@@ -181,9 +181,12 @@ class NodeHost(OwnHost):
         body: object = frame.body
         if body is NO_REPLY:
             return
-        if not isinstance(body, Invoke | Invoked):  # a refusal tells nothing of the node's data
+        if type(body) not in (Invoke, Invoked):  # a refusal tells nothing of the node's data
             super()._send(to, frame, question)
-        elif self.address and (self._unsaved or self._design.saver.behind):
+        elif self.simulated and not self.watched and self.holding is None:
+            if self.try_to_save():  # a call can't be changed, and no event needs its size
+                self._transport.send(to, frame, unwatched)  # type: ignore[arg-type]
+        elif not self.simulated and (self._unsaved or self._design.saver.behind):
             if not self._unsent:
                 self._loop.call_soon(self.try_to_save)
             self._unsent.append((to, frame, question))
@@ -229,6 +232,9 @@ class NodeHost(OwnHost):
 
     def try_to_save(self) -> bool:
         """Return whether it has worked. If not, the next request hears why."""
+        design = self._design
+        if not (self._unsaved or self._unsent or design.values._due or design.saver.behind):
+            return not self.dead
         try:
             self.save()
         except NotKept:

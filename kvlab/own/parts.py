@@ -13,7 +13,7 @@ import sys
 import weakref
 from collections import Counter, defaultdict, deque
 from enum import Enum
-from functools import partial
+from functools import lru_cache, partial
 from types import FunctionType, NoneType
 from typing import Any
 
@@ -23,6 +23,7 @@ ATOMS = frozenset({str, int, float, bool, NoneType, bytes})
 _FIXED = ("complex", "range", "Decimal", "Fraction", "UUID", "Default")
 
 
+@lru_cache(maxsize=16)
 def may_thaw(source: str) -> bool:
     """Return whether this code has a way to change a frozen dataclass."""
     return bool(re.search(r"__setattr__|__delattr__|__dict__|\bvars\b|cached_property", source))

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from ast import literal_eval
 from collections.abc import Callable, Hashable, ItemsView, Iterable, Iterator, KeysView, Sequence, ValuesView
+from functools import lru_cache
 from typing import Any, Self, TypeVar
 
 from kvlab.copies import Item, Key
@@ -18,6 +19,9 @@ from kvlab.own.parts import ATOMS
 from kvlab.own.rows import GONE, Rows, Saver
 
 T = TypeVar("T")
+
+_literal = lru_cache(maxsize=1024)(literal_eval)
+"""Reads a key of `disk`. Each restart reads the same ones again."""
 
 
 class _View:
@@ -35,13 +39,15 @@ class _Items(_View, ItemsView[Any, Any]): ...
 
 
 class _SavedDict(dict[Any, Any]):
-    """A dict whose changes all pass `_check` and `_mark`. Each copy of it is a plain dict."""
+    """A dict whose changes all pass `_check`, and make their keys due. Each copy of it is a plain dict."""
+
+    _due: dict[Any, None]
 
     def _check(self, key: Any, value: Any) -> None:
         raise NotImplementedError
 
     def _mark(self, keys: Iterable[Any]) -> None:
-        raise NotImplementedError
+        self._due.update(dict.fromkeys(keys))
 
     def _changed(self) -> None: ...
 
@@ -67,7 +73,7 @@ class _SavedDict(dict[Any, Any]):
 
     def __setitem__(self, key: Any, value: Any) -> None:
         self._check(key, value)
-        self._mark((key,))
+        self._due[key] = None
         dict.__setitem__(self, key, value)
         self._changed()
 
@@ -91,7 +97,7 @@ class _SavedDict(dict[Any, Any]):
     def pop(self, key: Any, default: Any = GONE) -> Any:
         if key not in self:
             return self[key] if default is GONE else default
-        self._mark((key,))
+        self._due[key] = None
         value = dict.pop(self, key)
         self._changed()
         return value
@@ -115,7 +121,7 @@ class Values(_SavedDict):
 
     def __init__(self, store: Store[Item], report_gone: Callable[[Key], None]) -> None:
         self._store, self._report_gone = store, report_gone
-        self._due: dict[str, None] = {}
+        self._due = {}
 
     def _check(self, key: Any, value: Any) -> None:
         for text in (key, value):
@@ -127,9 +133,6 @@ class Values(_SavedDict):
                     f"`store` has only the clients' keys and values, each a str, not {text!r}. {how}"
                 )
             bytes_of(text)
-
-    def _mark(self, keys: Iterable[Any]) -> None:
-        self._due.update(dict.fromkeys(keys))
 
     def _changed(self) -> None:
         """A save calls this too, in case it was interrupted."""
@@ -160,7 +163,7 @@ class NodeDisk(_SavedDict):
 
     def __init__(self, saver: Saver) -> None:
         rows = Rows("own", lambda key: f"`disk[{key!r}]`", self._name, lambda key: dict.get(self, key, GONE))
-        vars(self).update(_packer=saver.packer, _rows=rows, log=made(DiskLog, saver))
+        vars(self).update(_packer=saver.packer, _rows=rows, _due=rows.due, log=made(DiskLog, saver))
         dict.update(self, saver.load(rows, self._key))
 
     def __setattr__(self, name: str, value: Any) -> None:
@@ -184,14 +187,11 @@ class NodeDisk(_SavedDict):
             raise TypeError(f"{key!r} can't be a key of `disk`: after a restart, no key would be equal to it")
         _check(self._packer, value)
 
-    def _mark(self, keys: Iterable[Any]) -> None:
-        self._rows.due.update(dict.fromkeys(keys))
-
     def _name(self, key: Hashable) -> bytes:
         return repr(key).encode() if _is_literal(key) else self._packer.pack(key)
 
     def _key(self, name: bytes) -> Any:
-        return self._packer.unpack(name) if name.startswith(b"\x80") else literal_eval(name.decode())
+        return self._packer.unpack(name) if name.startswith(b"\x80") else _literal(name.decode())
 
 
 class DiskLog(list[Any]):

@@ -42,13 +42,14 @@ REFUSED = {
 """Modules that a node can't import, and why."""
 
 _ENDS = "__kvlab_ends__"
+_REPLACED = ("time", "random", "heapq", "uuid", "asyncio")
 _WITHOUT_TASKS = ("Event", "Lock", "Queue", "Condition", "Semaphore", "Future")
 _ERRORS = ("QueueEmpty", "QueueFull", "TimeoutError", "CancelledError")
 
 
 def builtins_for(tasks: Tasks | None) -> dict[str, object]:
     """Return the builtins for one run of the file. `tasks` is None if it only runs to be looked at."""
-    modules = _modules(tasks)
+    modules: dict[str, ModuleType] = {}  # few files import one, and they take long to make
 
     def imported(name: str, *rest: Any, **more: Any) -> ModuleType:
         top = name.partition(".")[0]
@@ -56,8 +57,10 @@ def builtins_for(tasks: Tasks | None) -> dict[str, object]:
             return sys.modules[MODULE]
         if top in REFUSED:
             raise ImportError(f"a node can't use {top}. {REFUSED[top]}")
-        if top not in (*sys.stdlib_module_names, "kvlab", "mmh3"):
+        if top not in sys.stdlib_module_names and top not in ("kvlab", "mmh3"):
             raise ImportError(f"a design is one file, so it can't import {name}. Copy what you need from it")
+        if top in _REPLACED and not modules:
+            modules.update(_modules(tasks))
         return modules.get(top) or __import__(name, *rest, **more)
 
     own = {"__import__": imported, "hash": stable_hash, "open": _refusing("open", _FILES)}

@@ -51,6 +51,7 @@ class Tasks:
         """The node's file, once it has run."""
         self._settling = self._clock_read = False
         self._second_ms, self._left = -1000.0, 0
+        self._most = BUSY_MAX if host.simulated else BUSY_MAX_REAL
         self._operations: set[str] = set()
 
     # -- steps -----------------------------------------------------------------------------------
@@ -69,8 +70,10 @@ class Tasks:
                     if not self._settling:
                         self._settling = True
                         self._loop.call_soon(self._settle)
-                with suppress(Exception):  # a task throws the future's error in, but the method asks for it
+                try:
                     yield waits_for
+                except Exception:  # a task throws the future's error in, but the method asks for it
+                    continue
         except StopIteration as end:
             result: T = end.value
             return result
@@ -86,6 +89,8 @@ class Tasks:
         if self.host.dead:
             return
         self._after_step()
+        if not self._waiting:
+            return
         for waiter, (condition, caller, timed) in [*self._waiting.items()]:
             self.caller, self._clock_read = caller, False
             try:
@@ -102,7 +107,7 @@ class Tasks:
         if not inspect.iscoroutinefunction(function):
             getattr(function, "close", bool)()  # of a coroutine, or Python warns that it never ran
             raise TypeError("expected an `async def`, and then its arguments: self.spawn(self.copy, key)")
-        inspect.signature(function).bind(*args)
+        require_fit(function, args)
         self.count()
         self._loop.call_soon(lambda: self.host.later(self._alone(function, args)))
 
@@ -147,10 +152,10 @@ class Tasks:
         self._clock_read = True
         return self.host.at_ms() - self._began_ms
 
-    async def sleep(self, ms: float) -> None:
+    def sleep(self, ms: float) -> Awaitable[None]:
         if ms < 1:  # a loop around this would keep the time from passing
             self.count()
-        await self.host.sleep(ms)
+        return self.host.sleep(ms)
 
     async def until(self, condition: Callable[[], object], timeout_ms: float | None) -> bool:
         if not callable(condition) or inspect.iscoroutinefunction(condition):
@@ -186,17 +191,16 @@ class Tasks:
     def count(self, more: int = 1) -> None:
         """Count messages or tasks. If there are too many, report the line, and stop the node."""
         host = self.host
-        most = BUSY_MAX_REAL if host.address else BUSY_MAX
         if (at_ms := host.at_ms()) >= self._second_ms + 1000:
-            self._second_ms, self._left, self._operations = at_ms, most, set()
+            self._second_ms, self._left, self._operations = at_ms, self._most, set()
         if (op := host.op) not in self._operations:
             self._operations.add(op)
             self._left += BUSY_PER_OPERATION
         self._left -= more
         if self._left < 0 and not host.dead:
             said = (
-                f"a flood: more than {most} messages or tasks in one second, so {host.me} was stopped. Does "
-                "a loop lack `await self.sleep(50)`, or does each message cause new ones?"
+                f"a flood: more than {self._most} messages or tasks in one second, so {host.me} was stopped. "
+                "Does a loop lack `await self.sleep(50)`, or does each message cause new ones?"
             )
             host.fault(PieceFailed(host.stage.file, line_in(host.stage.file), said))
             stop(host, "it sent a flood of messages")
@@ -221,9 +225,17 @@ def crash_of(error: BaseException, file: str) -> PieceFailed | None:
     return failed(error, file) if by_a_raise else None
 
 
+def require_fit(function: Any, args: Sequence[object]) -> None:
+    """Raise TypeError unless the function takes these arguments. `inspect` is slow, so count them first."""
+    code = None if hasattr(function, "__wrapped__") else getattr(function, "__code__", None)
+    given = len(args) + 1 if inspect.ismethod(function) else len(args)
+    if code is None or code.co_kwonlyargcount or code.co_argcount != given:
+        inspect.signature(function).bind(*args)
+
+
 def is_meant(error: Exception) -> bool:
     """Return whether this is an answer that a method meant to give. Anything else is a bug."""
-    return isinstance(error, Failed | Unknown) or type(error).__module__ == MODULE
+    return isinstance(error, (Failed, Unknown)) or type(error).__module__ == MODULE
 
 
 def line_in(file: str) -> int:

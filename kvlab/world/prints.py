@@ -97,6 +97,18 @@ def listening(prints: Callable[[], bool], lines: Lines) -> Iterator[None]:
 
 def with_own_logging(builtins: Mapping[str, Any]) -> dict[str, Any]:
     """Give one run of a file its own loggers. With Python's, simulated nodes would share their handlers."""
+    own: list[ModuleType] = []  # made at the first import
+
+    def imported(name: str, *rest: Any, **more: Any) -> Any:
+        module = builtins["__import__"](name, *rest, **more)
+        if name == "logging" and not own:
+            own.append(_new_logging())
+        return own[0] if name == "logging" else module
+
+    return {**builtins, "__import__": imported}
+
+
+def _new_logging() -> ModuleType:
     own, root = ModuleType("logging"), logging.RootLogger(logging.WARNING)
     root.manager = logging.Manager(root)
     vars(own).update(vars(logging), root=root, __getattr__=logging.__getattribute__)
@@ -106,9 +118,4 @@ def with_own_logging(builtins: Mapping[str, Any]) -> dict[str, Any]:
         copy = vars(own)[name] = FunctionType(real.__code__, vars(own), name, real.__defaults__)
         copy.__kwdefaults__ = real.__kwdefaults__
     vars(own)["getLogger"] = lambda name=None: root.manager.getLogger(name) if name else root
-
-    def imported(name: str, *rest: Any, **more: Any) -> Any:
-        module = builtins["__import__"](name, *rest, **more)
-        return own if name == "logging" else module
-
-    return {**builtins, "__import__": imported}
+    return own
