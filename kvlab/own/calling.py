@@ -126,7 +126,7 @@ class Calls:
         peer, request = self._named(node), self._request(method, args, waits=False)
         self.tasks.count()
         if peer == self.host.me:
-            self._loop.call_soon(lambda: self.host.later(self._unanswered(peer, request)))
+            self._loop.call_soon(lambda: self.host.later(self.unanswered(peer, request)))
         else:
             self._post(peer, request)
 
@@ -211,7 +211,7 @@ class Calls:
 
     async def answer(self, sender: NodeId, request: Invoke) -> Invoked:
         if not request.waits:
-            self.host.later(self._unanswered(sender, request))
+            self.host.later(self.unanswered(sender, request))
             return NO_REPLY
         try:
             result = await self._invoked(sender, request)
@@ -227,7 +227,7 @@ class Calls:
         shown = sendable(_SHORT.repr(result)) if self.host.watched and result is not None else ""
         return Invoked(f"{request.called}_ok", packed, shown[:PREVIEW])
 
-    async def _unanswered(self, sender: NodeId, request: Invoke) -> None:
+    async def unanswered(self, sender: NodeId, request: Invoke) -> None:
         try:
             await self._invoked(sender, request)
         except Exception as error:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 import contextlib
 import sys
+import time
 import traceback
 from collections.abc import Callable, Mapping
 from functools import lru_cache
@@ -90,7 +91,7 @@ def execute(
     The module's `__source__` is the text that has run.
     """
     try:
-        text = read_text(path)
+        text = _text(path)
     except OSError as error:
         raise PieceError(path, 0, f"can't be read: {error.strerror}") from None
     if "\0" in text:
@@ -116,6 +117,18 @@ def execute(
             raise
         raise PieceError(path, line_of(error, path), _raised(error)) from error
     return module
+
+
+def _text(path: Path) -> str:
+    """Read a file, or remember it if it's unchanged. A file's times can't show two edits in one moment."""
+    stat = source_of(path).stat()
+    times = stat.st_mtime, stat.st_ctime
+    return read_text(path) if time.time() < max(times) + 3 else _text_as_of(path, stat.st_ino, times)
+
+
+@lru_cache(maxsize=16)
+def _text_as_of(path: Path, *_: object) -> str:
+    return read_text(path)
 
 
 @lru_cache(maxsize=32)

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import inspect
-from collections.abc import Callable
+from collections.abc import Callable, Sized
 from contextlib import AbstractContextManager
+from contextvars import copy_context
 from functools import cache
 from pathlib import Path
 from types import ModuleType
@@ -34,7 +35,8 @@ from kvlab.own.surroundings import builtins_for, compiled
 from kvlab.own.tasks import Tasks, crash_of, stop
 from kvlab.stage import Stage
 from kvlab.trace import events
-from kvlab.world.observer import unwatched
+from kvlab.world.host import Host
+from kvlab.world.observer import current_op, unwatched
 
 T = TypeVar("T")
 
@@ -43,7 +45,7 @@ class AsStage:
     """Offers a world what node.py asks of a stage, and lets your Node do it."""
 
     def __init__(self, host: NodeHost, config: ClusterConfig, ring: RingSpec) -> None:
-        self.host, self.tasks, packer = host, Tasks(host, host.try_to_save), Packer()
+        self.host, self.tasks, packer = host, Tasks(host, host.try_to_save, host._marks), Packer()
         # Each start runs the file again. So simulated nodes share no global, and a restart loads an edit.
         packer.module = self.tasks.module = module = host.run_file(self.tasks)
         if (node_class := node_in(module)) is None:
@@ -51,7 +53,7 @@ class AsStage:
         calls = Calls(host, self.tasks, packer, host.post)
         self.store: Store[Item] = Store(None, host.changed)
         self.handlers: Handlers = {Invoke: self._answer}
-        self._calls = calls
+        self.calls = calls
         self.values = made(Values, self.store, lambda key: host.changed(key, None, "deleted"))
         self.saver = Saver(host, packer, not may_thaw(module.__source__))
         self.yours = calls.node = started(node_class, calls, self.values, made(NodeDisk, self.saver))
@@ -68,7 +70,7 @@ class AsStage:
 
     def _answer(self, sender: NodeId, request: Invoke) -> Work[Invoked]:
         self.host.require_room()
-        return self._calls.answer(sender, request)
+        return self.calls.answer(sender, request)
 
     async def put(self, key: Key, item: Item, w: int | None = None) -> None:
         result = await self._for_client(self.yours.put, text_of(key), text_of(item.value))
@@ -144,8 +146,10 @@ class NodeHost(OwnHost):
         self._unsaved: dict[tuple[str, bytes], bytes | None] = {}
         self._unsent: list[tuple[NodeId, Frame, str]] = []  # they leave after the next write
         self._full = False
+        self._marks: list[Sized] = []  # if all are empty, there is nothing to save
         super().__init__(*arguments, **more)
-        self._design = cast("AsStage", self.node)
+        self._design = design = cast("AsStage", self.node)
+        self._marks += [self._unsaved, self._unsent, design.values._due, *design.saver.marks()]
         try:
             self._design.begin()
         except Exception as error:
@@ -175,7 +179,18 @@ class NodeHost(OwnHost):
     def post(self, peer: NodeId, request: Invoke) -> None:
         """Send a request, and expect no reply."""
         self._frames += 1
-        self._send(peer, Frame(self._frames, 0, self.op, request))  # type: ignore[arg-type]
+        self._send(peer, Frame(self._frames, 0, current_op.get(), request))  # type: ignore[arg-type]
+
+    def receive(self, sender: NodeId, sender_generation: int, data: bytes | memoryview | Frame) -> None:
+        """Take a short cut for a call that needs no answer, no decoding and no event."""
+        frame: Any = data
+        body: object = getattr(frame, "body", None)
+        if type(body) is not Invoke or body.waits or self.watched or self._full or self.dead:
+            return Host.receive(self, sender, sender_generation, data)
+        context = copy_context()
+        context.run(current_op.set, frame.op)
+        context.run(self._advance, self._design.calls.unanswered(sender, body))
+        self._frames += 1  # the number of NO_REPLY. A scenario can name later messages by theirs
 
     def _send(self, to: NodeId, frame: Frame, question: str = "") -> None:
         body: object = frame.body
@@ -184,9 +199,10 @@ class NodeHost(OwnHost):
         if type(body) not in (Invoke, Invoked):  # a refusal tells nothing of the node's data
             super()._send(to, frame, question)
         elif self.simulated and not self.watched and self.holding is None:
-            if self.try_to_save():  # a call can't be changed, and no event needs its size
+            # A call can't be changed, and no event needs its size. So it needn't be encoded.
+            if not self.dead and (not any(self._marks) or self.try_to_save()):
                 self._transport.send(to, frame, unwatched)  # type: ignore[arg-type]
-        elif not self.simulated and (self._unsaved or self._design.saver.behind):
+        elif not self.simulated and any(self._marks):
             if not self._unsent:
                 self._loop.call_soon(self.try_to_save)
             self._unsent.append((to, frame, question))
@@ -212,8 +228,8 @@ class NodeHost(OwnHost):
     def save(self) -> None:
         """Write all changes since the last time. Raises NotKept."""
         try:
-            self._design.values._changed()
-            if self._design.saver.behind:
+            if any(self._marks):
+                self._design.values._changed()
                 self._design.saver.keep_changes()
         except TypeError as error:
             if not self.dead:
@@ -221,7 +237,8 @@ class NodeHost(OwnHost):
             stop(self, f"it can't save what it has changed: {error}")
         if self.dead:
             raise NotKept(f"{self.me} has stopped before it could save its changes")
-        held, self._unsent = self._unsent, []
+        held = self._unsent.copy()
+        self._unsent.clear()
         if self._unsaved:
             self._full = True
             self.keep_all([(table, key, data) for (table, key), data in self._unsaved.items()])
@@ -232,9 +249,6 @@ class NodeHost(OwnHost):
 
     def try_to_save(self) -> bool:
         """Return whether it has worked. If not, the next request hears why."""
-        design = self._design
-        if not (self._unsaved or self._unsent or design.values._due or design.saver.behind):
-            return not self.dead
         try:
             self.save()
         except NotKept:

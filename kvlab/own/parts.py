@@ -29,17 +29,26 @@ def may_thaw(source: str) -> bool:
     return bool(re.search(r"__setattr__|__delattr__|__dict__|\bvars\b|cached_property", source))
 
 
+def is_simple(value: Any) -> bool:
+    """Return whether this is a number, a text or the like, or a tuple of such values and tuples."""
+    if type(value) is not tuple:
+        return type(value) in ATOMS
+    return ATOMS.issuperset(map(type, value)) or all(map(is_simple, value))
+
+
 def can_change(value: Any, frozen_is_fixed: bool) -> bool:
     kind = type(value)
-    if kind in ATOMS:
+    if kind in (dict, list, set):
+        return True
+    if is_simple(value):
         return False
-    if isinstance(value, tuple | frozenset) and not hasattr(value, "__dict__"):
+    if isinstance(value, (tuple, frozenset)) and not hasattr(value, "__dict__"):
         inside: Any = value
     elif frozen_is_fixed and getattr(vars(kind).get("__dataclass_params__"), "frozen", False):
         inside = attributes(value).values()
     else:
         fixed = kind.__name__ in _FIXED and is_plain(kind)
-        return not (fixed or isinstance(value, Enum | type | FunctionType))
+        return not (fixed or isinstance(value, (Enum, type, FunctionType)))
     return any(type(one) not in ATOMS and can_change(one, frozen_is_fixed) for one in inside)
 
 

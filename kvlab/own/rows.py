@@ -8,7 +8,7 @@ Invariant: a mark too many costs time, but never data. So an interrupt may come 
 
 from __future__ import annotations
 
-from collections.abc import Callable, Hashable
+from collections.abc import Callable, Hashable, Sized
 from dataclasses import dataclass, field
 from typing import Any, TypeAlias
 
@@ -88,19 +88,19 @@ class Saver:
             rows.saved[key] = name, data
         return values
 
-    @property
-    def behind(self) -> bool:
-        """Return whether anything may have changed."""
-        disk, log = self._tables
-        return bool(disk.due or log.due or self._held)
+    def marks(self) -> list[Sized]:
+        """Return collections that are all empty whenever nothing can have changed."""
+        return [*(rows.due for rows in self._tables), self._held]
 
     def keep_changes(self) -> None:
         """Hand each changed row to the `Env`. Raises TypeError."""
-        self._mark_held()
+        if self._held:
+            self._mark_held()
         for rows in self._tables:
-            for key in [*rows.due]:
-                self._keep(rows, key)
-            rows.due.clear()
+            if rows.due:
+                for key in [*rows.due]:
+                    self._keep(rows, key)
+                rows.due.clear()
 
     def _mark_held(self) -> None:
         for at, one in [*self._held.items()]:

@@ -15,7 +15,7 @@ from typing import Any, Self, TypeVar
 from kvlab.copies import Item, Key
 from kvlab.core.store import Store
 from kvlab.own.packing import Packer, bytes_of, text_of
-from kvlab.own.parts import ATOMS
+from kvlab.own.parts import is_simple
 from kvlab.own.rows import GONE, Rows, Saver
 
 T = TypeVar("T")
@@ -159,11 +159,12 @@ class NodeDisk(_SavedDict):
     log: DiskLog
     """A list that survives a restart."""
     _packer: Packer
-    _rows: Rows
+    _changeable: set[Hashable]
 
     def __init__(self, saver: Saver) -> None:
         rows = Rows("own", lambda key: f"`disk[{key!r}]`", self._name, lambda key: dict.get(self, key, GONE))
-        vars(self).update(_packer=saver.packer, _rows=rows, _due=rows.due, log=made(DiskLog, saver))
+        vars(self).update(_packer=saver.packer, _due=rows.due, _changeable=rows.changeable)
+        vars(self).update(log=made(DiskLog, saver))
         dict.update(self, saver.load(rows, self._key))
 
     def __setattr__(self, name: str, value: Any) -> None:
@@ -173,13 +174,13 @@ class NodeDisk(_SavedDict):
             self.log[:] = value
 
     def __getitem__(self, key: Any) -> Any:
-        if key in self._rows.changeable:
-            self._rows.due[key] = None
+        if key in self._changeable:
+            self._due[key] = None
         return dict.__getitem__(self, key)
 
     def get(self, key: Any, default: Any = None) -> Any:
-        if key in self._rows.changeable:
-            self._rows.due[key] = None
+        if key in self._changeable:
+            self._due[key] = None
         return dict.get(self, key, default)
 
     def _check(self, key: Any, value: Any) -> None:
@@ -338,7 +339,7 @@ def made(kind: type[T], *arguments: Any) -> T:
 
 def _check(packer: Packer, value: object) -> None:
     """Raise TypeError now, at the reader's line, if the next save couldn't pack this."""
-    if not (type(value) in ATOMS or (type(value) is tuple and ATOMS.issuperset(map(type, value)))):
+    if not is_simple(value):
         packer.pack(value)
 
 

@@ -11,7 +11,7 @@ import dis
 import inspect
 import sys
 import types
-from collections.abc import Awaitable, Callable, Coroutine, Generator, Sequence
+from collections.abc import Awaitable, Callable, Coroutine, Generator, Sequence, Sized
 from contextlib import suppress
 from traceback import walk_stack
 from typing import Any, TypeVar
@@ -22,6 +22,7 @@ from kvlab.own.files import PieceFailed, failed, line_of
 from kvlab.own.guard import Endless, line_now
 from kvlab.own.host import OwnHost
 from kvlab.own.packing import MODULE
+from kvlab.world.observer import current_op
 from kvlab.world.waiting import Incoming, wake
 
 T = TypeVar("T")
@@ -36,12 +37,15 @@ BUSY_PER_OPERATION = 200
 CLOCK_MS = 5
 """How often a condition that reads a clock is looked at."""
 
+_QUIETLY = suppress(Exception, SystemExit)
+
 
 class Tasks:
     """The running methods of one node."""
 
-    def __init__(self, host: OwnHost, after_step: Callable[[], object]) -> None:
-        self.host, self._after_step = host, after_step
+    def __init__(self, host: OwnHost, save: Callable[[], object], marks: list[Sized]) -> None:
+        """`save` runs after a step, unless all `marks` are empty."""
+        self.host, self._save, self._marks = host, save, marks
         self.caller: str | None = None
         """Of the method that runs now."""
         self._loop, self._began_ms = asyncio.get_running_loop(), host.at_ms()
@@ -49,7 +53,9 @@ class Tasks:
         """Each condition, its caller, and whether a timer looks at it because it has read a clock."""
         self.module = sys.modules[__name__]
         """The node's file, once it has run."""
-        self._settling = self._clock_read = False
+        self._settling = self._stepping = self._clock_read = False
+        self._others: Sized = getattr(self._loop, "ready", [None])
+        """What else will run at this moment. A real loop doesn't tell, so there it's never empty."""
         self._second_ms, self._left = -1000.0, 0
         self._most = BUSY_MAX if host.simulated else BUSY_MAX_REAL
         self._operations: set[str] = set()
@@ -62,12 +68,13 @@ class Tasks:
         try:
             while True:
                 before, self.caller = self.caller, caller
+                nested, self._stepping = self._stepping, True
                 sys.modules[MODULE] = self.module  # where `pickle` and `typing` look for this node's classes
                 try:
                     waits_for = work.send(None)
                 finally:
-                    self.caller = before
-                    if not self._settling:
+                    self.caller, self._stepping = before, nested
+                    if not self._settling and (nested or self._waiting or self._others or any(self._marks)):
                         self._settling = True
                         self._loop.call_soon(self._settle)
                 try:
@@ -78,7 +85,7 @@ class Tasks:
             result: T = end.value
             return result
         except BaseException as error:
-            with suppress(Exception, SystemExit):  # after a kill, what its `finally` does no longer counts
+            with _QUIETLY:  # after a kill, what its `finally` does no longer counts
                 work.close()
             if (crash := crash_of(error, self.host.stage.file)) is not None:
                 raise crash from None
@@ -88,7 +95,8 @@ class Tasks:
         self._settling = False
         if self.host.dead:
             return
-        self._after_step()
+        if any(self._marks):
+            self._save()
         if not self._waiting:
             return
         for waiter, (condition, caller, timed) in [*self._waiting.items()]:
@@ -193,7 +201,7 @@ class Tasks:
         host = self.host
         if (at_ms := host.at_ms()) >= self._second_ms + 1000:
             self._second_ms, self._left, self._operations = at_ms, self._most, set()
-        if (op := host.op) not in self._operations:
+        if (op := current_op.get()) not in self._operations:
             self._operations.add(op)
             self._left += BUSY_PER_OPERATION
         self._left -= more
