@@ -8,8 +8,23 @@ from kvlab.course.exercises import ProjectExercise
 from kvlab.course.projects.project import Project
 from kvlab.course.runner.project_grader import grade_project
 from kvlab.course.verdict import PieceVerdict
+from kvlab.script.parse import parse
+from kvlab.script.run import config_of, run_scenario
+from kvlab.world.sim import SimWorld
 
 
 def graded(project: Project, piece: Path, seed: int = 1) -> PieceVerdict:
     """Run all checks. Naming them leaves out the design's figures, which are no part of a grade."""
     return grade_project(ProjectExercise(project.name, project), piece, seed, only=project.check_names)
+
+
+def fails_again(text: str) -> bool:
+    """Run a failure's scenario by itself, from the folder of its design."""
+    scenario = parse(text)
+    world = SimWorld(config_of(scenario))
+
+    async def replay() -> bool:
+        async with world:
+            return not (await run_scenario(scenario, world)).holds
+
+    return world.run(replay())

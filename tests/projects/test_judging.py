@@ -12,16 +12,14 @@ import kvlab
 from kvlab.course.projects import budgets, trials
 from kvlab.course.projects.figures import figures
 from kvlab.course.projects.judging import run_checks
-from kvlab.course.projects.project import Project, find
+from kvlab.course.projects.project import Project, Rung, Trial, find
 from kvlab.course.verdict import Check, CheckOutcome, Failure
 from kvlab.errors import UserError
 from kvlab.own.examples import EXAMPLES, example
 from kvlab.own.files import PieceError
 from kvlab.script.parse import parse
-from kvlab.script.run import config_of, run_scenario
-from kvlab.world.sim import SimWorld
-from tests.projects.designs import FUZZED, design
-from tests.projects.grading import graded
+from tests.projects.designs import FUZZED, SUBTLE, design
+from tests.projects.grading import fails_again, graded
 
 OPEN, BIG, CARD = find("always-open"), find("too-big"), find("gift-card")
 CASPAXOS = FUZZED / "right" / "caspaxos.py"
@@ -134,6 +132,31 @@ def test_one_mistake_fails_its_check(
     assert noticed in failure(project, changed(tmp_path, node, old, new), name).got
 
 
+KEEP = "await self.quorum(self.keep, key, (count + 1, self.random.getrandbits(48)), value)"
+CAUGHT = f"try: {KEEP}\n        except kvlab.Unknown: raise kvlab.Failed('no')"
+PROPOSE = "        self.tickets.add(ticket)\n"
+LEASE = """        if change == ("get",) and key in self.prepared and self.now() < self.lease:
+            return self.prepared[key][2]
+        self.lease = self.now() + 300
+"""
+
+
+@pytest.mark.parametrize(
+    ("project", "node", "old", "new", "trial"),
+    [
+        (BIG, "shards", "(count + 1,", "(self.now(),", Trial.HALF_WRITE),
+        (BIG, "shards", KEEP, CAUGHT, Trial.HALF_WRITE),
+        (CARD, "paxos", PROPOSE, PROPOSE + LEASE, Trial.CUT_OFF),
+    ],
+    ids=["clock as version", "failed for unknown", "lease by the clock"],
+)
+def test_interrupted_design_shows_its_mistake(
+    tmp_path: Path, project: Project, node: str, old: str, new: str, trial: Trial
+) -> None:
+    alone = replace(project, checks=(Rung("alone", "", trial),))
+    assert failure(alone, changed(tmp_path, node, old, new), "alone").expected == "linearizable"
+
+
 def test_cut_lasts_long_enough_to_lose_messages() -> None:
     assert "partition" in failure(OPEN, design("tells_once"), "agrees_afterwards").scenario
 
@@ -204,16 +227,21 @@ def test_failure_is_a_small_run_that_fails_again(
     monkeypatch: pytest.MonkeyPatch, project: Project, node: str, name: str, lines_max: int
 ) -> None:
     monkeypatch.chdir(design(node).parent)
-    scenario = parse(failure(project, design(node), name).scenario)
-    world = SimWorld(config_of(scenario))
+    scenario = failure(project, design(node), name).scenario
+    assert len(parse(scenario).lines) <= lines_max
+    assert fails_again(scenario)
 
-    async def replay() -> object:
-        async with world:
-            report = await run_scenario(scenario, world)
-        return report.failure
 
-    assert len(scenario.lines) <= lines_max
-    assert world.run(replay()) is not None
+@pytest.mark.long
+@pytest.mark.parametrize("node", SUBTLE)
+def test_subtle_mistake_fails_a_scripted_check(monkeypatch: pytest.MonkeyPatch, node: str) -> None:
+    monkeypatch.undo()  # with all carts
+    monkeypatch.chdir(design(node).parent)
+    project, name = find(SUBTLE[node][0]), SUBTLE[node][1]
+    (rung,) = [check for check in project.checks if check.name == name]
+    assert rung.trial is not Trial.RANDOM
+    scenario = failure(project, design(node), name).scenario
+    assert rung.trial is Trial.IDLE or fails_again(scenario)  # no line counts messages
 
 
 def test_seed_decides_the_run() -> None:

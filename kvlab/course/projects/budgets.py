@@ -67,11 +67,9 @@ def idle(visit: Visit, _: Rung) -> None:
     most = visit.project.idle_messages
     assert most is not None
     with visit.shop() as shop:
-        read_everywhere(shop, stocked(shop)[:2], visit.nodes)
+        read_everywhere(shop, stocked(shop, CARTS // 2)[:2], visit.nodes)
         if (sent := idle_messages(shop)) > most:
-            got = (
-                f"the network is busy all night: {math.ceil(sent):,} messages a second, without any customer"
-            )
+            got = f"the network is busy all night: {math.ceil(sent):,} messages a second, and no customer"
             raise shop.complaint(f"at most {most:,} messages a second, answers included", got)
 
 

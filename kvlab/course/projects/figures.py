@@ -11,7 +11,7 @@ import msgspec
 from kvlab.course.projects import budgets, trials
 from kvlab.course.projects.judging import cluster_of
 from kvlab.course.projects.project import Project
-from kvlab.course.projects.shop import Complaint, Shop, Visit
+from kvlab.course.projects.shop import Complaint, Visit
 from kvlab.own.files import PieceError
 from kvlab.promises import Fault
 
@@ -54,14 +54,10 @@ def _available_percent(visit: Visit, fault: Fault | None, count: int) -> float:
     for nodes in trials.turns(visit.nodes) if fault else [visit.nodes]:
         with visit.shop() as shop:
             if fault:
-                trials.take_away(shop, fault, nodes[:count], nodes[count:])
+                trials.take_away(shop, fault, nodes[:count])
             else:
                 trials.isolate(shop)
-            _write_everywhere(shop)
+            running = [node for node in visit.nodes if node.name in shop.world.up()]
+            for key, node in zip(shop.new_keys(4 * len(running)), cycle(running)):
+                shop.write(key, node)
     return 100 * (1 - len(visit.troubled.misses) / visit.troubled.asked)
-
-
-def _write_everywhere(shop: Shop) -> None:
-    running = [node for node in shop.visit.nodes if node.name in shop.world.up()]
-    for key, node in zip(shop.new_keys(4 * len(running)), cycle(running)):
-        shop.write(key, node)

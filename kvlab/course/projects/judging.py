@@ -16,7 +16,7 @@ from msgspec.structs import replace
 
 from kvlab.config import ClusterConfig
 from kvlab.config_check import checked
-from kvlab.course.projects import budgets, trials
+from kvlab.course.projects import budgets, midway, trials
 from kvlab.course.projects.counting import METER, CountedHost, run_counted
 from kvlab.course.projects.project import Project, Rung, Trial
 from kvlab.course.projects.random_runs import random_runs
@@ -28,23 +28,11 @@ from kvlab.own.files import PieceError, described
 from kvlab.script.commands import Command, Get, Put, Say, StartCluster, Wait
 from kvlab.textfile import read_text
 
+_SCRIPTS = vars(trials) | vars(midway) | vars(budgets)
 TRIALS: dict[Trial, Callable[[Visit, Rung], None]] = {
-    Trial.ANSWERS: trials.answers,
-    Trial.SHARES: trials.shares,
-    Trial.PAYS: trials.pays,
-    Trial.RESTART: trials.restart,
-    Trial.AWAY: trials.away,
-    Trial.RETURNS: trials.returns,
-    Trial.ALONE: trials.alone,
-    Trial.CUT_AND_RESTART: trials.cut_and_restart,
-    Trial.CUT_AND_DEATH: trials.cut_and_death,
-    Trial.BAD_NETWORK: trials.bad_network,
-    Trial.CLOCKS: trials.clocks,
-    Trial.DATA: budgets.data,
-    Trial.IDLE: budgets.idle,
-    Trial.MESSAGES: budgets.messages,
-    Trial.TIME: budgets.time,
+    trial: _SCRIPTS[trial.name.lower()] for trial in Trial if trial is not Trial.RANDOM
 }
+"""Each trial's function has its name."""
 
 TRAIL_MAX = 14
 """The most lines of a run that a failure shows. Its scenario has all."""
@@ -101,11 +89,12 @@ def _checked(visit: Visit, rung: Rung, piece: Path, shrinks: bool) -> Check:
 
 def _complaint(visit: Visit, rung: Rung, shrinks: bool) -> Complaint | None:
     try:
-        if rung.trial is Trial.RANDOM:
-            random_runs(visit, rung, shrinks=shrinks)
-        else:
-            TRIALS[rung.trial](visit, rung)
-            visit.require_service()
+        for trial in (rung.trial, *rung.also):
+            if trial is Trial.RANDOM:
+                random_runs(visit, rung, shrinks=shrinks)
+            else:
+                TRIALS[trial](visit, rung)
+                visit.require_service()
     except Complaint as complaint:
         return complaint
     except MemoryError:
@@ -124,6 +113,7 @@ def _failure(visit: Visit, complaint: Complaint, piece: Path) -> Failure:
     scenario = [lines[0], str(Say(f"Watch for this: {noticed}")), *lines[1:]]
     if len(lines) > TRAIL_MAX:
         lines = [lines[0], f"# {len(lines) - TRAIL_MAX + 1} more lines", *lines[2 - TRAIL_MAX :]]
+    code = read_text(piece).split("\n")[complaint.line - 1 : complaint.line] if complaint.line else []
     return Failure(
         expected=complaint.expected,
         got=complaint.got,
@@ -132,7 +122,7 @@ def _failure(visit: Visit, complaint: Complaint, piece: Path) -> Failure:
         trail=tuple(line if len(line) <= 100 else f"{line[:97]}..." for line in lines),
         file=piece.name,
         line=complaint.line,
-        code=_code(piece, complaint.line),
+        code="".join(code).strip(),
         printed=complaint.printed,
         scenario="".join(f"{line}\n" for line in scenario),
         kind=TrailKind.SCENARIO,
@@ -146,9 +136,10 @@ def _smallest(visit: Visit, complaint: Complaint) -> Sequence[Command]:
     lines = [one for one in complaint.lines if not isinstance(one, Put | Get) or one.key == complaint.key]
     try:
         with METER.apart(), visit.started() as shop:
-            *_, last = [shop.do(line) for line in lines]
+            shop.do(*lines)
     except Complaint:
         return complaint.lines
+    last = shop.last_step
     too_slow = isinstance(last.command, Put | Get) and last.took_ms > visit.project.answer_ms
     return lines if last.failure is not None or too_slow else complaint.lines
 
@@ -162,7 +153,3 @@ def _joined(lines: Sequence[Command]) -> list[Command]:
         else:
             joined.append(line)
     return joined
-
-
-def _code(piece: Path, line: int) -> str:
-    return "".join(read_text(piece).split("\n")[line - 1 : line]).strip() if line else ""

@@ -40,6 +40,10 @@ class Trial(StrEnum):
     CUT_AND_DEATH = "cut-and-death"
     BAD_NETWORK = "bad-network"
     CLOCKS = "clocks"
+    SURVIVORS = "survivors"
+    HALF_WRITE = "half-write"
+    CUT_OFF = "cut-off"
+    TAKEOVER = "takeover"
     RANDOM = "random"
     DATA = "data"
     IDLE = "idle"
@@ -62,8 +66,9 @@ NUMBERS = {
 }
 """The budgets that a trial needs. They have no default."""
 
-OPEN_ONLY = (Trial.ALONE, Trial.BAD_NETWORK)
-"""The trials that no store with a majority can pass."""
+OPEN_ONLY = (Trial.ALONE, Trial.BAD_NETWORK, Trial.SURVIVORS)  # no store with a majority can pass them
+SWITCHES = {Trial.PAYS: "cas"} | dict.fromkeys(OPEN_ONLY, "always_open")
+LINEAR_ONLY = (Trial.HALF_WRITE, Trial.CUT_OFF, Trial.TAKEOVER)
 
 FINE_PRINT = """
 **The fine print.** Write one `kvlab.Node` in `{piece}`. We run it on {nodes} servers, in the simulator.
@@ -107,6 +112,8 @@ class Rung(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """How many servers a fault takes away at once."""
     seeds: Annotated[int, Meta(ge=1, le=100)] = 1
     """How many seeds the fuzzer tries."""
+    also: tuple[Trial, ...] = ()
+    """More trials that the check must pass. They take no settings of their own."""
 
 
 class Written(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=True):
@@ -247,10 +254,13 @@ def _check_rung(written: Written, index: int) -> None:
         raise mistake("away", f"at most {most_away} of the {written.nodes} servers can be away")
     if check.seeds != 1 and check.trial is not Trial.RANDOM:
         raise mistake("seeds", f"only the trial {Trial.RANDOM} takes this")
-    if check.trial is Trial.PAYS and not written.cas:
-        raise mistake("trial", f"{check.trial} needs `cas = true` at the top of the file")
-    if check.trial in OPEN_ONLY and not written.always_open:
-        raise mistake("trial", f"{check.trial} needs `always_open = true` at the top of the file")
-    for number in NUMBERS.get(check.trial, ()):
-        if getattr(written, number) is None:
-            raise mistake("trial", f"{check.trial} needs a number for `{number}` at the top of the file")
+    for field, trial in [("trial", check.trial), *(("also", trial) for trial in check.also)]:
+        if field == "also" and trial in FAULTS:
+            raise mistake(field, f"{trial} has settings of its own, so it needs a check of its own")
+        if trial in SWITCHES and not getattr(written, SWITCHES[trial]):
+            raise mistake(field, f"{trial} needs `{SWITCHES[trial]} = true` at the top of the file")
+        if trial in LINEAR_ONLY and LINEAR not in written.promises:
+            raise mistake(field, f"{trial} needs {LINEAR} among the promises")
+        for number in NUMBERS.get(trial, ()):
+            if getattr(written, number) is None:
+                raise mistake(field, f"{trial} needs a number for `{number}` at the top of the file")

@@ -6,12 +6,13 @@ All that happens in it is a line of a scenario, so the reader can watch a failur
 from __future__ import annotations
 
 from collections import defaultdict, deque
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from random import Random
 
 import msgspec
 
+from kvlab.check.history import Verdict
 from kvlab.config import ClusterConfig
 from kvlab.copies import Key
 from kvlab.course.projects.project import Project
@@ -20,11 +21,11 @@ from kvlab.errors import Outcome, ValueDiffers
 from kvlab.own.files import NotWritten, PieceError
 from kvlab.promises import LINEAR, SAME
 from kvlab.quoting import listed
-from kvlab.script.commands import Command, Expect, Get, Put, Wait
+from kvlab.script.commands import Command, Expect, Get, Partition, Put, Wait
 from kvlab.script.conditions import GetIs, HeldIs, ResultIs
 from kvlab.script.noderef import NodeName
 from kvlab.script.session import ScriptSession
-from kvlab.script.step import Step
+from kvlab.script.step import StepFailure
 from kvlab.trace import events
 from kvlab.world.control import Result
 from kvlab.world.sim import SimWorld
@@ -32,6 +33,7 @@ from kvlab.world.sim.loop import StuckError
 
 Value = tuple[bytes, ...]
 """What a key has: one value, or () if it's missing."""
+Nodes = Sequence[NodeName]
 
 CALM = "all servers run, and the network is healthy"
 GROCERIES = ("milk", "bread", "eggs", "butter")
@@ -110,6 +112,7 @@ class Visit:
                 first = tally.misses[0]
                 first.got += f". In all, {served} of {tally.asked} such requests got their answer in time"
                 raise first
+        self.troubled = TimedRequests()  # the next trial has other trouble
 
 
 class Shop:
@@ -125,7 +128,11 @@ class Shop:
         self._printed: deque[str] = deque(maxlen=PRINTED_MAX)
         # By key, each server's last write that the others may not know yet. Under None is what all know.
         self._latest: dict[Key, dict[NodeName | None, Value]] = {}
-        self._maybe: dict[Key, list[Value]] = defaultdict(list)
+        self.maybe: dict[Key, list[Value]] = defaultdict(list)  # what a read may find as well
+        self.sent: list[tuple[str, str]] = []  # the sender and the type of each message
+        self.saved: set[str] = set()  # the nodes that have written to their disks
+        self.world.network.tap = lambda sender, _to, kind, _op: self.sent.append((sender, kind))
+        self.world.on_save = lambda node, _changes: self.saved.add(node)
         self.world.watch(self._note, traffic=False)
         self.world.tell_prints()
 
@@ -143,16 +150,24 @@ class Shop:
 
     # -- any line --------------------------------------------------------------------------------
 
-    def do(self, command: Command) -> Step:
-        self.lines.append(command)
-        step = self.world.run(self._session.do(command))
+    def do(self, *commands: Command) -> None:
+        for command in commands:
+            self.lines.append(command)
+            self.last_step = self.world.run(self._session.do(command))
+            self.judge(None if isinstance(command, Expect) else self.last_step.failure)
+
+    def judge(self, failure: StepFailure | None) -> None:
+        """Complain about an error in a node, or else about this failure of a line."""
         if self._faults:
             complaint = crashed(self._faults[0], self.situation, self.lines)
             complaint.printed = tuple(self._printed)
             raise complaint
-        if step.failure is not None and not isinstance(command, Expect):
-            raise self.complaint(step.failure.expected, step.failure.found)
-        return step
+        if failure is not None:
+            got = "\n".join(map(str, (failure.found, *failure.witness)))
+            complaint = self.complaint(failure.expected, got)
+            if failure.verdict is Verdict.UNDECIDED:
+                complaint.outcome = CheckOutcome.OURS
+            raise complaint
 
     def wait(self, ms: int) -> None:
         if ms:
@@ -160,6 +175,18 @@ class Shop:
 
     def recover(self) -> None:
         self.wait(1000 * self.project.recover_s)
+
+    def until(self, done: Callable[[], bool], step_ms: int) -> None:
+        """Wait for this, but no longer than a design may take to recover."""
+        ends_ms = self.world.at_ms() + 1000 * self.project.recover_s
+        while not done() and self.world.at_ms() < ends_ms:
+            self.wait(step_ms)
+
+    def cut(self, side: Nodes) -> None:
+        self.do(Partition((tuple(side), tuple(node for node in self.visit.nodes if node not in side))))
+
+    def insist(self, command: Put | Get) -> None:
+        self.until(lambda: self.ask(command).outcome is Outcome.OK, step_ms=100)
 
     def ask(self, command: Put | Get) -> Result:
         """Make a request that may fail."""
@@ -185,10 +212,7 @@ class Shop:
 
     def right(self, key: Key) -> list[Value]:
         """Return what a read may find."""
-        return [*self._latest.setdefault(key, {None: ()}).values(), *self._maybe[key]]
-
-    def tolerate(self, key: Key, values: Sequence[Value]) -> None:
-        self._maybe[key] += values
+        return [*self._latest.setdefault(key, {None: ()}).values(), *self.maybe[key]]
 
     def write(self, key: Key, via: NodeName, value: bytes | None = None) -> Result:
         return self._change(Put(key, value or self.new_value(), via))
@@ -218,7 +242,7 @@ class Shop:
         self.right(put.key)
         result, latest = self._served(put), self._latest[put.key]
         if result.outcome is Outcome.UNKNOWN:
-            self._maybe[put.key].append((put.value,))
+            self.maybe[put.key].append((put.value,))
         elif result.outcome is Outcome.OK:
             latest.pop(None, None)
             latest[None if LINEAR in self.project.promises else NodeName(result.via)] = (put.value,)

@@ -3,27 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from itertools import cycle
+from itertools import combinations, cycle, product
 
 from kvlab.copies import Key
 from kvlab.course.projects.project import Rung
-from kvlab.course.projects.shop import CALM, Shop, Visit
+from kvlab.course.projects.shop import CALM, Nodes, Shop, Visit
 from kvlab.promises import LINEAR, Fault
-from kvlab.script.commands import (
-    Duplicate,
-    Expect,
-    Get,
-    Heal,
-    Kill,
-    Lose,
-    Partition,
-    Pause,
-    Put,
-    Restart,
-    Resume,
-    Skew,
-    Slow,
-)
+from kvlab.script import commands
+from kvlab.script.commands import Expect, Get, Heal, Kill, Partition, Pause, Put, Restart, Resume, Skew, Slow
 from kvlab.script.conditions import GetIs
 from kvlab.script.noderef import NodeName
 
@@ -32,8 +19,6 @@ KEYS = 10
 
 OUTAGE_MS = 5000
 """How long an outage lasts at least. By then, a design has noticed it, and a few retries are used up."""
-
-Nodes = Sequence[NodeName]
 
 
 def answers(visit: Visit, _: Rung) -> None:
@@ -80,16 +65,15 @@ def restart(visit: Visit, _: Rung) -> None:
 
 def away(visit: Visit, rung: Rung) -> None:
     for fault in rung.faults:
-        for nodes in turns(visit.nodes):
-            gone, rest = nodes[: rung.away], nodes[rung.away :]
+        for gone, rest in _splits(visit.nodes, rung.away, every=fault is Fault.DEATH):
             with visit.shop() as shop:
                 keys = stocked(shop)
-                take_away(shop, fault, gone, rest)
+                take_away(shop, fault, gone)
                 sides = [rest, gone] if fault is Fault.PARTITION and visit.project.always_open else [rest]
                 for pause_ms in (0, OUTAGE_MS) if visit.project.always_open else (0,):
                     shop.wait(pause_ms)
                     for number, side in enumerate(sides):
-                        _serve(shop, keys[number :: len(sides)], side)
+                        serve(shop, keys[number :: len(sides)], side)
                 if fault is Fault.PARTITION:
                     _nothing_crosses(shop, gone[0], rest[0])
 
@@ -98,37 +82,51 @@ def alone(visit: Visit, _: Rung) -> None:
     with visit.shop() as shop:
         keys = stocked(shop)
         isolate(shop)
-        _serve(shop, keys, visit.nodes)
+        serve(shop, keys, visit.nodes)
         shop.wait(OUTAGE_MS)
-        _serve(shop, keys, visit.nodes)
+        serve(shop, keys, visit.nodes)
         _nothing_crosses(shop, *visit.nodes[:2])
 
 
 def returns(visit: Visit, rung: Rung) -> None:
     for fault in rung.faults:
-        for nodes in turns(visit.nodes):
-            gone, rest = nodes[: rung.away], nodes[rung.away :]
+        for gone, rest in _splits(visit.nodes, rung.away):
             with visit.shop() as shop:
                 keys = stocked(shop)
-                take_away(shop, fault, gone, rest)
+                take_away(shop, fault, gone)
                 _write_apart(shop, keys, rest, gone if fault is Fault.PARTITION else ())
-                _bring_back(shop, fault, gone)
+                bring_back(shop, fault, gone)
                 shop.agree()
-                back = shop.situation
-                take_away(shop, Fault.DEATH, rest[:1], [], before=f"{back}. Now ")
+                serve(shop, shop.new_keys(len(visit.nodes)), visit.nodes)  # other keys, or it would repair
+                take_away(shop, Fault.DEATH, rest[:1], before=f"{shop.situation}. Now ")
                 for key, node in zip(keys, cycle(gone)):
                     shop.read(key, node)
 
 
 def cut_and_restart(visit: Visit, _: Rung) -> None:
     with visit.shop() as shop:
-        keys = _written_in_a_cut(shop, visit.nodes)
+        keys, few = stocked(shop), (len(visit.nodes) - 1) // 2
+        take_away(shop, Fault.PARTITION, visit.nodes[:few])
+        _write_apart(shop, keys, visit.nodes[few:], visit.nodes[:few])
         restart_all(shop)
         shop.do(Heal())
         shop.situation = "all servers have restarted during a cut, and then it has healed"
         shop.recover()
         shop.agree()
         read_everywhere(shop, keys, visit.nodes)
+        shop.situation = CALM
+        restart_all(shop)  # a write must also replace the values from before a restart
+        serve(shop, keys, visit.nodes)
+        shop.agree()
+
+
+def survivors(visit: Visit, _: Rung) -> None:
+    for count in range(1, len(visit.nodes) - 1):
+        for gone, rest in _splits(visit.nodes, count, every=True):
+            with visit.shop() as shop:
+                take_away(shop, Fault.DEATH, gone)
+                serve(shop, shop.new_keys(len(rest)), rest)
+                shop.agree()
 
 
 def cut_and_death(visit: Visit, _: Rung) -> None:
@@ -137,14 +135,13 @@ def cut_and_death(visit: Visit, _: Rung) -> None:
         with visit.shop() as shop:
             keys, (writer, *others) = stocked(shop), nodes
             side = len(nodes) // 2 + 1
-            take_away(shop, Fault.PARTITION, nodes[side:], nodes[:side])
+            take_away(shop, Fault.PARTITION, nodes[side:])
             for key in keys[:2]:
                 if LINEAR not in visit.project.promises:  # the write may have been on the dead server only
-                    shop.tolerate(key, shop.right(key))
+                    shop.maybe[key] += shop.right(key)
                 shop.update(key, writer)
             shop.wait(1000)
-            shop.do(Kill(writer))
-            shop.do(Heal())
+            shop.do(Kill(writer), Heal())
             shop.situation = f"{writer} took a write during a cut and died. Then the cut has healed"
             shop.recover()
             shop.agree()
@@ -155,12 +152,11 @@ def bad_network(visit: Visit, _: Rung) -> None:
     with visit.shop() as shop:
         keys, percent = stocked(shop), visit.project.loss_percent
         for node in visit.nodes:
-            shop.do(Lose(node, None, float(percent)))
-            shop.do(Duplicate(node, None, 30.0))
+            shop.do(commands.Lose(node, None, percent), commands.Duplicate(node, None, 30))
             shop.do(Slow(node, None, (100, 100)))
         shop.situation = f"{percent}% of the messages get lost, and others come late or twice"
         for _again in range(3):
-            _serve(shop, keys, visit.nodes)
+            serve(shop, keys, visit.nodes)
         shop.wait(500)
         shop.do(Heal())
         shop.situation = "messages got lost, or came late or twice. Now the network is healthy again"
@@ -172,12 +168,11 @@ def clocks(visit: Visit, _: Rung) -> None:
     with visit.shop() as shop:
         fast, slow, *others = visit.random.sample(visit.nodes, len(visit.nodes))
         skew_s, keys = visit.project.skew_s, shop.new_keys(2)
-        shop.do(Skew(fast, 1000 * skew_s))
-        shop.do(Skew(slow, -1000 * skew_s))
+        shop.do(Skew(fast, 1000 * skew_s), Skew(slow, -1000 * skew_s))
         shop.situation = f"the clock of {fast} is {skew_s} s fast, and that of {slow} is {skew_s} s slow"
         shop.recover()
         for node in (fast, *others, slow):
-            _serve(shop, keys, [node])
+            serve(shop, keys, [node])
             shop.agree()
         read_everywhere(shop, keys, visit.nodes)
 
@@ -185,9 +180,9 @@ def clocks(visit: Visit, _: Rung) -> None:
 # -- what customers do -----------------------------------------------------------------------------
 
 
-def stocked(shop: Shop) -> list[Key]:
+def stocked(shop: Shop, count: int = KEYS) -> list[Key]:
     """Write some keys on a good day, and return them."""
-    keys = shop.new_keys(KEYS)
+    keys = shop.new_keys(count)
     for key, node in zip(keys, cycle(shop.visit.nodes)):
         shop.write(key, node)
     shop.agree()
@@ -195,12 +190,11 @@ def stocked(shop: Shop) -> list[Key]:
 
 
 def read_everywhere(shop: Shop, keys: Sequence[Key], nodes: Nodes) -> None:
-    for key in keys:
-        for node in nodes:
-            shop.read(key, node)
+    for key, node in product(keys, nodes):
+        shop.read(key, node)
 
 
-def _serve(shop: Shop, keys: Sequence[Key], nodes: Nodes) -> None:
+def serve(shop: Shop, keys: Sequence[Key], nodes: Nodes) -> None:
     """Read, change and read each key. If reads are never old, the last one asks another server."""
     for key, (node, *others) in zip(keys, cycle(turns(nodes))):
         shop.read(key, node)
@@ -216,13 +210,6 @@ def _write_apart(shop: Shop, keys: Sequence[Key], rest: Nodes, gone: Nodes) -> N
     for key, node in zip(keys[: 2 * third], cycle(gone)):
         shop.update(key, node)
     shop.wait(OUTAGE_MS)
-
-
-def _written_in_a_cut(shop: Shop, nodes: Nodes) -> list[Key]:
-    keys, few = stocked(shop), (len(nodes) - 1) // 2
-    take_away(shop, Fault.PARTITION, nodes[:few], nodes[few:])
-    _write_apart(shop, keys, nodes[few:], nodes[:few])
-    return keys
 
 
 def _nothing_crosses(shop: Shop, one: NodeName, other: NodeName) -> None:
@@ -244,15 +231,14 @@ def _nothing_crosses(shop: Shop, one: NodeName, other: NodeName) -> None:
 # -- what goes wrong -------------------------------------------------------------------------------
 
 
-def take_away(shop: Shop, fault: Fault, gone: Nodes, rest: Nodes, before: str = "") -> None:
+def take_away(shop: Shop, fault: Fault, gone: Nodes, before: str = "") -> None:
     """Kill, pause or cut off these servers, and give the others time to notice."""
     if fault is Fault.PARTITION:
-        shop.do(Partition((tuple(gone), tuple(rest))))
+        shop.cut(gone)
     else:
-        for node in gone:
-            shop.do(Pause(node) if fault is Fault.PAUSE else Kill(node))
+        shop.do(*map(Pause if fault is Fault.PAUSE else Kill, gone))
     how = {Fault.PARTITION: "cut off from the others", Fault.PAUSE: "paused"}.get(fault, "dead")
-    shop.situation = f"{before}{_named(gone)} {'is' if len(gone) == 1 else 'are'} {how}"
+    shop.situation = f"{before}{' and '.join(map(str, gone))} {'is' if len(gone) == 1 else 'are'} {how}"
     shop.recover()
 
 
@@ -263,21 +249,18 @@ def isolate(shop: Shop) -> None:
 
 
 def restart_all(shop: Shop) -> None:
-    for command in (Kill, Restart):
-        for node in shop.visit.nodes:
-            shop.do(command(node))
+    shop.do(*map(Kill, shop.visit.nodes), *map(Restart, shop.visit.nodes))
     before = "" if shop.situation == CALM else f"{shop.situation}, and "
     shop.situation = f"{before}all servers have restarted. Only `self.store` and `self.disk` survive that"
     shop.recover()
 
 
-def _bring_back(shop: Shop, fault: Fault, gone: Nodes) -> None:
+def bring_back(shop: Shop, fault: Fault, gone: Nodes) -> None:
     if fault is Fault.PARTITION:
         shop.do(Heal())
     else:
-        for node in gone:
-            shop.do(Resume(node) if fault is Fault.PAUSE else Restart(node))
-    shop.situation = f"{_named(gone)} missed some writes, and came back"
+        shop.do(*map(Resume if fault is Fault.PAUSE else Restart, gone))
+    shop.situation = f"{' and '.join(map(str, gone))} missed some writes, and came back"
     shop.recover()
 
 
@@ -286,5 +269,8 @@ def turns(nodes: Nodes) -> Iterator[list[NodeName]]:
     return ([*nodes[first:], *nodes[:first]] for first in range(len(nodes)))
 
 
-def _named(nodes: Nodes) -> str:
-    return " and ".join(map(str, nodes))
+def _splits(nodes: Nodes, count: int, *, every: bool = False) -> list[tuple[Nodes, Nodes]]:
+    """Return `count` servers and the rest: neighbors in turn, or `every` choice if there are few enough."""
+    if every and len(choices := list(combinations(nodes, count))) <= 2 * len(nodes):
+        return [(gone, [node for node in nodes if node not in gone]) for gone in choices]
+    return [(turn[:count], turn[count:]) for turn in turns(nodes)]

@@ -1,0 +1,117 @@
+"""The trials that interrupt a design. What nodes send and save chooses the next line, but is never judged."""
+
+from __future__ import annotations
+
+from itertools import product
+
+from kvlab.course.projects.project import Rung
+from kvlab.course.projects.shop import Nodes, Shop, Visit
+from kvlab.course.projects.trials import bring_back, serve
+from kvlab.promises import LINEAR, Fault
+from kvlab.script import commands
+from kvlab.script.commands import Check, Get, Heal, Hold, Kill, Pause, Put, Release, Restart, Skew, Wait
+from kvlab.script.noderef import NodeName
+
+KEY, FIRST, SECOND, LAST = b"account:42", b"100", b"70", b"40"
+"""The last value is less than the one before it, so it loses if two versions are equal."""
+
+
+def half_write(visit: Visit, _: Rung) -> None:
+    """One type of message reaches only the busiest server. The writer restarts, and may write again."""
+    (busiest, *others, writer), kinds = _rehearse(visit)
+    for kind, writes_again in product(kinds, (False, True)):
+        with visit.shop() as shop:
+            shop.do(Skew(busiest, 1000 * visit.project.skew_s))
+            shop.insist(Put(KEY, FIRST, busiest))
+            shop.situation = f"a write's `{kind}` has reached only {busiest}, and {writer} has restarted"
+            for node in (*others, writer):
+                shop.do(Hold(kind, receiver=node, lost=True, name="half"))
+            shop.do(Put(KEY, SECOND, writer), Kill(writer), Restart(writer), Release("half"))
+            if writes_again:
+                shop.cut([busiest])
+                shop.insist(Put(KEY, LAST, writer))
+                shop.do(Get(KEY, writer), Heal())
+            shop.insist(Get(KEY, busiest))
+            _read_apart(shop, [busiest], writer)  # a repair that the read didn't wait for is lost
+
+
+def cut_off(visit: Visit, _: Rung) -> None:
+    """Ask a server that was just cut off, as soon as the others have taken a write."""
+    ranked, _kinds = _rehearse(visit)
+    for old, pays, paused in product(ranked[:2], sorted({False, visit.project.cas}), (False, True)):
+        with visit.shop() as shop:
+            few, rest = _cut_minority(shop, old, ranked)
+            sleepers = [old] if paused else []
+            shop.do(*(Skew(node, -1000 * visit.project.skew_s) for node in sleepers), *map(Pause, sleepers))
+            shop.insist(Put(KEY, SECOND, rest[0]))
+            shop.do(*map(commands.Resume, sleepers))
+            shop.do(Put(KEY, LAST, old, only_if=(SECOND,)) if pays else Get(KEY, old), Check(LINEAR))
+            if not paused:
+                bring_back(shop, Fault.PARTITION, few)
+                serve(shop, shop.new_keys(len(visit.nodes)), visit.nodes)
+
+
+def takeover(visit: Visit, _: Rung) -> None:
+    """Two majorities share a server, which restarts between them: after a takeover, or during one."""
+    ranked, _kinds = _rehearse(visit)
+    with visit.shop() as shop:
+        few, rest = _cut_minority(shop, ranked[0], ranked)
+        shop.do(*(Put(key, FIRST, few[0], within=5) for key in shop.new_keys(10)))  # many, and none counts
+        shop.insist(Put(KEY, SECOND, rest[0]))
+        stay, move = (busiest := _busiest_first(shop, rest))[: len(few)], busiest[len(few) :]
+        shop.situation += f". Then {move[0]} has restarted, and changed sides"
+        shop.do(*map(Kill, move), *map(Restart, move))
+        _read_apart(shop, stay, few[0])
+    left, shared, right = visit.nodes[: len(few)], visit.nodes[len(few) : -len(few)], visit.nodes[-len(few) :]
+    with visit.shop() as shop:
+        shop.write(KEY, ranked[0], FIRST)
+        shop.situation = f"all have restarted, and {shared[0]} again in the middle of its work"
+        shop.do(Wait(300), *map(Kill, visit.nodes))
+        _start(shop, [*left, *shared])
+        shop.saved.clear()
+        shop.until(lambda: shared[0].name in shop.saved, step_ms=1)  # no reply to its answer takes only 1 ms
+        shop.do(*map(Kill, shared), Wait(5))  # its answer still arrives
+        shop.cut(left)
+        _start(shop, [*right, *shared])
+        shop.insist(Put(KEY, SECOND, right[0]))
+        _read_apart(shop, right, left[0])
+
+
+def _rehearse(visit: Visit) -> tuple[Nodes, list[str]]:
+    """Return the servers, the busiest first, and the types of message that they send during a write."""
+    with visit.shop() as shop:
+        shop.sent.clear()
+        for node in visit.nodes:
+            shop.write(KEY, node)
+        kinds = {kind for _, kind in shop.sent if kind in shop.world.stage.messages}
+        return _busiest_first(shop, visit.nodes), sorted(kinds)
+
+
+def _busiest_first(shop: Shop, nodes: Nodes) -> Nodes:
+    return sorted(nodes, key=lambda node: -[sender for sender, _ in shop.sent].count(node.name))
+
+
+def _cut_minority(shop: Shop, old: NodeName, ranked: Nodes) -> tuple[Nodes, Nodes]:
+    """Write, and cut `old` off with as many of the quietest as a majority can spare. Return both sides."""
+    shop.write(KEY, old, FIRST)
+    shop.wait(300)
+    nodes, count = [old, *(node for node in reversed(ranked) if node != old)], (len(ranked) - 1) // 2
+    shop.cut(nodes[:count])
+    shop.situation = f"{old} was cut off, and the other side has taken a write"
+    shop.sent.clear()
+    return nodes[:count], nodes[count:]
+
+
+def _start(shop: Shop, nodes: Nodes) -> None:
+    """Start dead servers. The first one begins alone, so its first messages are the first that all hear."""
+    shop.sent.clear()
+    shop.do(Hold("all", sender=nodes[0], name="first"), Restart(nodes[0]))
+    shop.until(lambda: any(sender == nodes[0].name for sender, _ in shop.sent), step_ms=20)
+    shop.do(Wait(5), *map(Restart, nodes[1:]), Release("first"))
+
+
+def _read_apart(shop: Shop, away: Nodes, via: NodeName) -> None:
+    """Cut these servers off, read at another one, and judge all that customers have heard."""
+    shop.cut(away)
+    shop.insist(Get(KEY, via))
+    shop.do(Check(LINEAR))
