@@ -42,7 +42,7 @@ def test_letter_has_each_number_that_a_check_demands(project: Project) -> None:
 
 def test_each_trial_is_in_a_project_and_in_the_manual() -> None:
     checks = [check for project in projects().values() for check in project.checks]
-    assert {trial for check in checks for trial in (check.trial, *check.also)} == {*Trial}
+    assert {trial for check in checks for trial in (check.trial, *check.also)} == {*Trial} - {Trial.SCENARIO}
     assert {*TRIALS, Trial.RANDOM} == set(Trial)
     manual = (Path(__file__).parents[2] / "docs" / "own-project.md").read_text(encoding="utf-8")
     names = [*Trial, *Written.__struct_fields__, *Rung.__struct_fields__]
@@ -89,6 +89,7 @@ def test_doubled_braces_are_text(tmp_path: Path) -> None:
         ('["cut-off"]', '["survivors"]', '"survivors"', "also: survivors needs `always_open = true`"),
         ('["cut-off"]', '["random"]', '["random"]', "also: random has settings of its own"),
         ('["linearizable"]', '["convergence"]', '["cut-off"]', "cut-off needs linearizable"),
+        ('trial = "data"', 'trial = "data"\nscenario = "heal"', '"heal"', "no other takes it"),
         ('trial = "data"', 'trial = "time"', '"time"', "needs a number for `best_ms`"),
         ('trial = "data"', 'trial = "data"\nseeds = 2', "seeds = 2", "only the trial random"),
         ('trial = "data"', 'trial = "data"\naway = 2', "away = 2", "only the trials away and returns"),

@@ -44,6 +44,7 @@ class Trial(StrEnum):
     HALF_WRITE = "half-write"
     CUT_OFF = "cut-off"
     TAKEOVER = "takeover"
+    SCENARIO = "scenario"
     RANDOM = "random"
     DATA = "data"
     IDLE = "idle"
@@ -114,6 +115,7 @@ class Rung(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """How many seeds the fuzzer tries."""
     also: tuple[Trial, ...] = ()
     """More trials that the check must pass. They take no settings of their own."""
+    scenario: str = ""
 
 
 class Written(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=True):
@@ -254,8 +256,15 @@ def _check_rung(written: Written, index: int) -> None:
         raise mistake("away", f"at most {most_away} of the {written.nodes} servers can be away")
     if check.seeds != 1 and check.trial is not Trial.RANDOM:
         raise mistake("seeds", f"only the trial {Trial.RANDOM} takes this")
+    if bool(check.scenario) != (check.trial is Trial.SCENARIO):
+        raise mistake("scenario", f"the trial {Trial.SCENARIO} needs this, and no other takes it")
+    if check.scenario:
+        from kvlab.course.projects.own_scenario import problem_in  # a list of projects needs no simulator
+
+        if problem := problem_in(check.scenario, written.nodes, cas=written.cas):
+            raise Mistake(("checks", index, "scenario"), problem[1], inner_line=problem[0])
     for field, trial in [("trial", check.trial), *(("also", trial) for trial in check.also)]:
-        if field == "also" and trial in FAULTS:
+        if field == "also" and trial in (*FAULTS, Trial.SCENARIO):
             raise mistake(field, f"{trial} has settings of its own, so it needs a check of its own")
         if trial in SWITCHES and not getattr(written, SWITCHES[trial]):
             raise mistake(field, f"{trial} needs `{SWITCHES[trial]} = true` at the top of the file")

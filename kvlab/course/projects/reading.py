@@ -28,10 +28,10 @@ _WORDS = {
 
 
 class Mistake(Exception):
-    """A value in the file is wrong."""
+    """A value in the file is wrong. In a text of several lines, `inner_line` counts from 1."""
 
-    def __init__(self, place: Place, what: str) -> None:
-        self.place, self.what = place, what
+    def __init__(self, place: Place, what: str, inner_line: int = 0) -> None:
+        self.place, self.what, self.inner_line = place, what, inner_line
 
 
 def read_file(path: Path, kind: type[T], finish: Callable[[T], R]) -> R:
@@ -47,6 +47,8 @@ def read_file(path: Path, kind: type[T], finish: Callable[[T], R]) -> R:
         return finish(_converted(table, kind))
     except Mistake as mistake:
         line = _line(text, mistake.place)
+        if mistake.inner_line and (opening := re.search("(?:'''|\"\"\")(.*)", text.split("\n")[line - 1])):
+            line += mistake.inner_line - (1 if opening[1].strip() else 0)  # TOML drops a first line break
         where = f"{path}, line {line}" if line else str(path)
         names = [part for part in mistake.place if isinstance(part, str)]
         raise UserError(": ".join([where, *names[-1:], mistake.what])) from None

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from itertools import combinations, cycle, product
 
 from kvlab.copies import Key
+from kvlab.course.projects.own_scenario import parsed
 from kvlab.course.projects.project import Rung
 from kvlab.course.projects.shop import CALM, Nodes, Shop, Visit
 from kvlab.promises import LINEAR, Fault
@@ -13,6 +14,7 @@ from kvlab.script import commands
 from kvlab.script.commands import Expect, Get, Heal, Kill, Partition, Pause, Put, Restart, Resume, Skew, Slow
 from kvlab.script.conditions import GetIs
 from kvlab.script.noderef import NodeName
+from kvlab.script.run import run_scenario
 
 KEYS = 10
 """How many keys a run has. With fewer, a dead server might have none of them."""
@@ -175,6 +177,14 @@ def clocks(visit: Visit, _: Rung) -> None:
             serve(shop, keys, [node])
             shop.agree()
         read_everywhere(shop, keys, visit.nodes)
+
+
+def scenario(visit: Visit, rung: Rung) -> None:
+    with visit.shop() as shop:
+        shop.situation = "the scenario of this check"
+        lines = parsed(rung.scenario, visit.project.nodes)
+        run = run_scenario(lines, shop.world, begin=lambda line: shop.lines.append(line.command))
+        shop.judge(shop.world.run(run).failure)
 
 
 # -- what customers do -----------------------------------------------------------------------------
