@@ -1,4 +1,7 @@
-"""How long a project's checks take: to the first failure of an obvious mistake, and for a right node."""
+"""How long a project's checks take: to the first failure of an obvious mistake, and for a right node.
+
+And whether the points are right with each seed.
+"""
 
 from __future__ import annotations
 
@@ -6,23 +9,36 @@ import subprocess
 import sys
 import time
 from collections.abc import Iterator
-from functools import partial
 from tempfile import TemporaryDirectory
 
-from bench.figure import Figure, seconds
+from bench.figure import Figure, Invariant
+from kvlab.course.projects.judging import run_checks
 from kvlab.course.projects.project import find
-from tests.projects.designs import RIGHT, design
+from kvlab.course.verdict import CheckOutcome
+from tests.projects.designs import RIGHT, SUBTLE, design
 from tests.projects.grading import graded
 
 OBVIOUS = (("always-open", "tells_once"), ("too-big", "one_copy"), ("too-big", "burns_time"))
+SEEDS = range(1, 6)
 
 
 def measure() -> Iterator[Figure]:
     slowest = max(_to_the_first_failure(project, node) for project, node in OBVIOUS)
     yield Figure("from a save to a project's first failed check, at worst", [slowest], "s")
-    for project, (node, _) in RIGHT.items():
-        took = seconds(partial(_passes, project, node))
-        yield Figure(f"all checks of a right node, {project}", [took], "s")
+    for node, (project, name) in SUBTLE.items():
+        checks = [
+            check for seed in SEEDS for check in run_checks(find(project), design(node), seed, only=[name])
+        ]
+        missed = [check for check in checks if check.outcome is not CheckOutcome.FAILED]
+        yield Invariant(f"seeds that miss the mistake of {node}", [len(missed)], "seeds", at_most=0)
+    for project, nodes in RIGHT.items():
+        took = []
+        for node in nodes:
+            begun = time.process_time()
+            refused = [seed for seed in SEEDS if not graded(find(project), design(node), seed).passed]
+            took.append((time.process_time() - begun) / len(SEEDS))
+            yield Invariant(f"seeds that cost the right {node} a point", [len(refused)], "seeds", at_most=0)
+        yield Figure(f"all checks of a right node, {project}", took, "s")
 
 
 def _to_the_first_failure(project: str, node: str) -> float:
@@ -34,7 +50,3 @@ def _to_the_first_failure(project: str, node: str) -> float:
     assert ended.returncode == 1, ended.stderr
     assert "expected" in ended.stdout
     return time.perf_counter() - begun
-
-
-def _passes(project: str, node: str) -> None:
-    assert graded(find(project), design(node)).passed
