@@ -176,11 +176,19 @@ def test_an_endless_loop_ends_in_a_thread_too(start):
         pool.submit(cluster.put, "k", "v").result()
 
 
-@pytest.mark.parametrize("line", ["self.disk[key] = []; self.disk[key].append(len)", "self.flood()"])
+@pytest.mark.parametrize(
+    "line",
+    [
+        "self.disk[key] = []; self.disk[key].append(len)",
+        # A busy machine can't make a real flood within one second. So this takes the allowance away.
+        "tasks.BUSY_PER_OPERATION = -tasks.BUSY_MAX_REAL; self.spawn(self.sleep, 1)",
+    ],
+    ids=["can't save", "flood"],
+)
 @pytest.mark.processes
 def test_a_redis_client_hears_no_ok_from_a_node_that_has_stopped_before_its_save(start, line):
-    flood = "\n\ndef flood(self):\n    for _ in range(101_000):\n        self.spawn(self.sleep, 1)"
-    cluster = start(f"{PUT}{line}\n    self.store[key] = value{flood}", world="process", nodes=1)
+    body = f"{PUT}{line}\n    self.store[key] = value"
+    cluster = start(body, "from kvlab.own import tasks", world="process", nodes=1)
     with socket.create_connection(("127.0.0.1", cluster.ports["n1"])) as client:
         client.sendall(b"SET k v\r\n")
         assert not client.recv(100).startswith(b"+OK")
