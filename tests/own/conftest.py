@@ -4,6 +4,9 @@ from textwrap import dedent, indent
 import pytest
 
 import kvlab
+from kvlab.config import ClusterConfig
+from kvlab.own.declaring import declared
+from kvlab.world.sim import SimWorld
 
 PLAIN = """
 class Plain(kvlab.Node):
@@ -36,3 +39,22 @@ def start(design):
         yield lambda body, top="", **settings: clusters.enter_context(
             kvlab.Cluster(design(body, top), **{"nodes": 3} | settings)
         )
+
+
+@pytest.fixture
+def simulate(design):
+    """Start a world with these methods. Return it, and the list that gets its events.
+
+    Unlike a Cluster, it goes on after a node's bug. Without `traffic`, its nodes report only their bugs.
+    """
+
+    def started(body, top="", *, nodes=2, traffic=False, **settings):
+        stage = declared(design(body, top))
+        world, told = SimWorld(ClusterConfig(stage=stage, nodes=nodes, n=nodes, durable=True, **settings)), []
+        world.watch(told.append, traffic=traffic)
+        world.run(world.start())
+        ends.callback(lambda: world.run(world.close()))
+        return world, told
+
+    with ExitStack() as ends:
+        yield started

@@ -39,7 +39,7 @@ def test_commands_call_the_methods(start):
         sets = ["1 NX", "2 NX", "3 IFEQ 2", "4 IFEQ 1"]
         done = [bool(client.execute_command("SET", "a", *words.split())) for words in sets]
         assert done == [True, False, False, True]
-        for command in ("SET a 5 XX", "SET a 5 GET", "INCR a", "GETDEL a"):
+        for command in ("SET a 5 XX", "SET a 5 GET", "SET a 5 IFEQ 4 GET", "INCR a", "GETDEL a"):
             with pytest.raises(redis.ResponseError, match="has only `cas`"):
                 client.execute_command(*command.split())
         assert (client.get("a"), client.dbsize(), client.delete("a"), client.get("a")) == (b"4", 1, 1, None)
@@ -64,3 +64,38 @@ def test_a_call_that_has_returned_is_saved_on_a_real_process(start):
     cluster.kill("n2")
     cluster.restart("n2")
     assert [cluster.get(f"k{number}", via="n2").value for number in range(20)] == ["v"] * 20
+
+
+def test_the_messages_of_one_step_wait_for_one_save_on_a_real_process(start):
+    top = "PACKED = []\n\nclass Box:\n    def __getstate__(self):\n        PACKED.append(1)\n"
+    body = """
+    async def put(self, key, value):
+        self.disk["sent"] = sent = [Box()]
+        PACKED.clear()
+        for number in range(20):
+            sent.append(number)
+            self.send("n2", self.add, key)
+        self.store["early"] = str(len(PACKED))
+
+    async def add(self, key):
+        self.store[key] = self.store.get(key, "") + "x"
+    """
+    cluster = start(body, top, world="process", nodes=2)
+    assert cluster.put("k", "v", via="n1").ok
+    assert cluster.stored("early", at="n1") == ["0"]
+    cluster.wait_until(f"k at n2 = {'x' * 20}", within="20s")
+
+
+def test_a_message_from_a_condition_leaves_without_another_step(start):
+    body = """
+    async def run(self):
+        await self.until(self.report)
+
+    def report(self):
+        if self.store and not self.disk:
+            self.disk["reported"] = True
+            self.send("n2", self.put, "heard", "yes")
+    """
+    cluster = start(body, world="process", nodes=2)
+    assert cluster.put("k", "v", via="n1").ok
+    cluster.wait_until("heard at n2 = yes", within="10s")

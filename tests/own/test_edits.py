@@ -25,6 +25,14 @@ async def get(self, key):
 DATACLASS = "@dataclass(frozen=True)\nclass Entry:\n    term: int\n    value: str\n"
 SLOTS = DATACLASS.replace("True", "True, slots=True")
 TUPLE = "class Entry(typing.NamedTuple):\n    term: int\n    value: str\n"
+BY_HAND = """
+class Entry:
+    def __init__(self, term, value):
+        self.term, self.value = term, value
+
+    def __repr__(self):
+        return f"{self.term} {self.value}"
+"""
 ENUM = "class Entry(enum.Flag):\n    A = enum.auto()\n    B = enum.auto()\n"
 SAME, ENTRY = "Entry(term=1, value='milk')", "Entry(1, 'milk')"
 SWAP = "    term: int\n    value: str\n", "    value: str\n    term: int\n"
@@ -40,6 +48,8 @@ BETWEEN = "    value: str\n", "    index: int\n    value: str\n"
         (TUPLE, ENTRY, TUPLE.replace(*SWAP), "Entry(value='milk', term=1)"),
         (TUPLE, ENTRY, f"{TUPLE}    index: int = 0", "Entry(term=1, value='milk', index=0)"),
         (SLOTS, ENTRY, f"{SLOTS}    n: list = field(default_factory=list)", "value='milk', n=[])"),
+        (SLOTS, ENTRY, f"{SLOTS}    index: int = 7", "Entry(term=1, value='milk', index=7)"),
+        (BY_HAND, ENTRY, f"{DATACLASS}    index: int = 7", "Entry(term=1, value='milk', index=7)"),
         (SLOTS, ENTRY, SLOTS.replace(*BETWEEN), "the new field `index` of Entry has no default"),
         (TUPLE, ENTRY, TUPLE.replace(*BETWEEN), "the new field `index` of Entry has no default"),
         (DATACLASS, ENTRY, DATACLASS.replace("value: str", "text: str = ''"), "has no field `value` any"),
@@ -90,6 +100,7 @@ def in_format_2(state):
     [
         ({"term": 1, "value": "milk"}, SLOTS, SAME),
         ([1, "milk"], SLOTS, SAME),
+        ((None, {"term": 1, "value": "milk"}), SLOTS, SAME),
         ([1, "milk"], SLOTS.replace(*BETWEEN), "your file no longer fits"),
     ],
 )

@@ -6,10 +6,11 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 import kvlab
-from kvlab.own.files import described, failed
+from kvlab.own.files import PieceFailed, described, failed
 
 PUT = "async def put(self, key, value):\n    "
 KEEP = "\n\nasync def keep(self, key):\n    pass"
+WRAPPED = "\n\nimport functools\n@functools.wraps(keep)\nasync def odd(self, *all):\n    pass"
 
 
 def said_about(path):
@@ -73,6 +74,20 @@ def said_about(path):
         (f"{PUT}self.send('n2', self.odd)\n\nasync def odd(self):\n    {{}}[1]  # <", "KeyError"),
         (f"{PUT}await self.call('n2', self.odd)\n\nasync def odd(self):  # <\n    return len", "its result"),
         (f"{PUT}self.spawn(self.keep(key))  # <{KEEP}", "self.spawn(self.copy, key)"),
+        (f"{PUT}self.spawn(self.keep)  # <{KEEP}", "missing a required argument"),
+        (f"{PUT}self.send('n2', self.keep, key, value)  # <{KEEP}", "too many positional"),
+        (f"{PUT}self.send('n2', self.keep, key, value, 3)  # <{KEEP}", "too many positional"),
+        (f"{PUT}self.send('n2', self.odd)  # <\n\nasync def odd(self, *, key):\n    pass", "don't fit `odd`"),
+        (f"{PUT}self.send('n2', self.odd)  # <{KEEP}{WRAPPED}", "don't fit `odd`"),
+        (f"{PUT}self.send('n2', Plain().get, key)  # <", "expected a method of your node"),
+        (f"{PUT}await self.until(self.run)  # <", "expected a plain function"),
+        (f"{PUT}self.disk[key] = lambda: value  # <", "<lambda> can't travel or be saved"),
+        (f"{PUT}import types; self.disk[key] = types.DynamicClassAttribute()  # <", "can't travel"),
+        (f"{PUT}self.disk.log[:] = [1, len]  # <", "len can't travel or be saved"),
+        (f"{PUT}self.disk.update(a=1, b=len)  # <", "len can't travel or be saved"),
+        (f"{PUT}del self.store[key]  # <", "KeyError: 'k'"),
+        (f"{PUT}import asyncio; asyncio.slep  # <", "has no attribute 'slep'"),
+        (f"async def put(self, key, value):  # <\n    return self.keep(key){KEEP}", "Add `await`"),
         (f"{PUT}self.hash(1)  # <", "self.hash(str(...))"),
         ("async def put(self, key, value):  # <\n    return False", "raise kvlab.Failed"),
         ("async def get(self, key):  # <\n    return 1", "must return a str, or None"),
@@ -112,6 +127,9 @@ def test_a_mistake_names_its_line_and_what_to_write(design, body, advice):
         (f"{PUT}r = self.call('n2', self.keep, key)  # <{KEEP}", "Write `await self.call("),
         (f"{PUT}[self.keep(key) for _ in self.peers]  # <{KEEP}", "Write `await self.keep(key)`"),
         (f"{PUT}node = self\n    node.majority(self.keep, key)  # <{KEEP}", "Write `await node.majority("),
+        (f"{PUT}import asyncio\n    asyncio.sleep(1)  # <", "Write `await asyncio.sleep(1)`"),
+        (f"{PUT}return self.keep(key) == 1  # <{KEEP}", "Write `await self.keep(key)`"),
+        (f"{PUT}if key:\n        r = self.keep(key)  # <\n    print(key){KEEP}", "Write `await self.keep("),
         (f"{PUT}await self.sleep(0.5)  # <", "write self.sleep(500)"),
         (f"{PUT}if not self.until(list):  # <\n        pass", "Write `await self.until(list)`"),
     ],
@@ -126,6 +144,23 @@ def test_a_guess_is_a_warning_that_is_said_once(design, capsys, body, advice):
     [warning] = capsys.readouterr().err.splitlines()
     assert warning.startswith(f"Warning: mine.py, line {line}: ")
     assert advice in warning
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        "seen = []\nnames = ['ann', 'loss']",
+        "def __init__(self):\n    self.roles = ['backup']",
+        "async def run(self):\n    await self.sleep(1.5)\n    await self.sleep(0.0)",
+        f"{PUT}work = self.keep(key)\n    await work{KEEP}",
+        f"{PUT}self.later = self.keep(key)\n    await self.later{KEEP}",
+        f"{PUT}if key:\n        self.later = self.keep(key)\n    await self.later{KEEP}",
+        f"def begin(self):\n    work = self.keep(1)\n    self.work = work{KEEP}",
+    ],
+)
+def test_what_is_right_gets_no_warning(start, capsys, body):
+    assert start(body).put("k", "v").ok
+    assert capsys.readouterr().err == ""
 
 
 def test_a_file_without_a_node_says_what_it_needs(tmp_path):
@@ -170,6 +205,7 @@ def test_an_endless_loop_ends_even_if_it_catches_everything(start, caught):
 
 
 @pytest.mark.usefixtures("impatient")
+@pytest.mark.long
 def test_an_endless_loop_ends_in_a_thread_too(start):
     cluster = start(f"{PUT}while True: pass")
     with ThreadPoolExecutor(1) as pool, pytest.raises(kvlab.UserError, match="line 13: this never returns"):
@@ -201,6 +237,14 @@ def test_a_loop_may_catch_everything_if_it_raises_it_again(start):
 @pytest.mark.parametrize(("files", "name"), [(["a.py"], "a.py"), (["a.py", "b.py"], "one of your pieces")])
 def test_an_error_outside_your_code_blames_what_it_returned(files, name):
     assert str(failed(KeyError(1), *files)).startswith(f"{name}: kvlab can't use what it returned: KeyError")
+
+
+def test_an_error_that_names_its_line_stays_as_it_is():
+    assert failed(error := PieceFailed("a.py", 3, "no"), "b.py") is error
+
+
+def test_unwritten_code_outside_your_files_has_no_name():
+    assert str(failed(NotImplementedError(), "a.py")) == "a.py: this is not written yet"
 
 
 def test_a_call_may_be_awaited_later(start):

@@ -188,6 +188,11 @@ def test_a_write_packs_no_more_however_many_rows_share_a_ballot(start, frozen, w
         ("self.x = Box(); self.disk['a'] = functools.partial(list, self.x)", "self.x.n = 1"),
         ("self.x = Box(); self.disk['a'] = functools.partial(dict, a=self.x)", "self.x.n = 1"),
         ("self.x = Box(); self.disk['a'] = collections.deque([self.x])", "self.x.n = 1"),
+        ("self.x = Box(); self.disk['a'] = {'k': self.x}", "self.x.n = 1"),
+        ("self.x = Box(); self.disk.log += [self.x, self.x, self.x]", "self.x.n = 1"),
+        ("self.x = self.disk['a'] = Route(); self.x.n = 0", "self.x.n = 1"),
+        ("self.x = self.disk['a'] = UUID()", "self.x.n = 1"),
+        ("self.disk['a'] = Box()", "self.disk.get('a').n = 1"),
         ("self.disk['a'] = self.store", "self.store['n'] = 'n=1'"),
         ("self.disk['a'] = Box(); self.x = self.disk.values()", "[*self.x][0].n = 1"),
         ("self.disk['a'] = Box()", "(self.disk | {})['a'].n = 1"),
@@ -216,6 +221,11 @@ def test_a_change_is_saved_however_the_code_has_reached_the_value(start, first, 
         def __repr__(self):
             return f"n={self.n}"
 
+    class Route(tuple):
+        __repr__ = Text.__repr__
+
+    class UUID(Box): ...
+
     class Error(Exception): ...
     """
     body = f"""
@@ -234,6 +244,42 @@ def test_a_change_is_saved_however_the_code_has_reached_the_value(start, first, 
     cluster.kill("n1")
     cluster.restart("n1")
     assert "n=1" in cluster.get("k").value
+
+
+@pytest.mark.parametrize(
+    ("first", "later"),
+    [
+        ("self.disk['a'] = [Ballot(1), 'text', 7, None]", "pass"),
+        ("self.disk['a'] = [Ballot(1), Role.A, Role, HALF]", "pass"),
+        ("self.disk['a'] = [Ballot(1), NESTED]", "pass"),
+        ("self.disk['a'] = [Ballot(1), (twice := []), twice]", "pass"),
+        ("self.disk['a'] = (Ballot(1), NESTED)", "self.disk['a']"),
+        ("self.disk['a'] = []; await self.sleep(1); self.disk['a'] = Ballot(1)", "self.disk['a']"),
+        ("self.disk.log += [SHARED] * 3; await self.sleep(1); self.disk.log[:] = [1, 2, 3]", "pass"),
+        ("self.disk.update(a=[Ballot(1), LIST], b=[LIST])", "pass"),
+    ],
+)
+def test_what_cannot_have_changed_is_not_packed_again(start, first, later):
+    top = """
+import enum, fractions
+Role, HALF, NESTED = enum.Enum("Role", "A"), fractions.Fraction(1, 2), ((1, 2), 3)
+SHARED, LIST = [Ballot(1)], []
+"""
+    body = f"""
+    async def put(self, key, value):
+        PACKED.clear()
+        if value == "first":
+            {first}
+        elif value == "later":
+            {later}
+
+    async def get(self, key):
+        return str(len(PACKED))
+    """
+    cluster = start(body, COUNTED.format(frozen=True) + top, nodes=1)
+    for value in ("first", "between", "later"):
+        assert cluster.put("k", value).ok
+    assert cluster.get("k").value == "0"
 
 
 def test_a_no_waits_for_the_disk_too(start):

@@ -8,10 +8,12 @@ import copy
 import sys
 import tempfile
 from contextlib import suppress
+from itertools import count
 from pathlib import Path
 from types import SimpleNamespace
 from unittest.mock import patch
 
+import pytest
 from hypothesis import Phase, settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, rule
@@ -197,6 +199,12 @@ class Saving(RuleBasedStateMachine):
 
     @rule(line=CHANGE, at=st.integers(0, 25) | st.integers(0, 300), kill=st.booleans())
     def interrupted_change(self, line, at, kill):
+        self.interrupt(line, at)
+        if kill:
+            self.kill()
+
+    def interrupt(self, line, at):
+        """Interrupt a change at this line of kvlab's work. Return False if it has fewer lines."""
         lines = iter(range(at, -1, -1))
 
         def interrupt(frame, event, _):
@@ -217,8 +225,7 @@ class Saving(RuleBasedStateMachine):
         finally:
             sys.settrace(before)
         self.settle_on([changed(self.model, line)[0], self.model])
-        if kill:
-            self.kill()
+        return next(lines, None) is None
 
     @rule(line=CHANGE, kill=st.booleans())
     def full_disk(self, line, kill):
@@ -253,3 +260,54 @@ class Saving(RuleBasedStateMachine):
 
 TestSaving = Saving.TestCase
 TestSaving.settings = settings(max_examples=20, stateful_step_count=25, phases=set(Phase) - {Phase.explain})
+
+
+FILLED = [
+    "my.store.clear(); my.store.update({'a': '1', 'b': '2'})",
+    "disk.clear(); disk.update(a=[1], b=2)",
+    "log.clear(); log.extend([[0], 1, 2, 3])",
+]
+
+
+@pytest.fixture
+def saving():
+    machine = Saving()
+    yield machine
+    machine.teardown()
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "del log[:2]", "del log[1:3]", "log[1:2] = [8, 9]", "log.append(9)",
+        "disk.update(a=2, c=3)", "disk.clear()", "disk.pop('a')",
+        "my.store.update({'a': '3', 'c': '4'})", "my.store.clear()", "my.store.pop('a')",
+    ],
+)  # fmt: skip
+@pytest.mark.long
+def test_a_change_happens_completely_or_not_at_all_at_whichever_line_it_is_interrupted(saving, line):
+    for at in count():
+        saving.change(FILLED)
+        interrupted = saving.interrupt(line, at)
+        saving.kill()
+        saving.node_and_picture_have_what_the_model_has()
+        if not interrupted:
+            break
+    assert at > 10
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "log[1] = 9", "log[0] = 9", "log[:1] = [8, 9]", "log[1:3] = [9]", "log[3:1] = [9]",
+        "log[::2] = [8, 9]", "del log[1]", "del log[0]; log[0] = 9", "del log[1:3]", "del log[::2]",
+        "log.insert(1, 9)", "log.reverse()", "log.remove(2)", "log.pop(1)", "log *= 2",
+        "log[:1][0].append(9)", "disk |= {'c': 3}", "disk.setdefault('b', 9)", "disk.pop('z', None)",
+        "disk.pop('z')", "del disk['b']", "del my.store['a']", "my.store.setdefault('c', '3')",
+    ],
+)  # fmt: skip
+def test_each_change_does_what_it_does_to_a_plain_list_or_dict_and_survives_a_kill(saving, line):
+    saving.change([*FILLED, line])
+    saving.node_and_picture_have_what_the_model_has()
+    saving.kill()
+    saving.node_and_picture_have_what_the_model_has()

@@ -3,12 +3,14 @@
 import bdb
 import signal
 import sys
+import threading
+import time
 from itertools import count
 
 import pytest
 
 from kvlab.own.files import PieceFailed
-from kvlab.own.guard import Guard, line_now
+from kvlab.own.guard import TICKS_MAX, Endless, Guard, line_now
 from kvlab.own.packing import MODULE, Packer
 
 
@@ -74,6 +76,43 @@ def test_an_endless_loop_of_saves_ends_later():
     assert next(turns) == pytest.approx(16, abs=1)
 
 
+@pytest.fixture
+def waiting(monkeypatch):
+    """The process computes nothing, so each tick counts as a whole."""
+    monkeypatch.setattr(time, "process_time", float)
+
+
+@pytest.mark.usefixtures("waiting")
+def test_a_call_ends_at_the_last_tick_that_it_may_take():
+    with pytest.raises(PieceFailed, match="line 1: this never returns"):
+        run("for _ in turns: tick()", turns=(turns := iter(range(100))))
+    assert next(turns) == TICKS_MAX
+
+
+@pytest.mark.usefixtures("waiting")
+def test_a_long_save_does_not_give_a_stuck_call_new_time():
+    with pytest.raises(PieceFailed, match="line 3: this never returns"):
+        run(f"for _ in range({TICKS_MAX - 1}): tick()\nsave()\ntick()", save=packing(5))
+
+
+def test_calls_that_return_may_use_all_of_their_time():
+    with Guard(["mine.py"], tick_s=1000, limit_s=2000, error=Endless):
+        tick()
+        tick()
+        with pytest.raises(Endless, match=r"^mine\.py: this goes on forever"):
+            tick()
+
+
+def test_guard_ends_a_loop_without_the_signal_if_that_is_taken():
+    before = signal.signal(signal.SIGALRM, signal.SIG_IGN)
+    try:
+        with pytest.raises(PieceFailed, match="line 1: this never returns"), Guard(["mine.py"], tick_s=0.005):
+            exec(compile("for _ in range(10**9): pass", "mine.py", "exec"), {})
+        assert signal.getsignal(signal.SIGALRM) is signal.SIG_IGN
+    finally:
+        signal.signal(signal.SIGALRM, before)
+
+
 def test_time_in_a_debugger_does_not_count():
     class Person(bdb.Bdb):
         thought = 0
@@ -93,8 +132,9 @@ def test_time_in_a_debugger_does_not_count():
 
 def test_guard_leaves_the_signal_as_it_found_it_also_when_it_is_entered_twice():
     with (guard := Guard(["mine.py"])):
+        threads = set(threading.enumerate())
         with guard:
-            pass
+            assert set(threading.enumerate()) <= threads
         assert signal.getitimer(signal.ITIMER_REAL)[1] > 0
     assert (signal.getsignal(signal.SIGALRM), signal.getitimer(signal.ITIMER_REAL)) == (
         signal.SIG_DFL,

@@ -1,11 +1,8 @@
 """Time, chance and work in the background belong to the node, also where it asks Python for them."""
 
-import pytest
+import signal
 
-from kvlab.config import ClusterConfig
-from kvlab.own.declaring import declared
-from kvlab.trace.events import NodeFault
-from kvlab.world.sim import SimWorld
+import pytest
 
 TOP = "import asyncio, random, time, uuid\nfrom time import monotonic"
 
@@ -104,19 +101,6 @@ def test_a_hash_tells_apart_what_differs_and_nothing_else(start):
     assert start(body, top).get("k").value == "(True, True, True) False 0 True"
 
 
-def test_a_flood_is_reported_once_and_stops_only_its_node(design):
-    body = "async def put(self, key, value):\n    for _ in range(6000):\n        self.spawn(self.sleep, 5)"
-    world, told = SimWorld(ClusterConfig(stage=declared(design(body)), nodes=2, n=2)), []
-    world.watch(told.append, traffic=False)
-
-    async def main():
-        async with world:
-            return (await world.put(b"k", b"v", via="n1")).outcome, world.up()
-
-    assert world.run(main()) == ("unknown", ["n2"])
-    assert [event.line for event in told if isinstance(event, NodeFault)] == [14]
-
-
 def test_work_in_the_background_ends_with_a_kill(start):
     body = """
     async def run(self):
@@ -139,3 +123,50 @@ def test_work_in_the_background_ends_with_a_kill(start):
     cluster.kill("n1")
     cluster.wait("1s")
     assert cluster.stored("k", at="n2") == ["xx"]
+
+
+def test_a_wait_that_has_ended_leaves_no_timer(simulate):
+    body = """
+    async def run(self):
+        await self.until(lambda: self.store, timeout_ms=3_600_000)
+    """
+    world, _ = simulate(body, nodes=1)
+    world.run(world.put(b"k", b"v"))
+    while world.step():
+        pass
+    assert world.at_ms() < 3_600_000
+
+
+def test_clock_and_chance_work_at_the_top_of_the_file_and_a_seed_of_your_own_counts(start):
+    body = """
+    async def get(self, key):
+        import random as again
+        own = [random.Random(5).random() for _ in range(2)]
+        return f"{BORN <= time.time()} {0 <= LUCK < 1} {own[0] == own[1]} {again is random}"
+    """
+    assert (
+        start(body, f"{TOP}\nBORN, LUCK = time.time(), random.random()").get("k").value
+        == "True True True True"
+    )
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        "def __init__(self):\n    signal.raise_signal(signal.SIGINT)",
+        "async def put(self, key, value):\n    signal.raise_signal(signal.SIGINT)",
+        "async def run(self):\n    await self.until(lambda: self.store and next(PRESSES, None))",
+    ],
+)
+def test_ctrl_c_in_your_code_ends_the_run_and_is_no_bug_of_the_node(simulate, body):
+    def use():
+        world, _ = simulate(body, "import signal\nPRESSES = map(signal.raise_signal, [signal.SIGINT])")
+        world.run(world.put(b"k", b"v"))
+        world.run(world.sleep(1))
+
+    before = signal.signal(signal.SIGINT, signal.default_int_handler)
+    try:
+        with pytest.raises(KeyboardInterrupt):
+            use()
+    finally:
+        signal.signal(signal.SIGINT, before)
