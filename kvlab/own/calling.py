@@ -105,8 +105,8 @@ class Calls:
         if need is not None and not 0 <= need <= len(peers):
             raise self._slip(f"need={need} is impossible: this calls {len(peers)} different nodes")
         request = self._request(method, args)
-        results: dict[str, Any] = {}
         reasons: list[str] = []
+        results: dict[str, Any] = {}
         self.tasks.count(len(peers))
         answers = self.host.each(peers, partial(self._ask, request, _limit(timeout_ms)))
         while len(results) != need and len(results) + len(reasons) < len(peers):

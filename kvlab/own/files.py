@@ -120,7 +120,7 @@ def execute(
 
 
 def _text(path: Path) -> str:
-    """Read a file, or remember it if it's unchanged. A file's times can't show two edits in one moment."""
+    """Read a file, unless it's unchanged. Always read a fresh one: two quick edits may have one time."""
     stat = source_of(path).stat()
     times = stat.st_mtime, stat.st_ctime
     return read_text(path) if time.time() < max(times) + 3 else _text_as_of(path, stat.st_ino, times)

@@ -35,7 +35,6 @@ from kvlab.own.surroundings import builtins_for, compiled
 from kvlab.own.tasks import Tasks, crash_of, stop
 from kvlab.stage import Stage
 from kvlab.trace import events
-from kvlab.world.host import Host
 from kvlab.world.observer import current_op, unwatched
 
 T = TypeVar("T")
@@ -186,7 +185,7 @@ class NodeHost(OwnHost):
         frame: Any = data
         body: object = getattr(frame, "body", None)
         if type(body) is not Invoke or body.waits or self.watched or self._full or self.dead:
-            return Host.receive(self, sender, sender_generation, data)
+            return super().receive(sender, sender_generation, data)
         context = copy_context()
         context.run(current_op.set, frame.op)
         context.run(self._advance, self._design.calls.unanswered(sender, body))

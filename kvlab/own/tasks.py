@@ -37,8 +37,6 @@ BUSY_PER_OPERATION = 200
 CLOCK_MS = 5
 """How often a condition that reads a clock is looked at."""
 
-_QUIETLY = suppress(Exception, SystemExit)
-
 
 class Tasks:
     """The running methods of one node."""
@@ -85,7 +83,7 @@ class Tasks:
             result: T = end.value
             return result
         except BaseException as error:
-            with _QUIETLY:  # after a kill, what its `finally` does no longer counts
+            with suppress(Exception, SystemExit):  # after a kill, what its `finally` does no longer counts
                 work.close()
             if (crash := crash_of(error, self.host.stage.file)) is not None:
                 raise crash from None
@@ -171,7 +169,7 @@ class Tasks:
         end_ms = None if timeout_ms is None else self.host.at_ms() + timeout_ms
         while True:
             self._clock_read = False
-            if inspect.iscoroutine(holds := condition()):
+            if isinstance(holds := condition(), types.CoroutineType):
                 holds.close()
                 raise TypeError("a condition can't call an `async def`. Let it look at attributes")
             if holds:

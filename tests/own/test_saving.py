@@ -130,8 +130,20 @@ def test_saved_bytes_can_name_only_what_your_file_defines():
     for name in ("Imported", "n", "Gone"):
         with pytest.raises(TypeError, match=f"there is no class {name}"):
             packer.named(name)
-    with pytest.raises(TypeError, match="len is neither plain data nor a class of your file"):
-        packer.unpack(pickle.dumps(len))
+    for data in (pickle.dumps(len), pickle.dumps(len, 2), b"(S''\nios\nlen\n."):  # an opcode each
+        with pytest.raises(TypeError, match="len is neither plain data nor a class of your file"):
+            packer.unpack(data)
+
+
+def test_packed_bytes_do_not_depend_on_what_was_packed_before():
+    packer, entry = Packer(), ["milk", (1, "tea")]
+    first = packer.pack(entry)
+    with pytest.raises(TypeError, match="can't travel or be saved"):
+        packer.pack([entry, "x" * 100_000, object()])
+    assert packer.pack(entry) == first
+    assert packer.pack(entry) == first
+    assert packer.unpack(packer.pack([entry, "x" * 100_000])) == [entry, "x" * 100_000]
+    assert packer.pack(entry) == first
 
 
 COUNTED = """
