@@ -1,17 +1,28 @@
-"""What a message costs in the simulator, compared with the bare program on a heap of timers."""
+"""What a message costs in the simulator, compared with the bare program on a heap of timers.
+
+And how fast it runs a design, compared with the last release.
+"""
 
 from __future__ import annotations
 
 import asyncio
 import heapq
+import os
+import subprocess
+import sys
+import tempfile
 import time
+import zipfile
 from collections.abc import Iterator
 from functools import partial
+from pathlib import Path
 from random import Random
 from typing import cast
 
+import click
+
 from bench import bare_replica
-from bench.figure import Figure, Ratio, seconds
+from bench.figure import Figure, Invariant, Ratio, seconds
 from kvlab.config import ClusterConfig
 from kvlab.messages import Frame, decode, encode
 from kvlab.world.sim import SimWorld
@@ -21,6 +32,12 @@ CLIENTS = 3
 ROUNDS = 9
 AT_MOST = 12
 """Times the bare program's processor time. It has no clients, timeouts, faults or events."""
+
+ROOT = Path(__file__).resolve().parent.parent
+RELEASE = "ac4810b7"
+"""The commit of version 0.4.0."""
+AT_LEAST = 2
+"""Times its runs a second."""
 
 
 def measure() -> Iterator[Figure]:
@@ -33,6 +50,68 @@ def measure() -> Iterator[Figure]:
     back = [seconds(lambda: list(world.rewinding(SimWorld(world.config), world.steps - 1))) for _ in range(5)]
     what = "making the world of step 20,000 again, to branch there"  # to look back, the lab uses its log
     yield Figure(what, [1000 * run for run in back], "ms")
+    yield from against_release()
+
+
+def against_release() -> Iterator[Figure]:
+    with tempfile.TemporaryDirectory(prefix="kvlab-release-") as folder:
+        if problem := _unpack_release(Path(folder)):
+            click.echo(f"Not measured: a design's runs, compared with release {RELEASE}. {problem}", err=True)
+        else:
+            yield from _compared(Path(folder))
+
+
+def _unpack_release(folder: Path) -> str:
+    """Put the release's kvlab into this folder. Return why that's impossible, or ""."""
+    archive = folder / "release.zip"
+    command = ["git", "-C", str(ROOT), "archive", f"--output={archive}", RELEASE, "kvlab"]
+    try:
+        done = subprocess.run(command, capture_output=True, text=True, check=False)
+    except FileNotFoundError:
+        return "Its code comes from git, which isn't installed."
+    if done.returncode:
+        return f"That needs a clone with the whole history, but git says: {done.stderr.strip()}"
+    with zipfile.ZipFile(archive) as files:
+        files.extractall(folder)
+    return ""
+
+
+def _compared(release: Path) -> Iterator[Figure]:
+    """Two processes take turns with each saved plan. So a busy moment slows down both."""
+    plans = sorted(ROOT.glob("bench/plans/*.scenario"))
+    ratios, rates, different = [], [], set()
+    with _replayer(ROOT) as ours, _replayer(release) as theirs:
+        for _ in range(1 + ROUNDS):
+            ours_s = theirs_s = 0.0
+            for plan in 3 * plans:
+                (one_s, one), (other_s, other) = _replay(ours, plan), _replay(theirs, plan)
+                ours_s, theirs_s = ours_s + one_s, theirs_s + other_s
+                if one != other:
+                    different.add(plan)
+            ratios.append(theirs_s / ours_s)
+            rates.append(3 * len(plans) / ours_s)
+    del ratios[0], rates[0]  # the first round compiles the designs
+    yield Ratio("runs of a design a second, this code / last release", ratios, at_least=AT_LEAST)
+    yield Figure("runs of a design a second", rates, "1/s")
+    yield Invariant("plans whose history differs from the release's", [len(different)], "plans", at_most=0)
+
+
+def _replayer(code: Path) -> subprocess.Popen[str]:
+    """Start replay.py with the kvlab in this folder."""
+    command = [sys.executable, "-P", str(ROOT / "bench" / "replay.py")]
+    env = os.environ | {"PYTHONPATH": str(code)}
+    return subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=env)
+
+
+def _replay(replayer: subprocess.Popen[str], plan: Path) -> tuple[float, str]:
+    """Return the processor time of one run, and the digest of its history."""
+    assert replayer.stdin is not None
+    assert replayer.stdout is not None
+    print(plan, file=replayer.stdin, flush=True)
+    if not (answer := replayer.stdout.readline()):
+        raise click.ClickException(f"{plan.name} didn't run. The error is above")
+    took_s, digest = answer.split()
+    return float(took_s), digest
 
 
 def _stepped(steps: int) -> SimWorld:

@@ -5,6 +5,7 @@ import json
 import pytest
 from click.testing import CliRunner
 
+from bench import simulator
 from bench.__main__ import BENCHMARKS, main
 from bench.figure import Figure, Invariant, Ratio, Verdict
 
@@ -57,3 +58,13 @@ def test_figures_after_a_miss_are_printed_and_the_run_still_fails(bench):
     assert [line["verdict"] for line in lines] == ["MISSED", "too close to call", "ok", None]
     assert [line["value"] for line in lines] == [4, 2, 1, 9]
     assert done.exit_code == 1
+
+
+@pytest.mark.processes
+@pytest.mark.parametrize(("path", "why"), [(None, "a clone with the whole history"), ("", "isn't installed")])
+def test_without_the_release_the_simulator_says_that_it_has_no_ratio(path, why, monkeypatch, capsys):
+    monkeypatch.setattr(simulator, "RELEASE", "no-such-commit")
+    if path is not None:
+        monkeypatch.setenv("PATH", path)
+    assert list(simulator.against_release()) == []
+    assert why in capsys.readouterr().err
