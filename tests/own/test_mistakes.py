@@ -137,11 +137,14 @@ def test_a_mistake_names_its_line_and_what_to_write(design, body, advice):
 def test_a_guess_is_a_warning_that_is_said_once(design, capsys, body, advice):
     path = design(body)
     [line] = [number for number, text in enumerate(path.read_text().splitlines(), 1) if "# <" in text]
+    said = []
     for _ in range(2):
         with kvlab.Cluster(path, nodes=3) as cluster:
             assert cluster.get("k").ok
         path.write_text(f"{path.read_text()}\n")
-    [warning] = capsys.readouterr().err.splitlines()
+        said.append(capsys.readouterr().err.splitlines())
+    [warning], again = said
+    assert again == []
     assert warning.startswith(f"Warning: mine.py, line {line}: ")
     assert advice in warning
 
