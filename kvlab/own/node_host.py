@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from kvlab import messages
 from kvlab.config import ClusterConfig
-from kvlab.copies import Item, Key
+from kvlab.copies import Copy, Item, Key
 from kvlab.core.store import Store
 from kvlab.env import Handlers, Work
 from kvlab.errors import Failed, NotInThisStage, NotKept, OperationError, Unknown, ValueDiffers
@@ -61,7 +61,6 @@ class AsStage:
         """Start your node. By now, its store has what the disk had."""
         for key, item in self.store.items(0):
             self.values._follow(key, item)
-        self.store.watch(lambda key, item, _: self.values._follow(key, item))
         node_class = type(self.yours)
         node_class.__init__(self.yours)
         if writes(node_class, "run"):
@@ -215,6 +214,11 @@ class NodeHost(OwnHost):
         except OperationError:
             await self.synced()
             raise
+
+    def changed(self, key: Key, copy: Copy | None, why: str) -> None:
+        super().changed(key, copy, why)
+        if isinstance(copy, Item):
+            self._design.values._follow(key, copy)
 
     def detailed(self, sent: events.Sent, message: object) -> events.Sent:
         if isinstance(message, Invoke):

@@ -143,13 +143,9 @@ class Values(_SavedDict):
                 self._report_gone(bytes_of(key))
         self._due.clear()
 
-    def _follow(self, key: Key, item: Item | None) -> None:
+    def _follow(self, key: Key, item: Item) -> None:
         """Take over what kvlab itself has put into the Store: a saved value, or one that has decayed."""
-        if self._due:
-            return
-        if item is None:
-            dict.pop(self, text_of(key), None)
-        else:
+        if not self._due:
             dict.__setitem__(self, text_of(key), text_of(item.value))
 
 

@@ -302,3 +302,9 @@ def test_a_no_waits_for_the_disk_too(start):
         "at 0ms put k a as ann\nat 1ms put k b as ben if missing\nat 10ms blackout n1\nwait 1s"
     )
     assert not [line for line in said if "failed" in line or "another value" in line]
+
+
+def test_a_value_that_decays_is_what_the_node_reads(start):
+    cluster = start("pass", nodes=1)
+    cluster.run("put cart milk\nrot cart at n1")
+    assert cluster.get("cart").value == "milj"
