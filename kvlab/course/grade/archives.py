@@ -40,7 +40,8 @@ _CLOSED = (".7z", ".rar", ".gz", ".ipynb")  # may have a piece in it, but we can
 _ADDED = ("__MACOSX", "__pycache__", "site-packages", "Thumbs.db", "desktop.ini")  # by other programs
 _KVLAB = re.compile(
     r"/(kvlab|tests)/(core|stages|services|course|world|web|lab|cli|released)/"
-    r"|/tests/(chapters|projects|fuzz|own)/|/docs/designs/|/bench/one_ballot\.py|/\d\d_\w+/(wrong/|solution\.py)"
+    r"|/tests/(chapters|projects|fuzz|own|real_bugs)/|/docs/designs/|/bench/one_ballot\.py"
+    r"|/\d\d_\w+/(wrong/|solution\.py)"
 )
 """Where a clone of kvlab has the right and the wrong answers."""
 UNKNOWN_LETTER = re.compile(r"%[89A-F][\dA-F]")  # stands for a byte of a name whose alphabet we can't tell

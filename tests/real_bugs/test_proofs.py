@@ -1,0 +1,44 @@
+"""Each design with a real bug is wrong, and its bug is the cause."""
+
+from pathlib import Path
+
+import pytest
+
+from kvlab.check.history import Verdict
+from kvlab.script.rehearsal import rehearsed
+from kvlab.script.run import config_of, run_scenario
+from tests.helpers.worlds import run_in, why
+
+HERE = Path(__file__).parent
+WRONG = sorted(path for path in HERE.glob("*/*.py") if path.parent.name != "right")
+
+each_bug = pytest.mark.parametrize("wrong", WRONG, ids=lambda path: path.stem)
+
+
+def played(wrong, design):
+    """Run the proof of a wrong design, with `design` in its place."""
+    proof = HERE / "proofs" / f"{wrong.stem}.scenario"
+    text = proof.read_text(encoding="utf-8")
+    before, after = text.split(f"stage=../{wrong.parent.name}/{wrong.name}")
+    scenario = rehearsed(f"{before}stage=../{design.parent.name}/{design.name}{after}", folder=proof.parent)
+    return run_in("sim", config_of(scenario), lambda world: run_scenario(scenario, world))
+
+
+@each_bug
+def test_proof_breaks_a_promise_of_its_wrong_design(wrong):
+    report = played(wrong, wrong)
+    assert not report.holds
+    assert report.failure.verdict is Verdict.ILLEGAL, why(report)
+
+
+@each_bug
+def test_same_scenario_passes_with_the_right_design(wrong):
+    right = HERE / "right" / f"{wrong.stem.split('_')[0]}.py"
+    assert why(played(wrong, right)) == ""
+
+
+def test_each_bug_has_a_proof_and_a_row_in_the_readme():
+    names = sorted(path.stem for path in WRONG)
+    lines = (HERE / "README.md").read_text(encoding="utf-8").splitlines()
+    assert sorted(path.stem for path in HERE.glob("proofs/*")) == names
+    assert sorted(line.split("`")[1] for line in lines if line.startswith("| `")) == names
