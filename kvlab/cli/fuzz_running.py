@@ -6,14 +6,12 @@ import asyncio
 import multiprocessing
 import os
 import signal
-import subprocess
-import sys
 import threading
 from collections.abc import Callable, Generator, Iterable, Sequence
 from concurrent.futures import ProcessPoolExecutor
 from functools import partial
+from itertools import islice
 from multiprocessing.synchronize import Event
-from pathlib import Path
 
 import msgspec
 
@@ -25,16 +23,22 @@ from kvlab.world.imports import same_imports
 
 Search = Callable[[Sequence[int]], Iterable[Judged]]
 
+FIRST_RUNS = 3
+"""Runs before the workers start. An obvious mistake needn't wait for them."""
+
 _over: Event | None = None  # in a worker: the parent needs no more runs
 
 
 def on_all_cores(search: Search, seeds: range, chunk: int) -> Generator[list[Judged]]:
     """Judge every seed, in order. So the first failure is always the same one."""
     of_seed = partial(_runs_of, search)
-    yield of_seed(seeds[0])  # an obvious mistake needn't wait for workers to start
+    first = _runs_of(search, seeds[0], FIRST_RUNS)
+    if not first or any(run.kind not in (Kind.HOLDS, Kind.UNDECIDED) for run in first):
+        yield first
+        return
     workers = min(os.cpu_count() or 1, len(seeds) // (2 * chunk))  # less work doesn't pay for a start
     if workers < 2:
-        yield from map(of_seed, seeds[1:])
+        yield from map(of_seed, seeds)
         return
     # Forking a process that has threads is unsafe, and rich may have one.
     context = multiprocessing.get_context("spawn")
@@ -42,16 +46,16 @@ def on_all_cores(search: Search, seeds: range, chunk: int) -> Generator[list[Jud
     over = context.Event()
     with ProcessPoolExecutor(workers, context, _follow_the_parent, (over,)) as pool:
         try:
-            yield from pool.map(of_seed, seeds[1:], chunksize=chunk)
+            yield from pool.map(of_seed, seeds, chunksize=chunk)
         finally:
             over.set()
             pool.shutdown(cancel_futures=True)
 
 
-def _runs_of(search: Search, seed: int) -> list[Judged]:
+def _runs_of(search: Search, seed: int, most: int | None = None) -> list[Judged]:
     """Return this seed's runs, up to the first that fails."""
     runs = []
-    for run in search([seed]):
+    for run in islice(search([seed]), most):
         runs.append(run)
         if run.kind not in (Kind.HOLDS, Kind.UNDECIDED) or (_over is not None and _over.is_set()):
             break
@@ -89,19 +93,3 @@ def on_processes(plans: Iterable[Plan]) -> Generator[list[Judged]]:
             yield [asyncio.run(run(planned))]
         except CheckerFailed as error:
             yield [checker_failed(planned, error)]
-
-
-def passes_elsewhere(scenario: Path) -> bool:
-    """Return whether a saved failure passes in a Python whose sets of texts have another order."""
-    command = [sys.executable, "-m", "kvlab", "run", str(scenario.absolute()), "--world", "sim"]
-    silent = subprocess.DEVNULL
-    others = [
-        subprocess.Popen(command, env=same_imports() | {"PYTHONHASHSEED": seed}, stdout=silent, stderr=silent)
-        for seed in "123"
-    ]
-    try:
-        return any(other.wait() == 0 for other in others)
-    finally:
-        for other in others:
-            other.kill()
-            other.wait()

@@ -1,20 +1,17 @@
 """Search for a run that breaks a promise. This needs no process or thread, so it also runs in a browser.
 
-    for run in search(hurried(declared("mine.py"))):
-        if run.failed:
-            small = shrink(run)
-            print(small.headline, small.plan.text(), sep="\\n")
-            break
-
-Each seed has one long run. If any node may store any key, short runs come before it. The very first run has
-no fault at all, so an obvious mistake gets a plain counterexample.
+A stage has one long run for each seed, and with a leader also short ones. A design meets the adversary, which
+learns its habits in the first run of each seed. The very first run has no fault at all, so an obvious mistake
+gets a plain counterexample.
 """
 
 from __future__ import annotations
 
 import math
 import time
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Generator, Iterable, Iterator, Mapping, Sequence
+from functools import partial
+from random import Random
 from typing import Any
 
 from msgspec.structs import replace
@@ -23,8 +20,21 @@ from kvlab import stages
 from kvlab.check.claims import IN_FLIGHT_MS_MAX
 from kvlab.config import ClusterConfig
 from kvlab.errors import Outcome
+from kvlab.fuzz.adversary import Adversary
 from kvlab.fuzz.judge import Judged, Kind, judge
-from kvlab.fuzz.plan import AT_ONCE_CHECKS, SETTLE_MS, Plan, calm_plan, death_plans, plan, short_plan
+from kvlab.fuzz.options import Habits, draw
+from kvlab.fuzz.plan import (
+    AT_ONCE_CHECKS,
+    PATIENCE_MS,
+    SETTLE_MS,
+    Plan,
+    calm_plan,
+    death_plans,
+    empty_plan,
+    plan,
+    short_plan,
+)
+from kvlab.fuzz.spy import timers_of
 from kvlab.promises import Fault
 from kvlab.script.commands import At, Put, StartCluster
 from kvlab.script.rehearsal import Rehearsal
@@ -34,11 +44,11 @@ from kvlab.trace.events import OpEnded, Sent
 SIZES = (3, 5, 3)
 """The nodes of seed 1, 2, 3, and so on from the start. A run with five takes twice as long."""
 
-SHORT_RUNS, SHORT_RUNS_WITH_STORMS = 8, 2
-"""How many a seed has."""
+SHORT_RUNS = 2
+"""How many a seed has, in a stage with a leader."""
 
-PATIENCE_MS = 30_000
-"""How long a design may take to recover after the last fault."""
+RUNS_WITH_3, RUNS_WITH_MORE = 24, 12
+"""How many runs the adversary plays in a seed, by the number of nodes."""
 
 
 def hurried(stage: int | Stage, given: Mapping[str, Any] = {}) -> ClusterConfig:
@@ -66,15 +76,15 @@ def search(
     faults: Sequence[Fault] | None = None,
     guarantees: Sequence[str] | None = None,
     until: float = math.inf,
-) -> Iterator[Judged]:
+) -> Generator[Judged]:
     """Yield the judged runs of these seeds, one by one. Go on after a failure.
 
     The seeds take turns with `sizes`. With (), all have the nodes of `config`. `faults` and `guarantees`
     replace what the stage promises. The search ends when `time.time()` passes `until`, also within a run.
     """
     for seed in seeds:
-        for planned in _plans(sized(config, seed, sizes), seed, faults, guarantees, until):
-            judged = _patiently(planned, until)
+        for first in _runs(sized(config, seed, sizes), seed, faults, guarantees, until):
+            judged = _patiently(first, until)
             if judged.kind is Kind.UNDECIDED and time.time() > until:
                 return
             yield judged
@@ -88,24 +98,42 @@ def sized(config: ClusterConfig, seed: int, sizes: Sequence[int]) -> ClusterConf
     return replace(config, nodes=nodes, n=nodes if "n" in stages.find(config.stage).fixed else config.n)
 
 
-def _plans(
+def _runs(
     config: ClusterConfig,
     seed: int,
     faults: Sequence[Fault] | None,
     guarantees: Sequence[str] | None,
     until: float,
-) -> Iterator[Plan]:
-    stage = stages.find(config.stage)
-    if stage.fixed_members:
-        calm = calm_plan(config, seed, guarantees)
-        if seed <= len(SIZES):
-            yield calm
-        ready_ms = _ready_ms(calm, until)
-        for number in range(SHORT_RUNS_WITH_STORMS if stage.elections else SHORT_RUNS):
-            yield short_plan(config, seed, number, ready_ms, faults, guarantees)
-        if seed == 1:
-            yield from death_plans(config, seed, faults, guarantees)
-    yield plan(config, seed, faults, guarantees)
+) -> Iterator[Judged]:
+    stage, judged = stages.find(config.stage), partial(judge, until=until)
+    if stage.fixed_members and seed <= (len(SIZES) if stage.elections else 1):
+        yield judged(calm_plan(config, seed, guarantees))
+    if stage.elections:
+        ready_ms = _ready_ms(calm_plan(config, seed, guarantees), until)
+        for number in range(SHORT_RUNS):
+            yield judged(short_plan(config, seed, number, ready_ms, faults, guarantees))
+    elif stage.fixed_members:
+        yield from played(config, seed, faults, guarantees, until)
+    if stage.fixed_members and seed == 1:
+        yield from map(judged, death_plans(config, seed, faults, guarantees))
+    if stage.elections or not stage.fixed_members:
+        yield judged(plan(config, seed, faults, guarantees))
+
+
+def played(
+    config: ClusterConfig,
+    seed: int,
+    faults: Sequence[Fault] | None = None,
+    guarantees: Sequence[str] | None = None,
+    until: float = math.inf,
+) -> Iterator[Judged]:
+    """Yield the adversary's runs of one seed."""
+    habits = Habits(timers_of(stages.find(config.stage)))
+    for number in range(RUNS_WITH_3 if config.nodes <= 3 else RUNS_WITH_MORE):
+        empty, kinds = empty_plan(config, seed, number, faults)
+        random = Random(f"fuzz/adversary/{seed}/{number}")
+        adversary = Adversary(empty, draw(random, kinds, habits), habits, random, guarantees)
+        yield judge(empty, until=until, adversary=adversary)
 
 
 def _ready_ms(calm: Plan, until: float) -> int:
@@ -126,9 +154,9 @@ def _ready_ms(calm: Plan, until: float) -> int:
     return 0
 
 
-def _patiently(planned: Plan, until: float) -> Judged:
-    """Judge a plan. No design says how soon it recovers. So if more time could help, it gets more."""
-    judged, stage = judge(planned, until=until), stages.find(planned.config().stage)
+def _patiently(judged: Judged, until: float) -> Judged:
+    """No design says how soon it recovers. So if more time could help, judge the plan again with more."""
+    planned, stage = judged.plan, stages.find(judged.plan.config().stage)
     most_ms = SETTLE_MS if stage.elections else PATIENCE_MS  # the settings say how long an election takes
     may_help = judged.kind is Kind.VIOLATED and judged.claim not in AT_ONCE_CHECKS
     if may_help and stage.fixed_members and planned.settle_ms < most_ms:

@@ -12,11 +12,13 @@ from __future__ import annotations
 import itertools
 import math
 import time
+from bisect import bisect_left
 from collections.abc import Callable, Sequence
 from typing import TypeVar
 
 import msgspec
 
+from kvlab import stages
 from kvlab.fuzz.judge import Judged, MakeWorld, judge
 from kvlab.fuzz.plan import Plan
 from kvlab.script.commands import LoseMessage
@@ -41,7 +43,7 @@ def shrink(failing: Judged, make_world: MakeWorld = SimWorld, *, within_s: float
     runs = itertools.count(1)
 
     def fails(plan: Plan) -> bool:
-        if next(runs) > RUNS_MAX or time.time() > until:
+        if next(runs) > RUNS_MAX or time.time() >= until:
             return False
         return judge(plan, make_world, until=until).same_failure(failing)
 
@@ -51,11 +53,27 @@ def shrink(failing: Judged, make_world: MakeWorld = SimWorld, *, within_s: float
         plan = alone if fails(alone) else plan  # the reads of an earlier check may matter for this failure
     if plan.ending and fails(shorter := msgspec.structs.replace(plan, ending=())):
         plan = shorter
+    if stages.find(plan.config().stage).file:  # a design's runs are long, and each step depends on the last
+        plan = _sooner_over(plan, fails)
     plan = _smaller(plan, fails)
-    recording = judge(plan, make_world, recorded=True, until=until).events
-    plan = _smaller(_by_message(plan, recording, fails), fails)
+    if time.time() < until:
+        recording = judge(plan, make_world, recorded=True, until=until).events
+        plan = _smaller(_by_message(plan, recording, fails), fails)
     small = judge(plan, make_world, recorded=True)
     return small if small.same_failure(failing) else msgspec.structs.replace(failing, repeats=False)
+
+
+def _sooner_over(plan: Plan, fails: Callable[[Plan], bool]) -> Plan:
+    """Leave out all that begins after some moment. That changes nothing before it, so it's the safest cut."""
+
+    def before(ms: int) -> Plan:
+        operations = tuple(at for at in plan.operations if at.ms < ms)
+        episodes = tuple(episode for episode in plan.episodes if episode.lines[0].ms < ms)
+        return msgspec.structs.replace(plan, operations=operations, episodes=episodes)
+
+    moments = sorted({at.ms for at in plan.operations})
+    first = bisect_left(moments, True, key=lambda ms: fails(before(ms)))
+    return before(moments[first]) if first < len(moments) else plan
 
 
 def _smaller(plan: Plan, fails: Callable[[Plan], bool]) -> Plan:

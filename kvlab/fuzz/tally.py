@@ -37,7 +37,7 @@ class FuzzTally:
         spared = [str(fault) for fault in Fault if fault not in self.faults and fault is not Fault.CHANGE]
         optional = {"delete": self.stage.deletes, "cas": self.stage.conditions}
         spared += [name for name, has in optional.items() if not has]
-        spared += ["other numbers of nodes", "many keys", "runs that last minutes"]
+        spared += ["other numbers of nodes", "many keys", "runs of many minutes"]
         lines = [
             f"Tried: {self.runs:,} runs on {sizes} nodes, with {self.operations:,} operations. "
             f"{share:.0%} of them ended ok.",

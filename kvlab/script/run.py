@@ -83,13 +83,14 @@ async def run_scenario(
     watch: Callable[[Step], None] = lambda step: None,
     say: Callable[[str], None] = lambda text: None,
     begin: Callable[[Line], None] = lambda line: None,
+    session: ScriptSession | None = None,
 ) -> Report:
     """Run every command on a started world. Calls `begin` before each one, and `watch` after it.
 
     Stops at the first expectation or check that fails, because later ones would fail for the same reason.
     Raises ScriptError for a command that makes no sense when its turn comes, such as killing a dead node.
     """
-    session = ScriptSession(world, say)
+    session = session or ScriptSession(world, say)
     steps: list[Step] = []
     failure: StepFailure | None = None
     last: tuple[Operation, ...] = ()

@@ -11,9 +11,9 @@ from typing import Any
 
 from kvlab.errors import KvlabError, Outcome
 from kvlab.fuzz import report
+from kvlab.fuzz.hunting import hunt
 from kvlab.fuzz.judge import Judged, Kind
 from kvlab.fuzz.search import hurried, search
-from kvlab.fuzz.shrink import shrink
 from kvlab.own.declaring import WARNINGS, declared
 from kvlab.own.files import PieceError
 from kvlab.own.guard import Guard
@@ -26,7 +26,6 @@ from kvlab.web.cluster.filming import PHONE, ScenarioFilm
 from kvlab.web.cluster.plan import FigurePlan
 
 FILE = Path("mine.py")
-SHRINK_S = 10
 PLAN = FigurePlan(
     task="These servers run your node. Try to break it.",
     how="Click a server to kill or restart it, or a cable to cut it.",
@@ -63,14 +62,13 @@ class Workbench:
     def fuzz(self, seed: int) -> dict[str, Any]:
         """Return how many `runs` passed. If one fails, add its `headline`, `report` and `film`."""
         runs = 0
-        for judged in search(hurried(declared(FILE)), [seed]):
+        for judged in hunt(search(hurried(declared(FILE)), [seed])):
             if judged.kind is Kind.OURS:
                 return {"runs": runs, "headline": judged.headline}
             if judged.failed:
-                small = shrink(judged, within_s=SHRINK_S)
-                found = {"runs": runs, "headline": small.headline}
-                told = report.counterexample(small, f"kvlab fuzz {FILE} --seeds {seed}..{seed}")
-                return found | {"report": told} | (_film(small) if small.repeats else {})
+                told = report.counterexample(judged, f"kvlab fuzz {FILE} --seeds {seed}..{seed}")
+                found = {"runs": runs, "headline": judged.headline, "report": told}
+                return found | (_film(judged) if judged.repeats else {})
             runs += judged.kind is Kind.HOLDS
         return {"runs": runs}
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from itertools import islice
 from pathlib import Path
 from textwrap import dedent, indent
 
@@ -13,13 +14,13 @@ from msgspec.structs import replace
 from kvlab import scorecard
 from kvlab.cli.fuzz import fuzz_command
 from kvlab.fuzz.judge import Judged, Kind, judge
-from kvlab.fuzz.plan import plan, short_plan
+from kvlab.fuzz.plan import plan
 from kvlab.fuzz.report import counterexample, diagram
 from kvlab.fuzz.search import hurried, search
 from kvlab.fuzz.shrink import shrink
 from kvlab.own.declaring import declared
 from kvlab.promises import Fault
-from kvlab.script.commands import Delete, Put
+from kvlab.script.commands import Delete, Hold, Put
 from kvlab.script.rehearsal import read_scenario, rehearsed
 from kvlab.script.run import run_scenario
 from kvlab.trace import events
@@ -83,17 +84,17 @@ async def _played(scenario, world):
         return await run_scenario(scenario, world)
 
 
-@pytest.mark.parametrize(("name", "seed"), [("09_abd", 1), ("11_caspaxos", 1), ("19_chain", 6)])
 @pytest.mark.long
-def test_short_runs_find_a_wrong_node(name, seed) -> None:
-    """For all ten: python -m bench fuzz."""
-    assert first_failure(DESIGNS / "wrong" / f"{name}.py", [seed]).claim == "linearizable"
+@pytest.mark.parametrize("name", ["09_abd", "11_caspaxos", "19_chain"])
+def test_the_search_finds_a_wrong_node(name) -> None:
+    """For all that we have: python -m bench fuzz."""
+    assert first_failure(DESIGNS / "wrong" / f"{name}.py", range(1, 30)).claim == "linearizable"
 
 
-@pytest.mark.parametrize(("name", "seed"), [("raft_figure_8", 1), ("raft_vote_not_saved", 3)])
-def test_short_runs_find_a_mistake_in_a_raft_that_they_do_not_know(name, seed, tmp_path) -> None:
-    """For all ten: python -m tests.pitfalls.designs."""
-    bad = first_failure(planted(name, tmp_path), [seed])
+@pytest.mark.long
+@pytest.mark.parametrize("name", ["raft_figure_8", "raft_vote_not_saved"])
+def test_the_search_finds_a_mistake_in_a_raft_that_it_does_not_know(name, tmp_path) -> None:
+    bad = first_failure(planted(name, tmp_path), range(1, 100))
     right = replace(bad.plan.cluster, stage=declared(planted("raft", tmp_path)))
     assert judge(replace(bad.plan, cluster=right)).kind is Kind.HOLDS
 
@@ -126,9 +127,9 @@ def test_a_design_that_starts_slowly_gets_its_clients_later(solo) -> None:
                 raise kvlab.Failed("still electing")
             await super().put(key, value)
     """)
-    calm, *short, _ = runs_of(path)
+    calm, *played = islice(runs_of(path), 6)
     assert (calm.kind, calm.plan.settle_ms) == (Kind.HOLDS, 30_000)
-    assert all(run.answered == run.asked > 0 for run in short)
+    assert all(run.kind is Kind.HOLDS and run.answered > run.asked / 2 for run in played[1:])
 
 
 def test_a_crash_ends_the_run_and_names_its_line(solo) -> None:
@@ -161,27 +162,30 @@ def test_an_endless_loop_is_waited_for_only_once(solo, monkeypatch) -> None:
 # -- the plans -----------------------------------------------------------------------------------
 
 
-def plans_of(path: Path):
-    config = hurried(declared(path))
-    return [short_plan(config, seed, number, 5) for seed in range(1, 13) for number in range(8)] + [
-        plan(config, seed) for seed in range(1, 9)
-    ]
+def plans_of(path: Path, seeds=(3,)):
+    return [run.plan for run in runs_of(path, seeds)]
 
 
-def test_short_runs_have_every_fault_that_the_design_survives_and_no_other(solo) -> None:
+@pytest.mark.long
+def test_the_runs_have_every_fault_that_the_design_survives_and_no_other(solo) -> None:
     every = {str(fault) for fault in Fault} - {"change"}
-    plans = plans_of(solo(f"survives = {sorted(every)}"))[:96]
+    plans = plans_of(solo(f"survives = {sorted(every)}"), range(3, 12))
     assert {fault for one in plans for fault in one.faults} == every
-    assert {fault for one in plans_of(solo('survives = ["loss"]', "b.py")) for fault in one.faults} == {
-        "loss"
-    }
-    for one in plans[:8]:
+    for one in plans[:12]:
         assert rehearsed(one.text())
+
+
+@pytest.mark.parametrize("fault", ["loss", "delay", "duplication", "pause", "restart"])
+def test_a_design_that_survives_one_fault_meets_only_that(solo, fault) -> None:
+    plans = plans_of(solo(f"survives = [{fault!r}]"))
+    assert {one for planned in plans for one in planned.faults} == {fault}
+    holds = [at.command for one in plans for at in one.fault_lines if isinstance(at.command, Hold)]
+    assert all(hold.lost == (fault == "loss") and hold.copies == (fault == "duplication") for hold in holds)
 
 
 def test_only_a_design_that_has_them_gets_delete_and_cas(solo) -> None:
     def used(path):
-        lines = [at.command for one in plans_of(path) for at in one.operations]
+        lines = [at.command for run in islice(runs_of(path, [3]), 12) for at in run.plan.operations]
         compares = any(isinstance(line, Put) and line.only_if is not None for line in lines)
         return any(isinstance(line, Delete) for line in lines), compares
 
@@ -191,7 +195,7 @@ def test_only_a_design_that_has_them_gets_delete_and_cas(solo) -> None:
 
 def test_the_name_of_the_file_changes_no_run(solo) -> None:
     def runs(name):
-        plans = plans_of(solo('survives = ["restart", "power", "delay"]', name))
+        plans = plans_of(solo('survives = ["restart", "power"]', name))
         return [(one.cluster.given, one.operations, one.episodes) for one in plans]
 
     assert runs("a.py") == runs("b.py")
@@ -212,7 +216,7 @@ def test_a_report_leads_to_the_lines_of_the_design(solo, capsys) -> None:
             print("hello")
     """)
     text = counterexample(shrink(first_failure(path)), "")
-    for part in ("keep('k1', 'v", "AGAIN (duplicate), line 6", "** n1 shows 'ready'", "** n2 prints hello"):
+    for part in ("keep('k", "AGAIN (duplicate), line 6", "** n1 shows 'ready'", "** n2 prints hello"):
         assert part in text
     assert "hello" not in capsys.readouterr().out
 
@@ -244,7 +248,7 @@ def test_the_summary_says_what_was_tried_and_what_was_not(solo) -> None:
     path = solo('survives = ["pause"]')
     first, tried, *rest = kvlab_fuzz(path, "--seeds", "2").stdout.splitlines()
     assert first == "your design, mine.py: 2 of 2 seeds: 2 ok"
-    assert tried.startswith("Tried: 20 runs on 3 and 5 nodes, with ")
+    assert tried.startswith("Tried: 37 runs on 3 and 5 nodes, with ")
     assert rest[:2] == ["Faults: pause.", "Checked: linearizable, failed-is-failed."]
     assert rest[2].startswith("Not tried: delay, loss, duplication, partition, death")
     assert rest[-1] == "Another run may still break it. To go on, add --seeds 3..1002"

@@ -9,14 +9,11 @@ from kvlab.course.projects.counting import METER
 from kvlab.course.projects.project import Project, Rung
 from kvlab.course.projects.shop import PRINTED_MAX, Complaint, Visit, crashed
 from kvlab.course.verdict import CheckOutcome
-from kvlab.fuzz.judge import UNREPEATABLE, Judged, Kind, judge
+from kvlab.fuzz.hunting import SHRINK_S, hunt
+from kvlab.fuzz.judge import UNREPEATABLE, Judged, Kind
 from kvlab.fuzz.search import search
-from kvlab.fuzz.shrink import shrink
 from kvlab.promises import DENIED, GUARANTEES, LINEAR, SAME, Promised
 from kvlab.trace import events
-
-SHRINK_S = 3
-"""How long to make a failing run smaller. By then the check has failed, so no grade depends on this."""
 
 NOTICED = {
     LINEAR: "a customer gets an answer that can't be right, such as an old value",
@@ -29,18 +26,10 @@ def random_runs(visit: Visit, rung: Rung, *, shrinks: bool) -> None:
     promises = tuple(Promised(name, rung.faults) for name in (*visit.project.promises, DENIED))
     config = replace(visit.config, stage=replace(stages.find(visit.config.stage), promises=promises))
     first = 1000 * config.seed + 100 * visit.project.checks.index(rung)
-    for run in search(config, range(first, first + rung.seeds), sizes=()):
+    runs = search(config, range(first, first + rung.seeds), sizes=())
+    for run in hunt(runs, shrink_s=SHRINK_S / 2 if shrinks else 0, apart=METER.apart):
         if run.failed or run.kind is Kind.OURS or METER.error is not None:
-            raise _complaint(visit.project, _explained(run, shrinks=shrinks))
-
-
-def _explained(run: Judged, *, shrinks: bool) -> Judged:
-    """Return the failure with its events. The steps that this takes aren't the check's."""
-    if not run.failed or METER.error is not None:
-        return run
-    with METER.apart():
-        again = shrink(run, within_s=SHRINK_S) if shrinks else judge(run.plan, recorded=True)
-    return again if again.same_failure(run) else run
+            raise _complaint(visit.project, run)
 
 
 def _complaint(project: Project, run: Judged) -> Complaint:

@@ -18,17 +18,18 @@ from typing import Literal
 import msgspec
 
 from kvlab.errors import KvlabError, listed
+from kvlab.fuzz.hunting import SHRINK_S, hunt
 from kvlab.fuzz.judge import Judged, Kind
 from kvlab.fuzz.search import hurried, search
-from kvlab.fuzz.shrink import shrink
 from kvlab.own.declaring import WARNINGS, declared
 from kvlab.script.commands import StartCluster
 from kvlab.world.imports import same_imports
+from kvlab.world.process.elsewhere import passes_elsewhere
 
 SEEDS = range(1, 21)
-SEARCH_S, SHRINK_S = 60.0, 3.0
+SEARCH_S = 60.0
 SPARE_S = 30.0
-"""Seconds after these two, until we give up on the process."""
+"""Seconds after the search and the shrinking, until we give up on the process."""
 REST_S = 0.05
 """Seconds for the keys and the picture between two slices."""
 
@@ -41,20 +42,23 @@ class HuntResult(msgspec.Struct, frozen=True):
     scenario: str = ""  # of a failure. Its first line stands for any file
 
 
-def searching(path: Path) -> Iterator[HuntResult | None]:
+def searching(path: Path, *, elsewhere: bool = False) -> Iterator[HuntResult | None]:
     """Yield None after each run, and at last what was found, behind the file's first warning."""
-    for found in _searching(path):
+    for found in _searching(path, elsewhere):
         if found is not None and (warnings := WARNINGS.get(path)):
             yield msgspec.structs.replace(found, sentence=f"Warning: {warnings[0]}. {found.sentence}")
         else:
             yield found
 
 
-def _searching(path: Path) -> Iterator[HuntResult | None]:
+def _searching(path: Path, elsewhere: bool) -> Iterator[HuntResult | None]:
     passed, sizes = 0, set[int]()
     try:
         config = hurried(declared(path))
-        for run in search(config, SEEDS, until=time.time() + SEARCH_S):
+        for run in hunt(
+            search(config, SEEDS, until=time.time() + SEARCH_S),
+            elsewhere=passes_elsewhere if elsewhere else None,
+        ):
             if run.failed or run.kind is Kind.OURS:
                 yield _failure(run)
                 return
@@ -73,10 +77,9 @@ def _searching(path: Path) -> Iterator[HuntResult | None]:
     yield HuntResult("nothing", f"The fuzzer found nothing in {tried}, with the faults in `survives`. {more}")
 
 
-def _failure(run: Judged) -> HuntResult:
-    if run.kind is Kind.OURS:
-        return HuntResult("unsure", f"The fuzzer has a bug of its own: {run.sentence}")
-    small = shrink(run, within_s=SHRINK_S)
+def _failure(small: Judged) -> HuntResult:
+    if small.kind is Kind.OURS:
+        return HuntResult("unsure", f"The fuzzer has a bug of its own: {small.sentence}")
     sentence = small.headline[:1].upper() + small.headline[1:].rstrip(".") + "."
     if not small.repeats:
         return HuntResult("unsure", sentence)
@@ -124,4 +127,4 @@ if __name__ == "__main__":
     result = os.dup(1)
     os.dup2(2, 1)  # the file may print
     with os.fdopen(result, "wb") as out:
-        out.write(msgspec.json.encode(next(filter(None, searching(Path(sys.argv[1]))))))
+        out.write(msgspec.json.encode(next(filter(None, searching(Path(sys.argv[1]), elsewhere=True)))))

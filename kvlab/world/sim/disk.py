@@ -38,6 +38,10 @@ class MemoryDisk:
     def row(self, table: str, key: bytes) -> bytes | None:
         return self._tables.get(table, {}).get(key)
 
+    def rows(self) -> list[bytes]:
+        """Return the data of all tables."""
+        return [data for rows in self._tables.values() for data in rows.values()]
+
 
 class TappedDisk:
     """Tells a function of each write, before the disk has it."""

@@ -1,0 +1,118 @@
+"""Audit: turn damage inside the nodes into a wrong answer. Let a node with an odd copy lead, and read it."""
+
+from __future__ import annotations
+
+from collections import Counter
+from dataclasses import dataclass
+from random import Random
+
+from kvlab.copies import Key
+from kvlab.fuzz.clients import SPAN_MS_MAX, Clients
+from kvlab.fuzz.faults import LiveFaults
+from kvlab.fuzz.options import Habits, Options
+from kvlab.fuzz.plan import PATIENCE_MS
+from kvlab.fuzz.spy import Spy
+from kvlab.fuzz.timeline import Timeline, sleep
+from kvlab.messages import NodeId
+
+LOOKS = 5
+"""How often it looks for an odd copy at the end."""
+
+
+@dataclass
+class Audit:
+    timeline: Timeline
+    spy: Spy
+    faults: LiveFaults
+    clients: Clients
+    options: Options
+    habits: Habits
+    random: Random
+
+    async def survey(self) -> None:
+        """Find out how long the design needs after its start, and without its busiest node."""
+        habits, faults = self.habits, self.faults
+        limit_ms: float = PATIENCE_MS
+        for _ in range(3):
+            began_ms = self.timeline.now_ms
+            served = await self.clients.served(limit_ms)
+            habits.waits_ms.append(self.timeline.now_ms - began_ms if served else 0)
+            faults.bring_back()
+            await sleep(100)
+            self.spy.sent.clear()
+            await sleep(max(300, *habits.waits_ms))
+            for (_, kind), _ in Counter(self.spy.sent).most_common(1):
+                habits.beat = habits.beat or kind
+            habits.replicates_all |= len(self.clients.holders(self.clients.key)) == len(faults.nodes)
+            if not served:
+                return
+            faults.cut_off([self.spy.busiest(faults.nodes, habits.beat)])
+            limit_ms = min(PATIENCE_MS, 4 * max([500, *habits.waits_ms, *habits.timers_ms]))
+
+    async def pounce(self, key: Key, via: NodeId | None) -> None:
+        """Cut off nodes that have this key's value, and ask the others."""
+        if key == self.clients.key:
+            self.clients.move_on()
+        holders = self.clients.holders(key)
+        self.faults.cut_off(sorted(holders, key=lambda node: node in self.faults.away))
+        await self._ask(key, via)
+
+    async def recovery(self, *, agrees: bool) -> int:
+        """After the faults, let the design recover, and look for damage. Return how long it needs to settle.
+
+        If it `agrees` by itself, no client may come before that: a read could repair what it has missed.
+        """
+        settle_ms = await self._agreement() if agrees else 0
+        if settle_ms == PATIENCE_MS:
+            return settle_ms
+        self.clients.move_on()
+        if not await self.clients.served(PATIENCE_MS):
+            return PATIENCE_MS
+        for _ in self.faults.nodes if self.options.tour else ():
+            self.faults.cut_off([self.spy.busiest(self.faults.here, self.habits.beat)])
+            for key in self.random.sample([*self.clients.known], min(3, len(self.clients.known))):
+                await self._ask(key, None)
+        await self._read_odd_copies()
+        self.faults.bring_back()
+        for key in self.random.choices([*self.clients.known], k=3):
+            await self.clients.read(key, self.random.choice(self.faults.here))
+        return settle_ms
+
+    async def _agreement(self) -> int:
+        await self.timeline.ended()
+        began_ms = self.timeline.now_ms
+        while (waited_ms := self.timeline.now_ms - began_ms) < PATIENCE_MS:
+            await sleep(max(20, waited_ms / 2))
+            stored = ({self.spy.stored(node, key) for node in self.faults.here} for key in self.clients.known)
+            if all(len(copies) == 1 for copies in stored):
+                return min(PATIENCE_MS - 1, int(2 * waited_ms))
+        return PATIENCE_MS
+
+    async def _read_odd_copies(self) -> None:
+        random, clients, faults, spy = self.random, self.clients, self.faults, self.spy
+        for look in range(LOOKS):
+            await sleep(max(self.habits.waits_ms) / 3 if self.habits.beat else 12)
+            odd = [copy for copy in clients.odd(clients.known, faults.here) if self._is_suspect(*copy)]
+            if not odd:
+                return
+            key, node = random.choice(odd)
+            if look:
+                others = [one for one in faults.here if spy.stored(one, key) != spy.stored(node, key)]
+                faults.cut_off(sorted(others, key=lambda one: one != spy.busiest(others, self.habits.beat)))
+            if await self._ask(key, node):
+                for other in [other for other, at in odd if at == node and other != key][:3]:
+                    clients.read(other, node)
+            faults.bring_back(10)
+
+    def _is_suspect(self, key: Key, node: NodeId) -> bool:
+        """An odd copy is harmless if all nodes have it and its write was unknown, or if it's no replica's."""
+        if not self.spy.stored(node, key) and not self.habits.replicates_all:
+            return False
+        copies = {self.spy.stored(one, key) for one in self.faults.here}
+        return len(copies if self.habits.replicates_all else copies - {()}) > 1 or self.clients.is_wrong(
+            key, node
+        )
+
+    async def _ask(self, key: Key, via: NodeId | None) -> bool:
+        within_ms = min(PATIENCE_MS, 3 * max(100, *self.habits.waits_ms))
+        return self.timeline.now_ms < 2 * SPAN_MS_MAX and await self.clients.asked(key, via, within_ms)

@@ -1,0 +1,182 @@
+"""The clients of the search. They remember what they have heard, and read where a node has something else."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Iterable, Sequence
+from contextlib import suppress
+from functools import partial
+from random import Random
+
+from kvlab.copies import Key
+from kvlab.errors import Outcome, ValueDiffers
+from kvlab.fuzz.faults import LiveFaults
+from kvlab.fuzz.options import Options
+from kvlab.fuzz.spy import Spy
+from kvlab.fuzz.timeline import Timeline, sleep
+from kvlab.messages import NodeId
+from kvlab.script.commands import Delete, Get, Put
+from kvlab.script.noderef import NodeName
+from kvlab.world.control import Result
+from kvlab.world.sim import SimWorld
+
+VALUES = range(100, 1000)
+"""A run writes each at most once, in any order: a design must not take the greater one for the newer one."""
+OPERATIONS_MAX, SPAN_MS_MAX = 120, 120_000
+"""After this many operations, or this long, no more turns begin."""
+
+
+class Clients:
+    """`heard` is told of each operation that has ended ok, and whether it was a write."""
+
+    def __init__(
+        self,
+        world: SimWorld,
+        timeline: Timeline,
+        spy: Spy,
+        faults: LiveFaults,
+        options: Options,
+        random: Random,
+        heard: Callable[[Result, bool], None],
+    ) -> None:
+        self._world, self._timeline, self._spy, self._faults = world, timeline, spy, faults
+        self._options, self._random, self._heard = options, random, heard
+        self.known: dict[Key, tuple[bytes, ...]] = {}
+        """What clients have heard last of each key."""
+        self.written: dict[Key, list[bytes]] = {}
+        self.key_of: dict[bytes, Key] = {}
+        self.refused: set[bytes] = set()
+        self.found: set[bytes] = set()
+        self._used: set[int] = set()
+        self.move_on()
+
+    def move_on(self) -> None:
+        """From now on, write a new key."""
+        self.key, self._writes = b"k%d" % (len(self.known) + 1), 0
+        self.known[self.key], self.written[self.key] = (), []
+
+    def write(
+        self, via: NodeId, after_ms: int = 0, *, plain: bool = False, same_key: bool = False
+    ) -> asyncio.Future[Result]:
+        """Put, delete or swap the current key. If it's `plain`, only put. `same_key` rarely moves on."""
+        random, options, stage = self._random, self._options, self._world.stage
+        if self._writes >= options.key_writes * (2 if same_key else 1):
+            self.move_on()
+        key, number, self._writes = self.key, len(self._timeline.operations) + 1, self._writes + 1
+        if not plain and stage.deletes and self.known[key] and random.random() < options.deletes:
+            return self._begin(Delete(key, NodeName(via), f"d{number}"), after_ms)
+        value, only_if = self._new_value(key), None
+        if not plain and stage.conditions and random.random() < options.swaps:
+            only_if = random.choice([self.known[key], self._spy.stored(via, key)])
+        put = Put(key, value, NodeName(via), f"w{number}", only_if=only_if, within=options.patience_ms)
+        return self._begin(put, after_ms)
+
+    def read(self, key: Key, via: NodeId, after_ms: int = 0) -> asyncio.Future[Result]:
+        return self._begin(Get(key, NodeName(via), f"r{len(self._timeline.operations) + 1}"), after_ms)
+
+    # -- going on for a while ----------------------------------------------------------------------
+
+    @property
+    def tired(self) -> bool:
+        return len(self._timeline.operations) > OPERATIONS_MAX or self._timeline.now_ms > SPAN_MS_MAX
+
+    async def work(self) -> None:
+        """Write, and mostly read where a copy is odd. Slow down while nothing works."""
+        random, options, faults, failures = self._random, self._options, self._faults, 0
+        while not self.tired:
+            await sleep(options.think_ms * random.random() + min(100, 4**failures - 1))
+            via = random.choice(faults.here if random.random() < 0.7 else faults.nodes)
+            if random.random() < options.writes:
+                operation = self.write(via)
+            elif odd := self.odd([*self.known][-3:], faults.nodes):
+                operation = self.read(*random.choice(odd))
+            else:
+                operation = self.read(self.key, via)
+            await asyncio.wait([operation], timeout=2 * options.tempo_ms / 1000)
+            failures = 0 if operation.done() and _is_answer(operation.result()) else failures + 1
+
+    async def push(self, within_ms: float) -> None:
+        """Get a write through the nodes that are here. Sometimes, so many follow that a snapshot is due."""
+        if await self._tried(lambda: self.write(self._random.choice(self._faults.here)), within_ms):
+            via = self._random.choice(self._faults.here)
+            for number in range(self._random.choice([0, 0, 1, 1, 2, 3, 20])):
+                self.write(via, number)
+
+    async def served(self, within_ms: float) -> bool:
+        """Return whether a write works within this time."""
+        return await self._tried(
+            lambda: self.write(self._random.choice(self._faults.here), plain=True), within_ms
+        )
+
+    async def asked(self, key: Key, via: NodeId | None, within_ms: float) -> bool:
+        """Return whether a read works within this time."""
+        here = self._faults.here
+        return await self._tried(
+            lambda: self.read(key, via if via in here else self._random.choice(here)), within_ms
+        )
+
+    async def _tried(self, begin: Callable[[], asyncio.Future[Result]], within_ms: float) -> bool:
+        """Begin an operation again and again, ever more slowly. Return whether one is answered in time."""
+        began_ms, answered = self._timeline.now_ms, asyncio.Event()
+
+        def note(done: asyncio.Future[Result]) -> None:
+            if not done.cancelled() and _is_answer(done.result()):
+                answered.set()
+
+        while not answered.is_set() and (waited_ms := self._timeline.now_ms - began_ms) < within_ms:
+            begin().add_done_callback(note)
+            with suppress(TimeoutError):
+                async with asyncio.timeout(max(self._world.config.timeout_ms * 0.8, waited_ms / 3) / 1000):
+                    await answered.wait()
+        return answered.is_set()
+
+    # -- what the nodes have -----------------------------------------------------------------------
+
+    def odd(self, keys: Iterable[Key], nodes: Sequence[NodeId]) -> list[tuple[Key, NodeId]]:
+        """Return the copies at running nodes that aren't what clients have heard last."""
+        running = [node for node in nodes if node in self._world.network.lives]
+        return [(key, n) for key in keys for n in running if self._spy.stored(n, key) != self.known[key]]
+
+    def is_wrong(self, key: Key, node: NodeId) -> bool:
+        """Return whether no client should find this odd copy now: it's older, or its write has failed."""
+        there, known, order = self._spy.stored(node, key), self.known[key], self.written[key]
+        if not there or not known or there[0] in self.refused or not {*there, *known} <= {*order}:
+            return True
+        return order.index(there[0]) < order.index(known[0])
+
+    def holders(self, key: Key) -> list[NodeId]:
+        """Return the nodes that have what clients have heard last, or a later value, anywhere on disk."""
+        known, order, nodes = self.known[key], self.written[key], self._faults.nodes
+        if not known or known[0] not in order:
+            return [node for node in nodes if not self._spy.stored(node, key)]
+        values = order[order.index(known[0]) :]
+        return [node for node in nodes if any(self._spy.has(node, value) for value in values)]
+
+    def _new_value(self, key: Key) -> bytes:
+        while (number := self._random.choice(VALUES)) in self._used:
+            continue
+        self._used.add(number)
+        self.written[key].append(value := b"v%d" % number)
+        self.key_of[value] = key
+        return value
+
+    def _begin(self, command: Put | Get | Delete, after_ms: int) -> asyncio.Future[Result]:
+        done = self._timeline.operate(command, after_ms)
+        done.add_done_callback(partial(self._hear, command))
+        return done
+
+    def _hear(self, command: Put | Get | Delete, done: asyncio.Future[Result]) -> None:
+        if done.cancelled():
+            return
+        result = done.result()
+        if result.outcome is Outcome.OK:
+            found = result.values if isinstance(command, Get) else ()
+            self.known[command.key] = (command.value,) if isinstance(command, Put) else found
+            self.found.update(found)
+            self._heard(result, not isinstance(command, Get))
+        elif isinstance(command, Put) and result.outcome is Outcome.FAILED:
+            self.refused.add(command.value)
+
+
+def _is_answer(result: Result) -> bool:
+    return result.outcome is Outcome.OK or result.error == ValueDiffers.__name__
