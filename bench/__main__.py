@@ -14,6 +14,7 @@ import click
 from bench import (
     a_class,
     book,
+    bugs,
     card,
     design,
     digests,
@@ -41,6 +42,7 @@ BENCHMARKS: dict[str, Callable[[], Iterator[Figure]]] = {
     "simulator": simulator.measure,
     "digests": digests.measure,
     "fuzz": fuzz.measure,
+    "bugs": bugs.measure,
     "growth": growth.measure,
     "lab": lab.measure,
     "verdict": verdict.measure,
