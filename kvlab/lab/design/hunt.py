@@ -46,7 +46,8 @@ def searching(path: Path, *, elsewhere: bool = False) -> Iterator[HuntResult | N
     """Yield None after each run, and at last what was found, behind the file's first warning."""
     for found in _searching(path, elsewhere):
         if found is not None and (warnings := WARNINGS.get(path)):
-            yield msgspec.structs.replace(found, sentence=f"Warning: {warnings[0]}. {found.sentence}")
+            stop = "" if str(warnings[0]).endswith("?") else "."
+            yield msgspec.structs.replace(found, sentence=f"Warning: {warnings[0]}{stop} {found.sentence}")
         else:
             yield found
 
