@@ -19,6 +19,9 @@ NODE = (
 EXPLAINED = {name: kinds[0].explained() for name, kinds in COMMANDS.items()}
 """What each command does."""
 
+OVERVIEW = {name: usage for name, usage in USAGE.items() if name != "cluster"} | {"check": "check PROMISE"}
+"""What you can type in the lab. It must fit on one screen of 24 rows."""
+
 
 class Page(msgspec.Struct, frozen=True):
     """A title and paragraphs. If they are `short`, two may stand side by side."""
@@ -31,7 +34,7 @@ class Page(msgspec.Struct, frozen=True):
 def help_on(topic: str) -> Page:
     """Return the page about a command, or about all if `topic` is "". Raises ScriptError if there is none."""
     if not topic:
-        typed = tuple(_breakable(usage) for name, usage in USAGE.items() if name != "cluster")
+        typed = tuple(OVERVIEW.values())
         return Page("LINES YOU CAN TYPE   [may be left out]   :help put says more", typed, short=True)
     if topic not in USAGE:
         parse_line(topic)  # raises an error that names the nearest command

@@ -30,7 +30,7 @@ from kvlab.lab.screen.compose import page_size
 from kvlab.lab.tabs.view import Caption, Narration
 from kvlab.messages import NodeId
 from kvlab.script.commands import USAGE
-from kvlab.script.help import help_on
+from kvlab.script.help import OVERVIEW, help_on
 from kvlab.stages import STAGES
 from kvlab.trace.events import (
     AnyEvent,
@@ -196,7 +196,7 @@ def test_every_page_of_help_fits_its_window(size: tuple[int, int]) -> None:
         drawn = "\n".join(compose(view(births(), page=help_on(topic)), size, Theme()).text())
         assert "make the window taller" not in drawn
         written = "".join(drawn.split())
-        usages = [USAGE[topic]] if topic else [usage for name, usage in USAGE.items() if name != "cluster"]
+        usages = [USAGE[topic]] if topic else OVERVIEW.values()
         assert all("".join(usage.split()) in written for usage in usages)
 
 

@@ -167,9 +167,10 @@ def test_help_lists_all_commands_and_explains_each() -> None:
         await type_line(pilot, "help")
         await shows(pilot, app, "LINES YOU CAN TYPE")
         page = "".join(text(app).split())
-        assert [name for name, usage in USAGE.items() if "".join(usage.split()) not in page] == ["cluster"]
+        left_out = [name for name, usage in USAGE.items() if "".join(usage.split()) not in page]
+        assert (left_out, "checkPROMISE" in page) == (["cluster", "check"], True)
         await type_line(pilot, "help put")
-        await shows(pilot, app, "HELP ON put", USAGE["put"], "Writes a value")
+        await shows(pilot, app, "HELP ON put", "put KEY VALUE [via NODE]", "Writes a value")
         await type_line(pilot, "help putt")
         await shows(pilot, app, "help putt: there is no command putt. The nearest is `put`")
         await pilot.press("escape")
