@@ -96,6 +96,29 @@ def test_a_peer_hears_of_a_change_only_when_it_would_survive_a_power_failure(sta
     assert [[cluster.stored(key, at=node) for key in "ab"] for node in ("n1", "n2")] == [[["1"], []]] * 2
 
 
+def test_a_power_failure_takes_all_changes_between_two_awaits_or_none(start):
+    body = """
+    async def put(self, key, value):
+        self.spawn(self.change, key)
+
+    async def change(self, key):
+        await self.sleep(1)
+        self.disk["before"] = 1
+        self.send("n2", self.get, key)
+        self.disk["after"] = 1
+        await self.sleep(500)
+
+    async def get(self, key):
+        return str(sorted(self.disk))
+    """
+    found = set()
+    for ms in range(10, 100, 10):
+        cluster = start(body, disk="20ms")
+        cluster.run(f"wait 1s\nat 0ms put a 1 via n1\nat {ms}ms blackout n1\nwait 1s\nrestart n1")
+        found.add(cluster.get("a", via="n1").value)
+    assert found == {"[]", "['after', 'before']"}
+
+
 def test_a_file_that_no_longer_fits_its_disk_says_what_to_do(start, design):
     put = "async def put(self, key, value):\n    self.disk[key] = Box()"
     cluster = start(put, TOP, nodes=1)

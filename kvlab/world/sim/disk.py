@@ -66,10 +66,14 @@ class Unsynced(NamedTuple):
 
 
 class CachedDisk:
-    """A disk as its node sees it: through the system's memory, which survives a kill but no power failure."""
+    """A disk as its node sees it: through the system's memory, which survives a kill but no power failure.
 
-    def __init__(self, disk: Disk, loop: SimLoop, sync_ms: int) -> None:
-        self.disk, self._loop, self.sync_ms = disk, loop, sync_ms
+    With `whole_steps`, a sync also takes the later writes of the moment at which it began. That's for a
+    design: on real processes, all its changes between two awaits are one write.
+    """
+
+    def __init__(self, disk: Disk, loop: SimLoop, sync_ms: int, *, whole_steps: bool = False) -> None:
+        self.disk, self._loop, self.sync_ms, self._whole_steps = disk, loop, sync_ms, whole_steps
         self.kept, self.row = disk.kept, disk.row
         self.syncs = 0
         """How many have begun."""
@@ -98,11 +102,14 @@ class CachedDisk:
     def begin_sync(self, then: Then) -> None:
         """Sync the writes so far, and then call this."""
         self.syncs += 1
-        self._loop.call_later(self.sync_ms / 1000, self._end_sync, self._writes, then)
+        self._loop.call_later(self.sync_ms / 1000, self._end_sync, self._writes, self._loop.now, then)
 
-    def _end_sync(self, number: int, then: Then) -> None:
-        while self._unsynced and self._unsynced[0].number <= number:
-            self._unsynced.popleft()
+    def _end_sync(self, number: int, begun_s: float, then: Then) -> None:
+        unsynced = self._unsynced
+        while unsynced and (
+            unsynced[0].at_s <= begun_s if self._whole_steps else unsynced[0].number <= number
+        ):
+            unsynced.popleft()
         then()
 
     def lose_power(self) -> int:
