@@ -28,6 +28,7 @@ class Odd(Exception):
     ("first", "later", "expected"),
     [
         ("self.disk['a'] = 1", "pass", "{'a': 1} []"),
+        ("self.store |= {'k': 'v'}", "self.disk |= self.store", "{'k': 'v'} []"),
         ("self.disk['vote', 3] = 'n1'; self.disk[7] = None", "del self.disk[7]", "{('vote', 3): 'n1'} []"),
         ("self.disk['a'] = []", "self.disk['a'].append(1)", "{'a': [1]} []"),
         ("pass", "self.disk.setdefault('a', {}).setdefault('b', []).append(1)", "{'a': {'b': [1]}} []"),
