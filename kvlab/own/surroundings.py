@@ -107,6 +107,12 @@ def _modules(tasks: Tasks | None) -> dict[str, ModuleType]:
         def __init__(self, seed: Any = None) -> None:
             super().__init__(chance.getrandbits(64) if seed is None else seed)
 
+    def seed(a: Any = None, version: int = 2) -> None:
+        chance.seed(chance.getrandbits(64) if a is None else a, version)
+
+    def dated(convert: Callable[[float], Any]) -> Callable[..., Any]:
+        return lambda seconds=None: convert(now() / 1000 if seconds is None else seconds)
+
     async def sleep(seconds: float) -> None:
         assert tasks is not None
         await tasks.sleep(seconds * 1000)
@@ -116,17 +122,21 @@ def _modules(tasks: Tasks | None) -> dict[str, ModuleType]:
         return await tasks.gather(works, return_exceptions)
 
     clocks = {"time": now, "monotonic": uptime, "perf_counter": uptime}
+    local = dated(time.localtime)
     return {
         "time": _standing_in(
             time,
             {name: lambda ms=clock: ms() / 1000 for name, clock in clocks.items()}
             | {f"{name}_ns": lambda ms=clock: int(ms() * 1e6) for name, clock in clocks.items()}
+            | {"localtime": local, "gmtime": dated(time.gmtime), "ctime": dated(time.ctime)}
+            | {"asctime": lambda date=None: time.asctime(date or local())}
+            | {"strftime": lambda form, date=None: time.strftime(form, date or local())}
             | {"sleep": _refusing("time.sleep", "It would stop all nodes. Write `await self.sleep(ms)`")},
         ),
         "random": _standing_in(
             random,
             {name: getattr(chance, name) for name in random.__all__ if hasattr(chance, name)}
-            | {"Random": Random, "SystemRandom": _refusing("SystemRandom", _CHANCE)},
+            | {"seed": seed, "Random": Random, "SystemRandom": _refusing("SystemRandom", _CHANCE)},
         ),
         "heapq": _standing_in(
             heapq, {name: _also_for_a_log(getattr(heapq, name)) for name in heapq.__all__ if "heap" in name}

@@ -70,6 +70,34 @@ def test_a_skewed_clock_moves_the_time_of_day_but_not_the_steady_clock(start):
     assert moved == pytest.approx([-4000, -4000, 1000, 1], abs=0.1)
 
 
+@pytest.mark.parametrize(
+    "date",
+    [
+        "time.gmtime({})",
+        "time.localtime({})",
+        "time.ctime({})",
+        "time.asctime(*map(time.localtime, [{}]))",
+        "time.strftime('%c', *map(time.localtime, [{}]))",
+    ],
+)
+def test_a_date_is_that_of_the_nodes_clock_unless_you_give_a_time(start, date):
+    today, at_now, at_zero = map(date.format, ("", "self.now() / 1000", "0"))
+    cluster = start(f"async def get(self, key):\n    return str({today} == {at_now} != {at_zero})", TOP)
+    cluster.skew("n1", "-50s")
+    assert cluster.get("k", via="n1").value == "True"
+
+
+def test_chance_follows_the_seed_also_after_seeding_it_with_nothing(start):
+    body = """
+    async def get(self, key):
+        random.seed(0) if key == "zero" else random.seed()
+        return str(random.random())
+    """
+    first, again, other = (start(body, TOP, seed=seed) for seed in (1, 1, 2))
+    assert first.get("k").value == again.get("k").value != other.get("k").value
+    assert first.get("zero").value == other.get("zero").value
+
+
 def test_chance_follows_the_seed_and_differs_between_nodes(start):
     body = """
     async def get(self, key):
