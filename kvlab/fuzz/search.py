@@ -19,7 +19,6 @@ from msgspec.structs import replace
 from kvlab import stages
 from kvlab.check.claims import IN_FLIGHT_MS_MAX
 from kvlab.config import ClusterConfig
-from kvlab.errors import Outcome
 from kvlab.fuzz.adversary import Adversary
 from kvlab.fuzz.judge import Judged, Kind, judge
 from kvlab.fuzz.options import Habits, draw
@@ -27,7 +26,6 @@ from kvlab.fuzz.plan import (
     AT_ONCE_CHECKS,
     PATIENCE_MS,
     SETTLE_MS,
-    Plan,
     calm_plan,
     death_plans,
     empty_plan,
@@ -36,10 +34,9 @@ from kvlab.fuzz.plan import (
 )
 from kvlab.fuzz.spy import timers_of
 from kvlab.promises import Fault
-from kvlab.script.commands import At, Put, StartCluster
+from kvlab.script.commands import StartCluster
 from kvlab.script.rehearsal import Rehearsal
 from kvlab.stage import Stage
-from kvlab.trace.events import OpEnded, Sent
 
 SIZES = (3, 5, 3)
 """The nodes of seed 1, 2, 3, and so on from the start. A run with five takes twice as long."""
@@ -109,9 +106,8 @@ def _runs(
     if stage.fixed_members and seed <= (len(SIZES) if stage.elections else 1):
         yield judged(calm_plan(config, seed, guarantees))
     if stage.elections:
-        ready_ms = _ready_ms(calm_plan(config, seed, guarantees), until)
         for number in range(SHORT_RUNS):
-            yield judged(short_plan(config, seed, number, ready_ms, faults, guarantees))
+            yield judged(short_plan(config, seed, number, faults, guarantees))
     elif stage.fixed_members:
         yield from played(config, seed, faults, guarantees, until)
     if stage.fixed_members and seed == 1:
@@ -134,24 +130,6 @@ def played(
         random = Random(f"fuzz/adversary/{seed}/{number}")
         adversary = Adversary(empty, draw(random, kinds, habits), habits, random, guarantees)
         yield judge(empty, until=until, adversary=adversary)
-
-
-def _ready_ms(calm: Plan, until: float) -> int:
-    """Return how long a new cluster needs for its first write. It may have to elect a leader.
-
-    If its nodes talk without being asked, they may elect one later. Then it's at least one timeout.
-    """
-    for span_ms in (1, 1000, 10_000):
-        puts = tuple(At(ms, Put(b"k1", b"%d" % ms)) for ms in range(0, span_ms, max(1, span_ms // 20)))
-        probe = replace(calm, operations=puts, settle_ms=500, checks=(), ending=())
-        judged = judge(probe, recorded=True, until=until)
-        talks = any(isinstance(event, Sent) and not event.op for event in judged.events)
-        for event in judged.events:
-            if isinstance(event, OpEnded) and event.outcome == Outcome.OK:
-                return max(int(event.at_ms), calm.config().timeout_ms if talks else 0)
-        if judged.kind is not Kind.HOLDS:
-            break
-    return 0
 
 
 def _patiently(judged: Judged, until: float) -> Judged:
