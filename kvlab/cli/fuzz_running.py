@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 import asyncio
+import math
 import multiprocessing
 import os
 import signal
 import threading
+import time
 from collections.abc import Callable, Generator, Iterable, Sequence
 from concurrent.futures import ProcessPoolExecutor
 from functools import partial
-from itertools import islice
 from multiprocessing.synchronize import Event
 
 import msgspec
@@ -23,8 +24,8 @@ from kvlab.world.imports import same_imports
 
 Search = Callable[[Sequence[int]], Iterable[Judged]]
 
-FIRST_RUNS = 3
-"""Runs before the workers start. An obvious mistake needn't wait for them."""
+FIRST_S = 0.5
+"""Seconds of search before the workers start, which takes as long. An obvious mistake needn't wait for it."""
 
 _over: Event | None = None  # in a worker: the parent needs no more runs
 
@@ -32,13 +33,13 @@ _over: Event | None = None  # in a worker: the parent needs no more runs
 def on_all_cores(search: Search, seeds: range, chunk: int) -> Generator[list[Judged]]:
     """Judge every seed, in order. So the first failure is always the same one."""
     of_seed = partial(_runs_of, search)
-    first = _runs_of(search, seeds[0], FIRST_RUNS)
-    if not first or any(run.kind not in (Kind.HOLDS, Kind.UNDECIDED) for run in first):
-        yield first
-        return
     workers = min(os.cpu_count() or 1, len(seeds) // (2 * chunk))  # less work doesn't pay for a start
     if workers < 2:
         yield from map(of_seed, seeds)
+        return
+    first = _runs_of(search, seeds[0], until=time.monotonic() + FIRST_S)
+    if not first or first[-1].kind not in (Kind.HOLDS, Kind.UNDECIDED):
+        yield first
         return
     # Forking a process that has threads is unsafe, and rich may have one.
     context = multiprocessing.get_context("spawn")
@@ -52,12 +53,13 @@ def on_all_cores(search: Search, seeds: range, chunk: int) -> Generator[list[Jud
             pool.shutdown(cancel_futures=True)
 
 
-def _runs_of(search: Search, seed: int, most: int | None = None) -> list[Judged]:
-    """Return this seed's runs, up to the first that fails."""
+def _runs_of(search: Search, seed: int, until: float = math.inf) -> list[Judged]:
+    """Return this seed's runs, up to the first that fails or ends after `until`."""
     runs = []
-    for run in islice(search([seed]), most):
+    for run in search([seed]):
         runs.append(run)
-        if run.kind not in (Kind.HOLDS, Kind.UNDECIDED) or (_over is not None and _over.is_set()):
+        enough = time.monotonic() > until or (_over is not None and _over.is_set())
+        if enough or run.kind not in (Kind.HOLDS, Kind.UNDECIDED):
             break
     return runs
 

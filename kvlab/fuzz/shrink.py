@@ -9,7 +9,6 @@ operation, nothing is renumbered, and the messages of the others arrive as befor
 
 from __future__ import annotations
 
-import itertools
 import math
 import time
 from bisect import bisect_left
@@ -40,12 +39,13 @@ def shrink(failing: Judged, make_world: MakeWorld = SimWorld, *, within_s: float
     if failing.stuck:  # the line of the loop says it all
         return failing
     until = time.time() + within_s
-    runs = itertools.count(1)
+    tried: dict[object, bool] = {}  # each round tries many plans of the round before
 
     def fails(plan: Plan) -> bool:
-        if next(runs) > RUNS_MAX or time.time() >= until:
-            return False
-        return judge(plan, make_world, until=until).same_failure(failing)
+        parts = plan.operations, plan.episodes, plan.losses, plan.checks, plan.ending
+        if parts not in tried and len(tried) < RUNS_MAX and time.time() < until:
+            tried[parts] = judge(plan, make_world, until=until).same_failure(failing)
+        return tried.get(parts, False)
 
     plan = failing.plan
     if failing.claim in plan.checks:
