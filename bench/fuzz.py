@@ -56,22 +56,15 @@ def _designs() -> Iterator[Figure]:
 def _to_the_counterexample() -> float:
     """Return the real time from the start of `kvlab fuzz` to the first line of its report."""
     with TemporaryDirectory() as folder:
-        command = [
-            sys.executable,
-            "-m",
-            "kvlab",
-            "fuzz",
-            str(DESIGNS / "wrong" / "01_abd.py"),
-            "--out",
-            folder,
-        ]
+        wrong = DESIGNS / "wrong" / "01_abd.py"
+        command = [sys.executable, "-m", "kvlab", "fuzz", str(wrong), "--out", folder]
         begun = time.perf_counter()
-        with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as fuzzing:
+        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as fuzzing:
             assert fuzzing.stdout is not None
             first = fuzzing.stdout.readline()
             took = time.perf_counter() - begun
-            fuzzing.communicate()
-    assert "breaks linearizable" in first
+            _, errors = fuzzing.communicate()
+    assert "breaks linearizable" in first, first + errors
     return took
 
 
