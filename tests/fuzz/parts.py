@@ -1,0 +1,115 @@
+"""The parts of the search around a small simulated cluster, without an adversary. A test takes its place."""
+
+from __future__ import annotations
+
+from random import Random
+from textwrap import dedent, indent
+
+from kvlab.fuzz.audit import Audit
+from kvlab.fuzz.clients import Clients
+from kvlab.fuzz.faults import LiveFaults
+from kvlab.fuzz.options import Habits, Options
+from kvlab.fuzz.plan import empty_plan
+from kvlab.fuzz.pricks import Pricks
+from kvlab.fuzz.search import hurried, sized
+from kvlab.fuzz.spy import Spy
+from kvlab.fuzz.timeline import Timeline, sleep
+from kvlab.own.declaring import declared
+from kvlab.promises import Fault
+from kvlab.script.session import ScriptSession
+from kvlab.world.sim import SimWorld
+
+PLAIN = '''import kvlab
+
+class Plain(kvlab.Node):
+    """Tells its peers of each write, once. Reads its own copy."""
+
+    async def put(self, key, value):
+        await self.keep(key, value)
+        for peer in self.peers:
+            self.send(peer, self.keep, key, value)
+
+    async def get(self, key):
+        return self.store.get(key)
+
+    async def keep(self, key, value):
+        self.store[key] = value
+
+class Mine(Plain):
+'''
+
+ALONE = "async def put(self, key, value): await self.keep(key, value)"
+DELETES = "async def delete(self, key): return self.store.pop(key, None) is not None"
+REFUSES = "async def put(self, key, value): raise kvlab.Failed('no')"
+BEATS = """
+    async def run(self):
+        while self.me == "n2":
+            await self.sleep(50)
+            self.send("n1", self.beat)
+
+    async def beat(self): pass
+"""
+USUAL = (Fault.DELAY, Fault.LOSS, Fault.DUPLICATION, Fault.PARTITION, Fault.PAUSE, Fault.RESTART)
+
+
+def plan_for(folder, *methods, nodes=3):
+    """Return an empty plan for a design that is `Plain`, except for these methods."""
+    body = "\n".join(dedent(method).strip() for method in methods) or "pass"
+    path = folder / f"mine{len([*folder.iterdir()])}.py"
+    path.write_text(PLAIN + indent(body, "    ") + "\n", encoding="utf-8")
+    return empty_plan(sized(hurried(declared(path)), 1, [nodes]), 1, 0, [Fault.RESTART])[0]
+
+
+class Parts:
+    """Time passes only in `run` and `wait`. `options` are fields of Options."""
+
+    def __init__(self, plan, *, memory=False, faults=USUAL, tour=False, **options):
+        self.world = world = SimWorld(plan.config())
+        self.signals, self.heard = [], []
+        self.spy = Spy(world, lambda *signal: self.signals.append(signal), memory=memory)
+        world.run(world.__aenter__())
+        chosen, random = Options(faults=tuple(faults), tour=tour, **options), Random(1)
+        self.habits = Habits([], [10])
+        self.session = ScriptSession(world)
+        self.timeline = Timeline(self.session)
+        self.faults = LiveFaults(world, self.timeline, chosen, random)
+        shared = (self.timeline, self.spy, self.faults)
+        self.clients = Clients(world, *shared, chosen, random, lambda *heard: self.heard.append(heard))
+        self.pricks = Pricks(*shared, self.clients, chosen, random)
+        self.audit = Audit(*shared, self.clients, chosen, self.habits, random)
+
+    def run(self, work):
+        return self.world.run(work)
+
+    def wait(self, ms=10):
+        self.run(sleep(ms))
+
+    def do(self, *commands):
+        """Run commands that the search knows nothing of, and let their messages arrive."""
+        for command in commands:
+            self.run(self.session.do(command))
+            self.wait()
+
+    def write(self, via="n1", **how):
+        """Let a client of the search write, and let the messages arrive. Return its line."""
+        self.clients.write(via, **how)
+        self.wait()
+        return self.timeline.operations[-1].command
+
+    def operations(self, kind=object):
+        return [at.command for at in self.timeline.operations if isinstance(at.command, kind)]
+
+    def commands(self, kind=object):
+        """Return the commands of all episodes."""
+        lines = [at for episode in self.timeline.episodes for at in episode.lines]
+        return [at.command for at in lines if isinstance(at.command, kind)]
+
+    def lines(self):
+        return [str(command) for command in self.commands()]
+
+    def kinds(self):
+        return {episode.fault for episode in self.timeline.episodes}
+
+    def close(self):
+        self.timeline.close()
+        self.run(self.world.__aexit__(None, None, None))
