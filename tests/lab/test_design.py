@@ -85,6 +85,16 @@ def test_a_sentence_says_what_became_of_a_call(mine, fault, said):
     assert said in reader.said
 
 
+def test_a_read_may_find_either_of_two_writes_that_overlap():
+    with Reader(declared(example("abd")), nodes=3) as reader:
+        reader.run.world.submit(lambda _: reader.run.do(parse_line("put k milk via n2")))
+        reader.run.world.submit(lambda _: reader.run.do(parse_line("put k eggs via n1")))
+        reader.do("wait 1s")
+        reader.do("get k via n3")
+        reader.watch()
+    assert re.fullmatch(r"Ann gets eggs from n3 in [\d.]+ ms\.", reader.said[-1])
+
+
 def test_named_operations_are_clients_and_the_one_that_waits_stays():
     with Reader(declared(example("abd")), nodes=3, chance="named") as reader:
         reader.do("slow n1 900ms")

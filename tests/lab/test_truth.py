@@ -344,9 +344,6 @@ RULES = {
             and (not nodes or (writes(f, value) and store(f, nodes, value))),
     rf"{WHO} gets {VALUES} from {NODE}(?: in {TIME}| at once)?":
         lambda f, who, found, via, time: are(found, f.end.values) and f.end.node == via,
-    rf"{NODE} had said ok to {WRITE}":
-        lambda f, via, value: any(f.ever(e.OpEnded, op=one.op, outcome="ok")
-            for one in f.ever(e.OpStarted, node=via, value=value.encode())),
     rf"{WHO} gets (?:no ok|an error after {TIME}): .*": lambda f, who, time: f.end.outcome != "ok",
     rf"{WHO} hears that nothing was written: .*": lambda f, who: f.end.outcome == "failed",
 }

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from kvlab.facts.copies import values_on
-from kvlab.facts.requests import end_of
 from kvlab.lab.drawing.text import counted
 from kvlab.lab.picture.film import Film
 from kvlab.lab.picture.messages import Flight
@@ -86,10 +85,7 @@ def ended(model: Model, op: TracedOperation) -> str:
         return _error(model, op)
     when = f"in {took(op.took_ms)}" if op.took_ms else "at once"
     if op.kind == "get":
-        gets = f"{who} gets {contents(op.values)} from {op.via}"
-        if (missed := _missed(model, op)) is not None:
-            return f"{gets}, although {missed.via} had said ok to {written(missed)}."
-        return f"{gets} {when}."
+        return f"{who} gets {contents(op.values)} from {op.via} {when}."
     if op.value is None:
         return f"{who} hears ok for {written(op)} {when}."
     have = [name for name in model.nodes if op.value in values_on(model, name, op.key)]
@@ -108,18 +104,3 @@ def _error(model: Model, op: TracedOperation) -> str:
         stored = f" But {names(op.stored_on())} stored it." if op.stored_on() else ""
         return fitted(f"{who} hears that nothing was written: {text}.{stored}", f"{who} hears no.{stored}")
     return fitted(f"{who} gets no ok: {text}. It may be written, or not.", f"{who} gets no ok: {text}.")
-
-
-def last_write(model: Model, read: TracedOperation) -> TracedOperation | None:
-    """Return the key's last write, if it was acknowledged before this read began."""
-    writes = [op for op in model.operations.values() if op.key == read.key and op.kind in ("put", "delete")]
-    last = max((op for op in writes if op.outcome != "failed"), key=lambda op: op.started_ms, default=None)
-    if last is None or last.outcome != "ok" or end_of(last) > read.started_ms:
-        return None
-    return last
-
-
-def _missed(model: Model, read: TracedOperation) -> TracedOperation | None:
-    """Return the last write, if it had its ok before this read began, and the read didn't find it."""
-    last = last_write(model, read)
-    return None if last is None or last.value is None or last.value in read.values else last
