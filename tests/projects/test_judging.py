@@ -329,3 +329,21 @@ def test_figures_tell_designs_apart() -> None:
     assert 40 < central.ms < 46
     assert figures(BIG, design("always_failed")) is None
     assert figures(CARD, design("gossip")) is None
+
+
+@pytest.mark.long
+def test_full_disk_shows_what_was_printed(tmp_path: Path) -> None:
+    (piece := tmp_path / "mine.py").write_text(
+        example("abd")
+        .read_text()
+        .replace("put(self, key, value):", "put(self, key, value):\n        print(key)")
+    )
+    assert " ms: cart:" in failure(BIG, piece, "fits_on_the_disks").printed[-1]
+
+
+@pytest.mark.long
+def test_endless_loop_shows_what_was_printed(tmp_path: Path) -> None:
+    piece = changed(
+        tmp_path, "never_pays", "self.store[key] = value", "print('here')\n        while True: pass"
+    )
+    assert failure(BIG, piece, "answers", CheckOutcome.ENDLESS).printed[-1].endswith(" ms: here")

@@ -10,7 +10,7 @@ from statistics import median
 
 from kvlab.copies import Key
 from kvlab.course.projects.project import Rung
-from kvlab.course.projects.shop import CALM, Complaint, Shop, Visit
+from kvlab.course.projects.shop import CALM, Shop, Visit
 from kvlab.course.projects.trials import read_everywhere, restart_all, stocked
 from kvlab.script.commands import Put, Slow
 from kvlab.script.noderef import NodeName
@@ -43,7 +43,9 @@ def data(visit: Visit, _: Rung) -> None:
     if percent > most:
         few = [Put(key, b"milk", via) for key, via in zip(list(carts)[:10], cycle(visit.nodes))]
         got = f"the disk of {node} is full: it has {math.ceil(percent)}% of the shop's {CARTS} carts"
-        raise Complaint(f"at most {most}% in `store` and `disk` of each server", got, CALM, [*begun, *few])
+        complaint = shop.complaint(f"at most {most}% in `store` and `disk` of each server", got)
+        complaint.why, complaint.lines = CALM, (*begun, *few)
+        raise complaint
 
 
 def _fullest(shop: Shop, carts: Mapping[Key, bytes]) -> tuple[float, NodeName]:

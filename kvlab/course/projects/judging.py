@@ -78,9 +78,9 @@ def _checked(visit: Visit, rung: Rung, piece: Path, shrinks: bool) -> Check:
     METER.begin(str(piece.absolute()), visit.project.steps)
     complaint = _complaint(visit, rung, shrinks)
     if METER.error is not None:
-        why, lines = ("", ()) if complaint is None else (complaint.why, complaint.lines)
-        complaint = crashed(METER.error, why, lines)
-        complaint.outcome = CheckOutcome.ENDLESS
+        before = complaint or Complaint("", "", "", ())
+        complaint = crashed(METER.error, before.why, before.lines)
+        complaint.outcome, complaint.printed = CheckOutcome.ENDLESS, before.printed
     if complaint is None:
         return Check(rung.name, rung.rule, CheckOutcome.PASSED, time.perf_counter() - began)
     failure = _failure(visit, complaint, piece)

@@ -98,7 +98,7 @@ class Visit:
             shop.world.run(shop.world.start())
             yield shop
         except PieceError as error:
-            raise crashed(error, shop.situation, shop.lines) from None
+            raise shop.crash(error) from None
         except StuckError as error:
             raise shop.complaint("a server that waits between its steps", str(error)) from None
         finally:
@@ -148,6 +148,11 @@ class Shop:
         complaint.key, complaint.printed = key, tuple(self._printed)
         return complaint
 
+    def crash(self, error: PieceError | events.NodeFault) -> Complaint:
+        complaint = crashed(error, self.situation, self.lines)
+        complaint.printed = tuple(self._printed)
+        return complaint
+
     # -- any line --------------------------------------------------------------------------------
 
     def do(self, *commands: Command) -> None:
@@ -159,9 +164,7 @@ class Shop:
     def judge(self, failure: StepFailure | None) -> None:
         """Complain about an error in a node, or else about this failure of a line."""
         if self._faults:
-            complaint = crashed(self._faults[0], self.situation, self.lines)
-            complaint.printed = tuple(self._printed)
-            raise complaint
+            raise self.crash(self._faults[0])
         if failure is not None:
             got = "\n".join(map(str, (failure.found, *failure.witness)))
             complaint = self.complaint(failure.expected, got)
