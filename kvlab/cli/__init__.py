@@ -5,6 +5,7 @@ from __future__ import annotations
 import difflib
 import errno
 import importlib
+import os
 import sys
 
 import click
@@ -115,3 +116,6 @@ def main(ctx: click.Context) -> None:
     """
     if ctx.invoked_subcommand not in FOR_COLLECTED_FILES and "" not in sys.path:
         sys.path.append("")  # the current folder, for your own merge function (--resolve module:name)
+    if "PYTHONBREAKPOINT" not in os.environ:  # the fuzzer's workers and the nodes' processes inherit it
+        os.environ["PYTHONBREAKPOINT"] = "kvlab.script.debugger.refuse"
+        ctx.call_on_close(lambda: os.environ.pop("PYTHONBREAKPOINT"))

@@ -20,6 +20,7 @@ from kvlab.course.runner.grader_process import Report, check_piece, ignore
 from kvlab.course.verdict import Check, PieceVerdict
 from kvlab.course.verdict_text import Line, list_line, next_steps, verdict_lines
 from kvlab.errors import KvlabError, UserError
+from kvlab.script.debugger import IN_A_SAVED_RUN, KEYS, Quit
 from kvlab.wrapping import short_path, width, with_command
 
 NAME_MAX = 16
@@ -176,21 +177,14 @@ def _debug(
     of: Exercise, path: Path, seed: int, only: Sequence[str], lines_of: Callable[[PieceVerdict], list[Line]]
 ) -> bool:
     """Show the verdict, and let the reader step through their code. Return whether all checks passed."""
-    from kvlab.course.runner.debugging import Quit, debug  # slow to import
+    from kvlab.course.runner.debugging import debug  # slow to import
 
     if isinstance(of, ProjectExercise):
-        raise UserError(
-            "--pdb is for the pieces of chapters. In a project, use print(): a failed check shows "
-            "the last lines, and its saved run shows all"
-        )
+        raise UserError(f"--pdb is for chapters. A project's failed check saves its run. {IN_A_SAVED_RUN}")
 
     def show(verdict: PieceVerdict) -> None:
         show_lines(lines_of(verdict))
-        say(
-            "\nNow with the debugger. `p NAME` prints a value, `n` runs the next line, `s` steps into a "
-            "call, `l` lists the code, `c` goes on, and `q` quits.\n",
-            bold=True,
-        )
+        say(f"\nNow with the debugger. {KEYS}\n", bold=True)
 
     passed = False
     with contextlib.suppress(Quit):

@@ -16,9 +16,10 @@ import pytest
 from kvlab.course.exercises import exercise
 from kvlab.course.released import checks_named
 from kvlab.course.reports import problem
-from kvlab.course.runner.debugging import Quit, run_here
+from kvlab.course.runner.debugging import run_here
 from kvlab.course.verdict import Key
 from kvlab.course.verdict_text import failure_lines, paste_line
+from kvlab.script.debugger import Quit
 from kvlab.wrapping import short_path
 
 

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import contextlib
 import io
-import pdb
 import signal
 import sys
 from collections.abc import Callable, Iterator, Sequence
@@ -25,30 +24,7 @@ from kvlab.course.runner.grader import PieceRun
 from kvlab.course.runner.project_grader import grade_project
 from kvlab.course.verdict import Check, CheckOutcome, PieceVerdict
 from kvlab.own.guard import TICK_S
-
-
-class Quit(KeyboardInterrupt):
-    """The reader has left the debugger. asyncio, hypothesis and the nodes let this kind of error through."""
-
-
-class Debugger(pdb.Pdb):
-    """pdb, but `step` and `next` pass through all code that isn't the reader's."""
-
-    def __init__(self, piece: Path) -> None:
-        super().__init__(nosigint=True)
-        self._file = str(piece)
-
-    def stop_here(self, frame: FrameType) -> bool:
-        return frame.f_code.co_filename == self._file and super().stop_here(frame)
-
-    def user_exception(self, frame: FrameType, exc_info: Any) -> None:
-        if frame.f_code.co_filename == self._file:  # pdb also reports the end of a coroutine to its callers
-            super().user_exception(frame, exc_info)
-
-    def interaction(self, *args: Any) -> None:
-        super().interaction(*args)
-        if self.quitting:  # pdb would raise an Exception, and a node would report it as a mistake
-            raise Quit
+from kvlab.script.debugger import Debugger, breakpoints, replaced, tracing
 
 
 def run_here(
@@ -65,7 +41,7 @@ def run_here(
 
 @contextlib.contextmanager
 def _here() -> Iterator[None]:
-    with _replaced(sys, "unraisablehook", lambda _: None):  # a simulation leaves unfinished coroutines
+    with replaced(sys, "unraisablehook", lambda _: None):  # a simulation leaves unfinished coroutines
         alarm = signal.signal(signal.SIGALRM, signal.SIG_IGN)  # a node's own guard counts by the clock
         try:
             yield
@@ -85,17 +61,18 @@ def debug(
     show(verdict)
     failed = verdict.first
     if failed is None or failed.failure is None or failed.outcome is CheckOutcome.TO_DO:
-        with _tracing(None), _breakpoints(Debugger(piece).set_trace):
+        with tracing(None), breakpoints(Debugger(piece, sys.stdout).set_trace):
             run_here(chapter, piece, seed, only, limited=False)
         return verdict
 
     def again(limited: bool) -> None:
         scenario = failed.failure and failed.failure.scenario
-        with _replaced(examples, "run", partial(_play, scenario) if scenario else examples.run):
+        with replaced(examples, "run", partial(_play, scenario) if scenario else examples.run):
             run_here(chapter, piece, seed, [failed.name], limited=limited)
 
     with _quietly():
-        stops = _Stops(piece, failed, _suspects(chapter, piece, seed, failed))
+        suspects = _suspects(chapter, piece, seed, failed)
+    stops = _Stops(piece, failed, suspects)
     with _quietly(), stops.looking():
         again(limited=True)
     with stops.stopping():
@@ -133,7 +110,7 @@ class _Stops:
         self._line = 0 if failed.outcome is CheckOutcome.ENDLESS else failed.failure.line
         """If the reader's code raises an error, we stop there. Otherwise at the last call of a suspect."""
         self._suspects = suspects
-        self._debugger = Debugger(piece)
+        self._debugger = Debugger(piece, sys.stdout)
         self._first, self._last = 0, (0, 0)
 
     def _position(self) -> tuple[int, int]:
@@ -153,7 +130,7 @@ class _Stops:
                     self._last = last_of_any
 
         self._first = trail.current().number
-        with _tracing(note):
+        with tracing(note):
             yield
         if self._last[0] != last_of_any[0]:
             self._suspects, self._last = (), last_of_any
@@ -184,44 +161,12 @@ class _Stops:
                 self._debugger.set_trace(frame)
 
         self._first = trail.current().number
-        with _tracing(on_call), _breakpoints(at_breakpoint):
+        with tracing(on_call), breakpoints(at_breakpoint):
             yield
-
-
-@contextlib.contextmanager
-def _tracing(tracer: Callable[..., Any] | None) -> Iterator[None]:
-    """Set Python's hook for debuggers. Afterwards, it's as before, even if pdb has taken it over."""
-    before = sys.gettrace()
-    sys.settrace(tracer)
-    try:
-        yield
-    finally:
-        sys.settrace(before)
-
-
-@contextlib.contextmanager
-def _breakpoints(stop: Callable[[FrameType | None], object]) -> Iterator[None]:
-    """Call `stop` with the frame that calls breakpoint() or pdb.set_trace()."""
-
-    def hook(*_: object, **__: object) -> None:
-        stop(sys._getframe(1))
-
-    with _replaced(sys, "breakpointhook", hook), _replaced(pdb, "set_trace", hook):
-        yield
 
 
 @contextlib.contextmanager
 def _quietly() -> Iterator[None]:
     """Pass all breakpoints, and hide what the piece prints."""
-    with _breakpoints(lambda _: None), contextlib.redirect_stdout(io.StringIO()):
+    with breakpoints(lambda _: None), contextlib.redirect_stdout(io.StringIO()):
         yield
-
-
-@contextlib.contextmanager
-def _replaced(owner: object, name: str, value: object) -> Iterator[None]:
-    before = getattr(owner, name)
-    setattr(owner, name, value)
-    try:
-        yield
-    finally:
-        setattr(owner, name, before)

@@ -27,6 +27,7 @@ import kvlab
 from kvlab.course import given
 from kvlab.course.exercises import Exercise, ProjectExercise
 from kvlab.own.files import PieceError, PieceFailed
+from kvlab.script.debugger import NO_KEYBOARD
 from kvlab.script.demos import chapters_folder
 from kvlab.textfile import read_text
 
@@ -69,7 +70,6 @@ _READING = (
 )
 _NETWORK = "your piece can't open connections. Reach other nodes through the objects that you were given"
 _SLEEP = "time.sleep stops the whole node. In a node, use `await self.env.sleep(ms)`"
-_DEBUGGER = "a debugger waits for you to type, but this check has no keyboard. `kvlab check --pdb` stops here"
 _REFUSED = {
     **dict.fromkeys(
         ("os.fork", "os.forkpty", "os.exec", "os.posix_spawn", "os.spawn", "os.system"), _PROCESS
@@ -80,7 +80,6 @@ _REFUSED = {
     **dict.fromkeys(("socket.connect", "socket.bind", "socket.sendto", "socket.sendmsg"), _NETWORK),
     **dict.fromkeys(("ctypes.dlopen", "sqlite3.load_extension"), "your piece can't load a C library"),
     "builtins.input": "input() waits for you to type, but a check has no keyboard. Use the arguments",
-    **dict.fromkeys(("builtins.breakpoint", "pdb.Pdb"), _DEBUGGER),
 }
 _WRITE_IN_C = ("_dbm", "_gdbm")
 """Modules that open files without telling Python. Without them, dbm and shelve use `open`."""
@@ -88,14 +87,16 @@ _WRITING = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_APPEND
 
 _fenced = ""
 """The file that is being checked, or "". Python can't remove an audit hook, so the hook looks here."""
+_to_debug = ""
+"""What to tell a reader who wants a debugger."""
 _our_threads: set[int] = set()
 """The threads that ran before the piece. It has started all others."""
 
 
 @contextmanager
-def around(path: Path) -> Iterator[None]:
+def around(path: Path, to_debug: str = "`kvlab check --pdb` stops here") -> Iterator[None]:
     """Watch this file's code in a `with` block."""
-    global _fenced, _our_threads
+    global _fenced, _to_debug, _our_threads
     sleep, no_bytecode = time.sleep, sys.dont_write_bytecode
 
     def refused(seconds: float, /) -> None:
@@ -107,7 +108,7 @@ def around(path: Path) -> Iterator[None]:
     if not _hooked:
         _hooked.append(True)
         sys.addaudithook(_audit)
-    _fenced, _our_threads = str(path), set(sys._current_frames())
+    _fenced, _to_debug, _our_threads = str(path), to_debug, set(sys._current_frames())
     time.sleep = refused  # type: ignore[assignment]
     sys.dont_write_bytecode = True  # otherwise Python writes files, and we'd blame the piece
     try:
@@ -188,6 +189,8 @@ def _refusal(event: str, args: tuple[object, ...]) -> str | None:
             return None if args[0] == ":memory:" else _FILES
         case "sqlite3.connect/handle":
             return None if isinstance(args[0], _InMemory) else _FILES
+        case "builtins.breakpoint" | "pdb.Pdb":
+            return f"{NO_KEYBOARD}. {_to_debug}"
         case _:
             return _REFUSED.get(event)
 

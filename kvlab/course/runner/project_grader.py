@@ -20,6 +20,7 @@ from kvlab.course.runner import fence
 from kvlab.course.runner.judges import Judges
 from kvlab.course.verdict import Check, CheckOutcome, PieceVerdict
 from kvlab.own.files import PieceError
+from kvlab.script.debugger import IN_A_SAVED_RUN
 from kvlab.textfile import pinned
 
 
@@ -37,7 +38,8 @@ def grade_project(
     begun, judges, verdict = time.perf_counter(), Judges(), unchecked(of, piece, seed)
     if fenced:
         judges.note()
-    with pinned(filter(Path.is_file, [piece])), fence.around(piece) if fenced else contextlib.nullcontext():
+    watched = fence.around(piece, IN_A_SAVED_RUN) if fenced else contextlib.nullcontext()
+    with pinned(filter(Path.is_file, [piece])), watched:
         try:
             fence.check_imports(of, piece)
             checks = []
