@@ -14,6 +14,12 @@ const PATIENCE_MS = 4000; // for the last request, before its worker is ended
 class OwnCluster extends customElements.get("kv-cluster") {
   progress() {}
 
+  async ask(method, details) {
+    const answer = await super.ask(method, details);
+    this.closest("kv-workbench")?.showPrints(answer.printed);
+    return answer;
+  }
+
   disconnectedCallback() {
     this.pause();
   }
@@ -46,6 +52,8 @@ class Workbench extends HTMLElement {
       <div class="kv-room"></div>
       <button type="button" class="kv-reset kv-replay" hidden>Play it again</button>
       <pre class="kv-explained" tabindex="0" aria-label="The run that breaks it" hidden></pre>
+      <div class="kv-prints" hidden><p class="kv-how">What your nodes have printed, the newest line last:</p>
+        <pre class="kv-explained" tabindex="0" aria-label="What your nodes have printed"></pre></div>
       </div></section>`;
     this.$ = (what) => this.querySelector(what);
     for (const [button, act] of Object.entries({
@@ -119,10 +127,17 @@ class Workbench extends HTMLElement {
     this.$(".kv-verdict").textContent = text;
   }
 
+  showPrints(lines = []) {
+    const box = this.$(".kv-prints pre");
+    this.$(".kv-prints").hidden = !lines.length;
+    box.textContent = lines.join("\n");
+    box.scrollTop = box.scrollHeight;
+  }
+
   /** Forget what was running. Return the number of the new turn. */
   clear() {
     this.$(".kv-room").replaceChildren();
-    for (const part of [".kv-stop", ".kv-replay", ".kv-explained"]) this.$(part).hidden = true;
+    for (const part of [".kv-stop", ".kv-replay", ".kv-explained", ".kv-prints"]) this.$(part).hidden = true;
     mark(this.editor, 0);
     return ++this.turn;
   }
@@ -140,6 +155,7 @@ class Workbench extends HTMLElement {
     const ask = async (method, details) => {
       const answer = turn === this.turn && (await this.engine.ask("workbench", method, details));
       if (turn !== this.turn) throw new Error("the reader has begun something else");
+      this.showPrints(answer.printed);
       if (answer.problem) throw Object.assign(new Error(answer.problem), { line: answer.line });
       return answer;
     };

@@ -5,9 +5,12 @@ The page calls `save`, and then `begin` and `act` as for any figure, or `fuzz` f
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
+
+from msgspec.structs import replace
 
 from kvlab.errors import KvlabError, Outcome
 from kvlab.fuzz import report
@@ -32,10 +35,15 @@ PLAN = FigurePlan(
     config={"nodes": 3},
     phones=PHONES,
 )
+PRINTS_MAX = 200
+"""How many of the last printed lines the page shows."""
 
 
 class Workbench:
     """An answer with a `problem` says why the reader's code can't run, and in which `line`."""
+
+    def __init__(self) -> None:
+        self._prints: deque[e.Said] = deque(maxlen=PRINTS_MAX)
 
     def save(self, text: str) -> dict[str, Any]:
         """Take this text as the design from now on."""
@@ -49,15 +57,20 @@ class Workbench:
 
     def begin(self) -> dict[str, Any]:
         try:
-            self._figure = DesignFigure(PLAN, FILE.absolute())
+            self._figure = DesignFigure(replace(PLAN, on_print=self._prints.append), FILE.absolute())
         except KvlabError as error:
-            return _problem(error)
+            return _problem(error) | self._printed()
         if (fault := self._figure.fault) is not None:
-            return {"problem": fault.error, "line": fault.line}
-        return self._figure.begin()
+            return {"problem": fault.error, "line": fault.line} | self._printed()
+        return self._figure.begin() | self._printed()
 
     def act(self, **details: Any) -> dict[str, Any]:
-        return self._figure.act(**details)
+        if details.get("at_ms") is not None:  # the cluster starts again, and so do its prints
+            self._prints.clear()
+        return self._figure.act(**details) | self._printed()
+
+    def _printed(self) -> dict[str, Any]:
+        return {"printed": [f"{one.at_ms:6.0f} ms  {one.node}  {one.text}" for one in self._prints]}
 
     def fuzz(self, seed: int) -> dict[str, Any]:
         """Return how many `runs` passed. If one fails, add its `headline`, `report` and `film`."""

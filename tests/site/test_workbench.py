@@ -46,6 +46,14 @@ def test_reader_edits_a_node_watches_it_and_lets_the_fuzzer_break_it(page: Page)
     expect(page.locator("[data-node]")).to_have_count(0)
 
 
+def test_run_shows_what_a_node_prints_as_text(page: Page) -> None:
+    open_workbench(page)
+    run(page, "[key] = value", "[key] = value; print('<b>' + value.upper())")
+    says(page, "n1  <b>MILK")
+    page.get_by_role("button", name="Add bread, on Ann's phone").press("Enter")
+    says(page, "n1  <b>MILK BREAD")
+
+
 def test_endless_loop_does_not_hang_the_page(page: Page) -> None:
     open_workbench(page)
     run(page, "self.store[key] = value", "while True: pass")

@@ -84,6 +84,34 @@ def test_mistake_names_its_line(old, new, line, problem):
     assert (found["line"], problem in found["problem"]) == (line, True)
 
 
+def printed(answer):
+    return [line.partition(" ms  ")[2] for line in answer["printed"]]
+
+
+def test_run_shows_each_print_once_also_after_going_back_in_time():
+    ask("workbench", "save", text=ONE_SERVER.replace("[key] = value", "[key] = value; print(value)"))
+    began = ask("workbench", "begin")
+    assert printed(began) == ["n1  milk"]
+    add = {"do": "press", "button": "add"}
+    assert printed(ask("workbench", "act", action=add | {"phone": "Ann"})) == ["n1  milk", "n1  milk bread"]
+    again = ask("workbench", "act", action=add | {"phone": "Ben"}, at_ms=began["scenes"][0]["to_ms"])
+    assert printed(again) == ["n1  milk", "n1  milk eggs"]
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        ("self.store[key] = value", "print('so far'); 1 / 0"),
+        ("async def keep", "def __init__(self): print('so far'); 1 / 0\n    async def keep"),
+    ],
+)
+def test_run_shows_what_a_node_printed_before_its_error(old, new):
+    ask("workbench", "save", text=ONE_SERVER.replace(old, new))
+    found = ask("workbench", "begin")
+    assert "ZeroDivisionError" in found["problem"]
+    assert "n1  so far" in printed(found)
+
+
 def test_fuzzer_returns_the_run_as_a_film():
     ask("workbench", "save", text=ONE_SERVER.replace('self.call("n1", self.read, key)', "self.read(key)"))
     found = ask("workbench", "fuzz", seed=1)
