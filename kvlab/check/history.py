@@ -98,6 +98,10 @@ class Judgement(msgspec.Struct, frozen=True):
     verdict: Verdict
     sentence: str = ""
     witness: tuple[Operation, ...] = ()
+    wrong: Operation | None = None
+    """The operation whose answer can't be right."""
+    missed: Operation | None = None
+    """The write that it had to find, if there is one."""
 
 
 def by_key(history: Iterable[Operation]) -> dict[Key, list[Operation]]:
@@ -147,10 +151,13 @@ def combined(judgements: Sequence[Judgement], sentence: str) -> Judgement:
     return Judgement(Verdict.OK, sentence)
 
 
-def illegal(sentence: str, *witness: Operation | None) -> Judgement:
-    """Return a proof. It lists each operation once, in the order of time."""
-    proof = sorted(dict.fromkeys(filter(None, witness)), key=attrgetter("start_ms", "end_ms"))
-    return Judgement(Verdict.ILLEGAL, sentence, tuple(proof[:WITNESS_MAX]))
+def illegal(
+    sentence: str, *witness: Operation | None, wrong: Operation | None = None, missed: Operation | None = None
+) -> Judgement:
+    """Return a proof. It lists each operation once, in the order of time. If there is room, `missed` too."""
+    proof = [*dict.fromkeys(filter(None, (wrong, *witness, missed)))][:WITNESS_MAX]
+    proof.sort(key=attrgetter("start_ms", "end_ms"))
+    return Judgement(Verdict.ILLEGAL, sentence, tuple(proof), wrong, missed)
 
 
 def in_words(values: Sequence[bytes]) -> str:

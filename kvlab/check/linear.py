@@ -76,13 +76,15 @@ def by_glance(operations: Sequence[Operation]) -> Judgement | None:
             continue
         reader = "a read" if op.kind == "get" else "a write with an `if`"
         if source is not None and op.found:
-            return illegal(f"{in_words(op.found)} was read before it was written", op, source)
+            return illegal(f"{in_words(op.found)} was read before it was written", source, wrong=op)
         if op.found:
             failed = next((write for write in operations if write.value == op.found[0]), None)
             why = "whose write failed" if failed else "which no client wrote"
-            return illegal(f"{reader} found {in_words(op.found)}, {why}", failed, op)
+            return illegal(f"{reader} found {in_words(op.found)}, {why}", failed, wrong=op)
         if done is not None and done.before(op):
-            return illegal(f"{reader} found nothing, but no client had deleted the key", done, op)
+            return illegal(
+                f"{reader} found nothing, but no client had deleted the key", wrong=op, missed=done
+            )
     return None
 
 
@@ -240,7 +242,9 @@ def _explained(operations: Sequence[Operation], steps_max: int) -> Judgement:
     sources = [op for op in writes if op.value == _state(seen)]
     past = sorted((op for op in writes if op.before(culprit)), key=lambda op: op.end_ms)
     sentence = f"no order of the operations explains {_named(culprit)}"
-    return illegal(sentence, culprit, *sources[-1:], *past[-2:])
+    later = [op for op in past if (op.value == _state(seen)) is culprit.mismatch]
+    missed = later[-1] if later else None
+    return illegal(sentence, *sources[-1:], *past[-2:], wrong=culprit, missed=missed)
 
 
 def _named(op: Operation) -> str:

@@ -66,7 +66,7 @@ def _violations(operations: Sequence[Operation], known: Known, how: str) -> Iter
             if all(certainly_older(operations, value, newest) for value in read.found or (None,)):
                 what = in_words([newest.value] if newest.value is not None else [])
                 sentence = f"{session} {how} {what}, but then found {in_words(read.found)}"
-                yield illegal(sentence, newest, source, read)
+                yield illegal(sentence, source, wrong=read, missed=newest)
 
 
 def _replaced(operations: Sequence[Operation], newest: Operation, read: Operation) -> bool:

@@ -60,7 +60,7 @@ def _one_key(operations: Sequence[Operation], last: Operation | None) -> Judgeme
     failed = failed_values(operations)
     for value in () if last is None else last.found:
         if value in failed:
-            return illegal(f"put {in_words([value])} failed, but a read found it", failed[value], last)
+            return illegal(f"put {in_words([value])} failed, but a read found it", failed[value], wrong=last)
     if not writes:
         return Judgement(Verdict.OK)
     if last is None or last.outcome is not Outcome.OK:
@@ -78,13 +78,13 @@ def _last_read(operations: Sequence[Operation], writes: Sequence[Operation], las
     for op in writes:
         if _must_be_there(op, writes, replaced) and op.value not in last.found:
             kept = f"put {in_words([op.value or b''])} was acknowledged and never replaced"
-            return illegal(f"{kept}, but the last read found {in_words(last.found)}", op, last)
+            return illegal(f"{kept}, but the last read found {in_words(last.found)}", wrong=last, missed=op)
     for value in last.found:
         by = replaced.get(value)
         if by is not None and by.outcome is Outcome.OK:
             write = next((op for op in writes if op.value == value), None)
             sentence = f"a later write replaced {in_words([value])}, but the last read found it"
-            return illegal(sentence, write, by, last)
+            return illegal(sentence, write, wrong=last, missed=by)
     return Judgement(Verdict.OK)
 
 

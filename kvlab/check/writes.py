@@ -66,7 +66,8 @@ def _last_write_is_there(operations: Sequence[Operation], last: Operation | None
         may_be_gone = not latest or any(op.kind == "delete" or op.mortal for op in allowed)
         if may_be_gone:
             return Judgement(Verdict.OK)
-        return illegal(f"{_name(latest[0])} was acknowledged, but the key is missing", latest[0], last)
+        sentence = f"{_name(latest[0])} was acknowledged, but the key is missing"
+        return illegal(sentence, wrong=last, missed=latest[0])
     if any(op.value in last.found for op in allowed) or _gone_with_context(operations, latest, allowed):
         return Judgement(Verdict.OK)
     return _wrong_value(operations, latest, last)
@@ -77,10 +78,10 @@ def _wrong_value(operations: Sequence[Operation], latest: Sequence[Operation], l
     older = [op for op in operations if op.value in last.found]
     if done := [op for op in older if op.outcome is Outcome.OK]:
         sentence = f"{_name(latest[0])} was acknowledged, but the last read found {in_words(last.found)}"
-        return illegal(sentence, done[-1], latest[0], last)
+        return illegal(sentence, done[-1], wrong=last, missed=latest[0])
     if older:
-        return illegal(f"{_name(older[0])} failed, but a read found it", older[0], last)
-    return illegal(f"a read found {in_words(last.found)}, which no client wrote", *latest[:1], last)
+        return illegal(f"{_name(older[0])} failed, but a read found it", older[0], wrong=last)
+    return illegal(f"a read found {in_words(last.found)}, which no client wrote", *latest[:1], wrong=last)
 
 
 def _gone_with_context(
@@ -124,7 +125,7 @@ def no_resurrection(history: Sequence[Operation]) -> Judgement:
             ]
             if gone:
                 sentence = f"{in_words([value])} was deleted, but a read found it again"
-                return illegal(sentence, writes[-1], gone[-1], read)
+                return illegal(sentence, writes[-1], wrong=read, missed=gone[-1])
     return Judgement(Verdict.OK, "no deleted value came back")
 
 
@@ -147,7 +148,7 @@ def failed_is_failed(history: Sequence[Operation]) -> Judgement:
             for value in read.found:
                 if value in failed:
                     sentence = f"{_name(failed[value])} failed, but a read found it"
-                    return illegal(sentence, failed[value], read)
+                    return illegal(sentence, failed[value], wrong=read)
     return Judgement(Verdict.OK, "no read found a write that was reported as failed")
 
 
@@ -156,5 +157,7 @@ def expired_is_gone(history: Sequence[Operation]) -> Judgement:
     for operations in by_key(history).values():
         for read, value, writes in _found_values(operations):
             if all(write.expires_ms <= read.start_ms for write in writes):
-                return illegal(f"{in_words([value])} has expired, but a read found it", writes[-1], read)
+                return illegal(
+                    f"{in_words([value])} has expired, but a read found it", writes[-1], wrong=read
+                )
     return Judgement(Verdict.OK, "no read found a value after its time to live")

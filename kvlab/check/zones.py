@@ -19,7 +19,7 @@ from operator import attrgetter
 
 import msgspec
 
-from kvlab.check.history import WITNESS_MAX, Judgement, Operation, Verdict, illegal
+from kvlab.check.history import Judgement, Operation, Verdict, illegal, in_words
 from kvlab.errors import Outcome
 
 BEFORE_ALL = Operation("delete", b"", "", -inf, -inf)
@@ -97,8 +97,10 @@ def _apart(zones: Sequence[Zone]) -> Judgement:
 
 
 def _conflict(one: Zone, other: Zone) -> Judgement:
-    sentence = "no order explains these reads: each of two values would have to come before the other"
-    ends = (one.ended_first, one.called_last, other.ended_first, other.called_last)
-    proof = dict.fromkeys((*ends, one.write, other.write))
-    proof.pop(BEFORE_ALL, None)
-    return illegal(sentence, *list(proof)[:WITNESS_MAX])
+    """Each value would have to come before the other. Blame the last call, which is always a read."""
+    newer, older = sorted((one, other), key=lambda zone: (zone.last, zone.called_last.kind == "get"))
+    wrong, missed = older.called_last, newer.write
+    what = f"{in_words([missed.value or b''])} had {'replaced it' if wrong.found else 'been written'}"
+    proof = (newer.ended_first, newer.called_last, older.ended_first, missed, older.write)
+    witness = [op for op in proof if op is not BEFORE_ALL]
+    return illegal(f"a read found {in_words(wrong.found)}, but {what}", *witness, wrong=wrong, missed=missed)

@@ -1,4 +1,4 @@
-"""Hunt: search until a run fails, make that run small, and confirm it. Every user of the fuzzer comes here.
+"""Hunt: search until a run fails, make it small, explain and confirm it. Every user of the fuzzer comes here.
 
     for run in hunt(search(hurried(declared("mine.py")))):
         if run.failed:
@@ -16,8 +16,10 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from kvlab import stages
+from kvlab.fuzz.groceries import with_groceries
 from kvlab.fuzz.judge import Judged, Kind, MakeWorld
 from kvlab.fuzz.shrink import shrink
+from kvlab.why.explaining import explain
 from kvlab.world.sim import SimWorld
 
 SHRINK_S = 6
@@ -46,6 +48,9 @@ def hunt(
     if run.failed:
         with apart():
             run = shrink(run, make_world, within_s=shrink_s)
+            if shrink_s and run.repeats and not run.stuck and stages.find(run.plan.config().stage).file:
+                run = with_groceries(run, make_world)
+                run = replace(run, why=explain(run.plan.scenario(), run.plan.config()))
         of_a_design = run.kind is Kind.VIOLATED and stages.find(run.plan.config().stage).file
         if elsewhere and of_a_design and run.repeats and elsewhere(run.plan.text):
             run = replace(run, repeats=False)

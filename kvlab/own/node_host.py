@@ -44,18 +44,18 @@ class AsStage:
     """Offers a world what node.py asks of a stage, and lets your Node do it."""
 
     def __init__(self, host: NodeHost, config: ClusterConfig, ring: RingSpec) -> None:
-        self.host, self.tasks, packer = host, Tasks(host, host.try_to_save, host._marks), Packer()
+        self.host, self.tasks, packer = host, host.tasks_class(host, host.try_to_save, host._marks), Packer()
         # Each start runs the file again. So simulated nodes share no global, and a restart loads an edit.
         packer.module = self.tasks.module = module = host.run_file(self.tasks)
         if (node_class := node_in(module)) is None:
             raise PieceError(host.stage.file, 0, "this no longer has a class with `kvlab.Node` as its base")
-        calls = Calls(host, self.tasks, packer, host.post)
+        calls = host.calls_class(host, self.tasks, packer, host.post)
         self.store: Store[Item] = Store(None, host.changed)
         self.handlers: Handlers = {Invoke: self._answer}
         self.calls = calls
-        self.values = made(Values, self.store, lambda key: host.changed(key, None, "deleted"))
+        self.values = made(host.store_class, self.store, lambda key: host.changed(key, None, "deleted"))
         self.saver = Saver(host, packer, not may_thaw(module.__source__))
-        self.yours = calls.node = started(node_class, calls, self.values, made(NodeDisk, self.saver))
+        self.yours = calls.node = started(node_class, calls, self.values, made(host.disk_class, self.saver))
 
     def begin(self) -> None:
         """Start your node. By now, its store has what the disk had."""
@@ -140,6 +140,9 @@ class NodeHost(OwnHost):
     request, until a save has worked.
     """
 
+    tasks_class, calls_class, store_class, disk_class = Tasks, Calls, Values, NodeDisk
+    """To watch a node's steps, why/hooks.py puts subclasses here."""
+
     def __init__(self, *arguments: Any, **more: Any) -> None:
         self._unsaved: dict[tuple[str, bytes], bytes | None] = {}
         self._unsent: list[tuple[NodeId, Frame, str]] = []  # they leave after the next write
@@ -149,12 +152,15 @@ class NodeHost(OwnHost):
         self._design = design = cast("AsStage", self.node)
         self._marks += [self._unsaved, self._unsent, design.values._due, *design.saver.marks()]
         try:
-            self._design.begin()
+            self.begin()
         except Exception as error:
             raise self._explained(error) from error
         except BaseException as error:
             raise crash_of(error, self.stage.file) or error from None
         self.try_to_save()
+
+    def begin(self) -> None:
+        self._design.begin()
 
     @staticmethod
     def decoder(stage: Stage) -> Callable[[bytes | memoryview], Frame]:

@@ -29,6 +29,8 @@ class StepFailure(msgspec.Struct, frozen=True):
     witness: tuple[Operation, ...] = ()
     verdict: Verdict | None = None  # of a check
     likely: str = ""  # a cause that the script doesn't show
+    wrong: Operation | None = None  # as in a Judgement
+    missed: Operation | None = None
 
 
 class Step(msgspec.Struct, frozen=True):
@@ -84,5 +86,6 @@ def checked(command: Check, at_ms: float, judgement: Judgement) -> Step:
     if judgement.verdict is Verdict.OK:
         return Step(command, at_ms, text=f"yes: {judgement.sentence}")
     found = f"{judgement.verdict}: {judgement.sentence}"
-    failure = StepFailure(command.claim, found, 0, judgement.witness, judgement.verdict)
+    blamed = judgement.wrong, judgement.missed
+    failure = StepFailure(command.claim, found, 0, judgement.witness, judgement.verdict, "", *blamed)
     return Step(command, at_ms, text=found, failure=failure)

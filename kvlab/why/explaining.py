@@ -1,0 +1,195 @@
+"""Explain a scenario in which a design fails: run it to find the failure, and again to record its steps."""
+
+from __future__ import annotations
+
+import asyncio
+import sys
+from collections.abc import Iterable, Mapping, Sequence
+from itertools import islice
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from kvlab import stages
+from kvlab.check.history import Operation
+from kvlab.check.writes import latest_acknowledged
+from kvlab.config import ClusterConfig
+from kvlab.errors import KvlabError, listed
+from kvlab.own.node_host import NodeHost
+from kvlab.promises import GUARANTEES
+from kvlab.script.commands import Expect, WaitUntil
+from kvlab.script.conditions import GetIs, ResultIs
+from kvlab.script.parse import Scenario
+from kvlab.script.run import Report, config_of, run_scenario
+from kvlab.why.explanation import COLUMNS, ROWS, Explanation, Moment
+from kvlab.why.hooks import RecordedWorld
+from kvlab.why.plot import Plot, Row
+from kvlab.why.record import LABEL, LOG, Record
+from kvlab.why.values import MISSING, contains, short
+from kvlab.why.words import deed, value_of
+from kvlab.world.host import host_class
+from kvlab.world.sim import SimWorld
+from kvlab.world.sim.loop import StuckError
+
+PEOPLE = ("Ann", "Ben", "Cleo", "Dan", "Eve", "Finn", "Gus", "Hana", "Ivo")
+ENDS_WITHIN_MS = 3_600_000
+TRIED_MAX = 30
+"""How many sentences we try to fit on the page."""
+TOGETHER_MS = 10
+"""Nodes that do the same within this time share a sentence."""
+
+
+def explain(
+    scenario: Scenario, config: ClusterConfig | None = None, *, passed: bool = False
+) -> Explanation | None:
+    """Return None unless this is a `kvlab.Node` that starts, and then fails.
+
+    With `passed`, explain the last operation even if no line fails.
+    """
+    config = config or config_of(scenario)
+    if not issubclass(host_class(config), NodeHost):
+        return None
+    stage = replace(stages.find(config.stage), host=f"{NodeHost.__module__}:NodeHost")
+    config, plain = replace(config, stage=stage), SimWorld(replace(config, stage=stage))
+    plain.tell_prints()
+    crashes: list[float] = []
+    plain.watch(lambda event: crashes.append(event.at_ms) if plain.bug else None, traffic=False)
+    report = _played(scenario, plain)
+    if report is None or (report.holds and not plain.bug and not (passed and report.history)):
+        return None
+    key, ops, wrong, missed = (b"", (), None, None) if plain.bug else _contradiction(scenario, report)
+    record = Record(stage.file, 0.01 + (crashes[0] if crashes else wrong.end_ms if wrong else plain.at_ms()))
+    _played(scenario, RecordedWorld(config, record), record)
+    plot = Plot(record, report.steps, key or _disputed(record), ops, wrong, missed)
+    return _chosen(plot, plain.bug and f"A node crashes: {plain.bug}", report)
+
+
+def _played(scenario: Scenario, world: SimWorld, record: Record | None = None) -> Report | None:
+    until_ms = record.until_ms if record else ENDS_WITHIN_MS
+
+    async def main() -> Report:
+        async with world:
+            return await run_scenario(scenario, world)
+
+    before = sys.gettrace(), sys.breakpointhook
+    sys.breakpointhook = lambda *_, **__: None  # you have seen this run already
+    sys.settrace(record.trace if record else None)
+    try:
+        task = world.loop.create_task(main())
+        world.loop.call_at(until_ms / 1000, task.cancel)
+        return world.run(task)
+    except (KvlabError, StuckError, asyncio.CancelledError):  # there is no last line to explain
+        return None
+    finally:
+        sys.settrace(before[0])
+        sys.breakpointhook = before[1]
+
+
+def _contradiction(
+    scenario: Scenario, report: Report
+) -> tuple[bytes, Sequence[Operation], Operation | None, Operation | None]:
+    """Return the key, the operations to name, the wrong one, and the write that it has missed."""
+    failure, history = report.failure, report.history
+    if failure and failure.wrong:
+        ops = {*failure.witness, *filter(None, [failure.missed])}
+        return (
+            failure.wrong.key,
+            sorted(ops, key=lambda op: (op.end_ms, op.start_ms)),
+            failure.wrong,
+            failure.missed,
+        )
+    line = next((one.command for one in scenario.lines if failure and one.number == failure.line), None)
+    asked = line.condition if isinstance(line, Expect | WaitUntil) else None
+    wrong = history[-1] if history and (failure is None or isinstance(asked, GetIs | ResultIs)) else None
+    key = wrong.key if wrong else getattr(asked, "key", b"")
+    latest = latest_acknowledged([op for op in history if op.key == key and op is not wrong])
+    answered = wrong is None or (wrong.outcome == "ok" and failure is not None)
+    missed = (
+        latest[-1] if latest and answered and (not wrong or value_of(latest[-1]) != value_of(wrong)) else None
+    )
+    return key, [*filter(None, (missed, wrong))], wrong, missed
+
+
+def _disputed(record: Record) -> bytes:
+    """Return the first key on which the nodes disagree."""
+    stores = [dict.copy(node.store) for node in record.nodes.values()]
+    keys = sorted(key for store in stores for key in store if any(store[key] != of.get(key) for of in stores))
+    return keys[0].encode(errors="surrogateescape") if keys else b""
+
+
+def _headline(ops: Sequence[Operation], plot: Plot, report: Report, clients: Mapping[str, str]) -> str:
+    said: list[str] = []
+    for before, op in zip([None, *ops], ops, strict=False):
+        when = "Later, " if before and before.end_ms < op.start_ms else "Meanwhile, " if before else ""
+        when = "After that, " if when == "Later, " and said[-1].startswith(when) else when
+        said.append(f"{when}{clients[op.session.split()[0]]} {deed(op, with_key=before is None)}.")
+    if (failure := report.failure) is None:
+        return " ".join(said)
+    if failure.wrong and failure.expected in GUARANTEES:
+        return " ".join([*said, f"That breaks {failure.expected}."])
+    found = failure.found.removeprefix(f"{failure.verdict}: ")
+    if failure.expected in GUARANTEES:
+        return " ".join([*said, f"The end breaks {failure.expected}: {found}."])
+    return " ".join([*said, f"Expected {failure.expected}, but found {found.rstrip('.')}."])
+
+
+def _chosen(plot: Plot, crash: str, report: Report) -> Explanation:
+    """Take each sentence that still fits on the page, but only one for a step."""
+    rows: list[Row] = []
+    offered = [*islice(plot.rows(), TRIED_MAX)]
+    nodes = [op.session.split()[0] for op in plot.ops] + [op.session.split()[0] for op in report.history]
+    nodes = [*dict.fromkeys(filter(None, [*nodes, *plot.record.nodes]))]
+    clients = {node: PEOPLE[at] if at < len(PEOPLE) else f"client {at + 1}" for at, node in enumerate(nodes)}
+    file = Path(plot.record.file).name
+    uses = [
+        f"{clients[node]} uses {node}" for node in dict.fromkeys(op.session.split()[0] for op in plot.ops)
+    ]
+    legend = f"{f'{listed(uses)}. ' if uses else ''}Lines are in {file}."
+    bare = Explanation(crash or _headline(plot.ops, plot, report, clients), file, (), (), clients, legend)
+    bare = replace(bare, ending=_ending(plot))
+    for row in offered:
+        told = any((row.node, row.order) == (one.node, one.order) and not row.whole for one in rows)
+        page = replace(bare, moments=_moments([*rows, row], clients)).lines(COLUMNS, 1000)
+        if not told and len(page) < ROWS:
+            rows.append(row)
+    if left_out := len(plot.faults) - sum(row.whole for row in rows):
+        bare = replace(bare, legend=f"{legend} Faults that aren't shown: {left_out}.")
+    return replace(bare, moments=_moments(rows, clients, plot))
+
+
+def _moments(rows: Sequence[Row], clients: Mapping[str, str], plot: Plot | None = None) -> tuple[Moment, ...]:
+    moments, ahead = [], sorted(rows, key=lambda row: (row.order, row.ms))
+    while ahead:
+        first = ahead[0]
+        alike = [row for row in ahead if row.text == first.text and row.ms < first.ms + TOGETHER_MS]
+        alike = [first] if first.client else alike
+        ahead = [row for row in ahead if not any(row is one for one in alike)]
+        text = first.text.replace("{}", clients[first.client], 1) if first.client else first.text
+        text = text if first.whole else f"{first.node} {text}"
+        if others := sorted({row.node for row in alike} - {first.node}):
+            text += f" {listed(others)} {'do' if others[1:] else 'does'} the same."
+        state = plot.state(first.order) if plot else {}
+        held = {node: {str(name): short(of, 200) for name, of in own.items()} for node, own in state.items()}
+        changed = tuple(str(one.variable) for one in first.changes)
+        lines, rank = tuple(dict.fromkeys(first.lines)), min(map(rows.index, alike))
+        moments.append(Moment(first.ms, text, first.node, lines, changed, held, rank))
+    return tuple(moments)
+
+
+def _ending(plot: Plot) -> tuple[tuple[str, ...], ...]:
+    """Show the key, and whether the nodes differ in their roles and logs."""
+    end = len(plot.steps) - 0.6
+    state, down = plot.state(end), plot.down(end)
+
+    def cells(values: Iterable[object]) -> list[str]:
+        return ["-" if value is MISSING or value == "" else short(value) for value in values]
+
+    rows = [("At the end", *(f"{node} (down)" if node in down else node for node in state))]
+    for name in (plot.place, LABEL, LOG):
+        row = cells(own.get(name, MISSING) for own in state.values())
+        if name == LOG and plot.value:
+            has = [contains(own.get(LOG), plot.value) for own in state.values()]
+            row = [f"{'has' if one else 'no'} {short(plot.value)}" for one in has]
+        if len(set(row)) > 1 or (name == plot.place and name.key):
+            rows.append((str(name), *row))
+    return tuple(rows) if rows[1:] else ()
