@@ -32,12 +32,12 @@ export function editorIn(place, run) {
   return editor;
 }
 
-/** Mark a line that fails, and show it. Line 0 removes the mark. */
-export function mark(editor, line, text) {
+/** Mark a line that fails, and show it. A line of the type "info" has only run. Line 0 removes the mark. */
+export function mark(editor, line, text, type = "error") {
   const { session } = editor;
   session.removeMarker(editor.wrongLine);
-  session.setAnnotations(line ? [{ row: line - 1, column: 0, text, type: "error" }] : []);
+  session.setAnnotations(line ? [{ row: line - 1, column: 0, text, type }] : []);
   if (!line) return;
-  editor.wrongLine = session.addMarker(new ace.Range(line - 1, 0, line - 1, 1), "kv-wrong-line", "fullLine");
+  editor.wrongLine = session.addMarker(new ace.Range(line - 1, 0, line - 1, 1), type === "error" ? "kv-wrong-line" : "kv-cited-line", "fullLine");
   editor.scrollToLine(line, true, true);
 }

@@ -4,6 +4,7 @@ import { EXAMPLES } from "./chapters.js";
 import { editorIn, loadEditor, mark } from "./editor.js";
 import { Engine } from "./engine.js";
 import { screen } from "./screening.js";
+import { stepsOf } from "./steps.js";
 import { megabytes } from "./text.js";
 import { keep, kept, NOT_SAVED, watch } from "./work.js";
 
@@ -51,7 +52,8 @@ class Workbench extends HTMLElement {
       <p class="kv-verdict" role="status">Loading the editor …</p>
       <div class="kv-room"></div>
       <button type="button" class="kv-reset kv-replay" hidden>Play it again</button>
-      <pre class="kv-explained" tabindex="0" aria-label="The run that breaks it" hidden></pre>
+      <details class="kv-diagram" hidden><summary>The messages of this run</summary>
+        <pre class="kv-explained" tabindex="0" aria-label="The messages of this run"></pre></details>
       <div class="kv-prints" hidden><p class="kv-how">What your nodes have printed, the newest line last:</p>
         <pre class="kv-explained" tabindex="0" aria-label="What your nodes have printed"></pre></div>
       </div></section>`;
@@ -137,7 +139,7 @@ class Workbench extends HTMLElement {
   /** Forget what was running. Return the number of the new turn. */
   clear() {
     this.$(".kv-room").replaceChildren();
-    for (const part of [".kv-stop", ".kv-replay", ".kv-explained", ".kv-prints"]) this.$(part).hidden = true;
+    for (const part of [".kv-stop", ".kv-replay", ".kv-diagram", ".kv-prints"]) this.$(part).hidden = true;
     mark(this.editor, 0);
     return ++this.turn;
   }
@@ -192,13 +194,17 @@ class Workbench extends HTMLElement {
     let passed = 0;
     for (let seed = 1; seed <= SEEDS; seed++) {
       this.say(`The fuzzer tries seed ${seed} of ${SEEDS}. So far, ${passed} runs have passed.`);
-      const { runs, headline, report, film } = await ask("fuzz", { seed });
+      const { runs, headline, why, film, line, diagram } = await ask("fuzz", { seed });
       passed += runs;
       if (!headline) continue;
       this.say(headline);
-      Object.assign(this.$(".kv-explained"), { textContent: report, hidden: !report });
+      mark(this.editor, line, headline);
+      Object.assign(this.$(".kv-diagram"), { hidden: !diagram, open: !why });
+      this.$(".kv-diagram pre").textContent = diagram;
       this.$(".kv-replay").hidden = !film;
-      if (film) this.$(".kv-room").append(screen(film));
+      if (!film) return;
+      const picture = screen(film);
+      this.$(".kv-room").append(picture, stepsOf(why, picture, this.editor));
       return;
     }
     this.say(`The fuzzer gives up: ${passed} runs with three and five nodes have passed. That's no proof, because other runs exist.`);

@@ -6,13 +6,12 @@ The page calls `save`, and then `begin` and `act` as for any figure, or `fuzz` f
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 from msgspec.structs import replace
 
-from kvlab.errors import KvlabError, Outcome
+from kvlab.errors import KvlabError
 from kvlab.fuzz import report
 from kvlab.fuzz.hunting import hunt
 from kvlab.fuzz.judge import Judged, Kind
@@ -20,13 +19,12 @@ from kvlab.fuzz.search import hurried, search
 from kvlab.own.declaring import WARNINGS, declared
 from kvlab.own.files import PieceError
 from kvlab.own.guard import Guard
-from kvlab.quoting import listed
 from kvlab.trace import events as e
 from kvlab.web import run
 from kvlab.web.cluster.design import PHONES, DesignFigure
-from kvlab.web.cluster.drawn import Sentence
-from kvlab.web.cluster.filming import PHONE, ScenarioFilm
+from kvlab.web.cluster.explained import film_of, steps_of
 from kvlab.web.cluster.plan import FigurePlan
+from kvlab.world.sim import SimWorld
 
 FILE = Path("mine.py")
 PLAN = FigurePlan(
@@ -73,15 +71,14 @@ class Workbench:
         return {"printed": [f"{one.at_ms:6.0f} ms  {one.node}  {one.text}" for one in self._prints]}
 
     def fuzz(self, seed: int) -> dict[str, Any]:
-        """Return how many `runs` passed. If one fails, add its `headline`, `report` and `film`."""
+        """Return how many `runs` passed. If one fails, add its `headline`, `why`, `film` and `diagram`."""
         runs = 0
         for judged in hunt(search(hurried(declared(FILE)), [seed])):
             if judged.kind is Kind.OURS:
                 return {"runs": runs, "headline": judged.headline}
             if judged.failed:
-                told = report.counterexample(judged, f"kvlab fuzz {FILE} --seeds {seed}..{seed}")
-                found = {"runs": runs, "headline": judged.headline, "report": told}
-                return found | (_film(judged) if judged.repeats else {})
+                replay = f"kvlab fuzz {FILE} --seeds {seed}..{seed}"
+                return {"runs": runs, "headline": judged.headline} | _failure(judged, replay)
             runs += judged.kind is Kind.HOLDS
         return {"runs": runs}
 
@@ -90,35 +87,18 @@ def _problem(error: KvlabError) -> dict[str, Any]:
     return {"problem": str(error), "line": error.line if isinstance(error, PieceError) else 0}
 
 
-def _film(judged: Judged) -> dict[str, Any]:
-    """Return the run as one scene, because its operations overlap. A node that can't start has no film."""
+def _failure(judged: Judged, replay: str) -> dict[str, Any]:
+    """A crash has a `line`. A run that doesn't repeat has no film. A node that can't start is a `problem`."""
+    found: dict[str, Any] = {"diagram": report.counterexample(judged, replay, diagram=True)}
     scenario = judged.plan.scenario()
     try:
         with Guard([FILE.absolute()]):
-            film = ScenarioFilm(scenario)
-            run.play(scenario, film.shop.world)
+            if judged.why:
+                found["headline"] = judged.why.headline
+                found["film"] = film_of(scenario, judged.why)
+                found["why"] = steps_of(judged.why, FILE.read_text(encoding="utf-8"))
+            elif judged.repeats:
+                run.play(scenario, SimWorld(judged.plan.config()))
     except KvlabError as error:
         return _problem(error)
-    film.cut("run", "The fuzzer's run begins.")
-    scene = film.opening[-1]
-    said = [*_sentences(judged)]
-    scene.said += [*said, Sentence(max(one.t for one in (*scene.said, *said)), judged.headline)]
-    return {"film": film.begin()}
-
-
-def _sentences(judged: Judged) -> Iterator[Sentence]:
-    faults = {str(line.command) for line in judged.plan.fault_lines}
-    told = {(op.key, op.start_ms) for op in report.operations(judged)}
-    begun = set()
-    for event in judged.events:
-        match event:
-            case e.ScriptLine(line=line) if line in faults:
-                yield Sentence(event.at_ms, f"The fuzzer does this: {line}.")
-            case e.OpStarted(node=node, value=value) if (event.key, event.at_ms) in told:
-                begun.add(event.op)
-                asks = event.kind if value is None else f"{event.kind} {value.decode(errors='replace')}"
-                yield Sentence(event.at_ms, f"A client asks {node}: {asks}.", PHONE, f"{node}, {asks}")
-            case e.OpEnded(node=node) if event.op in begun:
-                has_read = event.kind == "get" and event.outcome == Outcome.OK
-                answer = listed(event.values) if has_read else str(event.outcome)
-                yield Sentence(event.at_ms, f"{node} answers the {event.kind}: {answer}.", node, answer)
+    return found | {"line": next((one.line for one in judged.events if isinstance(one, e.NodeFault)), 0)}

@@ -38,12 +38,54 @@ def test_reader_edits_a_node_watches_it_and_lets_the_fuzzer_break_it(page: Page)
     page.locator("[data-node=n2]").press("Enter")
     says(page, "n2 is down")
     button(page, "Fuzz").click()
-    says(page, "The fuzzer's run begins")
-    expect(page.locator(".kv-verdict")).to_contain_text("mine.py")
+    says(page, "Click a step")
 
     page.goto("workbench/?from=one_server")
     says(page, "Press Run")  # a link runs only the book's own code
     expect(page.locator("[data-node]")).to_have_count(0)
+
+
+def fuzz(page: Page, old: str, new: str) -> None:
+    open_workbench(page)
+    write(page, example("one_server").read_text(encoding="utf-8").replace(old, new))
+    button(page, "Fuzz").click()
+    says(page, "Click a step")
+
+
+def marked_lines(page: Page) -> list[int]:
+    notes = page.evaluate("document.querySelector('kv-workbench').editor.session.getAnnotations()")
+    return [note["row"] + 1 for note in notes]
+
+
+def test_step_shows_its_moment_and_its_line(page: Page) -> None:
+    fuzz(page, 'self.call("n1", self.read, key)', "self.read(key)")
+    expect(page.locator(".kv-verdict")).to_contain_text("linearizable")
+    expect(page.locator(".kv-ending")).to_contain_text("n1")
+    expect(page.locator(".kv-diagram pre")).to_be_hidden()
+    steps, phone = page.locator(".kv-why button"), page.locator("kv-film .kv-phones")
+    expect(steps.last).to_have_attribute("aria-current", "step")
+    at_the_end = phone.text_content()
+
+    steps.filter(has_text="self.store[key] = value").first.click()
+    assert marked_lines(page) == [14]
+    assert phone.text_content() != at_the_end
+    for _ in range(steps.count()):
+        page.keyboard.press("ArrowDown")
+    expect(steps.last).to_be_focused()
+    assert marked_lines(page) == [17]
+    assert phone.text_content() == at_the_end
+
+    write(page, "# no line is where it was")
+    steps.last.press("Enter")
+    assert marked_lines(page) == []
+
+
+def test_crash_marks_its_line_and_its_words_stay_text(page: Page) -> None:
+    fuzz(page, "return self.store.get(key)", "print('<u>a</u>'); raise ValueError('<u>b</u>')")
+    assert marked_lines(page) == [17]
+    expect(page.locator(".kv-verdict")).to_contain_text("<u>b</u>")
+    expect(page.locator(".kv-why")).to_contain_text("<u>a</u>")
+    expect(page.locator("kv-workbench u")).to_have_count(0)
 
 
 def test_run_shows_what_a_node_prints_as_text(page: Page) -> None:

@@ -112,16 +112,30 @@ def test_run_shows_what_a_node_printed_before_its_error(old, new):
     assert "n1  so far" in printed(found)
 
 
-def test_fuzzer_returns_the_run_as_a_film():
-    ask("workbench", "save", text=ONE_SERVER.replace('self.call("n1", self.read, key)', "self.read(key)"))
-    found = ask("workbench", "fuzz", seed=1)
-    scene = found["film"]["scenes"][-1]
+def fuzzed(old, new):
+    ask("workbench", "save", text=ONE_SERVER.replace(old, new))
+    return ask("workbench", "fuzz", seed=1)
+
+
+def test_fuzzer_returns_the_explanation_with_its_film():
+    found = fuzzed('self.call("n1", self.read, key)', "self.read(key)")
+    scene, steps = found["film"]["scenes"][-1], found["why"]["steps"]
     assert "linearizable" in found["headline"]
-    assert found["headline"] in found["report"]
-    assert said(scene).endswith(found["headline"])
-    assert said(scene).count("A client asks") == said(scene).count("answers the") >= 2
-    assert "answers the put: ok." in said(scene)
+    assert "client" in found["diagram"]
+    assert [one["text"] for one in scene["said"][1:]] == [one["text"] for one in steps]
+    assert (steps[-1]["line"], steps[-1]["code"]) == (17, "return self.store.get(key)")
     assert scene["frames"][-1]["servers"]["n1"]["has"]
+    assert found["line"] == 0
+
+
+def test_crash_that_the_fuzzer_finds_names_its_line():
+    found = fuzzed("self.store.get(key)", "self.stor.get(key)")
+    assert found["line"] == found["why"]["steps"][-1]["line"] == 17
+
+
+def test_fuzzer_names_the_line_of_a_node_that_cannot_start():
+    found = fuzzed("async def keep", "def __init__(self): 1 / 0\n    async def keep")
+    assert (found["line"], "film" in found) == (13, False)
 
 
 def test_fuzzer_counts_the_runs_that_pass():

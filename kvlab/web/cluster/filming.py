@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from typing import Any
 
 import msgspec
@@ -45,10 +46,19 @@ class FilmedShop(FigureShop):
         self.others: set[str] = set()  # operations on other keys
         self.shown = [(0.0, DrawnPhone(title="A phone", via=self.replicas[0], buttons=[button("Write")]))]
         """What the phone shows, and since when. An answer takes a while to get there."""
+        self.clients: dict[str, str] = {}
+        """The name of each server's client. The phone belongs to the client that has the latest news."""
+        self.stop_node, self.stop_ms = "", -1.0
+        self.stop: e.OpEnded | e.NodeFault | None = None
+        """That server's answer or crash at that time. After it, the picture stays as it is."""
         if not self.plan.beliefs:
             self.screens[PHONE] = lambda: self.shown[-1][1]
 
     def observe(self, event: e.AnyEvent) -> None:
+        if self.stop is not None:
+            return
+        if isinstance(event, e.OpEnded | e.NodeFault) and event.node == self.stop_node:
+            self.stop = event if math.isclose(event.at_ms, self.stop_ms) else None
         if isinstance(event, e.OpStarted | e.OpEnded) and event.key != self.key:
             self.others.add(event.op)
         if getattr(event, "op", "") in self.others:
@@ -61,16 +71,21 @@ class FilmedShop(FigureShop):
             case e.OpStarted(node=node, value=value):
                 self.fly(event.at_ms - TRAVEL_MS, "ask", PHONE, node, _cart(value))
                 does = [button("Open" if value is None else "Write")]
-                self._show(event.at_ms, state="waiting", status="waiting …", via=node, buttons=does)
+                self._show(event.at_ms, node, state="waiting", status="waiting …", via=node, buttons=does)
             case e.OpEnded(node=node, outcome=outcome, kind=kind, values=values):
                 answer, status = SHOWN[outcome]
                 self.fly(event.at_ms, answer, node, PHONE)
                 found = _cart(b" ".join(values)) if kind == "get" else self.cart_of(event.op)
                 items = {"items": _cart(found.encode())} if outcome == "ok" else {}
-                self._show(event.at_ms + TRAVEL_MS, state=answer, status=status, **items)
+                self._show(event.at_ms + TRAVEL_MS, node, state=answer, status=status, **items)
 
-    def _show(self, at_ms: float, **news: Any) -> None:
-        self.shown.append((at_ms, replace(self.shown[-1][1], **news)))
+    def _show(self, at_ms: float, node: str, **news: Any) -> None:
+        phone = self.shown[-1][1]
+        if node in self.clients:
+            title = f"{self.clients[node]}'s phone"
+            theirs = (one for _, one in reversed(self.shown) if one.title == title)
+            phone = next(theirs, replace(phone, title=title, items=""))
+        self.shown.append((at_ms, replace(phone, **news)))
 
     def take(self, since_ms: float) -> list[DrawnFrame]:
         """Return the frames since then, with what the phone showed in each, and forget them."""
@@ -89,9 +104,9 @@ class FilmedShop(FigureShop):
 class ScenarioFilm(ClusterFigure):
     """A scenario as a figure that only plays. Call `cut` after each line."""
 
-    def __init__(self, scenario: Scenario, *, beliefs: bool = False) -> None:
+    def __init__(self, scenario: Scenario, *, beliefs: bool = False, key: str = "") -> None:
         """With `beliefs`, show which servers the others have marked as failed, and no carts."""
-        key, config = shown_key(scenario), msgspec.structs.asdict(config_of(scenario))
+        key, config = key or shown_key(scenario), msgspec.structs.asdict(config_of(scenario))
         beliefs = (beliefs or not key) and not stages.find(config["stage"]).elections
         self.plan = FigurePlan(config=config, key=key, phones=(), beliefs=beliefs)
         self.shop: FilmedShop = FilmedShop(self.plan, {})

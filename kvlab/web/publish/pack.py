@@ -53,8 +53,8 @@ LEFT_OUT = (
 """Parts of kvlab that no page imports."""
 
 ONLY_TO_WORK = (
-    *("answer.py", "cluster.py", "course/", "fuzz/", "lab/", "scorecard.py"),
-    *("web/exercises.py", "web/own.py", "web/terminal.py", "web/workbench.py"),
+    *("answer.py", "cluster.py", "course/", "fuzz/", "lab/", "scorecard.py", "why/"),
+    *("web/cluster/explained.py", "web/exercises.py", "web/own.py", "web/terminal.py", "web/workbench.py"),
 )
 """Parts that no figure imports, only the pages that run the reader's code."""
 
