@@ -49,8 +49,8 @@ def said(result: Result) -> str:
 def test_scenario_runs_to_its_end_after_a_crash_and_then_fails(world: str) -> None:
     result = kvlab(f"run s.scenario --world {world}", AT_ONCE, "put a 1\nexpect get a = 1")
     assert result.exit_code == 1
-    assert "expect get a = 1 yes s.scenario fails expected no crash found" in said(result)
-    assert "has a bug: mine.py, line 10: ZeroDivisionError" in said(result).partition("found")[2]
+    assert "expect get a = 1 yes s.scenario fails" in said(result)
+    assert "mine.py, line 10: ZeroDivisionError" in said(result).partition("s.scenario fails")[2]
 
 
 def test_json_report_of_a_crash_has_the_keys_of_any_failure() -> None:

@@ -1,0 +1,80 @@
+"""`kvlab run --world sim` explains why a design fails."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+
+from kvlab.cli import main
+from kvlab.script.rehearsal import read_scenario
+from kvlab.why.explaining import explain
+from kvlab.why.explanation import Explanation
+from tests.projects.alone import ALONE
+
+FILE = Path("x.scenario")
+LOGGED = "s  put cart milk via n1"
+
+
+@pytest.fixture(autouse=True)
+def _saved_failure(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    Path("mine.py").write_text(ALONE)
+    lines = "put cart milk via n1\n" * 50 + "get cart via n2\ncheck linearizable\n"
+    FILE.write_text(f"cluster stage=mine.py chance=named\n{lines}")
+
+
+def run(*options: str, code: int = 1) -> str:
+    done = CliRunner().invoke(main, ["run", str(FILE), "--world", "sim", *options], catch_exceptions=False)
+    assert done.exit_code == code
+    return done.output
+
+
+def why() -> Explanation:
+    found = explain(read_scenario(FILE, trusted=True))
+    assert found is not None
+    return found
+
+
+def change(file: Path, old: str, new: str) -> None:
+    file.write_text(file.read_text().replace(old, new))
+
+
+def test_saved_failure_shows_its_explanation_in_40_lines() -> None:
+    said = run()
+    assert "\n".join(why().lines()) in said
+    assert LOGGED not in said
+    assert len(said.splitlines()) <= 40
+
+
+def test_scenario_of_your_own_shows_each_line_and_then_the_explanation() -> None:
+    change(FILE, " chance=named", "")
+    assert "\n".join(why().lines()) in run().rpartition(LOGGED)[2]
+
+
+def test_print_brings_back_the_lines_before_it() -> None:
+    change(Path("mine.py"), "return", "print('here')\n        return")
+    assert run().partition("n2 prints: here")[0].count(LOGGED) == 50
+
+
+def test_repaired_design_shows_each_line() -> None:
+    change(FILE, "via n2", "via n1")
+    assert run(code=0).count(LOGGED) == 50
+
+
+def test_wrong_line_comes_after_those_that_ran() -> None:
+    change(FILE, "get cart via n2", "restart n2")
+    assert run(code=2).count(LOGGED) == 50
+
+
+def test_diagram_shows_each_line_and_the_proof() -> None:
+    said = run("--diagram")
+    assert said.partition("the proof:")[0].count(LOGGED) == 50
+    assert why().legend not in said
+
+
+def test_json_has_the_steps_of_the_explanation() -> None:
+    report = json.loads(run("--json").splitlines()[-1])
+    assert (report["why"], report["steps"]) == (json.loads(json.dumps(why().steps())), 52)
