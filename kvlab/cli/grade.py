@@ -240,7 +240,9 @@ def _short(one: Graded) -> Graded:
     """Return a grade without what only the student's report shows. A class has thousands of verdicts."""
 
     def short(check: Check) -> Check:
-        failure = check.failure and replace(check.failure, diagram=(), printed=(), scenario="")
+        failure = check.failure and replace(
+            check.failure, diagram=(), printed=(), scenario="", explanation=None
+        )
         return replace(check, name=sys.intern(check.name), rule=sys.intern(check.rule), failure=failure)
 
     verdicts = {

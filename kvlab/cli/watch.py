@@ -20,7 +20,7 @@ from kvlab.course import pieces, workspace
 from kvlab.course.exercises import LETTER, Exercise, ProjectExercise
 from kvlab.course.runner.watcher import LOOK_S, PieceWatcher
 from kvlab.course.verdict import CheckOutcome, PieceVerdict
-from kvlab.course.verdict_text import Line, colored, next_steps, verdict_lines
+from kvlab.course.verdict_text import ROWS, Line, colored, next_steps, verdict_lines
 from kvlab.errors import listed
 from kvlab.wrapping import WIDTH_MAX, short_path, width, with_command, wrapped
 
@@ -69,11 +69,11 @@ class Progress(msgspec.Struct, frozen=True):
         self, file: Path, *, whole: bool = False, columns: int = WIDTH_MAX, rows: int | None = None
     ) -> list[Line]:
         """Return the lines to show. If they don't fit into `rows`, leave out the list of all checks."""
-        lines = list(self._screen(file, whole, False, columns))
+        lines = list(self._screen(file, whole, False, columns, ROWS))
         fits = whole or rows is None or len(lines) < rows
-        return lines if fits else list(self._screen(file, whole, True, columns))
+        return lines if fits else list(self._screen(file, whole, True, columns, (rows or 0) - 7))
 
-    def _screen(self, file: Path, whole: bool, folded: bool, columns: int) -> Iterator[Line]:
+    def _screen(self, file: Path, whole: bool, folded: bool, columns: int, rows: int) -> Iterator[Line]:
         if self.untouched:
             begins = (
                 "No check passes yet, because you haven't written anything. That's where everyone starts."
@@ -91,7 +91,7 @@ class Progress(msgspec.Struct, frozen=True):
             yield from colored(wrapped(edit, columns=columns), "bold")
             yield "", ""
         again = f"kvlab check {self.chapter.key}"
-        yield from verdict_lines(self.verdict, again, whole=whole, folded=folded, columns=columns)
+        yield from verdict_lines(self.verdict, again, whole=whole, folded=folded, columns=columns, rows=rows)
         yield "", ""
         if self.replay:
             yield from (*colored(with_command("To watch it:", self.replay, columns), "bold"), ("", ""))

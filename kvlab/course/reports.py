@@ -16,6 +16,14 @@ from kvlab.errors import KvlabError, listed
 
 def as_json(verdict: PieceVerdict) -> str:
     results = {"passed": verdict.passed, "score": verdict.score, **msgspec.to_builtins(verdict)}
+    for check, fields in zip(verdict.checks, results["checks"], strict=True):
+        if check.failure is not None:
+            why = check.failure.explanation
+            del fields["failure"]["explanation"]
+            fields["failure"] |= {
+                "headline": why.headline if why else "",
+                "steps": why.steps() if why else [],
+            }
     return json.dumps(results)
 
 

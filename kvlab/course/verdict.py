@@ -6,6 +6,8 @@ from enum import IntEnum, StrEnum
 
 import msgspec
 
+from kvlab.why.explanation import Explanation
+
 Key = int | str
 """What stands for an exercise in commands and files: the number of a chapter, or the name of a project."""
 
@@ -66,6 +68,13 @@ class Failure(msgspec.Struct, frozen=True, kw_only=True):
     values: bool = False
     """`expected` and `got` are values: what `call` returns with our solution, and with the piece. Otherwise
     `expected` is a description."""
+    explanation: Explanation | None = None
+    """Why a design fails. It's shown in place of `trail`. Its moments don't say what the nodes held."""
+
+    @property
+    def is_of_a_design(self) -> bool:
+        """Return whether this is a project's failure: a whole run of the reader's file, and no one call."""
+        return self.kind is TrailKind.SCENARIO and bool(self.file) and not self.call
 
     @property
     def place(self) -> str:

@@ -2,6 +2,7 @@
 
 Only the first failure is shown in full, always in this order: the rule, the call, the expected and the real
 result, the reason, the usual misunderstanding, the smallest counterexample, and the command to run it again.
+For a project, the explanation of the run stands in for the counterexample.
 """
 
 from __future__ import annotations
@@ -17,6 +18,7 @@ from kvlab.course.chapters import Part, chapter
 from kvlab.course.exercises import Exercise, ProjectExercise, label
 from kvlab.course.verdict import Check, CheckOutcome, Failure, Key, PieceVerdict, TrailKind
 from kvlab.fuzz.report import narrowed
+from kvlab.why.explanation import COLUMNS
 from kvlab.wrapping import WIDTH_MAX, sentences, with_command, wrapped
 
 MARKS = {CheckOutcome.PASSED: "ok", CheckOutcome.TO_DO: "..", CheckOutcome.NOT_TRIED: "--"}
@@ -33,6 +35,12 @@ MEASURED = (
     "With servers dead or cut off, your design answers {available_percent:.0f}% of the writes. On a good "
     "day, a write takes {messages:.1f} messages, and {ms:.0f} ms if each message takes 20."
 )
+
+ROWS = 38
+"""The most lines of a project's verdict with one failure. The command that plays its run takes two more."""
+
+PRINTED_SHOWN = 3
+"""How many printed lines follow an explanation. Its steps have prints too."""
 
 _TOKEN = re.compile(r"""'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|#.*|, |.""")
 """A string, a comment, a comma or another character of a line of Python."""
@@ -57,10 +65,11 @@ def verdict_lines(
     folded: bool = False,
     columns: int = WIDTH_MAX,
     piece: str = "",
+    rows: int = ROWS,
 ) -> list[Line]:
     """Format a verdict. `again`: the command to run it again. `whole`: show every failure, not only the
     first. `folded`: leave out the list of checks, because there's no room for it. `piece`: the file, if it
-    isn't the one in the reader's workspace."""
+    isn't the one in the reader's workspace. `rows`: the room for a project's verdict."""
     lines: list[Line] = [(f"{label(verdict.chapter)}: {verdict.title}", "bold"), ("", "")]
     if verdict.broken:
         said = f"the check has a bug. It isn't your fault: {verdict.broken}"
@@ -69,26 +78,25 @@ def verdict_lines(
         lines += _problem(verdict.problem, columns)
         command = with_command("again    ", again, columns) if again else ""
         return [*lines, ("", ""), *colored(command)]
+    # A project's failure needs the room of the list. The last line says how far you are.
+    is_short = isinstance(verdict.chapter, str) and verdict.first is not None and not whole
     if folded:
         lines.append((f"  {again} lists all {len(verdict.checks)} checks", ""))
-    else:
+    elif not is_short:
         lines += _list(verdict, whole, columns)
-    lines.append(("", ""))
+    if lines[-1][0]:
+        lines.append(("", ""))
     explained = _different(verdict.failures) if whole else verdict.failures[:1]
-    paste = paste_line(verdict.chapter, piece)
-    for check in explained:
-        if folded and isinstance(verdict.chapter, str) and check.failure:  # a project's run is in a file
-            check = replace(check, failure=replace(check.failure, trail=()))
-        lines += [*failure_lines(check, again, verdict.seed, columns, paste), ("", "")]
+    end: list[Line] = []
     for note, color in _notes(verdict, len(explained), whole, folded, columns):
-        lines += [*colored(sentences(note, columns), color), ("", "")]
+        end += [*colored(sentences(note, columns), color), ("", "")]
     if verdict.stopped_early and again and not folded:
-        lines += [
-            *colored(with_command("To try the rest too, and see your points:", f"{again} --all", columns)),
-            ("", ""),
-        ]
-    lines.append((summary(verdict), "green" if verdict.passed else ""))
-    return lines
+        end += colored(with_command("To try the rest too, and see your points:", f"{again} --all", columns))
+    end.append((summary(verdict), "green" if verdict.passed else ""))
+    paste, room = paste_line(verdict.chapter, piece), rows - len(lines) - len(end) - 1 if is_short else ROWS
+    for check in explained:
+        lines += [*failure_lines(check, again, verdict.seed, columns, paste, room), ("", "")]
+    return lines + end
 
 
 def _notes(verdict: PieceVerdict, explained: int, whole: bool, folded: bool, columns: int) -> Iterator[Line]:
@@ -206,17 +214,50 @@ def paste_line(number: Key, piece: str = "") -> str:
 
 
 def failure_lines(
-    check: Check, again: str, seed: int, columns: int = WIDTH_MAX, paste: str = ""
+    check: Check, again: str, seed: int, columns: int = WIDTH_MAX, paste: str = "", rows: int = ROWS
 ) -> Iterator[Line]:
     """Explain why one check failed. `again`: as in `verdict_lines`, or "" to leave it out. `paste`: from
-    `paste_line`, or "" where the reader has no Python to paste into."""
+    `paste_line`, or "" where the reader has no Python to paste into. `rows`: the room for a
+    project's failure."""
     found = check.failure
     assert found is not None
-    yield from colored(wrapped(check.rule, columns=columns), "bold")
+    yield from (rule := colored(wrapped(check.rule, columns=columns), "bold"))
     if check.outcome is CheckOutcome.TO_DO:
         place = f" ({found.place})" if found.line else ""
         yield from colored(wrapped(f"{found.got}{place}. Start here.", "  ", columns=columns), "yellow")
         return
+    command = again if found.shared else f"{again} --only {check.name}"
+    command += f" --seed {seed}" if seed != 1 else ""
+    end = [("", ""), *colored(with_command("  again    ", command, columns))] if again else []
+    if found.is_of_a_design:
+        yield from _of_a_design(found, columns, rows - len(rule) - len(end))
+    else:
+        yield from _details(found, columns, paste)
+    yield from end
+
+
+def _of_a_design(found: Failure, columns: int, rows: int) -> list[Line]:
+    """Return as much as fits. The saved run has all lines of the scenario, and all prints."""
+    printed = tuple(
+        line if len(line) <= columns - 4 else f"{line[: columns - 7]}..." for line in found.printed
+    )
+    found = replace(found, printed=printed)
+    brief = replace(found, got=found.got.partition("\n")[0], trail=(), printed=printed[-PRINTED_SHOWN:])
+    if (why := found.explanation) is not None:
+        head = replace(brief, why="", printed=())
+        if brief.got != found.got:  # the other lines are operations, and the headline names those
+            head = replace(head, expected="", got="")
+        around = list(_details(head, columns))
+        around += [("", "")] if around[-1][0] else []
+        after = list(_printed(brief))
+        room = rows - len(around) - len(after)
+        if len(told := why.lines(min(columns, COLUMNS), room)) <= room:
+            return [*around, *((line, "") for line in told), *after]
+    ways = (list(_details(one, columns)) for one in (found, replace(found, trail=())))
+    return next((lines for lines in ways if len(lines) <= rows), list(_details(brief, columns)))
+
+
+def _details(found: Failure, columns: int, paste: str = "") -> Iterator[Line]:
     yield "", ""
     yield from colored(wrapped(found.call, "  call      ", columns=columns))
     yield from _results(found, columns)
@@ -229,21 +270,19 @@ def failure_lines(
     if found.trail not in ((), (found.call,)):
         yield "", ""
         yield from ((line, "") for line in _trail(found, paste, columns))
+    yield from _printed(found)
+    if found.diagram:
+        yield "", ""
+        for line in narrowed(found.diagram, columns - 2):
+            yield f"  {line}", ""
+
+
+def _printed(found: Failure) -> Iterator[Line]:
     if found.printed:
         yield "", ""
         yield "  the last lines your code printed:", ""
         for line in found.printed:
             yield f"    {line}", ""
-    if found.diagram:
-        yield "", ""
-        for line in narrowed(found.diagram, columns - 2):
-            yield f"  {line}", ""
-    if not again:
-        return
-    yield "", ""
-    command = again if found.shared else f"{again} --only {check.name}"
-    command += f" --seed {seed}" if seed != 1 else ""
-    yield from colored(with_command("  again    ", command, columns))
 
 
 def _results(found: Failure, columns: int) -> Iterator[Line]:

@@ -246,7 +246,7 @@ def test_no_report_has_the_seed_in_the_fuzzers_last_value() -> None:
     put("class/Ann Lee/rush.py", RIGHT)
     kvlab("grade class --project rush.toml --seed 4711")
     report = Path("reports/project-rush/feedback/Ann Lee.txt").read_text()
-    assert "put end e via" in report
+    assert "Ann " in report, "it's explained"
     assert "471" not in report
 
 

@@ -11,7 +11,7 @@ import sys
 import tempfile
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
-from functools import cache
+from functools import cache, partial
 from importlib import metadata
 from itertools import count
 from pathlib import Path
@@ -194,5 +194,11 @@ def _without_seed(check: Check) -> Check:
     """Students see the run of a project's failure. It must not tell them the secret seed."""
     if (found := check.failure) is None:
         return check
-    expected, got, *trail = (_SEED.sub("", text) for text in (found.expected, found.got, *found.trail))
-    return replace(check, failure=replace(found, expected=expected, got=got, trail=tuple(trail), scenario=""))
+    hidden = partial(_SEED.sub, "")
+    if why := found.explanation:
+        moments = tuple(replace(moment, text=hidden(moment.text)) for moment in why.moments)
+        ending = tuple(tuple(map(hidden, row)) for row in why.ending)
+        why = replace(why, headline=hidden(why.headline), moments=moments, ending=ending)
+    expected, got, *trail = map(hidden, (found.expected, found.got, *found.trail))
+    found = replace(found, expected=expected, got=got, trail=tuple(trail), scenario="", explanation=why)
+    return replace(check, failure=replace(found, printed=tuple(map(hidden, found.printed))))

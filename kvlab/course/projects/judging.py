@@ -26,7 +26,10 @@ from kvlab.errors import UserError
 from kvlab.own.declaring import WARNINGS, of_node
 from kvlab.own.files import PieceError, described
 from kvlab.script.commands import Command, Get, Put, Say, StartCluster, Wait
+from kvlab.script.parse import Line, Scenario
 from kvlab.textfile import read_text
+from kvlab.why.explaining import explain
+from kvlab.why.explanation import Explanation
 
 _SCRIPTS = vars(trials) | vars(midway) | vars(budgets)
 TRIALS: dict[Trial, Callable[[Visit, Rung], None]] = {
@@ -43,7 +46,8 @@ def run_checks(
 ) -> Iterator[Check]:
     """Return the results one by one. Raises PieceError at once if the file is no node, and UserError.
 
-    Without `shrinks`, a random run that fails stays as long as it was. The outcomes are the same.
+    Without `shrinks`, a random run that fails stays as long as it was, and no failure is explained.
+    The outcomes are the same.
     """
     for name in only or ():
         if name not in project.check_names:
@@ -83,7 +87,7 @@ def _checked(visit: Visit, rung: Rung, piece: Path, shrinks: bool) -> Check:
         complaint.outcome, complaint.printed = CheckOutcome.ENDLESS, before.printed
     if complaint is None:
         return Check(rung.name, rung.rule, CheckOutcome.PASSED, time.perf_counter() - began)
-    failure = _failure(visit, complaint, piece)
+    failure = _failure(visit, complaint, piece, shrinks)
     return Check(rung.name, rung.rule, complaint.outcome, time.perf_counter() - began, failure)
 
 
@@ -106,18 +110,20 @@ def _complaint(visit: Visit, rung: Rung, shrinks: bool) -> Complaint | None:
     return None
 
 
-def _failure(visit: Visit, complaint: Complaint, piece: Path) -> Failure:
+def _failure(visit: Visit, complaint: Complaint, piece: Path, explains: bool) -> Failure:
     cluster = StartCluster(piece.name, StartCluster.of(complaint.config or visit.config).given)
-    lines = [str(line) for line in (cluster, *_joined(_smallest(visit, complaint)))]
+    commands = _joined(_smallest(visit, complaint))
+    lines = [str(line) for line in (cluster, *commands)]
     noticed = " ".join(complaint.got.partition("\n")[0].split())
     scenario = [lines[0], str(Say(f"Watch for this: {noticed}")), *lines[1:]]
     if len(lines) > TRAIL_MAX:
         lines = [lines[0], f"# {len(lines) - TRAIL_MAX + 1} more lines", *lines[2 - TRAIL_MAX :]]
     code = read_text(piece).split("\n")[complaint.line - 1 : complaint.line] if complaint.line else []
+    explanation = _explained(visit, complaint, commands) if explains else None
     return Failure(
         expected=complaint.expected,
         got=complaint.got,
-        why=complaint.why,
+        why=complaint.why + visit.unexplained,
         likely=next(map(str, WARNINGS.get(piece.absolute(), ())), ""),
         trail=tuple(line if len(line) <= 100 else f"{line[:97]}..." for line in lines),
         file=piece.name,
@@ -126,7 +132,22 @@ def _failure(visit: Visit, complaint: Complaint, piece: Path) -> Failure:
         printed=complaint.printed,
         scenario="".join(f"{line}\n" for line in scenario),
         kind=TrailKind.SCENARIO,
+        explanation=explanation,
     )
+
+
+def _explained(visit: Visit, complaint: Complaint, commands: Sequence[Command]) -> Explanation | None:
+    """Explain a wrong answer, a slow one, or an error. The outcome is certain before this runs."""
+    if complaint.outcome not in (CheckOutcome.FAILED, CheckOutcome.RAISED):
+        return None
+    why = complaint.explanation
+    if complaint.replays and commands:
+        every = enumerate((StartCluster.of(visit.config), *commands), 1)
+        scenario = Scenario("check", tuple(Line(number, str(one), one) for number, one in every))
+        is_slow = complaint.key is not None and isinstance(commands[-1], Put | Get)
+        with visit.afterwards():
+            why = explain(scenario, visit.config, passed=is_slow)
+    return why and replace(why, moments=tuple(replace(moment, held={}) for moment in why.moments))
 
 
 def _smallest(visit: Visit, complaint: Complaint) -> Sequence[Command]:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from contextlib import closing
+
 from msgspec.structs import replace
 
 from kvlab import stages
@@ -27,9 +29,14 @@ def random_runs(visit: Visit, rung: Rung, *, shrinks: bool) -> None:
     config = replace(visit.config, stage=replace(stages.find(visit.config.stage), promises=promises))
     first = 1000 * config.seed + 100 * visit.project.checks.index(rung)
     runs = search(config, range(first, first + rung.seeds), sizes=())
-    for run in hunt(runs, shrink_s=SHRINK_S / 2 if shrinks else 0, apart=METER.apart):
-        if run.failed or run.kind is Kind.OURS or METER.error is not None:
-            raise _complaint(visit.project, run)
+    with closing(runs):
+        bad = next((run for run in runs if run.failed or run.kind is Kind.OURS or METER.error), None)
+    if bad is not None:
+        shrink_s = (
+            SHRINK_S / 2 if shrinks and METER.error is None else 0
+        )  # an endless loop's line says it all
+        (small,) = hunt((run for run in [bad]), shrink_s=shrink_s, apart=visit.afterwards)
+        raise _complaint(visit.project, small)
 
 
 def _complaint(project: Project, run: Judged) -> Complaint:
@@ -55,5 +62,5 @@ def _complaint(project: Project, run: Judged) -> Complaint:
     complaint.got += "".join(f"\n{operation}" for operation in run.witness)
     said = [event for event in run.events if isinstance(event, events.Said) and event.node]
     complaint.printed = tuple(f"{one.node} at {one.at_ms:.0f} ms: {one.text}" for one in said[-PRINTED_MAX:])
-    complaint.config = run.plan.config()
+    complaint.config, complaint.explanation, complaint.replays = run.plan.config(), run.why, False
     return complaint

@@ -15,10 +15,11 @@ import msgspec
 from kvlab.check.history import Verdict
 from kvlab.config import ClusterConfig
 from kvlab.copies import Key
+from kvlab.course.projects.counting import METER
 from kvlab.course.projects.project import Project
 from kvlab.course.verdict import CheckOutcome
 from kvlab.errors import Outcome, ValueDiffers
-from kvlab.own.files import NotWritten, PieceError
+from kvlab.own.files import NotWritten, PieceError, described
 from kvlab.promises import LINEAR, SAME
 from kvlab.quoting import listed
 from kvlab.script.commands import Command, Expect, Get, Partition, Put, Wait
@@ -27,6 +28,7 @@ from kvlab.script.noderef import NodeName
 from kvlab.script.session import ScriptSession
 from kvlab.script.step import StepFailure
 from kvlab.trace import events
+from kvlab.why.explanation import Explanation
 from kvlab.world.control import Result
 from kvlab.world.sim import SimWorld
 from kvlab.world.sim.loop import StuckError
@@ -54,6 +56,9 @@ class Complaint(Exception):
         self.config: ClusterConfig | None = None
         """The run's cluster, if the fuzzer has chosen another one."""
         self.printed: tuple[str, ...] = ()
+        self.replays = True
+        """Whether to run `lines` again, to explain them."""
+        self.explanation: Explanation | None = None
 
 
 def crashed(error: PieceError | events.NodeFault, why: str, lines: Sequence[Command]) -> Complaint:
@@ -83,6 +88,17 @@ class Visit:
         self.nodes = [NodeName(member.node) for member in config.members()]
         self.random = Random(f"project/{config.seed}")
         self.calm, self.troubled = TimedRequests(), TimedRequests()
+        self.unexplained = ""
+        """The error of ours because of which the failure has no explanation."""
+
+    @contextmanager
+    def afterwards(self) -> Iterator[None]:
+        """Work on a failure's report. The outcome is certain, so no step and no error here may change it."""
+        try:
+            with METER.apart():
+                yield
+        except Exception as error:
+            self.unexplained = f". A bug in kvlab keeps it from saying more: {described(error)}"
 
     @contextmanager
     def shop(self) -> Iterator[Shop]:
@@ -100,7 +116,9 @@ class Visit:
         except PieceError as error:
             raise shop.crash(error) from None
         except StuckError as error:
-            raise shop.complaint("a server that waits between its steps", str(error)) from None
+            stuck = shop.complaint("a server that waits between its steps", str(error))
+            stuck.replays = False
+            raise stuck from None
         finally:
             shop.world.run(shop.world.close())
 

@@ -438,6 +438,7 @@ def _do(job: Job) -> None:
             if isinstance(chapter, ProjectExercise):
                 from kvlab.course.runner.project_grader import grade_project
 
+                signal.signal(signal.SIGALRM, signal.SIG_DFL)  # the guard of a replay would need a thread
                 write(grade_project(chapter, Path(path), job.seed, only, whole=job.whole, report=write))
             else:
                 write(PieceRun(chapter, Path(path), job.seed, only, job.whole, job.small, job.tick_s).grade())
