@@ -27,9 +27,12 @@ from kvlab.fuzz.search import SIZES, hurried, search
 from kvlab.own.declaring import declared
 from kvlab.own.examples import example
 from kvlab.promises import DENIED, Promised
+from kvlab.script.rehearsal import read_scenario
 from kvlab.stages import find as find_stage
+from kvlab.why.explaining import explain
 from tests.pitfalls.designs import DESIGNS, MISTAKES, planted
 from tests.projects import designs
+from tests.real_bugs import cites_the_bug
 
 REAL = DESIGNS.parents[1] / "real_bugs"
 GROUPS = ("wrong", "planted", "unseen", "right")
@@ -45,6 +48,7 @@ def measure(groups: Iterable[str] = GROUPS) -> Iterator[Figure]:
                 yield from _found(group, [planted(name, Path(folder)) for name in MISTAKES], folder)
             else:
                 yield from _found(group, sorted((REAL / group).glob("*.py")), folder)
+                yield from _explained(group, folder)
 
 
 def _found(group: str, paths: list[Path], folder: str) -> Iterator[Figure]:
@@ -54,6 +58,22 @@ def _found(group: str, paths: list[Path], folder: str) -> Iterator[Figure]:
     yield Figure(f"{group}: found within {SOON_S} s", [sum(took <= SOON_S for took, _ in found)], of)
     if found:
         yield Figure(f"{group}: from the command to its small counterexample", [end for _, end in found], "s")
+
+
+def _explained(group: str, folder: str) -> Iterator[Figure]:
+    """Explain the runs that the search has just saved, and the scenarios that were written for each bug."""
+    wrong = sorted((REAL / group).glob("*.py"))
+    saved = [(path, run) for path in wrong for run in Path(folder).glob(f"fuzz-{path.stem}-*.scenario")]
+    proofs = [(path, REAL / "proofs" / f"{path.stem}.scenario") for path in wrong]
+    for name, runs in (("the search's runs", saved), ("the proofs", proofs)):
+        cited, times = 0, []
+        for path, run in runs:
+            scenario, began = read_scenario(run, trusted=True), time.monotonic()
+            why = explain(scenario)
+            times.append(time.monotonic() - began)
+            cited += cites_the_bug(why, path)
+        yield Figure(f"{group}, {name}: the explanation cites the bug's method", [cited], f"of {len(runs)}")
+        yield Figure(f"{group}, {name}: one explanation", times, "s")
 
 
 def _fuzzed(path: Path, folder: str) -> tuple[float, float] | None:

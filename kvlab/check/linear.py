@@ -240,11 +240,18 @@ def _explained(operations: Sequence[Operation], steps_max: int) -> Judgement:
     writes = [op for op in operations if op.perhaps_done and op is not culprit]
     seen = culprit.expected if culprit.mismatch else culprit.found
     sources = [op for op in writes if op.value == _state(seen)]
-    past = sorted((op for op in writes if op.before(culprit)), key=lambda op: op.end_ms)
     sentence = f"no order of the operations explains {_named(culprit)}"
-    later = [op for op in past if (op.value == _state(seen)) is culprit.mismatch]
-    missed = later[-1] if later else None
-    return illegal(sentence, *sources[-1:], *past[-2:], wrong=culprit, missed=missed)
+    past = sorted((op for op in operations if op.before(culprit)), key=lambda op: op.end_ms)
+    contrary = [op for op in past if (_left_by(op) == _state(seen)) is culprit.mismatch and not op.mismatch]
+    missed = next((op for op in reversed(contrary) if op.is_write), None)
+    written = [op for op in past if op.is_write]
+    return illegal(
+        sentence, *sources[-1:], *contrary[-1:], missed, *written[-2:], wrong=culprit, missed=missed
+    )
+
+
+def _left_by(op: Operation) -> State:
+    return op.value if op.is_write else _state(op.found)
 
 
 def _named(op: Operation) -> str:

@@ -18,9 +18,10 @@ from kvlab.errors import KvlabError, listed
 from kvlab.own.node_host import NodeHost
 from kvlab.promises import GUARANTEES
 from kvlab.script.commands import Expect, WaitUntil
-from kvlab.script.conditions import GetIs, ResultIs
+from kvlab.script.conditions import Condition, GetIs, ResultIs
 from kvlab.script.parse import Scenario
 from kvlab.script.run import Report, config_of, run_scenario
+from kvlab.script.step import Step
 from kvlab.why.explanation import COLUMNS, ROWS, Explanation, Moment
 from kvlab.why.hooks import RecordedWorld
 from kvlab.why.plot import Plot, Row
@@ -50,64 +51,78 @@ def explain(
     if not issubclass(host_class(config), NodeHost):
         return None
     stage = replace(stages.find(config.stage), host=f"{NodeHost.__module__}:NodeHost")
-    config, plain = replace(config, stage=stage), SimWorld(replace(config, stage=stage))
-    plain.tell_prints()
-    crashes: list[float] = []
-    plain.watch(lambda event: crashes.append(event.at_ms) if plain.bug else None, traffic=False)
-    report = _played(scenario, plain)
-    if report is None or (report.holds and not plain.bug and not (passed and report.history)):
+    try:
+        return _explained(scenario, replace(config, stage=stage), passed)
+    except (KvlabError, StuckError):  # there is no last line to explain, and the caller has seen this error
         return None
-    key, ops, wrong, missed = (b"", (), None, None) if plain.bug else _contradiction(scenario, report)
-    record = Record(stage.file, 0.01 + (crashes[0] if crashes else wrong.end_ms if wrong else plain.at_ms()))
-    _played(scenario, RecordedWorld(config, record), record)
-    plot = Plot(record, report.steps, key or _disputed(record), ops, wrong, missed)
-    return _chosen(plot, plain.bug and f"A node crashes: {plain.bug}", report)
 
 
-def _played(scenario: Scenario, world: SimWorld, record: Record | None = None) -> Report | None:
-    until_ms = record.until_ms if record else ENDS_WITHIN_MS
+def _explained(scenario: Scenario, config: ClusterConfig, passed: bool) -> Explanation | None:
+    plain = SimWorld(config)
+    plain.tell_prints()
+    report = _played(scenario, plain)
+    if report.holds and not plain.bug and not (passed and report.history):
+        return None
+    wrong = None if plain.bug else _wrong(scenario, report)
+    record = Record(plain.stage.file, 0.01 + (wrong.end_ms if wrong else plain.at_ms()))
+    _played(scenario, recorded := RecordedWorld(config, record), record)
+    if bool(recorded.bug) != bool(plain.bug):  # it isn't the same run, so our sentences would be false
+        return None
+    if plain.bug:
+        return _chosen(Plot(record, report.steps, b"", (), None, None), f"{plain.bug}.", report)
+    key = wrong.key if wrong else getattr(_condition(scenario, report), "key", None) or _disputed(record)
+    missed = _missed(report, key, wrong)
+    proof = report.failure.witness if report.failure and report.failure.wrong else ()
+    ops = [op for op in dict.fromkeys([*proof, missed]) if op and op != wrong]
+    ops = sorted(ops, key=lambda op: op.start_ms) + ([wrong] if wrong else [])
+    return _chosen(Plot(record, report.steps, key, ops, wrong, missed), "", report)
+
+
+def _played(scenario: Scenario, world: SimWorld, record: Record | None = None) -> Report:
+    """Run up to the first crash, or to the end of the record. Then the report has only the steps."""
+    done: list[Step] = []
+
+    def end_at_a_crash(_: object) -> None:
+        if world.bug and not task.cancelling():
+            task.cancel()
 
     async def main() -> Report:
         async with world:
-            return await run_scenario(scenario, world)
+            world.watch(end_at_a_crash, traffic=False)
+            return await run_scenario(scenario, world, watch=done.append)
 
     before = sys.gettrace(), sys.breakpointhook
     sys.breakpointhook = lambda *_, **__: None  # you have seen this run already
     sys.settrace(record.trace if record else None)
     try:
         task = world.loop.create_task(main())
-        world.loop.call_at(until_ms / 1000, task.cancel)
+        world.loop.call_at((record.until_ms if record else ENDS_WITHIN_MS) / 1000, task.cancel)
         return world.run(task)
-    except (KvlabError, StuckError, asyncio.CancelledError):  # there is no last line to explain
-        return None
+    except asyncio.CancelledError:
+        return Report(tuple(done), 0, world.at_ms())
     finally:
         sys.settrace(before[0])
         sys.breakpointhook = before[1]
 
 
-def _contradiction(
-    scenario: Scenario, report: Report
-) -> tuple[bytes, Sequence[Operation], Operation | None, Operation | None]:
-    """Return the key, the operations to name, the wrong one, and the write that it has missed."""
-    failure, history = report.failure, report.history
-    if failure and failure.wrong:
-        ops = {*failure.witness, *filter(None, [failure.missed])}
-        return (
-            failure.wrong.key,
-            sorted(ops, key=lambda op: (op.end_ms, op.start_ms)),
-            failure.wrong,
-            failure.missed,
-        )
-    line = next((one.command for one in scenario.lines if failure and one.number == failure.line), None)
-    asked = line.condition if isinstance(line, Expect | WaitUntil) else None
-    wrong = history[-1] if history and (failure is None or isinstance(asked, GetIs | ResultIs)) else None
-    key = wrong.key if wrong else getattr(asked, "key", b"")
-    latest = latest_acknowledged([op for op in history if op.key == key and op is not wrong])
-    answered = wrong is None or (wrong.outcome == "ok" and failure is not None)
-    missed = (
-        latest[-1] if latest and answered and (not wrong or value_of(latest[-1]) != value_of(wrong)) else None
-    )
-    return key, [*filter(None, (missed, wrong))], wrong, missed
+def _condition(scenario: Scenario, report: Report) -> Condition | None:
+    """Return what the line that fails has asked for."""
+    lines = [one.command for one in scenario.lines if report.failure and one.number == report.failure.line]
+    return next((line.condition for line in lines if isinstance(line, Expect | WaitUntil)), None)
+
+
+def _wrong(scenario: Scenario, report: Report) -> Operation | None:
+    if report.failure and not isinstance(_condition(scenario, report), GetIs | ResultIs):
+        return report.failure.wrong
+    return report.history[-1] if report.history else None
+
+
+def _missed(report: Report, key: bytes, wrong: Operation | None) -> Operation | None:
+    """Return the write that a checker has named, or else the last one that a client has heard ok for."""
+    if report.failure is None or report.failure.wrong or (wrong and wrong.outcome != "ok"):
+        return report.failure.missed if report.failure else None
+    latest = latest_acknowledged([op for op in report.history if op.key == key and op is not wrong])
+    return next((op for op in reversed(latest) if not wrong or value_of(op) != value_of(wrong)), None)
 
 
 def _disputed(record: Record) -> bytes:
@@ -120,8 +135,11 @@ def _disputed(record: Record) -> bytes:
 def _headline(ops: Sequence[Operation], plot: Plot, report: Report, clients: Mapping[str, str]) -> str:
     said: list[str] = []
     for before, op in zip([None, *ops], ops, strict=False):
-        when = "Later, " if before and before.end_ms < op.start_ms else "Meanwhile, " if before else ""
-        when = "After that, " if when == "Later, " and said[-1].startswith(when) else when
+        when = "" if before is None else "Meanwhile, "
+        if before and before.end_ms < op.start_ms:
+            when = "Later, " if len(said) % 2 else "After that, "
+        elif before and op.end_ms < before.start_ms:
+            when = "Before that, "
         said.append(f"{when}{clients[op.session.split()[0]]} {deed(op, with_key=before is None)}.")
     if (failure := report.failure) is None:
         return " ".join(said)

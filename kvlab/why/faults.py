@@ -10,6 +10,7 @@ from typing import Any, NamedTuple
 
 from kvlab.errors import listed
 from kvlab.script import commands as c
+from kvlab.script.noderef import Others
 from kvlab.script.step import Step as Done
 from kvlab.why.record import Flight
 from kvlab.why.values import contains, short
@@ -60,8 +61,11 @@ def _how(command: c.Command) -> str:
             return "is paused"
         case c.Backup():
             return "gets a backup of its disk"
-        case c.Partition(groups):
-            return f"cuts {listed(map(str, groups[0]))} off" if len(groups) == 2 else "splits the nodes"
+        case c.Partition(groups) if len(groups) == 2:
+            smaller = min(groups, key=_size)
+            return f"cuts {listed(map(str, smaller))} off"
+        case c.Partition():
+            return "splits the nodes"
         case c.Hold(copies=True) | c.Duplicate():
             return "can arrive twice"
         case c.Hold(lost=True, percent=None) | c.Cut() | c.Lose(percent=100) | c.LoseMessage():
@@ -73,6 +77,10 @@ def _how(command: c.Command) -> str:
         case c.Hold() | c.Slow():
             return "can be late"
     return ""
+
+
+def _size(group: Sequence[object]) -> float:
+    return math.inf if Others() in group else len(group)
 
 
 def _ends(command: Any) -> list[tuple[str, str]]:
@@ -88,9 +96,8 @@ def _subject(commands: Sequence[Any]) -> str:
         return "A partition"
     ends = list(dict.fromkeys(pair for one in commands for pair in _ends(one)))
     kinds = dict.fromkeys(getattr(one, "message", "all") for one in commands)
-    kind = "Messages" if "all" in kinds else f"The {listed(kinds)} messages"
-    if isinstance(commands[0], c.LoseMessage) or getattr(commands[0], "ms", None):
-        kind = f"Some {kind.removeprefix('The ').replace('Messages', 'messages')}"
+    some = isinstance(commands[0], c.LoseMessage) or getattr(commands[0], "ms", None)
+    kind = ("Some messages" if some else "Messages") + ("" if "all" in kinds else f" ({', '.join(kinds)})")
     both = all((to, sender) in ends for sender, to in ends)
     receivers: dict[str, list[str]] = defaultdict(list)
     for sender, to in ends:
@@ -102,7 +109,7 @@ def _subject(commands: Sequence[Any]) -> str:
             ways.append(f"between {sender} and {listed(tos, 'or')}" if all(tos) else f"to and from {sender}")
         else:
             ways.append((f"from {sender} " if sender else "") + (f"to {listed(tos)}" if all(tos) else ""))
-    return f"{kind} {', and '.join(map(str.strip, ways))}".strip()
+    return f"{kind} {' and '.join(map(str.strip, ways))}".strip()
 
 
 def _end_of(fault: Done, later: Sequence[Done]) -> float:
@@ -148,7 +155,7 @@ def _effect(hit: Sequence[Flight], value: str | None) -> str:
     for flight in hit:
         late = not flight.arrivals or flight.arrivals[-1] - flight.sent.at_ms >= LATE_MS
         if late and contains(flight.message.data, value):
-            return f" That hits {_named(flight, value)}."
+            return f" At {flight.sent.at_ms:.0f} ms, that hits {_named(flight, value)}."
     return ""
 
 

@@ -45,6 +45,7 @@ class RecordedTasks(Tasks):
                     trigger.handled.append(step)
                 with host.record.inside(earlier := step):
                     waits_for = work.send(None)
+                step.waits = True
                 yield waits_for
         except StopIteration as end:
             return end.value

@@ -116,7 +116,8 @@ class Plot:
         stored = {one.step.node: one for one in self.all if one.variable == self.place}
         ends: list[Effect] = [self.last.end()] if self.last else [*stored.values()]
         acknowledged = [step.end() for step in self._steps_of(missed)[-1:]] if missed else []
-        near = causes([*ends, *self.drops, *acknowledged])
+        self.waiting = self._waiting() if wrong and wrong.outcome != "ok" else []
+        near = causes([*ends, *self.drops, *acknowledged, *(step.end() for step in self.waiting)])
         self.near: dict[tuple[Step, Variable | None], int] = {}
         for effect, distance in near.items():
             self.near.setdefault((effect.step, None), distance)
@@ -134,13 +135,19 @@ class Plot:
         """Yield sentences, the most important first."""
         lists = self._labels(), self._by_faults(), self._faults(), self._going_back(), self._arrivals()
         labels, by_faults, told_faults, going_back, arrivals = lists
-        first = [(self._answers(), 2), (self._drops(), 2), (self._turned_away(), 1), (arrivals, 2)]
+        first = [
+            (self._answers(), 2),
+            (self._waits(), 2),
+            (self._drops(), 2),
+            (self._turned_away(), 1),
+            (arrivals, 2),
+        ]
         first += [(by_faults, 3), (labels, 2), (going_back, 2), (told_faults, 4), (self._prints(), 3)]
         for rows, count in first:
             yield from islice(rows, count)
         for rows, _ in first:
             yield from islice(rows, 2)
-        yield from chain(told_faults, islice(self._rare(), 4))
+        yield from chain(told_faults, islice(self._rare(), 2))
 
     def state(self, order: float) -> dict[str, dict[Variable, object]]:
         """Return the variables of all nodes after this step."""
@@ -182,7 +189,7 @@ class Plot:
                 said = f"answers {{}}: {spelled(value_of(op))}"
             else:
                 what = f"write of {short(text_of(op.value))}" if op.value else op.kind.replace("get", "read")
-                end = {"ok": "is ok", "failed": "has failed", "unknown": "has no answer"}[op.outcome]
+                end = {"ok": "is ok", "failed": "has failed", "unknown": "is unknown"}[op.outcome]
                 end = end if op.is_write or op.kind == "get" else "has found another value"
                 said = f"tells {{}} that the {what} {end}"
                 if op.outcome != "ok":
@@ -204,7 +211,12 @@ class Plot:
             return "", []
         if op is self.missed and value_of(op):
             holders = [node for node in self.record.nodes if self._holds(node, steps[-1].ends)]
-            return f" It's saved on {listed(holders)}.", []
+            said = f" It's saved on {listed(holders)}."
+            for step in [step for step in ours if step.heard[1:]][-1:]:
+                stack = (step.heard[0].question or step.heard[0]).stack
+                waited = listed(sorted(one.step.node for one in step.heard))
+                return f"{said} {step.node} has waited for {waited}{where(stack)}.", [stack]
+            return said, []
         if op.kind in ("put", "delete"):
             return "", []
         for step in ours:
@@ -217,6 +229,23 @@ class Plot:
             looked = "It looked in its own" if step.node == steps[0].node else f"{step.node} looked in its"
             return f" {looked} store{where(stack)}.", [stack]
         return "", []
+
+    def _waiting(self) -> list[Step]:
+        """Return the last step of each method that was called for the last operation, and hasn't returned."""
+        ours = [step for step in self.steps if self.last and step.op == self.last.op and step.trigger]
+        continued = {step.earlier for step in ours}
+        return [step for step in ours if step.waits and step not in continued][-2:]
+
+    def _waits(self) -> Iterator[Row]:
+        """Tell where the last operation is stuck, and what that line has read."""
+        for step in self.waiting:
+            state = self.state(step.ends)[step.node]
+            read = [
+                name for name, stack in step.read.items() if step.last[-1:] == stack[-1:] and name in state
+            ]
+            finds = "".join(f" It finds {short(state[name])} in {name}." for name in read[:2])
+            text = f"{occasion(step.so_far()[0])}still waits at the end{where(step.last)}.{finds}"
+            yield Row(step.ms, step.order, step.node, text, words.cited(step.last))
 
     def _drops(self) -> Iterator[Row]:
         """Tell where the value disappears from a disk."""
@@ -234,9 +263,12 @@ class Plot:
                 read = [(name, stack) for name, stack in step.read.items() if name.saved]
                 passes_on = any(one.question is None for one in step.sent)
                 if idle and read and not passes_on and not keeps[step.node] and not message.question:
-                    name, stack = read[-1]
-                    there = self.state(step.order)[step.node].get(name, MISSING)
-                    larger = any(type(one) is type(there) and smaller(one, there) for one in message.data)
+                    state = self.state(step.order)[step.node]
+                    name, stack = max(reversed(read), key=lambda one: type(state.get(one[0], 0)) is not int)
+                    there = state.get(name, MISSING)
+                    larger = any(
+                        type(one) is type(there) is tuple and smaller(one, there) for one in message.data
+                    )
                     has = f"the larger {short(there)}" if larger else short(there)
                     text = (
                         f"{occasion(step, data=True)}saves nothing. It finds {has} in {name}{where(stack)}."
@@ -246,18 +278,14 @@ class Plot:
                     yield Row(step.ms, step.order, step.node, text, lines)
 
     def _arrivals(self) -> Iterator[Row]:
-        """Tell how the wrong value, and then the missed one, get into a store. Also if that happens twice."""
+        """Tell how the wrong value, and then the missed one, get into a store."""
         come = [one for one in self.all if one.variable == self.place and one.step.method != "__init__"]
         wrong = [one for one in come if (one.step, self.place) in self.near]
         wrong = [one for one in wrong if one.new == (MISSING if self.found is None else self.found)][-1:]
         missed = [one for one in come if one.new == self.value]
         first = [one for one in self.all if one.variable.saved and self._has(one, one.new)][:1]
         for one in dict.fromkeys([*wrong, *missed[:1], *first, *missed[1:]]):
-            row = self._row(one.step, [one])
-            before = [old for old in come[: come.index(one)] if old.new == one.new] if one in come else []
-            for old in [old for old in before if old.step.node == one.step.node][:1]:
-                row.text += f" It had stored that before, at {old.step.ms:.0f} ms."
-            yield row
+            yield self._row(one.step, [one])
 
     def _by_faults(self) -> Iterator[Row]:
         """Tell what the faults did to the causes: a restart, a wrong clock, a late or repeated message."""
@@ -304,7 +332,9 @@ class Plot:
             for answer in sorted(later, key=lambda one: one.step.order)[:1] if back.at_ms else ():
                 step = answer.step
                 text = f"{occasion(step)}answers {short(answer.data)}{where(answer.stack)}."
-                yield Row(step.ms, step.order, step.node, text, words.cited(answer.stack))
+                yield self._cause(step) or Row(
+                    step.ms, step.order, step.node, text, words.cited(answer.stack)
+                )
 
     def _clock(self, step: Step) -> Row | None:
         for change in [one for one in step.changes if one.variable == CLOCK and one.new]:
@@ -359,7 +389,7 @@ class Plot:
     def _prints(self) -> Iterator[Row]:
         for order, said in reversed([*self._events(events.Said)]):
             if said.node and order < len(self.steps):
-                yield Row(said.at_ms, order - 0.25, said.node, f"prints: {said.text}")
+                yield Row(said.at_ms, order - 0.25, said.node, f"prints {short(said.text, 70)}.")
 
     def _rare(self) -> Iterator[Row]:
         """Fill the page with the nearest causes, but leave out the routine: a line that ran many times."""
@@ -381,6 +411,10 @@ class Plot:
         changes = [one for one in self.changes[step] if one in changes]
         lines = [line for one in changes for line in words.cited(one.stack)]
         text = f"{occasion(step)}{words.deeds(changes, self.value)}."
+        for new in [one.new for one in changes if one.variable == self.place and one.new is not MISSING]:
+            earlier = [one for one in self.all if one.step.node == step.node and one.step.order < step.order]
+            for old in [one for one in earlier if (one.variable, one.new) == (self.place, new)][:1]:
+                text += f" It had stored that before, at {old.step.ms:.0f} ms."
         return Row(step.ms, step.order, step.node, text, lines, changes)
 
     def _is_late(self, step: Step) -> bool:

@@ -21,6 +21,8 @@ from kvlab.why.values import MISSING, copied, same, short
 
 LINES_MAX = 120_000
 """After this many lines, which take about a second, changes are only noted at the end of a step."""
+LAST_MS = 1000
+"""But we always follow the lines in this last part of a run."""
 
 GIVEN = ("me", "nodes", "peers", "store", "disk", "random", "_Node__calls")
 
@@ -57,6 +59,7 @@ class Step:
     earlier: Step | None = None  # the step of the same call before the await
     trigger: Message | None = None  # the message that began the call
     ends: int = 0  # the order of the last step that has run inside it, or its own
+    waits: bool = False  # it has ended at an await
     again: bool = False  # that message had arrived before
     stack: list[int] = field(default_factory=list)  # the lines that run now, the innermost last
     last: tuple[int, ...] = ()  # the stack at the method's last line
@@ -187,9 +190,11 @@ class Record:
 
     def trace(self, frame: FrameType, *_: object) -> Any:
         """For `sys.settrace`. Python calls it when a function begins, or goes on after an await."""
-        if frame.f_code.co_filename != self.file or not self.running or self._lines > LINES_MAX:
+        if frame.f_code.co_filename != self.file or not self.running:
             return None
         step = self.running[-1]
+        if self._lines > LINES_MAX and step.ms < self.until_ms - LAST_MS:
+            return None
         if step.stack or step.method == "__init__":  # no line is to blame for what a kill has taken
             self._compare()
         step.stack.append(frame.f_lineno or frame.f_code.co_firstlineno)

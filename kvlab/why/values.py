@@ -57,11 +57,11 @@ def copied(value: Any, inside: tuple[int, ...] = ()) -> Any:
 
 
 def same(copy: Any, value: Any) -> bool:
-    """The reader's own `__eq__` may not expect a copy. Then we compare two copies."""
+    """The reader's own `__eq__` may not expect a copy. Then the value may have changed."""
     try:
         return copy is value or bool(copy == value)
     except Exception:
-        return bool(copy == copied(value))
+        return False
 
 
 def contains(data: Any, text: str | None) -> bool:
@@ -87,6 +87,8 @@ def short(value: Any, room: int = 36) -> str:
     """Write a value as Python does. Of a long list, keep the end."""
     if value is MISSING:
         return "nothing"
+    if value is ...:  # a copy has this where a value contains itself
+        return "..."
     if type(value) in (int, float) and abs(value) < 1e300:
         return _number(value)
     if isinstance(value := copied(value), Thing):

@@ -1,0 +1,266 @@
+"""An explanation names the operations that contradict each other, and the steps that led there."""
+
+import json
+import sys
+import textwrap
+
+import pytest
+from click.testing import CliRunner
+
+from kvlab.cli.fuzz import fuzz_command
+from kvlab.fuzz.hunting import hunt
+from kvlab.fuzz.search import hurried, search
+from kvlab.own.declaring import declared
+from kvlab.script.rehearsal import read_scenario, rehearsed
+from kvlab.why.explaining import explain
+from kvlab.why.explanation import Explanation, Moment
+from tests.real_bugs import HERE, cites_the_bug
+
+COPIES = """
+    async def put(self, key, value):
+        await self.majority(self.keep, key, value)
+    async def get(self, key):
+        return self.store.get(key)
+    async def keep(self, key, value):
+        self.store[key] = value
+"""
+AT_N1 = """
+    async def put(self, key, value):
+        await self.call("n1", self.keep, key, value)
+    async def get(self, key):
+        return await self.call("n1", self.read, key)
+    async def read(self, key):
+        return self.store.get(key)
+"""
+KEEP = """
+    async def keep(self, key, value):
+        self.store[key] = value
+"""
+STALE = "partition n3 | n1 n2; put k milk via n1; get k via n3; check linearizable"
+
+
+@pytest.fixture
+def design(tmp_path):
+    def write(methods):
+        path = tmp_path / "mine.py"
+        lines = [line for line in methods.splitlines() if line]
+        path.write_text("\n".join(["import kvlab", "class Mine(kvlab.Node):", *lines, ""]), encoding="utf-8")
+        return path
+
+    return write
+
+
+@pytest.fixture
+def explained(design):
+    def run(methods, lines, **more):
+        text = "\n".join(["cluster stage=mine.py nodes=3 timeout=200ms", *lines.split("; ")])
+        return explain(rehearsed(text, folder=design(methods).parent), **more)
+
+    return run
+
+
+def texts(why):
+    return [moment.text for moment in why.moments]
+
+
+def test_stale_read_is_told_from_the_cut_to_the_wrong_answer(explained):
+    why = explained(COPIES, STALE)
+    assert (
+        why.headline
+        == "Ann wrote 'milk' to k and heard ok. Later, Ben read nothing. That breaks linearizable."
+    )
+    assert texts(why) == [
+        "A partition cuts n3 off. At 0 ms, that hits keep with 'milk' from n1 to n3.",
+        "n1 runs keep and sets store['k'] = 'milk' (line 8).",
+        "n2 gets keep from n1 and sets store['k'] = 'milk' (line 8).",
+        "n1 tells Ann that the write of 'milk' is ok. It's saved on n1 and n2. "
+        "n1 has waited for n1 and n2 (line 4).",
+        "n3 answers Ben: nothing. It looked in its own store (line 6).",
+    ]
+    assert why.ending == (("At the end", "n1", "n2", "n3"), ("store['k']", "'milk'", "'milk'", "-"))
+    assert why.clients == {"n1": "Ann", "n3": "Ben", "n2": "Cleo"}
+
+
+def test_moment_has_its_line_and_what_the_nodes_have_right_after_it(explained):
+    first, second = explained(COPIES, STALE).moments[1:3]
+    assert (first.node, first.lines, first.changed) == ("n1", (8,), ("store['k']",))
+    assert [moment.held["n2"].get("store['k']") for moment in (first, second)] == [None, "'milk'"]
+
+
+def test_run_that_passes_has_no_explanation_unless_you_ask_about_its_last_answer(explained):
+    assert explained(COPIES, "put k milk; get k") is None
+    assert "n1 answers Ann: 'milk'" in texts(explained(COPIES, "put k milk; get k", passed=True))[-1]
+
+
+def test_stage_has_no_explanation():
+    assert explain(rehearsed("cluster stage=1\nexpect get k = milk")) is None
+
+
+def test_restart_says_which_variable_is_forgotten(explained):
+    methods = """
+    def __init__(self):
+        self.carts, self.unused = {}, 0
+    async def put(self, key, value):
+        self.carts[key], self.unused = value, 1
+    async def get(self, key):
+        return self.carts.get(key)
+"""
+    why = explained(methods, "put k milk; kill n1; restart n1; expect get k via n1 = milk")
+    assert "n1 restarts. self.carts was {'k': 'milk'}, and is now {} (line 4)." in texts(why)
+
+
+def test_message_that_comes_twice_says_that_it_took_effect_twice(explained):
+    lines = (
+        "hold keep from n2 copies as h; put k milk via n2; put k eggs via n1; wait 100ms; release h; wait 1ms"
+    )
+    told = "\n".join(texts(explained(AT_N1 + KEEP, f"{lines}; get k via n1; check linearizable")))
+    assert "Messages (keep) from n2 can arrive twice" in told
+    assert "n1 gets keep from n2 again (sent 10" in told
+    assert "changes store['k'] from 'eggs' to 'milk' (line 10). It had stored that before, at " in told
+
+
+def test_pause_is_told_with_its_end(explained):
+    lines = "pause n3; hold all to n3 lost; put k milk via n1; wait 100ms; resume n3; get k via n3"
+    assert any(
+        text.startswith("n3 is paused, until 10")
+        for text in texts(explained(COPIES, f"{lines}; check linearizable"))
+    )
+
+
+def test_wrong_clock_and_the_line_that_turns_the_write_away_are_told(explained):
+    methods = """
+    async def put(self, key, value):
+        await self.call("n1", self.keep, key, (self.now(), 0), value)
+    async def get(self, key):
+        return self.store.get(key)
+    async def keep(self, key, version, value):
+        if version > self.disk.get(key, (0, 0)):
+            self.disk[key], self.store[key] = version, value
+"""
+    lines = "skew n2 -5s; put k milk via n1; put k eggs via n2; get k via n1; check linearizable"
+    told = "\n".join(texts(explained(methods, lines)))
+    assert "n2 now has a clock that is 5000 ms behind. It reads it at 0 ms (line 4)." in told
+    assert "'eggs') from n2 and saves nothing. It finds the larger (T+0, 0) in disk['k'] (line 8)." in told
+
+
+def test_servers_that_never_agree_are_explained_by_the_last_write(explained):
+    why = explained(COPIES, "partition n3 | n1 n2; put k milk via n1; wait 1s; heal; check convergence")
+    assert why.headline.startswith("Ann wrote 'milk' to k and heard ok. The end breaks convergence: ")
+    assert "that hits keep with 'milk' from n1 to n3." in texts(why)[0]
+
+
+def test_write_that_never_works_again_says_where_it_waits_and_for_what(explained):
+    keep = """
+    busy = False
+    async def keep(self, key, value):
+        await self.until(lambda: not self.busy)
+        self.busy = True
+"""
+    told = texts(explained(AT_N1 + keep, "put k milk via n2; put k eggs via n2; expect result = ok"))
+    assert told == [
+        "n1 gets keep from n2 and sets self.busy = True (line 12).",
+        "n1 gets keep from n2 and still waits at the end (line 11). It finds True in self.busy.",
+        "n2 tells Ann that the write of 'eggs' is unknown (line 4). keep got no answer from n1 (line 4).",
+    ]
+
+
+def test_crash_is_told_with_its_message_and_the_prints_before_it(explained):
+    keep = """
+    async def keep(self, key, value):
+        print("got", value)
+        self.store[key] += value
+"""
+    why = explained(AT_N1 + keep, "put k milk via n2")
+    assert why.headline == "n1 has a bug: mine.py, line 11: KeyError: 'k'."
+    assert sorted(texts(why)) == [
+        "n1 gets keep('k', 'milk') from n2 and crashes (line 11).",
+        "n1 prints 'got milk'.",
+    ]
+
+
+def test_change_in_place_of_an_own_object_is_noticed_at_its_line(explained):
+    methods = """
+    class Cart:
+        def __init__(self):
+            self.items, self.me = [], self
+        def __eq__(self, other):
+            return self.items == other.items
+    def __init__(self):
+        self.disk.setdefault("cart", self.Cart())
+    async def put(self, key, value):
+        cart = self.disk["cart"]
+        cart.items.append(value)
+        await self.sleep(1)
+    async def get(self, key):
+        return None
+"""
+    why = explained(methods, "put k milk; get k; check linearizable")
+    assert "n1 sets disk['cart'] = Cart(['milk'], ...) (line 12)." in texts(why)
+
+
+def test_explaining_leaves_a_debugger_alone_and_stops_at_no_breakpoint(explained, monkeypatch):
+    stops = []
+    monkeypatch.setattr(sys, "breakpointhook", lambda: stops.append(1))
+    before = sys.gettrace(), sys.breakpointhook
+    assert explained(COPIES + "        breakpoint()", STALE)
+    assert (sys.gettrace(), sys.breakpointhook, stops) == (*before, [])
+
+
+def test_small_page_drops_the_least_important_moments_and_narrows_the_table():
+    moments = tuple(Moment(at, f"step {at}", rank=rank) for at, rank in enumerate((1, 2, 0)))
+    why = Explanation(
+        "Why.", "mine.py", moments, (("At the end", "n1"), ("store['k']", "x" * 50)), legend="Legend."
+    )
+    assert (
+        why.lines(24, 8)
+        == textwrap.dedent("""\
+        Why.
+
+            ms  Legend.
+             0  step 0
+             2  step 2
+
+        At the end  n1
+        store['k']  xxxxxxxxx...""").splitlines()
+    )
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("wrong", sorted(HERE.glob("wrong/*.py")), ids=lambda path: path.stem)
+def test_explanation_of_a_real_bug_fits_and_cites_the_method_with_the_bug(wrong):
+    why = explain(read_scenario(HERE / "proofs" / f"{wrong.stem}.scenario", trusted=True))
+    page = why.lines(rows=1000)
+    assert len(page) <= 34
+    assert max(map(len, page)) <= 80
+    assert cites_the_bug(why, wrong)
+
+
+@pytest.mark.long
+def test_failure_has_groceries_unless_the_design_behaves_differently_with_them(design):
+    def values(methods):
+        *_, small = hunt(search(hurried(declared(design(methods))), [1]))
+        return {(op.key, op.value) for op in small.witness if op.value}
+
+    assert values(COPIES) == {(b"cart:42", b"milk")}
+    ((key, value),) = values(COPIES + "        await self.sleep(0 if value[0] == 'v' else 1)")
+    assert (key, value[:1]) == (b"cart:42", b"v")
+
+
+@pytest.mark.long
+@pytest.mark.processes
+def test_fuzz_prints_the_explanation_and_has_the_diagram_and_the_steps_behind_options(design, tmp_path):
+    def fuzz(*flags):
+        arguments = [str(design(COPIES)), "--seeds", "1", "--out", str(tmp_path), *flags]
+        return CliRunner().invoke(fuzz_command, arguments).stdout
+
+    plain, diagram = fuzz(), fuzz("--diagram")
+    assert "Ben read nothing" in plain
+    assert "|--" not in plain
+    assert len(plain.splitlines()) < 40
+    assert "|--" in diagram
+    assert "<- wrong" in diagram
+    assert "<- missed" in diagram
+    failure = next(one for one in map(json.loads, fuzz("--json").splitlines()) if one["type"] == "failure")
+    assert failure["why"][-1]["lines"] == [6]
+    assert "= missing" in failure["wrong"]
+    assert "milk" in failure["missed"]
