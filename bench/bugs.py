@@ -71,7 +71,7 @@ def _explained(group: str, folder: str) -> Iterator[Figure]:
             scenario, began = read_scenario(run, trusted=True), time.monotonic()
             why = explain(scenario)
             times.append(time.monotonic() - began)
-            cited += cites_the_bug(why, path)
+            cited += why is not None and cites_the_bug(why, path)
         yield Figure(f"{group}, {name}: the explanation cites the bug's method", [cited], f"of {len(runs)}")
         yield Figure(f"{group}, {name}: one explanation", times, "s")
 

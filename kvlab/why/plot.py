@@ -60,6 +60,8 @@ def net(step: Step) -> list[Change]:
     for one in step.changes:
         first = merged.get(one.variable, one)
         cut = isinstance(first.old, list) and goes_back(first)
+        if not cut:  # they are in the order of their lines
+            merged.pop(one.variable, None)
         merged[one.variable] = replace(one, stack=(first if cut else one).stack, old=first.old)
     return [one for one in merged.values() if one.old != one.new]
 

@@ -178,6 +178,23 @@ def test_crash_is_told_with_its_message_and_the_prints_before_it(explained):
     ]
 
 
+def test_changes_of_one_step_are_told_in_the_order_of_their_lines(explained):
+    keep = """
+    async def keep(self, key, value):
+        self.store[key] = "half"
+        self.disk["last"] = value
+        self.store[key] = value
+    async def run(self):
+        await self.until(lambda: self.store)
+        self.store["k"] = "old"
+        self.disk.clear()
+        del self.store["k"]
+"""
+    told = texts(explained(AT_N1 + keep, "put k milk via n2; get k; check linearizable"))
+    first, second = "disk['last'], which was 'milk' (line 16)", "store['k'], which was 'milk' (line 17)"
+    assert f"n1 deletes {first}, then deletes {second}." in told
+
+
 def test_change_in_place_of_an_own_object_is_noticed_at_its_line(explained):
     methods = """
     class Cart:
