@@ -130,11 +130,11 @@ def test_save_then_watch_the_failure_then_load_the_repair(mine, in_slices):
     mine.write_text(source("one_server").replace("self.store[key] = value", "pass"), encoding="utf-8")
 
     async def test(pilot, app):
-        await shows(pilot, app, "fuzzer: it fails", "Your design, mine.py,", "Watch the run in which")
+        await shows(pilot, app, "fuzzer: it fails", "linearizable", "Watch the run in which")
         own = app.driver
         await pilot.press("enter")
-        await shows(pilot, app, "the fuzzer's run", "Your design, mine.py,", "Go back to your own cluster")
-        assert any(isinstance(one, e.LineFailed) for one in app.driver.model.log), "it fails here too"
+        await shows(pilot, app, "the fuzzer's run", "linearizable", "See how it came to this")
+        assert any(isinstance(one, e.LineFailed) for one in app.driver.timeline), "it fails here too"
         await pilot.press("escape", "escape")
         await shows(pilot, app, "q quits")
         assert app.driver is own
@@ -192,7 +192,8 @@ def test_the_fuzzers_process_reports_and_ends_when_cancelled(mine):
 
     found, running = asyncio.run(test())
     assert found.kind == "failure"
-    assert found.sentence.startswith("Your design, mine.py")
+    assert found.why.headline in found.sentence
+    assert found.why.moments[-1].held
     assert not psutil.wait_procs(running, timeout=20)[1]
 
 

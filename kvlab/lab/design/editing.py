@@ -17,7 +17,12 @@ from kvlab.lab.actions import DESIGNING
 from kvlab.lab.controls import Controls
 from kvlab.lab.design import failed_run, hunt
 from kvlab.lab.design.hunt import HuntResult
+from kvlab.lab.design.walk import Walk
+from kvlab.lab.drawing.canvas import Canvas, Size
+from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.lines import explained
+from kvlab.lab.picture.scene import Scene
+from kvlab.lab.screen.compose import compose
 from kvlab.lab.story.words import safe
 from kvlab.lab.tabs.view import Caption, Design, View
 from kvlab.own.declaring import declared
@@ -41,10 +46,18 @@ class Editing:
         self._found_at = -1  # how many lines had begun then
         self._watched = self._busy = False
         self._shown = ""  # the sentence about the run on the screen
+        self._walk: Walk | None = None
+        self._compose, controls.compose = controls.compose, self._composed
         controls.keys += DESIGNING
         controls.handlers |= {
             "counterexample": lambda: controls.begin(self._alone(self._watch)),
             "load_edit": lambda: controls.begin(self._alone(self._load)),
+            "cause": lambda: self._walking().go(-1),
+            "effect": lambda: self._walking().go(1),
+            "walk_on": lambda: self._walking().go_on(),
+            "variables": lambda: self._walking().open_next(),
+            "pause_view": self._stop_or_go_on,
+            "come_back": self._go_back,
             "chapters": lambda: controls.say("q quits. The chapters are in `kvlab lab`, without a file."),
         }
         controls.view_filters.append(self._changed)
@@ -94,9 +107,29 @@ class Editing:
             raise UserError("You have saved again, so the fuzzer starts over")
         scenario = parse(found.scenario)
         config = ClusterConfig(stage=declared(self.path), **scenario.cluster.given)
-        await failed_run.watch(self._runner, scenario, config)
+        self._walk = await failed_run.watch(self._runner, scenario, config, found.why)
         self._controls.open_tab("cluster")
         self._watched, self._shown = True, found.sentence
+
+    def _walking(self) -> Walk:
+        assert self._walk is not None, "its keys are refused until then"
+        self._controls.open_tab("cluster")
+        return self._walk
+
+    def _stop_or_go_on(self) -> None:
+        player = self._runner.player
+        if self._walk is None or not self._walk.waits or self._walk.shown:
+            self._controls.pause_time(not player.driver.paused)
+        elif player.playing:
+            player.pause()
+        else:
+            player.play_on()
+
+    def _go_back(self) -> None:
+        if self._walk is not None and self._walk.shown and self._walk.opened:
+            self._walk.opened = ""
+        else:
+            self._controls.begin(self._runner.come_back())
 
     async def _load(self) -> None:
         saved, stage = file_state(self.path), declared(self.path)
@@ -112,14 +145,26 @@ class Editing:
 
     # -- the screen --------------------------------------------------------------------------------
 
+    def _composed(self, view: View, size: Size, theme: Theme, scene: Scene) -> Canvas:
+        if self._walk is not None and self._walk.shown and view.tab == "cluster":
+            return compose(view, size, theme, scene, self._walk.draw)
+        return self._compose(view, size, theme, scene)
+
     def _changed(self, view: View) -> View:
-        design = Design(self.finding.kind if self.finding else "", edited=self._saved != self._loaded)
-        keys = ("counterexample",) if design.found == "failure" else ("load_edit",) if design.edited else ()
+        walk = self._walk if self._walk is not None and self._walk.possible else None
+        design = Design(self.finding.kind if self.finding else "", self._saved != self._loaded, bool(walk))
+        keys = ["counterexample"] if design.found == "failure" else ["load_edit"] if design.edited else []
+        keys = ["cause", "effect", "variables", *keys] if walk else keys
         title = f"{self.path.name} · the fuzzer's run" if self._runner.visiting else view.title
-        caption = (
-            view.caption if view.moment.paused or not view.ready else self._caption(view.caption, design)
-        )
-        return replace(view, design=design, more_keys=keys, title=title, caption=caption)
+        caption = view.caption
+        if walk and walk.shown and view.tab == "cluster":
+            view, caption = replace(view, badge=walk.time), walk.caption
+        elif walk and walk.waits and view.slow_motion:
+            view = replace(view, moment=replace(view.moment, paused=False, in_past=False))
+            caption = Caption(caption.sentence, "Skip to the end.", "skip_film")
+        elif view.ready and not view.moment.paused:
+            caption = self._caption(caption, design)
+        return replace(view, design=design, more_keys=tuple(keys), title=title, caption=caption)
 
     def _caption(self, usual: Caption, design: Design) -> Caption:
         found, visiting = self.finding, self._runner.visiting

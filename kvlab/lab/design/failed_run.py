@@ -2,22 +2,36 @@
 
 from __future__ import annotations
 
+import sys
+from pathlib import Path
+
+from kvlab import stages
 from kvlab.config import ClusterConfig
+from kvlab.lab.design.walk import Walk
 from kvlab.lab.drivers.base import Run
 from kvlab.lab.drivers.simulated import SimDriver
+from kvlab.lab.drivers.timeline import EVENTS_MAX
+from kvlab.lab.picture.film import SORT_S
 from kvlab.lab.runner import Runner
 from kvlab.script.parse import Scenario
 from kvlab.script.run import play, together
+from kvlab.textfile import read_text
+from kvlab.why.explanation import Explanation
 from kvlab.world.sim import SimWorld
 
 
-async def watch(runner: Runner, scenario: Scenario, config: ClusterConfig) -> None:
+async def watch(
+    runner: Runner, scenario: Scenario, config: ClusterConfig, why: Explanation | None
+) -> Walk | None:
     """Simulate the scenario on this cluster, up to its first failure. Then begin its film.
 
-    The scenario's own `cluster` line doesn't count. `runner.come_back` ends the visit. Raises KvlabError if
-    no node can start.
+    With an explanation, the film ends at its last moment. The scenario's own `cluster` line doesn't count.
+    `runner.come_back` ends the visit. Raises KvlabError if no node can start.
     """
+    source = read_text(Path(stages.find(config.stage).file))
     driver = SimDriver(SimWorld(config))
+    driver.timeline.limit = sys.maxsize  # keep the whole run: the cause may be at its start
+    driver.run.clients = why.clients if why else {}
 
     async def script(run: Run[SimWorld]) -> int:
         await run.start()
@@ -31,4 +45,11 @@ async def watch(runner: Runner, scenario: Scenario, config: ClusterConfig) -> No
     except BaseException:
         await driver.close()
         raise
+    driver.timeline.limit = driver.timeline.end + EVENTS_MAX
     await runner.visit(driver, since)
+    if why is None or not why.moments:
+        return None
+    walk = Walk(runner, why, source)
+    runner.player.show(driver, since)
+    runner.player.film.advance(SORT_S)  # it's busy from the first frame on
+    return walk

@@ -23,6 +23,7 @@ from kvlab.fuzz.judge import Judged, Kind
 from kvlab.fuzz.search import hurried, search
 from kvlab.own.declaring import WARNINGS, declared
 from kvlab.script.commands import StartCluster
+from kvlab.why.explanation import Explanation
 from kvlab.world.imports import same_imports
 from kvlab.world.process.elsewhere import passes_elsewhere
 
@@ -40,6 +41,7 @@ class HuntResult(msgspec.Struct, frozen=True):
     kind: Literal["nothing", "failure", "unusable", "unsure"]
     sentence: str
     scenario: str = ""  # of a failure. Its first line stands for any file
+    why: Explanation | None = None
 
 
 def searching(path: Path, *, elsewhere: bool = False) -> Iterator[HuntResult | None]:
@@ -81,11 +83,13 @@ def _searching(path: Path, elsewhere: bool) -> Iterator[HuntResult | None]:
 def _failure(small: Judged) -> HuntResult:
     if small.kind is Kind.OURS:
         return HuntResult("unsure", f"The fuzzer has a bug of its own: {small.sentence}")
-    sentence = small.headline[:1].upper() + small.headline[1:].rstrip(".") + "."
+    sentence = small.headline.rstrip(".") + "."
+    if small.why is None:  # an explanation may begin with a name, such as n2
+        sentence = sentence[:1].upper() + sentence[1:]
     if not small.repeats:
         return HuntResult("unsure", sentence)
     commands = [StartCluster("mine.py", small.plan.cluster.given), *small.plan.commands()[1:]]
-    return HuntResult("failure", sentence, "".join(f"{command}\n" for command in commands))
+    return HuntResult("failure", sentence, "".join(f"{command}\n" for command in commands), small.why)
 
 
 async def in_slices(path: Path) -> HuntResult:

@@ -256,7 +256,7 @@ class SimDriver(WorldDriver[SimWorld]):
         async with self._branching:  # a second command uses the same branch, or leaves it too
             if not self.in_past:
                 return ""
-            place, move = self.timeline.at, self._move
+            place, move = self.settled(self.timeline.at), self._move
             to_step, begun = self.world.counted(move)
             stopped = UserError(f"No branch begins. You are still at step {to_step}")
             if self._left != left:
@@ -265,6 +265,7 @@ class SimDriver(WorldDriver[SimWorld]):
             last = self.timeline.event(place - 1)
             self.pause()
             branch = self._new_branch = Run(SimWorld(self.config))
+            branch.clients = self.run.clients
             try:
                 for _ in self.world.rewinding(branch.world, to_step, begun):
                     await asyncio.sleep(0)

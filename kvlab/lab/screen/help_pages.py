@@ -29,6 +29,7 @@ IN_THE_LAB = (
 WITH_A_DESIGN = (
     *IN_THE_LAB[:-2],
     ("f", "Each save runs the fuzzer. Watch the run that it found."),
+    ("arrows", "Go through its steps. d shows a node's variables."),
     ("u", "Load your edit into a fresh cluster."),
 )
 IN_A_REPLAY = (("< >", "Jump to the news before, or after."), ("/", "Go to a time, such as 12.4s."), TABS)
@@ -61,6 +62,7 @@ def draw(canvas: Canvas, view: View) -> None:
 def _first(canvas: Canvas, view: View) -> None:
     shown = actions.main_keys(view)
     rows = [(canvas.theme.key(one.shown_key or one.key), one.label, _explained(one, view)) for one in shown]
+    also: tuple[tuple[str, str], ...]
     also = MOUSE if view.narration else IN_A_REPLAY if view.moment.kind == "replay" else IN_THE_LAB
     also = also if view.design is None else WITH_A_DESIGN
     top = int(canvas.height > len(rows) + len(also) + 2)
