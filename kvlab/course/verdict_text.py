@@ -81,7 +81,7 @@ def verdict_lines(
     # A project's failure needs the room of the list. The last line says how far you are.
     is_short = isinstance(verdict.chapter, str) and verdict.first is not None and not whole
     if folded:
-        lines.append((f"  {again} lists all {len(verdict.checks)} checks", ""))
+        lines.append((f"  {again}{' --all' if is_short else ''} lists all {len(verdict.checks)} checks", ""))
     elif not is_short:
         lines += _list(verdict, whole, columns)
     if lines[-1][0]:

@@ -116,6 +116,7 @@ def test_watch_fits_a_failure_into_a_small_window() -> None:
     of, piece = exercise("too-big"), put("projects/too-big/too_big.py", ALONE)
     now = Progress(of, grade_project(of, piece, whole=False), None, replay="kvlab run it")
     assert len(now.screen(piece, columns=80, rows=20)) < 20
+    assert "kvlab check too-big --all lists" in str(now.screen(piece, columns=80, rows=20))
     assert list(now.keys) == ["enter", "h", "a", "q"]
 
 
