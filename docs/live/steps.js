@@ -16,20 +16,21 @@ export function stepsOf({ legend, steps, ending: [heading, ...rows] }, film, edi
     <ol aria-label="The steps that lead to the failure">${steps.map(step).join("")}</ol>
     ${heading ? `<table class="kv-ending">${cells("th", heading)}${rows.map((row) => cells("td", row)).join("")}</table>` : ""}`;
   const list = element.querySelector("ol"), buttons = [...list.querySelectorAll("button")];
-  let current;
+  let current, choosing;
 
   function show(number) {
     if (number === current) return;
     current = number;
     for (const [i, button] of buttons.entries()) button.setAttribute("aria-current", i === number && "step");
-    const { offsetTop = 0, offsetHeight = 0 } = buttons[number] ?? {}; // only the list scrolls, never the page
-    list.scrollTop = Math.min(offsetTop, Math.max(list.scrollTop, offsetTop + offsetHeight - list.clientHeight));
+    if (!choosing) list.scrollTop = buttons[number]?.offsetTop ?? 0; // a phone may show only the list's top
   }
 
   function goTo(number) {
     const { line, code, text } = steps[number];
+    choosing = true; // the list stays under the reader's finger
     film.seek(number === steps.length - 1 ? film.film.length : times()[number]);
     show(number); // several steps can share a moment
+    choosing = false;
     mark(editor, editor.session.getLine(line - 1).trim() === code ? line : 0, text, "info"); // unless it's been edited
   }
 
