@@ -29,6 +29,7 @@ from kvlab.script.rehearsal import read_scenario, rehearsed
 from kvlab.textfile import text_of
 from kvlab.web import run
 from kvlab.web.cluster.drawn import Sentence
+from kvlab.web.cluster.explained import film_of
 from kvlab.web.cluster.filming import ScenarioFilm
 from kvlab.wrapping import UNBROKEN, rewrapped, sentences
 
@@ -205,6 +206,8 @@ def _film(check: Check | None, folder: Path) -> dict[str, Any]:
     ):
         return {}
     scenario = rehearsed(check.failure.scenario, "check", folder=folder)
+    if why := check.failure.explanation:
+        return {"film": msgspec.json.encode(film_of(scenario, why)).decode()}
     film = ScenarioFilm(scenario)
     run.play(scenario, film.shop.world)
     film.cut("run", "The check's run begins.")

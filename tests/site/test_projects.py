@@ -9,7 +9,7 @@ from playwright.sync_api import Page, expect
 from kvlab.course import packed
 from kvlab.course.exercises import exercise
 from tests.projects.alone import ALONE
-from tests.site.exercise_page import button, says, write
+from tests.site.exercise_page import PATIENCE_MS, button, says, write
 
 
 def test_reader_goes_from_the_letter_to_a_failure_and_downloads_the_design(
@@ -23,6 +23,8 @@ def test_reader_goes_from_the_letter_to_a_failure_and_downloads_the_design(
     button(page, "Check").click()
     says(page, "Check 2 of")
     expect(page.locator("kv-film [data-node]")).to_have_count(5)
+    expect(page.get_by_label("Why it fails")).to_contain_text("(line 9)")  # only the explanation cites it
+    expect(page.locator("kv-film .kv-bubble")).to_contain_text("I answer", timeout=PATIENCE_MS)
     button(page, "Hint").click()
     with page.expect_download() as download:
         button(page, "Download my work").click()

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import shutil
 import sys
 from pathlib import Path
@@ -14,6 +15,7 @@ from kvlab.cli import main
 from kvlab.course import pieces, predict, workspace
 from kvlab.errors import UserError
 from kvlab.web.exercises import Exercises, about
+from tests.projects.alone import ALONE
 
 
 @pytest.fixture
@@ -121,3 +123,11 @@ def test_zip_of_a_workspace_has_your_work_and_no_starters(exercises: Exercises, 
     (tmp_path / "thesis.py").write_text("")
     with pytest.raises(UserError, match="isn't a file of this course"):
         exercises.unpack(str(tmp_path / "thesis.py"))
+
+
+@pytest.mark.long
+def test_film_of_a_project_ends_with_the_last_step_of_its_explanation(exercises: Exercises) -> None:
+    found = exercises.check("too-big", ALONE)
+    last = json.loads(found["film"])["scenes"][-1]["said"][-1]
+    assert last["aloud"] == "I answer: nothing."
+    assert last["text"] in " ".join(word for line, _ in found["lines"] for word in line.split())
