@@ -170,7 +170,9 @@ def _chosen(plot: Plot, crash: str, report: Report) -> Explanation:
         page = replace(bare, moments=_moments([*rows, row], clients)).lines(COLUMNS, 1000)
         if not told and len(page) < ROWS:
             rows.append(row)
-    if left_out := len(plot.faults) - sum(row.whole for row in rows):
+    restarts = [step for step in plot.steps if step.method == "__init__"][len(plot.record.nodes) :]
+    untold = {step.order for step in restarts} - {row.order for row in rows}
+    if left_out := len(plot.faults) - sum(row.whole for row in rows) + len(untold):
         bare = replace(bare, legend=f"{legend} Faults that aren't shown: {left_out}.")
     return replace(bare, moments=_moments(rows, clients, plot))
 

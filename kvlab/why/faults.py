@@ -16,6 +16,7 @@ from kvlab.why.record import Flight
 from kvlab.why.values import contains, short
 from kvlab.why.words import LATE_MS
 
+LOST = "are lost"
 AT_ONCE_MS = 5
 """A restart within this time needs no sentence for its kill."""
 
@@ -27,6 +28,7 @@ class Told(NamedTuple):
     node: str
     text: str
     hit: Sequence[Flight] = ()
+    line: str = ""  # of the scenario, if the fault begins with it
 
 
 def told(done: Sequence[Done], flights: Sequence[Flight], end_ms: float, value: str | None) -> Iterator[Told]:
@@ -40,14 +42,18 @@ def told(done: Sequence[Done], flights: Sequence[Flight], end_ms: float, value: 
         until = f", until {until_ms:.0f} ms" if until_ms <= end_ms else ""
         if isinstance(commands[0], c.Kill | c.Blackout | c.Pause | c.Backup):
             for one in commands if until_ms > ms + AT_ONCE_MS else ():  # otherwise, the restart tells it
-                yield Told(ms, str(one.node or ""), f"{one.node or 'Each node'} {how}{until}.")
+                yield Told(ms, str(one.node or ""), f"{one.node or 'Each node'} {how}{until}.", (), str(one))
         elif how:
             hit = [f for f in flights if any(_hits(one, f, ms, min(until_ms, end_ms)) for one in commands)]
             if len(hit) == 1 and hit[0].lost and not isinstance(commands[0], c.Partition):
                 yield Told(hit[0].sent.at_ms, "", f"The message {_named(hit[0], value)} is lost.", hit)
             elif hit:
                 ms = hit[0].sent.at_ms if isinstance(commands[0], c.LoseMessage) else ms
-                yield Told(ms, "", f"{_subject(commands)} {how}{until}.{_effect(hit, value)}", hit)
+                spared = how == LOST and any(
+                    _passes(one, f, ms, min(until_ms, end_ms)) for one in commands for f in flights
+                )
+                text = f"{_subject(commands, some=spared)} {how}{until}.{_effect(hit, value)}"
+                yield Told(ms, "", text, hit, str(commands[0]))
 
 
 def _how(command: c.Command) -> str:
@@ -69,7 +75,7 @@ def _how(command: c.Command) -> str:
         case c.Hold(copies=True) | c.Duplicate():
             return "can arrive twice"
         case c.Hold(lost=True, percent=None) | c.Cut() | c.Lose(percent=100) | c.LoseMessage():
-            return "are lost"
+            return LOST
         case c.Hold(lost=True) | c.Lose():
             return "can get lost"
         case c.Hold(late=None, percent=None):
@@ -91,12 +97,12 @@ def _ends(command: Any) -> list[tuple[str, str]]:
     return [(one, other), (other, one)]
 
 
-def _subject(commands: Sequence[Any]) -> str:
+def _subject(commands: Sequence[Any], *, some: bool) -> str:
     if isinstance(commands[0], c.Partition):
         return "A partition"
     ends = list(dict.fromkeys(pair for one in commands for pair in _ends(one)))
     kinds = dict.fromkeys(getattr(one, "message", "all") for one in commands)
-    some = isinstance(commands[0], c.LoseMessage) or getattr(commands[0], "ms", None)
+    some = some or isinstance(commands[0], c.LoseMessage) or bool(getattr(commands[0], "ms", None))
     kind = ("Some messages" if some else "Messages") + ("" if "all" in kinds else f" ({', '.join(kinds)})")
     both = all((to, sender) in ends for sender, to in ends)
     receivers: dict[str, list[str]] = defaultdict(list)
@@ -132,12 +138,24 @@ def _is_ended(fault: c.Command, by: c.Command) -> bool:
     return isinstance(by, c.Heal) or (type(by) is type(fault) and _ends(by) == _ends(fault))
 
 
+def _is_for(command: Any, flight: Flight) -> bool:
+    sent = flight.sent
+    on_its_way = any(sender in ("", sent.node) and to in ("", sent.to) for sender, to in _ends(command))
+    return on_its_way and getattr(command, "message", "all") in ("all", sent.kind)
+
+
+def _passes(command: Any, flight: Flight, begin_ms: float, end_ms: float) -> bool:
+    """A newer `hold` can take a message first, and later lets it go past all others."""
+    return _is_for(command, flight) and any(
+        begin_ms <= flight.sent.at_ms <= ms <= end_ms for ms in flight.arrivals
+    )
+
+
 def _hits(command: Any, flight: Flight, begin_ms: float, end_ms: float) -> bool:
     sent, lost = flight.sent, flight.lost
     if isinstance(command, c.Partition):
         return lost is not None and lost.why == "partition" and begin_ms <= lost.at_ms <= end_ms
-    on_its_way = any(sender in ("", sent.node) and to in ("", sent.to) for sender, to in _ends(command))
-    if not on_its_way or getattr(command, "message", "all") not in ("all", sent.kind):
+    if not _is_for(command, flight):
         return False
     if getattr(command, "ms", None):
         end_ms = min(end_ms, begin_ms + command.ms)

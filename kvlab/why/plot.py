@@ -385,8 +385,12 @@ class Plot:
             return any(contains(flight.message.data, self.value) for flight in fault.hit), fault.ms
 
         for fault in sorted(self.faults, key=weight, reverse=True):
-            order = sum(step.ms < fault.ms for step in self.steps) - 0.25
-            yield Row(fault.ms, order, fault.node, fault.text, whole=True)
+            begins = (
+                at for at, e in self._events(events.ScriptLine) if (e.at_ms, e.line) == (fault.ms, fault.line)
+            )
+            order = next(begins, sum(step.ms < fault.ms for step in self.steps) - 0.25)
+            if order < len(self.steps):
+                yield Row(fault.ms, order, fault.node, fault.text, whole=True)
 
     def _prints(self) -> Iterator[Row]:
         for order, said in reversed([*self._events(events.Said)]):

@@ -185,7 +185,7 @@ class Record:
                 self.change(self.steps[-1], CLOCK, event.skew_ms)
             case events.OpStarted() | events.OpEnded() | events.Said() | events.NodeFault():
                 self.events.append((len(self.steps) - 0.5, event))
-            case events.NodeKilled() | events.NodeStarting() | events.NodeResumed():
+            case events.NodeKilled() | events.NodeStarting() | events.NodeResumed() | events.ScriptLine():
                 self.events.append((len(self.steps) - 0.5, event))
 
     def trace(self, frame: FrameType, *_: object) -> Any:

@@ -119,6 +119,71 @@ def test_message_that_comes_twice_says_that_it_took_effect_twice(explained):
     assert "changes store['k'] from 'eggs' to 'milk' (line 10). It had stored that before, at " in told
 
 
+@pytest.mark.parametrize(
+    ("fault", "told"),
+    [
+        (
+            "partition others | n3",
+            "A partition cuts n3 off. At 0 ms, that hits keep with 'milk' from n1 to n3.",
+        ),
+        ("cut from n1 to n3", "The message keep with 'milk' from n1 to n3 is lost."),
+        ("slow n1 n3 900ms", "Messages between n1 and n3 can be late. At 0 ms, that hits keep with 'milk'"),
+        ("slow n3 900ms", "Messages to and from n3 can be late."),
+        ("hold keep to n3 as h", "Messages (keep) to n3 are held back. At 0 ms"),
+        ("hold all to n3 for 9ms as h", "Some messages to n3 are held back."),
+    ],
+)
+def test_fault_of_the_network_is_a_sentence_with_the_message_that_it_hits(explained, fault, told):
+    why = explained(COPIES, f"{fault}; put k milk via n1; get k via n3; check linearizable")
+    assert texts(why)[0].startswith(told)
+
+
+def test_fault_that_has_hit_no_message_is_left_out(explained):
+    why = explained(COPIES, f"partition n2 | n1 n3; wait 9ms; heal; wait 9ms; cut from n2 to n3; {STALE}")
+    assert [text.split(".")[0] for text in texts(why) if not text.startswith("n")] == [
+        "A partition cuts n3 off"
+    ]
+
+
+def test_loss_says_some_if_a_newer_hold_has_saved_a_message(explained):
+    lines = "hold all to n3 lost; hold all to n3 as h; put a eggs via n1; wait 9ms; release h; wait 9ms"
+    why = explained(
+        COPIES, f"{lines}; put b eggs via n1; put k milk via n1; wait 9ms; get k via n3; check linearizable"
+    )
+    assert any(text.startswith("Some messages to n3 are lost.") for text in texts(why))
+
+
+def test_late_message_is_named_although_it_arrives(explained):
+    lines = "hold keep from n2 as h; put k milk via n2; put k eggs via n1; release h; wait 1ms; get k via n1"
+    told = texts(explained(AT_N1 + KEEP, f"put k milk via n1; {lines}; expect get k via n1 != milk"))
+    assert any(text.startswith("n1 gets keep from n2 (sent 200 ms ago) and changes") for text in told)
+
+
+def test_role_without_the_value_and_a_dead_node_are_told(explained):
+    methods = """
+    async def put(self, key, value):
+        self.disk["value", key] = self.last = value
+    async def get(self, key):
+        self.show("boss")
+        return self.disk.get(("value", key))
+"""
+    why = explained(methods, "put k milk via n1; kill n1; wait 9ms; get k via n2; check linearizable")
+    assert texts(why)[0] == "n1 sets disk['value', 'k'] = 'milk' (line 4)."
+    assert "n1 is dead." in texts(why)
+    assert "n2 shows 'boss' (line 6). Its disk has no 'milk'." in texts(why)
+    assert why.moments[-1].held["n1"] == {"disk['value', 'k']": "'milk'", "disk.log": "[]"}
+    assert (why.ending[0][1], why.ending[-1]) == ("n1 (down)", ("shows", "-", "'boss'", "-"))
+
+
+def test_restart_with_an_empty_disk_says_so_and_blames_no_line(explained):
+    why = explained(AT_N1 + KEEP, "put k milk; kill n1; restart n1 empty; get k; check linearizable")
+    assert "n1 restarts with an empty disk. store['k'] was 'milk', and is now nothing." in texts(why)
+
+
+def test_run_without_an_operation_has_nothing_to_explain(explained):
+    assert explained(COPIES, "wait 1ms", passed=True) is None
+
+
 def test_pause_is_told_with_its_end(explained):
     lines = "pause n3; hold all to n3 lost; put k milk via n1; wait 100ms; resume n3; get k via n3"
     assert any(
