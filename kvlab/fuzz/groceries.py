@@ -8,6 +8,7 @@ from typing import Any
 
 import msgspec
 
+from kvlab.check.history import Operation
 from kvlab.fuzz.judge import Judged, MakeWorld, judge
 from kvlab.script.commands import Put
 
@@ -18,8 +19,9 @@ AMOUNTS = (b"50", b"30", b"20", b"10")
 def with_groceries(small: Judged, make_world: MakeWorld) -> Judged:
     """Return the failure with carts and groceries, or cards and amounts. A design may hash or compare them.
     So a name stays if the run would differ without it."""
-    ops = [*small.witness, *small.history]  # those of the proof get the plainest names
-    pays = any(isinstance(at.command, Put) and at.command.only_if is not None for at in small.plan.operations)
+    puts = [at.command for at in small.plan.operations if isinstance(at.command, Put)]
+    ops: list[Operation | Put] = [*small.witness, *small.history, *puts]  # the proof gets the plainest names
+    pays = any(put.only_if is not None for put in puts)
     numbers, names = count(7 if pays else 42), AMOUNTS if pays else GROCERIES
     keys = {
         key: b"%b:%d" % (b"card" if pays else b"cart", next(numbers)) for key in {op.key: 0 for op in ops}
