@@ -1,24 +1,19 @@
-"""Plot: the rules that choose what to tell. They take turns in the order of `rows`, until the page is full.
-
-We walk back from the wrong answer through all that it has read and heard: its *causes*. And we follow the
-value that it has missed: where it arrives, where it's turned away, and where it's dropped.
-"""
+"""Plot: the rules that choose what to tell. They take turns, until the page is full."""
 
 from __future__ import annotations
 
-from collections import Counter, deque
-from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass, field, replace
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
 from itertools import chain, islice
-from typing import Any
 
 from kvlab.check.history import Operation
 from kvlab.errors import listed
 from kvlab.own.packing import text_of
-from kvlab.script.step import Step as Done
 from kvlab.trace import events
 from kvlab.why import faults, words
-from kvlab.why.record import CLOCK, LABEL, Change, Effect, Message, Record, Step, Variable
+from kvlab.why.findings import Findings, causes, goes_back, is_timer
+from kvlab.why.record import CLOCK, LABEL, Change, Message, Step
 from kvlab.why.values import MISSING, contains, short, smaller
 from kvlab.why.words import occasion, spelled, value_of, where
 
@@ -37,137 +32,27 @@ class Row:
     whole: bool = False  # the text has its subject
 
 
-def causes(starts: Iterable[Effect]) -> dict[Effect, int]:
-    """Return all that these may depend on, nearest first, and through how many variables."""
-    found: dict[Effect, int] = {}
-    ahead = deque((effect, 0) for effect in starts)
-    while ahead:
-        effect, distance = ahead.popleft()
-        if effect not in found:
-            found[effect], step = distance, effect.step
-            for cause in step.inputs[: effect.seen]:
-                goes_on = cause.step is step.earlier and (step.heard or step.op or step.trigger)
-                if isinstance(cause, Message) or goes_on or cause.step is step:
-                    ahead.appendleft((cause, distance))
-                else:
-                    ahead.append((cause, distance + 1))
-    return found
-
-
-def net(step: Step) -> list[Change]:
-    """Return one change for each variable of a step. It has the last line, or the one that cut a list."""
-    merged: dict[Variable, Change] = {}
-    for one in step.changes:
-        first = merged.get(one.variable, one)
-        cut = isinstance(first.old, list) and goes_back(first)
-        if not cut:  # they are in the order of their lines
-            merged.pop(one.variable, None)
-        merged[one.variable] = replace(one, stack=(first if cut else one).stack, old=first.old)
-    return [one for one in merged.values() if one.old != one.new]
-
-
-def goes_back(change: Change) -> bool:
-    old, new = change.old, change.new
-    if isinstance(old, list) and isinstance(new, list):
-        return new[: len(old)] != old
-    return smaller(new, old) or ((new is None or new is MISSING) and old is not None and old is not MISSING)
-
-
-def is_timer(change: Change) -> bool:
-    parts = change.new.values() if isinstance(change.new, dict) else [change.new]
-    return change.variable == CLOCK or any(isinstance(part, float) for part in parts)
-
-
-class Plot:
-    def __init__(
-        self,
-        record: Record,
-        done: Sequence[Done],
-        key: bytes,
-        ops: Sequence[Operation],
-        wrong: Operation | None,
-        missed: Operation | None,
-    ) -> None:
-        """`ops`: those of the headline. Without a `wrong` one, the run ends in a crash or in its `key`."""
-        self.record, self.done, self.ops, self.wrong, self.missed = record, done, ops, wrong, missed
-        self.place = Variable("store", text_of(key))
-        self.found = value_of(wrong) if wrong and not wrong.is_write else None
-        if wrong and wrong.kind == "cas" and wrong.found:
-            self.found = text_of(wrong.found[0])
-        self.value = value_of(missed) or self.found or value_of(wrong)
-        self.crash = next(self._events(events.NodeFault), None)
-        last = self._steps_of(wrong)[-1:] if wrong else []
-        if self.crash:
-            last = [one for one in record.steps[: int(self.crash[0] + 1)] if one.node == self.crash[1].node][
-                -1:
-            ]
-        self.last = last[0] if last else None
-        self.steps = record.steps[: self.last.ends + 1] if self.last else record.steps
-        self.end_ms = wrong.end_ms if wrong else self.last.ms if self.last else record.until_ms
-        self.changes = {step: net(step) for step in self.steps if step.changes}
-        self.all = [change for changes in self.changes.values() for change in changes]
-        self.drops = [one for one in self.all if self._has(one, one.old) and not self._has(one, one.new)]
-        self.drops = [one for one in self.drops if one.variable.saved and one.step.method != "__init__"]
-        applied = [one.step for one in self.all if one.variable == self.place and one.new == self.value]
-        self.drops = [  # a log may forget an entry once the store has it
-            one
-            for one in self.drops
-            if one.variable == self.place
-            or not any(step.node == one.step.node and step.order < one.step.order for step in applied)
-        ]
-        stored = {one.step.node: one for one in self.all if one.variable == self.place}
-        ends: list[Effect] = [self.last.end()] if self.last else [*stored.values()]
-        acknowledged = [step.end() for step in self._steps_of(missed)[-1:]] if missed else []
-        self.waiting = self._waiting() if wrong and wrong.outcome != "ok" else []
-        near = causes([*ends, *self.drops, *acknowledged, *(step.end() for step in self.waiting)])
-        self.near: dict[tuple[Step, Variable | None], int] = {}
-        for effect, distance in near.items():
-            self.near.setdefault((effect.step, None), distance)
-            if isinstance(effect, Change):
-                self.near.setdefault((effect.step, effect.variable), distance)
-        answers = [
-            one for one in near if isinstance(one, Message) and not one.raised and not one.step.earlier
-        ]
-        self.near_answers = [
-            one for one in answers if one.question and one.question.step.node != one.step.node
-        ]
-        self.faults = list(faults.told(done, [*record.flights.values()], self.end_ms, self.value))
-
+class Plot(Findings):
     def rows(self) -> Iterator[Row]:
-        """Yield sentences, the most important first."""
-        lists = self._labels(), self._by_faults(), self._faults(), self._going_back(), self._arrivals()
-        labels, by_faults, told_faults, going_back, arrivals = lists
-        first = [
+        """Yield sentences, the most important first. Each rule has two turns."""
+        told_faults = self._faults()
+        turns = [
             (self._answers(), 2),
             (self._waits(), 2),
             (self._drops(), 2),
             (self._turned_away(), 1),
-            (arrivals, 2),
+            (self._arrivals(), 2),
+            (self._by_faults(), 3),
+            (self._labels(), 2),
+            (self._going_back(), 2),
+            (told_faults, 4),
+            (self._prints(), 3),
         ]
-        first += [(by_faults, 3), (labels, 2), (going_back, 2), (told_faults, 4), (self._prints(), 3)]
-        for rows, count in first:
+        for rows, count in turns:
             yield from islice(rows, count)
-        for rows, _ in first:
+        for rows, _ in turns:
             yield from islice(rows, 2)
         yield from chain(told_faults, islice(self._rare(), 2))
-
-    def state(self, order: float) -> dict[str, dict[Variable, object]]:
-        """Return the variables of all nodes after this step."""
-        held: dict[str, dict[Variable, object]] = {node: {} for node in self.record.nodes}
-        for change in self.all:
-            if change.step.order <= order and change.variable != CLOCK:
-                held[change.step.node][change.variable] = change.new
-        down = self.down(order)
-        return {
-            node: {
-                name: of for name, of in own.items() if of is not MISSING and (name.saved or node not in down)
-            }
-            for node, own in held.items()
-        }
-
-    def down(self, order: float) -> list[str]:
-        last = {e.node: e for at, e in self._events(events.NodeKilled | events.NodeStarting) if at <= order}
-        return [node for node, event in last.items() if isinstance(event, events.NodeKilled)]
 
     # -- the rules -------------------------------------------------------------------------------
 
@@ -231,12 +116,6 @@ class Plot:
             looked = "It looked in its own" if step.node == steps[0].node else f"{step.node} looked in its"
             return f" {looked} store{where(stack)}.", [stack]
         return "", []
-
-    def _waiting(self) -> list[Step]:
-        """Return the last step of each method that was called for the last operation, and hasn't returned."""
-        ours = [step for step in self.steps if self.last and step.op == self.last.op and step.trigger]
-        continued = {step.earlier for step in ours}
-        return [step for step in ours if step.waits and step not in continued][-2:]
 
     def _waits(self) -> Iterator[Row]:
         """Tell where the last operation is stuck, and what that line has read."""
@@ -327,9 +206,13 @@ class Plot:
 
     def _comebacks(self) -> Iterator[Row]:
         """Tell the first answer that a node gives after a restart or a pause, if it's among the causes."""
+        answers = [one for one in self.causes if isinstance(one, Message) and not one.raised]
+        answers = [one for one in answers if one.question and one.question.step.node != one.step.node]
         for order, back in reversed([*self._events(events.NodeStarting | events.NodeResumed)]):
             later = [
-                one for one in self.near_answers if one.step.node == back.node and one.step.order > order
+                one
+                for one in answers
+                if not one.step.earlier and one.step.node == back.node and one.step.order > order
             ]
             for answer in sorted(later, key=lambda one: one.step.order)[:1] if back.at_ms else ():
                 step = answer.step
@@ -425,41 +308,3 @@ class Plot:
 
     def _is_late(self, step: Step) -> bool:
         return bool(step.trigger and not step.earlier and words.age(step.trigger, step))
-
-    def _has(self, change: Change, data: object) -> bool:
-        """Return whether this is the value that we follow, in its own place or anywhere outside the store."""
-        return (change.variable == self.place or change.variable.place != "store") and contains(
-            data, self.value
-        )
-
-    def _holds(self, node: str, order: float) -> bool:
-        return any(name.saved and contains(of, self.value) for name, of in self.state(order)[node].items())
-
-    def _ended(self, op: Operation) -> list[events.OpEnded]:
-        found = tuple(value[: events.PREVIEW] for value in op.found)
-        return [
-            end
-            for _, end in self._events(events.OpEnded)
-            if (end.node, end.key, end.kind) == (op.session.split()[0], op.key, op.verb)
-            and abs(end.at_ms - op.end_ms) < 0.01
-            and end.at_ms - end.took_ms > op.start_ms - 0.01
-            and (op.kind != "get" or end.values == found)
-            and self._asked_for(end.op) == (op.value and op.value[: events.PREVIEW])
-        ]
-
-    def _asked_for(self, name: str) -> bytes | None:
-        return next((begin.value for _, begin in self._events(events.OpStarted) if begin.op == name), None)
-
-    def _steps_of(self, op: Operation) -> list[Step]:
-        """Return the steps of the method that the client has called. None if it hasn't answered."""
-        for end in self._ended(op)[-1:]:
-            begun = (one for one in self.record.steps if (one.node, one.op) == (end.node, end.op))
-            if first := next(begun, None):
-                steps = [first]
-                for step in begun:
-                    steps += [step] if step.earlier is steps[-1] else []
-                return steps
-        return []
-
-    def _events(self, kind: Any) -> Iterator[tuple[float, Any]]:
-        return ((order, event) for order, event in self.record.events if isinstance(event, kind))
