@@ -583,6 +583,5 @@ class Claims:
         hit = need(
             [one for one in hit if not ms or abs(one.at_ms - int(ms)) <= 0.51], "no such message is hit"
         )
-        need(
-            not value or any(value in one.shown or "..." in one.shown for one in hit), "it has no such value"
-        )
+        is_cut = any("..." in one.shown or len(one.shown) == events.PREVIEW for one in hit)
+        need(not value or is_cut or any(value in one.shown for one in hit), "it has no such value")
