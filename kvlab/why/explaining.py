@@ -11,7 +11,7 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from kvlab import stages
-from kvlab.check.history import Operation
+from kvlab.check.history import Operation, certainly_older
 from kvlab.check.writes import latest_acknowledged
 from kvlab.config import ClusterConfig
 from kvlab.errors import KvlabError, listed
@@ -145,6 +145,11 @@ def _headline(ops: Sequence[Operation], plot: Plot, report: Report, clients: Map
         return " ".join(said)
     if failure.wrong and failure.expected in GUARANTEES:
         return " ".join([*said, f"That breaks {failure.expected}."])
+    wrong, missed = plot.wrong, plot.missed
+    if wrong and missed and wrong.kind == "get" and missed.before(wrong):
+        same_key = [op for op in report.history if op.key == wrong.key]
+        if certainly_older(same_key, next(iter(wrong.found), None), missed):
+            return " ".join([*said, "That read misses the write."])
     found = failure.found.removeprefix(f"{failure.verdict}: ")
     if failure.expected in GUARANTEES:
         return " ".join([*said, f"The end breaks {failure.expected}: {found}."])

@@ -8,6 +8,7 @@ from pathlib import Path
 
 from kvlab.check.history import Verdict
 from kvlab.check.linear import linearizable
+from kvlab.check.writes import stale_reads
 from kvlab.trace import events
 from tests.why.evidence import ABSENT, LOG, SHOWS, Evidence, fits, has, near
 
@@ -127,6 +128,9 @@ class Whole:
                 illegal = [ops for ops in stories if linearizable(ops).verdict is Verdict.ILLEGAL]
                 need(illegal, "these operations alone are linearizable")
             return None
+        if end == "That read misses the write.":
+            stale = stale_reads(self.run.report.history)
+            return need(any(ops[-1] in stale for ops in stories), "the read has missed no write")
         promise, found = parts(r"(?:The end breaks|Expected) (.*?)(?::|, but found) (.*)\.", end)
         return need(promise == failure.expected and found in failure.found, "the failure is another one")
 

@@ -92,6 +92,13 @@ def test_run_that_passes_has_no_explanation_unless_you_ask_about_its_last_answer
     assert "n1 answers Ann: 'milk'" in texts(explained(COPIES, "put k milk; get k", passed=True))[-1]
 
 
+def test_expected_read_says_that_it_misses_a_write_only_if_that_is_certain(explained):
+    missed = explained(COPIES, "partition n3 | n1 n2; put k milk via n1; expect get k via n3 != missing")
+    assert missed.headline.endswith("Later, Ben read nothing. That read misses the write.")
+    right = explained(COPIES, "put k milk via n1; expect get k via n1 = eggs")
+    assert right.headline.endswith("Expected get k via n1 = eggs, but found milk via n1.")
+
+
 def test_stage_has_no_explanation():
     assert explain(rehearsed("cluster stage=1\nexpect get k = milk")) is None
 
