@@ -92,7 +92,7 @@ def short(value: Any, room: int = 36) -> str:
     if type(value) in (int, float) and abs(value) < 1e300:
         return _number(value)
     if isinstance(value := copied(value), Thing):
-        return value.kind + (short(tuple(value.fields.values()), room) if value.fields else "")
+        return value.kind + (arguments(tuple(value.fields.values()), room) if value.fields else "")
     if not isinstance(value, dict | tuple | list | deque | set | frozenset):
         text = repr(value) if isinstance(value, (*_PLAIN,)) else f"<{type(value).__name__}>"
         return text if len(text) <= room else f"{text[: room - 3]}..."
@@ -104,8 +104,14 @@ def short(value: Any, room: int = 36) -> str:
     kept = len(parts)
     while kept > (4 if isinstance(value, tuple) else 1) and len(", ".join(parts[-kept:])) > room:
         kept -= 1
+    if isinstance(value, tuple) and len(parts) == 1:
+        return f"({parts[0]},)"
     brackets = "()" if isinstance(value, tuple) else "[]" if isinstance(value, list | deque) else "{}"
     return brackets[0] + ", ".join(parts if kept == len(parts) else ["...", *parts[-kept:]]) + brackets[1]
+
+
+def arguments(values: tuple[Any, ...], room: int) -> str:
+    return f"({short(values[0], room)})" if len(values) == 1 else short(values, room)
 
 
 def _number(number: float) -> str:

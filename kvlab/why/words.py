@@ -11,7 +11,7 @@ from kvlab.errors import listed
 from kvlab.own.packing import text_of
 from kvlab.quoting import quoted
 from kvlab.why.record import LABEL, LOG, Change, Message, Step
-from kvlab.why.values import MISSING, contains, short, smaller
+from kvlab.why.values import MISSING, arguments, contains, short, smaller
 
 LATE_MS = 50
 """Say how old a message is, if it's at least this old."""
@@ -55,7 +55,7 @@ def where(stack: Sequence[int]) -> str:
 
 
 def call(message: Message) -> str:
-    return f"{message.method}({short(message.data, 44)[1:-1]})"
+    return message.method + arguments(message.data, 44)
 
 
 def age(message: Message, step: Step) -> str:
