@@ -6,8 +6,12 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
+from kvlab.course.projects.judging import run_checks
+from kvlab.course.projects.project import find
 from kvlab.script.rehearsal import rehearsed
 from kvlab.why.explaining import explain
+from tests.pitfalls.designs import planted
+from tests.projects.designs import SUBTLE, design
 from tests.why.sentences import falsehoods
 
 pytestmark = pytest.mark.long
@@ -30,6 +34,23 @@ def test_every_sentence_is_true(path):
     scenario, explanation = explained(path)
     assert explanation.moments
     assert falsehoods(scenario, explanation) == []
+
+
+@pytest.mark.parametrize("path", sorted(TESTS.glob("why/planted/*")), ids=lambda path: path.stem)
+def test_every_sentence_about_a_run_that_the_search_has_saved_is_true(path, tmp_path):
+    planted(path.stem, tmp_path)
+    scenario = rehearsed(path.read_text(encoding="utf-8"), folder=tmp_path)
+    assert falsehoods(scenario, explain(scenario)) == []
+
+
+@pytest.mark.parametrize(
+    "name", [name for name, (_, check) in SUBTLE.items() if check != "is_quiet_at_night"]
+)
+def test_every_sentence_about_a_wrong_solution_of_a_project_is_true(name):
+    project, only = SUBTLE[name]
+    (check,) = run_checks(find(project), design(name), only=[only], shrinks=False)
+    scenario = rehearsed(check.failure.scenario, folder=design(name).parent)
+    assert falsehoods(scenario, explain(scenario)) == []
 
 
 SMALL = """
