@@ -172,18 +172,19 @@ class Whole:
     def table(self):
         """The end is the wrong answer or the crash. Without these, it's the end of the run."""
         run, failure = self.run, self.run.report.failure
-        ends = [(ms, held) for ms, _, held in run.looks if near(ms, self.last_ms)]
+        ends = [(ms, held, event) for ms, event, held in run.looks if near(ms, self.last_ms)]
         ends += [] if run.world.bug or (failure and failure.wrong) else [(run.end_ms, run.end)]
         reasons = [objection(lambda end=end: self._table_at(*end)) for end in ends]
         need(not self.explanation.ending or "" in reasons, reasons[-1])
 
-    def _table_at(self, ms, held):
+    def _table_at(self, ms, held, event=None):
+        later = self.run.events[self.run.events.index(event) :] if event else []  # also in the same ms
         (corner, *columns), *rows = self.explanation.ending or [("At the end",)]
         need(corner == "At the end", f"unknown form: {corner}")
         for at, column in enumerate(columns, 1):
             node, down = parts(r"(n\d+)( \(down\))?", column)
             lives = self.run.of(events.NodeStarting | events.NodeKilled | events.NodeDied, node)
-            last = [one for one in lives if one.at_ms <= ms][-1]
+            last = [one for one in lives if one.at_ms <= ms and one not in later][-1]
             need(bool(down) != isinstance(last, events.NodeStarting), f"{node} is {last}")
             for row in rows:
                 value = ABSENT if down and row[0] == "shows" else value_in(held[node], row[0])

@@ -18,7 +18,7 @@ pytestmark = pytest.mark.long
 
 TESTS = Path(__file__).parent.parent
 PROOFS = TESTS / "real_bugs" / "proofs"
-FOLDERS = ["wrong"]
+FOLDERS = ["wrong", "unseen"]
 DESIGNS = [design for folder in FOLDERS for design in sorted(PROOFS.parent.glob(f"{folder}/*.py"))]
 FAILING = [PROOFS / f"{design.stem}.scenario" for design in DESIGNS]
 FAILING += sorted(TESTS.glob("fuzz/designs/wrong/*.scenario"))
