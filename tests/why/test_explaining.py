@@ -8,12 +8,17 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab.cli.fuzz import fuzz_command
+from kvlab.fuzz.groceries import with_groceries
 from kvlab.fuzz.hunting import hunt
+from kvlab.fuzz.judge import judge
+from kvlab.fuzz.plan import Plan
 from kvlab.fuzz.search import hurried, search
 from kvlab.own.declaring import declared
+from kvlab.script.commands import At, Put, StartCluster
 from kvlab.script.rehearsal import read_scenario, rehearsed
 from kvlab.why.explaining import explain
 from kvlab.why.explanation import Explanation, Moment
+from kvlab.world.sim import SimWorld
 from tests.real_bugs import HERE, cites_the_bug
 
 COPIES = """
@@ -185,6 +190,30 @@ def test_role_without_the_value_and_a_dead_node_are_told(explained):
 def test_restart_with_an_empty_disk_says_so_and_blames_no_line(explained):
     why = explained(AT_N1 + KEEP, "put k milk; kill n1; restart n1 empty; get k; check linearizable")
     assert "n1 restarts with an empty disk. store['k'] was 'milk', and is now nothing." in texts(why)
+
+
+def test_first_answer_after_a_restart_is_told(explained):
+    lines = "put k milk via n2; kill n1; wait 9ms; restart n1 empty; get k via n2; check linearizable"
+    assert "n1 gets read from n2 and answers None (line 8)." in texts(explained(AT_N1 + KEEP, lines))
+
+
+def test_only_the_first_crash_is_explained(explained):
+    why = explained(
+        AT_N1 + KEEP.replace("] =", "] +="), "put k milk via n2; wait 1s; kill n3; put j eggs via n2"
+    )
+    assert texts(why) == ["n1 gets keep('k', 'milk') from n2 and crashes (line 10)."]
+
+
+def test_failure_with_an_if_has_a_card_and_amounts(design):
+    cas = """
+    async def cas(self, key, old, new):
+        await self.put(key, new)
+        return True
+"""
+    cluster = StartCluster(str(design(COPIES + cas)), {"nodes": 3, "chance": "named"})
+    puts = tuple(At(ms, Put(b"k1", b"v%d" % ms, only_if=())) for ms in (1, 99))
+    small = with_groceries(judge(Plan(cluster, puts, (), 1, ("linearizable",))), SimWorld)
+    assert [(op.key, op.value) for op in small.history] == [(b"card:7", b"50"), (b"card:7", b"30")]
 
 
 def test_run_without_an_operation_has_nothing_to_explain(explained):
