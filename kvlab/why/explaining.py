@@ -43,7 +43,7 @@ TOGETHER_MS = 10
 def explain(
     scenario: Scenario, config: ClusterConfig | None = None, *, passed: bool = False
 ) -> Explanation | None:
-    """Return None unless this is a `kvlab.Node` that starts, and then fails.
+    """Return None unless this is a `kvlab.Node` that starts and fails, with a step to tell.
 
     With `passed`, explain the last operation even if no line fails.
     """
@@ -52,9 +52,10 @@ def explain(
         return None
     stage = replace(stages.find(config.stage), host=f"{NodeHost.__module__}:NodeHost")
     try:
-        return _explained(scenario, replace(config, stage=stage), passed)
+        why = _explained(scenario, replace(config, stage=stage), passed)
     except (KvlabError, StuckError):  # there is no last line to explain, and the caller has seen this error
         return None
+    return why if why and why.moments else None
 
 
 def _explained(scenario: Scenario, config: ClusterConfig, passed: bool) -> Explanation | None:

@@ -104,6 +104,10 @@ def test_expected_read_says_that_it_misses_a_write_only_if_that_is_certain(expla
     assert right.headline.endswith("Expected get k via n1 = eggs, but found milk via n1.")
 
 
+def test_failure_without_a_step_to_tell_has_no_explanation(explained):
+    assert explained(COPIES, "expect keys at n1 = 3") is None
+
+
 def test_stage_has_no_explanation():
     assert explain(rehearsed("cluster stage=1\nexpect get k = milk")) is None
 
