@@ -33,6 +33,17 @@ class Entry:
     def __repr__(self):
         return f"{self.term} {self.value}"
 """
+PAIR = "class Entry(tuple):\n    pass\n"
+NUMBER = "class Entry(int):\n    pass\n"
+ERROR = "class Entry(Exception):\n    pass\n"
+DEFAULTS = "    term: int = 0\n    value: str = ''\n"
+ANY_TUPLE, ANY_DATACLASS = (
+    f"class Entry(typing.NamedTuple):\n{DEFAULTS}",
+    f"@dataclass\nclass Entry:\n{DEFAULTS}",
+)
+LIST = "class Entry(list):\n    epoch = 0\n    def __init__(self):\n        self.term = 1\n"
+RENAMED = BY_HAND.replace("self.term", "self.epoch")
+LONGER = BY_HAND.replace("term, value\n", "term, value\n        self.index = 1\n")
 ENUM = "class Entry(enum.Flag):\n    A = enum.auto()\n    B = enum.auto()\n"
 SAME, ENTRY = "Entry(term=1, value='milk')", "Entry(1, 'milk')"
 SWAP = "    term: int\n    value: str\n", "    value: str\n    term: int\n"
@@ -55,6 +66,19 @@ BETWEEN = "    value: str\n", "    index: int\n    value: str\n"
         (DATACLASS, ENTRY, DATACLASS.replace("value: str", "text: str = ''"), "has no field `value` any"),
         (TUPLE, ENTRY, TUPLE.replace("value: str", "text: str = ''"), "Entry has no field `value` any more"),
         (TUPLE, ENTRY, DATACLASS, "Entry is no longer a named tuple"),
+        (PAIR, "Entry([1, 'milk'])", ANY_TUPLE, "Entry is no longer a subclass of tuple"),
+        (PAIR, "Entry([1, 'milk'])", PAIR.replace("tuple", "list"), "is no longer a subclass of tuple"),
+        (PAIR, "Entry([1, 'milk'])", PAIR.replace("pass", "size = len"), "(1, 'milk')"),
+        (NUMBER, "Entry(7)", ANY_DATACLASS, "Entry is no longer a subclass of int"),
+        (ERROR, "Entry(7)", ANY_DATACLASS, "Entry is no longer an exception"),
+        (ENUM, "Entry.B", ANY_DATACLASS, "Entry is no longer an enum"),
+        (DATACLASS, ENTRY, PAIR, "Entry is a subclass of tuple now"),
+        (LIST, "Entry()", LIST.replace("term", "epoch"), "is no longer a subclass of list with `term`"),
+        (BY_HAND, ENTRY, f"{RENAMED}    epoch = 0", "Entry has no field `term` any more"),
+        (BY_HAND, ENTRY, LONGER, "the new field `index` of Entry has no default"),
+        (BY_HAND, ENTRY, f"{LONGER}    index = 0", "1 milk"),
+        (BY_HAND, ENTRY, BY_HAND.replace("term, value\n", "term, value\n        value.n = 1\n"), "1 milk"),
+        (DATACLASS, ENTRY, BY_HAND, "1 milk"),
         (ENUM, "Entry.B", ENUM.replace("    A", "    NEW = enum.auto()\n    A"), "<Entry.B: 4>"),
         (ENUM, "Entry.A | Entry.B", ENUM.replace("    A", "    NEW = enum.auto()\n    A"), "<Entry.A|B: 6>"),
         (ENUM, "Entry.B", ENUM.replace("B", "C"), "Entry has no member `B` any more"),
