@@ -4,6 +4,8 @@ An endless loop, or a call that waits (`time.sleep`), stops everything else in i
 interrupts it, tick by tick. If the same call into the reader's file is still running some ticks later, the
 guard ends it at that line. Only the main thread gets signals, so for another one, a second thread ticks. A
 browser has neither. There, the guard looks at the clock whenever the reader's file jumps or calls.
+
+Deviation: a loop inside one call of Python's own, such as `"x" in itertools.count()`, never lets a tick in.
 """
 
 from __future__ import annotations

@@ -11,6 +11,7 @@ from __future__ import annotations
 import ast
 import asyncio
 import builtins
+import contextlib
 import heapq
 import random
 import sys
@@ -42,7 +43,8 @@ REFUSED = {
 """Modules that a node can't import, and why."""
 
 _ENDS = "__kvlab_ends__"
-_REPLACED = ("time", "random", "heapq", "uuid", "asyncio")
+_ENDINGS = (GeneratorExit, KeyboardInterrupt, Endless)
+_REPLACED = ("time", "random", "heapq", "uuid", "asyncio", "contextlib")
 _WITHOUT_TASKS = ("Event", "Lock", "Queue", "Condition", "Semaphore", "Future")
 _ERRORS = ("QueueEmpty", "QueueFull", "TimeoutError", "CancelledError")
 
@@ -64,7 +66,7 @@ def builtins_for(tasks: Tasks | None) -> dict[str, object]:
         return modules.get(top) or __import__(name, *rest, **more)
 
     own = {"__import__": imported, "hash": stable_hash, "open": _refusing("open", _FILES)}
-    ends = {"exit": sys.exit, "quit": sys.exit, _ENDS: (GeneratorExit, KeyboardInterrupt, Endless)}
+    ends = {"exit": sys.exit, "quit": sys.exit, _ENDS: _ENDINGS}
     return vars(builtins) | own | ends  # Python's own `exit` would close the keyboard
 
 
@@ -121,6 +123,13 @@ def _modules(tasks: Tasks | None) -> dict[str, ModuleType]:
         assert tasks is not None
         return await tasks.gather(works, return_exceptions)
 
+    def clock_s(clock: int) -> float:
+        return (now() if clock == time.CLOCK_REALTIME else uptime()) / 1000
+
+    class Suppress(contextlib.suppress):
+        def __exit__(self, kind: Any, *rest: Any) -> bool:
+            return not issubclass(kind or object, _ENDINGS) and super().__exit__(kind, *rest)
+
     clocks = {"time": now, "monotonic": uptime, "perf_counter": uptime}
     local = dated(time.localtime)
     return {
@@ -128,6 +137,7 @@ def _modules(tasks: Tasks | None) -> dict[str, ModuleType]:
             time,
             {name: lambda ms=clock: ms() / 1000 for name, clock in clocks.items()}
             | {f"{name}_ns": lambda ms=clock: int(ms() * 1e6) for name, clock in clocks.items()}
+            | {"clock_gettime": clock_s, "clock_gettime_ns": lambda clock: int(clock_s(clock) * 1e9)}
             | {"localtime": local, "gmtime": dated(time.gmtime), "ctime": dated(time.ctime)}
             | {"asctime": lambda date=None: time.asctime(date or local())}
             | {"strftime": lambda form, date=None: time.strftime(form, date or local())}
@@ -141,6 +151,7 @@ def _modules(tasks: Tasks | None) -> dict[str, ModuleType]:
         "heapq": _standing_in(
             heapq, {name: _also_for_a_log(getattr(heapq, name)) for name in heapq.__all__ if "heap" in name}
         ),
+        "contextlib": _standing_in(contextlib, {"suppress": Suppress}),
         "uuid": _standing_in(
             uuid,
             {"uuid4": lambda: uuid.UUID(int=chance.getrandbits(128), version=4)}

@@ -208,6 +208,13 @@ def test_an_endless_loop_ends_even_if_it_catches_everything(start, caught):
 
 
 @pytest.mark.usefixtures("impatient")
+def test_an_endless_loop_ends_even_if_it_suppresses_everything(start):
+    body = f"{PUT}for _ in range(3):\n        with suppress(BaseException):\n            while True: pass"
+    with pytest.raises(kvlab.UserError, match=r"line \d+: this never returns"):
+        start(body, "from contextlib import suppress").put("k", "v")
+
+
+@pytest.mark.usefixtures("impatient")
 @pytest.mark.long
 def test_an_endless_loop_ends_in_a_thread_too(start):
     cluster = start(f"{PUT}while True: pass")
