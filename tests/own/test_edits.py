@@ -79,6 +79,8 @@ BETWEEN = "    value: str\n", "    index: int\n    value: str\n"
         (BY_HAND, ENTRY, f"{LONGER}    index = 0", "1 milk"),
         (BY_HAND, ENTRY, BY_HAND.replace("term, value\n", "term, value\n        value.n = 1\n"), "1 milk"),
         (DATACLASS, ENTRY, BY_HAND, "1 milk"),
+        (BY_HAND, ENTRY, f"{BY_HAND}    __slots__ = ('term', '__dict__')", "1 milk"),
+        (BY_HAND, ENTRY, f"{LONGER}    __slots__ = ('term', 'value', 'index')", "has no default"),
         (ENUM, "Entry.B", ENUM.replace("    A", "    NEW = enum.auto()\n    A"), "<Entry.B: 4>"),
         (ENUM, "Entry.A | Entry.B", ENUM.replace("    A", "    NEW = enum.auto()\n    A"), "<Entry.A|B: 6>"),
         (ENUM, "Entry.B", ENUM.replace("B", "C"), "Entry has no member `B` any more"),
