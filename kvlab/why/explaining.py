@@ -23,6 +23,7 @@ from kvlab.script.parse import Scenario
 from kvlab.script.run import Report, config_of, run_scenario
 from kvlab.script.step import Step
 from kvlab.why.explanation import COLUMNS, ROWS, Explanation, Moment
+from kvlab.why.faults import in_brief
 from kvlab.why.hooks import RecordedWorld
 from kvlab.why.plot import Plot, Row
 from kvlab.why.record import LABEL, LOG, Record
@@ -173,14 +174,11 @@ def _chosen(plot: Plot, crash: str, report: Report) -> Explanation:
     bare = replace(bare, ending=_ending(plot))
     for row in offered:
         told = any((row.node, row.order) == (one.node, one.order) and not row.whole for one in rows)
-        page = replace(bare, moments=_moments([*rows, row], clients)).lines(COLUMNS, 1000)
-        if not told and len(page) < ROWS:
-            rows.append(row)
-    restarts = [step for step in plot.steps if step.method == "__init__"][len(plot.record.nodes) :]
-    untold = {step.order for step in restarts} - {row.order for row in rows}
-    if left_out := len(plot.faults) - sum(row.whole for row in rows) + len(untold):
-        bare = replace(bare, legend=f"{legend} Faults that aren't shown: {left_out}.")
-    return replace(bare, moments=_moments(rows, clients, plot))
+        more = [*rows, row]
+        page = replace(bare, moments=_moments(more, clients), others=in_brief(plot.untold(more)))
+        if not told and len(page.lines(COLUMNS, 1000)) <= ROWS:
+            rows = more
+    return replace(bare, moments=_moments(rows, clients, plot), others=in_brief(plot.untold(rows)))
 
 
 def _moments(rows: Sequence[Row], clients: Mapping[str, str], plot: Plot | None = None) -> tuple[Moment, ...]:

@@ -43,6 +43,8 @@ class Explanation(msgspec.Struct, frozen=True):
     clients: dict[str, str] = {}
     """The name of each node's client, for all nodes."""
     legend: str = ""
+    others: str = ""
+    """The faults that no moment tells, in one sentence."""
 
     def lines(self, columns: int = COLUMNS, rows: int = ROWS) -> list[str]:
         """Lay it out. Leave out the least important moments until it fits."""
@@ -61,6 +63,7 @@ class Explanation(msgspec.Struct, frozen=True):
         lines += _wrapped(self.legend, "    ms  ", " " * 8, columns)
         for moment in moments:
             lines += _wrapped(moment.text, f"{moment.at_ms:6.0f}  ", " " * 10, columns)
+        lines += _wrapped(self.others, " " * 8, " " * 10, columns)
         return [*lines, "", *_table(self.ending, columns)] if self.ending else lines
 
 

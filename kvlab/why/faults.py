@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from itertools import groupby
 from typing import Any, NamedTuple
 
@@ -19,6 +19,20 @@ from kvlab.why.words import LATE_MS
 LOST = "are lost"
 AT_ONCE_MS = 5
 """A restart within this time needs no sentence for its kill."""
+TIMES_MAX = 6
+"""With more times than this, a list of faults only counts them."""
+KINDS = {
+    "is dead": "kills",
+    "has no power": "power failures",
+    "is paused": "pauses",
+    "gets a backup": "backups",
+    "can arrive twice": "repeated messages",
+    "can get lost": "lost messages",
+    LOST: "lost messages",
+    "are held back": "late messages",
+    "can be late": "late messages",
+}
+"""The name of a fault in a list, by how its sentence begins. The others are partitions."""
 
 
 class Told(NamedTuple):
@@ -29,6 +43,7 @@ class Told(NamedTuple):
     text: str
     hit: Sequence[Flight] = ()
     line: str = ""  # of the scenario, if the fault begins with it
+    kind: str = "lost messages"
 
 
 def told(done: Sequence[Done], flights: Sequence[Flight], end_ms: float, value: str | None) -> Iterator[Told]:
@@ -39,10 +54,12 @@ def told(done: Sequence[Done], flights: Sequence[Flight], end_ms: float, value: 
     faults = [(one, _end_of(one, lines[at + 1 :])) for at, one in enumerate(lines)]
     for (ms, until_ms, how), some in groupby(faults, lambda f: (f[0].at_ms, f[1], _how(f[0].command))):
         commands: list[Any] = [one.command for one, _ in some]
+        kind = next((name for words, name in KINDS.items() if how.startswith(words)), "partitions")
         until = f", until {until_ms:.0f} ms" if until_ms <= end_ms else ""
         if isinstance(commands[0], c.Kill | c.Blackout | c.Pause | c.Backup):
             for one in commands if until_ms > ms + AT_ONCE_MS else ():  # otherwise, the restart tells it
-                yield Told(ms, str(one.node or ""), f"{one.node or 'Each node'} {how}{until}.", (), str(one))
+                text = f"{one.node or 'Each node'} {how}{until}."
+                yield Told(ms, str(one.node or ""), text, (), str(one), kind)
         elif how:
             hit = [f for f in flights if any(_hits(one, f, ms, min(until_ms, end_ms)) for one in commands)]
             if len(hit) == 1 and hit[0].lost and not isinstance(commands[0], c.Partition):
@@ -53,7 +70,21 @@ def told(done: Sequence[Done], flights: Sequence[Flight], end_ms: float, value: 
                     _passes(one, f, ms, min(until_ms, end_ms)) for one in commands for f in flights
                 )
                 text = f"{_subject(commands, some=spared)} {how}{until}.{_effect(hit, value)}"
-                yield Told(ms, "", text, hit, str(commands[0]))
+                yield Told(ms, "", text, hit, str(commands[0]), kind)
+
+
+def in_brief(faults: Iterable[Told]) -> str:
+    """List faults that have no room for a sentence: "Other faults: kills (n1 n2 at 490 ms, n3 at 900 ms)"."""
+    kinds: dict[str, dict[int, list[str]]] = defaultdict(dict)
+    for fault in sorted(faults, key=lambda one: one.ms):
+        kinds[fault.kind].setdefault(round(fault.ms), []).append(fault.node)
+    said = []
+    for kind, nodes_at in kinds.items():
+        times = [f"{' '.join(nodes)} at {ms}".strip() for ms, nodes in nodes_at.items()]
+        if len(times) > TIMES_MAX:
+            times = [f"{len(times)} times from {min(nodes_at)} to {max(nodes_at)}"]
+        said.append(f"{kind} ({', '.join(times)} ms)")
+    return f"Other faults: {listed(said)}." if said else ""
 
 
 def _how(command: c.Command) -> str:

@@ -38,6 +38,7 @@ class Plot(Findings):
         told_faults = self._faults()
         turns = [
             (self._answers(), 2),
+            (self._prints(), 3),
             (self._waits(), 2),
             (self._drops(), 2),
             (self._turned_away(), 1),
@@ -46,13 +47,22 @@ class Plot(Findings):
             (self._labels(), 2),
             (self._going_back(), 2),
             (told_faults, 4),
-            (self._prints(), 3),
         ]
         for rows, count in turns:
             yield from islice(rows, count)
         for rows, _ in turns:
             yield from islice(rows, 2)
         yield from chain(told_faults, islice(self._rare(), 2))
+
+    def untold(self, rows: Sequence[Row]) -> Iterator[faults.Told]:
+        """Yield the faults that none of these rows tells."""
+        told, orders = {(row.ms, row.text) for row in rows}, {row.order for row in rows}
+        yield from (fault for fault in self.faults if (fault.ms, fault.text) not in told)
+        for step in (step for step in self.steps if step.order not in orders):
+            if self._is_restart(step):
+                yield faults.Told(step.ms, step.node, "", kind="restarts")
+            elif any(one.variable == CLOCK and one.new for one in step.changes):
+                yield faults.Told(step.ms, step.node, "", kind="wrong clocks")
 
     # -- the rules -------------------------------------------------------------------------------
 
@@ -180,7 +190,7 @@ class Plot(Findings):
             yield from rows
 
     def _restart(self, step: Step) -> Row | None:
-        if step.method != "__init__" or step is next(one for one in self.steps if one.node == step.node):
+        if not self._is_restart(step):
             return None
         lost = [one for one in self.changes.get(step, ()) if one.old is not MISSING and one.variable != LABEL]
         lost = [one for one in lost if (step, one.variable) in self.near or self._has(one, one.old)]
@@ -305,6 +315,9 @@ class Plot(Findings):
             for old in [one for one in earlier if (one.variable, one.new) == (self.place, new)][:1]:
                 text += f" It had stored that before, at {old.step.ms:.0f} ms."
         return Row(step.ms, step.order, step.node, text, lines, changes)
+
+    def _is_restart(self, step: Step) -> bool:
+        return step.method == "__init__" and step is not next(s for s in self.steps if s.node == step.node)
 
     def _is_late(self, step: Step) -> bool:
         return bool(step.trigger and not step.earlier and words.age(step.trigger, step))

@@ -31,6 +31,7 @@ def falsehoods(scenario, explanation):
     whole = Whole(run, explanation)
     checks = [(explanation.headline, whole.headline), (explanation.legend, whole.legend)]
     checks += [("The moments are in the order of time.", whole.order), (str(explanation.ending), whole.table)]
+    checks.append((explanation.others, whole.others))
     for moment in explanation.moments:
         checks.append(
             (f"{moment.at_ms:.1f} {moment.text}", lambda moment=moment: whole.moment(moment, times))
@@ -100,6 +101,24 @@ def is_at(ran, line, caller):
     return ran.lines[0] == int(line) and (caller is None or int(caller) in ran.lines[1:])
 
 
+def is_line(*words):
+    return lambda one: isinstance(one, events.ScriptLine) and one.line.startswith(words)
+
+
+IS_FAULT = {
+    "restarts": lambda one: isinstance(one, events.NodeStarting) and one.at_ms > 0,
+    "kills": lambda one: isinstance(one, events.NodeKilled) and not one.power,
+    "power failures": lambda one: isinstance(one, events.NodeKilled) and one.power,
+    "pauses": lambda one: isinstance(one, events.NodePaused),
+    "wrong clocks": lambda one: isinstance(one, events.ClockSkewed) and one.skew_ms,
+    "partitions": lambda one: isinstance(one, events.Partitioned),
+    "backups": is_line("backup"),
+    "late messages": is_line("hold", "slow"),
+    "repeated messages": is_line("hold", "duplicate"),
+    "lost messages": lambda one: isinstance(one, events.Sent) or is_line("hold", "cut", "lose")(one),
+}
+
+
 class Whole:
     """The headline, the legend and the table."""
 
@@ -157,14 +176,33 @@ class Whole:
         return first.key == second.key and first is not second and when in truth
 
     def legend(self):
-        pattern = r"(?:(.*?)\. )?Lines are in (\S+)\.(?: Faults that aren't shown: (\d+)\.)?"
-        uses, file, hidden = parts(pattern, self.explanation.legend)
+        uses, file = parts(r"(?:(.*?)\. )?Lines are in (\S+)\.", self.explanation.legend)
         for one in re.split(", | and ", uses) if uses else ():
             client, node = parts(r"(\w+) uses (n\d+)", one)
             need(self.node_of[client] == node, "that client uses another node")
         need(file == Path(self.run.file).name, "the file is another one")
-        faults = [one for one in self.run.report.steps if one.outcome is None]
-        need(int(hidden or 0) <= len(faults), "there aren't so many faults")
+
+    def others(self):
+        """Each listed fault happens. And each restart is in the list or in a moment."""
+        text, named = self.explanation.others, set()
+        found = re.findall(r"(?:: |, | and )([a-z ]+) \((.*?) ms\)", text)
+        need(re.fullmatch(r"(Other faults: (.*? \(.*? ms\)(, | and |\.$))+)?", text), "unknown form")
+        for kind, times in found:
+            happened = [one for one in self.run.events if IS_FAULT[kind](one)]
+            if many := re.fullmatch(r"(\d+) times from (\d+) to (\d+)", times):
+                during = [one for one in happened if int(many[2]) - 1 <= one.at_ms <= int(many[3]) + 1]
+                need(len(during) >= int(many[1]), f"there are fewer {kind}")
+                named |= {id(one) for one in during}
+            for nodes, ms in re.findall(r"((?:n\d+ )*)at (\d+)", times):
+                then = need(
+                    [one for one in happened if abs(one.at_ms - int(ms)) <= 0.51], f"no {kind} at {ms}"
+                )
+                need(set(nodes.split()) <= {one.node for one in then}, f"the {kind} hit other nodes")
+                named |= {id(one) for one in then if one.node in nodes.split()}
+        for one in self.run.events:
+            if one.at_ms < self.last_ms and id(one) not in named and IS_FAULT["restarts"](one):
+                moments = [m.text for m in self.explanation.moments if m.at_ms <= one.at_ms < m.at_ms + 10]
+                need(any("restarts" in m and one.node in m for m in moments), f"it leaves out {one}")
 
     def order(self):
         need(all(a.at_ms <= b.at_ms + 0.006 for a, b in pairwise(self.explanation.moments)), "they aren't")

@@ -42,4 +42,5 @@ def steps_of(why: Explanation, source: str) -> dict[str, Any]:
         line = next(iter(moment.lines), 0)
         return {"at_ms": moment.at_ms, "text": moment.text, "line": line, "code": lines.get(line, "").strip()}
 
-    return {"legend": why.legend, "steps": [*map(step, why.moments)], "ending": why.ending}
+    legend = f"{why.legend} {why.others}".strip()
+    return {"legend": legend, "steps": [*map(step, why.moments)], "ending": why.ending}
