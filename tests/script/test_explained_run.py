@@ -54,9 +54,13 @@ def test_scenario_of_your_own_shows_each_line_and_then_the_explanation() -> None
     assert "\n".join(why().lines()) in run().rpartition(LOGGED)[2]
 
 
-def test_print_brings_back_the_lines_before_it() -> None:
-    change(Path("mine.py"), "return", "print('here')\n        return")
-    assert run().partition("n2 prints: here")[0].count(LOGGED) == 50
+def test_many_prints_still_fit_in_40_lines_and_diagram_has_them_all() -> None:
+    change(Path("mine.py"), "self.store[key] =", "print('saving')\n        self.store[key] =")
+    said = run()
+    assert len(said.splitlines()) <= 40
+    assert "n1 prints 'saving'." in said
+    assert "To see all 50 prints" in said
+    assert run("--diagram").count("n1 prints: saving") == 50
 
 
 def test_repaired_design_shows_each_line() -> None:
@@ -69,9 +73,10 @@ def test_wrong_line_comes_after_those_that_ran() -> None:
     assert run(code=2).count(LOGGED) == 50
 
 
-def test_diagram_shows_each_line_and_the_proof() -> None:
+def test_diagram_shows_each_line_the_proof_and_the_messages() -> None:
     said = run("--diagram")
     assert said.partition("the proof:")[0].count(LOGGED) == 50
+    assert "|<---" in said.partition("the proof:")[2]
     assert why().legend not in said
 
 
