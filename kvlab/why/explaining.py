@@ -68,7 +68,7 @@ def _explained(scenario: Scenario, config: ClusterConfig, passed: bool) -> Expla
     wrong = None if plain.bug else _wrong(scenario, report)
     record = Record(plain.stage.file, 0.01 + (wrong.end_ms if wrong else plain.at_ms()))
     _played(scenario, recorded := RecordedWorld(config, record), record)
-    if bool(recorded.bug) != bool(plain.bug):  # it isn't the same run, so our sentences would be false
+    if record.shared or bool(recorded.bug) != bool(plain.bug):  # our sentences would be false
         return None
     if plain.bug:
         return _chosen(Plot(record, report.steps, b"", (), None, None), f"{plain.bug}.", report)

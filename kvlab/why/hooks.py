@@ -187,6 +187,8 @@ class RecordedHost(NodeHost):
         find = node_class.__getattribute__
 
         def noted(this: object, name: str) -> object:
+            if record.running and record.running[-1].node != self.me:
+                record.shared = True
             if name not in GIVEN:
                 record.read(Variable("self", name))
             return find(this, name)

@@ -207,10 +207,7 @@ class Plot(Findings):
         ours = [one for one in commands if str(getattr(one, "node", "")) == step.node]
         how = " with an empty disk" if any(getattr(one, "empty", False) for one in ours) else ""
         how = " from its backup" if any(getattr(one, "backup", False) for one in ours) else how
-        said = [
-            f" {one.variable} was {short(one.old)}, and is now {short(one.new)}{where(one.stack)}."
-            for one in lost
-        ]
+        said = [f" {one.variable} {words.was_and_is(one)}{where(one.stack)}." for one in lost]
         lines = [line for one in lost for line in words.cited(one.stack)]
         return Row(step.ms, step.order, step.node, f"restarts{how}.{''.join(said)}", lines, lost)
 

@@ -135,6 +135,7 @@ class Record:
         self.events: list[tuple[float, events.AnyEvent]] = []  # each with its place among the steps
         self.running: list[Step] = []  # a node's call to itself runs inside the caller's step
         self.nodes: dict[str, Node] = {}
+        self.shared = False  # a step has reached into another node, so we would blame the wrong lines
         self._copies: dict[str, dict[str, Any]] = defaultdict(lambda: {"self": {}, "store": {}, "disk": {}})
         self._writers: dict[tuple[str, Variable], Change] = {}
         self._lines = 0

@@ -89,6 +89,12 @@ def deeds(changes: Sequence[Change], value: str | None) -> str:
     return ", then ".join(listed(_did(one, value) for one in some) + where(stack) for stack, some in by_line)
 
 
+def was_and_is(change: Change) -> str:
+    """Two long values can differ only in the part that we leave out."""
+    old, new = short(change.old), short(change.new)
+    return "has changed" if old == new else f"was {old}, and is now {new}"
+
+
 def _did(change: Change, value: str | None) -> str:
     name, old, new = change.variable, change.old, change.new
     if name == LABEL:
@@ -102,7 +108,8 @@ def _did(change: Change, value: str | None) -> str:
             return f"adds {_entries(new[len(old) :], value)} to {name}"
     if new is MISSING:
         return f"deletes {name}, which was {short(old)}"
-    if old is not MISSING and (smaller(new, old) or new is None or name.place == "store"):
+    old_matters = smaller(new, old) or new is None or name.place == "store"
+    if old is not MISSING and old_matters and short(old) != short(new):
         return f"changes {name} from {short(old)} to {short(new)}"
     return f"sets {name} = {short(new, 44)}"
 

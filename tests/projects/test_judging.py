@@ -110,22 +110,22 @@ def test_node_that_asks_for_the_loop_of_asyncio_is_refused(tmp_path: Path) -> No
     assert "a node can't use" in failure(BIG, piece, "answers", CheckOutcome.RAISED).got
 
 
-@pytest.mark.parametrize(
-    ("project", "node", "old", "new", "name", "noticed"),
-    [
-        (OPEN, "gossip", "sleep(100)", "sleep(9)", "is_quiet_at_night", "messages a second"),
-        (OPEN, "gossip", "sleep(100)", "sleep(3000)", "shares", "after 5 s"),
-        (OPEN, "vectors", "if write[1] >=", "if write[0] == self.me and write[1] >=",
-         "agrees_without_the_writer", "we still can't rely on"),
-        (OPEN, "vectors", "self.disk.log", "vars(self).setdefault('log', [])",
-         "agrees_after_a_restart", "we still can't rely on"),
-        (OPEN, "gossip", "count, _ =", "await self.sleep(self.uptime() // 4000 * 200); count, _ =",
-         "answers_alone", "a customer waited 200 ms"),
-        (BIG, "shards", "[:3]", "[:5]", "fits_on_the_disks", "it has 100%"),
-        (CARD, "one_cashier", " and found == change[2]", "", "pays_once", "isn't missing"),
-        (CARD, "one_cashier", " == old", " != 0", "pays_once", "a card can pay twice"),
-    ],
-)  # fmt: skip
+ONE_MISTAKE = [
+    (OPEN, "gossip", "sleep(100)", "sleep(9)", "is_quiet_at_night", "messages a second"),
+    (OPEN, "gossip", "sleep(100)", "sleep(3000)", "shares", "after 5 s"),
+    (OPEN, "vectors", "if write[1] >=", "if write[0] == self.me and write[1] >=",
+     "agrees_without_the_writer", "we still can't rely on"),
+    (OPEN, "vectors", "self.disk.log", "vars(self).setdefault('log', [])",
+     "agrees_after_a_restart", "we still can't rely on"),
+    (OPEN, "gossip", "count, _ =", "await self.sleep(self.uptime() // 4000 * 200); count, _ =",
+     "answers_alone", "a customer waited 200 ms"),
+    (BIG, "shards", "[:3]", "[:5]", "fits_on_the_disks", "it has 100%"),
+    (CARD, "one_cashier", " and found == change[2]", "", "pays_once", "isn't missing"),
+    (CARD, "one_cashier", " == old", " != 0", "pays_once", "a card can pay twice"),
+]  # fmt: skip
+
+
+@pytest.mark.parametrize(("project", "node", "old", "new", "name", "noticed"), ONE_MISTAKE)
 def test_one_mistake_fails_its_check(
     tmp_path: Path, project: Project, node: str, old: str, new: str, name: str, noticed: str
 ) -> None:
@@ -139,15 +139,16 @@ LEASE = """        if change == ("get",) and key in self.prepared and self.now()
             return self.prepared[key][2]
         self.lease = self.now() + 300
 """
+INTERRUPTED = [
+    (BIG, "shards", "(count + 1,", "(self.now(),", Trial.HALF_WRITE),
+    (BIG, "shards", KEEP, CAUGHT, Trial.HALF_WRITE),
+    (CARD, "paxos", PROPOSE, PROPOSE + LEASE, Trial.CUT_OFF),
+]
 
 
 @pytest.mark.parametrize(
     ("project", "node", "old", "new", "trial"),
-    [
-        (BIG, "shards", "(count + 1,", "(self.now(),", Trial.HALF_WRITE),
-        (BIG, "shards", KEEP, CAUGHT, Trial.HALF_WRITE),
-        (CARD, "paxos", PROPOSE, PROPOSE + LEASE, Trial.CUT_OFF),
-    ],
+    INTERRUPTED,
     ids=["clock as version", "failed for unknown", "lease by the clock"],
 )
 def test_interrupted_design_shows_its_mistake(

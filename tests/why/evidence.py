@@ -165,6 +165,7 @@ def fits(text, value):
         return value is ABSENT
     if re.fullmatch(r"['\"].*\.\.\.", text):
         return repr(value).startswith(text[:-3])
+    text = re.sub(r"('\w{32})\.\.\.", r"\1...'", text)
     text = re.sub(r"<(\w+)>", r"\1", re.sub(r"\{\.\.\., (?=[^{}]*?: )", "{...: ..., ", text))
     return _fits(ast.parse(text, mode="eval").body, value)
 
@@ -197,6 +198,8 @@ def _fits(said, value):
         if type(literal) is int:
             return abs(value - literal) <= 0.5
         return math.isclose(literal, value, rel_tol=0.005)
+    if isinstance(literal, str) and literal.endswith("..."):
+        return isinstance(value, str) and value.startswith(literal[:-3])
     return type(literal) is type(value) and literal == value
 
 

@@ -72,6 +72,11 @@ def text_of(data):
     return ABSENT if data is None else data.decode()
 
 
+def spelled(data):
+    text = repr(data.decode())
+    return text if len(text) <= 36 else f"{text[:33]}..."
+
+
 def via(op):
     return op.session.split()[0]
 
@@ -131,7 +136,8 @@ class Whole:
         failure, text = self.run.report.failure, self.explanation.headline
         if self.run.world.bug:
             return need(text == f"{self.run.world.bug}.", "the crash is another one")
-        *deeds, end = re.split(r"(?<=\.) (?=[A-Z])", text)
+        story, end = parts(r"(.*?)(?:(?:^| )((?:That |The end |Expected ).*))?", text)
+        deeds = re.split(r"(?<=\.) (?=[A-Z])", story) if story else []
         told = [parts(r"(?:(Later|After that|Meanwhile|Before that), )?(\w+) (.*)\.", one) for one in deeds]
         choices = [
             need([op for op in self.run.report.history if self._did(op, who, deed)], f"nobody {deed}")
@@ -140,6 +146,8 @@ class Whole:
         whens = [when for when, _, _ in told[1:]]
         stories = [ops for ops in product(*choices) if all(map(self._follows, whens, pairwise(ops)))]
         need(stories, "the operations are in another order")
+        if not end:
+            return need(failure is None, "it doesn't say what fails")
         if match := re.fullmatch(r"That breaks ([\w-]+)\.", end):
             need(match[1] == failure.expected, "another promise is broken")
             need(any(ops[-1] == failure.wrong for ops in stories), "the last operation isn't the wrong one")
@@ -157,10 +165,10 @@ class Whole:
         key, heard = op.key.decode(), op.outcome
         forms = [f"couldn't read {key}"] if op.kind == "get" else [f"deleted {key} and heard {heard}"]
         if op.kind == "get" and heard == "ok":
-            found = repr(op.found[0].decode()) if op.found else "nothing"
+            found = spelled(op.found[0]) if op.found else "nothing"
             forms = [f"read {found}", f"read {found} from {key}"]
         elif op.kind == "put":
-            forms = [f"wrote {op.value.decode()!r}{to} and heard {heard}" for to in ("", f" to {key}")]
+            forms = [f"wrote {spelled(op.value)}{to} and heard {heard}" for to in ("", f" to {key}")]
         elif op.kind == "cas" and op.value is not None:
             old = repr(op.expected[0].decode()) if op.expected else "missing"
             heard = "that it wasn't" if heard == "ok" and (op.mismatch or op.found != op.expected) else heard
@@ -457,7 +465,7 @@ class Claims:
 
         need(self._operation(client, is_it), "the node gives no answer")
 
-    @form(rf"tells (\w+) that the (?:write of ('.*?')|(read|delete)) ([a-z ]+?)(?:{LINE})?\.")
+    @form(rf"tells (\w+) that the (?:write of ('.*?(?:'|\.\.\.))|(read|delete)) ([a-z ]+?)(?:{LINE})?\.")
     def tells(self, client, value, kind, end, line, _):
         def is_it(op):
             differs = op.kind == "cas" and op.outcome == "ok" and (op.mismatch or op.found != op.expected)
@@ -544,11 +552,12 @@ class Claims:
         for word, said in (("empty", empty), ("backup", backup)):
             need(any(word in line for line in lines) == bool(said), f"the script says {lines}")
 
-    @form(rf"({VARIABLE}) was (.*?), and is now (.*?)(?:{LINE})?\.(?= |$)")
+    @form(rf"({VARIABLE}) (?:has changed|was (.*?), and is now (.*?))(?:{LINE})?\.(?= |$)")
     def forgets(self, name, old, new, line, caller):
         before = value_in(self.run.restarts[self.ms, self.node], name)
-        need(old != new and fits(old, before), f"it was {before!r}")
-        need(any(fits(new, value_in(held, name)) for held in self._held_now()), "it's something else now")
+        now = [value_in(held, name) for held in self._held_now()]
+        need(not old or (old != new and fits(old, before)), f"it was {before!r}")
+        need(any(fits(new, one) if new else one != before for one in now), "it's something else now")
         writes = [one for one in self.writes if is_named(name, one.name)]
         need(
             not line or any(is_at(one.ran, line, caller) for one in writes), f"line {line} doesn't change it"

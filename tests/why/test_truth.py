@@ -1,27 +1,59 @@
-"""Every sentence of an explanation is true: a plain run of the same scenario bears it out."""
+"""Every sentence of an explanation is true: a plain run of the same scenario bears it out.
 
+Only a `kvlab.Node` gets an explanation. So the mistakes that are patched into the ten stages aren't here.
+"""
+
+import ast
 import re
 from pathlib import Path
 
 import pytest
 from msgspec.structs import replace
 
-from kvlab.course.projects.judging import run_checks
-from kvlab.course.projects.project import find
+import kvlab
+from kvlab.course.projects import budgets
+from kvlab.course.projects.project import Rung, find
+from kvlab.course.verdict import CheckOutcome
 from kvlab.script.rehearsal import rehearsed
 from kvlab.why.explaining import explain
-from tests.pitfalls.designs import planted
+from tests.pitfalls.designs import MISTAKES, planted
 from tests.projects.designs import SUBTLE, design
+from tests.projects.test_judging import BIG, INTERRUPTED, ONE_MISTAKE, WRONG, changed, checked
 from tests.why.sentences import falsehoods
 
 pytestmark = pytest.mark.long
 
 TESTS = Path(__file__).parent.parent
+ROOT = TESTS.parent
 PROOFS = TESTS / "real_bugs" / "proofs"
-FOLDERS = ["wrong", "unseen"]
-DESIGNS = [design for folder in FOLDERS for design in sorted(PROOFS.parent.glob(f"{folder}/*.py"))]
-FAILING = [PROOFS / f"{design.stem}.scenario" for design in DESIGNS]
-FAILING += sorted(TESTS.glob("fuzz/designs/wrong/*.scenario"))
+REAL = [*TESTS.glob("real_bugs/wrong/*.py"), *TESTS.glob("real_bugs/unseen/*.py")]
+FAILING = {path: PROOFS / f"{path.stem}.scenario" for path in REAL}
+FAILING |= {path: path.with_suffix(".scenario") for path in TESTS.glob("fuzz/designs/wrong/*.py")}
+FAILING |= {ROOT / "docs" / "designs" / f"{path.stem}.py": path for path in TESTS.glob("why/examples/*")}
+"""Each wrong design with a run that fails. `kvlab fuzz` has saved those in examples/ and planted/."""
+
+SOLUTIONS = [(project, name, check) for project, name, check, _ in WRONG]
+SOLUTIONS += [(find(project), name, check) for name, (project, check) in SUBTLE.items()]
+SOLUTIONS += [(BIG, "burns_time", "answers")]
+NO_EXPLANATION = {
+    ("burns_time", "answers"): "an endless loop isn't replayed",
+    ("other_object", "survives_a_cut"): "one node changes another, so no line of that one is to blame",
+    ("hides_on_disk", "fits_on_the_disks"): "a budget",
+    ("packs_everything", "fits_on_the_disks"): "a budget",
+    ("message_per_cart", "is_quiet_at_night"): "a budget",
+    ("gossip", "is_quiet_at_night"): "a budget",
+    ("shards", "fits_on_the_disks"): "a budget",
+}
+RIGHT = ["docs/designs/abd.py", "docs/designs/chain.py", "bench/one_ballot.py"]
+"""The right designs that aren't in a folder called right."""
+
+
+@pytest.fixture(autouse=True)
+def _few_carts(monkeypatch, request):
+    if "fits_on_the_disks" in request.node.name:
+        monkeypatch.setattr(budgets, "CARTS", 40)
+    yield
+    vars(kvlab).pop("shared_by_all", None)
 
 
 def explained(path):
@@ -29,28 +61,62 @@ def explained(path):
     return scenario, explain(scenario)
 
 
-@pytest.mark.parametrize("path", FAILING, ids=lambda path: path.stem)
+def test_no_wrong_design_is_left_out():
+    files = [
+        path for folder in ("bench", "chapters", "docs", "tests") for path in ROOT.glob(f"{folder}/**/*.py")
+    ]
+    designs = {path for path in files if defines_a_node(path)}
+    right = {path for path in designs if path.parent.name == "right"} | {ROOT / name for name in RIGHT}
+    assert designs - right == {*FAILING, *(design(name) for _, name, _ in SOLUTIONS)}
+
+
+def defines_a_node(path):
+    classes = [one for one in ast.parse(path.read_bytes()).body if isinstance(one, ast.ClassDef)]
+    return any(ast.unparse(base) in ("kvlab.Node", "Node") for one in classes for base in one.bases)
+
+
+@pytest.mark.parametrize("path", sorted(FAILING.values()), ids=lambda path: path.stem)
 def test_every_sentence_is_true(path):
     scenario, explanation = explained(path)
-    assert explanation.moments
     assert falsehoods(scenario, explanation) == []
 
 
-@pytest.mark.parametrize("path", sorted(TESTS.glob("why/planted/*")), ids=lambda path: path.stem)
-def test_every_sentence_about_a_run_that_the_search_has_saved_is_true(path, tmp_path):
-    planted(path.stem, tmp_path)
-    scenario = rehearsed(path.read_text(encoding="utf-8"), folder=tmp_path)
+@pytest.mark.parametrize("name", MISTAKES)
+def test_every_sentence_about_a_run_that_the_search_has_saved_is_true(name, tmp_path):
+    planted(name, tmp_path)
+    text = (TESTS / "why" / "planted" / f"{name}.scenario").read_text(encoding="utf-8")
+    scenario = rehearsed(text, folder=tmp_path)
     assert falsehoods(scenario, explain(scenario)) == []
 
 
-@pytest.mark.parametrize(
-    "name", [name for name, (_, check) in SUBTLE.items() if check != "is_quiet_at_night"]
-)
-def test_every_sentence_about_a_wrong_solution_of_a_project_is_true(name):
-    project, only = SUBTLE[name]
-    (check,) = run_checks(find(project), design(name), only=[only], shrinks=False)
-    scenario = rehearsed(check.failure.scenario, folder=design(name).parent)
-    assert falsehoods(scenario, explain(scenario)) == []
+def assert_true(project, piece, name, only):
+    check = checked(project, piece, only)
+    explanation = None
+    if check.outcome is not CheckOutcome.ENDLESS:
+        scenario = rehearsed(check.failure.scenario, folder=piece.parent)
+        explanation = explain(scenario, passed="a customer waited" in check.failure.got)
+    if (name, only) in NO_EXPLANATION:
+        assert explanation is None
+    else:
+        assert falsehoods(scenario, explanation) == []
+
+
+@pytest.mark.parametrize(("project", "name", "only"), SOLUTIONS, ids=lambda of: getattr(of, "name", of))
+def test_every_sentence_about_a_wrong_solution_of_a_project_is_true(project, name, only):
+    assert_true(project, design(name), name, only)
+
+
+@pytest.mark.parametrize("mistake", ONE_MISTAKE, ids=lambda of: f"{of[1]}-{of[4]}")
+def test_every_sentence_about_a_solution_with_one_mistake_is_true(mistake, tmp_path):
+    project, name, old, new, only, _ = mistake
+    assert_true(project, changed(tmp_path, name, old, new), name, only)
+
+
+@pytest.mark.parametrize("mistake", INTERRUPTED, ids=lambda of: f"{of[1]}-{of[4].name}")
+def test_every_sentence_about_an_interrupted_solution_is_true(mistake, tmp_path):
+    project, name, old, new, trial = mistake
+    alone = replace(project, checks=(Rung("alone", "", trial),))
+    assert_true(alone, changed(tmp_path, name, old, new), name, "alone")
 
 
 SMALL = """
