@@ -202,7 +202,7 @@ def _moments(rows: Sequence[Row], clients: Mapping[str, str], plot: Plot | None 
 
 def _ending(plot: Plot) -> tuple[tuple[str, ...], ...]:
     """Show the key, and whether the nodes differ in their roles and logs."""
-    end = len(plot.steps) - 0.6
+    end = len(plot.steps) - (0.6 if plot.last else 0)  # a kill after the last step has the order - 0.5
     state, down = plot.state(end), plot.down(end)
 
     def cells(values: Iterable[object]) -> list[str]:

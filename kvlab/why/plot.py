@@ -135,7 +135,7 @@ class Plot(Findings):
                 name for name, stack in step.read.items() if step.last[-1:] == stack[-1:] and name in state
             ]
             finds = "".join(f" It finds {short(state[name])} in {name}." for name in read[:2])
-            text = f"{occasion(step.so_far()[0])}still waits at the end{where(step.last)}.{finds}"
+            text = f"{occasion(step)}still waits at the end{where(step.last)}.{finds}"
             yield Row(step.ms, step.order, step.node, text, words.cited(step.last))
 
     def _drops(self) -> Iterator[Row]:

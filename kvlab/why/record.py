@@ -70,13 +70,6 @@ class Step:
     changes: list[Change] = field(default_factory=list)
     sent: list[Message] = field(default_factory=list)
 
-    def so_far(self) -> list[Step]:
-        """Return the steps of this call, up to this one."""
-        steps = [self]
-        while (earlier := steps[-1].earlier) is not None:
-            steps.append(earlier)
-        return steps[::-1]
-
     def where(self) -> tuple[int, ...]:
         """Return the stack. Without a message, its first line is only `run` or `put`, which hands work on."""
         return tuple(self.stack[1:] if self.stack[1:] and not self.trigger else self.stack)
