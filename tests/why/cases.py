@@ -1,0 +1,238 @@
+"""Small designs, and a run for each rule that chooses or words a sentence. Their lines begin at line 3."""
+
+COPIES = """
+    async def put(self, key, value):
+        await self.majority(self.keep, key, value)
+    async def delete(self, key):
+        await self.majority(self.keep, key, None)
+        return True
+    async def get(self, key):
+        return self.store.get(key)
+    async def cas(self, key, old, new):
+        if fits := self.store.get(key) == old:
+            await self.put(key, new)
+        return fits
+    async def keep(self, key, value):
+        if value is None:
+            self.store.pop(key, None)
+        else:
+            self.store[key] = value
+"""
+AT_N1 = """
+    async def put(self, key, value):
+        await self.call("n1", self.keep, key, value)
+    async def get(self, key):
+        return await self.call("n1", self.read, key)
+    async def read(self, key):
+        return self.store.get(key)
+    async def keep(self, key, value):
+        self.store[key] = value
+    def __init__(self):
+        pass
+"""
+MEMORY = """
+    def __init__(self):
+        self.count, self.due, self.carts, self.unused = 0, 0.5, {}, 0
+        self.last, self.pages = None, {name: [] for name in "abcdefgh"}
+        self.show("new")
+    async def put(self, key, value):
+        self.due, self.unused = 1.5, 1
+        self.count += 1
+        self.carts[key] = value
+        self.show("used")
+        if value == "eggs":
+            self.pages["a"].append(value)
+    async def get(self, key):
+        return self.carts.get(key) if self.due and self.count >= 0 else None
+"""
+LOG = """
+    async def put(self, key, value):
+        self.disk.log.extend([("first", 0), (key, value), ("last", 0)])
+        self.disk["count"] = len(self.disk.log)
+        if value == "applied":
+            self.store[key] = value
+        self.spawn(self.tidy, value)
+    async def tidy(self, value):
+        await self.sleep(5)
+        del self.disk.log[:]
+        if value == "replaced":
+            self.disk.log.append(("other", 1))
+        self.disk["count"] = 0
+    async def get(self, key):
+        return None if self.store else dict(self.disk.log).get(key)
+"""
+COUNTERS = """
+    async def put(self, key, value):
+        self.disk["round"], self.disk["vote"], self.disk["term"] = 5, "n1", 1
+        self.store[key] = value
+        for method in (self.lower, self.advance):
+            await self.sleep(20)
+            await self.call("n1", method)
+    async def lower(self):
+        self.disk["round"] = 2
+    async def advance(self):
+        self.disk["vote"] = None
+        self.disk["term"] = 2
+    async def get(self, key):
+        return self.store[key] if self.disk["vote"] or self.disk["round"] > 2 else None
+"""
+VERSIONS = """
+    async def put(self, key, value):
+        await self.majority(self.keep, key, (self.now(), 0), value)
+    async def get(self, key):
+        return max(await self.majority(self.read, key))[1]
+    async def read(self, key):
+        return self.disk.get(key, (0, 0)), self.store.get(key)
+    async def keep(self, key, version, value):
+        if version > self.disk.get(key, (0, 0)) and self.disk.get("limit", 9) > 0:
+            self.disk[key], self.store[key] = version, value
+"""
+FORWARDS = """
+    async def put(self, key, value):
+        await self.call("n1", self.lead, key, value)
+    async def lead(self, key, value):
+        if "closed" not in self.disk:
+            self.send("n2", self.keep, key, value)
+    async def keep(self, key, value):
+        if key not in self.store:
+            self.store[key] = value
+    async def get(self, key):
+        return await self.call("n1", self.gather, key)
+    async def gather(self, key):
+        return (await self.each(["n2", "n3"], self.read, key))["n2"]
+    async def read(self, key):
+        return self.store.get(key)
+"""
+STUCK = """
+    def __init__(self):
+        self.open, self.turn, self.other = True, 0, 0
+    async def put(self, key, value):
+        self.turn += self.other
+        await self.call("n1", self.keep, key, value)
+    async def keep(self, key, value):
+        self.other += 1
+        await self.sleep(1)
+        await self.until(lambda: self.turn == 0 and self.open)
+        self.open = False
+    async def get(self, key):
+        raise kvlab.Failed("closed")
+"""
+ROLES = """
+    def __init__(self):
+        self.boss = False
+    async def run(self):
+        await self.sleep(100 * int(self.me[1]))
+        self.take_over()
+        await self.sleep(150)
+        self.show("")
+    def take_over(self):
+        self.noise = 1
+        self.boss = True
+        if self.boss:
+            self.show("boss")
+    async def put(self, key, value):
+        print("put", value)
+        if self.boss:
+            self.store[key] = value
+    async def get(self, key):
+        print("get")
+        return self.store.get(key) if self.boss else None
+"""
+MISS = "put k milk via n1; get k via n3; check linearizable"
+LATER = "put k milk via n1; wait 100ms; get k via n1; check linearizable"
+
+CASES = {
+    "a read finds a deleted value": (
+        COPIES,
+        "put k milk via n1; wait 9ms; cut from n1 to n3; del k via n1; get k via n3; check linearizable",
+    ),
+    "two conditions fit at once": (
+        COPIES,
+        "put k 50 via n1; wait 9ms; cut from n1 to n3; put k 30 via n1 if 50; "
+        "put k 20 via n3 if 50; check linearizable",
+    ),
+    "a condition finds an old value": (
+        COPIES,
+        "cut from n1 to n3; put k 50 via n1 if missing; put k 20 via n3 if 50; check linearizable",
+    ),
+    "a write gets no majority": (COPIES, "partition n1 | n2 | n3; put k milk via n1; expect result = ok"),
+    "a dead node gives no answer": (COPIES, "kill n1; wait 9ms; expect get k via n1 = milk"),
+    "a partition ends before the read": (
+        COPIES,
+        "partition n1 n2 | n3; put k milk via n1; wait 20ms; heal; wait 9ms; get k via n3; "
+        "check linearizable",
+    ),
+    "a fault after the wrong read is left out": (
+        COPIES,
+        "cut from n1 to n3; put k milk via n1; wait 9ms; get k via n3; wait 9ms; kill n2; heal; "
+        "check linearizable",
+    ),
+    "two cuts at one moment share a sentence": (
+        COPIES,
+        "cut from n1 to n2; cut from n1 to n3; put k milk via n1; expect result = ok",
+    ),
+    "all messages of a node are lost": (
+        COPIES,
+        f"lose n3 100%; put j eggs via n2; wait 9ms; {MISS}",
+    ),
+    "a loss hits only some messages": (
+        COPIES,
+        "lose n1 90%; put k milk via n1; expect result = ok",
+    ),
+    "a loss ends by itself": (
+        COPIES,
+        "hold keep to n3 lost for 30ms; put j eggs via n1; put k milk via n1; wait 50ms; get k via n3; "
+        "check linearizable",
+    ),
+    "a hold ends with its own release": (
+        COPIES,
+        "hold keep to n3 as a; hold keep from n2 to n1 as b; put k milk via n1; wait 60ms; release b; "
+        "wait 9ms; put k eggs via n2; wait 9ms; release a; wait 9ms; put j tea; expect get k via n3 = tea",
+    ),
+    "a slow cable gets fast again": (
+        COPIES,
+        "slow n1 n3 900ms; put k milk via n1; wait 20ms; slow n2 n3 9ms; wait 20ms; slow n1 n3 0ms; "
+        "wait 9ms; get k via n3; check linearizable",
+    ),
+    "the whole cluster loses its power": (
+        MEMORY,
+        "put k milk via n1; blackout; wait 50ms; restart n1; get k via n1; check linearizable",
+    ),
+    "a node comes back from its backup": (
+        AT_N1,
+        "put k milk via n2; backup n1; put k eggs via n2; kill n1; wait 20ms; restart n1 backup; "
+        "get k via n3; check linearizable",
+    ),
+    "a paused node answers late": (
+        AT_N1,
+        "put k milk via n2; pause n1; wait 20ms; resume n1; expect get k via n2 = eggs",
+    ),
+    "a restart names the value first and a timer last": (
+        MEMORY,
+        "put k milk via n1; wait 9ms; kill n1; restart n1; get k via n1; check linearizable",
+    ),
+    "a restart changes what a short form leaves out": (
+        MEMORY,
+        "put k eggs via n1; wait 9ms; kill n1; restart n1; get k via n1; check linearizable",
+    ),
+    "a log drops the value": (LOG, LATER),
+    "a log replaces the value": (LOG, LATER.replace("milk", "replaced")),
+    "a log may forget what the store has": (LOG, LATER.replace("milk", "applied")),
+    "something saved goes back": (COUNTERS, LATER),
+    "a clock is ahead": (
+        VERSIONS,
+        "skew n1 5s; skew n3 1s; wait 9ms; put k milk via n1; put k eggs via n2; get k via n2; "
+        "check linearizable",
+    ),
+    "a node that passes the value on doesn't turn it away": (
+        FORWARDS,
+        "put k milk via n3; wait 9ms; put k eggs via n3; wait 9ms; get k via n3; check linearizable",
+    ),
+    "a write waits for two variables": (STUCK, "put k milk via n2; put k eggs via n2; expect result = ok"),
+    "a crash comes after two answers": (COPIES.replace("return True", "return 1 / 0"), "del k via n2"),
+    "a read is refused": (STUCK, "expect get k via n2 = milk"),
+    "two nodes take a role": (
+        ROLES,
+        "wait 110ms; put k milk via n1; wait 100ms; get k via n2; wait 9ms; put j tea; check linearizable",
+    ),
+}

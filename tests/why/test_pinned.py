@@ -1,0 +1,38 @@
+"""Whole explanations, as a reader sees them. After an intended change, run this file with GOLDEN=write."""
+
+import os
+from pathlib import Path
+
+import pytest
+
+from kvlab.script.rehearsal import read_scenario, rehearsed
+from kvlab.why.explaining import explain
+from tests.real_bugs import HERE
+from tests.why.cases import CASES
+from tests.why.sentences import falsehoods
+
+GOLDEN = Path(__file__).parent / "golden"
+
+
+def assert_pinned(name, why):
+    text, path = "".join(f"{line}\n" for line in why.lines()), GOLDEN / f"{name}.txt"
+    if os.environ.get("GOLDEN") == "write":
+        path.write_text(text, encoding="utf-8")
+    assert text == path.read_text(encoding="utf-8")
+
+
+@pytest.mark.parametrize("case", CASES)
+def test_small_run_gets_its_explanation_and_that_is_true(case, tmp_path):
+    methods, lines = CASES[case]
+    (tmp_path / "mine.py").write_text(f"import kvlab\nclass Mine(kvlab.Node):{methods}", encoding="utf-8")
+    text = "\n".join(["cluster stage=mine.py nodes=3 timeout=200ms", *lines.split("; ")])
+    scenario = rehearsed(text, folder=tmp_path)
+    why = explain(scenario)
+    assert_pinned(case.replace("'", "").replace(" ", "_"), why)
+    assert falsehoods(scenario, why) == []
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("name", sorted(path.stem for path in HERE.glob("wrong/*.py")))
+def test_real_bug_gets_its_explanation(name):
+    assert_pinned(name, explain(read_scenario(HERE / "proofs" / f"{name}.scenario", trusted=True)))
