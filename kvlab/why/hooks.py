@@ -35,7 +35,7 @@ class RecordedTasks(Tasks):
     @types.coroutine
     def _stepped(self, work: Any, cause: Effect | None) -> Any:
         host, earlier, trigger = self.host, None, cause if isinstance(cause, Message) else None
-        name = trigger.method if trigger else work.__name__
+        name = work.__name__
         try:
             while True:
                 step = Step(host.me, host.at_ms(), len(host.record.steps), name, host.op, earlier, trigger)

@@ -153,7 +153,7 @@ class Plot(Findings):
                 idle = step.order < len(self.steps) and not any(one.variable.saved for one in step.changes)
                 read = [(name, stack) for name, stack in step.read.items() if name.saved]
                 passes_on = any(one.question is None for one in step.sent)
-                if idle and read and not passes_on and not keeps[step.node] and not message.question:
+                if idle and read and not passes_on and not keeps[step.node]:
                     state = self.state(step.order)[step.node]
                     name, stack = max(reversed(read), key=lambda one: type(state.get(one[0], 0)) is not int)
                     there = state.get(name, MISSING)
@@ -183,7 +183,7 @@ class Plot(Findings):
         steps = [step for step in self.steps if (step, None) in self.near or step.method == "__init__"]
         rules = self._restart, self._clock
         kinds: list[Iterator[Row]] = [filter(None, map(rule, reversed(steps))) for rule in rules]
-        odd = [step for step in steps if step.again or (self._is_late(step) and step in self.changes)]
+        odd = [step for step in steps if step.again or self._is_late(step)]
         odd.sort(key=lambda step: (not step.again, self.near[step, None]))
         kinds += [self._comebacks(), filter(None, map(self._cause, odd))]
         while rows := [row for kind in kinds for row in islice(kind, 1)]:
@@ -192,7 +192,7 @@ class Plot(Findings):
     def _restart(self, step: Step) -> Row | None:
         if not self._is_restart(step):
             return None
-        lost = [one for one in self.changes.get(step, ()) if one.old is not MISSING and one.variable != LABEL]
+        lost = [one for one in self.changes.get(step, ()) if one.old is not MISSING]
         lost = [one for one in lost if (step, one.variable) in self.near or self._has(one, one.old)]
         lost.sort(
             key=lambda one: (
@@ -306,7 +306,7 @@ class Plot(Findings):
     def _row(self, step: Step, changes: Sequence[Change]) -> Row:
         changes = [one for one in self.changes[step] if one in changes]
         lines = [line for one in changes for line in words.cited(one.stack)]
-        text = f"{occasion(step)}{words.deeds(changes, self.value)}."
+        text = f"{occasion(step, seen=changes[0].seen)}{words.deeds(changes, self.value)}."
         for new in [one.new for one in changes if one.variable == self.place and one.new is not MISSING]:
             earlier = [one for one in self.all if one.step.node == step.node and one.step.order < step.order]
             for old in [one for one in earlier if (one.variable, one.new) == (self.place, new)][:1]:

@@ -63,11 +63,13 @@ def age(message: Message, step: Step) -> str:
     return f" (sent {late_ms:.0f} ms ago)" if late_ms >= LATE_MS else ""
 
 
-def occasion(step: Step, *, data: bool = False) -> str:
-    """Say which message has started this step. The sentence goes on with what the step does."""
-    if step.heard:
-        last = step.heard[-1]
-        return f"hears {listed(sorted(one.step.node for one in step.heard))} answer {last.method}, and "
+def occasion(step: Step, *, data: bool = False, seen: int | None = None) -> str:
+    """Say which message has started this step. The sentence goes on with what the step does.
+
+    A node's answer to itself comes in the middle of a step. So only the first `seen` inputs count.
+    """
+    if heard := [one for one in step.heard if one in step.inputs[:seen]]:
+        return f"hears {listed(sorted(one.step.node for one in heard))} answer {heard[-1].method}, and "
     if step.earlier or not (message := step.trigger):
         return ""
     named = call(message) if data else message.method
