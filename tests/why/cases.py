@@ -138,6 +138,74 @@ ROLES = """
         print("get")
         return self.store.get(key) if self.boss else None
 """
+SLOW = """
+    async def put(self, key, value):
+        await self.majority(self.keep, key, value)
+        await self.sleep(100 if value == "eggs" else 0)
+    async def get(self, key):
+        await self.majority(self.ready)
+        return self.store.get(key)
+    async def ready(self):
+        await self.until(lambda: self.me != "n2")
+    async def keep(self, key, value):
+        self.store[key] = value
+"""
+TWICE = """
+    async def put(self, key, value):
+        self.disk["leader"] = None
+        self.disk.log.append(value)
+        self.disk.log.append("end")
+    async def get(self, key):
+        return self.disk["leader"]
+"""
+FULL = """
+    def __init__(self):
+        self.disk["version"], self.disk["room"] = (1, 0), 0
+    async def put(self, key, value):
+        await self.call("n2", self.keep, key, (2, 0), value)
+    async def get(self, key):
+        return self.store.get(key)
+    async def keep(self, key, version, value):
+        newer = version > self.disk["version"]
+        if newer and self.disk["room"]:
+            self.store[key] = value
+"""
+CHAIN = """
+    async def put(self, key, value):
+        self.store[key] = value
+    async def get(self, key):
+        return self.store.get(key)
+    async def run(self):
+        for name in ("first", "second", "third", "fourth") if self.me == "n1" else ():
+            await self.sleep(20)
+            self.send("n2", getattr(self, name))
+    async def first(self):
+        self.disk["a"] = 1
+    async def second(self):
+        self.disk["b"] = self.disk["a"] + 1
+    async def third(self):
+        for _ in range(5):
+            await self.sleep(1)
+            self.disk["c"] = self.disk["b"] + self.disk.get("c", 0)
+    async def fourth(self):
+        if "c" in self.disk:
+            self.spawn(self.wipe)
+    async def wipe(self):
+        self.store.pop("k")
+"""
+SWITCHED = CHAIN.replace('store.pop("k")', 'disk["off"] = True').replace(
+    "return self", 'return None if "off" in self.disk else self'
+)
+LISTS = """
+    async def put(self, key, value):
+        self.store[key] = value
+        await self.call(self.me, self.note, key)
+        self.disk["done"] = True
+    async def note(self, key):
+        self.disk["hidden", key] = True
+    async def get(self, key):
+        return None if [name for name in self.disk if key in name] else self.store[key]
+"""
 MISS = "put k milk via n1; get k via n3; check linearizable"
 LATER = "put k milk via n1; wait 100ms; get k via n1; check linearizable"
 
@@ -233,6 +301,77 @@ CASES = {
     "a read is refused": (STUCK, "expect get k via n2 = milk"),
     "two nodes take a role": (
         ROLES,
-        "wait 110ms; put k milk via n1; wait 100ms; get k via n2; wait 9ms; put j tea; check linearizable",
+        "wait 110ms; put k milk via n1; wait 100ms; get k via n2; put j tea via n3; check linearizable",
     ),
+    "the nodes never agree": (
+        VERSIONS,
+        "put j tea via n1; put k milk via n1; wait 9ms; partition n3 | n1 n2; put k eggs via n2; heal; "
+        "check convergence",
+    ),
+    "a write ends after the wrong read": (
+        SLOW,
+        "hold keep to n3 lost; at 1ms put k eggs via n1; at 9ms get k via n1; at 30ms get k via n3; "
+        "wait 200ms; check linearizable",
+    ),
+    "two writes end at one moment": (
+        LOG,
+        "at 1ms put k eggs via n1; at 1ms put k milk via n1; at 3ms get k via n1; at 50ms get k via n1; "
+        "wait 60ms; check linearizable",
+    ),
+    "a value is long": (COPIES, f"cut from n1 to n3; {MISS.replace('milk', 'milk' * 50)}"),
+    "a first None doesn't go back and a log has its last line": (TWICE, LATER),
+    "a clock is right again": (
+        VERSIONS,
+        "skew n1 5s; skew n2 1s; wait 9ms; skew n2 0s; put k milk via n1; put k eggs via n2; get k via n2; "
+        "check linearizable",
+    ),
+    "a single operation loses its messages": (
+        COPIES,
+        "lose keep of w from n1 to n2; lose keep of w from n1 to n3; at 20ms put k milk via n1 as w; "
+        "wait 300ms; get k via n1; get k via n3; check linearizable",
+    ),
+    "all messages can come twice": (
+        COPIES,
+        "hold all copies as h; duplicate n2 100%; cut from n1 to n3; put k milk via n1; wait 200ms; "
+        "release h; wait 9ms; get k via n3; check linearizable",
+    ),
+    "a copy that hasn't come is left out": (
+        COPIES,
+        f"hold keep to n2 copies as h; cut from n1 to n3; {MISS}",
+    ),
+    "a delay ends by itself": (
+        COPIES,
+        "hold keep to n3 late=900ms for 30ms; put k milk via n1; wait 50ms; get k via n3; check linearizable",
+    ),
+    "a hold takes only early messages and only its kind": (
+        VERSIONS,
+        "hold keep to n3 for 9ms as a; hold read to n2 as b; put j tea via n1; wait 20ms; slow n1 90ms; "
+        "put k milk via n1; release b; wait 9ms; expect get k via n3 = eggs",
+    ),
+    "a node turns away a larger version": (FULL, LATER),
+    "a task depends on what has started it": (CHAIN, LATER.replace("n1", "n2")),
+    "a loop over the disk reads each entry": (LISTS, LATER),
+    "two long values begin alike": (
+        COPIES,
+        f"put k {'milk' * 12}1 via n1; cut from n1 to n3; put k {'milk' * 12}2 via n1; check convergence",
+    ),
+    "a restart ends a role": (
+        ROLES,
+        "wait 110ms; put k milk via n1; kill n1; restart n1; wait 9ms; get k via n1; check linearizable",
+    ),
+    "a write fails though all have answered": (
+        AT_N1.replace("key, value)\n", "key, value)\n        raise kvlab.Failed('no')\n"),
+        "put k milk via n2; get k via n3; check failed-is-failed",
+    ),
+    "causes are told up to three variables away": (SWITCHED, LATER.replace("n1", "n2")),
+    "a fault after the crash is left out": (
+        AT_N1.replace("] = value", "] += value"),
+        "pause n3; wait 9ms; put k milk via n2; wait 50ms; kill n2; wait 50ms",
+    ),
+    "only the line that fails names the key": (
+        COPIES,
+        "put j tea; expect get j = tea; cut from n1 to n3; put k milk via n1; get j; check convergence",
+    ),
+    "a write should have failed": (COPIES, "put k milk via n1; put k eggs via n2; expect result = failed"),
+    "a key of one part keeps its brackets": (LISTS.replace('"hidden", key', "key,"), LATER),
 }

@@ -18,6 +18,7 @@ from kvlab.script.commands import At, Put, StartCluster
 from kvlab.script.rehearsal import read_scenario, rehearsed
 from kvlab.why.explaining import explain
 from kvlab.why.explanation import Explanation, Moment
+from kvlab.why.faults import Told, in_brief
 from kvlab.world.sim import SimWorld
 from tests.real_bugs import HERE, cites_the_bug
 
@@ -386,3 +387,33 @@ def test_fuzz_prints_the_explanation_and_has_the_diagram_and_the_steps_behind_op
     assert failure["why"][-1]["lines"] == [6]
     assert "= missing" in failure["wrong"]
     assert "milk" in failure["missed"]
+
+
+def test_other_faults_are_listed_by_kind_and_only_counted_if_they_are_many():
+    def listed(count):
+        kills = [Told(ms, "n1", "", kind="kills") for ms in range(count, 0, -1)]
+        return in_brief([*kills, Told(9, "", "")])
+
+    assert listed(6).startswith("Other faults: kills (n1 at 1, n1 at 2, ")
+    assert listed(7) == "Other faults: kills (7 times from 1 to 7 ms) and lost messages (at 9 ms)."
+
+
+def test_wrong_clock_is_no_variable_of_a_node(explained):
+    assert set(explained(COPIES, f"skew n3 1s; {STALE}").moments[-1].held["n3"]) == {"disk.log", "shows"}
+
+
+def test_long_run_only_has_the_lines_of_its_last_second(explained, monkeypatch):
+    monkeypatch.setattr("kvlab.why.record.LINES_MAX", 3)
+    lines = "put j tea via n1; wait 9ms; cut from n1 to n3; put k milk via n1; wait 2s; get k via n3"
+    told = texts(explained(COPIES, f"{lines}; check linearizable"))
+    assert "n1 runs keep and sets store['k'] = 'milk'." in told
+    assert told[-1] == "n3 answers Ben: nothing. It looked in its own store (line 6)."
+
+
+def test_design_that_crashes_only_while_we_record_has_no_explanation(explained):
+    assert explained(COPIES + "        assert type(self.store).__name__ == 'Values'", STALE) is None
+
+
+def test_explaining_prints_nothing(explained, capsys):
+    assert explained(COPIES + "        print('kept')", STALE)
+    assert capsys.readouterr() == ("", "")

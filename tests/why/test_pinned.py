@@ -25,7 +25,8 @@ def assert_pinned(name, why):
 def test_small_run_gets_its_explanation_and_that_is_true(case, tmp_path):
     methods, lines = CASES[case]
     (tmp_path / "mine.py").write_text(f"import kvlab\nclass Mine(kvlab.Node):{methods}", encoding="utf-8")
-    text = "\n".join(["cluster stage=mine.py nodes=3 timeout=200ms", *lines.split("; ")])
+    named = " chance=named" if "lose keep of" in lines else ""
+    text = "\n".join([f"cluster stage=mine.py nodes=3 timeout=200ms{named}", *lines.split("; ")])
     scenario = rehearsed(text, folder=tmp_path)
     why = explain(scenario)
     assert_pinned(case.replace("'", "").replace(" ", "_"), why)
