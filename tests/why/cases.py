@@ -374,4 +374,9 @@ CASES = {
     ),
     "a write should have failed": (COPIES, "put k milk via n1; put k eggs via n2; expect result = failed"),
     "a key of one part keeps its brackets": (LISTS.replace('"hidden", key', "key,"), LATER),
+    "three nodes do the same": (
+        AT_N1,
+        "put k milk via n2; kill n1; kill n2; kill n3; restart n1; restart n2; restart n3; "
+        "expect get k via n1 = eggs",
+    ),
 }
