@@ -183,8 +183,9 @@ def test_sdist_has_everything_that_a_wheel_needs(tmp_path: Path) -> None:
 
 # -- README and guides ----------------------------------------------------------------------------
 
-GUIDES = [ROOT / "README.md", ROOT / "CONTRIBUTING.md", *sorted((ROOT / "docs").glob("*.md"))]
-each_guide = pytest.mark.parametrize("page", GUIDES, ids=lambda page: page.name)
+BESIDE_THE_CODE = [ROOT / "chapters" / "README.md", ROOT / "tests" / "pitfalls" / "README.md"]
+GUIDES = [ROOT / "README.md", ROOT / "CONTRIBUTING.md", *BESIDE_THE_CODE, *sorted(ROOT.glob("docs/*.md"))]
+each_guide = pytest.mark.parametrize("page", GUIDES, ids=lambda page: page.relative_to(ROOT).as_posix())
 
 
 def commands_of(page: Path) -> list[list[str]]:

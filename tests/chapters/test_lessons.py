@@ -24,6 +24,7 @@ PAGES = [
     *sorted((ROOT / "docs" / "letters").glob("*.md")),
     *sorted((ROOT / "docs" / "setup").glob("*.md")),
 ]
+READMES = [ROOT / "chapters" / "README.md", ROOT / "tests" / "pitfalls" / "README.md"]
 HEADINGS = [
     "The idea",
     "Make a guess",
@@ -200,7 +201,7 @@ def test_the_site_publishes_every_lesson_and_every_page() -> None:
     assert (ROOT / "docs" / "chapters").resolve() == ROOT / "chapters"
 
 
-@pytest.mark.parametrize("page", PAGES, ids=lambda page: page.relative_to(ROOT).as_posix())
+@pytest.mark.parametrize("page", [*PAGES, *READMES], ids=lambda page: page.relative_to(ROOT).as_posix())
 def test_every_link_of_a_page_leads_somewhere(page: Path) -> None:
     text = FENCE.sub("", page.read_text(encoding="utf-8"))
     for link in re.findall(r"\]\(([^)\s]+)\)", text):

@@ -86,7 +86,7 @@ def _described(name, wanted):
 def python_in_pages():
     """Yield what pages, starters, solutions, checks and experiments import or name."""
     paths = [Path("README.md"), *Path("docs").glob("*.md"), *Path("docs").glob("setup/*.md")]
-    paths += [*Path("chapters").glob("*/*.md"), *Path("chapters").glob("*/*.py")]
+    paths += [*Path("chapters").glob("**/*.md"), *Path("chapters").glob("*/*.py")]
     paths += Path("docs").glob("designs/*.py")
     text = "\n".join(path.read_text(encoding="utf-8") for path in paths)
     used = set(re.findall(r"\.(\w+)", text))
