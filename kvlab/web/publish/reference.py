@@ -1,9 +1,6 @@
 """Write the site's reference pages from the program itself: python -m kvlab.web.publish.reference
 
-docs/command-line.md has every command and its options, docs/scenario-commands.md every command of a scenario,
-docs/limits.md every limit, chapters/*/demo.md every step of a demo, and docs/letters the letters of the
-projects. docs/live/chapters.js lists the exercises for the site's scripts. A test compares them with what the
-program says.
+PAGES lists them. A test compares them with what the program says.
 """
 
 from __future__ import annotations
@@ -11,6 +8,7 @@ from __future__ import annotations
 import inspect
 import json
 import re
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from pathlib import Path
@@ -27,6 +25,7 @@ from kvlab.course import packed
 from kvlab.course.chapters import chapters
 from kvlab.course.exercises import our_projects
 from kvlab.course.grade import archives
+from kvlab.errors import listed
 from kvlab.lab.drivers import replay
 from kvlab.own import calling, guard, tasks
 from kvlab.own.examples import EXAMPLES as EXAMPLE_DESIGNS
@@ -171,41 +170,41 @@ def option(param: click.Option, context: click.Context) -> tuple[str, str]:
     return flags, text + (f" Default: {default[1]}." if default else "")
 
 
-def paragraphs(text: str) -> Iterator[str]:
-    """Turn a help text into Markdown. In click's texts, \\b begins a part whose lines stay as they are."""
-    for part in inspect.cleandoc(text).split("\n\n"):
-        if part.startswith("\b"):
-            title, *lines = part.removeprefix("\b").strip().splitlines()
-            yield title
-            yield code(*inspect.cleandoc("\n" + "\n".join(lines)).splitlines())
-        else:
-            yield " ".join(part.split())
+def takes_cluster(command: click.Command) -> bool:
+    return {param.name for param in command.params} >= OF_A_CLUSTER
 
 
-def command_line_command(name: str) -> Iterator[str]:
+def options_of(command: click.Command) -> list[tuple[str, str]]:
+    left_out = OF_A_CLUSTER if takes_cluster(command) else set()
+    shown = [param for param in command.params if isinstance(param, click.Option) and not param.hidden]
+    return [option(param, click.Context(command)) for param in shown if param.name not in left_out]
+
+
+def command_line_command(name: str, shared: list[tuple[str, str]]) -> Iterator[str]:
     command = command_named(name)
-    context = click.Context(command, info_name=name)
-    options = [param for param in command.params if isinstance(param, click.Option) and not param.hidden]
-    takes_cluster = {param.name for param in options} >= OF_A_CLUSTER
-    own = [param for param in options if not (takes_cluster and param.name in OF_A_CLUSTER)]
     yield f"### kvlab {name}"
-    yield from paragraphs(command.help or "")
-    yield code(" ".join(("kvlab", name, *command.collect_usage_pieces(context))))
-    if own:
-        yield defined(option(param, context) for param in own)
-    if takes_cluster:
-        yield "It also takes the [options of a cluster](#options-of-a-cluster)."
-    if command.epilog and "Example" in command.epilog:
-        yield from paragraphs(command.epilog)
+    yield from (" ".join(part.split()) for part in inspect.cleandoc(command.help or "").split("\n\n"))
+    yield code(" ".join(("kvlab", name, *command.collect_usage_pieces(click.Context(command)))))
+    if own := [one for one in options_of(command) if one not in shared]:
+        yield defined(own)
+    links = [f"[`{one[0].split()[0]}`](#shared-options)" for one in options_of(command) if one in shared]
+    if takes_cluster(command):
+        links.append("the [options of a cluster](#options-of-a-cluster)")
+    if links:
+        yield f"It {'also takes' if own else 'takes'} {listed(links)}."
 
 
 def command_line() -> Iterator[str]:
     yield "# The command line"
-    yield "`kvlab COMMAND --help` prints the same in your terminal."
+    yield "`kvlab COMMAND --help` prints the same in your terminal, sometimes with examples."
+    uses = Counter(one for names in GROUPS.values() for name in names for one in options_of(command_named(name)))
+    shared = [one for one, count in uses.items() if count > 1]
     for group, names in GROUPS.items():
         yield f"## {group}"
         for name in names:
-            yield from command_line_command(name)
+            yield from command_line_command(name, shared)
+    yield "## Shared options"
+    yield defined(shared)
     yield "## Options of a cluster"
     yield (
         "These are the [options of `cluster`](scenario-commands.md#cluster) in a scenario. For `timeout=2s`, "
