@@ -1,7 +1,4 @@
-"""Write the site's reference pages from the program itself: python -m kvlab.web.publish.reference
-
-PAGES lists them. A test compares them with what the program says.
-"""
+"""Write the site's reference pages (PAGES) from the program itself: python -m kvlab.web.publish.reference"""
 
 from __future__ import annotations
 
@@ -197,7 +194,7 @@ def command_line_command(name: str, shared: list[tuple[str, str]]) -> Iterator[s
 def command_line() -> Iterator[str]:
     yield "# The command line"
     yield "`kvlab COMMAND --help` prints the same in your terminal, sometimes with examples."
-    uses = Counter(one for names in GROUPS.values() for name in names for one in options_of(command_named(name)))
+    uses = Counter(one for name in sum(GROUPS.values(), ()) for one in options_of(command_named(name)))
     shared = [one for one, count in uses.items() if count > 1]
     for group, names in GROUPS.items():
         yield f"## {group}"
