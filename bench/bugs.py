@@ -22,10 +22,10 @@ from kvlab.cli.fuzz import FOUND
 from kvlab.cli.fuzz_running import on_all_cores
 from kvlab.config import ClusterConfig
 from kvlab.course.projects.project import Trial, find
+from kvlab.design.declaring import declared
+from kvlab.design.examples import example
 from kvlab.fuzz.judge import Kind
 from kvlab.fuzz.search import SIZES, hurried, search
-from kvlab.own.declaring import declared
-from kvlab.own.examples import example
 from kvlab.promises import DENIED, Promised
 from kvlab.script.rehearsal import read_scenario
 from kvlab.stages import find as find_stage

@@ -16,12 +16,12 @@ from kvlab.check.history import Operation
 from kvlab.check.linear import by_search
 from kvlab.check.zones import by_zones
 from kvlab.config import ClusterConfig
+from kvlab.design.declaring import declared
 from kvlab.errors import Outcome
 from kvlab.fuzz.judge import judge_seed
 from kvlab.fuzz.plan import SETTLE_MS, SPAN_MS
 from kvlab.fuzz.search import hurried, search
 from kvlab.fuzz.shrink import shrink
-from kvlab.own.declaring import declared
 from tests.fuzz.planted import Hasty, with_node
 from tests.pitfalls.designs import DESIGNS
 

@@ -12,7 +12,20 @@ from typing import Any, TypeVar, cast
 
 F = TypeVar("F", bound=Callable[..., Any])
 
+_DESIGN = (
+    *("calling", "declaring", "examples", "inspecting", "node", "node_host", "packing", "saving", "slips"),
+    *("stage_host", "surroundings", "tasks"),
+)
+
 MOVED = {
+    **{f"kvlab.own.{name}": f"kvlab.design.{name}" for name in _DESIGN},
+    **{f"kvlab.own.{name}": f"kvlab.usercode.{name}" for name in ("files", "guard", "host")},
+    **{f"kvlab.{name}": f"kvlab.text.{name}" for name in ("quoting", "textfile", "wrapping")},
+    "kvlab.answer": "kvlab.cluster",
+    "kvlab.doctor": "kvlab.cli.doctor",
+    "kvlab.node": "kvlab.stages.protocols",
+    "kvlab.script.judging": "kvlab.script.guarantees",
+    "kvlab.course.runner.judges": "kvlab.course.runner.tampering",
     "kvlab.lab.driver": "kvlab.lab.drivers.base",
     "kvlab.lab.live": "kvlab.lab.drivers.live",
     "kvlab.lab.simulated": "kvlab.lab.drivers.simulated",
@@ -41,11 +54,11 @@ MOVED = {
     "kvlab.course.grader": "kvlab.course.runner.grader",
     "kvlab.course.fence": "kvlab.course.runner.fence",
     "kvlab.course.unnoticed": "kvlab.course.runner.silent_mistakes",
-    "kvlab.course.guard": "kvlab.own.guard",
-    "kvlab.course.loop_guard": "kvlab.own.guard",
+    "kvlab.course.guard": "kvlab.usercode.guard",
+    "kvlab.course.loop_guard": "kvlab.usercode.guard",
     "kvlab.course.older": "kvlab.course.old_pieces",
     "kvlab.course.terminal": "kvlab.course.verdict_text",
-    "kvlab.course.page": "kvlab.wrapping",
+    "kvlab.course.page": "kvlab.text.wrapping",
     "kvlab.world.process.resp": "kvlab.world.process.resp.server",
     "kvlab.world.process.resp_admin": "kvlab.world.process.resp.admin",
     "kvlab.world.process.resp_commands": "kvlab.world.process.resp.commands",

@@ -59,7 +59,7 @@ class Stage(msgspec.Struct, frozen=True, kw_only=True):
     nodes_min: int = 3
     nodes_max: int = NODES_MAX
     features: tuple[str, ...] = ()
-    """Names from the list below. node.py says what some of them ask of the node."""
+    """Names from the list below. stages/protocols.py says what some of them ask of the node."""
     settings: dict[str, int | bool] = {}
     """The fields of ClusterConfig that always have this value."""
     messages: dict[str, str] = {}

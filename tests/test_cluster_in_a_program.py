@@ -19,9 +19,9 @@ import pytest
 
 import kvlab
 from kvlab import errors
-from kvlab.own.files import PieceFailed
 from kvlab.script.session import ScriptSession
 from kvlab.stages.s07_gossip import GossipNode
+from kvlab.usercode.files import PieceFailed
 
 ROOT = Path(__file__).parents[1]
 WORLDS = ["sim", "process"]

@@ -15,8 +15,8 @@ import psutil
 import pytest
 from click.testing import CliRunner
 
-from kvlab import doctor
-from kvlab.doctor import Diagnosis, Health
+from kvlab.cli import doctor
+from kvlab.cli.doctor import Diagnosis, Health
 from tests.process.up import Up
 
 # -- versions -----------------------------------------------------------------------------------
@@ -344,6 +344,6 @@ def test_nothing_fails_on_this_machine() -> None:
 def test_doctor_does_not_import_the_packages_that_it_checks() -> None:
     """If one were missing, the doctor couldn't start and say so."""
     looked_for = {"mmh3", "psutil", "uvloop", "textual"}
-    code = f"import sys, kvlab.doctor; print({looked_for} & set(sys.modules))"
+    code = f"import sys, kvlab.cli.doctor; print({looked_for} & set(sys.modules))"
     done = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
     assert done.stdout == "set()\n"

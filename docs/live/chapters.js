@@ -13,6 +13,6 @@ export const ABOUT = {
   10: {"part": "raft", "stages": [10], "optional": true},
 };
 
-export const EXAMPLES = ["one_server", "primary_backup", "majority", "abd", "chain"]; // from kvlab/own/examples.py
+export const EXAMPLES = ["one_server", "primary_backup", "majority", "abd", "chain"]; // from kvlab/design/examples.py
 
 export const PROJECTS = ["always-open", "too-big", "gift-card"]; // from chapters/projects

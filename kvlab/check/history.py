@@ -20,7 +20,7 @@ import msgspec
 
 from kvlab.copies import Key
 from kvlab.errors import KvlabError, Outcome
-from kvlab.quoting import listed, quoted
+from kvlab.text.quoting import listed, quoted
 
 WITNESS_MAX = 4
 """The most operations that a person needs to see to understand a proof."""

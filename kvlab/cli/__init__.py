@@ -37,7 +37,7 @@ COMMANDS = {
     "measure": ("cli.exercises", "Run a chapter's experiment."),
     "grade": ("cli.grade", "Grade a folder of submissions."),
     "exam": ("cli.exam", "Write an exam, and a key with the answers."),
-    "doctor": ("doctor", "Check whether kvlab works on this machine."),
+    "doctor": ("cli.doctor", "Check whether kvlab works on this machine."),
     "completion": ("cli.stages", "Print the line that makes your shell complete kvlab."),
 }
 """Each command: the module of kvlab that has it, and what it does."""

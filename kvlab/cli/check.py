@@ -21,7 +21,7 @@ from kvlab.course.verdict import Check, PieceVerdict
 from kvlab.course.verdict_text import Line, list_line, next_steps, verdict_lines
 from kvlab.errors import KvlabError, UserError
 from kvlab.script.debugger import IN_A_SAVED_RUN, KEYS, Quit
-from kvlab.wrapping import short_path, width, with_command
+from kvlab.text.wrapping import short_path, width, with_command
 
 NAME_MAX = 16
 

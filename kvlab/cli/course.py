@@ -17,9 +17,9 @@ from kvlab.course import pieces, workspace
 from kvlab.course.exercises import Exercise, ProjectExercise, chapter_with, exercise, exercises, our_projects
 from kvlab.course.packed import unpack
 from kvlab.course.workspace import EXERCISES, Workspace
+from kvlab.design.examples import EXAMPLES, example
 from kvlab.errors import UserError, listed
-from kvlab.own.examples import EXAMPLES, example
-from kvlab.wrapping import rewrapped, short_path
+from kvlab.text.wrapping import rewrapped, short_path
 
 
 @click.command("init")

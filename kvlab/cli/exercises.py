@@ -21,7 +21,7 @@ from kvlab.course.workspace import Workspace
 from kvlab.errors import KvlabError, UserError
 from kvlab.script.parse import ScriptError
 from kvlab.script.rehearsal import read_scenario
-from kvlab.wrapping import short_path, width, with_command, wrapped
+from kvlab.text.wrapping import short_path, width, with_command, wrapped
 
 
 def _mine() -> Workspace | None:

@@ -38,7 +38,7 @@ from kvlab.course.reports import problem
 from kvlab.course.verdict import Check, Key
 from kvlab.course.workspace import free_name
 from kvlab.errors import KvlabError, UserError, listed
-from kvlab.wrapping import wrapped
+from kvlab.text.wrapping import wrapped
 
 NAME_MAX = 28
 """The most letters of a name in the table."""

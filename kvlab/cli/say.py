@@ -1,4 +1,4 @@
-"""Say: print sentences and errors in the width of the terminal (kvlab/wrapping.py has the rule)."""
+"""Say: print sentences and errors in the width of the terminal (text/wrapping.py has the rule)."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from typing import Any
 import click
 
 from kvlab.errors import KvlabError, UserError
-from kvlab.wrapping import sentences, width
+from kvlab.text.wrapping import sentences, width
 
 
 def say(text: str = "", *, err: bool = False, **style: Any) -> None:

@@ -14,7 +14,7 @@ from kvlab import stages
 from kvlab.check.claims import claims_of, table
 from kvlab.errors import UserError
 from kvlab.promises import LEGEND
-from kvlab.wrapping import width, wrapped
+from kvlab.text.wrapping import width, wrapped
 
 
 @click.command("stages")

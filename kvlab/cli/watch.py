@@ -22,7 +22,7 @@ from kvlab.course.runner.watcher import LOOK_S, PieceWatcher
 from kvlab.course.verdict import CheckOutcome, PieceVerdict
 from kvlab.course.verdict_text import ROWS, Line, colored, next_steps, verdict_lines
 from kvlab.errors import listed
-from kvlab.wrapping import WIDTH_MAX, short_path, width, with_command, wrapped
+from kvlab.text.wrapping import WIDTH_MAX, short_path, width, with_command, wrapped
 
 
 class Progress(msgspec.Struct, frozen=True):

@@ -20,7 +20,7 @@ from kvlab.course.runner.debugging import run_here
 from kvlab.course.verdict import Key
 from kvlab.course.verdict_text import failure_lines, paste_line
 from kvlab.script.debugger import Quit
-from kvlab.wrapping import short_path
+from kvlab.text.wrapping import short_path
 
 
 def check(chapter: Key, name: str, test_file: str) -> None:

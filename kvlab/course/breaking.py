@@ -21,15 +21,15 @@ from kvlab.errors import Outcome, UserError
 from kvlab.fuzz.report import drawn, narrowed
 from kvlab.promises import SIBLINGS
 from kvlab.script.commands import At, StartCluster, kind_of
-from kvlab.script.judging import judge
+from kvlab.script.guarantees import judge
 from kvlab.script.parse import Problem, Scenario, ScriptError, parse_line
 from kvlab.script.run import Report, config_of, run_scenario
 from kvlab.script.session import ScriptSession
 from kvlab.settings import SETTINGS
+from kvlab.text.wrapping import WIDTH_MAX, sentences, wrapped
 from kvlab.trace.events import AnyEvent
 from kvlab.world.sim import SimWorld
 from kvlab.world.world import NodeState
-from kvlab.wrapping import WIDTH_MAX, sentences, wrapped
 
 SETTLING = ("heal", "wait 10s")
 """What to do before the last reads. A value that is still in flight, or behind a cut, isn't lost."""

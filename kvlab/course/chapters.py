@@ -84,7 +84,7 @@ class Chapter(msgspec.Struct, frozen=True, forbid_unknown_fields=True, dict=True
     is_teachers = False
     """It comes from a teacher's file, so neither kvlab nor its site has it."""
     limit_s = 60.0
-    """The most seconds of CPU time for all checks. After two seconds, own/guard.py ends an endless loop. This
+    """The most seconds of CPU time for all checks. After two seconds, the guard ends an endless loop. This
     limit is for what no signal can interrupt, such as computing a number with a billion digits."""
 
     @property

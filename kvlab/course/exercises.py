@@ -16,7 +16,7 @@ from kvlab.course.chapters import Chapter, ExerciseHint, chapter, chapters
 from kvlab.course.projects.project import Project, find, projects
 from kvlab.course.verdict import Failure, Key, PieceVerdict
 from kvlab.errors import UserError, listed
-from kvlab.quoting import quoted
+from kvlab.text.quoting import quoted
 
 PROJECT_ENDING = ".toml"
 LETTER = "letter.md"

@@ -21,8 +21,8 @@ from typing import cast
 import msgspec
 
 from kvlab.course.pieces import Chapter
-from kvlab.own.files import execute
-from kvlab.wrapping import WIDTH_MAX, item, wrapped
+from kvlab.text.wrapping import WIDTH_MAX, item, wrapped
+from kvlab.usercode.files import execute
 
 Cell = float | int | str
 BAR_MAX = 60

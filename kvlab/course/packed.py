@@ -12,7 +12,7 @@ from pathlib import Path, PurePosixPath
 from kvlab.course.exercises import exercises
 from kvlab.course.workspace import PROGRESS, Workspace, begin, done_in
 from kvlab.errors import UserError
-from kvlab.textfile import text_of
+from kvlab.text.textfile import text_of
 
 UNPACKED_BYTES_MAX = 100_000_000
 _NOT_YOURS = ("__MACOSX", "__pycache__", ".DS_Store")

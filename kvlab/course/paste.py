@@ -13,7 +13,7 @@ from pathlib import Path
 from kvlab import copies, errors, messages
 from kvlab.course import pieces, workspace
 from kvlab.course.checking import done
-from kvlab.own.files import execute
+from kvlab.usercode.files import execute
 
 
 def names(chapter: int, piece: str | Path | None = None) -> None:

@@ -27,7 +27,7 @@ from kvlab.course.chapters import read_toml
 from kvlab.course.exercises import LETTER, Exercise, ProjectExercise, exercises
 from kvlab.errors import UserError
 from kvlab.script.demos import chapters_folder
-from kvlab.textfile import read_text
+from kvlab.text.textfile import read_text
 
 FILE = "released.toml"
 LEFT_OUT = ("check_*.py", "solution.py", "measure.py", "predict.scenario", "break_solution.scenario",

@@ -19,7 +19,7 @@ import msgspec
 
 from kvlab.course.verdict import Failure, TrailKind
 from kvlab.moved import also_takes
-from kvlab.own.files import execute
+from kvlab.usercode.files import execute
 
 T = TypeVar("T")
 

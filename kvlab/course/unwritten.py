@@ -16,9 +16,9 @@ from typing import Any
 from kvlab.course.adapters.pair import stand_in
 from kvlab.course.adapters.stages import left_out
 from kvlab.course.chapters import Chapter
-from kvlab.own.files import statements
 from kvlab.stages import find
-from kvlab.textfile import read_text
+from kvlab.text.textfile import read_text
+from kvlab.usercode.files import statements
 
 
 def unwritten(path: Path) -> Iterator[str]:

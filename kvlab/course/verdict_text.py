@@ -18,8 +18,8 @@ from kvlab.course.chapters import Part, chapter
 from kvlab.course.exercises import Exercise, ProjectExercise, label
 from kvlab.course.verdict import Check, CheckOutcome, Failure, Key, PieceVerdict, TrailKind
 from kvlab.fuzz.report import narrowed
+from kvlab.text.wrapping import WIDTH_MAX, sentences, with_command, wrapped
 from kvlab.why.explanation import COLUMNS
-from kvlab.wrapping import WIDTH_MAX, sentences, with_command, wrapped
 
 MARKS = {CheckOutcome.PASSED: "ok", CheckOutcome.TO_DO: "..", CheckOutcome.NOT_TRIED: "--"}
 COLORS = {CheckOutcome.PASSED: "green", CheckOutcome.TO_DO: "yellow", CheckOutcome.NOT_TRIED: "bright_black"}

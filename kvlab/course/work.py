@@ -27,7 +27,7 @@ from traceback import walk_stack
 from types import FrameType
 from typing import Any
 
-from kvlab.own import guard
+from kvlab.usercode import guard
 
 BLOCK_BYTES = 2048
 """Memory counts in whole blocks. Smaller amounts depend on what Python has left over from earlier work."""

@@ -17,14 +17,14 @@ from types import CodeType
 from typing import Any, NamedTuple
 
 from kvlab.copies import Copy, Key
+from kvlab.design.packing import is_yours
+from kvlab.design.parts import ATOMS
 from kvlab.env import Change
 from kvlab.messages import NodeId, OpId
-from kvlab.own.files import compiled
-from kvlab.own.packing import is_yours
-from kvlab.own.parts import ATOMS
 from kvlab.stage import Stage
-from kvlab.textfile import read_text
+from kvlab.text.textfile import read_text
 from kvlab.trace import events
+from kvlab.usercode.files import compiled
 from kvlab.world.sim import SimWorld
 
 VALUE = re.compile(rb"v\d\d\d")

@@ -25,9 +25,9 @@ from kvlab.lab.story.tell import crowd
 from kvlab.lab.story.tour import Tour
 from kvlab.script.commands import StartCluster
 from kvlab.script.help import help_on
+from kvlab.text.wrapping import sentences as sentences_of
+from kvlab.text.wrapping import width
 from kvlab.trace.events import AnyEvent
-from kvlab.wrapping import sentences as sentences_of
-from kvlab.wrapping import width
 
 TICK_S = 0.05
 """Seconds between two slices of simulated time."""

@@ -18,10 +18,10 @@ import msgspec
 from kvlab import stages
 from kvlab.config import ClusterConfig
 from kvlab.errors import UserError
-from kvlab.quoting import Misread, split
 from kvlab.script.commands import USAGE, Command, StartCluster, read_command
 from kvlab.script.reader import Reader
 from kvlab.settings import SETTINGS, require_settings
+from kvlab.text.quoting import Misread, split
 
 
 class Line(msgspec.Struct, frozen=True):

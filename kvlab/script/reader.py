@@ -10,8 +10,8 @@ from types import MappingProxyType
 from typing import NoReturn
 
 from kvlab.errors import listed
-from kvlab.quoting import OPERATORS, Misread, Word, quoted, to_bytes
 from kvlab.script.noderef import NodeName, NodeRef, Outside, ReplicaOf, WithRole
+from kvlab.text.quoting import OPERATORS, Misread, Word, quoted, to_bytes
 
 DURATION_MAX_MS = 24 * 3_600_000
 

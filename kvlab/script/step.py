@@ -7,9 +7,9 @@ import msgspec
 from kvlab.check.history import Judgement, Operation, Verdict
 from kvlab.errors import Outcome
 from kvlab.messages import NodeId, OpId
-from kvlab.quoting import listed
 from kvlab.script.commands import Check, Command, Delete, Get, Put
 from kvlab.script.conditions import Condition
+from kvlab.text.quoting import listed
 from kvlab.world.control import Result
 
 

@@ -26,12 +26,12 @@ from kvlab.course.workspace import PROGRESS, done_in
 from kvlab.errors import KvlabError, UserError
 from kvlab.script.parse import ScriptError
 from kvlab.script.rehearsal import read_scenario, rehearsed
-from kvlab.textfile import text_of
+from kvlab.text.textfile import text_of
+from kvlab.text.wrapping import UNBROKEN, rewrapped, sentences
 from kvlab.web import run
 from kvlab.web.cluster.drawn import Sentence
 from kvlab.web.cluster.explained import film_of
 from kvlab.web.cluster.filming import ScenarioFilm
-from kvlab.wrapping import UNBROKEN, rewrapped, sentences
 
 FOLDER = Path("/exercises")
 """Where the reader's code is checked. These files are gone when the page closes."""

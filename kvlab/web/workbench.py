@@ -11,15 +11,15 @@ from typing import Any
 
 from msgspec.structs import replace
 
+from kvlab.design.declaring import WARNINGS, declared
 from kvlab.errors import KvlabError
 from kvlab.fuzz import report
 from kvlab.fuzz.hunting import hunt
 from kvlab.fuzz.judge import Judged, Kind
 from kvlab.fuzz.search import hurried, search
-from kvlab.own.declaring import WARNINGS, declared
-from kvlab.own.files import PieceError
-from kvlab.own.guard import Guard
 from kvlab.trace import events as e
+from kvlab.usercode.files import PieceError
+from kvlab.usercode.guard import Guard
 from kvlab.web import run
 from kvlab.web.cluster.design import PHONES, DesignFigure
 from kvlab.web.cluster.explained import film_of, steps_of

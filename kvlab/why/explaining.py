@@ -14,8 +14,8 @@ from kvlab import stages
 from kvlab.check.history import Operation, certainly_older
 from kvlab.check.writes import latest_acknowledged
 from kvlab.config import ClusterConfig
+from kvlab.design.node_host import NodeHost
 from kvlab.errors import KvlabError, listed
-from kvlab.own.node_host import NodeHost
 from kvlab.promises import GUARANTEES
 from kvlab.script.commands import Expect, WaitUntil
 from kvlab.script.conditions import Condition, GetIs, ResultIs

@@ -12,7 +12,7 @@ from dataclasses import replace
 from typing import Any
 
 from kvlab.check.history import Operation
-from kvlab.own.packing import text_of
+from kvlab.design.packing import text_of
 from kvlab.script.step import Step as Done
 from kvlab.trace import events
 from kvlab.why import faults

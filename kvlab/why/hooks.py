@@ -15,11 +15,11 @@ from typing import Any, cast
 from msgspec.structs import replace
 
 from kvlab.config import ClusterConfig
+from kvlab.design.calling import NO_REPLY, Calls, Invoke, Invoked, Method
+from kvlab.design.node_host import NodeHost
+from kvlab.design.saving import NodeDisk, Values
+from kvlab.design.tasks import Tasks
 from kvlab.messages import NodeId
-from kvlab.own.calling import NO_REPLY, Calls, Invoke, Invoked, Method
-from kvlab.own.node_host import NodeHost
-from kvlab.own.saving import NodeDisk, Values
-from kvlab.own.tasks import Tasks
 from kvlab.why.record import CLOCK, GIVEN, LABEL, LOG, Effect, Message, Record, Step, Variable
 from kvlab.world.sim import SimWorld
 

@@ -8,8 +8,8 @@ from dataclasses import dataclass, field
 from itertools import chain, islice
 
 from kvlab.check.history import Operation
+from kvlab.design.packing import text_of
 from kvlab.errors import listed
-from kvlab.own.packing import text_of
 from kvlab.trace import events
 from kvlab.why import faults, words
 from kvlab.why.findings import Findings, causes, goes_back, is_timer

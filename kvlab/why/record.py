@@ -15,7 +15,7 @@ from dataclasses import dataclass, field
 from types import FrameType
 from typing import Any, NamedTuple
 
-from kvlab.own.node import Node
+from kvlab.design.node import Node
 from kvlab.trace import events
 from kvlab.why.values import MISSING, copied, same, short
 

@@ -8,8 +8,8 @@ from contextlib import suppress
 from enum import Enum
 from typing import Any
 
-from kvlab.own.node import Node
-from kvlab.own.packing import MODULE
+from kvlab.design.node import Node
+from kvlab.design.packing import MODULE
 from kvlab.world.sim import START_MS
 
 MISSING: Any = object()

@@ -7,9 +7,9 @@ from collections.abc import Iterable, Sequence
 from itertools import groupby
 
 from kvlab.check.history import Operation
+from kvlab.design.packing import text_of
 from kvlab.errors import listed
-from kvlab.own.packing import text_of
-from kvlab.quoting import quoted
+from kvlab.text.quoting import quoted
 from kvlab.why.record import LABEL, LOG, Change, Message, Step
 from kvlab.why.values import MISSING, arguments, contains, short, smaller
 

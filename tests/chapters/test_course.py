@@ -22,7 +22,7 @@ from kvlab.course.runner.grader import PieceRun
 from kvlab.course.runner.grader_process import run
 from kvlab.course.verdict import Check, CheckOutcome
 from kvlab.course.verdict_text import verdict_lines
-from kvlab.own.files import execute
+from kvlab.usercode.files import execute
 from tests.helpers.pasting import isolated, not_shown
 
 CHAPTERS = pieces.chapters()

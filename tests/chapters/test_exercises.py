@@ -19,10 +19,10 @@ from kvlab.course.breaking import Became, objections, try_to_break
 from kvlab.course.measuring import Table, as_csv, as_lines, explained, measured
 from kvlab.course.predict import COUNT, Answered, ask_all, with_answers
 from kvlab.course.runner.grader_process import run
-from kvlab.own.files import execute
 from kvlab.script.commands import Predict
 from kvlab.script.parse import ScriptError
 from kvlab.script.rehearsal import read_scenario, rehearsed
+from kvlab.usercode.files import execute
 from kvlab.web.exercises import Exercises
 
 CHAPTERS = pieces.chapters()

@@ -10,7 +10,7 @@ import pytest
 from kvlab.course.mistakes import likely, returned
 from kvlab.course.pieces import chapters
 from kvlab.course.runner.silent_mistakes import shared, uncalled
-from kvlab.own.files import execute
+from kvlab.usercode.files import execute
 
 
 @pytest.mark.parametrize(

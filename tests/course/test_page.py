@@ -9,7 +9,7 @@ import pytest
 from kvlab.course.measuring import Table, as_lines
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
 from kvlab.course.verdict_text import failure_lines, verdict_lines
-from kvlab.wrapping import WIDTH_MAX, rewrapped, sentences, width, with_command, wrapped
+from kvlab.text.wrapping import WIDTH_MAX, rewrapped, sentences, width, with_command, wrapped
 
 
 class Screen(io.StringIO):

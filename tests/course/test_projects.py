@@ -22,8 +22,8 @@ from kvlab.course.grade.gathering import gather
 from kvlab.course.runner.grader_process import check_piece
 from kvlab.course.runner.project_grader import grade_project
 from kvlab.course.runner.watcher import PieceWatcher
+from kvlab.design.examples import example
 from kvlab.errors import UserError
-from kvlab.own.examples import example
 from tests.projects.alone import ALONE
 
 RUSH = """

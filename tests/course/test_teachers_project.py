@@ -15,7 +15,7 @@ from kvlab.course import workspace
 from kvlab.course.exercises import exercise, unchecked
 from kvlab.course.grade import batch
 from kvlab.course.grade.gathering import gather
-from kvlab.own.examples import example
+from kvlab.design.examples import example
 from tests.helpers.classes import said
 
 RIGHT = example("one_server").read_text(encoding="utf-8")

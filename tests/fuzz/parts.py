@@ -5,6 +5,7 @@ from __future__ import annotations
 from random import Random
 from textwrap import dedent, indent
 
+from kvlab.design.declaring import declared
 from kvlab.fuzz.audit import Audit
 from kvlab.fuzz.clients import Clients
 from kvlab.fuzz.faults import LiveFaults
@@ -14,7 +15,6 @@ from kvlab.fuzz.pricks import Pricks
 from kvlab.fuzz.search import hurried, sized
 from kvlab.fuzz.spy import Spy
 from kvlab.fuzz.timeline import Timeline, sleep
-from kvlab.own.declaring import declared
 from kvlab.promises import Fault
 from kvlab.script.session import ScriptSession
 from kvlab.world.sim import SimWorld

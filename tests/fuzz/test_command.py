@@ -11,8 +11,8 @@ from click.testing import CliRunner, Result
 
 from kvlab.cli import main
 from kvlab.course.chapters import chapter
+from kvlab.design.examples import example
 from kvlab.fuzz.tally import FuzzTally
-from kvlab.own.examples import example
 
 
 @pytest.fixture(autouse=True)

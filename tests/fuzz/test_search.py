@@ -13,12 +13,12 @@ from msgspec.structs import replace
 
 from kvlab import scorecard
 from kvlab.cli.fuzz import fuzz_command
+from kvlab.design.declaring import declared
 from kvlab.fuzz.judge import Judged, Kind, judge
 from kvlab.fuzz.plan import plan
 from kvlab.fuzz.report import counterexample, diagram
 from kvlab.fuzz.search import hurried, search
 from kvlab.fuzz.shrink import shrink
-from kvlab.own.declaring import declared
 from kvlab.promises import Fault
 from kvlab.script.commands import Delete, Hold, Put
 from kvlab.script.rehearsal import read_scenario, rehearsed
@@ -145,7 +145,7 @@ def test_a_crash_ends_the_run_and_names_its_line(solo) -> None:
 
 
 def test_an_endless_loop_names_its_line(solo, monkeypatch) -> None:
-    monkeypatch.setattr("kvlab.own.guard.TICKS_MAX", 1)
+    monkeypatch.setattr("kvlab.usercode.guard.TICKS_MAX", 1)
     bad = first_failure(solo("async def keep(self, key, value):\n    while True: pass"))
     assert "mine.py, line 16: this never returns" in bad.headline
 
@@ -153,7 +153,7 @@ def test_an_endless_loop_names_its_line(solo, monkeypatch) -> None:
 @pytest.mark.long
 def test_an_endless_loop_is_waited_for_only_once(solo, monkeypatch) -> None:
     """Each wait takes seconds, so neither the other nodes nor a smaller plan get their turn."""
-    monkeypatch.setattr("kvlab.own.guard.TICKS_MAX", 1)
+    monkeypatch.setattr("kvlab.usercode.guard.TICKS_MAX", 1)
     bad = first_failure(solo("async def run(self):\n    print('begun')\n    while True: pass"))
     assert shrink(bad) is bad
     assert sum(isinstance(event, events.Said) for event in judge(bad.plan, recorded=True).events) == 1

@@ -19,7 +19,7 @@ from hypothesis import settings
 from kvlab.course import checking, pieces, trail
 from kvlab.course.verdict import CheckOutcome, TrailKind
 from kvlab.course.verdict_text import HEADINGS, failure_lines, paste_line
-from kvlab.own.files import execute
+from kvlab.usercode.files import execute
 
 
 @contextlib.contextmanager

@@ -8,13 +8,13 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab.cli import main
+from kvlab.design.declaring import declared
+from kvlab.design.examples import example
 from kvlab.lab.defaults import default_config
 from kvlab.lab.design import hunt
 from kvlab.lab.drivers.replay import ReplayDriver
 from kvlab.lab.drivers.simulated import SimDriver
 from kvlab.lab.picture.scene import scene_of
-from kvlab.own.declaring import declared
-from kvlab.own.examples import example
 from kvlab.script.parse import parse_line
 from kvlab.trace import events as e
 from kvlab.trace.recording import Recording
@@ -207,7 +207,7 @@ def test_a_replay_shows_a_crash_at_a_peer_and_never_runs_the_file(mine, afterwar
     assert "the file runs" in run.output
     mine.unlink() if afterward is None else mine.write_text(afterward + "\n", encoding="utf-8")
     ran = []
-    monkeypatch.setattr("kvlab.own.files.compiled", lambda *file: ran.append(file))
+    monkeypatch.setattr("kvlab.usercode.files.compiled", lambda *file: ran.append(file))
     told = CliRunner().invoke(main, "replay s.kvlab --plain").output
     assert "n1 calls ok('a') on n2." in told
     assert "n2 failed in your mine.py, line 11: KeyError" in told

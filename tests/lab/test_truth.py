@@ -14,6 +14,8 @@ from random import Random
 import pytest
 from msgspec.structs import replace
 
+from kvlab.design.declaring import declared
+from kvlab.design.examples import example
 from kvlab.errors import UserError
 from kvlab.facts.copies import copies_of
 from kvlab.lab.drawing.text import wrapped
@@ -26,8 +28,6 @@ from kvlab.lab.tabs import messages as messages_tab
 from kvlab.lab.tabs.snapshot import view_of
 from kvlab.lab.tabs.source import place, source_of
 from kvlab.lab.tabs.wire import in_flight
-from kvlab.own.declaring import declared
-from kvlab.own.examples import example
 from kvlab.script.parse import parse_line
 from kvlab.stages import STAGES
 from kvlab.trace import events as e

@@ -5,10 +5,10 @@ from pathlib import Path
 
 import pytest
 
+from kvlab.design.declaring import declared
 from kvlab.lab.defaults import default_config
 from kvlab.lab.design import hunt
 from kvlab.lab.drivers.simulated import SimDriver
-from kvlab.own.declaring import declared
 from kvlab.script.parse import parse
 from kvlab.why.explaining import explain
 from kvlab.world.sim import SimWorld

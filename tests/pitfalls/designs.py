@@ -9,8 +9,8 @@ import time
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from kvlab.design.declaring import declared
 from kvlab.fuzz.search import hurried, search
-from kvlab.own.declaring import declared
 
 DESIGNS = Path(__file__).parents[1] / "fuzz" / "designs"
 

@@ -9,7 +9,7 @@ import psutil
 import pytest
 import redis
 
-from kvlab.own.examples import example
+from kvlab.design.examples import example
 from tests.helpers.worlds import next_ports
 from tests.process.up import Up
 

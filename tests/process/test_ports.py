@@ -10,7 +10,7 @@ from contextlib import closing
 import psutil
 import pytest
 
-from kvlab import doctor
+from kvlab.cli import doctor
 from kvlab.errors import UserError
 from kvlab.messages import NodeId
 from kvlab.world.process import loopback, ports

@@ -14,10 +14,10 @@ from kvlab.course.projects.figures import figures
 from kvlab.course.projects.judging import run_checks
 from kvlab.course.projects.project import Project, Rung, Trial, find
 from kvlab.course.verdict import Check, CheckOutcome, Failure
+from kvlab.design.examples import EXAMPLES, example
 from kvlab.errors import UserError
-from kvlab.own.examples import EXAMPLES, example
-from kvlab.own.files import PieceError
 from kvlab.script.parse import parse
+from kvlab.usercode.files import PieceError
 from tests.projects.designs import FUZZED, SUBTLE, design
 from tests.projects.grading import fails_again, graded
 

@@ -9,7 +9,7 @@ import pytest
 
 from kvlab.course.projects.project import find, projects
 from kvlab.course.verdict import PieceVerdict
-from kvlab.own.examples import EXAMPLES, example
+from kvlab.design.examples import EXAMPLES, example
 from tests.projects.designs import HALF, LAZY, RIGHT, design
 from tests.projects.grading import graded
 

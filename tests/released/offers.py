@@ -173,10 +173,10 @@ def checks():
 def designs():
     """Yield the words that a design can declare, its defaults, the examples, and the features of a stage."""
     node = import_module("kvlab").Node
-    for name, words in import_module("kvlab.own.inspecting").DECLARED.items():
+    for name, words in import_module("kvlab.design.inspecting").DECLARED.items():
         yield from (f"{name} {word}" for word in words)
         yield f"{name}, if left out: {' '.join(sorted(getattr(node, name)))}"
-    yield from (f"example {name}" for name in import_module("kvlab.own.examples").EXAMPLES)
+    yield from (f"example {name}" for name in import_module("kvlab.design.examples").EXAMPLES)
     yield from (f"feature {name}" for name in import_module("kvlab.stage").FEATURES)
 
 

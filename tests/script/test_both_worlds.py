@@ -15,9 +15,9 @@ from kvlab import scorecard
 from kvlab.cli import main
 from kvlab.cli.options import config_of
 from kvlab.course.exercises import our_projects
+from kvlab.design.declaring import declared
 from kvlab.fuzz.search import hurried
 from kvlab.lab.defaults import default_config
-from kvlab.own.declaring import declared
 from kvlab.script.rehearsal import rehearsed
 from kvlab.web.cluster.design import DesignFigure
 from kvlab.web.workbench import PLAN

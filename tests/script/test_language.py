@@ -9,7 +9,6 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from kvlab.config_check import checked
-from kvlab.quoting import RESERVED
 from kvlab.script.commands import (
     USAGE,
     At,
@@ -32,6 +31,7 @@ from kvlab.script.commands import (
 from kvlab.script.conditions import CONDITION_USAGE, Condition, GetIs, HeldIs, HintsAre, ResultIs
 from kvlab.script.noderef import NodeName, ReplicaOf
 from kvlab.script.parse import Problem, ScriptError, parse, parse_line
+from kvlab.text.quoting import RESERVED
 from tests.script import script_lines
 
 A_SCENARIO = """\

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from playwright.sync_api import BrowserContext, Page, expect
 
-from kvlab.own.examples import example
+from kvlab.design.examples import example
 from tests.site import lessons
 from tests.site.exercise_page import PATIENCE_MS, button, write
 

@@ -10,8 +10,8 @@ from click.testing import CliRunner
 import kvlab
 from kvlab.cli.fuzz import fuzz_command
 from kvlab.cli.scorecard import scorecard_command
+from kvlab.design.declaring import declared
 from kvlab.errors import UserError
-from kvlab.own.declaring import declared
 from kvlab.script.rehearsal import read_scenario
 from kvlab.stage import Stage
 from tests.lab.filming import frames

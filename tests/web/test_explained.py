@@ -2,7 +2,7 @@
 
 import pytest
 
-from kvlab.own.examples import example
+from kvlab.design.examples import example
 from kvlab.script.rehearsal import rehearsed
 from kvlab.web.cluster.explained import film_of
 from kvlab.why.explaining import explain

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from kvlab.own.examples import example
+from kvlab.design.examples import example
 from kvlab.web import engine
 
 CABLES = [["n1", "n2"], ["n1", "n3"]]

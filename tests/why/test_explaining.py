@@ -8,12 +8,12 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab.cli.fuzz import fuzz_command
+from kvlab.design.declaring import declared
 from kvlab.fuzz.groceries import with_groceries
 from kvlab.fuzz.hunting import hunt
 from kvlab.fuzz.judge import judge
 from kvlab.fuzz.plan import Plan
 from kvlab.fuzz.search import hurried, search
-from kvlab.own.declaring import declared
 from kvlab.script.commands import At, Put, StartCluster
 from kvlab.script.rehearsal import read_scenario, rehearsed
 from kvlab.why.explaining import explain

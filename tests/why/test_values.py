@@ -5,7 +5,7 @@ from enum import Enum
 
 import pytest
 
-from kvlab.own.packing import MODULE
+from kvlab.design.packing import MODULE
 from kvlab.why.values import MISSING, arguments, contains, copied, same, short, smaller
 from kvlab.world.sim import START_MS
 

@@ -25,7 +25,7 @@ from kvlab.course.grade.submissions import Submission
 from kvlab.course.runner.grader_process import MEMORY_MB, check_piece
 from kvlab.course.verdict import Check, Key, PieceVerdict
 from kvlab.errors import KvlabError, listed
-from kvlab.own.files import described
+from kvlab.usercode.files import described
 from kvlab.version import exact_version
 
 SITE_PYTHON = (3, 14)

@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from kvlab.course.grade.archives import File, Place
 from kvlab.course.grade.names import NUMBERED, Names, Student, key_of
-from kvlab.textfile import text_of
+from kvlab.text.textfile import text_of
 
 
 class Upload(msgspec.Struct, frozen=True):

@@ -8,7 +8,7 @@ from functools import cache
 from kvlab.course.chapters import Chapter
 from kvlab.course.exercises import Exercise, exercises
 from kvlab.course.grade.same_code import parsed, syntax_error
-from kvlab.textfile import text_of
+from kvlab.text.textfile import text_of
 
 _PIECE = re.compile(r"(.+?)(?:-(\d+)| ?\((\d+)\))?\.py", re.IGNORECASE)
 """Course systems and browsers add a number to a name that they have seen before: store-1.py, store (1).py."""

@@ -10,7 +10,7 @@ from functools import cache
 
 from kvlab.course.exercises import Exercise
 from kvlab.course.released import digest, released
-from kvlab.textfile import text_of
+from kvlab.text.textfile import text_of
 
 NODES_MIN = 150
 """The fewest nodes in the syntax tree of a student's own functions, if only the names differ. With fewer, two

@@ -17,12 +17,12 @@ from types import CodeType, ModuleType
 
 from kvlab.config import ClusterConfig
 from kvlab.course.projects.project import STRETCHES, WAIT_STEPS
+from kvlab.design.node_host import NodeHost
+from kvlab.design.packing import MODULE
+from kvlab.design.surroundings import builtins_for, parsed
+from kvlab.design.tasks import Tasks, line_in
 from kvlab.messages import Frame, NodeId
-from kvlab.own.files import PieceFailed, execute
-from kvlab.own.node_host import NodeHost
-from kvlab.own.packing import MODULE
-from kvlab.own.surroundings import builtins_for, parsed
-from kvlab.own.tasks import Tasks, line_in
+from kvlab.usercode.files import PieceFailed, execute
 
 _STEP, _WAIT = "__kvlab_step__", "__kvlab_wait__"
 

@@ -12,8 +12,8 @@ from kvlab.course.projects import budgets, trials
 from kvlab.course.projects.judging import cluster_of
 from kvlab.course.projects.project import Project
 from kvlab.course.projects.shop import Complaint, Visit
-from kvlab.own.files import PieceError
 from kvlab.promises import Fault
+from kvlab.usercode.files import PieceError
 
 
 class Figures(msgspec.Struct, frozen=True):

@@ -22,12 +22,12 @@ from kvlab.course.projects.project import Project, Rung, Trial
 from kvlab.course.projects.random_runs import random_runs
 from kvlab.course.projects.shop import Complaint, Visit, crashed
 from kvlab.course.verdict import Check, CheckOutcome, Failure, TrailKind
+from kvlab.design.declaring import WARNINGS, of_node
 from kvlab.errors import UserError
-from kvlab.own.declaring import WARNINGS, of_node
-from kvlab.own.files import PieceError, described
 from kvlab.script.commands import Command, Get, Put, Say, StartCluster, Wait
 from kvlab.script.parse import Line, Scenario
-from kvlab.textfile import read_text
+from kvlab.text.textfile import read_text
+from kvlab.usercode.files import PieceError, described
 from kvlab.why.explaining import explain
 from kvlab.why.explanation import Explanation
 

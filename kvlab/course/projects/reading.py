@@ -13,7 +13,7 @@ import msgspec
 from msgspec import inspect
 
 from kvlab.errors import UserError
-from kvlab.textfile import read_text
+from kvlab.text.textfile import read_text
 
 T = TypeVar("T")
 R = TypeVar("R")

@@ -19,15 +19,15 @@ from kvlab.course.projects.counting import METER
 from kvlab.course.projects.project import Project
 from kvlab.course.verdict import CheckOutcome
 from kvlab.errors import Outcome, ValueDiffers
-from kvlab.own.files import NotWritten, PieceError, described
 from kvlab.promises import LINEAR, SAME
-from kvlab.quoting import listed
 from kvlab.script.commands import Command, Expect, Get, Partition, Put, Wait
 from kvlab.script.conditions import GetIs, HeldIs, ResultIs
 from kvlab.script.noderef import NodeName
 from kvlab.script.session import ScriptSession
 from kvlab.script.step import StepFailure
+from kvlab.text.quoting import listed
 from kvlab.trace import events
+from kvlab.usercode.files import NotWritten, PieceError, described
 from kvlab.why.explanation import Explanation
 from kvlab.world.control import Result
 from kvlab.world.sim import SimWorld

@@ -23,8 +23,8 @@ from kvlab.course.runner import examples, isolation
 from kvlab.course.runner.grader import PieceRun
 from kvlab.course.runner.project_grader import grade_project
 from kvlab.course.verdict import Check, CheckOutcome, PieceVerdict
-from kvlab.own.guard import TICK_S
 from kvlab.script.debugger import Debugger, breakpoints, replaced, tracing
+from kvlab.usercode.guard import TICK_S
 
 
 def run_here(

@@ -1,7 +1,7 @@
 """Fence: what the reader's code must not do while it's checked.
 
 It runs in the same process as the checks. So we look for forbidden imports before it runs. While it runs,
-Python refuses what no piece needs: processes, files, connections, the keyboard. Afterwards, judges.py makes
+Python refuses what no piece needs: processes, files, connections, the keyboard. Then tampering.py makes
 sure that the checks are still the same.
 
 Deviation: this stops mistakes and simple cheating. Determined code can do anything in its own Python process.
@@ -26,10 +26,10 @@ from typing import Any
 import kvlab
 from kvlab.course import given
 from kvlab.course.exercises import Exercise, ProjectExercise
-from kvlab.own.files import PieceError, PieceFailed
 from kvlab.script.debugger import NO_KEYBOARD
 from kvlab.script.demos import chapters_folder
-from kvlab.textfile import read_text
+from kvlab.text.textfile import read_text
+from kvlab.usercode.files import PieceError, PieceFailed
 
 # -- imports -------------------------------------------------------------------------------------
 

@@ -38,14 +38,14 @@ from kvlab.course.exercises import Exercise, ProjectExercise, exercise
 from kvlab.course.pieces import Chapter
 from kvlab.course.released import is_older
 from kvlab.course.runner import examples, fence, isolation, symptoms
-from kvlab.course.runner.judges import Judges
 from kvlab.course.runner.silent_mistakes import shared, uncalled
+from kvlab.course.runner.tampering import Judges
 from kvlab.course.trail import with_trail
 from kvlab.course.verdict import Check, CheckOutcome, Ending, Failure, Key, PieceVerdict, TrailKind
-from kvlab.own import files
-from kvlab.own.files import NotWritten, PieceError, PieceFailed, execute, line_of
-from kvlab.own.guard import TICK_S, Endless, Guard
-from kvlab.textfile import read_text
+from kvlab.text.textfile import read_text
+from kvlab.usercode import files
+from kvlab.usercode.files import NotWritten, PieceError, PieceFailed, execute, line_of
+from kvlab.usercode.guard import TICK_S, Endless, Guard
 from kvlab.world.prints import Lines
 from kvlab.world.sim.loop import life
 from kvlab.world.sim.network import Life

@@ -21,8 +21,8 @@ from kvlab.course import pieces
 from kvlab.course.exercises import Exercise, ProjectExercise, unchecked
 from kvlab.course.verdict import Check, Ending, Failure, PieceVerdict
 from kvlab.errors import KvlabError, UserError
-from kvlab.own.files import PieceFailed
-from kvlab.own.guard import TICK_S
+from kvlab.usercode.files import PieceFailed
+from kvlab.usercode.guard import TICK_S
 from kvlab.world.imports import same_imports
 
 MEMORY_MB = 1024

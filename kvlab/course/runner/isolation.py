@@ -17,7 +17,7 @@ from types import ModuleType
 
 from kvlab.course.chapters import Chapter
 from kvlab.course.unwritten import unwritten
-from kvlab.own.files import execute
+from kvlab.usercode.files import execute
 
 
 def functions(chapter: Chapter, named: Collection[str] = ()) -> list[str]:

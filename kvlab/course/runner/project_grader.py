@@ -17,11 +17,11 @@ from kvlab.course.exercises import ProjectExercise, unchecked
 from kvlab.course.projects.figures import figures
 from kvlab.course.projects.judging import run_checks
 from kvlab.course.runner import fence
-from kvlab.course.runner.judges import Judges
+from kvlab.course.runner.tampering import Judges
 from kvlab.course.verdict import Check, CheckOutcome, PieceVerdict
-from kvlab.own.files import PieceError
 from kvlab.script.debugger import IN_A_SAVED_RUN
-from kvlab.textfile import pinned
+from kvlab.text.textfile import pinned
+from kvlab.usercode.files import PieceError
 
 
 def grade_project(

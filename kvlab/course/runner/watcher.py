@@ -20,7 +20,7 @@ from kvlab.course.exercises import Exercise
 from kvlab.course.runner.grader_process import GraderProcess, PieceGone, Report, check_piece, ignore
 from kvlab.course.verdict import Check, PieceVerdict
 from kvlab.course.workspace import Workspace
-from kvlab.own.files import file_state
+from kvlab.usercode.files import file_state
 
 LOOK_S = 0.025
 """Seconds between two calls of `saved`."""

@@ -21,9 +21,9 @@ from kvlab.lab.book.blocks import Block, Button, Fold, Group, Heading, Verbatim,
 from kvlab.lab.book.desk import Desk
 from kvlab.lab.book.links import CallPage, Unfold, WatchRun
 from kvlab.lab.book.page import BookPage
-from kvlab.own.files import file_state
 from kvlab.script.commands import USAGE
 from kvlab.script.help import help_on
+from kvlab.usercode.files import file_state
 from kvlab.world.imports import same_imports
 
 COLORS: dict[int | None, str] = {1: "red", 2: "green"}

@@ -11,6 +11,7 @@ from kvlab.course.exercises import ProjectExercise
 from kvlab.course.verdict import PieceVerdict
 from kvlab.course.verdict_text import MEASURED
 from kvlab.course.workspace import Workspace
+from kvlab.design.declaring import declared
 from kvlab.errors import UserError
 from kvlab.lab.book.blocks import Block, Button, said
 from kvlab.lab.book.desk import Desk
@@ -18,7 +19,6 @@ from kvlab.lab.book.exercise import NEEDS_A_CLUSTER, ExercisePage
 from kvlab.lab.book.links import CallPage
 from kvlab.lab.book.runs import Simulated, simulate
 from kvlab.lab.defaults import default_config
-from kvlab.own.declaring import declared
 from kvlab.script.commands import Say, StartCluster, Wait
 from kvlab.script.rehearsal import rehearsed
 

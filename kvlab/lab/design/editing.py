@@ -12,6 +12,7 @@ from msgspec.structs import replace
 from kvlab import stages
 from kvlab.config import ClusterConfig
 from kvlab.config_check import checked
+from kvlab.design.declaring import declared
 from kvlab.errors import UserError
 from kvlab.lab.actions import DESIGNING
 from kvlab.lab.controls import Controls
@@ -25,9 +26,8 @@ from kvlab.lab.picture.scene import Scene
 from kvlab.lab.screen.compose import compose
 from kvlab.lab.story.words import safe
 from kvlab.lab.tabs.view import Caption, Design, View
-from kvlab.own.declaring import declared
-from kvlab.own.files import file_state
 from kvlab.script.parse import parse
+from kvlab.usercode.files import file_state
 
 LOOK_S = 0.1
 """Seconds between two looks at the file."""

@@ -15,7 +15,7 @@ from kvlab.lab.picture.film import SORT_S
 from kvlab.lab.runner import Runner
 from kvlab.script.parse import Scenario
 from kvlab.script.run import play, together
-from kvlab.textfile import read_text
+from kvlab.text.textfile import read_text
 from kvlab.why.explanation import Explanation
 from kvlab.world.sim import SimWorld
 

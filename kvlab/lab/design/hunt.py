@@ -17,11 +17,11 @@ from typing import Literal
 
 import msgspec
 
+from kvlab.design.declaring import WARNINGS, declared
 from kvlab.errors import KvlabError, listed
 from kvlab.fuzz.hunting import SHRINK_S, hunt
 from kvlab.fuzz.judge import Judged, Kind
 from kvlab.fuzz.search import hurried, search
-from kvlab.own.declaring import WARNINGS, declared
 from kvlab.script.commands import StartCluster
 from kvlab.why.explanation import Explanation
 from kvlab.world.imports import same_imports

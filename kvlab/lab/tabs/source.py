@@ -24,7 +24,7 @@ import msgspec
 from kvlab.config import OwnCode
 from kvlab.course.pieces import chapter
 from kvlab.stages import STAGES, Stage, source_files
-from kvlab.textfile import read_text
+from kvlab.text.textfile import read_text
 from kvlab.trace.events import AnyEvent, Delivered, MessageDropped, OpEnded, OpStarted, Removed, Sent, Stored
 
 Role: TypeAlias = Literal["plain", "keyword", "string", "comment", "name"]

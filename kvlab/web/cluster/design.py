@@ -8,10 +8,10 @@ from typing import Any
 from msgspec.structs import replace
 
 from kvlab.config import usual_for
+from kvlab.design.declaring import declared
 from kvlab.errors import Outcome
-from kvlab.own.declaring import declared
-from kvlab.own.guard import Guard
 from kvlab.trace import events as e
+from kvlab.usercode.guard import Guard
 from kvlab.web.cluster.drawn import Act, DrawnFrame, DrawnScene, Sentence
 from kvlab.web.cluster.figure import ClusterFigure
 from kvlab.web.cluster.plan import FigurePlan, PhonePlan

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from kvlab.quoting import listed
 from kvlab.script.parse import Scenario
+from kvlab.text.quoting import listed
 from kvlab.trace import events as e
 from kvlab.web import run
 from kvlab.web.cluster.drawn import Sentence

@@ -43,7 +43,6 @@ CACHE = ROOT / "build" / "engine"
 LEFT_OUT = (
     "__main__.py",
     "cli/",
-    "doctor.py",
     "lab/book/",
     "lab/browser/",
     "lab/movie.py",
@@ -53,7 +52,7 @@ LEFT_OUT = (
 """Parts of kvlab that no page imports."""
 
 ONLY_TO_WORK = (
-    *("answer.py", "cluster.py", "course/", "fuzz/", "lab/", "scorecard.py", "why/"),
+    *("cluster.py", "course/", "fuzz/", "lab/", "scorecard.py", "why/"),
     *("web/cluster/explained.py", "web/exercises.py", "web/own.py", "web/terminal.py", "web/workbench.py"),
 )
 """Parts that no figure imports, only the pages that run the reader's code."""

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import click
 
-from kvlab import stages, textfile
+from kvlab import stages
 from kvlab.check.claims import GUARANTEES
 from kvlab.cli import main
 from kvlab.cli.options import OPTIONS
@@ -22,10 +22,10 @@ from kvlab.course import packed
 from kvlab.course.chapters import chapters
 from kvlab.course.exercises import our_projects
 from kvlab.course.grade import archives
+from kvlab.design import calling, tasks
+from kvlab.design.examples import EXAMPLES as EXAMPLE_DESIGNS
 from kvlab.errors import listed
 from kvlab.lab.drivers import replay
-from kvlab.own import calling, guard, tasks
-from kvlab.own.examples import EXAMPLES as EXAMPLE_DESIGNS
 from kvlab.script import reader
 from kvlab.script.commands import USAGE, kind_of
 from kvlab.script.conditions import CONDITIONS
@@ -33,6 +33,8 @@ from kvlab.script.demos import demos
 from kvlab.script.help import EXPLAINED, NODE
 from kvlab.settings import SETTINGS
 from kvlab.stages import STAGES
+from kvlab.text import textfile
+from kvlab.usercode import guard
 from kvlab.web.publish.demos import page as demo_page
 from kvlab.world.process.resp import parser as resp_parser
 from kvlab.world.process.resp import server
@@ -330,7 +332,7 @@ def chapters_script() -> Iterator[str]:
             f"  {number}: {json.dumps({'part': of.module, 'stages': runs_in, 'optional': of.optional})},"
         )
     yield "\n".join(["export const ABOUT = {", *rows, "};"])
-    yield f"export const EXAMPLES = {json.dumps(EXAMPLE_DESIGNS)}; // from kvlab/own/examples.py"
+    yield f"export const EXAMPLES = {json.dumps(EXAMPLE_DESIGNS)}; // from kvlab/design/examples.py"
     yield f"export const PROJECTS = {json.dumps(list(our_projects()))}; // from chapters/projects"
 
 

@@ -28,7 +28,7 @@ from kvlab.errors import UserError
 
 FORMAT = 3
 """The version of what kvlab stores. Formats 0 and 1 have no label: see label.py. Until format 3, some objects
-of a design were saved without the names of their fields: see own/packing.py."""
+of a design were saved without the names of their fields: see design/packing.py."""
 
 LOCK_WAIT_S = 0.5
 """How long to wait for a cluster that is just ending."""

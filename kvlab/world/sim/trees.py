@@ -15,9 +15,9 @@ from kvlab.copies import Key
 from kvlab.core.merkle import DIGEST_BYTES, Digest, digest_of
 from kvlab.errors import Busy, RingMoved
 from kvlab.messages import Entries, Hashes, KeyRange, NodeId, Swap, Swapped
-from kvlab.node import WithTrees
-from kvlab.quoting import quoted
 from kvlab.services.anti_entropy import AntiEntropy, Replicas
+from kvlab.stages.protocols import WithTrees
+from kvlab.text.quoting import quoted
 from kvlab.trace.events import Exchanged
 from kvlab.world.sim import SimWorld
 

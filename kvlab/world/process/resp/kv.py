@@ -14,7 +14,7 @@ from kvlab.copies import NOTHING, Context, Item
 from kvlab.core.contexts import context_in, context_of
 from kvlab.core.ring import Ring
 from kvlab.errors import UserError
-from kvlab.node import WithElections
+from kvlab.stages.protocols import WithElections
 from kvlab.world.process.resp.numbers import integer_of
 from kvlab.world.process.resp.parser import Request
 from kvlab.world.process.resp.replies import OK, ErrorReply, array, bulk, bulks, integer

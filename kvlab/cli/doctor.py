@@ -1,0 +1,451 @@
+"""`kvlab doctor`: does kvlab work on this machine? If not, what can you do?
+
+Where possible, a check tries the real thing: it opens a socket, or starts and pauses a child process. If a
+check fails, kvlab won't work here. A warning means that something is missing or inconvenient. The doctor
+changes nothing and ends only its own child. Only `--clean` removes something: the logs of clusters that are
+gone.
+"""
+
+from __future__ import annotations
+
+import errno
+import json
+import locale
+import os
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import sysconfig
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import asdict, dataclass
+from enum import StrEnum
+from importlib import metadata
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import click
+from packaging.requirements import Requirement
+
+from kvlab.config import NODES_MAX
+from kvlab.text.wrapping import wrapped
+from kvlab.version import exact_version
+from kvlab.world.folders import left_behind, remove
+from kvlab.world.process.loopback import open_port
+from kvlab.world.process.socket_owner import kernel_tells
+
+if TYPE_CHECKING:
+    import psutil
+
+NEWEST_PYTHON = (3, 15)  # that the tests have run on
+FIRST_PORT = 7001  # the same as in the lessons
+NODE_MODULE = "kvlab.world.process.node"
+"""The module that a node's process runs. We find leftover nodes by this name."""
+
+FILES_MIN, FILES_COMFORTABLE = 64, 256
+MEMORY_MIN_MB, MEMORY_COMFORTABLE_MB = 200, 600  # a node needs about 40 MB, the lab 80
+SHOWN_MAX = 5  # folders to name in a line
+CHILD_SECONDS = 10.0  # the longest wait for a child process
+
+
+class Health(StrEnum):
+    OK = "ok"
+    WARNING = "warning"
+    FAILED = "failed"
+
+
+@dataclass(frozen=True)
+class Diagnosis:
+    """The result of one check in a sentence, and what to do about it."""
+
+    check: str
+    verdict: Health
+    says: str
+    fix: str = ""
+
+
+def ok(check: str, says: str) -> Diagnosis:
+    return Diagnosis(check, Health.OK, says)
+
+
+def warning(check: str, says: str, fix: str) -> Diagnosis:
+    return Diagnosis(check, Health.WARNING, says, fix)
+
+
+def failed(check: str, says: str, fix: str) -> Diagnosis:
+    return Diagnosis(check, Health.FAILED, says, fix)
+
+
+# -- what is installed --------------------------------------------------------------------------
+
+
+def check_python(version: tuple[int, int] = sys.version_info[:2]) -> Diagnosis:
+    says = f"{version[0]}.{version[1]}, at {sys.executable}"
+    if version < (3, 11):
+        return failed("python", says, "use Python 3.11 or newer. With uv: `uv run --python 3.14 kvlab`")
+    if version > NEWEST_PYTHON:
+        newest = ".".join(map(str, NEWEST_PYTHON))
+        return warning("python", f"{says}, is newer than this kvlab", f"if something fails, try {newest}")
+    return ok("python", says)
+
+
+def check_optimized(built_with: str | None, folder: str = sys.base_prefix) -> Diagnosis:
+    """Check how Python was built. `built_with`: the options of its configure script, or None if unknown.
+
+    Linux distributions optimize the Python in /usr in their own way. Debian's options don't show it.
+    """
+    if built_with is None or "--enable-optimizations" in built_with or folder == "/usr":
+        return ok("optimized", "this Python was built with optimizations")
+    says = "this Python was built without optimizations, so kvlab runs about a fifth slower"
+    pyenv = "`PYTHON_CONFIGURE_OPTS=--enable-optimizations pyenv install --force 3.14`"
+    return warning("optimized", says, f"with uv: `uv venv --python 3.14`. With pyenv: {pyenv}")
+
+
+def own_requirements() -> list[str]:
+    """Return the packages that kvlab needs, from its metadata. Empty if kvlab isn't installed."""
+    try:
+        return metadata.requires("kvlab") or []
+    except metadata.PackageNotFoundError:
+        return []
+
+
+def installed_version(name: str) -> str | None:
+    try:
+        return metadata.version(name)
+    except metadata.PackageNotFoundError:
+        return None
+
+
+def check_dependencies(
+    requirements: Sequence[str], version_of: Callable[[str], str | None] = installed_version
+) -> Iterator[Diagnosis]:
+    """Check each package. If only uvloop is missing, that's a warning: nodes run without it, but slower."""
+    if not requirements:
+        says = "kvlab isn't installed, so we can't check the packages that it needs"
+        yield warning("kvlab", says, "in a clone, run `make lab` or `python -m pip install -e .`")
+    for requirement in map(Requirement, sorted(requirements)):
+        if requirement.marker is not None and not requirement.marker.evaluate({"extra": ""}):
+            continue
+        name, bounds = requirement.name, requirement.specifier
+        version = version_of(name)
+        fix = f"run: `python -m pip install '{name}{bounds}'`"
+        problem = f"{version} doesn't fit {bounds}" if version else "not installed"
+        if version and bounds.contains(version, prereleases=True):
+            yield ok(name, version)
+        elif name == "uvloop":
+            yield warning(name, f"{problem}, so nodes are slower", fix)
+        else:
+            yield failed(name, problem, fix)
+
+
+def check_redis_cli(which: Callable[[str], str | None] = shutil.which) -> Diagnosis:
+    if path := which("redis-cli"):
+        return ok("redis-cli", path)
+    fix = "Debian, Ubuntu: `sudo apt-get install redis-tools`. macOS: `brew install redis`"
+    return warning("redis-cli", "not found. You only need it to talk to a node by hand", fix)
+
+
+# -- what this machine allows -------------------------------------------------------------------
+
+
+def check_loopback() -> Diagnosis:
+    """Open a connection on 127.0.0.1 and send a byte, as the nodes do."""
+    try:
+        with (
+            socket.create_server(("127.0.0.1", 0)) as server,
+            socket.create_connection(server.getsockname(), CHILD_SECONDS) as client,
+            server.accept()[0] as accepted,
+        ):
+            accepted.settimeout(CHILD_SECONDS)
+            client.sendall(b"k")
+            accepted.recv(1)
+    except OSError as error:
+        fix = "turn the loopback interface on (ip link set lo up), or let the sandbox allow local sockets"
+        return failed("loopback", f"connections to 127.0.0.1 don't work: {error}", fix)
+    return ok("loopback", "connections to 127.0.0.1 work")
+
+
+def check_other_users(refused: bool) -> Diagnosis:
+    """Say whether other users of this machine can use a cluster. `refused`: the kernel says who connects."""
+    says = "could use your clusters. Do you share this machine? Then start them with --password"
+    return ok("other users", "can't use your clusters, unless they know the --password" if refused else says)
+
+
+def check_child() -> Iterator[Diagnosis]:
+    """Start a child process, and pause and resume another one, as the lab does with nodes."""
+    if not hasattr(signal, "SIGSTOP"):
+        yield failed("pause", "this system has no SIGSTOP", "use Linux or macOS. On Windows, use WSL")
+        return
+    python = [sys.executable, "-P", "-c"]
+    try:
+        subprocess.run([*python, "print(1)"], capture_output=True, check=True, timeout=CHILD_SECONDS)
+    except OSError as error:
+        says = f"can't start {sys.executable}: {error}"
+        yield failed("child process", says, "let this user start processes")
+        return
+    except subprocess.SubprocessError:
+        says = f"a child process didn't answer within {CHILD_SECONDS:g} s"
+        yield failed("child process", says, f"try it by hand: {sys.executable} -c 'print(1)'")
+        return
+    yield ok("child process", "can be started, and answers")
+    with subprocess.Popen([*python, "input()"], stdin=subprocess.PIPE) as child:
+        child.send_signal(signal.SIGSTOP)
+        _, status = os.waitpid(child.pid, os.WUNTRACED)  # returns as soon as the child is stopped
+        child.send_signal(signal.SIGCONT)
+        try:
+            child.communicate(b"\n", CHILD_SECONDS)  # then it ends
+        except subprocess.TimeoutExpired:
+            child.kill()
+    if os.WIFSTOPPED(status) and child.returncode == 0:
+        yield ok("pause", "a process can be paused and resumed")
+    else:
+        yield failed("pause", "a paused child process died", "find out what ends stopped processes here")
+
+
+def open_files_limit() -> int | None:
+    """Return how many files a process may open, or None if there is no limit."""
+    try:
+        import resource
+    except ImportError:  # Windows
+        return None
+    soft, _ = resource.getrlimit(resource.RLIMIT_NOFILE)
+    return None if soft == resource.RLIM_INFINITY else soft
+
+
+def check_open_files(limit: int | None) -> Diagnosis:
+    if limit is None or limit >= FILES_COMFORTABLE:
+        return ok("open files", "no limit" if limit is None else f"a process can open {limit}")
+    says = f"a process can open only {limit}, and a node needs one for each peer and each client"
+    return (warning if limit >= FILES_MIN else failed)("open files", says, "run: ulimit -n 1024")
+
+
+def with_psutil(name: str, check: Callable[[], Diagnosis]) -> Diagnosis:
+    """Run a check that imports psutil. It may be missing, or too old for this Python."""
+    try:
+        return check()
+    except ImportError:
+        return warning(name, "can't be checked without psutil", "install psutil, as shown above")
+
+
+def available_memory_mb() -> int:
+    import psutil
+
+    return int(psutil.virtual_memory().available) // 1_000_000
+
+
+def check_memory(available_mb: int) -> Diagnosis:
+    says = f"{available_mb} MB free. Five nodes and the lab need about 300"
+    fix = "close other programs, or start fewer nodes: `kvlab lab 4 --nodes 3`"
+    if available_mb >= MEMORY_COMFORTABLE_MB:
+        return ok("memory", says)
+    return (warning if available_mb >= MEMORY_MIN_MB else failed)("memory", says, fix)
+
+
+def port_is_free(port: int) -> bool:
+    """Return whether a server can use the port. Raises OSError if sockets aren't allowed at all."""
+    try:
+        open_port(port).close()
+    except OSError as error:
+        if error.errno != errno.EADDRINUSE:
+            raise
+        return False
+    return True
+
+
+def check_ports(first: int = FIRST_PORT, count: int = NODES_MAX) -> Diagnosis:
+    """Check the ports that the lessons use."""
+    what = f"{first} to {first + count - 1}"
+    try:
+        taken = [str(port) for port in range(first, first + count) if not port_is_free(port)]
+    except OSError as error:
+        says = f"can't use {what} on 127.0.0.1: {error}"
+        return failed("ports", says, "let the sandbox allow local sockets")
+    if not taken:
+        return ok("ports", f"{what} are free")
+    fix = "leave out --port, and kvlab finds free ones. Or choose others: `kvlab up 4 --port 7101`"
+    return warning("ports", f"{', '.join(taken)} in use, maybe by another cluster", fix)
+
+
+# -- the terminal -------------------------------------------------------------------------------
+
+
+def check_terminal(is_terminal: bool, columns: int, lines: int) -> Diagnosis:
+    if not is_terminal:
+        return ok("terminal", "the output doesn't go to a terminal. Only the lab needs one")
+    size, fix = f"{columns}x{lines}", "make the window 80x24 or larger"
+    if columns >= 80 and lines >= 24:
+        return ok("terminal", f"{size}. If a killed lab has left it in a mess, type: reset")
+    if columns >= 60 and lines >= 20:
+        return warning("terminal", f"{size} is small for the lab", fix)
+    return warning("terminal", f"{size} is too small for the lab, which needs 60x20", fix)
+
+
+def check_colors(is_terminal: bool, env: Mapping[str, str]) -> Diagnosis:
+    if env.get("NO_COLOR"):
+        return ok("colors", "off, because NO_COLOR is set")
+    if not is_terminal:
+        return ok("colors", "off, because the output isn't a terminal")
+    term = env.get("TERM", "")
+    if term in ("", "dumb"):
+        return warning("colors", f"TERM is {term or 'not set'}", "run: export TERM=xterm-256color")
+    if env.get("COLORTERM") in ("truecolor", "24bit"):
+        return ok("colors", "16 million")
+    if "256" in term:
+        return ok("colors", "256")
+    return warning("colors", f"TERM is {term}, so there may be only 16", "run: export TERM=xterm-256color")
+
+
+def check_utf8(encoding: str) -> Diagnosis:
+    if encoding.lower().replace("-", "") == "utf8":
+        return ok("utf-8", "all characters can be printed")
+    says = f"the output is {encoding}, so the lab can't draw its lines"
+    return warning("utf-8", says, "run: export LC_ALL=C.UTF-8")
+
+
+# -- leftovers ----------------------------------------------------------------------------------
+
+
+def node_processes() -> list[psutil.Process]:
+    """Find this user's node processes."""
+    import psutil
+
+    mine = psutil.Process().username()
+    running = psutil.process_iter(["cmdline", "username"])  # None for what another user hides
+    return [
+        one for one in running if one.info["username"] == mine and NODE_MODULE in (one.info["cmdline"] or ())
+    ]
+
+
+def is_orphan(process: psutil.Process) -> bool:
+    """Return whether the program that started this node is gone. If so, its parent isn't Python any more."""
+    import psutil
+
+    try:
+        parent = process.parent()
+        command = parent.cmdline() if parent else []
+    except psutil.NoSuchProcess:
+        return False  # one of them has just ended
+    except psutil.AccessDenied:
+        return True  # the parent belongs to another user, so it didn't start this node
+    return not command or "python" not in Path(command[0]).name.lower()
+
+
+def check_leftovers() -> Diagnosis:
+    """Find nodes without a cluster. A node should end with the program that started it, even after
+    SIGKILL."""
+    nodes = node_processes()
+    orphans = [str(node.pid) for node in nodes if is_orphan(node)]
+    if orphans:
+        pids = " ".join(orphans)
+        says = f"these node processes have lost their cluster: {pids}"
+        return warning("leftovers", says, f"look at them (ps {pids}), then end them: kill {pids}")
+    if nodes:
+        return ok("leftovers", f"none. A running cluster has {len(nodes)} node{'s'[: len(nodes) > 1]}")
+    return ok("leftovers", "none")
+
+
+def check_logs() -> Diagnosis:
+    """Find logs of clusters that are gone. They stay after a SIGKILL, or if a node died by itself."""
+    folders = left_behind()
+    if not folders:
+        return ok("old logs", "none")
+    shown = [str(folder) for folder in folders[:SHOWN_MAX]]
+    more = f" and {len(folders) - len(shown)} more" if len(folders) > len(shown) else ""
+    says = f"logs of clusters that are gone: {' '.join(shown)}{more}"
+    return warning("old logs", says, "read them if you like, then remove them with `kvlab doctor --clean`")
+
+
+def clean() -> Iterator[str]:
+    """Remove the folders that `check_logs` finds. Yields a line about each one."""
+    folders = left_behind()
+    for folder in folders:
+        try:
+            remove(folder)
+            yield f"removed {folder}"
+        except OSError as error:
+            yield f"can't remove {folder}: {error}"
+    if not folders:
+        yield "There are no old logs to remove."
+
+
+# -- all of it ----------------------------------------------------------------------------------
+
+
+def examine() -> Iterator[Diagnosis]:
+    """Run all checks, in the order in which you would fix things."""
+    is_terminal = sys.stdout.isatty()
+    size = shutil.get_terminal_size()
+    yield check_python()
+    yield check_optimized(sysconfig.get_config_var("CONFIG_ARGS"))
+    yield from check_dependencies(own_requirements())
+    yield check_loopback()
+    yield check_other_users(kernel_tells())
+    yield from check_child()
+    yield check_open_files(open_files_limit())
+    yield with_psutil("memory", lambda: check_memory(available_memory_mb()))
+    yield check_ports()
+    yield with_psutil("leftovers", check_leftovers)
+    yield with_psutil("old logs", check_logs)
+    yield check_terminal(is_terminal, size.columns, size.lines)
+    yield check_colors(is_terminal, os.environ)
+    yield check_utf8(sys.stdout.encoding or locale.getencoding())
+    yield check_redis_cli()
+
+
+def verdict(findings: Iterable[Diagnosis]) -> Health:
+    """Return the worst verdict."""
+    order = list(Health)
+    return max((finding.verdict for finding in findings), key=order.index, default=Health.OK)
+
+
+COLORS = {Health.OK: "green", Health.WARNING: "yellow", Health.FAILED: "red"}
+
+_NEXT = "Next: `kvlab lab 1` opens the lab, and `kvlab init ~/kv` makes a workspace for your own code"
+SUMMARIES = {
+    Health.OK: f"kvlab works on this machine. {_NEXT}",
+    Health.WARNING: f"kvlab works on this machine. The warnings can wait. {_NEXT}",
+    Health.FAILED: "kvlab doesn't work here yet. Fix what failed, and run `kvlab doctor` again.",
+}
+
+
+def print_findings(findings: Iterable[Diagnosis]) -> None:
+    for finding in findings:
+        said = wrapped(finding.says, f"{finding.verdict:7}  {finding.check:13}  ")
+        mark = len(finding.verdict)
+        click.echo(click.style(said[:mark], fg=COLORS[finding.verdict]) + said[mark:])
+        if finding.fix:
+            click.echo(wrapped(finding.fix, f"{'':24} -> "))
+
+
+@click.command("doctor", short_help="Check whether kvlab works on this machine.")
+@click.option("--json", "as_json", is_flag=True, help="Print the findings as JSON.")
+@click.option(
+    "--clean", "cleaning", is_flag=True, help="Remove the logs of clusters that are gone, and check nothing."
+)
+def doctor_command(as_json: bool, cleaning: bool) -> None:
+    """Check whether kvlab works on this machine, and say what to do if it doesn't.
+
+    Exit code: 0 unless a check fails. Warnings don't count. If a killed lab has left your terminal in a mess,
+    type `reset` and press Enter, even if you can't see what you type.
+    """
+    if cleaning:
+        if as_json:
+            raise click.UsageError("--clean and --json don't go together. Choose one")
+        for line in clean():
+            click.echo(wrapped(line))
+        return
+    findings = list(examine())
+    worst = verdict(findings)
+    if as_json:
+        report = {
+            "kvlab": exact_version(),
+            "verdict": worst,
+            "findings": [asdict(finding) for finding in findings],
+        }
+        click.echo(json.dumps(report, indent=2))
+    else:
+        print_findings(findings)
+        click.echo(f"\n{wrapped(SUMMARIES[worst])}")
+    if worst is Health.FAILED:
+        raise SystemExit(1)

@@ -1,0 +1,275 @@
+"""Run a `kvlab.Node` as a stage. The worlds can't tell it from one of the ten."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Callable, Sized
+from contextlib import AbstractContextManager
+from contextvars import copy_context
+from functools import cache
+from pathlib import Path
+from types import ModuleType
+from typing import Any, TypeVar, cast
+
+from msgspec.structs import replace
+
+from kvlab import messages
+from kvlab.config import ClusterConfig
+from kvlab.copies import Copy, Item, Key
+from kvlab.core.store import Store
+from kvlab.design.calling import NO_REPLY, Calls, Invoke, Invoked, came_from_a_call
+from kvlab.design.inspecting import node_in, writes
+from kvlab.design.node import started
+from kvlab.design.packing import MODULE, Packer, bytes_of, sendable, text_of
+from kvlab.design.parts import may_thaw
+from kvlab.design.rows import Saver
+from kvlab.design.saving import NodeDisk, Values, made
+from kvlab.design.surroundings import builtins_for, compiled
+from kvlab.design.tasks import Tasks, crash_of, stop
+from kvlab.env import Handlers, Work
+from kvlab.errors import Failed, NotInThisStage, NotKept, OperationError, Unknown, ValueDiffers
+from kvlab.messages import Decided, Frame, NodeId, RingSpec, Verdict, Write
+from kvlab.stage import Stage
+from kvlab.stages.protocols import StageNode
+from kvlab.trace import events
+from kvlab.usercode.files import PieceError, PieceFailed, execute
+from kvlab.usercode.guard import Endless, Guard
+from kvlab.usercode.host import OwnHost
+from kvlab.world.observer import current_op, unwatched
+
+T = TypeVar("T")
+
+
+class AsStage:
+    """Offers a world what stages/protocols.py asks of a stage, and lets your Node do it."""
+
+    def __init__(self, host: NodeHost, config: ClusterConfig, ring: RingSpec) -> None:
+        self.host, self.tasks, packer = host, host.tasks_class(host, host.try_to_save, host._marks), Packer()
+        # Each start runs the file again. So simulated nodes share no global, and a restart loads an edit.
+        packer.module = self.tasks.module = module = host.run_file(self.tasks)
+        if (node_class := node_in(module)) is None:
+            raise PieceError(host.stage.file, 0, "this no longer has a class with `kvlab.Node` as its base")
+        calls = host.calls_class(host, self.tasks, packer, host.post)
+        self.store: Store[Item] = Store(None, host.changed)
+        self.handlers: Handlers = {Invoke: self._answer}
+        self.calls = calls
+        self.values = made(host.store_class, self.store, lambda key: host.changed(key, None, "deleted"))
+        self.saver = Saver(host, packer, not may_thaw(module.__source__))
+        self.yours = calls.node = started(node_class, calls, self.values, made(host.disk_class, self.saver))
+
+    def begin(self) -> None:
+        """Start your node. By now, its store has what the disk had."""
+        for key, item in self.store.items(0):
+            self.values._follow(key, item)
+        node_class = type(self.yours)
+        node_class.__init__(self.yours)
+        if writes(node_class, "run"):
+            self.tasks.spawn(self.yours.run, ())
+
+    def _answer(self, sender: NodeId, request: Invoke) -> Work[Invoked]:
+        self.host.require_room()
+        return self.calls.answer(sender, request)
+
+    async def put(self, key: Key, item: Item, w: int | None = None) -> None:
+        result = await self._for_client(self.yours.put, text_of(key), text_of(item.value))
+        if result is False or inspect.iscoroutine(result):
+            raise self._wrong("put", result, "nothing, which means ok. To say no, raise kvlab.Failed")
+
+    async def get(self, key: Key, r: int | None = None) -> Item | None:
+        found = await self._for_client(self.yours.get, text_of(key))
+        if not isinstance(found, str | None):
+            raise self._wrong("get", found, "a str, or None")
+        return None if found is None else Item(bytes_of(found))
+
+    async def delete(self, key: Key, w: int | None = None) -> bool:
+        if not self.host.stage.deletes:
+            raise NotInThisStage(
+                f"{self.host.stage.title}, has no `delete`. Write that method, and start the cluster again"
+            )
+        existed = await self._for_client(self.yours.delete, text_of(key))
+        if not isinstance(existed, bool):
+            raise self._wrong("delete", existed, "True or False: whether the key had a value")
+        return existed
+
+    async def write(self, write: Write) -> Decided:
+        if write.value is None or write.only_if is None or write.returns_old:
+            raise NotInThisStage(
+                f"{self.host.stage.title}, has only `cas`: a write if the key has a certain value, or none. "
+                "Nothing was written"
+            )
+        old = text_of(write.only_if[0]) if write.only_if else None
+        done = await self._for_client(self.yours.cas, text_of(write.key), old, text_of(write.value))
+        if not isinstance(done, bool):
+            raise self._wrong("cas", done, "True or False: whether it has written")
+        if not done:
+            raise ValueDiffers(b"")  # `cas` doesn't say which value was in the way
+        return Decided(Verdict.DONE)
+
+    async def _for_client(self, method: Callable[..., Work[Any]], *args: object) -> Any:
+        """Whatever the method says, the client hears it only if the save has worked."""
+        self.host.require_room()
+        try:
+            result = await self.tasks.run(method(*args))
+        except (Failed, Unknown) as error:
+            self.host.save()
+            if isinstance(error, Failed) and came_from_a_call(error):  # it may have worked, and come twice
+                raise Unknown(
+                    f"a call raised {error!r}, which doesn't show that nothing was written"
+                ) from None
+            if (text := sendable(str(error))) != str(error):
+                raise (Failed if isinstance(error, Failed) else Unknown)(text) from None
+            raise
+        self.host.save()
+        return result
+
+    def _wrong(self, method: str, result: object, expected: str) -> PieceFailed:
+        said = f"`{method}` has returned {result!r}, but must return {expected}"
+        if inspect.iscoroutine(result):
+            result.close()  # or Python warns that it never ran
+            said = f"`{method}` has returned a call of `{result.__name__}` that hasn't run. Add `await`"
+        return self.host.mistake(getattr(self.yours, method), said)
+
+
+class NodeHost(OwnHost):
+    """A node of your own, from its start to its end.
+
+    A real kill can come between two lines. So all changes go to the disk together, before the next message.
+    On real processes, the messages of one turn of the loop wait for one such write.
+
+    While the disk is full, the node knows more than its disk. So its messages are lost, and it takes no
+    request, until a save has worked.
+    """
+
+    tasks_class, calls_class, store_class, disk_class = Tasks, Calls, Values, NodeDisk
+    """To watch a node's steps, why/hooks.py puts subclasses here."""
+
+    def __init__(self, *arguments: Any, **more: Any) -> None:
+        self._unsaved: dict[tuple[str, bytes], bytes | None] = {}
+        self._unsent: list[tuple[NodeId, Frame, str]] = []  # they leave after the next write
+        self._full = False
+        self._marks: list[Sized] = []  # if all are empty, there is nothing to save
+        super().__init__(*arguments, **more)
+        self._design = design = cast("AsStage", self.node)
+        self._marks += [self._unsaved, self._unsent, design.values._due, *design.saver.marks()]
+        try:
+            self.begin()
+        except Exception as error:
+            raise self._explained(error) from error
+        except BaseException as error:
+            raise crash_of(error, self.stage.file) or error from None
+        self.try_to_save()
+
+    def begin(self) -> None:
+        self._design.begin()
+
+    @staticmethod
+    def decoder(stage: Stage) -> Callable[[bytes | memoryview], Frame]:
+        return _decoder()
+
+    @classmethod
+    def watchdog(cls, config: ClusterConfig) -> AbstractContextManager[object]:
+        return Guard(cls.files_of(config), error=Endless)
+
+    def load(self) -> type[StageNode]:
+        self.sources = {self.stage.file: ""}
+        return cast("type[StageNode]", AsStage)
+
+    def run_file(self, tasks: Tasks) -> ModuleType:
+        return execute(Path(self.stage.file), MODULE, builtins_for(tasks), compiled)
+
+    def write(self, write: Write) -> Work[Decided]:
+        return self._tried(super().write(write))
+
+    def post(self, peer: NodeId, request: Invoke) -> None:
+        """Send a request, and expect no reply."""
+        self._frames += 1
+        self._send(peer, Frame(self._frames, 0, current_op.get(), request))  # type: ignore[arg-type]
+
+    def receive(self, sender: NodeId, sender_generation: int, data: bytes | memoryview | Frame) -> None:
+        """Take a short cut for a call that needs no answer, no decoding and no event."""
+        frame: Any = data
+        body: object = getattr(frame, "body", None)
+        if type(body) is not Invoke or body.waits or self.watched or self._full or self.dead:
+            return super().receive(sender, sender_generation, data)
+        context = copy_context()
+        context.run(current_op.set, frame.op)
+        context.run(self._advance, self._design.calls.unanswered(sender, body))
+        self._frames += 1  # the number of NO_REPLY. A scenario can name later messages by theirs
+
+    def _send(self, to: NodeId, frame: Frame, question: str = "") -> None:
+        body: object = frame.body
+        if body is NO_REPLY:
+            return
+        if type(body) not in (Invoke, Invoked):  # a refusal tells nothing of the node's data
+            super()._send(to, frame, question)
+        elif self.simulated and not self.watched and self.holding is None:
+            # A call can't be changed, and no event needs its size. So it needn't be encoded.
+            if not self.dead and (not any(self._marks) or self.try_to_save()):
+                self._transport.send(to, frame, unwatched)  # type: ignore[arg-type]
+        elif not self.simulated and any(self._marks):
+            if not self._unsent:
+                self._loop.call_soon(self.try_to_save)
+            self._unsent.append((to, frame, question))
+        elif self.try_to_save():
+            super()._send(to, frame, question)
+
+    async def held_back(self, work: Work[T]) -> T:
+        """Also a "no" waits for the disk: `cas` may have seen a value that a power failure would lose."""
+        try:
+            return await super().held_back(work)
+        except OperationError:
+            await self.synced()
+            raise
+
+    def changed(self, key: Key, copy: Copy | None, why: str) -> None:
+        super().changed(key, copy, why)
+        if isinstance(copy, Item):
+            self._design.values._follow(key, copy)
+
+    def detailed(self, sent: events.Sent, message: object) -> events.Sent:
+        if isinstance(message, Invoke):
+            return replace(sent, shown=message.shown, line=message.line)
+        return replace(sent, shown=message.shown) if isinstance(message, Invoked) else sent
+
+    def keep(self, table: str, key: bytes, data: bytes | None) -> None:
+        self._unsaved[table, key] = data
+
+    def save(self) -> None:
+        """Write all changes since the last time. Raises NotKept."""
+        try:
+            if any(self._marks):
+                self._design.values._changed()
+                self._design.saver.keep_changes()
+        except TypeError as error:
+            if not self.dead:
+                self.fault(PieceFailed(self.stage.file, 0, str(error)))
+            stop(self, f"it can't save what it has changed: {error}")
+        if self.dead:
+            raise NotKept(f"{self.me} has stopped before it could save its changes")
+        held = self._unsent.copy()
+        self._unsent.clear()
+        if self._unsaved:
+            self._full = True
+            self.keep_all([(table, key, data) for (table, key), data in self._unsaved.items()])
+            self._unsaved.clear()
+        self._full = False
+        for message in held:
+            super()._send(*message)
+
+    def try_to_save(self) -> bool:
+        """Return whether it has worked. If not, the next request hears why."""
+        try:
+            self.save()
+        except NotKept:
+            return False
+        return True
+
+    def require_room(self) -> None:
+        """Raise NotKept if the disk is still full."""
+        if self._full:
+            self.save()
+
+
+@cache
+def _decoder() -> Callable[[bytes | memoryview], Frame]:
+    return messages.decoder((Invoke, Invoked))

@@ -1,0 +1,162 @@
+"""Run a file of the reader's. Every mistake in it becomes a PieceError, which names the line."""
+
+from __future__ import annotations
+
+import ast
+import contextlib
+import sys
+import time
+import traceback
+from collections.abc import Callable, Mapping
+from functools import lru_cache
+from pathlib import Path
+from stat import S_ISREG
+from types import CodeType, ModuleType
+
+from kvlab import errors
+from kvlab.text.textfile import read_text, source_of
+from kvlab.world.prints import with_own_logging
+
+
+class PieceError(errors.OwnCodeFailed):
+    """The reader's file has a mistake. `line` is 0 if it isn't in one line."""
+
+    def __init__(self, path: str | Path, line: int, what: str) -> None:
+        self.path, self.line, self.what = Path(path), line, what
+        super().__init__(f"{self.path.name}{f', line {line}' if line else ''}: {what}")
+
+    def __reduce__(self) -> tuple[type, tuple[object, ...]]:
+        """Let the error reach another process."""
+        return type(self), (self.path, self.line, self.what)
+
+
+class PieceFailed(PieceError):
+    """The reader's code raised an error, or never returned."""
+
+
+class NotWritten(PieceFailed, errors.NotWritten):
+    """The reader hasn't written this function yet."""
+
+
+def place_of(error: BaseException, *files: str | Path) -> tuple[str | Path, str, int]:
+    """Return the innermost of these files that the error passed through, the function, such as Store.get, and
+    the line. If it passed through none, kvlab can't tell several files apart."""
+    place = files[0] if len(files) == 1 else "one of your pieces", "", 0
+    for frame, line in traceback.walk_tb(error.__traceback__):
+        if frame.f_code.co_filename in map(str, files):
+            place = frame.f_code.co_filename, frame.f_code.co_qualname, line
+    return place
+
+
+def line_of(error: BaseException, path: str | Path) -> int:
+    return place_of(error, path)[2]
+
+
+def described(error: BaseException) -> str:
+    """Return an error's type and text. Escape characters that would change a terminal."""
+    text = "".join(c if c.isprintable() or c == "\n" else repr(c)[1:-1] for c in str(error))
+    return f"{type(error).__name__}: {text}" if text else type(error).__name__
+
+
+def failed(error: BaseException, *files: str | Path) -> PieceFailed:
+    """Turn any error into one that names the file and the line, if it's in one of the reader's files."""
+    if isinstance(error, PieceFailed):
+        return error
+    path, name, line = place_of(error, *files)
+    if isinstance(error, NotImplementedError):
+        return NotWritten(path, line, f"{name or 'this'} is not written yet")
+    said = described(error)
+    if not line:
+        said = f"kvlab can't use what it returned: {said}"
+    return PieceFailed(path, line, said)
+
+
+def file_state(path: Path) -> object:
+    """Return a value that changes whenever the file is saved. None if there is no such file."""
+    with contextlib.suppress(OSError):
+        stat = source_of(path).stat()
+        if S_ISREG(stat.st_mode):
+            return stat.st_mtime_ns, stat.st_size
+    return None
+
+
+def execute(
+    path: Path,
+    name: str,
+    builtins: Mapping[str, object] | None = None,
+    compiler: Callable[[str, str], CodeType] | None = None,
+) -> ModuleType:
+    """Run a file as a module with this name. Raises PieceError. Python saves no bytecode next to it.
+
+    The module's `__source__` is the text that has run.
+    """
+    try:
+        text = _text(path)
+    except OSError as error:
+        raise PieceError(path, 0, f"can't be read: {error.strerror}") from None
+    if "\0" in text:
+        raise PieceError(path, 0, "this isn't a text. Save your code again, with UTF-8 as its encoding")
+    try:
+        code = (compiler or compiled)(text, str(path))
+    except SyntaxError as error:
+        raise PieceError(path, error.lineno or 0, _no_python(error)) from None
+    module = ModuleType(name)
+    vars(module).update(__file__=str(path), __source__=text)
+    if builtins is not None:
+        vars(module)["__builtins__"] = with_own_logging(builtins)
+    before = sys.modules.get(name)
+    sys.modules[name] = module  # dataclasses and others look here
+    try:
+        exec(code, vars(module))
+    except (Exception, SystemExit) as error:
+        if before is not None:
+            sys.modules[name] = before
+        else:
+            sys.modules.pop(name, None)  # the file may have removed itself
+        if isinstance(error, PieceError):
+            raise
+        raise PieceError(path, line_of(error, path), _raised(error)) from error
+    return module
+
+
+def _text(path: Path) -> str:
+    """Read a file, unless it's unchanged. Always read a fresh one: two quick edits may have one time."""
+    stat = source_of(path).stat()
+    times = stat.st_mtime, stat.st_ctime
+    return read_text(path) if time.time() < max(times) + 3 else _text_as_of(path, stat.st_ino, times)
+
+
+@lru_cache(maxsize=16)
+def _text_as_of(path: Path, *_: object) -> str:
+    return read_text(path)
+
+
+@lru_cache(maxsize=32)
+def statements(text: str) -> tuple[ast.stmt, ...]:
+    """Parse a file once. Its checks load it many times."""
+    return tuple(ast.parse(text).body)
+
+
+@lru_cache(maxsize=16)
+def compiled(text: str, path: str) -> CodeType:
+    return compile(text, path, "exec", dont_inherit=True)
+
+
+def _raised(error: BaseException) -> str:
+    """Explain the error that a file raises when it's loaded."""
+    if isinstance(error, ModuleNotFoundError) and error.name:
+        return (
+            f"there is no module {error.name} here. Is it a file of yours? Then copy what you need from it, "
+            "because a piece is one file. Otherwise, you only need the standard library and what the starter "
+            "imports"
+        )
+    return f"loading this file raises {described(error)}"
+
+
+def _no_python(error: SyntaxError) -> str:
+    """Explain a syntax error. A student's Python may be newer than the one that grades, and know more."""
+    said = "Python {}.{} can't read this: ".format(*sys.version_info) + error.msg
+    shown = (error.text or "").strip()
+    if error.msg.startswith("unterminated triple-quoted"):
+        said += '. Maybe an earlier """ was never closed, and this one closes it'
+    return f"{said}\n    {shown}" if shown else said

@@ -1,0 +1,98 @@
+"""The designs that come with the book, `kvlab new`, and the page that describes a node."""
+
+import doctest
+import re
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+
+import kvlab
+from kvlab.cli import main
+from kvlab.design.declaring import declared
+from kvlab.design.examples import EXAMPLES, example
+from kvlab.design.inspecting import DECLARED
+from kvlab.fuzz.search import hurried, search
+from kvlab.promises import Fault
+
+ROOT = Path(__file__).parents[2]
+PAGE = (ROOT / "docs/node.md").read_text(encoding="utf-8")
+RUNS = re.findall(r'```python title="mine.py"\n(.*?)```\n\n```pycon\n(.*?)```', PAGE, re.DOTALL)
+
+
+@pytest.fixture(autouse=True)
+def in_an_empty_folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+@pytest.mark.parametrize(("node", "session"), RUNS, ids=[re.findall(r"class (\w+)", n)[-1] for n, _ in RUNS])
+def test_example_on_the_page_prints_what_the_page_shows(node, session):
+    Path("mine.py").write_text(node, encoding="utf-8")
+    told = []
+    examples = doctest.DocTestParser().get_doctest(session, {"kvlab": kvlab}, "node.md", None, 0)
+    assert doctest.DocTestRunner(verbose=False).run(examples, out=told.append).attempted
+    assert "".join(told) == ""
+
+
+def test_page_names_all_that_a_node_has_and_runs_all_its_examples():
+    names = {name for name in (*vars(kvlab.Node), *kvlab.Node.__annotations__) if not name.startswith("_")}
+    assert not [name for name in names if not re.search(rf"(self\.|def |`){name}\b", PAGE)]
+    words = [*DECLARED["promises"], *DECLARED["survives"], *EXAMPLES]
+    assert not [word for word in words if f"`{word}`" not in PAGE]
+    assert len(RUNS) == PAGE.count("```python")
+
+
+def test_node_in_the_readme_runs():
+    [node] = re.findall(r"```python\n(.*?)```", (ROOT / "README.md").read_text(encoding="utf-8"), re.DOTALL)
+    Path("mine.py").write_text(node, encoding="utf-8")
+    assert any(run.failed for run in search(hurried(declared("mine.py")), [1]))
+    with kvlab.Cluster("mine.py", nodes=3) as cluster:
+        assert cluster.put("cart", "milk").ok
+        cluster.wait("1s")
+        assert cluster.get("cart").value == "milk"
+
+
+@pytest.mark.parametrize("name", EXAMPLES)
+def test_new_writes_a_node_that_runs(name):
+    done = CliRunner().invoke(main, ["new", "my design.py", "--from", name])
+    assert "`kvlab lab 'my design.py'`" in done.output
+    assert Path("my design.py").read_bytes() == example(name).read_bytes()
+    with kvlab.Cluster("my design.py", nodes=3) as cluster:
+        assert cluster.put("cart", "milk", via="n2").ok
+        assert cluster.get("cart", via="n3").value == "milk"
+
+
+@pytest.mark.parametrize(
+    ("file", "said"),
+    [
+        ("mine.py", "exists already"),
+        ("mine", "ends with .py"),
+        ("kvlab.py", "in place of kvlab"),
+        ("far/mine.py", "there is no folder far"),
+    ],
+)
+def test_new_refuses_and_changes_no_file(file, said):
+    Path("mine.py").write_text("my work", encoding="utf-8")
+    done = CliRunner().invoke(main, ["new", file])
+    assert (done.exit_code, said in done.output) == (2, True), done.output
+    assert [path.read_text(encoding="utf-8") for path in Path().iterdir()] == ["my work"]
+
+
+@pytest.mark.parametrize("name", ["abd", "chain"])
+@pytest.mark.long
+def test_right_example_survives_a_seed(name):
+    assert not [run.headline for run in search(hurried(declared(example(name))), [1]) if run.failed]
+
+
+@pytest.mark.parametrize(
+    ("name", "faults"), [("majority", None), ("one_server", [Fault.DELAY, Fault.DUPLICATION])]
+)
+def test_fuzzer_breaks_what_the_lesson_says(name, faults):
+    runs = search(hurried(declared(example(name))), range(1, 21), faults=faults)
+    assert next(run for run in runs if run.failed).claim == "linearizable"
+
+
+def test_a_design_runs_with_its_ending_in_capitals():
+    Path("MINE.PY").write_bytes(example("abd").read_bytes())
+    with kvlab.Cluster("MINE.PY", nodes=3) as cluster:
+        assert cluster.put("cart", "milk").ok
