@@ -52,8 +52,8 @@ class Stage(msgspec.Struct, frozen=True, kw_only=True):
     """Where its class is: `module:class`."""
     file: str = ""
     """The reader's file that has it instead. Then `path` is only the name of the class."""
-    host: str = "kvlab.world.host:Host"
-    """The class that runs a node."""
+    host: str = "stage"
+    """What runs a node: a word from `HOSTS` in world/host.py, or `module:class`."""
     registers: str = ""
     """The class that `read_write_back` runs instead, if there is one."""
     nodes_min: int = 3

@@ -44,7 +44,7 @@ def _declared(path: Path, state: object) -> Stage:
     from kvlab.design.stage_host import stage_module
 
     stage: Stage = stage_module(path, state).STAGE
-    return replace(stage, number=0, name=path.name, file=str(path), host="kvlab.design.stage_host:StageHost")
+    return replace(stage, number=0, name=path.name, file=str(path), host="file")
 
 
 def of_node(path: Path, module: ModuleType) -> Stage:
@@ -67,7 +67,7 @@ def of_node(path: Path, module: ModuleType) -> Stage:
         name=path.name,
         path=node.__name__,
         file=str(path),
-        host="kvlab.design.node_host:NodeHost",
+        host="node",
         nodes_min=1,
         features=("replicated", "fixed_members", "syncs", "calls", *features),
         settings={"durable": True},

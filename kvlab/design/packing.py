@@ -20,6 +20,7 @@ import itertools
 import operator
 import pickle
 import re
+import sys
 from collections.abc import Callable, Collection, Iterator
 from enum import Enum, Flag
 from functools import lru_cache, reduce
@@ -28,6 +29,9 @@ from typing import Any
 
 MODULE = "your_node"
 """The name under which a node's file runs. Each start of each node has its own module."""
+
+WORD = "kvlab_packed"
+"""What stands for this module in the bytes. A disk outlives the path of a file."""
 
 PLAIN = {
     name: module
@@ -40,7 +44,7 @@ PLAIN = {
         "types": "SimpleNamespace",
         "uuid": "UUID",
         "kvlab.errors": "Failed Unknown",
-        __name__: "Default _member _record _fill",
+        WORD: "Default _member _record _fill",
     }.items()
     for name in names.split()
 }
@@ -333,6 +337,11 @@ def _set_by(method: Any) -> Iterator[str]:
         )  # 3.13 joins two
         if step.opname == "STORE_ATTR" and loaded == method.__code__.co_varnames[:1]:
             yield step.argval
+
+
+sys.modules[WORD] = sys.modules[__name__]  # pickle makes sure that it could find them there
+for _ours in (Default, _named, _member, _record, _fill):
+    _ours.__module__ = WORD
 
 
 def text_of(data: bytes) -> str:

@@ -51,7 +51,7 @@ def explain(
     config = config or config_of(scenario)
     if not issubclass(host_class(config), NodeHost):
         return None
-    stage = replace(stages.find(config.stage), host=f"{NodeHost.__module__}:NodeHost")
+    stage = replace(stages.find(config.stage), host="node")
     try:
         why = _explained(scenario, replace(config, stage=stage), passed)
     except (KvlabError, StuckError):  # there is no last line to explain, and the caller has seen this error

@@ -11,6 +11,7 @@ import redis
 import kvlab
 from kvlab.config import ClusterConfig
 from kvlab.design.declaring import declared
+from kvlab.trace.recording import Recorder
 from kvlab.world.process.supervisor import ProcessWorld
 from kvlab.world.sim import MemoryDisk, SimWorld
 
@@ -113,6 +114,23 @@ def test_two_keys_that_an_edit_makes_the_same_are_refused(start, design):
     design("pass", TOP + ENUM.replace("B = enum.auto()", "B = A"))
     with pytest.raises(kvlab.UserError, match="two saved keys are now the same"):
         cluster.restart("n1")
+
+
+def test_a_disk_and_a_recording_name_no_file_of_kvlab(design, tmp_path):
+    config = ClusterConfig(stage=declared(design(BODY, TOP + DATACLASS)), nodes=1, n=1, durable=True)
+    world = SimWorld(config)
+
+    async def write():
+        async with world:
+            await world.put(b"k", ENTRY.encode())
+
+    world.run(write())
+    with Recorder(tmp_path / "run.jsonl", config, "sim"):
+        pass
+    saved, recorded = world.disks["n1"].row("own", b"'k'"), (tmp_path / "run.jsonl").read_bytes()
+    assert b"Entry" in saved
+    assert b'"host":"node"' in recorded
+    assert b"kvlab." not in saved + recorded
 
 
 def in_format_2(state):

@@ -123,8 +123,8 @@ def python_in_packages():
 def python_in_recordings():
     """Yield the classes that the first line of a recording can name."""
     stages = [import_module("kvlab.stages").find(number) for number in range(1, 11)]
-    yield from (name for stage in stages for name in (stage.path, stage.host, stage.registers) if name)
-    for name in ("kvlab.own.node_host:NodeHost", "kvlab.own.stage_host:StageHost"):
+    yield from (name for stage in stages for name in (stage.path, stage.registers) if name)
+    for name in ("kvlab.world.host:Host", "kvlab.own.node_host:NodeHost", "kvlab.own.stage_host:StageHost"):
         find(name)
         yield name
 

@@ -17,7 +17,7 @@ from msgspec.structs import replace
 from kvlab.config import ClusterConfig
 from kvlab.config_check import checked
 from kvlab.course.projects import budgets, midway, trials
-from kvlab.course.projects.counting import METER, CountedHost, run_counted
+from kvlab.course.projects.counting import METER, run_counted
 from kvlab.course.projects.project import Project, Rung, Trial
 from kvlab.course.projects.random_runs import random_runs
 from kvlab.course.projects.shop import Complaint, Visit, crashed
@@ -72,7 +72,7 @@ def cluster_of(project: Project, piece: Path, seed: int) -> ClusterConfig:
         )
     unasked = ("deletes",) if project.cas else ("deletes", "conditions")
     features = tuple(feature for feature in stage.features if feature not in unasked)
-    stage = replace(stage, features=features, promises=(), host=f"{CountedHost.__module__}:CountedHost")
+    stage = replace(stage, features=features, promises=(), host="project")
     given = {"nodes": project.nodes, "timeout_ms": project.timeout_ms, "chance": "named"}
     return checked(StartCluster(stage, given).config(seed))
 
