@@ -6,12 +6,13 @@ import re
 from itertools import chain
 
 import pytest
+from click.testing import CliRunner
 
-from kvlab.cli import COMMANDS
+from kvlab.cli import COMMANDS, GROUPS, main
 from kvlab.script.commands import USAGE
 from kvlab.script.parse import parse_line
 from kvlab.settings import SETTINGS
-from kvlab.web.publish.reference import DOCS, EXAMPLES, GROUPS, PAGES, page
+from kvlab.web.publish.reference import DOCS, EXAMPLES, PAGES, page
 
 
 @pytest.mark.parametrize("name", PAGES)
@@ -22,6 +23,12 @@ def test_page_in_docs_is_up_to_date(name: str) -> None:
 
 def test_pages_have_every_command_once() -> None:
     assert sorted(chain(*GROUPS.values())) == sorted(COMMANDS)
+
+
+def test_help_lists_each_command_under_those_who_need_it() -> None:
+    parts = CliRunner().invoke(main, ["--help"]).output.split("\n\n")
+    listed = {part.partition(":")[0]: re.findall(r"(?m)^  (\w+)  ", part) for part in parts}
+    assert {group: tuple(listed[group]) for group in GROUPS} == GROUPS
     assert sorted(chain(*EXAMPLES.values())) == sorted(USAGE)
 
 

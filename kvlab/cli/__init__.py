@@ -21,7 +21,7 @@ COMMANDS = {
     "run": ("cli.run", "Run a scenario and check what it expects."),
     "replay": ("cli.replay", "Play back a recorded run, at any moment of it."),
     "fuzz": ("cli.fuzz", "Run a stage with many random failures, and look for bugs."),
-    "new": ("cli.course", "Begin a design of your own, with a node that runs."),
+    "new": ("cli.course", "Begin a design or a project, from an example."),
     "stages": ("cli.stages", "List the stages and what each adds."),
     "diff": ("cli.stages", "Show the code that changes from one stage to another."),
     "scorecard": ("cli.scorecard", "Measure how fast, available and correct each stage is."),
@@ -41,6 +41,17 @@ COMMANDS = {
     "completion": ("cli.stages", "Print the line that makes your shell complete kvlab."),
 }
 """Each command: the module of kvlab that has it, and what it does."""
+
+GROUPS = {
+    "For everyone": ("lab", "serve", "up", "stages", "diff", "scorecard", "doctor", "completion"),
+    "For students": (
+        *("init", "watch", "check", "hint", "predict"),
+        *("break", "measure", "progress", "solution", "reset"),
+    ),
+    "For designers": ("new", "fuzz", "run", "replay"),
+    "For instructors": ("demo", "grade", "exam"),
+}
+"""The commands in the order of the help, and of their page."""
 
 
 class Commands(click.Group):
@@ -70,8 +81,10 @@ class Commands(click.Group):
         return super().resolve_command(ctx, args)
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        with formatter.section("Commands"):
-            formatter.write_dl([(name, text) for name, (_, text) in COMMANDS.items()])
+        widest = max(map(len, COMMANDS))
+        for group, names in GROUPS.items():
+            with formatter.section(group):
+                formatter.write_dl([(name.ljust(widest), COMMANDS[name][1]) for name in names])
 
     def invoke(self, ctx: click.Context) -> object:
         try:

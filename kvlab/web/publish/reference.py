@@ -14,7 +14,7 @@ import click
 
 from kvlab import stages
 from kvlab.check.claims import GUARANTEES
-from kvlab.cli import main
+from kvlab.cli import GROUPS, main
 from kvlab.cli.options import OPTIONS
 from kvlab.config import NODES_MAX, ClusterConfig
 from kvlab.core import ledger
@@ -84,20 +84,6 @@ EXAMPLES = {
     },
 }
 """The commands of a scenario in the order of the page, each with an example."""
-
-GROUPS = {
-    "Run a cluster": ("lab", "serve", "up", "run", "replay"),
-    "Do the exercises": (
-        *("init", "watch", "check", "hint", "predict"),
-        *("break", "measure", "progress", "solution", "reset"),
-    ),
-    "Design your own": ("new",),
-    "Teach": ("demo", "grade", "exam"),
-    "Compare the stages": ("stages", "diff", "scorecard", "fuzz"),
-    "Your machine": ("doctor", "completion"),
-}
-"""The commands in the order of the page."""
-
 
 OF_A_CLUSTER = {setting.field for setting in OPTIONS}
 """The options that several commands share. The page lists them once."""
