@@ -16,6 +16,7 @@ from kvlab.cli.say import no_piece, say
 from kvlab.course import pieces, workspace
 from kvlab.course.exercises import Exercise, ProjectExercise, chapter_with, exercise, exercises, our_projects
 from kvlab.course.packed import unpack
+from kvlab.course.projects.project import OURS, find
 from kvlab.course.workspace import EXERCISES, Workspace
 from kvlab.design.examples import EXAMPLES, example
 from kvlab.errors import UserError, listed
@@ -218,21 +219,27 @@ def _drawn(yours: Collection[int]) -> Iterator[str]:
 @click.command("new")
 @click.argument("file", type=click.Path(path_type=Path))
 @click.option(
-    "--from", "name", type=click.Choice(EXAMPLES), default=EXAMPLES[0], show_default=True,
-    help="Begin with this example.",
+    "--from", "name", type=click.Choice([*EXAMPLES, *OURS]), default=EXAMPLES[0], show_default=True,
+    help="Begin with this design, or this project.",
 )  # fmt: skip
 def new_command(file: Path, name: str) -> None:
     """Write a node that runs to a new FILE, such as mine.py. Then change it into a design of your own.
 
     The file goes wherever a stage's number goes: `kvlab lab mine.py`, `kvlab fuzz mine.py`.
+
+    To write a project for a class, begin with one of ours: `kvlab new huge.toml --from too-big`.
     """
-    if file.suffix != ".py":
-        raise UserError(f"the name of a design ends with .py, such as mine.py. {file} wasn't written")
+    source = find(name).path if name in OURS else example(name)
+    if file.suffix != source.suffix:
+        raise UserError(
+            f"{file} wasn't written. The name of a design ends with .py, such as mine.py. That of a project "
+            f"ends with .toml, and needs --from {listed(OURS, 'or')}"
+        )
     if file.name == "kvlab.py":
         raise UserError(
             "Python would import kvlab.py in place of kvlab. Choose another name, such as mine.py"
         )
-    text = example(name).read_bytes()
+    text = source.read_bytes()
     try:
         with file.open("xb") as new:
             new.write(text)
@@ -241,4 +248,7 @@ def new_command(file: Path, name: str) -> None:
     except FileNotFoundError:
         raise UserError(f"there is no folder {file.parent}. Make it first, or choose another") from None
     typed = shlex.quote(str(file))
-    say(f"Wrote {file}. Watch it with `kvlab lab {typed}`, and break it with `kvlab fuzz {typed}`.")
+    if name in OURS:
+        say(f"Wrote {file}. Change it, and try your solution with `kvlab check {typed} --piece FILE`.")
+    else:
+        say(f"Wrote {file}. Watch it with `kvlab lab {typed}`, and break it with `kvlab fuzz {typed}`.")

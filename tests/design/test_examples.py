@@ -9,6 +9,7 @@ from click.testing import CliRunner
 
 import kvlab
 from kvlab.cli import main
+from kvlab.course.projects.project import OURS, find
 from kvlab.design.declaring import declared
 from kvlab.design.examples import EXAMPLES, example
 from kvlab.design.inspecting import DECLARED
@@ -62,19 +63,28 @@ def test_new_writes_a_node_that_runs(name):
         assert cluster.get("cart", via="n3").value == "milk"
 
 
+@pytest.mark.parametrize("name", OURS)
+def test_new_writes_a_project_for_a_teacher(name):
+    done = CliRunner().invoke(main, ["new", "huge.toml", "--from", name])
+    assert "`kvlab check huge.toml" in " ".join(done.output.split())
+    assert find("huge.toml").checks == find(name).checks
+
+
 @pytest.mark.parametrize(
     ("file", "said"),
     [
         ("mine.py", "exists already"),
         ("mine", "ends with .py"),
+        ("huge.toml", "always-open, too-big or gift-card"),
+        ("huge.py --from too-big", "ends with .toml"),
         ("kvlab.py", "in place of kvlab"),
         ("far/mine.py", "there is no folder far"),
     ],
 )
 def test_new_refuses_and_changes_no_file(file, said):
     Path("mine.py").write_text("my work", encoding="utf-8")
-    done = CliRunner().invoke(main, ["new", file])
-    assert (done.exit_code, said in done.output) == (2, True), done.output
+    done = CliRunner().invoke(main, ["new", *file.split()])
+    assert (done.exit_code, said in " ".join(done.output.split())) == (2, True), done.output
     assert [path.read_text(encoding="utf-8") for path in Path().iterdir()] == ["my work"]
 
 
