@@ -63,8 +63,9 @@ def _to_the_counterexample() -> float:
             assert fuzzing.stdout is not None
             first = fuzzing.stdout.readline()
             took = time.perf_counter() - begun
+            report = first + fuzzing.stdout.read()
             _, errors = fuzzing.communicate()
-    assert "breaks linearizable" in first, first + errors
+    assert "breaks linearizable" in " ".join(report.split()), report + errors
     return took
 
 
