@@ -18,7 +18,7 @@ from kvlab.script.rehearsal import rehearsed
 from kvlab.why.explaining import explain
 from tests.pitfalls.designs import MISTAKES, planted
 from tests.projects.designs import SUBTLE, design
-from tests.projects.test_judging import BIG, INTERRUPTED, ONE_MISTAKE, WRONG, changed, checked
+from tests.projects.mistakes import BIG, INTERRUPTED, ONE_MISTAKE, WRONG, changed, checked
 from tests.why.sentences import falsehoods
 
 pytestmark = pytest.mark.long
