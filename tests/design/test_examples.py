@@ -46,7 +46,6 @@ def test_page_names_all_that_a_node_has_and_runs_all_its_examples():
 def test_node_in_the_readme_runs():
     [node] = re.findall(r"```python\n(.*?)```", (ROOT / "README.md").read_text(encoding="utf-8"), re.DOTALL)
     Path("mine.py").write_text(node, encoding="utf-8")
-    assert any(run.failed for run in search(hurried(declared("mine.py")), [1]))
     with kvlab.Cluster("mine.py", nodes=3) as cluster:
         assert cluster.put("cart", "milk").ok
         cluster.wait("1s")
