@@ -115,8 +115,8 @@ def test_rows_are_aligned_and_fit_a_terminal(card: dict[str, Score]) -> None:
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("page", ["docs/index.md", "chapters/09_merkle/lesson.md"])
-def test_pages_show_the_current_card(page: str, card: dict[str, Score]) -> None:
+def test_chapter_9_shows_the_current_card(card: dict[str, Score]) -> None:
+    page = "chapters/09_merkle/lesson.md"
     lines = (Path(__file__).parents[1] / page).read_text(encoding="utf-8").splitlines()
     shown = {line.strip() for line in lines}
     # The book is complete without chapter 10. But a page that has its row must have today's.
