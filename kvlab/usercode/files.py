@@ -80,6 +80,28 @@ def file_state(path: Path) -> object:
     return None
 
 
+class Saves:
+    """Notices each save of a file, and its removal. At first, one is `new`."""
+
+    def __init__(self, path: Path) -> None:
+        self._path, self.state, self.new = path, file_state(path), True
+
+    def due(self) -> bool:
+        """Look at the file, and return whether it has changed since `take`.
+
+        Many editors empty a file before they write it. So it must be the same as at the look before.
+        """
+        before, self.state = self.state, file_state(self._path)
+        if before != self.state:
+            self.new = True
+        return self.new and before == self.state
+
+    def take(self) -> object:
+        """Note that work on the file begins, and return its state."""
+        self.state, self.new = file_state(self._path), False
+        return self.state
+
+
 def execute(
     path: Path,
     name: str,

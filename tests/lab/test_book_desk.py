@@ -525,7 +525,10 @@ def test_each_save_of_your_scenario_ends_the_last_try(
         assert ["red" in [span.style for span in row.spans] for row in rows if row.plain == "77"] == [True]
         reader.presses("e")
         assert reader.app.lend.call_args.args[0][1:] == ["+2", str(file)]
-        file.write_text("three\n")
+        for text in ("", "three\n"):  # as an editor saves it
+            file.write_text(text)
+            reader.desk.page.poll()
+            assert reader.text.endswith("break 1 77 kv Running ..."), "the editor may still be writing"
         reader.desk.page.poll()
         assert reader.text.endswith("Show all commands Running ...")
         await reader.until(lambda: len(started) == 2)

@@ -20,7 +20,7 @@ from kvlab.course.exercises import Exercise
 from kvlab.course.runner.grader_process import GraderProcess, PieceGone, Report, check_piece, ignore
 from kvlab.course.verdict import Check, PieceVerdict
 from kvlab.course.workspace import Workspace
-from kvlab.usercode.files import file_state
+from kvlab.usercode.files import Saves, file_state
 
 LOOK_S = 0.025
 """Seconds between two calls of `saved`."""
@@ -32,8 +32,7 @@ class PieceWatcher:
     def __init__(self, workspace: Workspace, chapter: Exercise) -> None:
         self.workspace, self.chapter = workspace, chapter
         self.piece: Path = workspace.chapter_folder(chapter) / chapter.piece
-        self._checked: object = None
-        self._looked = file_state(self.piece)
+        self._saves = Saves(self.piece)
         self._lock, self._closed = threading.Lock(), False
         self._ready: GraderProcess | None = None
         self._busy: GraderProcess | None = None
@@ -45,14 +44,8 @@ class PieceWatcher:
         self.close()
 
     def saved(self) -> bool:
-        """Return whether the file has changed since the last `check` began. True at first, if it's there.
-
-        Many editors empty a file before they write it. So it must be the same as at the call before.
-        """
-        before, self._looked = self._looked, file_state(self.piece)
-        if self._looked is None:
-            self._checked = None
-        return before == self._looked != self._checked
+        """Return whether the file has changed since the last `check` began. True at first, if it's there."""
+        return self._saves.due() and self._saves.state is not None
 
     def check(self, *, whole: bool = False, report: Report = ignore) -> PieceVerdict | None:
         """Check the file, and wait for the verdict. `whole`: explain every failure well, not only the first.
@@ -61,7 +54,7 @@ class PieceWatcher:
         None: it's missing, it was saved again in the meantime, or the watcher was closed. Raises KvlabError
         if the grader has a bug, and OSError if the progress can't be saved.
         """
-        self._checked = state = file_state(self.piece)
+        state = self._saves.take()
         with self._lock:
             if self._closed or state is None:
                 return None
@@ -77,12 +70,12 @@ class PieceWatcher:
             version = self.workspace.version(self.chapter)
             verdict = check_piece(self.chapter, self.piece, whole=whole, process=process, report=meanwhile)
         except (PieceGone, FileNotFoundError):  # some editors remove the file for a moment
-            self._checked = None
+            self._saves.new = True
             return None
         finally:
             self._start_next()
         if self._closed or (state, version) != (file_state(self.piece), self.workspace.version(self.chapter)):
-            self._checked = None
+            self._saves.new = True
             return None
         if verdict.is_grade:
             self.workspace.note_checked(self.chapter, version, verdict.passed)

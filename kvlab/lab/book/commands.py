@@ -23,7 +23,7 @@ from kvlab.lab.book.links import CallPage, Unfold, WatchRun
 from kvlab.lab.book.page import BookPage
 from kvlab.script.commands import USAGE
 from kvlab.script.help import help_on
-from kvlab.usercode.files import file_state
+from kvlab.usercode.files import Saves
 from kvlab.world.imports import same_imports
 
 COLORS: dict[int | None, str] = {1: "red", 2: "green"}
@@ -138,15 +138,15 @@ class BreakPage(CommandPage):
     def __init__(self, desk: Desk, mine: Workspace) -> None:
         super().__init__(desk, "break")
         self._file = mine.chapter_folder(desk.chapter) / "break.scenario"
-        self._tried: object = "never"
+        self._saves = Saves(self._file)
         task = desk.chapter.file("break.scenario").read_text(encoding="utf-8")
         comments = takewhile(lambda line: line.startswith("#"), task.splitlines())
         self._goal = " ".join(line.lstrip("# ") for line in comments).replace("`", "")
         self.keys = {"e": ("edit", self._edit)}
 
     def poll(self) -> None:
-        if (state := file_state(self._file)) != self._tried:
-            self._tried = state
+        if self._saves.due():
+            self._saves.take()
             self.start()
 
     def blocks(self) -> Iterator[Block]:

@@ -27,9 +27,9 @@ from kvlab.lab.screen.compose import compose
 from kvlab.lab.story.words import safe
 from kvlab.lab.tabs.view import Caption, Design, View
 from kvlab.script.parse import parse
-from kvlab.usercode.files import file_state
+from kvlab.usercode.files import Saves, file_state
 
-LOOK_S = 0.1
+LOOK_S = 0.05
 """Seconds between two looks at the file."""
 SETTLE_S = 0.02
 
@@ -64,11 +64,12 @@ class Editing:
 
     async def follow(self) -> None:
         """Fuzz the file now, and after each save. A save ends the search before it."""
+        saves = Saves(self.path)
         while True:
-            self._saved, self.finding, self._runner.dirty = file_state(self.path), None, True
+            self._saved, self.finding, self._runner.dirty = saves.take(), None, True
             search = self._controls.begin(self._look(self._saved))
             try:
-                while file_state(self.path) == self._saved:  # noqa: ASYNC110  # a file has no event
+                while not saves.due():  # noqa: ASYNC110  # a file has no event
                     await asyncio.sleep(LOOK_S)
             finally:
                 search.cancel()
