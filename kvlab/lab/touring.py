@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import asyncio
+
 from kvlab.lab.picture.film import SORT_S
 from kvlab.lab.runner import Runner
 from kvlab.lab.story.tour import Offer, Tour
 
 READ_S = 1.2
 """Seconds to read a sentence before the next line of the same step."""
+SETTLE_S = 0.02
 
 
 class Touring:
@@ -43,6 +46,13 @@ class Touring:
                 await self.runner.player.watched(2 * SORT_S)
         finally:
             self.busy, self.runner.dirty = False, True
+
+    async def settled(self, *, skip: bool = True) -> None:
+        """Wait until the cluster has started, and the tour has ended its step. `skip`: without its film."""
+        while not self.runner.ready or self.busy:
+            if skip:
+                self.runner.player.skip()
+            await asyncio.sleep(SETTLE_S)  # `watched` would undo the skip, and the tour would wait forever
 
     async def _prepare(self, lines: tuple[str, ...]) -> bool:
         """Do these lines without slow motion. Returns False if their fresh cluster was refused."""

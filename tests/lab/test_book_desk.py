@@ -664,7 +664,9 @@ def test_a_film_ends_in_time_unless_you_play_on_and_a_cancelled_one_never_begins
         monkeypatch.setattr(run.driver, "close", close := AsyncMock(wraps=run.driver.close))
         monkeypatch.setattr(runner.player, "watched", too_slow)
         if meanwhile == "Esc":
-            monkeypatch.setattr(reader.desk.runs, "settled", AsyncMock(side_effect=asyncio.CancelledError))
+            monkeypatch.setattr(
+                reader.controls.touring, "settled", AsyncMock(side_effect=asyncio.CancelledError)
+            )
         with suppress(asyncio.CancelledError):
             await reader.desk.runs.show(run, "a film")
         assert (skip.called, close.called) == (meanwhile == "nothing", meanwhile == "Esc")

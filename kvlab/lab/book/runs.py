@@ -37,7 +37,6 @@ from kvlab.world.sim import SimWorld
 FILM_S_MAX = 90.0
 WAIT_MS_MIN = 100
 """Shorter waits only let messages arrive, and aren't worth a sentence."""
-SETTLE_S = 0.02
 SPARE_S = 2.0
 """Seconds by which a film is planned shorter than it may be. Its servers keep running, and add to it."""
 
@@ -126,22 +125,16 @@ class Runs:
         self._ending = Caption()  # once the film is over
         self._lines_begun = 0
 
-    async def settled(self) -> None:
-        """Wait until your own cluster has started, and its tour has ended its step."""
-        while not self.runner.ready or self._controls.touring.busy:
-            self.runner.player.skip()
-            await asyncio.sleep(SETTLE_S)  # `watched` would undo the skip, and the tour would wait forever
-
     async def restart(self, stage: int, code: OwnCode) -> None:
         """Replace your own cluster by one that runs this code."""
-        await self.settled()
+        await self._controls.touring.settled()
         own = self.runner.driver.config
         await self.replace_cluster(
             replace(own if own.stage == stage else default_config(stage), own_code=code)
         )
 
     async def replace_cluster(self, config: ClusterConfig) -> None:
-        await self.settled()
+        await self._controls.touring.settled()
         self._shown()
         await self._controls.open(config)
 
@@ -170,7 +163,7 @@ class Runs:
         """Play the film, and wait for its end. After it, show the sentence and offer the step of `then`."""
         runner, player = self.runner, self.runner.player
         try:
-            await self.settled()
+            await self._controls.touring.settled()
         except asyncio.CancelledError:
             await run.driver.close()
             raise

@@ -31,7 +31,6 @@ from kvlab.usercode.files import Saves, file_state
 
 LOOK_S = 0.05
 """Seconds between two looks at the file."""
-SETTLE_S = 0.02
 
 
 class Editing:
@@ -79,15 +78,8 @@ class Editing:
         found = gone if saved is None else await self._fuzz(self.path)
         if file_state(self.path) == saved:
             self.finding, self._watched, self._runner.dirty = found, False, True
-            await self._settled(skip=False)  # or the tour's next line would push the sentence aside
+            await self._controls.touring.settled(skip=False)  # or its next line would push the sentence aside
             self._found_at, self._runner.dirty = self._runner.lines_begun, True
-
-    async def _settled(self, *, skip: bool) -> None:
-        """Wait until the cluster has started, and its tour has ended its step."""
-        while not self._runner.ready or self._controls.touring.busy:
-            if skip:
-                self._runner.player.skip()
-            await asyncio.sleep(SETTLE_S)
 
     # -- the keys ----------------------------------------------------------------------------------
 
@@ -97,7 +89,7 @@ class Editing:
             return
         self._busy = True
         try:
-            await self._settled(skip=True)
+            await self._controls.touring.settled()
             with explained("", self._runner.say):
                 await action()
         finally:
