@@ -79,11 +79,7 @@ async def simulate(
         right = () if question is None else tuple([i async for i in right_choices(run.session, question)])
         return Simulated(driver, since, right, "")
 
-    try:
-        return await driver.run_at_once(script)
-    except BaseException:
-        await driver.close()
-        raise
+    return await driver.run_at_once(script)
 
 
 async def _narrated(run: Run[SimWorld], line: Line) -> Step:

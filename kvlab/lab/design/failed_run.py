@@ -40,11 +40,7 @@ async def watch(
             pass
         return since
 
-    try:
-        since = await driver.run_at_once(script)
-    except BaseException:
-        await driver.close()
-        raise
+    since = await driver.run_at_once(script)
     driver.timeline.limit = driver.timeline.end + EVENTS_MAX
     await runner.visit(driver, since)
     if why is None or not why.moments:

@@ -84,8 +84,12 @@ class SimDriver(WorldDriver[SimWorld]):
         return await self._hurried(self.do(command))
 
     async def run_at_once(self, script: Callable[[Run[SimWorld]], Coroutine[Any, Any, T]]) -> T:
-        """Run `script(run)` in the simulator, as fast as the machine can. The screen still gets its turns."""
-        return await self._hurried(self._submit(script))
+        """Run `script(run)` as fast as possible, with turns for the screen. An error ends the cluster."""
+        try:
+            return await self._hurried(self._submit(script))
+        except BaseException:
+            await self.close()
+            raise
 
     async def _hurried(self, result: asyncio.Future[T]) -> T:
         while not result.done():
