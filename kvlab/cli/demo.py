@@ -10,7 +10,7 @@ from pathlib import Path
 import click
 from msgspec.structs import replace
 
-from kvlab.cli.lab import driver_for, terminal_kept
+from kvlab.cli.lab import driver_for, on_screen
 from kvlab.cli.options import mine_of, mine_options, world_option
 from kvlab.cli.say import say
 from kvlab.config import ClusterConfig
@@ -63,20 +63,10 @@ def demo_command(
         sys.exit(0 if asyncio.run(_printed(scenario, config, world_name)) else 1)
     if not (sys.stdin.isatty() and sys.stdout.isatty()):
         raise KvlabError("a demo needs a terminal. `kvlab demo N --plain` also works in a pipe")
-    asyncio.run(_on_screen(scenario, config, world_name, ascii_only=ascii_only, animate=not no_animation))
-
-
-async def _on_screen(
-    scenario: Scenario, config: ClusterConfig, world_name: str, *, ascii_only: bool, animate: bool
-) -> None:
-    # Textual takes 0.3 s to import, so other commands don't.
-    from kvlab.lab.app import LabApp, run_lab
-    from kvlab.lab.demo.talk import Talk
-    from kvlab.lab.drawing.theme import theme_for
+    from kvlab.lab.demo.talk import Talk  # --list doesn't wait for the lab's imports
 
     talk = Talk(scenario, partial(driver_for, config, world_name))
-    with terminal_kept():
-        await run_lab(LabApp(talk.driver, theme_for(ascii=ascii_only), animate=animate, talk=talk))
+    asyncio.run(on_screen(talk.driver, ascii_only, no_animation, talk=talk))
 
 
 async def _printed(scenario: Scenario, config: ClusterConfig, world_name: str) -> bool:

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import click
 
-from kvlab.cli.lab import require_screen, terminal_kept
+from kvlab.cli.lab import on_screen, require_screen
 from kvlab.cli.options import FILE
 from kvlab.cli.say import say
 from kvlab.trace.recording import Recording
@@ -43,7 +43,11 @@ def replay_command(file: Path, plain: bool, ascii_only: bool, no_animation: bool
         _tell(recording)
         return
     require_screen("`kvlab replay FILE --plain` works without one")
-    asyncio.run(_look(recording, ascii_only=ascii_only, animate=not no_animation))
+    from kvlab.lab.drivers.replay import ReplayDriver
+
+    if (size := recording.path.stat().st_size) > LARGE_BYTES:
+        say(f"reading {recording.path}, {size / 1e6:.0f} MB ...", err=True)
+    asyncio.run(on_screen(ReplayDriver(recording), ascii_only, no_animation, first_put=False))
 
 
 def _tell(recording: Recording) -> None:
@@ -67,16 +71,3 @@ def _tell(recording: Recording) -> None:
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
     if recording.cut_off:
         say(f"kvlab replay: {recording.cut_off}", err=True)
-
-
-async def _look(recording: Recording, *, ascii_only: bool, animate: bool) -> None:
-    # Textual takes 0.3 s to import, so other commands don't.
-    from kvlab.lab.app import LabApp, run_lab
-    from kvlab.lab.drawing.theme import theme_for
-    from kvlab.lab.drivers.replay import ReplayDriver
-
-    if (size := recording.path.stat().st_size) > LARGE_BYTES:
-        say(f"reading {recording.path}, {size / 1e6:.0f} MB ...", err=True)
-    driver = ReplayDriver(recording)
-    with terminal_kept():
-        await run_lab(LabApp(driver, theme_for(ascii=ascii_only), animate=animate, first_put=False))
