@@ -18,8 +18,8 @@ from kvlab.check.zones import by_zones
 from kvlab.config import ClusterConfig
 from kvlab.design.declaring import declared
 from kvlab.errors import Outcome
-from kvlab.fuzz.judge import judge_seed
-from kvlab.fuzz.plan import SETTLE_MS, SPAN_MS
+from kvlab.fuzz.judge import judge
+from kvlab.fuzz.plan import SETTLE_MS, SPAN_MS, plan
 from kvlab.fuzz.search import hurried, search
 from kvlab.fuzz.shrink import shrink
 from tests.fuzz.planted import Hasty, with_node
@@ -34,7 +34,7 @@ def measure() -> Iterator[Figure]:
     scaled = [run * 20 / virtual_s for run in runs]
     yield Figure("100 seeds of 20 virtual s, stage 4, checked", scaled, "s")
     made = with_node(Hasty)
-    failing = [judged for seed in range(1, 60) if (judged := judge_seed(FOUR, seed, make_world=made)).failed]
+    failing = [judged for seed in range(1, 60) if (judged := judge(plan(FOUR, seed), made)).failed]
     runs = [seconds(partial(shrink, judged, made)) for judged in failing[:10]]
     yield Figure("a planted bug, made small", runs, "s")
     unique, repeating = _history(10_000, unique=True), _history(1000, unique=False)
@@ -75,7 +75,7 @@ def _find(path: Path) -> None:
 
 def _judge(first: int) -> None:
     for seed in range(first, first + 100):
-        judge_seed(FOUR, seed)
+        judge(plan(FOUR, seed))
 
 
 def _history(count: int, *, unique: bool) -> list[Operation]:

@@ -13,7 +13,7 @@ from kvlab.check import linear
 from kvlab.check.claims import Fault, held_to
 from kvlab.course import pieces, workspace
 from kvlab.fuzz.episodes import FORGETTING
-from kvlab.fuzz.judge import Kind, judge, judge_seed
+from kvlab.fuzz.judge import Kind, judge
 from kvlab.fuzz.plan import plan
 from kvlab.fuzz.report import rows_of
 from tests.pitfalls import leader
@@ -33,7 +33,7 @@ def test_each_classic_mistake_is_found_within_100_seeds(mistake) -> None:
 @pytest.mark.parametrize("nodes", [3, 4, 5])
 def test_the_order_of_the_log_explains_a_run_without_a_search(nodes, monkeypatch) -> None:
     monkeypatch.delattr(linear, "by_glance")
-    assert judge_seed(replace(HURRIED, nodes=nodes), 5).kind is Kind.HOLDS
+    assert judge(plan(replace(HURRIED, nodes=nodes), 5)).kind is Kind.HOLDS
 
 
 @pytest.mark.processes
@@ -63,7 +63,7 @@ def test_only_nodes_that_sync_get_power_failures_unasked() -> None:
 def test_power_failures_lose_a_write_only_without_the_sync(stage) -> None:
     def run(sync, seed):
         config = replace(HURRIED, stage=stage, nodes=3, sync=sync)
-        return judge_seed(config, seed, [Fault.POWER], ["read-your-writes", "no-lost-writes"])
+        return judge(plan(config, seed, [Fault.POWER], ["read-your-writes", "no-lost-writes"]))
 
     seed = next(seed for seed in range(1, 20) if run(False, seed).failed)
     assert run(None, seed).kind is Kind.HOLDS
