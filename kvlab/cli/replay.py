@@ -64,7 +64,7 @@ def _tell(recording: Recording) -> None:
             model.apply(event)
             for sentence in narrator.take(model, event):
                 print(sentence)
-        for sentence in narrator.rest(model):
+        for sentence in narrator.rest():
             print(sentence)
         sys.stdout.flush()
     except BrokenPipeError:  # the reader of the pipe has closed it, as `head` does

@@ -170,7 +170,7 @@ class Plain:
         """Wait for the last events, and print all sentences."""
         if self._narrator.waiting:
             await asyncio.sleep(SETTLE_MS / 1000)
-            self._print_all(self._narrator.rest(self.driver.model))
+            self._print_all(self._narrator.rest())
 
 
 async def run_plain(plain: Plain) -> None:

@@ -75,7 +75,7 @@ def test_a_write_names_replicas_that_report_after_its_end() -> None:
         model.apply(event)
         lines += narrator.take(model, event)
     assert not [line for line in lines if "Saved" in line]
-    assert "n2, n3 and n4 have milk" in narrator.rest(model)[-1]
+    assert "n2, n3 and n4 have milk" in narrator.rest()[-1]
 
 
 def test_a_sentence_is_about_the_operation_of_its_event() -> None:
@@ -92,7 +92,7 @@ def test_a_sentence_is_about_the_operation_of_its_event() -> None:
     for event in [*births(), *events]:
         model.apply(event)
         lines += narrator.take(model, event)
-    said = [line.partition(" s: ")[2] for line in (*lines, *narrator.rest(model))][-3:]
+    said = [line.partition(" s: ")[2] for line in (*lines, *narrator.rest())][-3:]
     assert said[0] == "Ann asks n1 to store milk."
     assert said[1] == "Ann asks n4 to store 1."
     assert "milk" in said[2]
@@ -198,4 +198,4 @@ def test_a_write_is_told_after_a_replica_that_reports_late_even_if_another_begin
     model, narrator, lines = Model(config()), Narrator(), []
     for event in [*births(), *sorted(events, key=lambda event: isinstance(event, Stored))]:
         lines += narrator.take(model, event)
-    assert [line for line in (*lines, *narrator.rest(model)) if "n2, n3 and n4 have milk" in line]
+    assert [line for line in (*lines, *narrator.rest()) if "n2, n3 and n4 have milk" in line]

@@ -22,7 +22,7 @@ from kvlab.errors import UserError
 WIDTH, HEIGHT = 1200, 630
 """The size that chats show a picture of a link in."""
 
-INK, MUTED, PAPER, GROUND, LINE, BAD = "#1d2733", "#51606f", "#ffffff", "#f4f6f8", "#b3bdc8", "#b3361b"
+INK, MUTED, PAPER, GROUND, LINE = "#1d2733", "#51606f", "#ffffff", "#f4f6f8", "#b3bdc8"
 SERVERS = ("#0593d3", "#c77803", "#659577", "#5e315f", "#880810", "#0035ac", "#7a6a00", "#4b4f58")
 LETTERS = Path(__file__).with_name("inter.woff2")
 """The letters, digits and signs of Inter that a card needs. Its license, the OFL, is in the file."""

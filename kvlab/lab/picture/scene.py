@@ -80,9 +80,9 @@ class Scene(msgspec.Struct, frozen=True, kw_only=True):
     def gone_from(self, server: Server) -> list[Gone]:
         return [one for one in self.gone if one.node == server.name]
 
-    def having(self, value: bytes | None = None) -> list[NodeId]:
-        """Return the servers that store this value under the key, or any value."""
-        return [one.name for one in self.servers if (one.values if value is None else value in one.values)]
+    def having(self) -> list[NodeId]:
+        """Return the servers that store a value under the key."""
+        return [one.name for one in self.servers if one.values]
 
     def in_state(self, *states: State) -> list[NodeId]:
         return [one.name for one in self.servers if one.state in states]

@@ -43,7 +43,7 @@ class Narrator:
         """Return new sentences. `model` is the cluster that the event comes from."""
         lines = []
         if self._story is None or model is not self._story.cluster:  # a `cluster` line has replaced it
-            lines = self.rest(model)
+            lines = self.rest()
             self._story = _Story(model, self._everything)
         heappush(self._held, (event.at_ms, next(self._order), event))
         return lines + self.until(event.at_ms)
@@ -57,7 +57,7 @@ class Narrator:
             lines += self._story.tell(heappop(self._held)[2])
         return lines + self._story.finish(now_ms - 2 * SETTLE_MS)
 
-    def rest(self, model: Model) -> list[str]:
+    def rest(self) -> list[str]:
         """Return all sentences that still wait."""
         return self.until(inf)
 
