@@ -36,6 +36,6 @@ export function showProgress() {
     place = begun(now) ? `exercises/?chapter=${now}` : lesson;
   line.innerHTML = now
     ? `You're in chapter ${now}: <a href="${place}">go on</a>`
-    : `You've written all parts: <a href="your-database/">run your database</a>`;
+    : `You're done: <a href="your-database/">run all pieces together</a>`;
   line.hidden = false;
 }

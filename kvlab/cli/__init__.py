@@ -25,7 +25,7 @@ COMMANDS = {
     "stages": ("cli.stages", "List the stages and what each adds."),
     "diff": ("cli.stages", "Show the code that changes from one stage to another."),
     "scorecard": ("cli.scorecard", "Measure how fast, available and correct each stage is."),
-    "init": ("cli.course", "Make a folder of your own for the exercises."),
+    "init": ("cli.course", "Make a workspace: a folder for the exercises."),
     "watch": ("cli.watch", "Check your piece each time you save it."),
     "check": ("cli.check", "Check your piece of a chapter."),
     "hint": ("cli.course", "Show the next hint for a chapter."),

@@ -187,13 +187,13 @@ def progress_command(as_json: bool) -> None:
         if number not in known:
             click.echo(f"Chapter {number}, {of.title}, is optional. It counts when you start on it.")
     each = [name if how_far(of) == "-" else f"{name} ({how_far(of)})" for name, of in our_projects().items()]
-    say(f"Projects, for a design of your own: {', '.join(each)}.")
+    say(f"Projects, where you write a whole design: {', '.join(each)}.")
 
 
 def _show_database(mine: workspace.Workspace) -> None:
     parts = [number for row in ROWS.values() for number in row]
     yours = [number for number in mine.begun() if number in parts and (number, "build") in mine.done()]
-    click.echo(f"\nYour database: {len(yours)} of its {len(parts)} parts are yours.\n")
+    click.echo(f"\nAll pieces together: {len(yours)} of {len(parts)} are yours.\n")
     for line in _drawn(yours):
         click.echo(line)
     if yours:
@@ -223,7 +223,7 @@ def _drawn(yours: Collection[int]) -> Iterator[str]:
     help="Begin with this design, or this project.",
 )  # fmt: skip
 def new_command(file: Path, name: str) -> None:
-    """Write a node that runs to a new FILE, such as mine.py. Then change it into a design of your own.
+    """Write a node that runs to a new FILE, such as mine.py. Then change it into your design.
 
     The file goes wherever a stage's number goes: `kvlab lab mine.py`, `kvlab fuzz mine.py`.
 

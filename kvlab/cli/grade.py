@@ -59,7 +59,7 @@ def _score(one: Graded, chapter: Exercise) -> str:
 @click.argument("files", nargs=-1, type=click.Path(path_type=Path, exists=True))
 @click.option(
     "--chapter", "--project", "typed", multiple=True, metavar="WHICH",
-    help="Grade only this chapter or project: 3, gift-card, or your own project's file. Can be repeated.  "
+    help="Grade only this chapter or project: 3, gift-card, or the file of a project. Can be repeated.  "
     "[default: for each student, the chapters that they have begun, unless they are optional]",
 )  # fmt: skip
 @click.option(

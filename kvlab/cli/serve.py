@@ -35,7 +35,7 @@ def serve_command(
 ) -> None:
     """Open the lab on STAGE in a browser on this machine. Without STAGE, open the book.
 
-    STAGE is a number, or a file with a design of your own.
+    STAGE is a number, or a file with a design.
 
     Each tab has its own cluster, which ends when you close the tab. Other machines can't connect, except
     through a tunnel or proxy of yours.

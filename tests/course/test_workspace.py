@@ -237,14 +237,14 @@ def test_progress_can_be_edited_and_mistakes_in_it_are_reported(mine: workspace.
 
 
 def test_progress_draws_the_store_and_marks_your_parts(mine: workspace.Workspace) -> None:
-    assert "0 of its 8 parts are yours" in kvlab("progress").output
+    assert "0 of 8 are yours" in kvlab("progress").output
     for number in (1, 3):
         of = pieces.chapter(number)
         shutil.copyfile(of.file("solution.py"), mine.piece(of))
     mine.note(1, "build")
     mine.note(9, "build")  # its file is a starter again
     shown = kvlab("progress").output
-    assert "1 of its 8 parts are yours" in shown
+    assert "1 of 8 are yours" in shown
     assert re.findall(r"\[ +(\w+) +\]", shown) == ["store"]
     assert all(of.module in shown for of in pieces.chapters().values() if of.runs_in(9))
 
@@ -267,7 +267,7 @@ def test_piece_that_changed_since_it_passed_is_not_done_until_it_passes_again(
     mine.piece(STORE).write_text(right.replace("return item", "return None"))
     shown = kvlab("progress").output
     assert re.search(r"1 +Hash map +changed", shown)
-    assert "0 of its 8 parts are yours" in shown
+    assert "0 of 8 are yours" in shown
     assert "Check it again: `kvlab check 1`" in shown
     assert "Check again what has changed since it passed: `kvlab check 1`" in " ".join(
         kvlab("fuzz", "1", "--mine", "--seeds", "1").output.split()

@@ -252,7 +252,7 @@ def test_a_project_has_its_own_pages_and_leaves_your_place_in_the_chapter_alone(
         assert bars(app)[0] == f"{project.title} letter exercise cluster"
         app.book.press("end")
         app.book.press("enter")
-        assert "You write too_big.py in a folder of your own." in text(app)
+        assert "You write too_big.py in a folder, your workspace." in text(app)
         assert (state.bookmark().side, state.bookmark().places) == ("", {1: place})
         app.book.open(1)
         assert (app.book.desk.project, app.book.desk.page.viewport.block) == (None, place)

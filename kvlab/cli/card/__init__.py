@@ -74,7 +74,7 @@ def parts_of(stage: int, own: OwnCode) -> dict[str, str]:
 def require_card(path: Path, own: OwnCode | None) -> None:
     """Find out before a long run whether it can end with a card. Raises UserError or OSError."""
     if own is None:
-        raise UserError("--card shows a database of your own. Add --mine")
+        raise UserError("--card shows the pieces that you wrote. Add --mine")
     if path.suffix.lower() != ".svg":
         raise UserError(f"the card is an SVG picture. Give it a name that ends in .svg, not {path.name}")
     new = not path.exists()

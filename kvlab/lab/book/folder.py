@@ -24,7 +24,7 @@ class FolderPage(BookPage):
         usual = Button(f"{'Use my' if there else 'Make the'} folder {USUAL}", UseFolder(USUAL))
         why = "The folder gets a starter for each chapter, and keeps your progress."
         buttons = Group([usual, Button("Choose another folder", UseFolder(""))], tight=True)
-        super().__init__(blocks=[said(f"You write {what} in a folder of your own. {why}"), buttons])
+        super().__init__(blocks=[said(f"You write {what} in a folder, your workspace. {why}"), buttons])
         self.name = name
 
 

@@ -252,7 +252,7 @@ LIMITS = (
         "unknown. It never happens twice",
     ),
     (
-        "the arguments or the result of a call, in [a node of your own](node.md)",
+        "the arguments or the result of a call, in [a design](node.md)",
         _bytes(calling.PACKED_BYTES_MAX),
         "an error names your line. The message isn't sent",
     ),
@@ -326,7 +326,7 @@ def letter(name: str) -> Iterator[str]:
     yield our_projects()[name].letter.strip()
     yield (
         f"**[Write it in your browser](../exercises.md?chapter={name})**, or type `kvlab watch {name}` in "
-        "[your own folder](../start.md#your-own-folder). [How a project works](../projects.md)."
+        "[your workspace](../start.md#your-workspace). [All projects](../projects.md)."
     )
 
 
