@@ -12,6 +12,7 @@ from tests.site.test_pages import PAGES
 
 SCREENS = {"phone": {"width": 390, "height": 844}, "laptop": {"width": 1366, "height": 768}}
 LINKS = ["Exercises", "Lab", "Workbench", "Projects", "Teach"]
+WHOLE = 0.99  # not 1: the browser rounds
 
 
 @pytest.fixture(params=SCREENS)
@@ -21,6 +22,7 @@ def screen(request: pytest.FixtureRequest, quiet_page: Page) -> Page:
 
 
 def test_first_screen_says_what_this_is_and_has_the_first_step_and_the_cluster(screen: Page) -> None:
+    screen.emulate_media(reduced_motion="reduce")  # a server that dies would tilt
     screen.goto("")
     servers = screen.locator("kv-cluster .kv-server .kv-card")
     expect(servers).to_have_count(5)
@@ -28,7 +30,7 @@ def test_first_screen_says_what_this_is_and_has_the_first_step_and_the_cluster(s
         screen.locator("article").get_by_text(one).first for one in ("Python", "textbook", "distributed")
     ]
     for shown in *words, screen.get_by_role("link", name="Start chapter 1"), *servers.all():
-        expect(shown).to_be_in_viewport(ratio=1)
+        expect(shown).to_be_in_viewport(ratio=WHOLE)
 
 
 @pytest.mark.parametrize("path", ["", "chapters/05_quorum/lesson/", "licenses/"])
@@ -37,7 +39,7 @@ def test_header_is_low_and_shows_the_same_links(path: str, screen: Page) -> None
     links = screen.locator("header .kv-links a")
     expect(links).to_have_text(LINKS)
     for link in links.all():
-        expect(link).to_be_in_viewport(ratio=0.99)  # widths are rounded
+        expect(link).to_be_in_viewport(ratio=WHOLE)
     assert screen.locator("header").evaluate("header => header.offsetHeight") <= 50
 
 
@@ -61,7 +63,7 @@ def test_side_bar_fits_a_laptop_whichever_section_is_open(quiet_page: Page) -> N
         section.click()
         pages = section.locator("..").locator("a.md-nav__link")
         for shown in rows.first, pages.last, rows.last:
-            expect(shown).to_be_in_viewport(ratio=0.99)
+            expect(shown).to_be_in_viewport(ratio=WHOLE)
         section.click()
 
 
