@@ -192,28 +192,25 @@ def files_of(name: str) -> dict[str, bytes]:
     """Return kvlab's files in this part, by their names in the page."""
     package, chapters = ROOT / "kvlab", ROOT / "chapters"
     found: dict[str, bytes] = {}
+    beside: list[Path] = []  # in a clone, these lie next to the package, and in a page inside it
     if name in ("store", "source"):
         found["mmh3.py"] = Path(__file__).with_name("murmur.py").read_bytes()
         left_out = LEFT_OUT if name == "source" else (*LEFT_OUT, *ONLY_TO_WORK)
         for file in sorted(package.rglob("*.py")):
             if not file.relative_to(package).as_posix().startswith(left_out):
                 found[file.relative_to(ROOT).as_posix()] = file.read_bytes()
-        for lesson in sorted(chapters.glob("*/lesson.md")):  # the scenarios that it runs, but no solutions
+        for lesson in chapters.glob("*/lesson.md"):  # the scenarios that it runs, but no solutions
             for path in re.findall(r"kvlab run (chapters/\S+\.scenario)", lesson.read_text(encoding="utf-8")):
-                found[f"kvlab/{path}"] = (ROOT / path).read_bytes()
-        for file in sorted(ROOT.glob("docs/designs/*.py")):
-            found[f"kvlab/{file.relative_to(ROOT).as_posix()}"] = file.read_bytes()
+                beside.append(ROOT / path)
+        beside += ROOT.glob("docs/designs/*.py")
     if name == "source":  # the reader's code must fit these
         for chapter in pieces.chapters().values():
-            for path in (chapter.file("chapter.toml"), chapter.starter):
-                found[f"kvlab/{path.relative_to(ROOT).as_posix()}"] = path.read_bytes()
-        for path in sorted(chapters.glob("projects/**/*.toml")):
-            found[f"kvlab/{path.relative_to(ROOT).as_posix()}"] = path.read_bytes()
+            beside += [chapter.file("chapter.toml"), chapter.starter]
+        beside += chapters.glob("projects/**/*.toml")
     if name == "course":
         for pattern in ("*.py", "chapter.toml", "released.toml", "symptoms.toml", "*.scenario", "hints.md"):
-            for file in sorted(chapters.glob(f"*/{pattern}")):
-                found[f"kvlab/{file.relative_to(ROOT).as_posix()}"] = file.read_bytes()
-    return found
+            beside += chapters.glob(f"*/{pattern}")
+    return found | {f"kvlab/{one.relative_to(ROOT).as_posix()}": one.read_bytes() for one in sorted(beside)}
 
 
 def compile_all(folder: Path, pyodide: Path, optimize: int, *, keep_source: bool = False) -> None:
