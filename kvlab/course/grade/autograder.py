@@ -131,11 +131,17 @@ def write_wheel(folder: Path) -> Path:
         for path in sorted(root.rglob("*")):
             if path.is_file() and "__pycache__" not in path.parts:
                 files[f"{inside}/{path.relative_to(root).as_posix()}"] = path.read_bytes()
-    wheel, record = folder / f"kvlab-{__version__}-py3-none-any.whl", ""
+    return pack_wheel(folder, __version__, files)
+
+
+def pack_wheel(folder: Path, version: str, files: Mapping[str, bytes]) -> Path:
+    """Write a wheel with these files, and with their RECORD."""
+    wheel, record = folder / f"kvlab-{version}-py3-none-any.whl", f"kvlab-{version}.dist-info/RECORD"
+    rows = ""
     with zipfile.ZipFile(wheel, "w", zipfile.ZIP_DEFLATED) as packed:
         for name, data in files.items():
             digest = base64.urlsafe_b64encode(hashlib.sha256(data).digest()).rstrip(b"=").decode()
-            record += f'"{name}",sha256={digest},{len(data)}\n'
+            rows += f'"{name}",sha256={digest},{len(data)}\n'
             packed.writestr(name, data)
-        packed.writestr(f"{info}/RECORD", f"{record}{info}/RECORD,,\n")
+        packed.writestr(record, f"{rows}{record},,\n")
     return wheel

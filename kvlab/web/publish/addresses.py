@@ -5,18 +5,17 @@ docs/moved.toml says where each one leads today.
 
 from __future__ import annotations
 
-import hashlib
 import posixpath
 import re
 import tomllib
 import zipfile
-from base64 import urlsafe_b64encode
 from html import escape
 from pathlib import Path
 
 import click
 
 from kvlab import __version__
+from kvlab.course.grade.autograder import pack_wheel
 
 MOVED = Path(__file__).parents[3] / "docs" / "moved.toml"
 
@@ -81,20 +80,11 @@ def keep_wheels(site: Path) -> None:
     A copy won't do: uv refuses a wheel whose name and metadata have different versions. So only the
     metadata gets the old number, and `kvlab --version` says which code it is.
     """
-    with zipfile.ZipFile(site / f"kvlab-{__version__}-py3-none-any.whl") as today:
-        for version in OLD_VERSIONS:
-            _relabel(today, version, site / f"kvlab-{version}-py3-none-any.whl")
-
-
-def _relabel(today: zipfile.ZipFile, version: str, path: Path) -> None:
-    info, record = f"kvlab-{version}.dist-info", ""
-    with zipfile.ZipFile(path, "w", zipfile.ZIP_DEFLATED) as wheel:
-        for member in today.namelist():
-            name, data = member.replace(f"kvlab-{__version__}.dist-info", info), today.read(member)
-            if name == f"{info}/METADATA":
-                data = re.sub(rb"(?m)^Version: .*", f"Version: {version}".encode(), data, count=1)
-            if name != f"{info}/RECORD":
-                wheel.writestr(name, data)
-                digest = urlsafe_b64encode(hashlib.sha256(data).digest()).rstrip(b"=").decode()
-                record += f"{name},sha256={digest},{len(data)}\n"
-        wheel.writestr(f"{info}/RECORD", f"{record}{info}/RECORD,,\n")
+    with zipfile.ZipFile(site / f"kvlab-{__version__}-py3-none-any.whl") as wheel:
+        today = {name: wheel.read(name) for name in wheel.namelist() if not name.endswith("-info/RECORD")}
+    for version in OLD_VERSIONS:
+        info = f"kvlab-{version}.dist-info"
+        files = {name.replace(f"kvlab-{__version__}.dist-info", info): data for name, data in today.items()}
+        about = f"{info}/METADATA"
+        files[about] = re.sub(rb"(?m)^Version: .*", f"Version: {version}".encode(), files[about], count=1)
+        pack_wheel(site, version, files)
