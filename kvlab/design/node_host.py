@@ -20,7 +20,7 @@ from kvlab.core.store import Store
 from kvlab.design.calling import NO_REPLY, Calls, Invoke, Invoked, came_from_a_call
 from kvlab.design.inspecting import node_in, writes
 from kvlab.design.node import started
-from kvlab.design.packing import MODULE, Packer, bytes_of, sendable, text_of
+from kvlab.design.packing import MODULE, Packer, sendable, text_of
 from kvlab.design.parts import may_thaw
 from kvlab.design.rows import Saver
 from kvlab.design.saving import NodeDisk, Values, made
@@ -31,6 +31,7 @@ from kvlab.errors import Failed, NotInThisStage, NotKept, OperationError, Unknow
 from kvlab.messages import Decided, Frame, NodeId, RingSpec, Verdict, Write
 from kvlab.stage import Stage
 from kvlab.stages.protocols import StageNode
+from kvlab.text.quoting import to_bytes
 from kvlab.trace import events
 from kvlab.usercode.files import PieceError, PieceFailed, execute
 from kvlab.usercode.guard import Endless, Guard
@@ -79,7 +80,7 @@ class AsStage:
         found = await self._for_client(self.yours.get, text_of(key))
         if not isinstance(found, str | None):
             raise self._wrong("get", found, "a str, or None")
-        return None if found is None else Item(bytes_of(found))
+        return None if found is None else Item(to_bytes(found))
 
     async def delete(self, key: Key, w: int | None = None) -> bool:
         if not self.host.stage.deletes:

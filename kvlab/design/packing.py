@@ -349,10 +349,6 @@ def text_of(data: bytes) -> str:
     return data.decode(errors="surrogateescape")
 
 
-def bytes_of(text: str) -> bytes:
-    return text.encode(errors="surrogateescape")
-
-
 def sendable(text: str) -> str:
     """Return a sentence as UTF-8 allows it. It may name a key with other bytes."""
     return text.encode(errors="backslashreplace").decode()

@@ -14,9 +14,10 @@ from typing import Any, Self, TypeVar
 
 from kvlab.copies import Item, Key
 from kvlab.core.store import Store
-from kvlab.design.packing import Packer, bytes_of, text_of
+from kvlab.design.packing import Packer, text_of
 from kvlab.design.parts import is_simple
 from kvlab.design.rows import GONE, Rows, Saver
+from kvlab.text.quoting import to_bytes
 
 T = TypeVar("T")
 
@@ -132,15 +133,15 @@ class Values(_SavedDict):
                 raise TypeError(
                     f"`store` has only the clients' keys and values, each a str, not {text!r}. {how}"
                 )
-            bytes_of(text)
+            to_bytes(text)
 
     def _changed(self) -> None:
         """A save calls this too, in case it was interrupted."""
         for key in self._due:
             if key in self:
-                self._store.put(bytes_of(key), Item(bytes_of(self[key])), 0)
-            elif not self._store.remove(bytes_of(key)):
-                self._report_gone(bytes_of(key))
+                self._store.put(to_bytes(key), Item(to_bytes(self[key])), 0)
+            elif not self._store.remove(to_bytes(key)):
+                self._report_gone(to_bytes(key))
         self._due.clear()
 
     def _follow(self, key: Key, item: Item) -> None:
