@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import sys
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from itertools import islice
 from pathlib import Path
 
@@ -27,7 +27,7 @@ from kvlab.why.faults import in_brief
 from kvlab.why.hooks import RecordedWorld
 from kvlab.why.plot import Plot, Row
 from kvlab.why.record import LABEL, LOG, Record
-from kvlab.why.values import MISSING, contains, short
+from kvlab.why.values import contains, short
 from kvlab.why.words import deed, value_of
 from kvlab.world.host import host_class
 from kvlab.world.sim import SimWorld
@@ -204,13 +204,10 @@ def _ending(plot: Plot) -> tuple[tuple[str, ...], ...]:
     """Show the key, and whether the nodes differ in their roles and logs."""
     end = len(plot.steps) - (0.6 if plot.last else 0)  # a kill after the last step has the order - 0.5
     state, down = plot.state(end), plot.down(end)
-
-    def cells(values: Iterable[object]) -> list[str]:
-        return ["-" if value is MISSING or value == "" else short(value) for value in values]
-
     rows = [("At the end", *(f"{node} (down)" if node in down else node for node in state))]
     for name in (plot.place, LABEL, LOG):
-        row = cells(own.get(name, MISSING) for own in state.values())
+        values = [own.get(name, "") for own in state.values()]
+        row = ["-" if value == "" else short(value) for value in values]
         if name == LOG and plot.value:
             has = [contains(own.get(LOG), plot.value) for own in state.values()]
             row = [f"{'has' if one else 'no'} {short(plot.value)}" for one in has]

@@ -7,7 +7,6 @@ Invariant: looking changes nothing. The run is the same as without it.
 
 from __future__ import annotations
 
-import math
 from collections import defaultdict
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -120,7 +119,7 @@ class Flight:
 class Record:
     """One run, up to `until_ms`."""
 
-    def __init__(self, file: str, until_ms: float = math.inf) -> None:
+    def __init__(self, file: str, until_ms: float) -> None:
         self.file, self.until_ms = file, until_ms
         self.steps: list[Step] = []
         self.messages: list[Message] = []

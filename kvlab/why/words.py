@@ -54,10 +54,6 @@ def where(stack: Sequence[int]) -> str:
     return f" ({', from '.join(f'line {line}' for line in cited(stack))})" if stack else ""
 
 
-def call(message: Message) -> str:
-    return message.method + arguments(message.data, 44)
-
-
 def age(message: Message, step: Step) -> str:
     late_ms = step.ms - message.step.ms
     return f" (sent {late_ms:.0f} ms ago)" if late_ms >= LATE_MS else ""
@@ -72,7 +68,7 @@ def occasion(step: Step, *, data: bool = False, seen: int | None = None) -> str:
         return f"hears {listed(sorted(one.step.node for one in heard))} answer {heard[-1].method}, and "
     if step.earlier or not (message := step.trigger):
         return ""
-    named = call(message) if data else message.method
+    named = message.method + (arguments(message.data, 44) if data else "")
     if message.step.node == step.node:
         return f"runs {named} and "
     return f"gets {named} from {message.step.node}{' again' if step.again else ''}{age(message, step)} and "
