@@ -22,8 +22,8 @@ class Slip(NamedTuple):
 
 def slips(tree: ast.Module, node: type) -> Iterator[Slip]:
     parents = {child: parent for parent in ast.walk(tree) for child in ast.iter_child_nodes(parent)}
-    plain = {one.name for one in ast.walk(tree) if isinstance(one, ast.FunctionDef)}
-    plain |= {one.attr for one in ast.walk(tree) if isinstance(one, ast.Attribute) and _is_assigned(one)}
+    plain = {one.name for one in parents if isinstance(one, ast.FunctionDef)}
+    plain |= {one.attr for one in parents if isinstance(one, ast.Attribute) and type(one.ctx) is ast.Store}
     ours = {base.__name__ for base in node.__mro__}
     for found in ast.walk(tree):
         around = list(_around(found, parents))
@@ -46,10 +46,6 @@ def slips(tree: ast.Module, node: type) -> Iterator[Slip]:
                 if in_node and name in ("promises", "survives"):
                     said = f"kvlab reads `{name}` before a node starts. Write it right below `class`"
                     yield Slip(found.lineno, f"{said}, without `self.`")
-
-
-def _is_assigned(attribute: ast.Attribute) -> bool:
-    return isinstance(attribute.ctx, ast.Store)
 
 
 def _is_async(called: ast.Attribute, node: type | None) -> bool:
