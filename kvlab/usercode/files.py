@@ -25,10 +25,6 @@ class PieceError(errors.OwnCodeFailed):
         self.path, self.line, self.what = Path(path), line, what
         super().__init__(f"{self.path.name}{f', line {line}' if line else ''}: {what}")
 
-    def __reduce__(self) -> tuple[type, tuple[object, ...]]:
-        """Let the error reach another process."""
-        return type(self), (self.path, self.line, self.what)
-
 
 class PieceFailed(PieceError):
     """The reader's code raised an error, or never returned."""
