@@ -68,7 +68,7 @@ class Logs:
             case e.Applied(verdict=Verdict.DONE):
                 self.taken.add(event.op)
             case e.Applied(verdict=Verdict.REFUSED):
-                self.found[event.op] = _text(b" ".join(event.values))
+                self.found[event.op] = as_text(b" ".join(event.values))
             case e.Logged(entry=entry) if self.model.nodes[event.node].role == "leader":
                 self._begin(event.node, entry, event.at_ms)
             case e.Sent(kind="Append", raft=e.RaftMessage(entries=entries)):
@@ -120,12 +120,12 @@ class Logs:
             return line
         if entry.verdict is Verdict.REPEATED:
             return replace(line, text="a repeat")
-        only_if = "" if write.only_if is None else f"if {_text(b' '.join(write.only_if)) or 'missing'}"
+        only_if = "" if write.only_if is None else f"if {as_text(b' '.join(write.only_if)) or 'missing'}"
         line = replace(line, only_if=only_if, refused=entry.verdict is Verdict.REFUSED)
         if payment := self.payments.get(entry.op):
             return replace(line, text=f"{payment.owner} ${payment.dollars}", owner=payment.owner)
-        value = "deleted" if write.value is None else _text(write.value) or "empty"
-        return replace(line, text=value if write.key == self.key else f"{_text(write.key)} {value}")
+        value = "deleted" if write.value is None else as_text(write.value) or "empty"
+        return replace(line, text=value if write.key == self.key else f"{as_text(write.key)} {value}")
 
     def _begin(self, name: NodeId, entry: e.LogEntry, at_ms: float) -> None:
         """Open a receipt for a write in pencil that a leader sends around."""
@@ -137,5 +137,5 @@ class Logs:
             self.receipts[title] = self._open[name, entry.index] = receipt
 
 
-def _text(value: bytes) -> str:
+def as_text(value: bytes) -> str:
     return value.decode(errors="replace")
