@@ -176,7 +176,7 @@ class ClusterFigure:
     # -- scenes ------------------------------------------------------------------------------------
 
     def _first(self) -> DrawnScene:
-        text = self.plan.opening or story.where_it_is(self.shop)
+        text = self.plan.opening or f"{story.they(self.shop.replicas, 'store')} {self.plan.thing}."
         return self._told(Act("begin"), self.shop.frame(), [Sentence(self.shop.now, text)])
 
     def _scene(self, action: Act) -> DrawnScene:

@@ -25,11 +25,6 @@ from kvlab.web.cluster.shop import LOST_MS, FigureShop
 E = TypeVar("E", bound=e.Event)
 
 
-def where_it_is(shop: FigureShop) -> str:
-    """Say which servers store the cart."""
-    return f"{they(shop.replicas, 'store')} {shop.plan.thing}."
-
-
 class SceneTeller:
     """What happened after one action. For each kind of action, the method of the same name tells it."""
 
