@@ -1,4 +1,4 @@
-// <kv-earlier>: the versions of a piece or a scenario that the page has replaced, and a button that brings one back.
+// <kv-earlier>: the versions of a piece, a design or a scenario that the page has replaced, and a button that brings one back.
 import { earlier, NO_ROOM, replace } from "./work.js";
 
 const when = new Intl.DateTimeFormat("en", { month: "short", day: "numeric", hour: "numeric", minute: "2-digit" });
@@ -9,6 +9,8 @@ function label({ text, why, at }) {
 }
 
 class Earlier extends HTMLElement {
+  relist = () => this.list(); // one listener, however often it's opened
+
   /**
    * Look after one `field` of a chapter's work, `text` or `scenario`, which the reader calls their `name`.
    * `now()` returns what the editor has, `show(text)` changes that, and `say(text)` talks to the reader.
@@ -21,7 +23,7 @@ class Earlier extends HTMLElement {
     this.querySelector("button").addEventListener("click", () => {
       if (this.replace(this.versions[this.choice.selectedIndex].text, "you went back")) say(`Your ${name} is back.`);
     });
-    addEventListener("storage", () => this.list());
+    for (const event of ["storage", "pageshow"]) addEventListener(event, this.relist);
     this.list();
   }
 

@@ -49,13 +49,29 @@ function write(name, text) {
  */
 export const kept = (chapter) => JSON.parse(read(entry(chapter))) ?? {};
 
-/** Change what is kept of a chapter. Return whether the browser has stored it. */
-export const keep = (chapter, change) => write(entry(chapter), JSON.stringify({ ...kept(chapter), ...change }));
+/** What this page has changed in each chapter, and no other page has replaced yet. */
+const changedHere = new Map();
 
-/** Call `callback` when another page may have changed this chapter: in another tab, or before the reader came back. */
+/** Change what is kept of a chapter. Return whether the browser has stored it. */
+export function keep(chapter, change) {
+  changedHere.set(chapter, { ...changedHere.get(chapter), ...change });
+  return write(entry(chapter), JSON.stringify({ ...kept(chapter), ...change }));
+}
+
+/**
+ * Call `callback` when another page may have changed this chapter: in another tab, or before the reader came back.
+ * What the reader wrote in this page becomes an earlier version.
+ */
 export function watch(chapter, callback) {
-  addEventListener("storage", ({ key }) => key === entry(chapter) && callback(kept(chapter)));
-  addEventListener("pageshow", ({ persisted }) => persisted && callback(kept(chapter)));
+  function follow() {
+    const mine = changedHere.get(chapter) ?? {}, lost = onlyIn(mine, kept(chapter));
+    changedHere.set(chapter, onlyIn(mine, lost));
+    for (const { field, text } of earlier(chapter)) if (lost[field] === text) delete lost[field]; // the other page has kept it
+    setAside(chapter, lost, "a change in another tab");
+    callback(kept(chapter));
+  }
+  addEventListener("storage", ({ key }) => key === entry(chapter) && follow());
+  addEventListener("pageshow", ({ persisted }) => persisted && follow());
 }
 
 /** Return what is done, as lines of a workspace's kvlab.txt: a chapter, an exercise, and maybe a note, as in `5 predict 4/5`. */

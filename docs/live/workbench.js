@@ -1,6 +1,7 @@
 // <kv-workbench>: write a node, watch it in the picture, and let the fuzzer try it (kvlab/web/workbench.py).
 // A link can only name one of the book's examples. Any other code runs when the reader presses a button.
 import { EXAMPLES } from "./chapters.js";
+import "./earlier.js";
 import { editorIn, loadEditor, mark } from "./editor.js";
 import { Engine } from "./engine.js";
 import { screen } from "./screening.js";
@@ -10,6 +11,15 @@ import { keep, kept, NOT_SAVED, watch } from "./work.js";
 
 const SEEDS = 30;
 const PATIENCE_MS = 4000; // for the last request, before its worker is ended
+
+const entryOf = (name) => `design-${name}`; // each example keeps its own text
+
+/** Return the example that the reader has changed last. Work from older releases has no time. */
+function lastChanged() {
+  const at = (name) => kept(entryOf(name)).at ?? 0,
+    changed = EXAMPLES.filter((name) => kept(entryOf(name)).text !== undefined);
+  return changed.sort((a, b) => at(b) - at(a))[0];
+}
 
 /** The picture of the reader's node. The workbench says how far Python has loaded. */
 class OwnCluster extends customElements.get("kv-cluster") {
@@ -37,7 +47,11 @@ class Workbench extends HTMLElement {
 
   async connectedCallback() {
     this.innerHTML = `<section class="kv-desk"><div>
-      <label class="kv-example">Begin with <select>${EXAMPLES.map((name) => `<option>${name}</option>`).join("")}</select></label>
+      <div class="kv-controls">
+        <label class="kv-example">Begin with <select>${EXAMPLES.map((name) => `<option value="${name}">${name}</option>`).join("")}</select></label>
+        <button type="button" class="kv-reset kv-over" disabled>Reset my code</button>
+        <button type="button" class="kv-reset kv-download" disabled>Download</button>
+        <kv-earlier hidden></kv-earlier></div>
       <p class="kv-how">Change the code, and press <kbd>Ctrl</kbd> <kbd>Enter</kbd> to run it.
         Without a mouse: <kbd>Enter</kbd> starts typing, and <kbd>Esc</kbd> leaves the editor.</p>
       <div class="kv-editor"></div>
@@ -45,8 +59,6 @@ class Workbench extends HTMLElement {
         <button type="button" class="kv-main kv-go" disabled>Run</button>
         <button type="button" class="kv-main kv-fuzz" disabled>Fuzz</button>
         <button type="button" class="kv-reset kv-stop" hidden>Stop</button>
-        <button type="button" class="kv-reset kv-over" disabled>Reset my code</button>
-        <button type="button" class="kv-reset kv-download" disabled>Download</button>
         <span class="kv-kept"></span></div>
       </div><div class="kv-result-side">
       <p class="kv-verdict" role="status">Loading the editor …</p>
@@ -73,33 +85,45 @@ class Workbench extends HTMLElement {
       return this.say(error.message);
     }
     this.editor = editorIn(this.$(".kv-editor"), () => this.begin(this.watchIt));
-    this.editor.on("change", () => {
-      if (!this.writing) this.$(".kv-kept").textContent = keep(this.entry, { text: this.editor.getValue() }) ? "✓ Saved in this browser" : NOT_SAVED;
-    });
-    for (const name of EXAMPLES) watch(`design-${name}`, ({ text }) => this.entry === `design-${name}` && text !== undefined && this.write(text));
+    this.editor.setReadOnly(true); // until a design is open, there's no place to keep what is typed
+    this.editor.on("change", () => this.writing || this.keep());
+    for (const entry of EXAMPLES.map(entryOf)) watch(entry, ({ text }) => this.entry === entry && text !== undefined && this.write(text));
     this.engine.watch(({ state, loaded, total }) => {
       if (state === "loading" && total) this.say(`Loading Python: ${megabytes(loaded)} of ${megabytes(total)} MB`);
       if (state === "starting") this.say("Starting Python …");
     });
-    const select = this.$("select"), asked = new URLSearchParams(location.search).get("from");
-    select.value = EXAMPLES.includes(asked) ? asked : EXAMPLES[0];
+    const select = this.$(".kv-example select"), asked = new URLSearchParams(location.search).get("from");
+    select.value = EXAMPLES.includes(asked) ? asked : (lastChanged() ?? EXAMPLES[0]);
     select.addEventListener("change", () => this.open(select.value));
     this.open(select.value);
   }
 
   // -- the text ----------------------------------------------------------------------------------
 
-  /** Show an example, or what the reader has made of it. Each keeps its own text. */
+  /** Show an example, or what the reader has made of it. */
   async open(name) {
     const found = await fetch(new URL(`../designs/${name}.py`, import.meta.url)).catch(() => null),
       example = found?.ok && (await found.text());
-    if (name !== this.$("select").value) return;
+    if (name !== this.$(".kv-example select").value) return;
     if (!example) return this.say(`The example ${name} didn't load. Reload the page to try again.`);
-    Object.assign(this, { example, entry: `design-${name}` });
+    Object.assign(this, { example, entry: entryOf(name) });
     history.replaceState(null, "", `?from=${name}`);
     const { text = example } = kept(this.entry);
     this.write(text);
     this.editor.session.getUndoManager().reset();
+    this.editor.setReadOnly(false);
+    this.$(".kv-kept").textContent = "";
+    this.labelExamples();
+    this.$("kv-earlier").open({
+      chapter: this.entry, field: "text", name: "code", starter: example,
+      now: () => this.editor.getValue(),
+      show: (text) => {
+        this.write(text);
+        this.keep();
+        this.clear();
+      },
+      say: (text) => this.say(text),
+    });
     for (const button of this.querySelectorAll("button")) button.disabled = false;
     if (text === example) return this.begin(this.watchIt, false);
     this.clear();
@@ -112,9 +136,22 @@ class Workbench extends HTMLElement {
     this.writing = false;
   }
 
+  keep() {
+    const text = this.editor.getValue(), stored = keep(this.entry, { text, at: Date.now(), isExample: text === this.example });
+    this.$(".kv-kept").textContent = stored ? "✓ Saved in this browser" : NOT_SAVED;
+    this.labelExamples();
+  }
+
+  /** Show in the list where the reader's work is. */
+  labelExamples() {
+    for (const option of this.$(".kv-example select").options) {
+      const { text, isExample } = kept(entryOf(option.value));
+      option.text = text === undefined || isExample ? option.value : `${option.value} (yours)`;
+    }
+  }
+
   startOver() {
-    this.editor.setValue(this.example, -1);
-    this.$(".kv-kept").textContent = "Ctrl-Z in the editor brings your code back.";
+    if (this.$("kv-earlier").replace(this.example, "a reset")) this.say("This is the example again. Press Run.");
   }
 
   download() {

@@ -33,5 +33,5 @@ def write(page: Page, text: str) -> None:
 
 
 def written(page: Page) -> str:
-    text: str = page.evaluate("document.querySelector('kv-exercise').editor.getValue()")
+    text: str = page.evaluate("document.querySelector('kv-exercise, kv-workbench').editor.getValue()")
     return text

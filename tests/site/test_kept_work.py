@@ -1,0 +1,74 @@
+"""No click loses a reader's code. These tests need no Python in the page."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+from playwright.sync_api import BrowserContext, Page, expect
+
+from tests.site.exercise_page import PATIENCE_MS, button, write, written
+
+
+@pytest.fixture(autouse=True)
+def without_python(context: BrowserContext) -> None:
+    context.add_init_script("window.Worker = class extends EventTarget { postMessage() {} terminate() {} }")
+
+
+def open_page(page: Page, path: str) -> None:
+    page.goto(path)
+    expect(button(page, "Reset my code")).to_be_enabled(timeout=PATIENCE_MS)
+
+
+def choose(page: Page, name: str) -> None:
+    page.get_by_label("Begin with").select_option(name)
+    page.wait_for_url(f"**/?from={name}")
+
+
+def test_design_outlives_a_reset_and_stays_with_its_example(page: Page) -> None:
+    open_page(page, "workbench/?from=abd")
+    original = written(page)
+    write(page, "evening = 1")
+    button(page, "Reset my code").click()
+    open_page(page, "workbench/?from=abd")
+    assert written(page) == original
+    choose(page, "chain")
+    expect(button(page, "Bring my code back")).to_be_hidden()
+    choose(page, "abd")
+    button(page, "Bring my code back").click(timeout=5000)
+    assert written(page) == "evening = 1"
+
+
+def test_plain_link_opens_the_design_that_was_changed_last(page: Page) -> None:
+    open_page(page, "workbench/?from=majority")
+    write(page, "first = 1")
+    choose(page, "chain")
+    write(page, "second = 1")
+    open_page(page, "workbench/?from=abd")  # only a look
+    expect(page.get_by_role("option", name="yours")).to_have_text(["majority (yours)", "chain (yours)"])
+    open_page(page, "workbench/")
+    assert written(page) == "second = 1"
+    choose(page, "majority")
+    assert written(page) == "first = 1"
+
+
+def test_design_that_an_earlier_release_stored_opens(page: Page) -> None:
+    open_page(page, "workbench/")
+    entries = {"kvlab-exercise-design-chain": json.dumps({"text": "old = 1"})}
+    page.evaluate("entries => Object.assign(localStorage, entries)", entries)
+    open_page(page, "workbench/")
+    assert written(page) == "old = 1"
+
+
+@pytest.mark.parametrize("path", ["workbench/", "exercises/?chapter=too-big"])
+def test_code_that_another_tab_replaces_comes_back(page: Page, path: str) -> None:
+    open_page(page, path)
+    write(page, "evening = 1")
+    other = page.context.new_page()
+    open_page(other, path)
+    write(other, "pasted = 1")
+    other.keyboard.type("23")
+    expect(page.locator(".ace_content")).to_contain_text("pasted = 123")
+    expect(page.locator("kv-earlier").first.locator("option")).to_have_count(1)  # not one for each key
+    button(page, "Bring my code back").click()
+    assert written(page) == "evening = 1"
