@@ -182,7 +182,7 @@ def _different(failures: Sequence[Check]) -> list[Check]:
 def summary(verdict: PieceVerdict) -> str:
     """Say how many checks pass."""
     if verdict.stopped_early:
-        return f"check {verdict.count + 1} of {len(verdict.checks)} is next ({verdict.seconds:.1f} s)"
+        return f"check {verdict.count + 1} of {len(verdict.checks)} is the first that doesn't pass"
     score = "all" if verdict.passed else f"{verdict.count} of"
     return f"{score} {len(verdict.checks)} checks pass ({verdict.seconds:.1f} s)"
 
