@@ -20,7 +20,7 @@ export function editorIn(place, run) {
     enableKeyboardAccessibility: true, // Tab passes by, unless the reader has pressed Enter
     textInputAriaLabel: "Your code",
     fontFamily: "var(--md-code-font-family, monospace)",
-    fontSize: 14,
+    fontSize: innerWidth < 600 ? 12 : 14,
     showPrintMargin: false,
     wrap: true, // a tablet is narrower than our lines
     useWorker: false,

@@ -1,5 +1,6 @@
 // <kv-exercise>: the exercise of a chapter or a project, with an editor and the same checks as `kvlab check N`.
 import { Checker } from "./checker.js";
+import { columnsOf, fitToScreen } from "./desk.js";
 import "./earlier.js";
 import { editorIn, loadEditor, mark } from "./editor.js";
 import "./experiments.js";
@@ -34,14 +35,14 @@ class Exercise extends HTMLElement {
       link = (number) =>
         `<a href="?chapter=${number}" ${number === chapter ? 'aria-current="page"' : ""}>${number}${isDone(number, "build") ? " ✓" : ""}</a>`;
     this.innerHTML = `
-      <nav class="kv-chapters" aria-label="Exercises">Chapter ${CHAPTERS.map(link).join("")}</nav>
-      <nav class="kv-chapters kv-projects" aria-label="Projects">Project ${PROJECTS.map(link).join("")}</nav>
-      <h2 class="kv-task">${this.isProject ? "Project" : "Chapter"} ${chapter}</h2>
+      <div class="kv-lists"><nav class="kv-chapters" aria-label="Exercises">Chapter ${CHAPTERS.map(link).join("")}</nav>
+      <nav class="kv-chapters kv-projects" aria-label="Projects">Project ${PROJECTS.map(link).join("")}</nav></div>
+      <div class="kv-heading"><h2 class="kv-task">${this.isProject ? "Project" : "Chapter"} ${chapter}</h2>
       <div class="kv-choice kv-parts" role="radiogroup" aria-label="Exercise">${Object.entries(PARTS)
         .map(([part, name]) => `<label><input type="radio" name="part" value="${part}">${name}</label>`)
-        .join("")}</div>
+        .join("")}</div></div>
       <section data-part="write" class="kv-desk"><div>
-      <p class="kv-how">Write your code, and press <kbd>Ctrl</kbd> <kbd>Enter</kbd> to check it.
+      <p class="kv-how"><kbd>Ctrl</kbd> <kbd>Enter</kbd> checks your code.
         Without a mouse: <kbd>Enter</kbd> starts typing, and <kbd>Esc</kbd> leaves the editor.
         <a class="kv-lesson" hidden>Read the ${this.isProject ? "letter" : "lesson"}</a></p>
       <div class="kv-editor"></div>
@@ -65,11 +66,8 @@ class Exercise extends HTMLElement {
       <kv-workspace></kv-workspace>
       <dialog><p></p><form method="dialog"><button class="kv-reset" value="">No</button> <button class="kv-main" value="yes"></button></form></dialog>`;
     this.$ = (what) => this.querySelector(what);
-    if (this.isProject) {
-      for (const part of [".kv-parts", ".kv-solve"]) this.$(part).style.display = "none";
-      this.$(".kv-next").textContent = "It works! Is it homework? Then download your work, and hand in the zip.";
-      this.$("kv-running").outerHTML = `<div class="kv-result-side kv-room"></div>`; // plays the run of a failure
-    }
+    if (this.isProject) this.arrangeProject();
+    fitToScreen(this.$(".kv-desk"));
     for (const [button, act] of Object.entries({
       ".kv-main": () => (this.checking ? this.checker.stop("You stopped it.") : this.check()),
       ".kv-hint": () => {
@@ -90,6 +88,26 @@ class Exercise extends HTMLElement {
       return this.say(error.message);
     }
     this.checker = new Checker((news) => this.hear(news)); // takes seconds. The reader is reading
+  }
+
+  /** All that is to read stands next to the code: the letter, the run of a failure with its explanation, and the hints. */
+  arrangeProject() {
+    for (const part of [".kv-parts", ".kv-solve"]) this.$(part).style.display = "none";
+    this.$(".kv-next").textContent = "It works! Is it homework? Then download your work, and hand in the zip.";
+    this.$("kv-running").outerHTML = `<div class="kv-result-side">
+      <details class="kv-brief" open><summary>The letter</summary></details><div class="kv-room"></div></div>`;
+    this.$(".kv-result-side").append(this.$(".kv-explained"), this.$(".kv-hints"));
+    this.$(".kv-desk > div").prepend(this.$(".kv-heading"));
+    this.$(".kv-desk > div > .kv-controls").append(this.$(".kv-hint"), this.$(".kv-over"));
+    this.$(".kv-desk").classList.add("kv-fitted");
+  }
+
+  /** Take the letter from its own page, without its title and its last paragraph, which links to this page. */
+  async showLetter(address) {
+    const found = await fetch(address).catch(() => null);
+    if (!found?.ok) return this.$(".kv-brief").insertAdjacentHTML("beforeend", "<p>The letter didn't load. Reload the page to try again.</p>");
+    const page = new DOMParser().parseFromString(await found.text(), "text/html");
+    this.$(".kv-brief").append(...page.querySelectorAll("article > h1 ~ :not(p:last-of-type)"));
   }
 
   /** Show one of the four parts: write, predict, break or measure. */
@@ -163,7 +181,8 @@ class Exercise extends HTMLElement {
     const lesson = new URL(this.isProject ? `../letters/${folder}/` : `../chapters/${folder}/lesson/`, here);
     Object.assign(this.$(".kv-lesson"), { href: lesson, hidden: false });
     for (const button of this.querySelectorAll(".kv-controls button")) button.disabled = false;
-    if (!this.isProject) {
+    if (this.isProject) this.showLetter(lesson);
+    else {
       this.$(".kv-pictures").href = new URL("?mine", lesson);
       for (const part of this.querySelectorAll("kv-predict, kv-break, kv-measure")) part.open(chapter);
     }
@@ -212,10 +231,11 @@ class Exercise extends HTMLElement {
       const { passed, said, line, lines, checks, film } = await this.checker.ask("check", {
         chapter: this.chapter,
         text: this.checked,
+        columns: columnsOf(this.$(".kv-explained")),
       });
       this.list(checks);
-      this.explain(lines);
       if (film) room.append(screen(JSON.parse(film)));
+      this.explain(lines);
       if (line) mark(this.editor, line, lines.map(([text]) => text).join("\n").trim());
       this.say(`${said[0].toUpperCase()}${said.slice(1)}.`);
       if (passed) {
@@ -241,7 +261,11 @@ class Exercise extends HTMLElement {
     const explained = this.$(".kv-explained");
     explained.hidden = !lines.length;
     explained.innerHTML = inColors(lines);
-    explained.scrollIntoView({ block: "nearest" });
+    if (!lines.length) return;
+    if (!this.isProject) return explained.scrollIntoView({ block: "nearest" });
+    this.$(".kv-brief").open = false; // the failure needs its room
+    this.$(".kv-result-side").scrollTop = explained.scrollTop = 0;
+    this.$(".kv-result-side").scrollIntoView({ block: "nearest" });
   }
 
   /** Draw a square for each check. The first open one is explained in words. */

@@ -1,5 +1,6 @@
 // The other exercises of a chapter: <kv-predict>, <kv-break> and <kv-measure>. Each is a part of <kv-exercise>.
 import { curve } from "./curve.js";
+import { columnsOf } from "./desk.js";
 import { escapeHtml, inColors, marked } from "./text.js";
 import { keep, kept, NOT_SAVED, note, watch } from "./work.js";
 
@@ -149,7 +150,7 @@ class Break extends Part {
   }
 
   async start(chapter) {
-    const found = await this.ask("break_it", { text: this.editor.value });
+    const found = await this.ask("break_it", { text: this.editor.value, columns: columnsOf(this.$(".kv-explained")) });
     if (!found) return;
     this.explain(found.lines);
     if (found.broken) this.done(chapter, "break", "break.scenario", "You broke it. Well done!");
@@ -174,8 +175,7 @@ class Measure extends Part {
   }
 
   async start(chapter) {
-    const letter = 0.61 * parseFloat(getComputedStyle(this.$(".kv-explained")).fontSize); // its width
-    const columns = Math.min(78, Math.floor((this.clientWidth - 40) / letter)); // letters in a line, without the padding
+    const columns = columnsOf(this.$(".kv-explained"));
     this.$(".kv-curve").replaceChildren();
     const found = await this.ask("measure", { quick: !this.$(".kv-switch input").checked, columns });
     if (!found) return;

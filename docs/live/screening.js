@@ -8,6 +8,15 @@ class KvFilm extends customElements.get("kv-cluster") {
   offerOwnCode() {} // a scenario runs our code
   offerToPresent() {}
 
+  ready() {
+    super.ready();
+    this.$(".kv-again").textContent = "Play it again";
+  }
+
+  reset() {
+    this.playFrom(0);
+  }
+
   /** Another film takes this one's place. */
   disconnectedCallback() {
     this.pause();

@@ -1,6 +1,7 @@
 // <kv-workbench>: write a node, watch it in the picture, and let the fuzzer try it (kvlab/web/workbench.py).
 // A link can only name one of the book's examples. Any other code runs when the reader presses a button.
 import { EXAMPLES } from "./chapters.js";
+import { fitToScreen } from "./desk.js";
 import "./earlier.js";
 import { editorIn, loadEditor, mark } from "./editor.js";
 import { Engine } from "./engine.js";
@@ -46,13 +47,13 @@ class Workbench extends HTMLElement {
   turn = 0; // counts what the reader has begun. Only the last one may go on
 
   async connectedCallback() {
-    this.innerHTML = `<section class="kv-desk"><div>
+    this.innerHTML = `<section class="kv-desk kv-fitted"><div>
       <div class="kv-controls">
         <label class="kv-example">Begin with <select>${EXAMPLES.map((name) => `<option value="${name}">${name}</option>`).join("")}</select></label>
         <button type="button" class="kv-reset kv-over" disabled>Reset my code</button>
         <button type="button" class="kv-reset kv-download" disabled>Download</button>
         <kv-earlier hidden></kv-earlier></div>
-      <p class="kv-how">Change the code, and press <kbd>Ctrl</kbd> <kbd>Enter</kbd> to run it.
+      <p class="kv-how"><kbd>Ctrl</kbd> <kbd>Enter</kbd> runs your code.
         Without a mouse: <kbd>Enter</kbd> starts typing, and <kbd>Esc</kbd> leaves the editor.</p>
       <div class="kv-editor"></div>
       <div class="kv-controls">
@@ -63,20 +64,19 @@ class Workbench extends HTMLElement {
       </div><div class="kv-result-side">
       <p class="kv-verdict" role="status">Loading the editor …</p>
       <div class="kv-room"></div>
-      <button type="button" class="kv-reset kv-replay" hidden>Play it again</button>
       <details class="kv-diagram" hidden><summary>The messages of this run</summary>
         <pre class="kv-explained" tabindex="0" aria-label="The messages of this run"></pre></details>
       <div class="kv-prints" hidden><p class="kv-how">What your nodes have printed, the newest line last:</p>
         <pre class="kv-explained" tabindex="0" aria-label="What your nodes have printed"></pre></div>
       </div></section>`;
     this.$ = (what) => this.querySelector(what);
+    fitToScreen(this.$(".kv-desk"));
     for (const [button, act] of Object.entries({
       ".kv-go": () => this.begin(this.watchIt),
       ".kv-fuzz": () => this.begin(this.fuzz),
       ".kv-stop": () => this.stop(),
       ".kv-over": () => this.startOver(),
       ".kv-download": () => this.download(),
-      ".kv-replay": () => this.$("kv-film").playFrom(0),
     }))
       this.$(button).addEventListener("click", act);
     try {
@@ -176,7 +176,7 @@ class Workbench extends HTMLElement {
   /** Forget what was running. Return the number of the new turn. */
   clear() {
     this.$(".kv-room").replaceChildren();
-    for (const part of [".kv-stop", ".kv-replay", ".kv-diagram", ".kv-prints"]) this.$(part).hidden = true;
+    for (const part of [".kv-stop", ".kv-diagram", ".kv-prints"]) this.$(part).hidden = true;
     mark(this.editor, 0);
     return ++this.turn;
   }
@@ -238,7 +238,6 @@ class Workbench extends HTMLElement {
       mark(this.editor, line, headline);
       Object.assign(this.$(".kv-diagram"), { hidden: !diagram, open: !why });
       this.$(".kv-diagram pre").textContent = diagram;
-      this.$(".kv-replay").hidden = !film;
       if (!film) return;
       const picture = screen(film);
       this.$(".kv-room").append(picture, stepsOf(why, picture, this.editor));

@@ -21,7 +21,7 @@ from kvlab.course.released import is_given
 from kvlab.course.runner import grader
 from kvlab.course.runner.project_grader import grade_project
 from kvlab.course.verdict import Check, CheckOutcome, Key, PieceVerdict
-from kvlab.course.verdict_text import Line, failure_lines, summary, verdict_lines
+from kvlab.course.verdict_text import ROWS, Line, failure_lines, summary, verdict_lines
 from kvlab.course.workspace import PROGRESS, done_in
 from kvlab.errors import KvlabError, UserError
 from kvlab.script.parse import ScriptError
@@ -37,7 +37,7 @@ FOLDER = Path("/exercises")
 """Where the reader's code is checked. These files are gone when the page closes."""
 
 COLUMNS = 78
-"""The width of the messages. It fits on a tablet."""
+"""The width of the messages. A page asks for fewer columns if it has less room."""
 
 
 def about(number: Key) -> dict[str, Any]:
@@ -80,7 +80,7 @@ class Exercises:
         return pieces.chapter(number).file("solution.py").read_text(encoding="utf-8")
 
     def check(
-        self, number: Key, text: str, report: Callable[[dict[str, Any]], object] = lambda _: None
+        self, number: Key, text: str, report: Callable[[Any], object] = lambda _: None, columns: int = COLUMNS
     ) -> dict[str, Any]:
         """Run the chapter's checks on this text, and explain the first failure as `kvlab check` does.
 
@@ -91,7 +91,7 @@ class Exercises:
         path.write_text(text, encoding="utf-8")
 
         def hear(check: Check) -> None:
-            report(_in_list(check) | {"lines": _why(check)})
+            report(_in_list(check) | {"lines": _why(check, columns)})
 
         if isinstance(chapter, ProjectExercise):
             verdict = grade_project(chapter, path, whole=False, report=hear)
@@ -102,7 +102,7 @@ class Exercises:
             "passed": verdict.passed,
             "said": summary(verdict) if verdict.checks else "no check could run",
             "line": found.line if found else 0,
-            "lines": _explained(verdict),
+            "lines": _explained(verdict, columns),
             "checks": [_in_list(check) for check in verdict.checks],
             **(_film(verdict.first, self.folder) if isinstance(chapter, ProjectExercise) else {}),
         }
@@ -125,7 +125,7 @@ class Exercises:
         predict.ask_all(scenario, lambda _: None, answer, lambda text: asked[-1]["told"].append(text))
         return asked
 
-    def break_it(self, number: int, text: str) -> dict[str, Any]:
+    def break_it(self, number: int, text: str, columns: int = COLUMNS) -> dict[str, Any]:
         """Run the reader's scenario, and say whether it breaks the chapter's promise."""
         chapter = pieces.chapter(number)
         path = self.folder / "break.scenario"
@@ -135,11 +135,11 @@ class Exercises:
         except KvlabError as error:
             why = str(error).replace(str(path), path.name)
             said = why if isinstance(error, ScriptError) else f"{why[0].upper()}{why[1:]}."
-            lines = [(line, "red") for line in sentences(said, COLUMNS).splitlines()]
+            lines = [(line, "red") for line in sentences(said, columns).splitlines()]
             return {"broken": False, "lines": lines}
         return {
             "broken": tried.became is breaking.Became.BROKEN,
-            "lines": list(breaking.report_lines(chapter, tried, COLUMNS)),
+            "lines": list(breaking.report_lines(chapter, tried, columns)),
         }
 
     def measure(
@@ -198,12 +198,7 @@ class Exercises:
 
 def _film(check: Check | None, folder: Path) -> dict[str, Any]:
     """Return the run of a project's failed check as one scene. An error in a node has only a line to fix."""
-    if (
-        check is None
-        or check.failure is None
-        or check.outcome is not CheckOutcome.FAILED
-        or not check.failure.scenario
-    ):
+    if not (check and check.outcome is CheckOutcome.FAILED and check.failure and check.failure.scenario):
         return {}
     scenario = rehearsed(check.failure.scenario, "check", folder=folder)
     if why := check.failure.explanation:
@@ -220,12 +215,13 @@ def _in_list(check: Check) -> dict[str, str]:
     return {"rule": check.rule, "outcome": check.outcome.value}
 
 
-def _explained(verdict: PieceVerdict) -> list[Line]:
+def _explained(verdict: PieceVerdict, columns: int) -> list[Line]:
     """Explain the first failure, as lines with colors. The page shows the list of checks itself."""
     if verdict.problem is not None or verdict.broken:
-        return verdict_lines(verdict, "", columns=COLUMNS)[2:]
-    return _why(verdict.first) if verdict.first else []
+        return verdict_lines(verdict, "", columns=columns)[2:]
+    return _why(verdict.first, columns) if verdict.first else []
 
 
-def _why(check: Check) -> list[Line]:
-    return list(failure_lines(check, "", 1, COLUMNS)) if check.failure else []
+def _why(check: Check, columns: int) -> list[Line]:
+    """A page scrolls, so narrow lines leave out no step."""
+    return list(failure_lines(check, "", 1, columns, rows=ROWS * COLUMNS // columns)) if check.failure else []
