@@ -38,6 +38,15 @@ def test_example_is_a_command_of_that_name(name: str, example: str) -> None:
     parse_line(example)
 
 
+def test_links_headings_and_help_call_a_design_and_a_workspace_by_one_name() -> None:
+    things = "(node|database|program|project|folder)"
+    old = re.compile(rf"(?i)({things}|design) of your own|your own {things}")
+    names = [line for _, line in COMMANDS.values()]
+    for path in *DOCS.glob("*.md"), *DOCS.glob("*/*.md"), *DOCS.glob("chapters/*/lesson.md"):
+        names += re.findall(r"(?m)^#+ .*|\[[^][]*\](?=[([])", path.read_text(encoding="utf-8"))
+    assert [name for name in names if old.search(name)] == []
+
+
 def test_help_and_lessons_call_each_setting_by_one_name() -> None:
     """The old names still work: tests/released has scenarios with them."""
     old = re.compile(rf"(?<![\w-])({'|'.join(setting.old for setting in SETTINGS if setting.old)})=")

@@ -19,7 +19,7 @@ function wayOn(chapter) {
   if (ABOUT[chapter]?.optional !== false) return "";
   return ABOUT[chapter + 1]?.optional === false
     ? `<a href="?chapter=${chapter + 1}">Go on with chapter ${chapter + 1}</a>`
-    : `<a href="../your-database/">Run all your parts together</a>`;
+    : `<a href="../your-database/">Run all pieces together</a>`;
 }
 
 class Exercise extends HTMLElement {
