@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Page, expect
 
-from tests.site.test_pages import PAGES
+from tests.site.pages import PAGES
 
 SCREENS = {"phone": {"width": 390, "height": 844}, "laptop": {"width": 1366, "height": 768}}
 LINKS = ["Exercises", "Lab", "Workbench", "Projects", "Teach"]

@@ -11,10 +11,7 @@ from playwright.sync_api import Page, expect
 
 from kvlab import __version__
 from kvlab.web.publish.pack import cached, from_npm
-
-ROOT = Path(__file__).parents[2]
-NAV = re.findall(r"^ +- .*?([\w/-]+)\.md$", (ROOT / "mkdocs.yml").read_text(encoding="utf-8"), re.MULTILINE)
-PAGES = [f"{name}/".removesuffix("index/") for name in NAV]
+from tests.site.pages import PAGES
 
 AXE = "4.14.1"
 """The version of axe-core, which looks for what shuts readers out: faint text, buttons without names, ..."""
