@@ -281,7 +281,9 @@ def _fill(thing: object, state: Any) -> None:
     if (saved or fields) and values.keys() != fields.keys():
         unsaved = {name: make for name, make in fields.items() if name not in values and name not in saved}
         defaults = {name: make() for name, make in unsaved.items() if make}
-        _compare(kind, saved or values, fields, defaults)
+        was = saved or (values if dataclasses.is_dataclass(kind) else ())
+        was = [name for name in was if name in fields or name not in _set_anywhere(kind)]
+        _compare(kind, [*was, *values.keys() & fields.keys()], fields, defaults)
         values = defaults | values
     for name, value in values.items():
         if hasattr(thing, "__dict__") and not isinstance(getattr(kind, name, None), MemberDescriptorType):
@@ -317,6 +319,12 @@ def _fields(kind: type) -> dict[str, Callable[[], object] | None]:
         return {one.name: _default(one.default, one.default_factory) for one in dataclasses.fields(kind)}
     starts = [start for base in kind.__mro__ if is_yours(start := vars(base).get("__init__"))]
     return {name: _default(getattr(kind, name, _NONE)) for start in starts for name in _set_by(start)}
+
+
+@lru_cache(maxsize=256)
+def _set_anywhere(kind: type) -> set[str]:
+    methods = [one for base in kind.__mro__ for one in vars(base).values() if isinstance(one, FunctionType)]
+    return {name for method in methods for name in _set_by(method)}
 
 
 _NONE: Any = dataclasses.MISSING

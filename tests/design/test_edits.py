@@ -45,6 +45,9 @@ ANY_TUPLE, ANY_DATACLASS = (
 LIST = "class Entry(list):\n    epoch = 0\n    def __init__(self):\n        self.term = 1\n"
 RENAMED = BY_HAND.replace("self.term", "self.epoch")
 LONGER = BY_HAND.replace("term, value\n", "term, value\n        self.index = 1\n")
+BY_A_METHOD = BY_HAND.replace(
+    "value):\n", "value):\n        self.set(term, value)\n    def set(self, term, value):\n"
+)
 ENUM = "class Entry(enum.Flag):\n    A = enum.auto()\n    B = enum.auto()\n"
 SAME, ENTRY = "Entry(term=1, value='milk')", "Entry(1, 'milk')"
 SWAP = "    term: int\n    value: str\n", "    value: str\n    term: int\n"
@@ -80,6 +83,11 @@ BETWEEN = "    value: str\n", "    index: int\n    value: str\n"
         (BY_HAND, ENTRY, f"{LONGER}    index = 0", "1 milk"),
         (BY_HAND, ENTRY, BY_HAND.replace("term, value\n", "term, value\n        value.n = 1\n"), "1 milk"),
         (DATACLASS, ENTRY, BY_HAND, "1 milk"),
+        (BY_HAND, ENTRY, BY_A_METHOD, "1 milk"),
+        (BY_A_METHOD, ENTRY, BY_HAND, "1 milk"),
+        (BY_A_METHOD, ENTRY, RENAMED, "the new field `epoch` of Entry has no default"),
+        (BY_A_METHOD, ENTRY, ANY_DATACLASS.replace("term", "epoch"), "has no field `term` any more"),
+        (BY_A_METHOD, f"(e := {ENTRY}, setattr(e, 'seen', 1))[0]", BY_HAND, "1 milk"),
         (BY_HAND, ENTRY, f"{BY_HAND}    __slots__ = ('term', '__dict__')", "1 milk"),
         (BY_HAND, ENTRY, f"{LONGER}    __slots__ = ('term', 'value', 'index')", "has no default"),
         (ENUM, "Entry.B", ENUM.replace("    A", "    NEW = enum.auto()\n    A"), "<Entry.B: 4>"),
