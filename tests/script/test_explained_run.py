@@ -80,6 +80,11 @@ def test_diagram_shows_each_line_the_proof_and_the_messages() -> None:
     assert why().legend not in said
 
 
+def test_run_without_a_message_has_no_diagram() -> None:
+    FILE.write_text("cluster stage=1\nexpect keys at n1 = 2\n")
+    assert "client" not in run("--diagram")
+
+
 def test_json_has_the_steps_of_the_explanation() -> None:
     report = json.loads(run("--json").splitlines()[-1])
     assert (report["why"], report["steps"]) == (json.loads(json.dumps(why().steps())), 52)
