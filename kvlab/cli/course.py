@@ -249,6 +249,6 @@ def new_command(file: Path, name: str) -> None:
         raise UserError(f"there is no folder {file.parent}. Make it first, or choose another") from None
     typed = shlex.quote(str(file))
     if name in OURS:
-        say(f"Wrote {file}. Change it, and try your solution with `kvlab check {typed} --piece FILE`.")
+        say(f"Wrote {file}. Change it. In a workspace, `kvlab reset {typed}` writes its letter and starter.")
     else:
         say(f"Wrote {file}. Watch it with `kvlab lab {typed}`, and break it with `kvlab fuzz {typed}`.")

@@ -65,7 +65,7 @@ def test_new_writes_a_node_that_runs(name):
 @pytest.mark.parametrize("name", OURS)
 def test_new_writes_a_project_for_a_teacher(name):
     done = CliRunner().invoke(main, ["new", "huge.toml", "--from", name])
-    assert "`kvlab check huge.toml" in " ".join(done.output.split())
+    assert "`kvlab reset huge.toml" in " ".join(done.output.split())
     assert find("huge.toml").checks == find(name).checks
 
 
