@@ -38,5 +38,5 @@ def test_found_bugs_are_those_of_the_manual():
     (new, new_found), (old, old_found), _planted = re.findall(r"(?m)^\| (\d+) [^|]+\| (\d+) \|", manual)[:3]
     assert f"rebuilt {int(new) + int(old)} bugs" in README
     assert f"finds {int(new_found) + int(old_found)} of them" in README
-    assert f"with all {new_found} that it wasn't tuned on" in README
+    assert f"{new} of the bugs were new to it, and it found them all" in README
     assert new == new_found
