@@ -3,7 +3,8 @@ under a long load: does it keep its leader, and do memory and disk level off?
 
 Both clusters have three nodes, and wait for the same disk: that of the temporary folder (TMPDIR). They take
 turns, so a change of the machine's speed affects both. bench/etcd.py has etcd's settings, and
-bench/writers.py the clients. Without etcd, only the long load runs.
+bench/writers.py the clients. Without etcd, only the long load runs. Its elections and errors get no verdict:
+a busy machine can cause them.
 
     python -m bench.leader --kills 0 --writes 0     only the writes per second, in 90 s
 """
