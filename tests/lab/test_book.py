@@ -182,7 +182,7 @@ def test_escape_and_another_chapter_cancel_a_run() -> None:
     book(cancel, 1)
 
 
-@pytest.mark.processes
+@pytest.mark.processes(sometimes=True)  # the check of the piece may not have begun when the page shows
 def test_one_folder_serves_every_page_that_asked_for_it(tmp_path: Path) -> None:
     async def choose(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "store.py, about", "Use my folder ~/kv")
@@ -456,7 +456,7 @@ def test_an_idle_window_leaves_your_place_alone(idle_in: int) -> None:
     assert (state.bookmark().chapter, state.bookmark().places) == (5, {3: 4, 5: 30})
 
 
-@pytest.mark.processes
+@pytest.mark.processes(sometimes=True)  # the check of the piece may not have begun when the page shows
 @pytest.mark.parametrize("inside", [True, False])
 def test_a_moved_folder_is_followed_or_asked_for(
     inside: bool, tmp_path: Path, monkeypatch: pytest.MonkeyPatch

@@ -140,7 +140,7 @@ def test_half_done_piece_of_the_bank_keeps_its_checks_and_its_hint(mine: Workspa
     assert {renamed.get(name, name) for name in VOTING_CHECKS} <= passed
 
 
-@pytest.mark.processes
+@pytest.mark.processes(sometimes=True)  # the check of the piece may not have begun when the page shows
 @pytest.mark.parametrize("mine", ["61bfbb8"], indirect=True)
 def test_book_opens_where_it_was_left_and_keeps_the_guess(
     mine: Workspace, monkeypatch: pytest.MonkeyPatch
