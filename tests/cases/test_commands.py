@@ -313,6 +313,15 @@ def test_a_changed_constant_is_work_but_a_comment_is_not_and_only_a_rewrite_can_
     assert [is_small_repair(text.encode(), of) for text in (ten, eleven)] == [True, False]
 
 
+def test_few_equal_lines_can_be_a_copy_in_a_project_without_a_starter():
+    of = exercise("too-big")
+    assert not is_small_repair(f"{of.starter_text}\nN = 3\n".encode(), of)
+
+
+def test_repair_gets_no_figures_of_a_design():
+    assert graded(CACHE, REPAIR).measured == {}
+
+
 def test_saved_verdict_is_of_one_starter():
     before = batch.fingerprint(b"", teachers(), batch.Limits())
     assert batch.fingerprint(b"", teachers(starter=SOLUTION), batch.Limits()) != before
@@ -413,6 +422,11 @@ def test_teacher_sees_in_one_run_that_the_solution_passes_and_the_starter_fails(
 def test_mistake_in_the_level_is_named_with_its_line(old, new, why):
     with pytest.raises(UserError, match=why):
         level_of(teachers(WITH_LEVEL, level=LEVEL.replace(old, new)))
+
+
+def test_piece_is_not_said_to_be_like_the_starter_while_some_checks_are_not_tried():
+    verdict = grade_project(CACHE, CACHE.project.starter_file, whole=False, fenced=False)
+    assert (verdict.count, verdict.stopped_early, verdict.like_starter) == (1, True, False)
 
 
 def test_starter_that_fails_only_the_last_check_is_not_promised_a_point_without_all():
