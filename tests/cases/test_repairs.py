@@ -1,6 +1,7 @@
 """Each case's checks tell right repairs from wrong ones, whatever the seed."""
 
 import pytest
+from msgspec.structs import replace
 
 from kvlab.course.exercises import our_cases
 from kvlab.course.grade.same_code import is_begun, is_small_repair
@@ -60,6 +61,15 @@ def test_repair_that_knows_the_scenario_fails_with_other_keys_and_values(name, t
     assert failed.name == "survives_the_attack"
     assert "with other keys and values" in failed.failure.why
     assert "cart:42 " not in failed.failure.scenario
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(("name", "survives"), [("skips repeats", True), ("has 15 slots", False)])
+def test_15_slots_lose_a_key_on_seven_servers_as_the_case_warns(name, survives, tmp_path):
+    (piece := tmp_path / "ring.py").write_text(repaired("two-disks", RIGHT["two-disks"][name]))
+    grown = replace(CASES["two-disks"].project, nodes=7)
+    (check,) = run_checks(grown, piece, 1, only=["survives_any_two"], shrinks=False)
+    assert check.outcome is (CheckOutcome.PASSED if survives else CheckOutcome.FAILED)
 
 
 def test_failure_after_a_day_of_waiting_is_explained(tmp_path):
