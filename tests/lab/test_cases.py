@@ -9,9 +9,10 @@ from kvlab.course import workspace
 from kvlab.course.exercises import our_cases
 from kvlab.lab import state
 from kvlab.lab.drawing.theme import Theme
+from kvlab.lab.game.compose import CODE
 from kvlab.lab.game.screen import GameApp
 from tests.cases.repairs import RIGHT, repaired
-from tests.lab.game_layout import SMALLEST, check_whole, draw, guided
+from tests.lab.game_layout import SMALLEST, busiest, check_whole, clickable, draw, guided
 from tests.lab.pilot import click_on, lab, shows, sim, text
 from tests.lab.playing import digits, opened, random_views
 
@@ -61,6 +62,16 @@ def test_before_the_first_move_a_low_window_begins_at_put_and_a_high_one_at_the_
     view = guided("stale-cache")[0]
     assert [draw(view, size).code_top for size in (SMALLEST, (120, 40))] == [19, 0]
     assert [draw(view, code_top=top).code_top for top in (-5, 7, 999)] == [0, 7, 41 - 5]
+
+
+def test_only_a_case_has_a_key_for_its_code():
+    assert "All code" in clickable(draw(guided("stale-cache")[0]), CODE)
+    assert clickable(draw(guided(1)[0]), CODE) == ""
+
+
+def test_code_gives_way_in_a_window_that_is_too_small_for_the_game():
+    view = busiest("two-disks")
+    assert "two_disks.py" not in "".join(draw(view, (50, 22)).canvas.text())
 
 
 def test_c_shows_all_code_and_no_key_makes_a_move_there():
