@@ -175,8 +175,8 @@ def solution_command(chapter: str, give_up: bool) -> None:
     if (of.key, "build") not in mine.noted():
         if not give_up:
             raise UserError(
-                f"your {of.piece} doesn't pass yet. `kvlab hint {chapter}` helps you along. To see our "
-                f"solution anyway, type `kvlab solution {chapter} --give-up`"
+                f"your {of.piece} doesn't pass yet. `kvlab hint {chapter}` helps you along. To give up, "
+                f"type `kvlab solution {chapter} --give-up`"
             )
         mine.note(of.key, "solution", "before it passed")
     click.echo(text, nl=False)

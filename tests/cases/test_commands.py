@@ -186,7 +186,9 @@ def test_progress_gets_the_format_that_its_lines_need(mine):
 
 
 def test_what_the_engineers_did_comes_after_the_repair_or_if_you_give_up():
-    assert "doesn't pass yet" in said(kvlab("solution zombie"))
+    refusal = said(kvlab("solution zombie"))
+    assert "doesn't pass yet" in refusal
+    assert "our solution" not in refusal  # a case has none
     assert kvlab("solution zombie --give-up").output.startswith("What the real engineers did:")
 
 
