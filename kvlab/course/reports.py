@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from xml.etree import ElementTree
 
 import msgspec
@@ -12,6 +12,8 @@ from kvlab.course.exercises import label
 from kvlab.course.verdict import Check, CheckOutcome, Key, PieceVerdict
 from kvlab.course.verdict_text import failure_lines, paste_line
 from kvlab.errors import KvlabError, listed
+
+NO_POINT_YET = "This check passes, but earns no point yet. The text at the top says why."
 
 
 def as_json(verdict: PieceVerdict) -> str:
@@ -91,21 +93,13 @@ def gradescope(verdicts: Sequence[PieceVerdict], by_hand: Mapping[Key, float] = 
         if not verdict.is_grade:
             why = verdict.ours or verdict.accident
             raise KvlabError(f"no points for {label(verdict.chapter)}, because the grader failed: {why}")
-        if stuck := problem(verdict):
-            most = verdict.points
-            tests.append(
-                {"name": f"{verdict.chapter}: the file", "score": 0, "max_score": most, "output": stuck}
-            )
-        for check in verdict.checks:
-            tests.append(
-                {
-                    "name": f"{verdict.chapter}: {check.rule}",
-                    "score": int(check.passed),
-                    "max_score": 1,
-                    "status": "passed" if check.passed else "failed",
-                    "output": "" if check.passed else _text(verdict, check),
-                }
-            )
+        if verdict.chapter in by_hand:
+            tests += map(_without_points, _gradescope_tests(verdict))
+        else:
+            tests += _gradescope_tests(verdict)
+    most = {verdict.chapter: {"max_score": verdict.points} for verdict in verdicts}
+    for key, points in by_hand.items():
+        tests.append({"name": f"{key}: points from your teacher", "score": points, **most.get(key, {})})
     said = [why] if why else []
     cut = [one for one in verdicts if one.score < one.count and one.chapter not in by_hand]
     if unrepaired := [one.chapter for one in cut if one.like_starter]:
@@ -113,15 +107,47 @@ def gradescope(verdicts: Sequence[PieceVerdict], by_hand: Mapping[Key, float] = 
     if fewer := [one.chapter for one in cut if not one.like_starter]:
         names = listed(map(label, fewer))
         said.append(f"The main idea of {names} is missing, so it gets less than half of the points.")
-    if not tests and not by_hand:
+    if not tests:
         said.append("There is no file to check in this submission.")
     score = sum(by_hand.values()) + sum(one.score for one in verdicts if one.chapter not in by_hand)
     # Without a score, Gradescope adds up the tests.
     total = {"score": score, "output": "\n".join(said)} if said or by_hand else {}
     results = {
         **total,
+        "output_format": "text",  # otherwise, Gradescope reads this one output as HTML
         "execution_time": round(sum(verdict.seconds for verdict in verdicts), 3),
         "stdout_visibility": "hidden",
         "tests": tests,
     }
     return json.dumps(results, indent=2) + "\n"
+
+
+def _gradescope_tests(verdict: PieceVerdict) -> Iterator[dict[str, object]]:
+    """Yield a test for each check. If more pass than there are points, the first ones get them."""
+    if stuck := problem(verdict):
+        yield {
+            "name": f"{verdict.chapter}: the file",
+            "score": 0,
+            "max_score": verdict.points,
+            "output": stuck,
+        }
+    earning = [check for check in verdict.checks if check.passed][: verdict.score]
+    for check in verdict.checks:
+        why_not = NO_POINT_YET if check.passed else _text(verdict, check)
+        yield {
+            "name": f"{verdict.chapter}: {check.rule}",
+            "score": 1 if check in earning else 0,
+            "max_score": 1,
+            "status": "passed" if check.passed else "failed",
+            "output": "" if check in earning else why_not,
+        }
+
+
+def _without_points(test: dict[str, object]) -> dict[str, object]:
+    """Return a test that only informs, because a person has given the points of its chapter."""
+    is_passed = test.get("status") == "passed"
+    return test | {
+        "score": 0,
+        "max_score": 0,
+        "output": "This check passes." if is_passed else test["output"],
+    }

@@ -1,0 +1,38 @@
+"""Gradescope's results.json: its numbers add up, and its texts stay text."""
+
+import msgspec
+import pytest
+from msgspec.structs import replace
+
+from kvlab.course.reports import gradescope
+from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
+from tests.helpers.gradescope import Results
+
+CHECKS = [
+    Check(name, "A rule.", CheckOutcome.FAILED if name == "b" else CheckOutcome.PASSED) for name in "abcde"
+]
+FOUR = PieceVerdict(3, "Ring", "ring.py", 1, tuple(CHECKS), points=5)
+
+
+@pytest.mark.parametrize(
+    ("changes", "by_hand", "total"),
+    [
+        ({}, {}, 4),
+        ({"idea": ("b",)}, {}, 2),
+        ({"like_starter": True}, {}, 0),
+        ({}, {3: 4.5}, 4.5),
+        ({}, {4: 7}, 11),
+        ({"checks": (), "problem": Failure(got="no file")}, {3: 1}, 1),
+    ],
+    ids=["plain", "no main idea", "like the starter", "corrected", "only a correction", "can't run"],
+)
+def test_points_of_the_tests_add_up_to_the_total(changes, by_hand, total):
+    results = msgspec.json.decode(gradescope([replace(FOUR, **changes)], by_hand, "Why."), type=Results)
+    assert sum(test.score or 0 for test in results.tests) == results.score == total
+    assert sum(test.max_score or 0 for test in results.tests) == 5
+    assert all(test.output for test in results.tests if test.score == 0)
+
+
+def test_teachers_reason_is_not_read_as_html():
+    results = msgspec.json.decode(gradescope([], {3: 17}, "You test a<b."), type=Results)
+    assert (results.output, results.output_format) == ("You test a<b.", "text")
