@@ -7,13 +7,16 @@ there may be one folder for all, or one for each group.
 import re
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterator, Sequence
+from functools import cache
 
-from kvlab.course.exercises import Exercise, ProjectExercise
+from kvlab.course.chapters import chapters
+from kvlab.course.exercises import Exercise
 from kvlab.course.grade.archives import ARCHIVE, File, Place
 from kvlab.course.grade.file_names import HANDED_IN, Upload
 from kvlab.course.grade.names import Names, Student, key_of
-from kvlab.course.grade.piece_names import all_chapters, chapter_named, split_name
+from kvlab.course.grade.piece_names import chapter_named, split_name
 from kvlab.course.verdict import Key
+from kvlab.course.workspace import PROGRESS
 
 _NUMBERED = re.compile(r"(\D+\d+|kvlab)[-_ .]+")
 _VERSION = re.compile(r"(v|version|try|attempt)[ _-]?\d+|old|new|final|backup", re.IGNORECASE)
@@ -44,6 +47,12 @@ def read_folders(
     return found
 
 
+@cache
+def _given() -> frozenset[str]:
+    """Return the names of the chapters' folders in a workspace."""
+    return frozenset(["chapters", *(of.folder.name for of in chapters().values())])
+
+
 class _Tree:
     """The folders of one download, and the rules that say what each one is."""
 
@@ -51,12 +60,15 @@ class _Tree:
         self.names, self.named = names, named
         self.inside: defaultdict[Place, set[Place]] = defaultdict(set)
         self.pieces: defaultdict[Place, set[Key]] = defaultdict(set)
+        self.with_code: set[Place] = set()
         self._labels: dict[int, dict[str, str]] = {}
         for file in files:
             chapter = None if file.ours else chapter_named(file.name, named)
             for end in range(len(file.path)):
                 self.inside[file.path[:end]].add(file.path[: end + 1])
                 self.pieces[file.path[: end + 1]] |= {chapter.key} if chapter else set()
+                if ".py" in file.name.lower():
+                    self.with_code.add(file.path[: end + 1])
 
     def label(self, place: Place) -> str:
         if (depth := len(place)) not in self._labels:
@@ -74,12 +86,27 @@ class _Tree:
         return bool(self.names) and self.names.find(Student(self.label(place)))[0] is not None
 
     def is_workspace(self, place: Place) -> bool:
-        """A folder with `chapters`, `03_ring` or `v2` in it has the work of one student."""
-        given = {
-            "chapters",
-            *(of.folder.name for of in all_chapters() if not isinstance(of, ProjectExercise)),
-        }
-        return any(name in given or _VERSION.fullmatch(name) for *_, name in self.inside[place])
+        """A folder with `chapters`, `03_ring` or `v2` in it has the work of one student.
+
+        But a teacher uses such names too: for a folder with a whole class in it, or next to the students.
+        """
+        parts = {one for one in self.inside[place] if one[-1] in _given() or _VERSION.fullmatch(one[-1])}
+        if parts and (*place, PROGRESS) in self.inside[place]:
+            return True
+        own = [one for one in parts if one in self.with_code and not self.is_group(one)]
+        if not own:
+            return False
+        others = [one for one in self.inside[place] - parts if self.may_be_student(one)]
+        if any(one[-1] in _given() for one in own):  # next to its chapters, a workspace may have experiments
+            others = [one for one in others if self.pieces[one]]
+        return len(others) < 2
+
+    def may_be_student(self, place: Place) -> bool:
+        """A folder with code, or `ann_ring.py`. But not `ring_final.py`, or the `cases` of a workspace."""
+        if place not in self.with_code or place[-1] in ("cases", "projects"):
+            return False
+        name = place[-1] if self.inside[place] else split_name(place[-1], self.named)[0]
+        return bool(name) and not _VERSION.fullmatch(name)
 
     def is_work(self, place: Place) -> bool:
         """So has a student's folder, and one with `ring.py` in it."""
