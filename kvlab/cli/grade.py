@@ -210,8 +210,8 @@ def _needs_a_person(gathered: Gathered, done: Sequence[Graded], unsure: list[str
         lines = unsure if as_json else [*faults, *unsure]
         advice = (
             "Until you answer, they aren't in a file to import. Open {}, and fill in the column `student`. "
-            "Whose is it? Write a name or an ID, or `unlisted` if your list lacks them. To leave something "
-            "out, write `ignore`."
+            "Whose is it? Write a name or an ID, or `unlisted` if your list lacks them. Which project? "
+            "Write its name. To leave something out, write `ignore`."
         )
     _section("These need a person:", lines, err=as_json)
     if gathered.questions and not as_json:

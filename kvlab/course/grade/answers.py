@@ -57,6 +57,10 @@ class SavedAnswers:
             self._open[what] = files
         return "".join(said)
 
+    def given(self, what: str) -> str:
+        """Return the last answer under this name, unless `about` has found none for today's files."""
+        return "" if what in self._open else self.last(what)
+
     def is_ok(self, what: str, files: Sequence[File]) -> bool:
         """Return whether a person has looked at this, and says to go on. Raises UserError."""
         if (answer := self.about(what, files)).casefold() not in ("", "ok"):

@@ -61,6 +61,7 @@ def gather(paths: Sequence[Path], numbers: Sequence[Key] = (), out: Path | None 
     chapters = _choose_chapters(every, named, corrections)
     for mine in every:
         mine.ask_if_empty(chapters)
+        mine.note_useless(answers)
     question = question or implausible(every, listed, [one.file for one in files], answers)
     return Gathered(listed, chapters, every, ownerless, answers, corrections, question)
 

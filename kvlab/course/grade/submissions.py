@@ -14,7 +14,7 @@ from kvlab.course.grade.answers import SavedAnswers
 from kvlab.course.grade.archives import ARCHIVE, Place, some_names
 from kvlab.course.grade.corrections import Correction
 from kvlab.course.grade.file_names import Upload
-from kvlab.course.grade.names import Student
+from kvlab.course.grade.names import Student, joined
 from kvlab.course.grade.owners import SubmittedFile
 from kvlab.course.grade.piece_names import (
     all_chapters,
@@ -46,6 +46,8 @@ class Submission(msgspec.Struct):
     unrecognized: dict[str, str] = {}
     """What we can't grade and why, by its name in answers.csv. Unlike `doubts`, the student sees it too."""
     doubts: dict[str, str] = {}
+    advice: dict[str, str] = {}
+    """What to add to a question of `unrecognized`, for the instructor alone."""
     corrected: Mapping[Key, Correction] = {}
     """The points that a person gave. They count, whatever the verdict."""
     name: str = ""
@@ -62,7 +64,8 @@ class Submission(msgspec.Struct):
     @property
     def questions(self) -> dict[str, str]:
         """Return the questions for answers.csv. With a correction, a person has looked at the files."""
-        return ({} if self.corrected else self.unrecognized) | self.doubts
+        unrecognized = {what: text + self.advice.get(what, "") for what, text in self.unrecognized.items()}
+        return ({} if self.corrected else unrecognized) | self.doubts
 
     @property
     def handed_in(self) -> str:
@@ -81,6 +84,12 @@ class Submission(msgspec.Struct):
             said = f"no {wanted}, only {self.handed_in}" if self.handed_in else "an empty submission"
             self.unrecognized[left[0].upload.students[0].label] = said
 
+    def note_useless(self, answers: SavedAnswers) -> None:
+        """Say what to write where a question has an answer, and still stands."""
+        for what in self.unrecognized:
+            if answer := answers.given(what):
+                self.advice[what] = f". To leave it out, change your answer from `{answer}` to `ignore`"
+
 
 def submission(
     student: Student, files: list[SubmittedFile], named: Sequence[Exercise], answers: SavedAnswers
@@ -95,8 +104,7 @@ def submission(
             one.result = "another chapter" if named else "not begun"  # unless it's chosen below
             if not named and not counts(chapter, named):
                 one.result = f"counts only with --{chapter.label}"
-    for project in (one for one in named if isinstance(one, ProjectExercise)):
-        _add_designs(mine, project, found[project.key], named)
+    _add_designs(mine, found, named, answers)
     chapters = [one for one in all_chapters(named) if found[one.key] and counts(one, named)]
     begun = [one for one in chapters if any(is_begun(by.file.content, one) for by in found[one.key])]
     pieces = [file for files in found.values() for file in files]
@@ -109,25 +117,60 @@ def submission(
 
 
 def _add_designs(
-    mine: Submission, project: Exercise, found: list[SubmittedFile], named: Sequence[Exercise]
+    mine: Submission, found: dict[Key, list[SubmittedFile]], named: Sequence[Exercise], answers: SavedAnswers
 ) -> None:
     """Take `mine.py` for a project's piece, in each attempt in which no file with its name is begun."""
-    begun = {one.attempt: one.inside[-1] for one in found if is_begun(one.file.content, project)}
-    handouts = _other_handouts(mine, project)
-    for one in (one for one in mine.files if one.result in ("not a piece", "another chapter")):
-        name = one.inside[-1]
-        if one.file.place_in(handouts) is not None:
-            continue
-        if not is_design(name, one.file.content) or isinstance(chapter_meant(name, named), ProjectExercise):
-            continue
-        if not may_be_for(one.file.content, project):
-            continue
-        if one.attempt in begun:
-            mine.notes.append(f"{name} isn't graded, because there's work in {begun[one.attempt]}")
-        elif sum(isinstance(of, ProjectExercise) for of in named) > 1:
-            mine.unrecognized["/".join(one.file.path)] = f"{name} doesn't say which project it's for"
-        else:
-            found.append(one)
+    projects = [one for one in named if isinstance(one, ProjectExercise)]
+    handouts = {of.key: _other_handouts(mine, of) for of in projects}
+    begun = {
+        (of.key, one.attempt): one.inside[-1]
+        for of in projects
+        for one in found[of.key]
+        if is_begun(one.file.content, of)
+    }
+    for one in (one for one in mine.files if projects and _is_unnamed_design(one, named)):
+        possible = [of for of in projects if one.file.place_in(handouts[of.key]) is None]
+        fitting = [of for of in possible if may_be_for(one.file.content, of)]
+        if all((of.key, one.attempt) in begun for of in fitting):
+            if work := [begun[of.key, one.attempt] for of in fitting]:
+                mine.notes.append(f"{one.inside[-1]} isn't graded, because there's work in {listed(work)}")
+        elif len(projects) == 1 or (len(fitting) == 1 and fitting[0].project.starter):
+            found[fitting[0].key].append(one)  # a repair still has most of its case's starter
+        elif answered := _ask_which(mine, one, projects, answers):
+            found[answered.key].append(one)
+
+
+def _is_unnamed_design(one: SubmittedFile, named: Sequence[Exercise]) -> bool:
+    name = one.inside[-1]
+    if one.result not in ("not a piece", "another chapter") or not is_design(name, one.file.content):
+        return False
+    return not isinstance(chapter_of(name, one.file.content, named), ProjectExercise)
+
+
+def _ask_which(
+    mine: Submission, one: SubmittedFile, projects: Sequence[ProjectExercise], answers: SavedAnswers
+) -> ProjectExercise | None:
+    """Return the project that a person has named for this design, or ask for it. Raises UserError."""
+    what, names = "/".join(one.file.path), [of.name for of in projects]
+    if what == one.upload.whole:  # under that name, we may ask whose it is
+        what += ": project"
+    if not (answer := answers.about(what, [one.file])):
+        mine.doubts.pop(what, None)  # it has changed since it was ignored, but `ok` wouldn't be enough
+        mine.unrecognized[what] = (
+            f"{one.inside[-1]} doesn't say which project it's for: {listed(names, 'or')}"
+        )
+        return None
+    if answer.casefold() == "ignore":
+        one.result = "ignored"
+        return None
+    for of in projects:
+        if _means(answer, of):
+            return of
+    raise UserError(f"{answers.path}: {what}, {answer}\nWrite {listed([*names, 'ignore'], 'or')}")
+
+
+def _means(answer: str, of: ProjectExercise) -> bool:
+    return joined(answer) in map(joined, (of.name, of.key, of.label, of.piece, of.module))
 
 
 def _other_handouts(mine: Submission, project: Exercise) -> set[Place]:
@@ -262,5 +305,6 @@ def _supersede(
         mine.doubts |= {"/".join(either.file.path): said for either in (old, new)}
     elif isinstance(chapter, ProjectExercise) and _says(old, chapter) and not _is_named(new, chapter):
         what = "/".join(new.file.path)  # it may only be an experiment
-        if not answers.is_ok(what, [new.file]):
+        is_confirmed = _means(answers.given(what), chapter) or answers.is_ok(what, [new.file])
+        if not is_confirmed:
             mine.doubts[what] = f"does {new.inside[-1]} replace {old.inside[-1]}? Answer `ok` or `ignore`"
