@@ -189,10 +189,17 @@ def progress_command(as_json: bool) -> None:
     mine = workspace.find()
     done, changed = mine.done(), mine.changed()
     known = mine.course()
+    teachers, problems = mine.handed_out()
+    for problem in problems:
+        say(f"A project from your teacher isn't listed: {problem}", err=True)
     if as_json:
         steps = {number: {step: (number, step) in done for step in EXERCISES} for number in known}
-        built = {name: {"build": (name, "build") in done} for name in our_projects()}
-        cases = {name: {step: (name, step) in done for step in ("break", "build")} for name in our_cases()}
+        built, cases = {}, {}
+        for one in (*our_projects().values(), *our_cases().values(), *teachers):
+            if one.project.starter:
+                cases[one.key] = {step: (one.key, step) in done for step in ("break", "build")}
+            else:
+                built[one.key] = {"build": (one.key, "build") in done}
         every = {"folder": str(mine.folder), "chapters": steps, "projects": built, "cases": cases}
         click.echo(json.dumps(every))
         return
@@ -202,11 +209,16 @@ def progress_command(as_json: bool) -> None:
             return "done"
         return "changed" if of.key in changed else "begun" if mine.has_begun(of) else "-"
 
+    def state_of(of: ProjectExercise) -> str:
+        return "broken" if how_far(of) == "-" and (of.key, "break") in done else how_far(of)
+
     def case_cell(number: int) -> str:
         if (of := case_of(number)) is None:
             return ""
-        state = "broken" if how_far(of) == "-" and (of.key, "break") in done else how_far(of)
-        return of.key if state == "-" else f"{of.key}: {state}"
+        return of.key if state_of(of) == "-" else f"{of.key}: {state_of(of)}"
+
+    def with_state(of: ProjectExercise) -> str:
+        return of.name if state_of(of) == "-" else f"{of.name} ({state_of(of)})"
 
     width = max(len(of.title) for of in known.values())
     click.echo(" " * (width + 7) + "".join(f"{step:<9}" for step in EXERCISES) + "case (optional)")
@@ -219,13 +231,25 @@ def progress_command(as_json: bool) -> None:
         say(f"\nYou have changed code that had passed. Check it again: {again}")
     _show_database(mine)
     count = sum((number, step) in done for number in known for step in EXERCISES)
-    now = workspace.chosen(mine, None)
-    click.echo(f"\n{count} of {len(known) * len(EXERCISES)} done. Next: kvlab check {now.key}")
+    now = pieces.chapter(workspace.current(mine)) if problems else workspace.chosen(mine, None)
+    onward = f" Next: {command}" if (command := _next_command(mine, now)) else ""
+    click.echo(f"\n{count} of {len(known) * len(EXERCISES)} done.{onward}")
     for number, of in pieces.chapters().items():
         if number not in known:
             click.echo(f"Chapter {number}, {of.title}, is optional. It counts when you start on it.")
-    each = [name if how_far(of) == "-" else f"{name} ({how_far(of)})" for name, of in our_projects().items()]
-    say(f"Projects, where you write a whole design: {', '.join(each)}.")
+    say(f"Projects, where you write a whole design: {', '.join(map(with_state, our_projects().values()))}.")
+    if teachers:
+        say(f"From your teacher: {', '.join(map(with_state, teachers))}.")
+
+
+def _next_command(mine: Workspace, now: Exercise) -> str:
+    """Return the command for something that isn't done: a piece, or else another exercise. Or ""."""
+    done = mine.done()
+    for key in (now.key, workspace.current(mine)):
+        if (key, "build") not in done:
+            return f"kvlab check {key}"
+    left = [(number, step) for number in mine.course() for step in EXERCISES if (number, step) not in done]
+    return next((f"kvlab {step} {number}" for number, step in left), "")
 
 
 def _show_database(mine: workspace.Workspace) -> None:

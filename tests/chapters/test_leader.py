@@ -98,7 +98,7 @@ def finished(mine, tmp_path):
 
 
 def test_chapter_10_counts_for_a_reader_only_once_it_is_begun(finished):
-    assert "36 of 36 done. Next: kvlab check 9\n" in kvlab("progress")
+    assert "36 of 36 done.\n" in kvlab("progress")
     assert list(json.loads(kvlab("progress", "--json"))["chapters"]) == list(map(str, NINE))
     assert workspace.next_after(finished, 9) is None
     finished.piece(LEADER).write_text(written_until("take"))
