@@ -48,7 +48,6 @@ def tried(number, lines, chapter=None):
         (5, "then put k a w=1", "each write needs at least w=2. But one had w=1"),
         (5, "at 1ms get k r=1", "each read needs at least r=2. But one had r=1"),
         (7, "hold Keep to k#2 lost; put k a via k#1", "no message may be lost"),
-        (7, "slow k#2 200s; put k a via k#1", "never arrived"),
         (10, "then backup n1", "doesn't allow `backup`"),
     ],
 )
@@ -67,6 +66,7 @@ def test_a_forbidden_fault_is_refused_by_whichever_command(number, lines, refusa
         (3, "hold Keep as late; put k a via k#out"),
         (5, "put k a w=3; get k r=3; get k r=2"),
         (7, "slow k#2 25s; put k a via k#1"),
+        (7, "slow k#2 200s; put k a via k#1"),
     ],
 )
 def test_a_line_that_does_no_forbidden_harm_is_allowed(number, lines):
@@ -114,3 +114,8 @@ def test_the_same_value_under_another_key_is_no_copy():
     history = play(scenario, world).history
     kept = [is_kept(op, math.inf, happened, durable=False) for op in history if op.value]
     assert kept == [False, True, True]
+
+
+def test_slow_message_is_not_lost_however_long_it_takes():
+    lines = "put k a via k#out w=3; wait 1s; slow k#3 100s; wait 5s; put k b via k#out"
+    assert tried(7, lines).became is Became.BROKEN

@@ -35,7 +35,7 @@ SETTLE_MS = 10_000
 """How long a healed cluster has to repair itself before the last reads."""
 
 LATE_MS_MAX = 60_000
-"""A message that hasn't arrived this long after the last line counts as lost."""
+"""The wait after the last line. Then a slow message arrives at once, and a held one counts as lost."""
 
 SEEN_MAX = 12
 """Operations to show if the checker names none: the last ones."""
@@ -167,6 +167,9 @@ class Attempt:
         await world.heal()
         await world.sleep(SETTLE_MS / 1000)
         while referee.in_flight(ended_ms) and world.at_ms() < ended_ms + LATE_MS_MAX:
+            await world.sleep(SETTLE_MS / 1000)
+        if referee.in_flight(ended_ms):
+            world.network.end_delays()
             await world.sleep(SETTLE_MS / 1000)
         for message in referee.in_flight(ended_ms):
             referee.give_up_on(message)
