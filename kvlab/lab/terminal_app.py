@@ -31,7 +31,8 @@ T = TypeVar("T")
 
 GRACE_S = 8.0
 """Seconds to wait until all nodes have ended. On a busy machine, that takes a while."""
-
+OTHER_BUTTONS = (2, 3)
+"""The middle and the right one. They are for pasting or a menu, but Textual makes a click of each."""
 
 LAYOUT = "That key does nothing here. The keys are Latin letters: switch the layout of your keyboard."
 NOT_UTF_8 = "Your terminal sent a byte that isn't UTF-8. Set its encoding to UTF-8, or type only ASCII."
@@ -160,7 +161,9 @@ class TerminalApp(App[T]):
             self._lending.cancel()
 
     async def on_event(self, event: ui.Event) -> None:
-        """An editor with a window of its own may print here long after its command has ended."""
+        if isinstance(event, ui.MouseDown | ui.MouseUp) and event.button in OTHER_BUTTONS:
+            return
+        # An editor with a window of its own may print here long after its command has ended.
         if self._lending is not None and isinstance(event, ui.Key | ui.AppFocus):
             self.action_repaint()
         await super().on_event(event)

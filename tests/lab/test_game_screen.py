@@ -4,6 +4,7 @@ import asyncio
 import sys
 
 import pytest
+from textual.events import MouseDown, MouseUp
 
 from kvlab.course import workspace
 from kvlab.course.chapters import chapter, chapters
@@ -122,6 +123,19 @@ def test_a_click_on_an_offer_a_letter_or_a_tool_chooses_it():
         await shows(pilot, app, "Hint 1 of 3")
         await click_on(pilot, app, "Quit")
         assert app.return_code == 0
+
+    game(5, play)
+
+
+def test_only_the_left_button_makes_a_move():
+    async def play(pilot, app):
+        [y] = [y for y, row in enumerate(text(app).splitlines()) if "▶ 1 " in row]
+        for button, moves in ((3, 0), (2, 0), (1, 1)):
+            for kind in (MouseDown, MouseUp):  # as a terminal sends them: the pilot's click skips the app
+                app.post_message(kind(None, 8, y, 0, 0, button, False, False, False))
+            await pilot.pause()
+            await pilot.pause()
+            assert app.screen.levels.view().moves == moves
 
     game(5, play)
 
