@@ -1,4 +1,5 @@
 // The other exercises of a chapter: <kv-predict>, <kv-break> and <kv-measure>. Each is a part of <kv-exercise>.
+import { ABOUT } from "./chapters.js";
 import { curve } from "./curve.js";
 import { columnsOf } from "./desk.js";
 import { escapeHtml, inColors, marked } from "./text.js";
@@ -113,7 +114,8 @@ class Break extends Part {
   connectedCallback() {
     super.connectedCallback();
     const { editor } = this, { chapter } = this.exercise;
-    this.$(".kv-how").insertAdjacentHTML("afterbegin", `<a href="../game/?level=${chapter}">Play it as a game</a>, or type it here. `);
+    const game = `<a href="../game/?level=${chapter}">Play it as a game</a>, or type it here. `;
+    if (ABOUT[chapter]?.level) this.$(".kv-how").insertAdjacentHTML("afterbegin", game);
     editor.value = kept(chapter).scenario ?? "";
     watch(chapter, ({ scenario = this.scenario ?? "" }) => {
       if (scenario !== editor.value) editor.value = scenario; // otherwise, the cursor would jump

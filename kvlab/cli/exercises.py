@@ -129,9 +129,10 @@ def break_command(chapter: str, file: Path | None, play: bool, plain: bool, asci
         of = chapter_with("promise to break", workspace.resolved(chapter))
         if file is None:
             if mine is None:
+                game = f". Or play it as a game: `kvlab break {of.key} --play`" if of.has_level else ""
                 raise UserError(
                     f"which scenario? Type `kvlab break {of.number} FILE`. In your workspace, you can leave "
-                    f"out FILE. Or play it as a game: `kvlab break {of.number} --play`"
+                    f"out FILE{game}"
                 )
             file = short_path(mine.existing_folder(of) / "break.scenario")
         elif mine is not None and not file.exists() and len(file.parts) == 1:

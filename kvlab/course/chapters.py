@@ -12,6 +12,9 @@ import msgspec
 from kvlab.errors import KvlabError, UserError
 from kvlab.script.demos import chapters_folder
 
+LEVEL = "level.toml"
+"""A chapter's game. One that was written before 0.6.0 has none."""
+
 
 class Break(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """The promise that the reader's scenario should break, and the conditions."""
@@ -134,6 +137,10 @@ class Chapter(msgspec.Struct, frozen=True, forbid_unknown_fields=True, dict=True
 
     def file(self, name: str) -> Path:
         return self.folder / name
+
+    @property
+    def has_level(self) -> bool:
+        return self.file(LEVEL).is_file()
 
     @property
     def hints(self) -> list[ExerciseHint]:

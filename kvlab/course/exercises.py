@@ -103,6 +103,10 @@ class ProjectExercise(msgspec.Struct, frozen=True):
         return {self.key: self.checks} | {f"{folder}/{file.name}": file for file in self.project.named_files}
 
     @property
+    def has_level(self) -> bool:
+        return bool(self.project.level)
+
+    @property
     def hints(self) -> list[ExerciseHint]:
         return list(self.project.hints)
 

@@ -14,7 +14,7 @@ from pathlib import Path
 import msgspec
 from msgspec.structs import replace
 
-from kvlab.course.chapters import Break, Chapter
+from kvlab.course.chapters import LEVEL, Break, Chapter
 from kvlab.course.exercises import Exercise
 from kvlab.course.projects.project import Project
 from kvlab.course.projects.reading import Mistake, read_file
@@ -26,8 +26,6 @@ from kvlab.script.noderef import NodeName
 from kvlab.script.parse import ScriptError, parse_line
 from kvlab.script.rehearsal import nodes_of
 from kvlab.text.textfile import read_text
-
-FILE = "level.toml"
 
 
 class Allowed(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -117,7 +115,9 @@ class Level(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=Tru
 def level_of(of: Exercise) -> Level:
     """Return the level of a chapter, or of a case. Raises UserError."""
     if isinstance(of, Chapter):
-        return read_level(of.file(FILE), of.breaks)
+        if not of.has_level:
+            raise UserError(f"{of.label} has no game. Break it with a scenario: `kvlab break {of.key} FILE`")
+        return read_level(of.file(LEVEL), of.breaks)
     if of.project.level_file is None:
         raise UserError(f"{of.label} has no level")
     return read_file(of.project.level_file, Level, partial(_on_the_starter, of.project))

@@ -7,7 +7,7 @@ from typing import Any
 
 import msgspec
 
-from kvlab.course.chapters import Chapter
+from kvlab.course.chapters import Chapter, chapters
 from kvlab.course.exercises import exercise
 from kvlab.course.verdict import Key
 from kvlab.errors import UserError
@@ -64,6 +64,11 @@ class Game:
     def _keep(self, scenario: str) -> str:
         self._win = scenario
         return SAVED
+
+
+def levels() -> list[dict[str, Any]]:
+    """Return `about` each chapter that has a level."""
+    return [about(number) for number, of in chapters().items() if of.has_level]
 
 
 def about(number: Key) -> dict[str, Any]:

@@ -73,8 +73,9 @@ def report_lines(chapter: Chapter, tried: Broken, columns: int = WIDTH_MAX) -> I
     yield from colored(sentences(said, columns), "green" if broken else "red")
     if broken:
         yield from _proof_lines(tried, columns)
-    else:
-        yield from _inside_lines(tried, columns)
+        return
+    yield from _inside_lines(tried, columns)
+    if chapter.has_level:
         yield "", ""
         game = f"kvlab break {chapter.number} --play"
         yield from colored(with_command("To play it as a game, with hints:", game, columns))

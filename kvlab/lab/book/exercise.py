@@ -32,6 +32,7 @@ from kvlab.lab.book.page import BookPage
 from kvlab.lab.book.runs import Simulated, simulate
 from kvlab.script.rehearsal import rehearsed
 
+WITHOUT_A_GAME = "Make our store break its promise, with a scenario."
 OTHERS = {
     "predict": "Guess what the servers will do.",
     "break": "Make our store break its promise, in a game.",
@@ -196,12 +197,13 @@ class ExercisePage(BookPage):
         done = folder.noted(self._mine)
         yield Heading("More exercises", 3)
         buttons = []
-        for name, about in OTHERS.items():
+        has_level = self._chapter.has_level
+        for name, about in (OTHERS if has_level else OTHERS | {"break": WITHOUT_A_GAME}).items():
             aside = "✓ done" if (self._chapter.number, name) in done else about
-            link = PlayLevel(self._chapter.number) if name == "break" else OpenPage(name)
+            link = PlayLevel(self._chapter.number) if name == "break" and has_level else OpenPage(name)
             buttons.append(Button(name.capitalize().ljust(7), link, aside))
-        typed = Button("Break it by typing", OpenPage("break"), "The same goal, with a scenario.")
-        buttons.append(typed)
+        if has_level:
+            buttons.append(Button("Break it by typing", OpenPage("break"), "The same goal, with a scenario."))
         if case := case_of(self._chapter.number):
             aside = "✓ done" if (case.key, "build") in done else f"A real bug: {case.title}."
             buttons.append(Button("Case".ljust(7), OpenCase(case.key), aside))

@@ -50,7 +50,9 @@ class Levels:
     def _following(self) -> Chapter | None:
         """Return the chapter of the next level, once you have won this one."""
         key = self.chapter.key
-        return chapters().get(key + 1) if isinstance(key, int) and key in self.won else None
+        if not isinstance(key, int) or key not in self.won:
+            return None
+        return next((of for of in chapters().values() if of.number > key and of.has_level), None)
 
     def view(self) -> View:
         """Return what to show now."""

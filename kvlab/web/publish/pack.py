@@ -289,8 +289,7 @@ def pack(site: Path) -> int:
     for number in every_exercise():  # the editor shows them before Python is there
         text = json.dumps(exercises.about(number))
         (live / "exercises" / f"{number}.json").write_text(text, encoding="utf-8")
-    levels = [game.about(number) for number in pieces.chapters()]  # the same for the game
-    (live / "levels.json").write_text(json.dumps(levels), encoding="utf-8")
+    (live / "levels.json").write_text(json.dumps(game.levels()), encoding="utf-8")  # the same for the game
     (live / "cases.json").write_text(json.dumps(list(map(game.about, our_cases()))), encoding="utf-8")
     starts = live / "start-worker.js"
     text = starts.read_text(encoding="utf-8")

@@ -320,9 +320,8 @@ def chapters_script() -> Iterator[str]:
     rows = []
     for number, of in chapters().items():
         runs_in = [stage.number for stage in STAGES if of.runs_in(stage.number)]
-        rows.append(
-            f"  {number}: {json.dumps({'part': of.module, 'stages': runs_in, 'optional': of.optional})},"
-        )
+        about = {"part": of.module, "stages": runs_in, "optional": of.optional, "level": of.has_level}
+        rows.append(f"  {number}: {json.dumps(about)},")
     yield "\n".join(["export const ABOUT = {", *rows, "};"])
     yield f"export const EXAMPLES = {json.dumps(EXAMPLE_DESIGNS)}; // from kvlab/design/examples.py"
     yield f"export const PROJECTS = {json.dumps(list(our_projects()))}; // from chapters/projects"
