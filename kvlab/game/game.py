@@ -17,7 +17,7 @@ from kvlab.game.code import code_of
 from kvlab.game.level import Level
 from kvlab.game.moves import Move, moves_on
 from kvlab.game.picture import picture_of
-from kvlab.game.telling import told, told_at_rest
+from kvlab.game.telling import told, told_at_rest, told_of_leftovers
 from kvlab.game.view import Picture
 from kvlab.script.commands import Deliver, StartCluster
 from kvlab.script.guarantees import OF_THE_NODES
@@ -91,9 +91,11 @@ class Game:
         handled = [] if move.message is None else [move.message]
         proof = board.attempt.proof_so_far()
         seen = proof is not None
+        later: list[AnyEvent] = []
         while not seen and (leftovers := board.leftovers()):
             handled.append(leftovers[0])
-            happened += board.run([board.line_for(Deliver, leftovers[0])])
+            later += board.run([board.line_for(Deliver, leftovers[0])])
+        said, happened = f"{said} {told_of_leftovers(board, later)}".strip(), happened + later
 
         made = [*self.made, move]
         picture, moves = picture_of(board, said, before, sent_names(happened)), moves_on(board, made)

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from kvlab.copies import Siblings
 from kvlab.core.clocks import node_of
+from kvlab.design.packing import text_of
 from kvlab.errors import listed
 from kvlab.facts.copies import copies_of
 from kvlab.facts.letters import entry_shown, shown, values_shown
@@ -20,6 +21,7 @@ LENGTH_MAX = 150
 """Characters. If there is more to say, the least important parts go."""
 
 AT_REST = "Then the network works for ten seconds."
+LEFTOVERS = "Then the other messages of that request arrive."
 
 OPENINGS: dict[Kind, str] = {
     "wait": "A second passes.",
@@ -33,7 +35,6 @@ OPENINGS: dict[Kind, str] = {
     "elect": "{node} begins a new term, and asks for votes.",
 }
 STARTS = ("restart", "wipe")
-"""What a design has after these moves comes from its disk. It hasn't stored anything new."""
 BELIEFS = {
     "suspect": "suspect{s} {peer}",
     "failed": "mark{s} {peer} as failed",
@@ -44,12 +45,13 @@ BELIEFS = {
 def told(board: Board, move: Move, happened: Sequence[e.AnyEvent], ended: Iterable[TracedOperation]) -> str:
     """`ended` are the errands that have got their answer by this move."""
     opening, endings = _opening(board, move, happened), [ending(operation) for operation in ended]
+    started = move.about if move.kind in STARTS else ""
     effects = [
         *_errors(happened),
         *_passed_on(happened),
         *_pruned(board, happened),
-        *(() if board.design and move.kind in STARTS else _data(board, happened)),
-        *(() if move.kind in STARTS else _variables(board)),
+        *_data(board, _without_loading(happened, started) if board.design else happened),
+        *_variables(board, started),
         *_confirmed(move, happened),
         *_leaders(happened),
         *_why_a_read_waits(board, move),
@@ -69,6 +71,12 @@ def told(board: Board, move: Move, happened: Sequence[e.AnyEvent], ended: Iterab
 def told_at_rest(board: Board, happened: Sequence[e.AnyEvent]) -> str:
     """Say what became of the data while the checker waited for the last messages."""
     return " ".join([AT_REST, *_data(board, happened)])
+
+
+def told_of_leftovers(board: Board, happened: Sequence[e.AnyEvent]) -> str:
+    """Say what became of the data when the harmless messages arrived by themselves. Usually, that's ""."""
+    changes = list(_data(board, happened))
+    return " ".join([LEFTOVERS, *changes]) if changes else ""
 
 
 def ending(operation: TracedOperation) -> str:
@@ -132,6 +140,30 @@ def _together(doings: Iterable[tuple[str, str]]) -> Iterator[str]:
         yield f"{listed(sorted(names))} {words.replace('{s}', 's' if len(names) == 1 else '', 1)}."
 
 
+def _without_loading(happened: Sequence[e.AnyEvent], started: str) -> list[e.AnyEvent]:
+    """Leave out what a design stores at its start, before it has heard anything: that comes from its disk."""
+    news, is_loading = [], True
+    for event in happened:
+        if isinstance(event, e.Delivered) and event.node == started:
+            is_loading = False
+        if not (is_loading and event.node == started):
+            news.append(event)
+    return news
+
+
+def _source(board: Board, stored: e.Stored, happened: Sequence[e.AnyEvent]) -> str:
+    """Say which servers of a design have sent this value without a customer, and past the inbox."""
+    if stored.op or not board.design:
+        return ""
+    earlier = happened[: happened.index(stored)]
+    arrived = [board.attempt.sent(event.msg) for event in earlier if isinstance(event, e.Delivered)]
+    unasked = [sent for sent in arrived if sent.to == stored.node and sent.kind not in board.level.inbox]
+    senders = sorted({sent.node for sent in unasked if repr(text_of(stored.value)) in sent.shown})
+    if not senders:
+        return ""
+    return f", which {listed(senders)} {'has' if len(senders) == 1 else 'have'} sent"
+
+
 def _data(board: Board, happened: Sequence[e.AnyEvent]) -> Iterator[str]:
     doings = []
     for event in happened:
@@ -141,7 +173,7 @@ def _data(board: Board, happened: Sequence[e.AnyEvent]) -> Iterator[str]:
                 by_a_read = any(
                     op.op == event.op and op.kind == "get" for op in board.model.operations.values()
                 )
-                reason = ", because the read passes that on" if by_a_read else ""
+                reason = ", because the read passes that on" if by_a_read else _source(board, event, happened)
                 doings.append((event.node, f"store{{s}} {values}{reason}"))
             case e.Removed() if event.key == board.key:
                 doings.append((event.node, "drop{s} the key"))
@@ -154,11 +186,11 @@ def _data(board: Board, happened: Sequence[e.AnyEvent]) -> Iterator[str]:
     return _together(doings)
 
 
-def _variables(board: Board) -> Iterator[str]:
-    """Say which variables on the cards have changed."""
+def _variables(board: Board, started: str) -> Iterator[str]:
+    """Say which variables on the cards have changed, but not at the server that has just `started`."""
     nodes: dict[tuple[str, str], list[str]] = {}
     for (node, label), words in board.variables().items():
-        if board.variables_before.get((node, label), words) != words:
+        if node != started and board.variables_before.get((node, label), words) != words:
             nodes.setdefault((label, words), []).append(node)
     for (label, words), names in nodes.items():
         yield f'At {listed(names)}, "{label}" is now {words or "empty"}.'

@@ -189,3 +189,17 @@ def test_words_of_the_code_have_their_kinds(tmp_path):
         [('    if"""', "comment")],
         [("    ", "plain"), ("return", "keyword"), (' "if"  ', "plain"), ("# or", "comment")],
     ]
+
+
+def test_restart_tells_of_the_hint_that_is_handed_over():
+    game = Game(level("two-owners"))
+    for line in ("kill n3", "wait 1s", "begin put cart:42 bread via n2 as ann", "restart n3"):
+        game.make(game.find(line))
+    assert game.position.picture.said.startswith("n3 runs again. n3 stores bread, which n2 has sent.")
+
+
+def test_harmless_message_that_changes_a_card_is_told():
+    game = Game(replace(level("two-owners"), harmless=("keep",)))
+    for line in game.level.solution[:3]:
+        game.make(game.find(line))
+    assert game.position.picture.said.endswith("other messages of that request arrive. n1 stores bread.")
