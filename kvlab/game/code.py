@@ -15,12 +15,13 @@ from typing import Any
 
 from kvlab.design.node import Node
 from kvlab.game.view import Code, Ran, Word, WordKind
+from kvlab.text.cells import without_controls
 from kvlab.text.textfile import read_text
 
 
 def code_of(file: Path, name: str) -> Code:
     """Split the lines of a design into words of a few kinds, so a screen can color them."""
-    lines = read_text(file).expandtabs(4).rstrip("\n").split("\n")
+    lines = without_controls(read_text(file)).expandtabs(4).rstrip("\n").split("\n")
     kinds: list[list[WordKind]] = [["plain"] * len(line) for line in lines]
     before = ""
     for token in tokenize.generate_tokens(io.StringIO("\n".join(lines)).readline):

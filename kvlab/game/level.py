@@ -1,6 +1,7 @@
 """Level: a goal, a cluster, its customers, and what the player may do.
 
 A chapter has one in level.toml. A case names its own, in which the servers run its starter.
+docs/own-level.md explains the file.
 """
 
 from __future__ import annotations
@@ -25,7 +26,10 @@ from kvlab.script.commands import Command, StartCluster
 from kvlab.script.noderef import NodeName
 from kvlab.script.parse import ScriptError, parse_line
 from kvlab.script.rehearsal import nodes_of
-from kvlab.text.textfile import read_text
+from kvlab.text.quoting import quoted
+
+FORMAT = 1
+"""A file may name it: `format = 1`. One that doesn't has the first."""
 
 
 class Allowed(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -120,7 +124,7 @@ def level_of(of: Exercise) -> Level:
         return read_level(of.file(LEVEL), of.breaks)
     if of.project.level_file is None:
         raise UserError(f"{of.label} has no level")
-    return read_file(of.project.level_file, Level, partial(_on_the_starter, of.project))
+    return read_file(of.project.level_file, Level, partial(_on_the_starter, of.project), newest=FORMAT)
 
 
 def _on_the_starter(project: Project, level: Level) -> Level:
@@ -136,7 +140,9 @@ def _on_the_starter(project: Project, level: Level) -> Level:
     _check_servers(level, [f"n{number}" for number in range(1, given["nodes"] + 1)])
     _check_messages(level, project.starter_text)
     cluster = str(StartCluster(project.starter_file.name, given)).removeprefix("cluster ")
-    return replace(level, cluster=cluster, folder=str(project.starter_file.parent), piece=project.piece)
+    return replace(
+        _checked(level), cluster=cluster, folder=str(project.starter_file.parent), piece=project.piece
+    )
 
 
 def _check_servers(level: Level, servers: Sequence[str]) -> None:
@@ -172,11 +178,20 @@ def _command(line: str, setting: str) -> Command:
 
 def read_level(path: Path, breaks: Break | None = None) -> Level:
     """Read a level's file. That runs no code. Raises UserError."""
-    try:
-        fields = msgspec.toml.decode(read_text(path))
-        given = {} if breaks is None else {"breaks": msgspec.to_builtins(breaks)}
-        return msgspec.convert({**fields, **given, "folder": str(path.parent)}, Level)
-    except OSError as error:
-        raise UserError(f"can't read {path}: {error.strerror}") from error
-    except msgspec.MsgspecError as error:
-        raise UserError(f"{path} has a mistake: {error}") from error
+    given = {"folder": str(path.parent)}
+    if breaks is not None:
+        given["breaks"] = msgspec.to_builtins(breaks)
+    return read_file(path, Level, _checked, newest=FORMAT, given=given)
+
+
+def _checked(level: Level) -> Level:
+    """Return any level as a screen can show it. Raises Mistake."""
+    for name in level.customers:
+        try:
+            parse_line(f"get cart as {quoted(name)}")
+        except ScriptError:
+            expected = "expected a name of Latin letters and digits, such as ann"
+            raise Mistake(("customers",), f"{expected}, not {name}") from None
+    if level.cure.cluster:
+        _command(f"cluster {level.cure.cluster}", "cure")
+    return replace(level, title=" ".join(level.title.split()))

@@ -8,6 +8,7 @@ from typing import cast
 
 from kvlab.design.node_host import AsStage
 from kvlab.errors import UserError
+from kvlab.text.cells import without_controls
 from kvlab.why.words import TIME_OF_DAY_WITHIN_MS
 from kvlab.world.sim import START_MS, SimWorld
 
@@ -26,7 +27,7 @@ def variables_in(world: SimWorld, shows: Mapping[str, str], key: str) -> Variabl
             value = getattr(node, attribute)
             if isinstance(value, dict) and not (value and set(value) <= set(node.nodes)):
                 value = dict.get(value, key)
-            found[name, label] = with_short_times(in_words(value))
+            found[name, label] = without_controls(with_short_times(in_words(value)))
     return found
 
 

@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import re
 import unicodedata
+
+_CONTROLS = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f]")
 
 
 def columns_of(text: str) -> int:
@@ -40,6 +43,11 @@ def filled(words: list[str], columns: int, first: str = "", others: str = "") ->
 def writable(text: str, encoding: str) -> str:
     """Escape each character that a stream with this encoding can't take."""
     return text.encode(encoding, "backslashreplace").decode(encoding)
+
+
+def without_controls(text: str) -> str:
+    """Escape each character that would give an order to a terminal. Line breaks and tabs stay."""
+    return _CONTROLS.sub(lambda found: f"\\x{ord(found[0]):02x}", text)
 
 
 def _columns_of_character(character: str) -> int:

@@ -257,7 +257,7 @@ def test_level_works_for_a_design(tmp_path):
 @pytest.mark.parametrize(
     ("right", "wrong", "error"),
     [
-        ('hints = ["a", ', "hints = [", "level.toml has a mistake: .*length 3"),
+        ('hints = ["a", ', "hints = [", "level.toml, line 9: hints: .*length 3"),
         ('["keep", "read"]', '["kep"]', "there is no message kep. Did you mean keep"),
         ('"get cart:42 via n2"', '"get cart:42"', "ben can't do `get cart:42`"),
         ('"get cart:42 via n2"', '"get cart:7 via n2"', "shows one key, but the level's customers use 2"),

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import re
 from enum import StrEnum
+from functools import partial
 from pathlib import Path
 from typing import Annotated, Literal
 
@@ -19,6 +20,9 @@ from kvlab.course.projects.reading import Mistake, read_file
 from kvlab.errors import UserError, listed
 from kvlab.promises import BACK, LINEAR, SAME, Fault
 from kvlab.script.demos import chapters_folder
+
+FORMAT = 1
+"""A file may name it: `format = 1`. One that doesn't has the first."""
 
 OURS = ("always-open", "too-big", "gift-card")
 CASES = (
@@ -245,7 +249,8 @@ def find(name_or_path: str | Path) -> Project:
         raise UserError(
             f"there is no project {name_or_path}. Choose one of {', '.join(OURS)}, or a .toml file"
         )
-    return read_file(path, Written, lambda written: _project(written, path, is_ours=name_or_path in CASES))
+    finish = partial(_project, path=path, is_ours=name_or_path in CASES)
+    return read_file(path, Written, finish, newest=FORMAT)
 
 
 def _project(written: Written, path: Path, *, is_ours: bool) -> Project:

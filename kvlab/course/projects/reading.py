@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 import tomllib
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from difflib import get_close_matches
 from pathlib import Path
 from typing import Any, TypeVar
@@ -13,6 +13,7 @@ import msgspec
 from msgspec import inspect
 
 from kvlab.errors import UserError
+from kvlab.text.cells import without_controls
 from kvlab.text.textfile import read_text
 
 T = TypeVar("T")
@@ -34,17 +35,23 @@ class Mistake(Exception):
         self.place, self.what, self.inner_line = place, what, inner_line
 
 
-def read_file(path: Path, kind: type[T], finish: Callable[[T], R]) -> R:
-    """Read the file as a `kind`, and return what `finish` makes of it. Raises UserError."""
+def read_file(
+    path: Path, kind: type[T], finish: Callable[[T], R], *, newest: int, given: Mapping[str, object] = {}
+) -> R:
+    """Read the file as a `kind`, and return what `finish` makes of it. Raises UserError.
+
+    `newest` is the last format that we can read. What is `given` stands in place of the file's own settings.
+    """
     try:
         text = read_text(path)
-        table = tomllib.loads(text)
+        table = _as_text(tomllib.loads(text))
     except OSError as error:
         raise UserError(f"can't read {path}: {error.strerror}") from None
     except (tomllib.TOMLDecodeError, RecursionError) as error:
         raise UserError(f"{path} isn't valid TOML: {error}") from None
     try:
-        return finish(_converted(table, kind))
+        _check_format(table.pop("format", 1), newest)
+        return finish(_converted({**table, **given}, kind))
     except Mistake as mistake:
         line = _line(text, mistake.place)
         if mistake.inner_line and (opening := re.search("(?:'''|\"\"\")(.*)", text.split("\n")[line - 1])):
@@ -52,6 +59,27 @@ def read_file(path: Path, kind: type[T], finish: Callable[[T], R]) -> R:
         where = f"{path}, line {line}" if line else str(path)
         names = [part for part in mistake.place if isinstance(part, str)]
         raise UserError(": ".join([where, *names[-1:], mistake.what])) from None
+
+
+def _as_text(value: Any) -> Any:
+    """Return a value of TOML without control characters, because any text in it may reach a terminal."""
+    match value:
+        case str():
+            return without_controls(value)
+        case list():
+            return [_as_text(item) for item in value]
+        case dict():
+            return {_as_text(name): _as_text(inner) for name, inner in value.items()}
+    return value
+
+
+def _check_format(number: object, newest: int) -> None:
+    if type(number) is not int or number < 1:
+        raise Mistake(("format",), f"expected {newest}, without quotes. You can also leave this line out")
+    if number > newest:
+        raise Mistake(
+            ("format",), "this file is from a newer kvlab, and stays as it is. Update kvlab to use it"
+        )
 
 
 def _converted(table: dict[str, Any], kind: type[T]) -> T:
