@@ -11,7 +11,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from kvlab.copies import Key
-from kvlab.course.breaking.attempt import Attempt
+from kvlab.course.breaking.attempt import Attempt, Became, Broken
 from kvlab.design.packing import text_of
 from kvlab.errors import UserError
 from kvlab.game.code import LineWatch
@@ -77,6 +77,12 @@ class Board:
 
     def close(self) -> None:
         self.attempt.close()
+
+    def finish(self) -> Broken:
+        """Let the checker judge. Its last reads need a server."""
+        if not self.attempt.world.up():
+            return Broken(Became.UNDECIDED, "all servers are dead")
+        return self.attempt.finish()
 
     @property
     def key(self) -> Key:

@@ -7,10 +7,12 @@ attack says nothing about the others, so they arrive at once.
 from __future__ import annotations
 
 from collections.abc import Collection
+from itertools import chain
 
 import msgspec
 
 from kvlab.course.breaking import Broken
+from kvlab.errors import UserError, listed
 from kvlab.game.board import Board, Role
 from kvlab.game.game import Game, Position, ended_since, running_errands, sent_names
 from kvlab.game.moves import BY_HAND, Move
@@ -32,9 +34,13 @@ class Replay(msgspec.Struct, frozen=True):
 
 
 def with_cure(game: Game) -> Replay:
-    """Play the game's moves on the cluster of its level's cure."""
+    """Play the game's moves on the cluster of its level's cure. Raises UserError."""
     level = game.level
     board = Board(level, level.cure.cluster)
+    needed = {str(command.via) for errands in board.errands.values() for command in chain(*errands)}
+    if missing := sorted(needed - {*board.model.nodes, *level.may.add.nodes}):
+        board.close()
+        raise UserError(f"the customers use {listed(missing)}, which the cure's cluster doesn't have")
     pictures = [picture_of(board, f"The same start, now with {level.cure.name}.", None)]
     for move, position in zip(game.made, game.positions[1:], strict=True):
         board.begin_move(move.message)
@@ -46,7 +52,7 @@ def with_cure(game: Game) -> Replay:
             board.run(["wait 50ms"])
         said = " ".join(["The attack is over, and all waiting messages arrive.", *map(ending, running)])
         pictures.append(picture_of(board, said, pictures[-1]))
-    verdict = board.attempt.finish()
+    verdict = board.finish()
     if level.breaks.guarantee in OF_THE_NODES:
         said = told_at_rest(board, board.look())
         pictures.append(picture_of(board, said, pictures[-1]))

@@ -81,10 +81,17 @@ class Game:
         return next((move for move in self.position.moves if move.line == line), None)
 
     def make(self, move: Move) -> None:
-        """Make one of the position's moves, and let the checker judge."""
-        board, before = self.board(), self.position.picture
+        """Make one of the position's moves, and let the checker judge. If that raises, it isn't made."""
+        board = self.board()
         self._board = None  # until the move has worked
-        running = running_errands(board)
+        try:
+            self._make(move, board)
+        finally:
+            if self._board is None:
+                board.close()
+
+    def _make(self, move: Move, board: Board) -> None:
+        before, running = self.position.picture, running_errands(board)
         board.begin_move(move.message)
         happened = board.run(move.lines)
         said = told(board, move, happened, ended_since(board, running, move))
@@ -103,12 +110,11 @@ class Game:
         decided = seen or board.is_decided()
         stopped = "" if decided else _why_it_stops(made, moves)
         if decided or stopped:
-            moves, verdict = [], proof or board.attempt.finish()
+            moves, verdict = [], proof or board.finish()
             if self.level.breaks.guarantee in OF_THE_NODES:
                 said = f"{said} {told_at_rest(board, board.look())}"
                 picture, seen = picture_of(board, said, before), True
             seen = seen or _is_what_a_customer_read(board, verdict)
-            board.close()
         else:
             self._board = board
         self.made = made

@@ -11,6 +11,7 @@ from collections.abc import Sequence
 from functools import partial
 from itertools import chain
 from pathlib import Path
+from typing import Any
 
 import msgspec
 from msgspec.structs import replace
@@ -115,6 +116,19 @@ class Level(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=Tru
     def par(self) -> int:
         return len(self.solution)
 
+    @property
+    def cure_file(self) -> Path | None:
+        """Return the design that the cure runs, if it runs one."""
+        match parse_line(f"cluster {self.cure.cluster}") if self.cure.cluster else None:
+            case StartCluster(stage=str(name)):
+                return Path(self.folder, name)
+        return None
+
+    @property
+    def can_run_cure(self) -> bool:
+        """Return whether the player can watch the cure. A handout doesn't have the teacher's repair."""
+        return bool(self.cure.cluster) and (self.cure_file is None or self.cure_file.is_file())
+
 
 def level_of(of: Exercise) -> Level:
     """Return the level of a chapter, or of a case. Raises UserError."""
@@ -134,15 +148,30 @@ def _on_the_starter(project: Project, level: Level) -> Level:
         raise Mistake(("breaks", "guarantee"), f"expected one of {', '.join(GUARANTEES)}")
     if "stage=" in level.cluster:
         raise Mistake(("cluster",), "leave out `stage=`. The servers run the starter")
-    asked = _command(f"cluster stage=1 {level.cluster}", "cluster")  # any stage will do for reading it
-    assert isinstance(asked, StartCluster)
-    given = {"nodes": project.nodes, "timeout_ms": project.timeout_ms, **asked.given}
+    for move, allowed in (("add", level.may.add), ("elect", level.may.elect)):
+        if allowed.nodes:
+            raise Mistake(
+                ("may", move), "only a chapter's level can have this move, not a design. Leave it out"
+            )
+    starter, folder = project.starter_file.name, project.starter_file.parent
+    given = {"nodes": project.nodes, "timeout_ms": project.timeout_ms, **_settings(level.cluster, "cluster")}
     _check_servers(level, [f"n{number}" for number in range(1, given["nodes"] + 1)])
     _check_messages(level, project.starter_text)
-    cluster = str(StartCluster(project.starter_file.name, given)).removeprefix("cluster ")
-    return replace(
-        _checked(level), cluster=cluster, folder=str(project.starter_file.parent), piece=project.piece
-    )
+    cure = level.cure
+    if cure.cluster and "stage=" not in cure.cluster:
+        cure = replace(cure, cluster=_written(starter, given | _settings(cure.cluster, "cure")))
+    cluster = _written(starter, given)
+    return _checked(replace(level, cluster=cluster, cure=cure, folder=str(folder), piece=project.piece))
+
+
+def _settings(cluster: str, setting: str) -> dict[str, Any]:
+    asked = _command(f"cluster stage=1 {cluster}", setting)  # any stage will do for reading them
+    assert isinstance(asked, StartCluster)
+    return asked.given
+
+
+def _written(stage: str, given: dict[str, Any]) -> str:
+    return str(StartCluster(stage, given)).removeprefix("cluster ")
 
 
 def _check_servers(level: Level, servers: Sequence[str]) -> None:

@@ -15,6 +15,7 @@ from kvlab.game.game import Game
 from kvlab.game.level import Level
 from kvlab.game.moves import Kind, Move
 from kvlab.game.view import Offer, Phase, Picture, View
+from kvlab.script.parse import ScriptError
 
 MENUS: dict[Kind, str] = {
     "lose": "Lose a message",
@@ -52,6 +53,7 @@ class Play:
         self._hint_is_open = False
         self._menu: Kind | None = None
         self._saved = ""
+        self._mistake = ""  # of the level, if the last choice has met one
         self._show: Show | None = None
         self._place = 0  # in the show
 
@@ -59,8 +61,16 @@ class Play:
         """Do what the offer with this id says. Ignore an id that isn't offered now: a second click."""
         for choice, do in (self._offers() | self._tools()).items():
             if choice.id == offer and choice.enabled:
-                do()
+                self._try(do)
                 return
+
+    def _try(self, do: Callable[[], None]) -> None:
+        """A mistake in a teacher's level must not end a student's game."""
+        self._mistake = ""
+        try:
+            do()
+        except UserError as error:
+            self._mistake = f"Nothing has changed, because the level has a mistake: {reason_of(error)}."
 
     def prepare(self) -> None:
         """Do the work that an undo has put off, so the next move is quick."""
@@ -95,6 +105,8 @@ class Play:
         if self._hint_is_open:
             hint = f"Hint {self.hints_seen} of {len(level.hints)}: {level.hints[self.hints_seen - 1]}"
             view = replace(view, hint=hint)
+        if self._mistake:
+            view = replace(view, picture=replace(view.picture, said=self._mistake))
         return replace(view, picture=_clickable(view.picture, {offer.id for offer in offers}))
 
     def _watching(self, view: View, show: Show) -> View:
@@ -118,7 +130,7 @@ class Play:
         position, cure = self.game.position, self.level.cure
         assert position.verdict is not None
         proof = "" if position.seen else f"A later read shows it: {position.verdict.sentence}."
-        return " ".join(filter(None, [proof, self.level.why, "" if cure.cluster else cure.text]))
+        return " ".join(filter(None, [proof, self.level.why, "" if self.level.can_run_cure else cure.text]))
 
     def _why_not(self) -> str:
         position = self.game.position
@@ -155,7 +167,7 @@ class Play:
                 Offer("back", "Undo a move"): self._undo,
             }
         offers: Choices = {}
-        if self.level.cure.cluster:
+        if self.level.can_run_cure:
             offers[Offer("cure", f"Try your attack on the cure: {self.level.cure.name}")] = self._watch_cure
         return offers | {Offer("retry", "Play again"): self._start_again}
 
@@ -248,6 +260,11 @@ class Play:
 
     def _watch(self, show: Show) -> None:
         self._show, self._place, self._menu, self._hint_is_open = show, 0, None, False
+
+
+def reason_of(error: UserError) -> str:
+    """Return why a move has failed, without the number of its line in a scenario that no one has seen."""
+    return error.problems[0].message if isinstance(error, ScriptError) else str(error)
 
 
 def solved(level: Level) -> Game:
