@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import shlex
 import sys
 from collections.abc import Sequence
@@ -13,14 +14,14 @@ import click
 from kvlab.cli.options import FILE
 from kvlab.cli.say import no_piece, say, show_lines
 from kvlab.course import workspace
-from kvlab.course.breaking import Became, report_lines, try_to_break
-from kvlab.course.exercises import ProjectExercise, chapter_with, exercise
+from kvlab.course.breaking import Became, Broken, report_lines, try_to_break
+from kvlab.course.exercises import Exercise, ProjectExercise, chapter_with, exercise
 from kvlab.course.measuring import as_csv, as_lines, explained, measured
 from kvlab.course.predict import Answered, Question, ask_all, questions, with_answers
 from kvlab.course.workspace import Workspace
 from kvlab.errors import KvlabError, UserError
-from kvlab.script.parse import ScriptError
-from kvlab.script.rehearsal import read_scenario
+from kvlab.script.parse import ScriptError, parse
+from kvlab.script.rehearsal import read_scenario, read_source
 from kvlab.text.wrapping import short_path, width, with_command, wrapped
 
 
@@ -105,49 +106,88 @@ def _choices(answers: str | None, asked: Sequence[Question]) -> list[int] | None
 @click.option("--play", is_flag=True, help="Play it as a game, in which you are the network.")
 @click.option("--plain", is_flag=True, help="With --play: print a numbered list, and read from stdin.")
 @click.option("--ascii", "ascii_only", is_flag=True, help="With --play: draw with ASCII characters only.")
-def break_command(chapter: str, file: Path | None, play: bool, plain: bool, ascii_only: bool) -> None:
+@click.option("--json", "as_json", is_flag=True, help="Print the verdict as a JSON object.")
+def break_command(
+    chapter: str, file: Path | None, play: bool, plain: bool, ascii_only: bool, as_json: bool
+) -> None:
     """Break a promise of stage CHAPTER: in a game with --play, or with the scenario in FILE.
 
     Without either, use your break.scenario. A win in the game is saved there. Exit code: 0 if the promise is
     broken, 1 if not, 2 if FILE has a mistake.
 
-    With --play, CHAPTER may be a case, such as stale-cache. Then the servers run its starter.
+    CHAPTER may be a case, such as stale-cache. Then the servers run its starter, and FILE may have only the
+    moves of its game.
     """
     if play and file is not None:
         raise click.UsageError(f"--play takes no FILE. Leave out {file} to play, or --play to try that file")
+    if play and as_json:
+        raise click.UsageError("--json is for a scenario. To play with a program, use --plain")
     if (plain or ascii_only) and not play:
         raise click.UsageError(f"{'--plain' if plain else '--ascii'} is for the game. Add --play")
     mine = _mine()
     if play:
         from kvlab.cli.play import play_level  # a typed scenario doesn't wait for the game's imports
 
-        played = exercise(typed := workspace.resolved(chapter))
-        if isinstance(played, ProjectExercise) and not played.project.level:
-            played = chapter_with("promise to break", typed)
-        sys.exit(0 if play_level(played, mine, plain=plain, ascii_only=ascii_only) else 1)
+        sys.exit(0 if play_level(_to_break(chapter), mine, plain=plain, ascii_only=ascii_only) else 1)
     try:
-        of = chapter_with("promise to break", workspace.resolved(chapter))
-        if file is None:
-            if mine is None:
-                game = f". Or play it as a game: `kvlab break {of.key} --play`" if of.has_level else ""
-                raise UserError(
-                    f"which scenario? Type `kvlab break {of.number} FILE`. In your workspace, you can leave "
-                    f"out FILE{game}"
-                )
-            file = short_path(mine.existing_folder(of) / "break.scenario")
-        elif mine is not None and not file.exists() and len(file.parts) == 1:
-            file = short_path(mine.chapter_folder(of) / file)
-        tried = try_to_break(of, read_scenario(file))
+        of = _to_break(chapter)
+        file = _scenario_of(of, file, mine)
+        tried = _judged(of, file)
     except KvlabError as error:
+        if as_json and isinstance(error, UserError):
+            click.echo(json.dumps({"result": "refused", "why": str(error).splitlines()[0]}))
         say(str(error) if isinstance(error, ScriptError) else f"kvlab break: {error}", err=True)
         sys.exit(2)
-    show_lines(report_lines(of, tried, width()))
-    if tried.became is Became.BROKEN and mine is not None:
+    has_won = tried.became is Became.BROKEN
+    if as_json:
+        click.echo(json.dumps({"result": "won" if has_won else "not won", "why": tried.sentence}))
+    else:
+        _report(of, tried, file)
+    if has_won and mine is not None:
         mine.note(of.key, "break", file.name)
-    click.echo("\n" + with_command("To watch it:", f"kvlab run {shlex.quote(str(file))} --world sim"))
-    if tried.became is not Became.BROKEN:
-        click.echo("All commands: kvlab run --help")
-    sys.exit(0 if tried.became is Became.BROKEN else 1)
+    sys.exit(0 if has_won else 1)
+
+
+def _to_break(chapter: str) -> Exercise:
+    of = exercise(typed := workspace.resolved(chapter))
+    return of if of.has_level else chapter_with("promise to break", typed)
+
+
+def _scenario_of(of: Exercise, file: Path | None, mine: Workspace | None) -> Path:
+    """Return the file that you have named, or else your break.scenario. Raises UserError."""
+    play = f"`kvlab break {of.key} --play`"
+    if file is not None:
+        if mine is not None and not file.exists() and len(file.parts) == 1:
+            return short_path(mine.chapter_folder(of) / file)
+        return file
+    if mine is None:
+        how = f"Type `kvlab break {of.key} FILE`. In your workspace, you can leave out FILE"
+        game = f". Or play it as a game: {play}" if of.has_level else ""
+        raise UserError(f"which scenario? {how}{game}")
+    saved = mine.existing_folder(of) / "break.scenario"
+    if isinstance(of, ProjectExercise) and not saved.exists():
+        raise UserError(f"you have no saved win of {of.label} yet. Type {play}")
+    return short_path(saved)
+
+
+def _judged(of: Exercise, file: Path) -> Broken:
+    if not isinstance(of, ProjectExercise):
+        return try_to_break(of, read_scenario(file))
+    from kvlab.game.level import level_of  # as above
+    from kvlab.game.wins import replay_on_the_starter
+
+    return replay_on_the_starter(level_of(of), parse(read_source(file), str(file)))
+
+
+def _report(of: Exercise, tried: Broken, file: Path) -> None:
+    show_lines(report_lines(of, tried, width()))
+    run = f"kvlab run {shlex.quote(str(file))} --world sim"
+    if not isinstance(of, ProjectExercise):
+        click.echo("\n" + with_command("To watch it:", run))
+        if tried.became is not Became.BROKEN:
+            click.echo("All commands: kvlab run --help")
+    elif file.with_name(of.piece).is_file():
+        click.echo("\n" + with_command(f"To try it on the {of.piece} next to it:", run))
 
 
 # -- measure -------------------------------------------------------------------------------------

@@ -169,8 +169,6 @@ def exercise(typed: Key) -> Exercise:
 def chapter_with(what: str, typed: Key) -> Chapter:
     """Return the chapter for a command that only chapters have. Raises UserError for a project."""
     of = exercise(typed)
-    if isinstance(of, ProjectExercise) and of.project.level and what == "promise to break":
-        raise UserError(f"you break {of.label} in a game. Type `kvlab break {of.key} --play`")
     if isinstance(of, ProjectExercise):
         helps = "hint" if of.hints else "check"
         raise UserError(f"{of.label} has no {what}. {INSTEAD[what].format(of=of, helps=helps)}")

@@ -51,9 +51,8 @@ class Board:
         """For each customer and each of their errands, the commands that the player can choose from."""
         self.keys = _keys_of(self.errands)
         """Those that the player can choose from."""
-        self.lines = [f"cluster {cluster or level.cluster}", *level.setup]
+        self.lines = level.opening(cluster)
         """The scenario so far."""
-        self.lines.append(f"inbox {' '.join(level.inbox) or 'none'}")
         scenario = rehearsed("\n".join(self.lines), level.title, folder=Path(level.folder))
         self.attempt = Attempt(level.breaks, scenario)
         self.model = Model(self.attempt.world.config)

@@ -116,6 +116,10 @@ class Level(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=Tru
     def par(self) -> int:
         return len(self.solution)
 
+    def opening(self, cluster: str = "") -> list[str]:
+        """Return the lines of a game before its first move, on the level's cluster or on this one."""
+        return [f"cluster {cluster or self.cluster}", *self.setup, f"inbox {' '.join(self.inbox) or 'none'}"]
+
     @property
     def cure_file(self) -> Path | None:
         """Return the design that the cure runs, if it runs one."""

@@ -70,7 +70,7 @@ def test_win_is_saved_and_noted_and_runs_on_your_own_file(mine):
     repaired_run = kvlab("run cases/stale-cache/break.scenario --world sim").output
     kvlab("reset stale-cache")
     starters_run = kvlab("run cases/stale-cache/break.scenario --world sim").output
-    assert starters_run.count("milk") == repaired_run.count("milk") + 1
+    assert ["This attack works" in run for run in (starters_run, repaired_run)] == [True, False]
 
 
 def test_plain_game_prints_the_code_with_its_indents():
@@ -79,7 +79,7 @@ def test_plain_game_prints_the_code_with_its_indents():
     )
 
 
-def test_case_is_only_broken_in_its_game_and_a_project_has_none():
+def test_case_without_a_win_leads_to_its_game_and_a_project_has_none():
     assert "Type `kvlab break zombie --play`" in said(kvlab("break zombie"))
     assert "project too-big has no promise to break" in said(kvlab("break too-big --play"))
 

@@ -14,6 +14,7 @@ from kvlab.course.breaking.attempt import Attempt, refuse, settings_of
 from kvlab.course.breaking.attempt import Became as Became
 from kvlab.course.breaking.attempt import Broken as Broken
 from kvlab.course.breaking.inside import look_inside
+from kvlab.course.exercises import Exercise
 from kvlab.course.pieces import Chapter
 from kvlab.course.verdict_text import Line, colored
 from kvlab.fuzz.report import narrowed
@@ -47,24 +48,24 @@ def try_to_break(chapter: Chapter, scenario: Scenario) -> Broken:
     with Attempt(chapter.breaks, scenario) as attempt:
         attempt.run(scenario.lines)
         history, count = attempt.session.all_begun(), len(attempt.events)
-        tried = attempt.finish()
+        tried = replace(attempt.finish(), promise=chapter.breaks.guarantee)
         if tried.became is Became.BROKEN:
             return tried
         during, after = attempt.events[:count], attempt.events[count:]
         return replace(tried, inside=look_inside(attempt.world.config, history, during, after))
 
 
-def report_lines(chapter: Chapter, tried: Broken, columns: int = WIDTH_MAX) -> Iterator[Line]:
+def report_lines(of: Exercise, tried: Broken, columns: int = WIDTH_MAX) -> Iterator[Line]:
     """Say whether the promise is broken, and show the proof or, if there is none, what happened inside."""
-    promise = chapter.breaks.guarantee
+    promise = tried.promise
     match tried.became:
         case Became.BROKEN:
             said = f"{promise} is broken: {tried.sentence}"
         case Became.HELD:
-            said = (
-                f"Not broken: in this run, the store keeps its promise ({promise}).\n"
-                "Change your scenario until it doesn't. break.scenario says at the top what you may use."
-            )
+            said = f"Not broken: in this run, the store keeps its promise ({promise})."
+            if isinstance(of, Chapter):
+                said += "\nChange your scenario until it doesn't. "
+                said += "break.scenario says at the top what you may use."
         case Became.UNDECIDED:
             said = f"This run can't show whether {promise} is broken: {tried.sentence}."
         case Became.ASTRAY:
@@ -72,12 +73,14 @@ def report_lines(chapter: Chapter, tried: Broken, columns: int = WIDTH_MAX) -> I
     broken = tried.became is Became.BROKEN
     yield from colored(sentences(said, columns), "green" if broken else "red")
     if broken:
+        onward = "The exercise is solved." if isinstance(of, Chapter) else "Your attack works on the starter."
+        yield f"You won! {onward}", "green"
         yield from _proof_lines(tried, columns)
         return
     yield from _inside_lines(tried, columns)
-    if chapter.has_level:
+    if of.has_level:
         yield "", ""
-        game = f"kvlab break {chapter.number} --play"
+        game = f"kvlab break {of.key} --play"
         yield from colored(with_command("To play it as a game, with hints:", game, columns))
 
 
@@ -92,7 +95,6 @@ def _inside_lines(tried: Broken, columns: int) -> Iterator[Line]:
 
 
 def _proof_lines(tried: Broken, columns: int) -> Iterator[Line]:
-    yield "You won! The exercise is solved.", "green"
     if tried.proof:
         yield "", ""
         yield "The proof:", ""

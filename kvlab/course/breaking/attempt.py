@@ -14,6 +14,7 @@ import msgspec
 from kvlab.check.history import Judgement, Operation, Verdict, in_words, known_to
 from kvlab.check.siblings import all_siblings
 from kvlab.check.writes import no_lost_writes
+from kvlab.config import ClusterConfig
 from kvlab.course.breaking.inside import Passage
 from kvlab.course.breaking.rules import Referee, is_kept
 from kvlab.course.chapters import Break
@@ -58,6 +59,8 @@ class Broken(msgspec.Struct, frozen=True):
     diagram: tuple[str, ...] = ()
     inside: tuple[Passage, ...] = ()
     """If a typed scenario has broken nothing: who answered, and what the replicas had."""
+    promise: str = ""
+    """For the report on a file: what it should break."""
 
 
 def settings_of(breaks: Break) -> dict[str, Any]:
@@ -70,9 +73,9 @@ def settings_of(breaks: Break) -> dict[str, Any]:
 class Attempt:
     """Starts the cluster of a scenario, and runs none of its lines yet. Close it when you're done."""
 
-    def __init__(self, breaks: Break, scenario: Scenario) -> None:
+    def __init__(self, breaks: Break, scenario: Scenario, config: ClusterConfig | None = None) -> None:
         self.breaks, self._scenario = breaks, scenario
-        self.world = world = SimWorld(config_of(scenario))
+        self.world = world = SimWorld(config or config_of(scenario))
         self.events: list[AnyEvent] = []
         quorums = {name: least for name, least in settings_of(breaks).items() if name in ("r", "w")}
         self._referee = Referee(breaks.forbids, quorums, [member.node for member in world.ring.members])

@@ -1,0 +1,60 @@
+"""`kvlab run` with a saved game. Its lines expect nothing, so the promise of its level judges the run."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from kvlab.config import ClusterConfig
+from kvlab.course.breaking.attempt import Attempt, Became
+from kvlab.course.chapters import Break
+from kvlab.course.exercises import Exercise
+from kvlab.game.level import level_of
+from kvlab.game.wins import played_in
+from kvlab.script.debugger import breakpoints
+from kvlab.script.parse import Scenario, survey
+from kvlab.script.run import Report
+from kvlab.script.step import StepFailure
+
+
+class SavedGame:
+    def __init__(self, of: Exercise) -> None:
+        self._of, self._level = of, level_of(of)
+
+    @classmethod
+    def found_in(cls, source: bytes, folder: Path) -> SavedGame | None:
+        scenario, problems = survey(source)
+        of = None if problems else played_in(scenario, folder)
+        return None if of is None else cls(of)
+
+    def judged(self, scenario: Scenario, config: ClusterConfig, report: Report) -> tuple[Report, str]:
+        """Return the report with the verdict in it, and a sentence to end with.
+
+        Only a case fails by a broken promise: you can repair that. A stage is meant to break it.
+        """
+        of, piece, promise = self._of, self._level.piece, self._level.breaks.guarantee
+        without_rules = Break(promise, by_reading=self._level.breaks.by_reading)
+        with breakpoints(lambda _: None), Attempt(without_rules, scenario, config) as attempt:
+            attempt.run(scenario.lines)
+            verdict = attempt.finish()
+        if verdict.became is Became.HELD:
+            others = f" `kvlab check {of.key}` tries other attacks." if piece else ""
+            return report, f"This game doesn't break {promise} in {piece or 'this stage'}.{others}"
+        if verdict.became is not Became.BROKEN:
+            return report, f"This run can't show whether {promise} is broken: {verdict.sentence}."
+        if not piece:
+            return report, f"This game breaks {promise}: {verdict.sentence}."
+        failure = StepFailure(
+            f"{piece} keeps its promise, {promise}", verdict.sentence, witness=tuple(verdict.proof)
+        )
+        return replace(report, failure=failure), f"This attack works on {piece}."
+
+    def advice(self) -> str:
+        """Say what to do if a move isn't possible. "": the usual advice fits."""
+        if not (piece := self._level.piece):
+            return ""
+        return (
+            f"This game was played on the starter. If {piece} sends other messages, its moves don't fit, and "
+            f"that proves nothing. `kvlab check {self._of.key}` works with any repair."
+        )

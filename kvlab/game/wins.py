@@ -1,0 +1,77 @@
+"""Wins: judge a saved game.
+
+A chapter has rules for any scenario (course/breaking). A case has only its level, so each line must be a move
+of that. Otherwise, wiping all disks would win each case.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from contextlib import closing
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from kvlab.course.breaking import Became, Broken
+from kvlab.course.exercises import Exercise, exercise, exercises
+from kvlab.course.projects import handouts
+from kvlab.game.game import Game
+from kvlab.game.level import Level, level_of
+from kvlab.game.moves import Move
+from kvlab.script.commands import Check, Command, Expect, StartCluster, WaitUntil
+from kvlab.script.parse import Line, Problem, Scenario, ScriptError, parse_line
+
+
+def replay_on_the_starter(level: Level, scenario: Scenario) -> Broken:
+    """Make a scenario's moves in a case's level. The file that it names never runs. Raises UserError."""
+    opening = _opening(level)
+    for line, command in zip(scenario.lines, opening, strict=False):
+        if line.command != command:
+            raise _refusal(scenario, line, f"this isn't a game of this level. That has `{command}` here")
+    left = list(scenario.lines[len(opening) :])
+    with closing(Game(level)) as game:
+        while left and game.position.verdict is None:
+            if (move := _first_move(game, left)) is None:
+                offered = "; ".join(move.line for move in game.position.moves)
+                raise _refusal(scenario, left[0], f"the level doesn't offer this move here, only: {offered}")
+            before = len(game.position.lines)
+            game.make(move)
+            for text in game.position.lines[before:]:  # the move, and the harmless messages after it
+                if left and left[0].command == parse_line(text):
+                    del left[0]
+    verdict = game.position.verdict or Broken(Became.UNDECIDED, "it ends before the game is over")
+    return replace(verdict, promise=level.breaks.guarantee)
+
+
+def played_in(scenario: Scenario, folder: Path) -> Exercise | None:
+    """Return the exercise of a saved game in this folder. Raises UserError if its level has a mistake.
+
+    A saved game begins as its level does. If you have added what you expect, it's your own scenario.
+    """
+    stage, handout = scenario.cluster.stage, handouts.project_file(folder.resolve())
+    possible = [exercise(str(handout))] if handout else exercises().values()
+    for of in possible:
+        if of.has_level and stage in (of.key, of.piece):
+            opening = _opening(level_of(of))
+            start, moves = scenario.commands[: len(opening)], scenario.commands[len(opening) :]
+            if start == opening and not any(isinstance(move, Expect | Check | WaitUntil) for move in moves):
+                return of
+    return None
+
+
+def _opening(level: Level) -> tuple[Command, ...]:
+    cluster, *rest = map(parse_line, level.opening())
+    assert isinstance(cluster, StartCluster)
+    return StartCluster(level.piece or cluster.stage, cluster.given), *rest
+
+
+def _first_move(game: Game, lines: Sequence[Line]) -> Move | None:
+    """Return the longest move that these lines begin with: a wipe begins like a kill."""
+    for move in sorted(game.position.moves, key=lambda move: -len(move.lines)):
+        if [line.command for line in lines[: len(move.lines)]] == list(map(parse_line, move.lines)):
+            return move
+    return None
+
+
+def _refusal(scenario: Scenario, line: Line, why: str) -> ScriptError:
+    return ScriptError(scenario.name, [Problem(line.number, line.text, 0, len(line.text), why)])
