@@ -29,11 +29,12 @@ from kvlab.course.grade.autograder import write_autograder
 from kvlab.course.grade.batch import Graded, Limits, grade_all
 from kvlab.course.grade.edited_results import Results
 from kvlab.course.grade.gathering import Gathered, chosen, gather
-from kvlab.course.grade.output import gradebook, table
+from kvlab.course.grade.output import gradebook, table, wins_table
 from kvlab.course.grade.output.class_page import Understood, understood, write_class_page
 from kvlab.course.grade.output.feedback import KINDS, file_names, pack, write_feedback
 from kvlab.course.grade.sheet import Rows, as_table, read_rows
 from kvlab.course.grade.submissions import Submission
+from kvlab.course.grade.wins import Win, replay_all, wins_in
 from kvlab.course.reports import problem
 from kvlab.course.verdict import Check, Key
 from kvlab.course.workspace import free_name
@@ -117,7 +118,7 @@ def grade_command(
     You needn't unpack zips. If one of FILES is a table (CSV, text or Excel), it's your class list: the
     gradebook from Canvas, the grading worksheet from Moodle, or any list with names and IDs. You then see
     who is missing, and get a file to import into the gradebook. If it isn't certain whose a file is, kvlab
-    asks you in answers.csv.
+    asks you in answers.csv. Saved wins of the game are played again, and listed in wins.csv.
 
     Each piece runs in its own process, with limited time and memory. If you interrupt a run, the same command
     continues it. Exit code: 0 if every submission has a grade, however low, and 1 if one needs a person.
@@ -142,9 +143,12 @@ def grade_command(
         before, results = read_rows(out / "table.csv"), Results(out)
         if gathered.listed is not None:
             say(f"{gathered.listed.understood}\n", err=as_json)
-        tell = partial(_json, gathered) if as_json else _table(gathered, are_named=bool(numbers))
+        wins = [win for one in gathered.submissions for win in wins_in(one, named)]
+        limits = Limits(seed, limit_s, memory_mb)
+        tell = partial(_json, gathered, wins) if as_json else _table(gathered, are_named=bool(numbers))
         with results:
-            done, texts = _grade(gathered, results, Limits(seed, limit_s, memory_mb), jobs, tell)
+            _replay(wins, results, limits, jobs)
+            done, texts = _grade(gathered, results, limits, jobs, tell)
             same = list(table.alike([one.submission for one in done], gathered.chapters))
             fallen = _fallen(before, done, numbers, out / "table.csv")
             gathered.answers.ask(gathered.questions)
@@ -166,6 +170,8 @@ def grade_command(
         sys.exit(130)
     if not as_json:
         _summary(done, same, list(_unused(gathered)))
+        title = f"Games that were handed in (no points, see {out / wins_table.FILE}):"
+        _section(title, list(wins_table.counts(wins)))
         _difficult(found, out / "class.html")
         if len(gathered.chapters) > 1 and not numbers:
             say(
@@ -188,7 +194,8 @@ def _autograder(service: str, files: Sequence[Path], named: Sequence[Exercise], 
 
 def _protect(files: Sequence[Path], out: Path) -> None:
     """Raise UserError if a result would replace one of your files."""
-    taken = [one.resolve() for name in ("table.csv", "files.csv", *gradebook.FILES) for one in out.glob(name)]
+    names = ("table.csv", "files.csv", wins_table.FILE, *gradebook.FILES)
+    taken = [one.resolve() for name in names for one in out.glob(name)]
     if mine := next((path for path in files if path.resolve() in taken), None):
         raise UserError(f"the results would replace {mine}. Rename it, or choose another --out")
 
@@ -219,12 +226,23 @@ def _needs_a_person(gathered: Gathered, done: Sequence[Graded], unsure: list[str
     return bool(faults or lines)
 
 
+def _replay(wins: Sequence[Win], results: Results, limits: Limits, jobs: int | None) -> None:
+    """Judge the games that were handed in, and write their table."""
+    if not wins:
+        return
+    with _progress("games") as progress:
+        replay_all(wins, results.out / VERDICTS, limits, jobs=jobs, progress=progress)
+    results.write(wins_table.FILE, as_table(wins_table.rows(wins)))
+    for win in wins:
+        win.handed_in.result = f"a game: see {wins_table.FILE}"
+
+
 def _grade(
     gathered: Gathered, results: Results, limits: Limits, jobs: int | None, tell: Callable[[Graded], None]
 ) -> tuple[list[Graded], list[tuple[Submission, Path]]]:
     """Grade each student, and write their reports. Returns the grades, and the texts that can be sent."""
     done, texts, every = [], [], gathered.submissions
-    with _progress() as progress:
+    with _progress("pieces") as progress:
         saved = results.out / VERDICTS
         graded = grade_all(every, gathered.chapters, saved, limits, jobs=jobs, progress=progress)
         for one, name in zip(graded, file_names(every), strict=True):
@@ -299,11 +317,11 @@ def _unused(gathered: Gathered) -> Iterator[str]:
 
 
 @contextlib.contextmanager
-def _progress() -> Iterator[Callable[[int, int], None]]:
-    """Show how many pieces are graded, and the time left. Only on a terminal."""
+def _progress(things: str) -> Iterator[Callable[[int, int], None]]:
+    """Show how many of these things are done, and the time left. Only on a terminal."""
     console = Console(stderr=True)
     columns = (
-        TextColumn("{task.completed:.0f} of {task.total:.0f} pieces"),
+        TextColumn("{task.completed:.0f} of {task.total:.0f} " + things),
         BarColumn(),
         TimeRemainingColumn(),
     )
@@ -315,7 +333,7 @@ def _progress() -> Iterator[Callable[[int, int], None]]:
         yield lambda done, every: shown.update(task, completed=done, total=every, visible=True)
 
 
-def _json(gathered: Gathered, one: Graded) -> None:
+def _json(gathered: Gathered, wins: Sequence[Win], one: Graded) -> None:
     points = {chapter.key: chapter.points for chapter in gathered.chapters}
     scores: dict[Key, dict[str, object]] = {
         number: {"score": verdict.score, "of": len(verdict.checks), "passed": verdict.passed}
@@ -325,7 +343,8 @@ def _json(gathered: Gathered, one: Graded) -> None:
         scores.setdefault(number, {"of": points[number], "passed": False})["score"] = by.points
     mine = one.submission
     said = {"student": mine.name, "ids": mine.student.ids, "chapters": scores, "total": one.total or 0}
-    click.echo(json.dumps({**said, "notes": mine.notes, "unrecognized": one.faults}))
+    theirs = [wins_table.as_fields(win) for win in wins if win.submission.name == mine.name]
+    click.echo(json.dumps({**said, "notes": mine.notes, "unrecognized": one.faults, "wins": theirs}))
 
 
 def _table(gathered: Gathered, *, are_named: bool) -> Callable[[Graded], None]:

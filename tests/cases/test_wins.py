@@ -6,11 +6,12 @@ from pathlib import Path
 import pytest
 
 from kvlab.course.exercises import exercise, our_cases
+from kvlab.course.grade import batch, one_submission
 from kvlab.game.level import level_of
 from kvlab.game.play import solved
 from tests.cases.seats import CACHE, REPAIR, WITH_LEVEL, kvlab, put, teachers
 from tests.cases.seats import mine as mine
-from tests.helpers.classes import said
+from tests.helpers.classes import OUT, checked, rows, said
 
 FILE = "cases/stale-cache/break.scenario"
 READ = "begin get cart:42 via n2 as ben\n"
@@ -82,3 +83,59 @@ def test_run_names_the_promise_that_a_chapters_win_breaks_and_keeps_its_exit_cod
 def test_run_leaves_the_verdict_to_a_scenario_that_expects_something():
     put(FILE, win("stale-cache") + "expect get cart:42 via n2 = milk\n")
     assert kvlab(f"run {FILE} --world sim").exit_code == 0
+
+
+@pytest.fixture
+def _class(monkeypatch):
+    monkeypatch.setattr(batch, "check_piece", checked)
+    for student in ("Ann Lee", "Ben Roe"):
+        put(f"class/{student}/store.py", "class Store: pass #3")
+    put("list.csv", "name,id\nAnn Lee,101\nBen Roe,102\n")
+
+
+@pytest.mark.processes
+@pytest.mark.usefixtures("_class")
+def test_grade_shows_wins_to_the_teacher_and_changes_no_points(monkeypatch):
+    def gradebook():
+        return [(OUT / name).read_bytes() for name in ("table.csv", "grades.csv", "feedback/Ann Lee.txt")]
+
+    kvlab("grade class list.csv")
+    before = gradebook()
+    assert not (OUT / "wins.csv").exists()
+    put("class/Ann Lee/break (1).scenario", win(1))
+    put("class/Ann Lee/won.scenario", win("stale-cache"))
+    put("class/Ann Lee/notes.scenario", "cluster stage=1\n")
+    put("class/Ben Roe/break.scenario", "cluster stage=1\nput cart:1 milk\n")
+    put("class/Ben Roe/03_ring/break.scenario", exercise(3).file("break.scenario").read_text())
+    put("class/Ben Roe/zombie/break.scenario", "I won!")
+    result = kvlab("grade class list.csv")
+    assert [row[:4] for row in rows(OUT / "wins.csv")[1:]] == [
+        ["Ann Lee", "101", "chapter 1", "won"],
+        ["Ann Lee", "101", "case stale-cache", "won"],
+        ["Ben Roe", "102", "chapter 1", "not won"],
+        ["Ben Roe", "102", "case zombie", "refused"],
+    ]
+    assert (result.exit_code, gradebook()) == (0, before)
+    assert "ch 1: 1 of 2 won" in said(result)
+    assert sum("wins.csv" in row[-1] for row in rows(OUT / "files.csv")) == 4
+    monkeypatch.setattr("subprocess.Popen", None)  # nothing is played twice
+    ann, _ = map(json.loads, kvlab("grade class --chapter 1 --out reports --json").stdout.splitlines())
+    assert [(one["chapter"], one["result"]) for one in ann["wins"]] == [(1, "won")]
+
+
+@pytest.mark.processes
+@pytest.mark.usefixtures("_class")
+def test_endless_scenario_is_not_judged_and_doesnt_stop_the_grading():
+    put("class/Ann Lee/break.scenario", "cluster stage=7 n=3 r=2 w=2\n" + "wait 1440m\n" * 100)
+    assert kvlab("grade class --limit 1").exit_code == 0
+    assert [row[3:5] for row in rows(OUT / "wins.csv")[1:]] == [["not judged", "it took more than 1 s"]]
+
+
+@pytest.mark.processes
+@pytest.mark.usefixtures("_class")
+def test_autograder_tells_of_a_win():
+    put("class/Ann Lee/break.scenario", win(1))
+    put("settings.json", '{"service": "gradescope", "chapters": [1]}')
+    one_submission.main("settings.json", "class/Ann Lee", "results.json")
+    results = json.loads(Path("results.json").read_text())
+    assert (results["score"], "break.scenario: won" in results["output"]) == (3, True)

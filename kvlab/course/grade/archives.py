@@ -27,9 +27,9 @@ FILE_BYTES_MAX = 1_000_000
 ZIP_BYTES_MAX = 100_000_000
 """The most bytes in a zip inside a zip, and in all that we read from it."""
 
-READ = {".py": FILE_BYTES_MAX, ".txt": FILE_BYTES_MAX, "": FILE_BYTES_MAX, ".yml": ZIP_BYTES_MAX}
-"""The most bytes of each file that can be a piece, or say whose it is, by its ending. We list others, but
-don't read them. Gradescope's list of students has all their results, too."""
+READ = dict.fromkeys((".py", ".txt", "", ".scenario"), FILE_BYTES_MAX) | {".yml": ZIP_BYTES_MAX}
+"""The most bytes of each file that can be a piece or a win, or say whose it is, by its ending. We list
+others, but don't read them. Gradescope's list of students has all their results, too."""
 
 ENTRIES_MAX = 20_000
 DEPTH_MAX = 4
