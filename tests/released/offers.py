@@ -186,8 +186,9 @@ def _settings(kind, path):
         case types.StructType():
             for field in kind.fields:
                 yield (inner := f"{path}.{field.encode_name}")
-                if not field.required:
-                    yield f"{inner}, if left out: {json.dumps(field.default)}"
+                if not field.required and not isinstance(field.type, types.StructType):
+                    default = field.default_factory() if callable(field.default_factory) else field.default
+                    yield f"{inner}, if left out: {json.dumps(default)}"
                 yield from _settings(field.type, inner)
         case types.CollectionType():
             yield from _settings(kind.item_type, path)
@@ -198,16 +199,24 @@ def _settings(kind, path):
 
 
 def projects():
-    """Yield what a project's file can say, and our projects with their pieces and checks."""
+    """Yield what a project's file can say, and our projects and cases with their pieces and checks."""
     module = import_module("kvlab.course.projects.project")
     yield from _settings(types.type_info(module.Written), "project")
     for trial, faults in module.FAULTS.items():
         yield from (f"trial {trial} takes {fault}" for fault in faults)
     released = import_module("kvlab.course.released").released
-    for name, exercise in import_module("kvlab.course.exercises").our_projects().items():
+    ours = import_module("kvlab.course.exercises")
+    for name, exercise in (ours.our_projects() | ours.our_cases()).items():
         yield f"{name} {exercise.piece}"
         renamed = [old for old, new in released(exercise).checks.items() if new in exercise.check_names]
         yield from (f"{name} check {check}" for check in (*exercise.check_names, *renamed))
+
+
+def levels():
+    """Yield what a level's file can say."""
+    for line in _settings(types.type_info(import_module("kvlab.game.level").Level), "level"):
+        if not line.startswith(("level.folder", "level.piece")):  # kvlab fills them in
+            yield line
 
 
 # -- what programs read --------------------------------------------------------------------------

@@ -41,7 +41,10 @@ def acknowledged(release: str) -> dict[bytes, tuple[bytes, ...]]:
     """Return what the clients of objects.py were told before its nodes were killed."""
     if release == "ac4810b7":  # its archive has no list
         return {b"cart:%d" % number: (b"v%d" % number,) for number in range(40)}
-    told = json.loads(Path("own.json").read_text(encoding="utf-8"))["must"]
+    if release == "0df62988":
+        told = json.loads(Path("own.json").read_bytes())["must"]
+    else:
+        told = json.loads(Path(__file__).with_name(f"expected-{release}.json").read_bytes())["own"]
     return {key.encode(): (value.encode(),) for key, value in told.items()}
 
 
@@ -50,7 +53,13 @@ async def on_each_node(world: SimWorld, key: bytes) -> list[tuple[bytes, ...]]:
 
 
 @pytest.mark.parametrize(
-    ("release", "text"), [("ac4810b7", "objects.py"), ("0df62988", "objects.py"), ("0df62988", "edited.py")]
+    ("release", "text"),
+    [
+        ("ac4810b7", "objects.py"),
+        ("0df62988", "objects.py"),
+        ("0df62988", "edited.py"),
+        ("05cd8c52", "objects.py"),
+    ],
 )
 def test_objects_of_a_killed_design_open_whole_and_stay_whole_beside_new_ones(
     release: str, text: str, tmp_path: Path
@@ -59,9 +68,10 @@ def test_objects_of_a_killed_design_open_whole_and_stay_whole_beside_new_ones(
 
     edited.py has its fields and members in another order, and a new field.
     """
-    unpack("designs", release)
-    shutil.copyfile(f"designs/{text}", "objects.py")
     folder = unpacked_data(f"{release}-own", tmp_path) / "own"
+    if not Path("designs").exists():  # since 05cd8c52, the design lies next to its data
+        unpack("designs", release)
+    shutil.copyfile(f"designs/{text}", "objects.py")
 
     def start(carts: dict[bytes, tuple[bytes, ...]], then_write: bytes) -> None:
         world, said = opened(folder, declared("objects.py"))

@@ -22,9 +22,9 @@ from tests.helpers.archives import AS_DATA
 from tests.lab.pilot import lab, shows, sim, until
 
 HERE = Path(__file__).parent
-VERSIONS = ("2070343", "fcd6082", "53ca71a", "61bfbb8", "ac4810b7", "0df62988")
-WITH_PIECES = VERSIONS[:-1]
-"""0df62988 has the solutions of ac4810b7."""
+VERSIONS = ("2070343", "fcd6082", "53ca71a", "61bfbb8", "ac4810b7", "0df62988", "05cd8c52")
+WITH_PIECES = VERSIONS[:-2]
+"""The last two have the solutions of ac4810b7."""
 DONE = {
     "2070343": {"build": [1, 3, 5, 6, 9], "predict": [1, 3, 5], "break": [1, 3, 5], "measure": []},
     "fcd6082": {"build": [1, 3, 6, 7], "predict": [1], "break": [1], "measure": []},
@@ -32,6 +32,7 @@ DONE = {
     "61bfbb8": {"build": [1], "predict": [10], "break": [], "measure": []},
     "ac4810b7": {"build": [4], "predict": [], "break": [], "measure": []},
     "0df62988": {"build": [3], "predict": [], "break": [], "measure": []},
+    "05cd8c52": {"build": [], "predict": [], "break": [5], "measure": []},
 }
 HALF_DONE = {"2070343": (4, 10), "fcd6082": (2, 1)}
 """A chapter whose piece isn't complete, and its points. They may only rise: the first one had 8."""

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import BrowserContext, Page, expect
 
-from tests.site.exercise_page import PATIENCE_MS, button, write, written
+from tests.site.exercise_page import PATIENCE_MS, button, downloaded, write, written
 
 RELEASED = Path(__file__).parents[1] / "released"
 
@@ -86,6 +86,19 @@ def test_released_exercises_open_and_download_as_they_did(page: Page, stored: di
         for name in ("chapters/03_ring/ring.py", "projects/too-big/too_big.py"):
             assert now.read(name) == then.read(name)
         assert set(stored["kvlab-progress"].splitlines()) <= set(now.read("kvlab.txt").decode().splitlines())
+
+
+def test_released_wins_and_repair_download_as_they_did(page: Page) -> None:
+    entries = json.loads((RELEASED / "browser-05cd8c52.json").read_text(encoding="utf-8"))
+    page.goto("start/")
+    page.evaluate("entries => Object.assign(localStorage, entries)", entries)
+    open_page(page, "exercises/?chapter=stale-cache")
+    assert written(page) == json.loads(entries["kvlab-exercise-stale-cache"])["text"]
+    with (
+        zipfile.ZipFile(downloaded(page).path()) as now,
+        zipfile.ZipFile(RELEASED / "workspace-05cd8c52.zip") as then,
+    ):
+        assert [name for name in then.namelist() if now.read(name) != then.read(name)] == []
 
 
 def test_released_design_opens_with_its_version_before_a_reset(page: Page, stored: dict[str, str]) -> None:
