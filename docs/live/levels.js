@@ -75,7 +75,7 @@ if (levels.length) {
   document.body.classList.add("kv-all-levels");
   list.setAttribute("aria-label", "Levels");
   caseList.setAttribute("aria-label", "Cases");
-  const aboutCases = element("p", "kv-about-cases", cases.length ? "It really happened: bugs like those of real systems. Break each one, and then repair it." : "The cases didn't load. Reload the page to try again.");
+  const aboutCases = element("p", "kv-about-cases", cases.length ? "Bugs like those of real systems. Break each one, and then repair it." : "The cases didn't load. Reload the page to try again.");
   place.replaceChildren(game, tally, list, aboutCases, caseList, element("div", "kv-controls", download, said));
   place.addEventListener("click", go);
   game.addEventListener("won", showLevels);

@@ -9,8 +9,26 @@ from kvlab.course.chapters import chapter
 from kvlab.course.exercises import case_of, our_cases
 from kvlab.course.projects import starters
 from kvlab.course.projects.project import find
+from tests.chapters.lessons import ROOT
 
 STORY_WORDS_MAX = 150
+
+INCIDENTS = {
+    "stale-cache": "their program kept reading the old one",
+    "all-gone": "They deleted one Redis server",
+    "moving-day": "in a test with four nodes",
+    "never-agree": "ran into it every few runs",
+    "still-down": "they had to restart the whole cluster",
+}
+"""The cases whose source reports an event, with the story's words for it."""
+
+DANGERS = {
+    "two-disks": "worked out an example",
+    "dropped-write": "how a new write can vanish",
+    "two-owners": "that you might not",
+    "zombie": "a known danger, and no single accident",
+}
+"""Those whose source tells what can happen."""
 
 each_case = pytest.mark.parametrize("case", our_cases().values(), ids=our_cases())
 
@@ -47,3 +65,28 @@ def test_letter_explains_each_part_of_a_node_that_the_starter_uses_and_no_messag
     assert explained & {"call", "each", "majority", "send"} <= used
     assert starters.explained(case.starter_text) in case.letter
     assert "`await` waits" in case.letter
+
+
+@each_case
+def test_lesson_says_it_really_happened_only_of_an_incident(case):
+    (number,) = case.project.chapters
+    lines = chapter(number).file("lesson.md").read_text().splitlines()
+    (line,) = [line for line in lines if f"cases/{case.key}/" in line]
+    assert line.startswith("**It really happened:**" if case.key in INCIDENTS else "**A known danger:**")
+    assert (INCIDENTS | DANGERS)[case.key] in " ".join(case.project.letter.split())
+
+
+def test_no_page_says_of_all_cases_that_they_really_happened():
+    pages = [ROOT / "README.md", *ROOT.glob("docs/*.md"), *ROOT.glob("docs/live/*.js")]
+    assert [page.name for page in pages if "really happened" in page.read_text()] == []
+
+
+@each_case
+def test_afterword_links_to_the_makers_of_the_storys_system(case):
+    makers = re.search(r"https://github.com/\w+/", case.project.letter)[0]
+    assert makers in case.project.after
+
+
+def test_chapter_10_tells_the_minutes_of_etcd_from_the_hours_of_cloudflare():
+    """By Cloudflare's report, etcd was read-only until the switch recovered, six minutes after it broke."""
+    assert "six minutes, etcd" in chapter(10).file("lesson.md").read_text()
