@@ -31,6 +31,16 @@ def counting_as(name, first="pass"):
     ]
 
 
+def in_epochs(begins_if):
+    """A server counts under the last of its names in the key's clock, or begins an epoch with a new one."""
+    count = f"""        name = max((name for name in counts if name[0] == self.me), default=None)
+        if {begins_if}:
+            name = self.disk["epoch", key] = (self.me, self.now())
+        counts[name] = counts.get(name, 0) + 1
+"""
+    return [(COUNT, count)]
+
+
 def owners_only(condition):
     return f"""        counted = owners if {condition} else asked
         for node in asked:
@@ -88,6 +98,10 @@ RIGHT = {
             (RECEIVE, f'{RECEIVE}            self.disk[arc] = "coming"\n'),
             (KEPT_STATES, '("mine", "leaving", "coming"):'),
         ],
+        "refuses to clean up meanwhile": [
+            (RECEIVE, f'{RECEIVE}            self.disk[arc] = "coming"\n'),
+            ("self.clean_up()", 'if "coming" not in self.disk.values():\n                self.clean_up()'),
+        ],
         "takes over with the keys": [(RECEIVE, f'{RECEIVE}            self.disk[arc] = "mine"\n')],
         "only frees what is gone": [(f"not in {KEPT_STATES}", '== "gone":')],
     },
@@ -106,6 +120,9 @@ RIGHT = {
     },
     "dropped-write": {
         "has a name for each start": counting_as('f"{self.me}-{self.random.getrandbits(64)}"'),
+        "begins an epoch if it has forgotten one": in_epochs(
+            'not name or name != self.disk.get(("epoch", key))'
+        ),
         "has a name for each disk": counting_as('self.disk.setdefault("name", f"{self.me}-{self.now()}")'),
     },
     "still-down": {
@@ -231,6 +248,7 @@ WRONG = {
             ),
             (SIBLINGS, f"    async def versions(self, key):\n        return self.siblings(key)\n\n{SIBLINGS}"),
         ],
+        "begins an epoch only without a copy": in_epochs("not name"),
         "goes by timestamps alone": [(COUNT, "        counts = {str(self.now()): 1}\n")],
     },
     "still-down": {
