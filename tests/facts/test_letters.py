@@ -6,7 +6,7 @@ from kvlab import messages
 from kvlab.facts.letters import asks_for, with_type
 from kvlab.script.rehearsal import rehearsed
 from kvlab.script.run import config_of, run_scenario
-from kvlab.trace.events import RaftMessage, Sent
+from kvlab.trace.events import Hinted, RaftMessage, Sent
 from kvlab.trace.model import Model
 from kvlab.world.raft_messages import RAFT_KINDS
 from kvlab.world.sim import SimWorld
@@ -54,7 +54,8 @@ def letters(text):
             ["KeepHint: keep milk for n3", "FoundHint: I keep milk", "HandBack: hint: milk"],
         ),
         ('stage=4\nput k "2 milk"\nput k "a\\n"', ["Keep: store 2 milk", 'Keep: store "a\\n"']),
-        ("stage=3 nodes=4\nput k 1\nremove k#1", ["Take: take over 1 key"]),
+        ("stage=3 nodes=4\nput k milk\nremove k#1", ["Take: take over milk"]),
+        ("stage=2\nput k milk\ndel k\nkill n3\nrestart n3\nwait 1s", ["Pulled: 1 key for you"]),
         (
             "stage=10 nodes=3\nelect n1\nput k 40 via n2\nput k 1 via n2 if 7\ndel k via n2\n"
             "elect n2\nwait 1s",
@@ -91,3 +92,19 @@ def test_a_call_has_its_arguments_and_an_answer_its_result(tmp_path):
     said = letters(f"cluster stage={design}\nput k milk\nput k eggs")
     assert {"keep('k', 'milk')", "keep_ok: returns 7"} <= said
     assert any(words.startswith("keep_no: raises ") for words in said)
+
+
+@pytest.mark.parametrize(
+    ("carried", "words"),
+    [
+        ({"copies": 1, "key": b"k", "values": (b"milk",)}, "hint: milk"),
+        ({"copies": 1, "key": b"k", "values": ()}, "hint: a delete"),
+        ({"copies": 1}, "a hint"),
+        ({"copies": 2}, "hints"),
+    ],
+)
+def test_a_hint_on_its_way_stays_as_it_is_when_its_sender_gets_a_newer_one(carried, words):
+    model = Model(SimWorld(config_of(rehearsed("cluster stage=8"))).config)
+    model.apply(Hinted(0.0, "n1", "n2", b"k", "kept", 1, values=(b"milk",)))
+    model.apply(Hinted(2.0, "n1", "n2", b"k", "merged", 1, values=(b"bread",)))
+    assert asks_for(Sent(1.0, "n1", "n1.0.1", "n2", "HandBack", 1, **carried), model) == words

@@ -548,6 +548,8 @@ RULES = {
         lambda f, sender, to, what: carried(f, sender, to, what, "HandBack"),
     rf"No client asked, but the trees of n\d+ and n\d+ differed\. So {NODE} gets (.+) from {NODE}":
         lambda f, to, what, sender: carried(f, sender, to, what, "Swap", "Swapped"),
+    rf"No client asked, but the trees of .*? differed\. So {NODE} sends {NODE} what it has of (\d+ keys)":
+        lambda f, sender, to, what: carried(f, sender, to, what, "Swap"),
     rf"The ring changes, so {NODE} hands (.+) over to {NODE}":
         lambda f, sender, what, to: carried(f, sender, to, what, "Take"),
     rf"{NODES} believes? that {NODE} has left": lambda f, nodes, peer: believe(f, nodes, peer, "left"),
@@ -564,11 +566,12 @@ RULES = {
 
 
 def carried(f, sender, to, what, *kinds):
-    """The film shows a message on its way before its receiver stores it, so this looks ahead."""
-    arrived = any(not kinds or one.kind in kinds for one in f.later(e.Delivered, node=to, sender=sender))
-    stored = f.later(e.Stored, node=to)
-    counted = what.endswith(("key", "keys"))
-    return arrived and any(counted or are(what, (one.value, *one.siblings)) for one in stored)
+    """Hold it against the messages that arrive, and look ahead: the film shows them on their way."""
+    arrived = {one.msg for one in f.later(e.Delivered, node=to, sender=sender)}
+    sent = [x for x in f.later(e.Sent, to=to) if x.msg in arrived and (not kinds or x.kind in kinds)]
+    if what.endswith(("key", "keys")):
+        return any(int(what.split()[0]) == (one.copies or int(one.key is not None)) for one in sent)
+    return any(one.values and are(what, one.values) for one in sent)
 
 
 CLAUSES = [(re.compile(pattern), rule) for pattern, rule in RULES.items()]

@@ -5,7 +5,7 @@ from __future__ import annotations
 import msgspec
 
 from kvlab.messages import NodeId, OpId
-from kvlab.trace.events import RaftMessage
+from kvlab.trace.events import RaftMessage, Stored
 from kvlab.trace.tables import Told
 
 CLIENT = NodeId("")
@@ -38,7 +38,8 @@ class Flight(msgspec.Struct, eq=False):
     lost: str = ""  # why it never arrives
     values: tuple[bytes, ...] = ()  # of the key on the screen
     empty: bool = False  # it certainly carries no value
-    keys: int = 0  # how many its receiver stored, outside an operation
+    keys: int = 0  # how many it carries, outside an operation. 0: unknown
+    then_stored: list[Stored] = []  # by its receiver, which may be more or less than it carries
     about: NodeId = NodeId("")  # the owner of a hint
     told: Told | None = None  # what gossip says about the server in question
     client: str = ""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from kvlab.copies import Key
 from kvlab.facts.copies import values_on
 from kvlab.lab.drawing.text import counted
 from kvlab.lab.picture.film import Film
@@ -56,17 +57,19 @@ def _answering(last: Flight, wave: list[Flight]) -> str:
     return fitted(f"{start} {safe(last.shown or 'None')}.{more}", f"{start} something long.{more}")
 
 
-def carried(flight: Flight) -> str:
+def carried(flight: Flight, key: Key) -> str:
     """Describe a message outside an operation, after which its receiver stored something."""
-    what = contents(flight.values) if flight.values else counted(flight.keys, "key")
+    stored = {one.key: one.value for one in flight.then_stored}
+    what = contents([stored[key]]) if key in stored else counted(len(stored), "key")
     return f"{flight.to} gets {safe(flight.kind)} from {flight.sender}, and then stores {what}."
 
 
-def news(model: Model, what: object) -> str:
+def news(film: Film, what: object) -> str:
     """Describe an event for which the sentence of the ten stages could be false. Otherwise, return ""."""
+    model = film.model
     match what:
         case Flight():
-            return carried(what)
+            return carried(what, film.key)
         case e.Labeled(node=node, label=label):
             return f"{node} now shows “{safe(label)}”." if label else f"{node} shows no label now."
         case e.NodeKilled(node=node, power=False) if model.nodes[node].state == "down":

@@ -10,14 +10,13 @@ from heapq import heappop, heappush
 from itertools import count
 from math import inf
 
+from kvlab.facts.cargo import Deliveries
 from kvlab.lab.picture.episode import Episode
 from kvlab.lab.picture.film import NEWS, Film
 from kvlab.lab.picture.messages import Flight
-from kvlab.lab.picture.pace import TOGETHER_MS
 from kvlab.lab.story.calls import calling
 from kvlab.lab.story.gossip import passed_on
 from kvlab.lab.story.tell import about
-from kvlab.messages import NodeId
 from kvlab.script.commands import Load
 from kvlab.script.load import KEY
 from kvlab.script.parse import ScriptError, parse_line
@@ -73,7 +72,7 @@ class _Story:
         self._everything = everything
         self.cluster, self._film = cluster, Film(Model(cluster.config))
         self.unfinished: e.AnyEvent | None = None  # its sentence can still change
-        self._heard: dict[NodeId, e.Delivered] = {}  # the last message in the background
+        self._deliveries = Deliveries(calls=self._film.stage.calls)
         self._command: list[bytes] = []
         self._loaded: tuple[bytes, ...] = ()  # how the keys of the loads so far begin
         self._calls: list[e.Sent] = []  # of one method with the same arguments, not told yet
@@ -162,15 +161,15 @@ class _Story:
 
     def _brought(self, event: e.AnyEvent) -> Flight | None:
         """Return the message in the background that made a node store the last operation's key."""
-        if isinstance(event, e.Delivered) and not event.op and event.kind not in self._film.model.heartbeats:
-            self._heard[event.node] = event
-        elif isinstance(event, e.Stored) and not event.op and event.key == self._film.key:
-            heard = self._heard.pop(event.node, None)
-            if heard is not None and event.at_ms <= heard.at_ms + TOGETHER_MS:
-                return Flight(
-                    heard.sender, event.node, heard.kind, 0.0, values=(event.value, *event.siblings)
-                )
-        return None
+        self._deliveries.follow(event)
+        if not isinstance(event, e.Stored) or event.key != self._film.key:
+            return None
+        if (delivery := self._deliveries.before(event)) is None:
+            return None
+        arrival, cargo = delivery
+        flight = Flight(arrival.sender, arrival.node, arrival.kind, 0.0, then_stored=[event])
+        flight.keys, flight.values = cargo.keys, cargo.values_of(event.key)
+        return flight
 
     def _line(self, event: e.AnyEvent, sentence: str) -> list[str]:
         """Put the time before the sentence, unless the last one said the same."""

@@ -1,0 +1,72 @@
+"""Cargo: the copies in a message, and which message has made a node store one.
+
+Only a message's own event says what it carries. Its receiver has more after a merge, and its sender may have
+changed since. The event has the values of a single copy. Of several copies, it has only the number.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import NamedTuple
+
+from kvlab.copies import Key
+from kvlab.messages import NodeId, kinds
+from kvlab.trace import events as e
+from kvlab.trace.model import IN_FLIGHT_MAX
+
+STORING_MS = 50.0
+"""The longest time from the arrival of a message until its copies are stored."""
+NOTHING_TO_STORE = frozenset(kinds()) - {*e.LISTS, "Keep", "Restore"}
+"""Messages that bring a store nothing outside an operation. Any message of a reader's own stage may."""
+
+
+class Cargo(NamedTuple):
+    """What a message carries, as far as its event says."""
+
+    keys: int = 0  # 0: none, or unknown
+    key: Key | None = None  # if there is only one, and the message names it
+    values: tuple[bytes, ...] = ()  # of its only copy
+
+    def values_of(self, key: Key) -> tuple[bytes, ...]:
+        """Return its values, unless they are another key's. The answer to a read names no key."""
+        return self.values if self.key in (key, None) else ()
+
+
+def cargo_of(sent: e.Sent) -> Cargo:
+    """Return what this message carries."""
+    return Cargo(sent.copies) if sent.values is None else Cargo(1, sent.key, sent.values)
+
+
+class Delivery(NamedTuple):
+    """A message that has arrived outside an operation."""
+
+    arrival: e.Delivered
+    cargo: Cargo
+
+
+class Deliveries:
+    """Follows the messages outside operations: hints, mirrors, transfers, and repairs after a comparison."""
+
+    def __init__(self, in_flight: Iterable[e.Sent] = (), *, calls: bool) -> None:
+        """`calls`: the cluster runs a design, whose methods can have any name."""
+        self._ignored = frozenset() if calls else NOTHING_TO_STORE
+        self._cargo = {sent.msg: cargo_of(sent) for sent in in_flight}
+        self._last: dict[NodeId, Delivery] = {}
+
+    def follow(self, event: e.AnyEvent) -> None:
+        """Take the next event."""
+        if not isinstance(event, e.Sent | e.Delivered) or event.op or event.kind in self._ignored:
+            return
+        if isinstance(event, e.Delivered):  # its cargo stays, because it may arrive twice
+            self._last[event.node] = Delivery(event, self._cargo.get(event.msg, Cargo()))
+            return
+        self._cargo[event.msg] = cargo_of(event)
+        if len(self._cargo) > IN_FLIGHT_MAX:
+            del self._cargo[next(iter(self._cargo))]
+
+    def before(self, stored: e.Stored) -> Delivery | None:
+        """Return the message that has just come, if it can have brought this key."""
+        last = self._last.get(stored.node)
+        if last is None or stored.op or stored.at_ms > last.arrival.at_ms + STORING_MS:
+            return None
+        return last if last.cargo.key in (stored.key, None) else None
