@@ -537,11 +537,11 @@ RULES = {
     # test_trees_truth.py holds the numbers of these against the stores.
     r"Each replica has a tree of hashes over its keys\. Wait until two of them compare theirs":
         lambda f: f.config.antientropy,
-    rf"{NODES} have the same top hash, which is made from all that is below it\. So one hash .*? keys?":
+    rf"When {NODES} compared, they had the same top hash\. It's made from all that is below it, .*? keys?":
         lambda f, nodes: compared(f, nodes, 0, 0),
-    rf"The top hashes of {NODES} differ\. So something differs among .*?, but where\?":
+    rf"The top hashes of {NODES} differed\. So something differed among .*?, but where\?":
         lambda f, nodes: compared(f, nodes, 0, 1),
-    rf"{NODES} look only below what differed\. On level (\d), (\d+) of .*? to search":
+    rf"{NODES} looked only below what differed\. On level (\d), (\d+) of .*? to search":
         lambda f, nodes, level, differed: compared(f, nodes, int(level), int(differed)),
     rf"{NODES} needed [\d,]+ hashes to find .*? bytes(?=\.)": lambda f, nodes: compared(f, nodes, 0, 1),
     rf"{NODE} can reach {NODE}, and brings it (.+) from its hints":

@@ -174,9 +174,7 @@ def test_the_trees_keep_their_true_counts_in_a_low_window() -> None:
     seen = view(births(), put(), tree_repair(), stage=9, now_ms=4200.0)
     text = " ".join(drawn(seen, size=(80, 18)).split())
     assert "TREES n3 and n4 compared their trees, 1.2 s ago" in text
-    assert all(
-        count in text for count in ("2 of 16 differ", "3 of 32 hashes differ", "3 of 48 hashes differ")
-    )
+    assert all(count in text for count in ("2 of 16 ✗", "3 of 32 hashes differ", "3 of 48 hashes differ"))
     assert "Found 3 keys" in text
 
 

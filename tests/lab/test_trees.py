@@ -40,8 +40,8 @@ def after(*lines, **settings):
 def test_the_tour_goes_down_one_level_with_each_press_and_ends_with_the_count():
     with Reader(9) as reader:
         screens = [reader.enter() and drawn(reader.film) for _ in range(12)]
-    assert "✓ equal: 1,000 keys not sent" in screens[1]
-    assert "✗ differ: somewhere in 1,000 keys" in screens[3]
+    assert "✓ were equal: 1,000 keys not sent" in screens[1]
+    assert "✗ differed: somewhere in 1,000 keys" in screens[3]
     assert [len(re.findall(r"level \d", screen)) for screen in screens[3:8]] == [0, 1, 2, 3, 3]
     assert "Found 1 key: cart:42" in screens[7]
     assert re.search(r"sent 49 hashes \+ 1 key █+ 807 bytes", screens[7])
@@ -102,7 +102,7 @@ def test_the_last_difference_stays_while_equal_trees_are_compared():
 def test_equal_trees_stand_still():
     seen = frames(9, "put cart:42 milk", "wait 8s", "show trees", "wait 3s", gossip_ms=400)
     assert len(set(seen[-10:])) == 1
-    assert "✓ equal: 1 key not sent" in seen[-1]
+    assert "✓ were equal: 1 key not sent" in seen[-1]
 
 
 def test_trees_of_an_earlier_ring_are_forgotten():
@@ -116,13 +116,27 @@ def test_trees_of_an_earlier_ring_are_forgotten():
         ("kill n3", "Now n3 is dead", "n3 is dead"),
         ("pause n3", "Now n3 is paused", "n3 is paused"),
         ("partition n3 | others", "Now they are cut apart", "The network is cut"),
-        ("wait 6s", "Repaired by now", "to find Ann's cart"),
+        ("wait 6s", "Repaired later", "to find Ann's cart"),
     ],
 )
 def test_the_picture_says_what_has_become_of_the_two(line, now, said):
     reader = after(FILL, *MISS, "show trees", line)
     assert now in drawn(reader.film)
     assert said in reader.said[-1]
+
+
+def test_a_comparison_is_told_in_the_past_because_a_replica_may_have_missed_a_write_since():
+    reader = after("put cart:42 milk", "wait 3s", *MISS[:3], "show trees of n3")
+    assert re.match(r"When n\d and n3 compared, they had the same top hash", reader.said[-1])
+    for size in ((60, 14), (80, 19)):
+        assert re.search("n3 compared.*Now they are cut apart.*✓ were equal", drawn(reader.film, size), re.S)
+
+
+def test_a_difference_is_told_in_the_past_because_it_is_repaired_at_once():
+    film = after("put cart:42 milk", *MISS).film
+    for part in ("top", "level1", "level3"):
+        film.show(e.Shown(0.0, "", "trees", b"", part))
+        assert set(re.findall(r"differ\w*", sentence(film) + drawn(film))) == {"differed"}
 
 
 def test_the_trees_make_way_for_a_write_and_return():

@@ -226,7 +226,7 @@ def check_numbers(rows, truth, deepest):
         rf"hashes \+ {NUMBER} key": len(truth.entries),
         rf"(?:sent \d[^█▏]*[█▏]+|That took) {NUMBER} byte": truth.size,
         rf"(?:instead of all [^█▏]*[█▏]+|takes) {NUMBER} byte": whole,
-        rf"That leaves {NUMBER} key": left[-1],
+        rf"That left {NUMBER} key": left[-1],
         rf"among the {NUMBER} left": left[-1],
         rf"On level {NUMBER},": deepest,
         rf"On level \d, {NUMBER} of": len(truth.differing(deepest)),
@@ -234,7 +234,7 @@ def check_numbers(rows, truth, deepest):
     }
     for pattern, number in true.items():
         assert set(numbers(pattern, text)) <= {number}, pattern
-    for differed, sent, level in re.findall(rf"{NUMBER} of {NUMBER} hashes differs? on level (\d)", text):
+    for differed, sent, level in re.findall(rf"{NUMBER} of {NUMBER} hashes differed on level (\d)", text):
         assert (differed, sent) == (f"{len(truth.differing(int(level))):,}", f"{truth.sent(int(level)):,}")
     if found := next((row for row in rows if re.search(r"Found .*: ", row)), ""):
         named = {name.encode() for name in re.findall(r"\w+:\d+", found)}

@@ -70,7 +70,9 @@ def _verdict(top: Bucket, width: int) -> str:
     keys = "the keys" if top.keys is None else amount(top.keys, "key")
     if top.differs is None:
         return bracket(width, "? not compared yet")
-    return bracket(width, f"✗ differ: somewhere in {keys}" if top.differs else f"✓ equal: {keys} not sent")
+    return bracket(
+        width, f"✗ differed: somewhere in {keys}" if top.differs else f"✓ were equal: {keys} not sent"
+    )
 
 
 # -- on the way down -------------------------------------------------------------------------------
@@ -90,7 +92,7 @@ def keys_left(levels: Sequence[Level], width: int, *, large: bool) -> list[Line]
 def found(comparison: TreeComparison, width: int) -> Line:
     """Draw the keys that differed: as many names as fit, and the number of the others."""
     if not comparison.differing:
-        return centered(width, Span("No key differs.", GOOD))
+        return centered(width, Span("No key differed.", GOOD))
     title = Span(f"✗ Found {amount(comparison.differing, 'key')}", BAD, bold=True)
     names = [printable(name, KEY_COLUMNS) for name in comparison.names]
     for count in range(len(names), 0, -1):

@@ -79,7 +79,7 @@ def placed(pieces: Iterable[Placed]) -> Line:
 def top_rows(grid: Grid, nodes: tuple[NodeId, NodeId], top: Bucket, *, stacked: bool) -> list[Line]:
     """Draw the two top hashes, one above the other or side by side."""
     title = grid.left, Span("top hash", TEXT, bold=True)
-    verdict = Span("  ✗ differ", BAD, bold=True) if top.differs else Span("  ✓ equal", GOOD, bold=True)
+    verdict = Span("  ✗ differed", BAD, bold=True) if top.differs else Span("  ✓ were equal", GOOD, bold=True)
     first, second = (
         [(0, Span(f"{node:>3} ", node_color(node), bold=True)), (0, _hash(top, side, HASH_SHOWN))]
         for side, node in enumerate(nodes)
@@ -96,14 +96,11 @@ def level_rows(
 ) -> list[Line]:
     """Draw a level, which hangs from a bucket of the level above."""
     room = grid.margin - 1
-    verb = "differs" if level.differed == 1 else "differ"
-    differed = f"{level.differed} {verb}", f"{level.differed} ✗"
-    count = (
-        grid.left,
-        Span(first_that_fits(room, f"{level.differed} of {level.sent} {verb}", *differed), TEXT),
-    )
+    differed = f"{level.differed} differed", f"{level.differed} ✗"
+    share = f"{level.differed} of {level.sent}"
+    count = grid.left, Span(first_that_fits(room, f"{share} differed", f"{share} ✗", *differed), TEXT)
     if detail is Detail.MARKS and level.sent > FANOUT:  # without its branch, a row would look like the whole
-        text = f"{level.differed:,} of {level.sent:,} hashes {verb} on level {level.number}"
+        text = f"{level.differed:,} of {level.sent:,} hashes differed on level {level.number}"
         return [placed([(grid.start(0), Span(text, TEXT))])]
     if detail is Detail.MARKS:
         return [placed([count, *_marks(grid, level)])]

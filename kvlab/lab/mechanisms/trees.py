@@ -48,7 +48,12 @@ def heading(comparison: TreeComparison, width: int) -> Line:
     pair = [first, Span(" and ", TEXT), second]
     keys = "" if comparison.covered is None else f" of {amount(comparison.covered, 'key')}"
     stored = f", those on {' '.join(comparison.replicas)}" if comparison.replicas else ""
-    texts = (f" compared their trees{keys}{stored}", f" compared their trees{keys}", f": trees{keys}")
+    texts = (
+        f" compared their trees{keys}{stored}",
+        f" compared their trees{keys}",
+        f" compared trees{keys}",
+        " compared",
+    )
     return next((line for text in texts if length(line := [*pair, Span(text, TEXT)]) <= width), pair)
 
 
@@ -66,7 +71,7 @@ def _now(scene: Scene, comparison: TreeComparison) -> Line:
     if len({server.side for server in pair}) > 1 or frozenset(comparison.nodes) in scene.cut:
         return [Span("   Now they are cut apart", BAD, bold=True)]
     if comparison.equal_since and scene.shown.part in ("", "count"):
-        return [Span("   Repaired by now", GOOD)]
+        return [Span("   Repaired later", GOOD)]
     return []
 
 

@@ -1,4 +1,7 @@
-"""Say what the picture of two Merkle trees shows. It's enough without the picture, for `--plain`."""
+"""Say what the picture of two Merkle trees shows. It's enough without the picture, for `--plain`.
+
+The comparison is over, and the trees may have changed since. So its sentences are in the past.
+"""
 
 from __future__ import annotations
 
@@ -34,21 +37,20 @@ def _top(comparison: TreeComparison) -> str:
     pair, top = names(comparison.nodes), comparison.levels[0]
     keys = "keys" if comparison.covered is None else amount(comparison.covered, "key")
     if top.differed:
-        return f"The top hashes of {pair} differ. So something differs among their {keys}, but where?"
+        return f"The top hashes of {pair} differed. So something differed among their {keys}, but where?"
     return (
-        f"{pair} have the same top hash, which is made from all that is below it. So one hash was "
-        f"enough to check {keys}."
+        f"When {pair} compared, they had the same top hash. It's made from all that is below it, so one "
+        f"hash was enough to check {keys}."
     )
 
 
 def _level(comparison: TreeComparison, level: Level) -> str:
-    verb = "differs" if level.differed == 1 else "differ"
     said = (
-        f"{names(comparison.nodes)} look only below what differed. On level {level.number}, "
-        f"{level.differed:,} of {level.sent:,} hashes {verb}."
+        f"{names(comparison.nodes)} looked only below what differed. On level {level.number}, "
+        f"{level.differed:,} of {level.sent:,} hashes differed."
     )
     return (
-        said if level.keys_left is None else f"{said} That leaves {amount(level.keys_left, 'key')} to search."
+        said if level.keys_left is None else f"{said} That left {amount(level.keys_left, 'key')} to search."
     )
 
 

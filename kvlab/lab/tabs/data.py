@@ -63,7 +63,7 @@ def _trees(view: View, width: int, rows: int) -> list[Line]:
     if comparison is None:
         return [heading("TREES", "no replicas have compared their trees yet")]
     title, ago = heading("TREES "), Span(f", {max(0.0, view.now_ms - comparison.at_ms) / 1000:.1f} s ago")
-    since = Span(". Repaired by now" if comparison.equal_since else "", GOOD)
+    since = Span(". Repaired later" if comparison.equal_since else "", GOOD)
     pair = trees.heading(comparison, width - 1 - length([*title, ago, since]))
     drawn = trees.drawing(comparison, "", width - 2, max(TREES_ROWS_MIN, rows - 1), large=False)
     return [(*title, *pair, ago, since), *drawn]
