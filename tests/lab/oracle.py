@@ -518,7 +518,7 @@ RULES = {
     r"It can't tell the others: its number just stops": lambda f: f.in_state("down", "paused"),
     rf"no new number came for {TIME}(\. Gossip also spreads the accusers' names)?":
         lambda f, time, suspect: lasts(time, f.config.suspect_ms if suspect else f.config.fail_ms),
-    rf"all living servers accuse {NODE}": lambda f, peer: f.ever(e.Believed, peer=peer, belief="failed"),
+    rf"all servers that seemed alive to (?:it|them) accused {NODE}": lambda f, peer: all_accused(f, peer),
     rf"Only a new number of {NODE} can change that": lambda f, peer: f.state[peer] == "up",
     rf"{NODE} has restarted, and counts from 0 again\. A number of its new life ends all accusations":
         lambda f, node: f.ever(e.NodeReady, node=node)[-1].generation > 0,
@@ -563,6 +563,14 @@ RULES = {
     rf"{NODES} (?:still )?{HAS} {VALUES}": store,
 }
 # fmt: on
+
+
+def all_accused(f, peer):
+    """Each server that has given up believes only in servers that have doubted the peer."""
+    doubters = {one.node for one in f.ever(e.Believed, peer=peer) if one.belief in ("suspect", "failed")}
+    sure = [name for name in f.in_state("up") if f.beliefs[name].get(peer) == "failed"]
+    founders = {one.node for one in f.config.members()} & set(f.in_state("up"))  # all have heard of these
+    return sure and all(f.beliefs[x].get(y, "alive") != "alive" for x in sure for y in founders - doubters)
 
 
 def carried(f, sender, to, what, *kinds):

@@ -55,6 +55,17 @@ def test_the_first_sentence_says_what_an_accuser_is():
     assert viewer.said[-1].endswith("A server that suspects n3 accuses it.")
 
 
+def test_in_a_cut_only_the_servers_that_seem_alive_have_to_accuse():
+    with Viewer(SHOW, "partition n1 n2 | others", "wait 4s") as viewer:
+        last = viewer.see("kill n3")[-1]
+    assert viewer.said[-1] == (
+        "n1 and n2 have marked n3 as failed: no new number came for 2 s, and all servers that seemed alive "
+        "to them accused n3."
+    )
+    assert "all that seem alive accuse" in last
+    assert re.findall(r"accusers: (\d of \d)", last) == ["2 of 2", "2 of 2", "0 of 2", "0 of 2"]
+
+
 def test_a_number_goes_around_a_cut_and_the_row_changes_when_it_arrives():
     with Viewer(SHOW) as viewer:
         frames = viewer.see(CUT, "wait 3s")
@@ -203,7 +214,7 @@ def test_plain_text_tells_the_messages_that_the_picture_shows():
         lines = [line for event in viewer.run.timeline for line in narrator.take(viewer.model, event)]
     story = (
         r"n3 sends its heartbeat \d+ to n\d.*n1 can't hear n3.*n[245] passes heartbeat \d+ of n3 on to n1\..*"
-        r"just stops.*, accused by n\d.*all living servers accuse n3"
+        r"just stops.*, accused by n\d.*seemed alive to them accused n3"
     )
     assert re.search(story, "\n".join([*lines, *narrator.rest()]), re.S)
     assert len(lines) < 45

@@ -6,7 +6,7 @@ from kvlab.config import ClusterConfig
 from kvlab.facts.gossip import Rumor, in_question, rumor_of
 from kvlab.lab.picture.episode import concerns
 from kvlab.lab.picture.shapes import duration
-from kvlab.lab.story.words import names, they
+from kvlab.lab.story.words import names, them, they
 from kvlab.messages import NodeId
 from kvlab.trace import events as e
 from kvlab.trace.model import Model
@@ -42,7 +42,8 @@ def _given_up(rumor: Rumor, config: ClusterConfig) -> str:
     marked = f"{they(failed, 'has', 'have')} marked {about} as failed"
     if rumor.state == "up":
         return f"{about} is running, but {marked}. Only a new number of {about} can change that."
-    why = f"no new number came{_for(config, config.fail_ms)}, and all living servers accuse {about}"
+    accusers = f"all servers that seemed alive to {them(failed)}"  # beyond a cut, more are running
+    why = f"no new number came{_for(config, config.fail_ms)}, and {accusers} accused {about}"
     agreed = all(opinion.row and not opinion.missing for opinion in rumor.running if opinion.name in failed)
     return f"{marked}: {why}." if agreed else f"{marked}."
 

@@ -121,10 +121,10 @@ def rule(config: ClusterConfig, width: int) -> Line:
     if config.detector == "phi":
         early, late = "too long", "twice that"
     wordings = (
-        (f"no new number for {early}", f"no new number for {late}, and all living servers accuse"),
-        (f"no new number for {early}", f"{late}, and all living servers accuse"),
-        (early, f"{late}, and all living servers accuse"),
-        (early, f"{late}, and all accuse"),
+        (f"no new number for {early}", f"no new number for {late}, and all that seem alive accuse"),
+        (f"no new number for {early}", f"{late}, and all that seem alive accuse"),
+        (early, f"{late}, and all that seem alive accuse"),
+        (early, f"{late}, and enough accusers"),
     )
     lines = [
         [
