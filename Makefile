@@ -11,6 +11,7 @@ STAGE ?= $(if $(wildcard $(or $(XDG_STATE_HOME),$(HOME)/.local/state)/kvlab/book
 PYTHON ?=
 VERSIONS ?= pinned
 ARGS ?=
+SEED ?= 1
 
 VENV := .venv
 # Always `python -m`, never the scripts beside it: those hold an absolute path, and break when the folder moves.
@@ -29,7 +30,7 @@ PAGES := $(MKDOCS)
 # In containers Python is often told not to keep what it has compiled; each node would then compile kvlab again.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: help lab test test-rest test-all coverage generated lint check bench site zensical read test-site clean
+.PHONY: help lab test test-rest test-all sweep coverage generated lint check bench site zensical read test-site clean
 
 help:  ## this list
 	@grep -hE '^[a-z-]+:.*## ' Makefile | sed -E 's/^([a-z-]+):.*## (.*)/  make \1	\2/'
@@ -54,6 +55,9 @@ test-rest: $(READY)  ## the tests that `make test` leaves out, but not the site'
 
 test-all: check  ## lint, types and all tests but the site's
 	$(RUN) pytest $(ARGS)
+
+sweep: $(READY)  ## the tests that depend on chance, with many seeds from SEED on
+	KVLAB_SWEEP=$(SEED) $(RUN) pytest -m 'sweep or hypothesis' --dist worksteal -o faulthandler_timeout=900 $(ARGS)
 
 coverage: $(READY)-coverage  ## the branches that no test takes, in build/coverage/index.html
 	@mkdir -p build

@@ -13,14 +13,15 @@ import pytest
 from hypothesis import settings
 
 from kvlab.world.process.node import GARBAGE_MIN
+from tests.helpers import sweeping
 from tests.helpers.forked import start_forking
 from tests.helpers.nohup import children_get_signals
 
-# On two shared cores, tests would miss any deadline by chance. In CI, the examples depend only on the test.
-# Elsewhere, each run tries new ones. A failure prints the line that repeats it.
-settings.register_profile("here", deadline=None, print_blob=True, max_examples=50)
-settings.register_profile("ci", deadline=None, print_blob=True, derandomize=True, database=None)
-settings.load_profile("ci" if os.environ.get("CI") else "here")
+# On two shared cores, tests would miss any deadline by chance. The examples are fixed, and only a sweep tries
+# new ones. A failure prints the line that repeats it.
+settings.register_profile("fixed", deadline=None, print_blob=True, derandomize=True, max_examples=50)
+settings.register_profile("sweep", deadline=None, print_blob=True, derandomize=False, max_examples=500)
+settings.load_profile("sweep" if sweeping.FIRST else "fixed")
 
 # The tests start hundreds of processes. In containers, Python often doesn't save compiled files. Then each
 # process would compile all of kvlab again, which takes longer than the rest of its start.

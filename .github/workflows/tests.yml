@@ -43,6 +43,18 @@ jobs:
         with: { python-version: "${{ matrix.versions == 'lowest' && '3.11' || '3.13' }}" }
       - run: bash .ci/run test-site
 
+  # Each run has other seeds. The log has the first one: `make sweep SEED=...` repeats them.
+  sweep:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    env: { PYTHON: python3, SEED: "${{ github.run_number }}00" }
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-python@v6
+        with: { python-version: "3.13" }
+      - run: bash .ci/run sweep
+
   macos:
     if: github.event_name != 'schedule'
     runs-on: macos-latest

@@ -8,9 +8,9 @@ from kvlab.game.level import level_of
 from kvlab.game.play import solved
 from tests.advice import assert_quoted, claims_in, each_run
 from tests.chapters.claims import assert_passes
+from tests.helpers.sweeping import each_seed
 
 CURES = claims_in("cures.toml")
-SEED = 1
 
 
 @pytest.mark.parametrize("number", chapters())
@@ -21,10 +21,11 @@ def test_each_word_of_a_cure_has_a_run(number):
 
 
 @each_run(CURES)
-def test_cure_does_what_it_says(name, claim):
+@each_seed(10)
+def test_cure_does_what_it_says(name, claim, seed):
     given = f"{level_of(chapter(int(name))).cure.cluster} {claim.settings}"
     settings = {setting.partition("=")[0]: setting for setting in given.split()}
-    assert_passes(f"cluster {' '.join(settings.values())}\n{claim.run}", SEED)
+    assert_passes(f"cluster {' '.join(settings.values())}\n{claim.run}", seed)
 
 
 def test_clock_without_a_limit_keeps_the_name_of_a_server_that_has_dropped_the_key():

@@ -7,12 +7,12 @@ from kvlab.course.projects.project import find, projects
 from tests.advice import assert_quoted, claims_in, each_run
 from tests.cases import repairs
 from tests.chapters.claims import assert_passes
+from tests.helpers.sweeping import each_seed
 from tests.projects import designs, mistakes
 
 CASES = our_cases()
 PROJECTS = {name: find(name) for name in projects()} | {name: case.project for name, case in CASES.items()}
 AFTERWORDS, HINTS = claims_in("afterwords.toml"), claims_in("hints.toml")
-SEED = 1
 
 
 def judged(name):
@@ -47,10 +47,11 @@ def test_each_word_of_a_hint_has_a_run(name):
 
 
 @each_run(AFTERWORDS, HINTS)
-def test_repair_does_what_the_text_says(name, claim, tmp_path, monkeypatch):
+@each_seed(10)
+def test_repair_does_what_the_text_says(name, claim, tmp_path, monkeypatch, seed):
     monkeypatch.chdir(tmp_path)
     project = PROJECTS[name]
     (repair,) = claim.right
     (tmp_path / project.piece).write_text(repairs.repaired(name, repairs.RIGHT[name][repair]))
     cluster = f"cluster stage={project.piece} nodes={project.nodes} timeout={project.timeout_ms}ms"
-    assert_passes(f"{cluster}\n{claim.run}", SEED)
+    assert_passes(f"{cluster}\n{claim.run}", seed)

@@ -287,6 +287,69 @@ WRONG = {
     },
 }  # fmt: skip
 
+FAILS_FIRST = {
+    "stale-cache": {
+        "fills only an empty place": "survives_the_attack",
+        "marks the key as pending": "survives_two_reads",
+        "sends the new value along": "survives_the_attack",
+        "never caches": "still_caches",
+        "waits before it forgets": "answers",
+        "knows the key": "survives_the_attack",
+        "knows the value": "survives_the_attack",
+    },
+    "all-gone": {
+        "copies ignore an empty primary": "survives_the_attack",
+        "asks only n2": "survives_two_disks",
+        "goes on without an answer": "survives_a_cut",
+        "starts slowly": "survives_the_attack",
+    },
+    "moving-day": {
+        "remembers only in memory": "survives_a_restart",
+        "never cleans up": "still_cleans_up",
+        "cleans up less often": "survives_a_restart",
+    },
+    "two-disks": {
+        "removes repeats too late": "survives_the_attack",
+        "stores four copies": "still_spreads",
+        "has 32 slots": "survives_the_attack",
+        "repairs only the last slot": "survives_any_two",
+    },
+    "never-agree": {
+        "last to arrive wins": "survives_the_attack",
+        "has a finer clock": "survives_the_attack",
+        "breaks ties by the coordinator": "survives_one_coordinator",
+        "compares only values": "answers",
+    },
+    "dropped-write": {
+        "keeps equal clocks as siblings": "survives_the_attack",
+        "counts its starts on the disk": "survives_the_attack",
+        "asks a majority first": "survives_an_old_copy",
+        "begins an epoch only without a copy": "survives_an_old_copy",
+        "goes by timestamps alone": "still_uses_clocks",
+    },
+    "still-down": {
+        "has a longer year": "survives_any_age",
+        "sends its values to all": "survives_the_attack",
+        "writes to all": "still_notices_a_death",
+        "believes everything": "refuses_nonsense",
+        "also refuses old generations": "survives_any_age",
+        "keeps its generation": "survives_the_attack",
+    },
+    "two-owners": {
+        "repairs only reads": "survives_it_in_a_write",
+        "repairs only writes": "survives_the_attack",
+        "needs three answers": "survives_the_attack",
+        "has no stand-in": "two_owners_are_enough",
+    },
+    "zombie": {
+        "has a longer grace": "survives_any_absence",
+        "keeps tombstones forever": "still_frees_space",
+        "only waits until all answer": "survives_the_attack",
+        "repairs only young values": "survives_the_attack",
+    },
+}
+"""The first check that each wrong repair fails."""
+
 
 def repaired(case, edits):
     """Return the text of a case's starter after these edits."""

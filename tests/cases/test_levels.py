@@ -11,8 +11,11 @@ from kvlab.game.game import Game
 from kvlab.game.level import level_of
 from kvlab.game.play import Play, solved
 from kvlab.game.variables import in_words, with_short_times
+from kvlab.game.wins import replay_on_the_starter
+from kvlab.script.parse import parse
 from tests.cases.repairs import RIGHT, repaired
 from tests.game.random_games import random_game
+from tests.helpers.sweeping import each_seed
 
 CASES = our_cases()
 each_case = pytest.mark.parametrize("case", CASES)
@@ -35,19 +38,29 @@ def test_solution_wins_with_its_last_move(case):
 
 @pytest.mark.long
 @each_case
-def test_no_random_game_wins_against_a_repair(case, tmp_path):
+@each_seed(10)
+def test_no_random_game_wins_against_a_repair(case, seed, tmp_path):
     """So each win shows the bug. A repair with the starter's messages can stand in for it."""
     (tmp_path / CASES[case].piece).write_text(repaired(case, next(iter(RIGHT[case].values()))))
     right = replace(level(case), folder=str(tmp_path))
-    games = [random_game(right, seed) for seed in range(60)]
+    games = [random_game(right, f"{seed} {count}") for count in range(6)]
     assert [game.scenario() for game in games if game.position.won] == []
 
 
 @pytest.mark.long
 @each_case
-def test_random_games_show_what_is_true_and_some_are_lost(case):
-    wins = [random_game(level(case), seed).position.won for seed in range(30)]
-    assert not all(wins)
+@each_seed(10)
+def test_random_games_show_what_is_true_and_their_files_get_the_same_verdict(case, seed):
+    for count in range(4):
+        game = random_game(level(case), f"{seed} {count}")
+        assert (
+            replay_on_the_starter(game.level, parse(game.scenario())).became is game.position.verdict.became
+        )
+
+
+@each_case
+def test_some_random_games_are_lost(case):
+    assert not all(random_game(level(case), seed).position.won for seed in range(30))
 
 
 @each_case

@@ -7,10 +7,10 @@ from kvlab.course.exercises import our_cases
 from kvlab.course.grade.same_code import is_begun, is_small_repair
 from kvlab.course.projects.judging import run_checks
 from kvlab.course.verdict import CheckOutcome
-from tests.cases.repairs import RIGHT, WRONG, repaired
+from tests.cases.repairs import FAILS_FIRST, RIGHT, WRONG, repaired
+from tests.helpers.sweeping import each_seed
 
 CASES = our_cases()
-SEEDS = range(1, 6)
 
 
 def each_of(repairs):
@@ -26,25 +26,29 @@ def first_failure(case, edits, seed, folder, *, shrinks=False):
 
 
 @pytest.mark.long
+@each_seed(5)
 @pytest.mark.parametrize("case", CASES)
-def test_starter_works_on_a_good_day_and_fails_in_the_attack(case, tmp_path):
-    for seed in SEEDS:
-        failed = first_failure(case, [], seed, tmp_path, shrinks=seed == 1)
-        assert (failed.name, failed.outcome) == ("survives_the_attack", CheckOutcome.FAILED)
-        assert seed != 1 or failed.failure.explanation.moments
+def test_starter_works_on_a_good_day_and_fails_in_the_attack(case, seed, tmp_path):
+    failed = first_failure(case, [], seed, tmp_path, shrinks=True)
+    assert (failed.name, failed.outcome) == ("survives_the_attack", CheckOutcome.FAILED)
+    assert failed.failure.explanation.moments
 
 
 @pytest.mark.long
+@each_seed(5)
 @each_of(RIGHT)
-def test_right_repair_passes(case, name, tmp_path):
-    assert [first_failure(case, RIGHT[case][name], seed, tmp_path) for seed in SEEDS] == [None] * len(SEEDS)
+def test_right_repair_passes(case, name, seed, tmp_path):
+    assert first_failure(case, RIGHT[case][name], seed, tmp_path) is None
 
 
 @pytest.mark.long
+@each_seed(10)
 @each_of(WRONG)
-def test_wrong_repair_fails_by_what_a_customer_notices_and_not_by_a_crash(case, name, tmp_path):
-    failed = [first_failure(case, WRONG[case][name], seed, tmp_path) for seed in SEEDS]
-    assert [check and check.outcome for check in failed] == [CheckOutcome.FAILED] * len(SEEDS)
+def test_wrong_repair_fails_at_its_check_and_not_by_a_crash(case, name, seed, tmp_path):
+    failed = first_failure(case, WRONG[case][name], seed, tmp_path)
+    assert failed.outcome is CheckOutcome.FAILED
+    if seed == 1:  # with other keys and values, an earlier check may notice it
+        assert failed.name == FAILS_FIRST[case][name]
 
 
 @pytest.mark.parametrize("case", CASES)

@@ -13,8 +13,9 @@ from kvlab.course.grade import exam
 from kvlab.course.predict import ask_all, parts
 from kvlab.script.commands import Predict, Say
 from kvlab.script.rehearsal import read_scenario
-from tests.chapters.claims import FOLDER, OTHER_SEEDS, assert_breaks, assert_passes
+from tests.chapters.claims import FOLDER, assert_breaks, assert_passes
 from tests.chapters.lessons import FENCE, LESSONS, ROOT, each_lesson
+from tests.helpers.sweeping import each_seed
 
 CONDITION = re.compile(r"(?<!as )(?<!\"only )\b(if|unless)\b", re.IGNORECASE)
 SENTENCE_END = re.compile(r"[.?!](?=[\")]*\s)|\n")
@@ -106,9 +107,9 @@ def test_a_scenario_shows_the_claim(chapter, claim):
 
 @pytest.mark.long
 @each_claim(lambda claim: claim.run and "seed=" not in claim.run)
-def test_the_claim_is_no_luck_of_one_seed(chapter, claim):
-    for seed in OTHER_SEEDS:
-        assert_shown(chapter, claim, seed)
+@each_seed(5, fixed=(2,))
+def test_the_claim_is_no_luck_of_one_seed(chapter, claim, seed):
+    assert_shown(chapter, claim, seed)
 
 
 @each_claim(lambda claim: claim.python)

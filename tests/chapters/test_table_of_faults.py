@@ -14,8 +14,9 @@ from kvlab.script.rehearsal import rehearsed
 from kvlab.script.run import config_of
 from kvlab.stages import STAGES
 from kvlab.web.publish.faults import FIRST_STAGE, PLACE, WORDS, changes
-from tests.chapters.claims import FOLDER, OTHER_SEEDS, assert_breaks, assert_passes
+from tests.chapters.claims import FOLDER, assert_breaks, assert_passes
 from tests.chapters.lessons import LESSONS
+from tests.helpers.sweeping import each_seed
 
 
 class Note(msgspec.Struct, forbid_unknown_fields=True):
@@ -85,11 +86,11 @@ def test_the_stage_that_it_names_fixes_that(row, note):
 
 @pytest.mark.long
 @pytest.mark.parametrize(("row", "note"), [case for case in CASES if "seed=" not in case.values[1].settings])
-def test_the_note_is_no_luck_of_one_seed(row, note):
-    for seed in OTHER_SEEDS:
-        assert_goes_wrong(row, note, seed)
-        if row.fixed_in:
-            assert_is_fixed(row, note, seed)
+@each_seed(5, fixed=(2,))
+def test_the_note_is_no_luck_of_one_seed(row, note, seed):
+    assert_goes_wrong(row, note, seed)
+    if row.fixed_in:
+        assert_is_fixed(row, note, seed)
 
 
 # -- what has changed since the last chapter -------------------------------------------------------

@@ -11,6 +11,7 @@ from kvlab.game.level import level_of
 from kvlab.game.play import solved
 from kvlab.script.rehearsal import rehearsed
 from tests.game.random_games import random_game
+from tests.helpers.sweeping import each_seed
 
 CHAPTERS = chapters()
 
@@ -59,23 +60,15 @@ def test_sentence_that_is_too_long_keeps_what_the_customer_heard(monkeypatch):
     )
 
 
-def assert_random_games_agree(number, seeds):
-    for seed in seeds:
-        game = random_game(level(number), f"{number} {seed}")
+@pytest.mark.long
+@each_seed(20)
+@each_level
+def test_five_random_games_get_the_same_verdict_as_their_files(number, seed):
+    for count in range(5):
+        game = random_game(level(number), f"{number} {seed} {count}")
         assert as_typed(number, game).became is game.position.verdict.became, game.scenario()
         if game.position.won:
             assert with_cure(game).verdict.became is not Became.BROKEN, game.scenario()
-
-
-@each_level
-def test_a_few_random_games_get_the_same_verdict_as_their_files(number):
-    assert_random_games_agree(number, range(2))
-
-
-@pytest.mark.long
-@each_level
-def test_a_hundred_random_games_get_the_same_verdict_as_their_files(number):
-    assert_random_games_agree(number, range(100))
 
 
 @each_level

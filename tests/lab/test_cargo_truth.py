@@ -1,10 +1,6 @@
-"""A message is labeled with what it carries: compare each label with the frame that the node really sent.
-
-For a long run: KVLAB_TRUTH_SEEDS=100 pytest tests/lab/test_cargo_truth.py
-"""
+"""A message is labeled with what it carries: compare each label with the frame that the node really sent."""
 
 import contextlib
-import os
 import re
 from random import Random
 
@@ -25,9 +21,9 @@ from kvlab.trace import events as e
 from kvlab.trace.model import Model
 from kvlab.web.cluster.filming import ScenarioFilm
 from kvlab.world.host import Host
+from tests.helpers.sweeping import each_seed
 from tests.lab.reader import Reader
 
-SEEDS = int(os.environ.get("KVLAB_TRUTH_SEEDS", "1"))
 CART = b"cart:42"
 SIBLINGS = (
     "partition n1 n2 | others", "wait 4s", "put cart:42 v1 via n2 blind", "put cart:42 v2 via n3 blind",
@@ -116,7 +112,7 @@ def random_lines(random, stage, count):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("seed", range(SEEDS))
+@each_seed(20)
 @pytest.mark.parametrize(
     ("stage", "settings"),
     [(2, {"choice": "ap"}), (6, {"w": 1}), (8, {}), (9, {"hints": False, "w": 1})],

@@ -12,6 +12,7 @@ from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.game.compose import CODE
 from kvlab.lab.game.screen import GameApp
 from tests.cases.repairs import RIGHT, repaired
+from tests.helpers.sweeping import each_seed
 from tests.lab.game_layout import SMALLEST, busiest, check_whole, clickable, draw, guided
 from tests.lab.pilot import click_on, lab, shows, sim, text
 from tests.lab.playing import digits, opened, random_views
@@ -34,8 +35,9 @@ def pointed_row(view, size, theme=None):
 
 @pytest.mark.long
 @pytest.mark.parametrize("case", our_cases())
-def test_nothing_is_cut_and_the_line_that_has_run_is_on_the_screen(case):
-    views = [*guided(case), *(view for seed in range(4) for view in random_views(case, seed))]
+@each_seed(4)
+def test_nothing_is_cut_and_the_line_that_has_run_is_on_the_screen(case, seed):
+    views = [*guided(case), *random_views(case, seed)]
     for view in dict.fromkeys(views):
         for size in (SMALLEST, (100, 30), (120, 40)):
             check_whole(view, size)

@@ -10,6 +10,7 @@ from kvlab.game.view import Card, Letter, Offer
 from kvlab.lab.drawing import letters
 from kvlab.lab.drawing.theme import MARK, Theme
 from kvlab.lab.game.compose import TOO_SMALL, Focus, compose
+from tests.helpers.sweeping import each_seed
 from tests.lab.game_layout import SMALLEST, busiest, check_whole, clickable, draw, guided
 from tests.lab.playing import random_views
 
@@ -26,8 +27,13 @@ def test_nothing_is_cut_in_the_solution_the_hints_and_the_cure(number):
 
 @pytest.mark.long
 @pytest.mark.parametrize("number", chapters())
-def test_nothing_is_cut_in_random_games(number):
-    views = dict.fromkeys(view for seed in range(8) for view in random_views(number, seed))
+@each_seed(8)
+def test_nothing_is_cut_in_random_games(number, seed):
+    views = {}
+    for count in range(30):  # until one is lost
+        views |= dict.fromkeys(random_views(number, f"{seed} {count}"))
+        if "lost" in {view.phase for view in views}:
+            break
     assert "lost" in {view.phase for view in views}
     hint = max((view.hint for view in guided(number)), key=len)
     for view in views:

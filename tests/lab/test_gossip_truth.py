@@ -1,10 +1,6 @@
-"""Every mark in the picture of gossip is true: read it off each frame, and compare it with the real nodes.
-
-For a long run: KVLAB_TRUTH_SEEDS=100 pytest tests/lab/test_gossip_truth.py
-"""
+"""Every mark in the picture of gossip is true: read it off each frame, and compare it with the real nodes."""
 
 import contextlib
-import os
 import re
 from collections import Counter, defaultdict
 from random import Random
@@ -16,10 +12,10 @@ from kvlab.core.membership import Membership
 from kvlab.errors import UserError
 from kvlab.script.parse import parse_line
 from kvlab.trace import events as e
+from tests.helpers.sweeping import each_seed
 from tests.lab.filming import drawn
 from tests.lab.reader import Reader
 
-SEEDS = int(os.environ.get("KVLAB_TRUTH_SEEDS", "3"))
 NODES = ["n1", "n2", "n3", "n4", "n5"]
 OTHERS = ["n1", "n2", "n4", "n5"]
 CARD, CELLS, LANES = 20, 16, 4
@@ -160,7 +156,7 @@ def random_line(random):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("seed", range(SEEDS))
+@each_seed(20)
 def test_each_drawn_number_age_accuser_and_message_is_that_of_the_real_nodes(seed, monkeypatch):
     random = Random(seed)
     with Witness(monkeypatch, 7 + seed % 3, seed=seed, timeout_ms=500) as witness:

@@ -25,6 +25,7 @@ from kvlab.lab.story.tell import sentence
 from kvlab.script.parse import ScriptError
 from kvlab.script.rehearsal import rehearsed
 from kvlab.trace.model import Model, summary_events
+from tests.helpers.sweeping import each_seed
 from tests.lab.filming import SMALL, filmed
 from tests.lab.reader import Reader
 
@@ -242,7 +243,7 @@ def shown(reader, line):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("seed", range(8))
+@each_seed(20, fixed=(0, 1))
 def test_each_mark_of_the_ring_agrees_with_the_nodes(seed):
     random, stage, changes = Random(seed), 3 + seed % 2, 0
     settings = {"nodes": random.choice([4, 5, 9]), "vnodes": (1, 1, 16, 8, 2, 16, 8, 3)[seed]}

@@ -1,11 +1,10 @@
 """Every mark in the picture of the trees is true: read it off the screen, and compare it with the stores.
 
 The truth shares only `MerkleTree` with the lab: its hashes come from new trees over what each node stored at
-that moment, and its costs from the messages. For a long run: KVLAB_TRUTH_SEEDS=50 pytest THIS_FILE
+that moment, and its costs from the messages.
 """
 
 import contextlib
-import os
 import re
 from copy import copy
 from dataclasses import dataclass, field
@@ -25,11 +24,11 @@ from kvlab.lab.tabs.snapshot import view_of
 from kvlab.messages import Entries, GetHashes, Hashes, KeyRange, Swap
 from kvlab.services.anti_entropy import AntiEntropy
 from kvlab.trace import events as e
+from tests.helpers.sweeping import each_seed
 from tests.lab.filming import painted
 from tests.lab.reader import Reader
 from tests.lab.stories import panel
 
-SEEDS = int(os.environ.get("KVLAB_TRUTH_SEEDS", "3"))
 SIZES = [(60, 15), (80, 19), (100, 16), (100, 20), (120, 34), (200, 50)]
 LEVELS = {"top": 0, "level1": 1, "level2": 2, "level3": 3, "count": 3, "": 3}
 NUMBER = r"(\d[\d,]*)"
@@ -305,7 +304,7 @@ def random_lines(random, nodes):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("seed", range(SEEDS))
+@each_seed(20)
 def test_each_mark_agrees_with_the_stores_and_the_messages(seed, exchanges):
     random, nodes = Random(seed), (3, 4, 3, 5, 12)[seed % 5]
     settings = {"hints": False, "read_repair": False, "antientropy_ms": 500, "gossip_ms": 400}

@@ -1,10 +1,9 @@
 """No sentence is false: play random actions at each stage, and hold all that the lab says against the events.
 
-Each stage runs with disks and without. For a long run: KVLAB_TRUTH_SEEDS=100 pytest tests/lab/test_truth.py
+Each stage runs with disks and without.
 """
 
 import contextlib
-import os
 import re
 from functools import cache
 from itertools import chain
@@ -31,6 +30,8 @@ from kvlab.lab.tabs.wire import in_flight
 from kvlab.script.parse import parse_line
 from kvlab.stages import STAGES
 from kvlab.trace import events as e
+from tests.helpers import sweeping
+from tests.helpers.sweeping import each_seed
 from tests.lab import oracle, tab_oracle
 from tests.lab.oracle import (
     NODE,
@@ -51,8 +52,7 @@ from tests.lab.oracle import (
 from tests.lab.reader import Reader
 from tests.lab.stories import panel
 
-SEEDS = int(os.environ.get("KVLAB_TRUTH_SEEDS", "2"))
-ACTIONS = 25 if SEEDS > 2 else 12
+ACTIONS = 25 if sweeping.FIRST else 12
 MESSAGES = e.Sent | e.Delivered | e.MessageDropped | e.AnsweredItself
 ELEVENTH = declared(Path(__file__).parents[1] / "stages" / "eleventh.py")
 CUT_OFF = ["elect n2", "put cart:42 milk", "wait 1s", "partition n1 | n2 n3", "put cart:42 bread via n2"]
@@ -218,7 +218,7 @@ def random_line(reader, random, number):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("seed", range(SEEDS))
+@each_seed(20, fixed=(0, 1))
 @pytest.mark.parametrize("stage", [*STAGES, ELEVENTH], ids=lambda stage: stage.name)
 def test_each_sentence_and_each_advice_agrees_with_the_events(stage, seed):
     random = Random(f"{stage.number} {seed}")

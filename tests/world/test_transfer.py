@@ -53,6 +53,7 @@ from kvlab.services.transfer import Transfer
 from kvlab.world.sim import SimWorld
 from kvlab.world.world import NodeState
 from tests.helpers.network import Fate, meddle
+from tests.helpers.sweeping import each_seed
 
 KEYS = [b"k%d" % i for i in range(12)]
 CLIENTS = 3
@@ -344,13 +345,10 @@ def tell(stage: int, seed: int) -> None:
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("seeds", [range(0, 5), range(5, 10)], ids=str)
+@each_seed(30)
 @pytest.mark.parametrize("stage", [3, 4])
-def test_no_fault_during_a_ring_change_loses_a_write_or_leaves_anything_stuck(
-    stage: int, seeds: range
-) -> None:
-    for seed in seeds:
-        tell(stage, seed)
+def test_no_fault_during_a_ring_change_loses_a_write_or_leaves_anything_stuck(stage: int, seed: int) -> None:
+    tell(stage, seed)
 
 
 # -- single cases, step by step: random runs would rarely find them -----------------------------------------

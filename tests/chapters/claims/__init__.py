@@ -31,7 +31,6 @@ from kvlab.script.run import Report, config_of, run_scenario
 from tests.helpers.worlds import run_in, why
 
 FOLDER = Path(__file__).parent
-OTHER_SEEDS = range(2, 5)
 TAKES = re.compile(r"# takes (\d+) to (\d+) ms")
 
 
