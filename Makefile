@@ -83,7 +83,7 @@ generated-formats: $(READY)
 	$(RUN) tests.released.freeze formats
 
 generated-golden: $(READY) generated-symptoms
-	GOLDEN=write $(RUN) pytest -q $$(grep -rl --include='test_*.py' '"GOLDEN"' tests)
+	GOLDEN=write $(RUN) pytest -q $$(grep -rl --include='test_*.py' -e '"GOLDEN"' -e assert_pinned tests)
 
 generated-movie: $(READY)
 	$(RUN) kvlab.lab.movie docs/lab.svg

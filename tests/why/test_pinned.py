@@ -1,26 +1,14 @@
 """Whole explanations, as a reader sees them. After an intended change, run this file with GOLDEN=write."""
 
-import os
-from pathlib import Path
-
 import pytest
 
-from kvlab.script.rehearsal import read_scenario, rehearsed
+from kvlab.script.rehearsal import rehearsed
 from kvlab.why.explaining import explain, replay_of
 from kvlab.why.findings import Findings
 from kvlab.why.rules.table import RULES
-from tests.real_bugs import HERE
 from tests.why.cases import CASES
+from tests.why.pinning import assert_pinned
 from tests.why.sentences import falsehoods
-
-GOLDEN = Path(__file__).parent / "golden"
-
-
-def assert_pinned(name, why):
-    text, path = "".join(f"{line}\n" for line in why.lines()), GOLDEN / f"{name}.txt"
-    if os.environ.get("GOLDEN") == "write":
-        path.write_text(text, encoding="utf-8")
-    assert text == path.read_text(encoding="utf-8")
 
 
 def small_run(case, folder):
@@ -48,9 +36,3 @@ def test_each_rule_says_its_example_in_one_of_the_small_runs(tmp_path):
             said[rule] += [statement.text for statement in rule.tell(findings)]
     examples = {rule: " ".join(rule.tell.__doc__.rpartition("\n\n")[2].split()) for rule in RULES}
     assert [examples[rule] for rule in RULES if examples[rule] not in said[rule]] == []
-
-
-@pytest.mark.long
-@pytest.mark.parametrize("name", sorted(path.stem for path in HERE.glob("wrong/*.py")))
-def test_real_bug_gets_its_explanation(name):
-    assert_pinned(name, explain(read_scenario(HERE / "proofs" / f"{name}.scenario", trusted=True)))

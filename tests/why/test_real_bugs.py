@@ -5,6 +5,8 @@ import pytest
 from kvlab.script.rehearsal import read_scenario
 from kvlab.why.explaining import explain
 from tests.real_bugs import HERE, WRONG, cites_the_bug, wrong_acts
+from tests.why.pinning import assert_pinned
+from tests.why.sentences import falsehoods
 
 pytestmark = pytest.mark.long
 
@@ -27,25 +29,21 @@ def proof_of(wrong):
     return read_scenario(HERE / "proofs" / f"{wrong.stem}.scenario", trusted=True)
 
 
-@pytest.mark.parametrize("wrong", BUGS, ids=lambda path: path.stem)
-def test_explanation_fits_and_tells_the_wrong_act_unless_it_is_known_not_to(wrong):
+@pytest.mark.parametrize("wrong", WRONG, ids=lambda path: path.stem)
+def test_explanation_is_true_fits_and_tells_the_wrong_act_unless_it_is_known_not_to(wrong):
+    """All in one test, because an explanation takes seconds."""
     scenario = proof_of(wrong)
     why = explain(scenario)
+    if wrong.parent.name == "wrong":
+        assert_pinned(wrong.stem, why)
+    assert falsehoods(scenario, why) == []
     page = why.lines(rows=1000)
     assert len(page) <= 34
     assert max(map(len, page)) <= 80
-    if wrong.stem in NOT_TOLD:
+    if wrong.stem in NOT_TOLD or wrong not in BUGS:
         assert wrong_acts(wrong, scenario)[0], "a miss must not come from a label that never holds"
-    assert cites_the_bug(why, wrong, scenario) == (wrong.stem not in NOT_TOLD)
-
-
-@pytest.mark.parametrize("wrong", [path for path in WRONG if path not in BUGS], ids=lambda path: path.stem)
-def test_bug_of_another_group_has_a_wrong_act_and_an_explanation_that_fits(wrong):
-    scenario = proof_of(wrong)
-    page = explain(scenario).lines(rows=1000)
-    assert len(page) <= 34
-    assert max(map(len, page)) <= 80
-    assert wrong_acts(wrong, scenario)[0]
+    if wrong in BUGS:
+        assert cites_the_bug(why, wrong, scenario) == (wrong.stem not in NOT_TOLD)
 
 
 def test_line_of_the_bug_does_not_count_where_it_did_no_harm():

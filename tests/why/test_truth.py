@@ -1,6 +1,7 @@
 """Every sentence of an explanation is true: a plain run of the same scenario bears it out.
 
 Only a `kvlab.Node` gets an explanation. So the mistakes that are patched into the ten stages aren't here.
+test_real_bugs.py does the same for the real bugs.
 """
 
 import ast
@@ -29,8 +30,7 @@ pytestmark = pytest.mark.long
 TESTS = Path(__file__).parent.parent
 ROOT = TESTS.parent
 PROOFS = TESTS / "real_bugs" / "proofs"
-FAILING = {path: PROOFS / f"{path.stem}.scenario" for path in REAL}
-FAILING |= {path: path.with_suffix(".scenario") for path in TESTS.glob("fuzz/designs/wrong/*.py")}
+FAILING = {path: path.with_suffix(".scenario") for path in TESTS.glob("fuzz/designs/wrong/*.py")}
 FAILING |= {ROOT / "docs" / "designs" / f"{path.stem}.py": path for path in TESTS.glob("why/examples/*")}
 """Each wrong design with a run that fails. `kvlab fuzz` has saved those in examples/ and planted/."""
 
@@ -70,11 +70,13 @@ def test_no_wrong_design_is_left_out():
     ]
     designs = {path for path in files if defines_a_node(path)}
     right = {path for path in designs if path.parent.name == "right"} | {ROOT / name for name in RIGHT}
-    assert designs - right == {*FAILING, *STARTERS, *(design(name) for _, name, _ in SOLUTIONS)}
+    assert designs - right == {*REAL, *FAILING, *STARTERS, *(design(name) for _, name, _ in SOLUTIONS)}
 
 
 def defines_a_node(path):
-    classes = [one for one in ast.parse(path.read_bytes()).body if isinstance(one, ast.ClassDef)]
+    if not re.search(rb"(?m)^class \w+\([^)]*\bNode\b", text := path.read_bytes()):
+        return False
+    classes = [one for one in ast.parse(text).body if isinstance(one, ast.ClassDef)]
     return any(ast.unparse(base) in ("kvlab.Node", "Node") for one in classes for base in one.bases)
 
 
