@@ -7,7 +7,7 @@ don't wait for that. Figures and the game load Python and the store. The lab and
 Each file is compressed here and unpacked in the page. So it's small whatever the web server does. Its name
 has a digest of its content. So a browser keeps what hasn't changed, and never mixes two versions.
 
-Packing takes half a minute the first time. Later runs pack only what has changed, and find the rest in
+Packing takes up to a minute the first time. Later runs pack only what has changed, and find the rest in
 `build/engine`.
 """
 
@@ -17,6 +17,7 @@ import gzip
 import hashlib
 import io
 import json
+import os
 import re
 import shutil
 import subprocess
@@ -24,6 +25,7 @@ import sys
 import tempfile
 import zipfile
 from collections.abc import Callable, Iterable
+from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from importlib.util import find_spec
 from pathlib import Path
@@ -127,16 +129,14 @@ def cached(name: str, inputs: Iterable[bytes], make: Callable[[Path], None]) -> 
     return folder
 
 
-def pack_python(to: Path) -> None:
+def pack_python(pyodide: Path, to: Path) -> None:
     """Pack Pyodide: its program, and the standard library without the parts that no page uses."""
     with tempfile.TemporaryDirectory() as folder:
-        pyodide, library = Path(folder) / "pyodide", Path(folder) / "library"
-        from_npm("pyodide", PYODIDE, pyodide)
+        library = Path(folder)
         with zipfile.ZipFile(pyodide / "python_stdlib.zip") as packed:
             parts = [name for name in packed.namelist() if not name.startswith(NOT_IN_A_PAGE)]
             packed.extractall(library, parts)
         compile_all(library, pyodide, optimize=2)
-        shutil.copytree(pyodide, to / "pyodide")
         for file in ("pyodide.mjs", "pyodide.asm.mjs", "pyodide.asm.wasm"):
             compress((pyodide / file).read_bytes(), to / file)
         compress(zipped(library), to / "python.zip")
@@ -257,16 +257,25 @@ def compress(data: bytes, to: Path) -> None:
     to.write_bytes(gzip.compress(data, 9, mtime=0))
 
 
+def pack_all(pyodide: Path) -> list[Path]:
+    """Return the files of the engine. They are packed side by side, because each keeps one core busy."""
+    versions = (ROOT / "constraints.txt").read_bytes()
+    with ThreadPoolExecutor(os.cpu_count()) as pool:
+        folders = [pool.submit(cached, "python", [], partial(pack_python, pyodide))]
+        for name, package in PACKAGES.items():
+            wheels = cached(f"wheels-{package}", [versions], partial(fetch, package))
+            files = files_of(name)
+            inputs = [wheels.name.encode(), *map(str.encode, files), *files.values()]
+            folders.append(
+                pool.submit(cached, name, inputs, partial(pack_part, name, wheels, files, pyodide))
+            )
+    return [file for folder in folders for file in sorted(folder.result().iterdir())]
+
+
 def pack(site: Path) -> int:
     """Add the engine to a built site. Return how many bytes the figures load."""
-    python = cached("python", [], pack_python)
-    parts = list(python.glob("py*.*"))
-    versions = (ROOT / "constraints.txt").read_bytes()
-    for name, package in PACKAGES.items():
-        wheels = cached(f"wheels-{package}", [versions], partial(fetch, package))
-        files = files_of(name)
-        inputs = [wheels.name.encode(), *map(str.encode, files), *files.values()]
-        parts += cached(name, inputs, partial(pack_part, name, wheels, files, python / "pyodide")).iterdir()
+    pyodide = cached("pyodide", [], partial(from_npm, "pyodide", PYODIDE))
+    parts = pack_all(pyodide)
 
     live = site / "live"
     for old in ("engine", "vendor"):
@@ -279,7 +288,7 @@ def pack(site: Path) -> int:
         name = f"engine/{file.name}-{hashlib.sha256(data).hexdigest()[:12]}.bin"
         (live / name).write_bytes(data)
         found[file.name] = {"name": name, "size": len(data)}
-    lock = json.loads((python / "pyodide" / "pyodide-lock.json").read_text(encoding="utf-8"))
+    lock = json.loads((pyodide / "pyodide-lock.json").read_text(encoding="utf-8"))
     lock["packages"] = {}  # Pyodide asks for a list of further packages. There are none.
     scripts = b"".join(script.read_bytes() for script in sorted(live.glob("*.js")))
     version = hashlib.sha256(json.dumps(found).encode() + scripts).hexdigest()[:12]
