@@ -458,7 +458,7 @@ RULES = {
         lambda f, node, keys: f.state[node] == "up" and len(f.data[node]) == int(keys or 0),
     rf"No server has a hint, so only a read or write can repair {NODE}":
         lambda f, node: f.config.stage == 8 and not any(f.hints.values()),
-    rf"{NODE} is paused\. The other servers can't tell this from a crash":
+    rf"{NODE} is paused(?:\. The other servers can't tell this from a crash)?":
         lambda f, node: f.state[node] == "paused",
     rf"{NODE} runs again\. First, it reads the messages that came during its pause":
         lambda f, node: f.state[node] == "up" and f.ever(e.NodeResumed, node=node),

@@ -4,11 +4,12 @@ import math
 import re
 
 from kvlab.trace import events as e
-from tests.lab.oracle import BE, NODE, NODES, TIME, among, lasts, named
+from tests.lab.oracle import BE, ITEM, NODE, NODES, TIME, among, lasts, named
 
 WRITES = r"(n\d+:\d+(?:(?:, | and )n\d+:\d+)*)"
 VALUE = r"(a delete|[\w$,.]*\w)"
 VALUES = r"([\w$,.]*\w(?: and [\w$,.]*\w)*)"
+CUT_OFF = "…"
 
 
 def values(text):
@@ -103,7 +104,8 @@ def unordered(f):
 
 def counted_last(f, node):
     """Return whether this answer was in time, and the one before it didn't complete the operation."""
-    times = {one.node: one.at_ms for one in f.all(e.AnsweredItself) if one.node == f.start.node}
+    own = f.all(e.AnsweredItself, node=f.start.node)
+    times = {one.node: one.at_ms for one in own if one.at_ms <= f.end.at_ms}  # later, it repairs itself
     for request in f.asked():
         if request.node == f.start.node and f.answered(request):
             replies = {one.msg for one in f.all(e.Sent, answers=request.msg)}
@@ -140,6 +142,8 @@ def flying(f, *, heartbeats):
 
 def is_for(f, sent, kind, place):
     """Return whether the message belongs to the operation with this number, or else to none."""
+    if kind == CUT_OFF:
+        return True
     if place is None:
         return not sent.op
     return list(f.ops)[-200:][int(place) - 1] == sent.op and f.ops[sent.op][0].kind == kind
@@ -151,7 +155,8 @@ def says_its_values(f, sent, says):
         return sent.shown.startswith(re.sub(r"^: (returns|raises) (None$)?|^\(|\)$|…$", "", says or ""))
     writes = [entry.write for entry in sent.raft.entries] + [sent.raft.write] if sent.raft else []
     carried = b" ".join([*(sent.values or ()), *(write.value or b"" for write in writes if write)]).decode()
-    true, said = (re.findall(r"milk|bread|eggs|butter|\$\d+", text) for text in (carried, says or ""))
+    whole_words = re.sub(r"\w*…$", "", says or "")
+    true, said = (re.findall(ITEM, text) for text in (carried, whole_words))
     return said == (true[: len(said)] if says and says.endswith("…") else true)
 
 
@@ -176,6 +181,12 @@ def listed_as_arrived(f, *row):
 def listed_as_lost(f, time, sender, to, reason, *message):
     why = {"the network is cut": "partition", "the link loses messages": "loss"}.get(reason, "receiver down")
     return any(getattr(end, "why", "") == why for end in landings(f, time, sender, to, *message))
+
+
+def listed_as_lost_and_cut(f, time, sender, to, reason, kind, rest):
+    """Judge a row that ends before the number of its operation. If its key begins, its values are whole."""
+    says = re.split(r" (?:cart\b|for (?:put|get|delete))", rest)[0]
+    return listed_as_lost(f, time, sender, to, reason, kind, says, CUT_OFF, None)
 
 
 def none_landed(f, how):
@@ -223,6 +234,7 @@ def is_called(f):
 
 LETTER = r"(\w+)([:(].*?)?(?: \w+:\d+)? (?:background|for (put|get|delete) (\d+))"
 MESSAGE = rf"{NODE} → {NODE} {LETTER}"
+LOST = rf"([\d.]+) s {NODE} ✗ {NODE} (the network is cut|the link loses messages|the receiver is down):"
 
 # fmt: off
 RULES = {
@@ -302,8 +314,8 @@ RULES = {
     r"A single node sends no messages": lambda f: len(f.state) - len(f.in_state("left")) == 1,
     rf"(?:{TIME} ago|in [\d.]+ m?s) {MESSAGE}": listed_in_flight,
     rf"([\d.]+) s {MESSAGE}": listed_as_arrived,
-    rf"([\d.]+) s {NODE} ✗ {NODE} (the network is cut|the link loses messages|the receiver is down): "
-    rf"{LETTER}": listed_as_lost,
+    rf"{LOST} (\w+)([^✗]*…)(?= [\d.]+ s |$)": listed_as_lost_and_cut,
+    rf"{LOST} {LETTER}": listed_as_lost,
     r"LAST ARRIVED(, without heartbeats)?( none yet)?":
         lambda f, without, none: bool(without) != f.stage.calls and bool(none) == none_landed(f, e.Delivered),
     r"LOST: messages that never arrive( none yet)?":

@@ -303,6 +303,39 @@ def test_the_oracle_objects_to_a_lie_in_a_tab(stage, lines, lie):
     assert objection(reader.facts, lie, tab_oracle.CLAUSES).startswith("false")
 
 
+@pytest.mark.long
+def test_only_a_paused_server_is_called_paused_in_the_picture_of_gossip():
+    with Skeptic(7, nodes=3) as reader:
+        for line in ("show gossip of n1", "pause n1"):
+            reader.begin(line, 3)
+    assert reader.said[-1] == "n1 is paused. It can't tell the others: its number just stops."
+    assert objection(reader.facts, reader.said[-1].replace("n1", "n2")).startswith("false")
+
+
+@pytest.mark.long
+def test_a_lost_message_whose_row_is_cut_is_judged_by_what_is_left():
+    with Skeptic(6, nodes=3) as reader:
+        reader.do("kill n3")
+        for number in range(10, 19):
+            reader.begin(f"put cart:42 v{number} via n1 blind", 20)
+        lost = "".join(next(reader.last_tabs()).partition("LOST")[1:])
+    assert "…" in lost
+    assert not objection(reader.facts, lost, tab_oracle.CLAUSES)
+    for true, lie in (("v11", "v99"), ("✗ n3", "✗ n2")):
+        assert objection(reader.facts, lost.replace(true, lie, 1), tab_oracle.CLAUSES).startswith("false")
+
+
+def test_a_coordinator_that_repairs_itself_after_a_read_has_not_answered_last():
+    lines = ["partition n3 | n1 n2", "put cart:42 milk via n3 w=1", "heal", "slow n3 10ms"]
+    with Skeptic(6, nodes=3) as reader:
+        for line in [*lines, "get cart:42 via n1"]:
+            reader.begin(line, 50)
+        said = list(reader.tabs())[-1]
+    assert reader.facts.holders(b"milk") == {"n1", "n2", "n3"}
+    assert "The last answer that counted was from n2" in said
+    assert objection(reader.facts, said.replace("from n2", "from n3"), tab_oracle.CLAUSES).startswith("false")
+
+
 # -- a design of your own ------------------------------------------------------------------------
 
 
