@@ -40,7 +40,7 @@ class StoredCopy(msgspec.Struct):
     values: tuple[bytes, ...]
     copy: Copy | None = None  # with its timestamp or clock, if it has one
     owner: NodeId | None = None  # the replica that its hint is for, if it only keeps a hint
-    known: bool = True  # False: it may have the key, but hasn't reported it
+    known: bool = True  # False: it may have the key, but hasn't reported it, or the model has forgotten it
     standing: Standing = "none"
     old: bool = False  # a later write has replaced one of its values
 

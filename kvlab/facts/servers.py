@@ -25,7 +25,7 @@ class Server(msgspec.Struct, frozen=True, kw_only=True):
     copy: Copy | None  # with its timestamp or clock, in stages that have them
     standing: Standing
     old: bool  # a later write has replaced one of its values
-    known: bool  # False: it may have the key, but hasn't reported it
+    known: bool  # False: it may have the key, but hasn't reported it, or the model has forgotten it
     hints: tuple[KeptHint, ...]
     had: tuple[bytes, ...]  # under the key. With `durable`, its disk still has all this
     had_keys: int

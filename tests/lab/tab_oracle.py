@@ -42,6 +42,22 @@ def equal(f, count):
     return len(found) == count and None not in found and all(one == found[0] for one in found)
 
 
+def have_equal_copies(f, nodes):
+    found = [compared(f).get(node) for node in named(nodes)]
+    return None not in found and all(one == found[0] for one in found)
+
+
+def may_be_unknown(f, node):
+    """Return whether the node may have a copy that isn't among the last 64 that it has reported."""
+    if f.state[node] in ("down", "left"):
+        return False
+    if own := reported(f).get(node):
+        return sum(one.at_ms >= own.at_ms for one in f.reported[node].values()) > 64
+    if f.state[node] == "starting" or len(f.reported[node]) > 64:
+        return True
+    return f.ever(e.NodeReady, node=node)[-1].kept_keys > len(f.reported[node])
+
+
 def name(dot):
     return f"{dot.actor.partition('.')[0]}:{dot.count}"
 
@@ -252,6 +268,9 @@ RULES = {
     r"the write after it replaces (?:both|all)": concurrent,
     rf"(n\d+:\d+) \({VALUE}\) replaces what its writer had seen": stored_as,
     r"Only one replica that runs has reported a copy": lambda f: equal(f, 1),
+    rf"{NODES} (?:has a copy|have equal copies)": have_equal_copies,
+    rf"The lab doesn't know what {NODES} ha(?:s|ve)(?:\. It remembers at most 64 keys of each node)?":
+        lambda f, nodes: all(may_be_unknown(f, node) for node in named(nodes)),
     r"Both copies are equal": lambda f: equal(f, 2),
     r"All (\d+) copies are equal": lambda f, count: equal(f, int(count)),
     r"The copies differ, and nothing on them says which is newer":

@@ -336,6 +336,12 @@ def test_a_coordinator_that_repairs_itself_after_a_read_has_not_answered_last():
     assert objection(reader.facts, said.replace("from n2", "from n3"), tab_oracle.CLAUSES).startswith("false")
 
 
+def test_the_lab_may_not_call_a_copy_unknown_that_it_has_just_seen():
+    with Skeptic(4, nodes=3) as reader:
+        reader.begin("put cart:42 milk", 50)
+    assert objection(reader.facts, "The lab doesn't know what n1 has", tab_oracle.CLAUSES).startswith("false")
+
+
 # -- a design of your own ------------------------------------------------------------------------
 
 

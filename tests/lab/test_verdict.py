@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 from kvlab.copies import Siblings, Version
+from kvlab.design.declaring import declared
+from kvlab.design.examples import example
 from kvlab.lab.story import comparison
 from kvlab.lab.tabs.view import View
 from kvlab.messages import NodeId
-from kvlab.trace.events import AnyEvent, NodeReady, Removed
+from kvlab.trace.events import AnyEvent, NodeReady, Removed, Stored
+from kvlab.trace.model import ITEMS_MAX
 from tests.lab.stories import KEY, births, conflict, copy_of, death, hinted_write, put, stores, view, written
 
 MILK, BREAD, JAM = written("n3", 1, b"milk"), written("n4", 1, b"bread"), written("n3", 2, b"jam")
@@ -117,4 +120,31 @@ def test_a_copy_that_a_node_has_not_reported_is_not_missing() -> None:
     again: list[AnyEvent] = [NodeReady(500, NodeId("n2"), 1, kept_keys=1)]
     restarted = view(births(), events, again, stage=6)
     assert [one.known for one in restarted.copies.stored] == [True, True, False]
-    assert verdict(restarted) == ["Both copies are equal."]
+    assert verdict(restarted) == ["n3 and n4 have equal copies.", "The lab doesn't know what n2 has."]
+
+
+def other_keys(*nodes: str, copy: Siblings | None = None) -> list[AnyEvent]:
+    """Each of these nodes has one key, and stores just enough others to push it out of the model."""
+    numbers = range(ITEMS_MAX)
+    return [Stored(500, NodeId(x), b"%d" % i, b"milk", i + 2, 0, copy=copy) for x in nodes for i in numbers]
+
+
+def unknown(nodes_have: str) -> str:
+    return f"The lab doesn't know what {nodes_have}. It remembers at most 64 keys of each node."
+
+
+def test_a_copy_that_the_lab_has_forgotten_is_unknown() -> None:
+    same = copy_of(MILK, seen="n3:1")
+    everywhere = [stores(node, same, 400) for node in ("n3", "n4", "n2")]
+
+    def forgotten_on(*nodes: str) -> list[str]:
+        return verdict(view(births(), everywhere, other_keys(*nodes, copy=same), stage=6))
+
+    assert forgotten_on("n3", "n4", "n2") == [unknown("n3, n4 and n2 have")]
+    assert forgotten_on("n4", "n2") == ["n3 has a copy.", unknown("n4 and n2 have")]
+    assert forgotten_on("n2") == ["n3 and n4 have equal copies.", unknown("n2 has")]
+
+
+def test_a_forgotten_key_of_a_design_is_unknown() -> None:
+    design, milk = declared(example("primary_backup")), [Stored(400, NodeId("n1"), KEY, b"milk", 1, 0)]
+    assert verdict(view(births(), milk, other_keys("n1"), stage=design)) == [unknown("n1 has")]

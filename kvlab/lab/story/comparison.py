@@ -12,11 +12,11 @@ from kvlab.errors import listed
 from kvlab.facts.copies import KeyCopies, StoredCopy, merged
 from kvlab.lab.drawing.text import printable
 from kvlab.messages import NodeId
-from kvlab.trace.model import Model
+from kvlab.trace.model import ITEMS_MAX, Model
 
 
 class Remark(NamedTuple):
-    """One sentence of the verdict. It `warns` if the copies disagree."""
+    """One sentence of the verdict. It `warns` if the copies disagree, or may."""
 
     text: str
     warns: bool = False
@@ -30,14 +30,17 @@ def write_of(dot: Dot) -> str:
 def verdict(model: Model, copies: KeyCopies) -> list[Remark]:
     """Compare the copies on the replicas that run."""
     compared = [one for one in copies.stored if one.standing in ("current", "behind", "differs", "missing")]
+    unknown = _about_unknown(model, copies)
+    if unknown and all(one.nothing for one in compared):
+        return unknown
     if stages.find(model.config.stage).calls:
-        return [_in_stores(compared)]
+        return [_in_stores(compared), *unknown]
     behind: dict[str, list[NodeId]] = {}
     for one in compared:
         if why := _behind(model, one, copies):
             behind.setdefault(why, []).append(one.node)
     said = [Remark(f"{listed(of)} {_be(of)} behind: {why}.", True) for why, of in behind.items()]
-    return (said or [_none_behind(compared, copies)]) + _about_siblings(compared)
+    return (said or [_none_behind(compared, copies)]) + _about_siblings(compared) + unknown
 
 
 def on_a_dead_node(model: Model, copy: StoredCopy) -> str:
@@ -67,6 +70,9 @@ def _none_behind(compared: list[StoredCopy], copies: KeyCopies) -> Remark:
         return Remark(f"The copies differ, and nothing on them says which is newer.{advice}", True)
     if len({one.values for one in compared}) > 1:
         return Remark("The copies have the same writes, but a value has expired on only some of them.", True)
+    if _unknown(copies):  # there may be more copies, so don't count them
+        nodes = [one.node for one in compared]
+        return Remark(f"{listed(nodes)} {'has a copy' if len(nodes) == 1 else 'have equal copies'}.")
     few = {1: "Only one replica that runs has reported a copy.", 2: "Both copies are equal."}
     return Remark(few.get(len(compared), f"All {len(compared)} copies are equal."))
 
@@ -98,6 +104,20 @@ def _behind(model: Model, one: StoredCopy, copies: KeyCopies) -> str:
             names = [([write_of(dot) for dot in sorted(dots)], what) for dots, what in groups if dots]
             return " and ".join(f"{listed(writes)} {_be(writes)} {what}" for writes, what in names)
     return ""
+
+
+def _unknown(copies: KeyCopies) -> list[NodeId]:
+    return [one.node for one in copies.stored if one.standing == "unknown"]
+
+
+def _about_unknown(model: Model, copies: KeyCopies) -> list[Remark]:
+    """Name the running nodes that may have a copy: one that they haven't reported, or that we forgot."""
+    if not (nodes := _unknown(copies)):
+        return []
+    text = f"The lab doesn't know what {listed(nodes)} {'has' if len(nodes) == 1 else 'have'}."
+    if any(model.nodes[name].keys + model.nodes[name].tombstones > ITEMS_MAX for name in nodes):
+        text += f" It remembers at most {ITEMS_MAX} keys of each node."
+    return [Remark(text, True)]
 
 
 def _about_siblings(stored: Sequence[StoredCopy]) -> list[Remark]:
