@@ -148,3 +148,12 @@ def test_a_copy_that_the_lab_has_forgotten_is_unknown() -> None:
 def test_a_forgotten_key_of_a_design_is_unknown() -> None:
     design, milk = declared(example("primary_backup")), [Stored(400, NodeId("n1"), KEY, b"milk", 1, 0)]
     assert verdict(view(births(), milk, other_keys("n1"), stage=design)) == [unknown("n1 has")]
+
+
+def test_deletes_of_other_keys_do_not_make_a_replica_seem_behind() -> None:
+    same, gone, n2 = Version(b"milk", 1000), Version(None, 1250), NodeId("n2")
+    events = [stores(node, same, 400) for node in ("n3", "n4", "n2")]
+    for i in range(ITEMS_MAX):
+        events.append(Removed(500, n2, b"%d" % i, "deleted", 1, 0, copy=gone, tombstones=i + 1))
+    assert verdict(view(births(), events[:-1], stage=5)) == ["All 3 copies are equal."]
+    assert verdict(view(births(), events, stage=5)) == ["n3 and n4 have equal copies.", unknown("n2 has")]
