@@ -152,6 +152,11 @@ def test_the_data_tab_shows_which_node_keeps_a_hint_for_which() -> None:
     assert "n5  →  n3  cart:42 for 1.8 s" in text
 
 
+def test_the_data_tab_shows_each_sibling_of_a_hint() -> None:
+    both = Hinted(800, NodeId("n5"), NodeId("n3"), KEY, "merged", 1, values=(b"bread", b"eggs"))
+    assert "hint for n3   bread and eggs  kept" in drawn(view(births(), hinted_write(), [both], stage=8))
+
+
 def test_a_tombstone_is_shown_as_deleted_and_counted() -> None:
     events: list[AnyEvent] = [
         Removed(

@@ -93,7 +93,7 @@ def _rows(copy: StoredCopy, view: View) -> list[Line]:
     if copy.standing == "down":
         return [(*start, Span(f"✗ {on_a_dead_node(view.model, copy)}", BAD))]
     if copy.owner is not None:
-        hint = printable(copy.values[0], VALUE_WIDTH) if copy.values else "a copy"
+        hint = " and ".join(printable(value, VALUE_WIDTH) for value in copy.values) or "a copy"
         return [(*start, Span(hint, ACCENT, bold=True), Span("  kept apart from its own keys", DIM))]
     if not copy.known:
         return [(*start, Span("unknown until it reports this key", DIM))]
