@@ -146,8 +146,8 @@ def test_each_label_and_sentence_has_what_the_real_message_carries(stage, settin
             assert is_true(asks_for(event, folded), wire[event.msg]), event
     for drawn in (one for msg, one in shop.flights.items() if msg in wire):
         carts = dict(wire[drawn.id]).get(CART, [])
-        assert set(drawn.value.split()) <= set(carts), drawn
-        assert drawn.value or not carts or len(wire[drawn.id]) > 1, drawn
+        shown = [drawn.value, *drawn.siblings] if drawn.value else []
+        assert shown == (carts if len(wire[drawn.id]) == 1 else []), drawn
 
 
 @pytest.mark.long

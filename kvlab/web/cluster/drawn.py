@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import Literal
 
 from msgspec import UNSET, Struct, UnsetType, field
@@ -104,12 +105,17 @@ class DrawnMessage(Struct, omit_defaults=True):
     kind: str
     raft: RaftWords | None = None
     value: str | UnsetType = UNSET
+    siblings: list[str] = []  # the values that it carries besides that one
     word: str = ""  # of a design: the method that it calls, or how that ended
     op: str = ""  # if it carries a cart with a time
     version: str | UnsetType = UNSET  # that time
     owner: str = field(name="for", default="")  # of a hint
     older: bool = False  # its receiver has thrown it away
     lost: str = ""  # why
+
+    def carry(self, values: Iterable[str]) -> None:
+        """Put these values on the message. Several are siblings."""
+        self.value, *self.siblings = list(values) or [""]
 
 
 class Confirmation(Struct, frozen=True):

@@ -13,6 +13,7 @@ from kvlab.web.cluster.drawn import (
     DrawnButton,
     DrawnPhone,
 )
+from kvlab.web.cluster.logs import as_text
 from kvlab.web.cluster.plan import PhonePlan
 from kvlab.web.cluster.shop import TRAVEL_MS, FigureShop, together
 from kvlab.world.control import Result
@@ -167,13 +168,13 @@ class Phone:
         if not self.shop.servers[via].up:
             return msgspec.structs.replace(result, outcome=Outcome.UNKNOWN)
         kind = "saved" if value else "cart"
-        found = "" if value else together(result.values)
+        found = () if value else result.values
         answer = kind if result.outcome is Outcome.OK else result.outcome.value
-        await self._travel(answer, via, self.plan.owner, found)
+        await self._travel(answer, via, self.plan.owner, *map(as_text, found))
         return result
 
-    async def _travel(self, kind: str, start: str, end: str, value: str) -> None:
-        self.shop.fly(self.shop.now, kind, start, end, value)
+    async def _travel(self, kind: str, start: str, end: str, *values: str) -> None:
+        self.shop.fly(self.shop.now, kind, start, end, *values)
         await self.shop.world.sleep(TRAVEL_MS / 1000)
 
     def _fail(self, reason: Reason) -> None:
