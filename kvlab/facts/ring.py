@@ -26,7 +26,8 @@ class Stop(NamedTuple):
     node: NodeId
     zone: str
     copy: int = 0  # which one the node gets, from 1. 0: the token is skipped
-    skipped: Literal["", "server", "zone"] = ""  # what has a copy already
+    skipped: Literal["", "server", "zone", "reserved"] = ""
+    """Why: its server has a copy, its zone has one, or the copies that are left are for zones without any."""
 
 
 class Arc(NamedTuple):
@@ -78,12 +79,18 @@ def token_before(spec: RingSpec, key: Key) -> tuple[float, NodeId]:
     return tokens_of(spec)[ring_of(spec).slot(key) - 1]
 
 
+def zones_used(spec: RingSpec, copies: int) -> int:
+    """Return how many zones get a copy of a key. If that's fewer than its copies, a zone gets several."""
+    return min(copies, len({member.zone for member in spec.members}))
+
+
 @lru_cache(maxsize=8)
 def walk_of(spec: RingSpec, key: Key, copies: int) -> tuple[Stop, ...]:
     """Return the tokens after the key, up to that of its last replica."""
     ring, tokens = ring_of(spec), tokens_of(spec)
     slot = ring.slot(key)
     replicas = preference_list(ring, slot, copies)
+    one_per_zone = zones_used(spec, copies) == copies
     taken: list[NodeId] = []
     stops = []
     for place, node in tokens[slot:] + tokens[:slot]:
@@ -91,7 +98,7 @@ def walk_of(spec: RingSpec, key: Key, copies: int) -> tuple[Stop, ...]:
         if node in taken:
             stops.append(Stop(place, node, zone, skipped="server"))
         elif node not in replicas:
-            stops.append(Stop(place, node, zone, skipped="zone"))
+            stops.append(Stop(place, node, zone, skipped="zone" if one_per_zone else "reserved"))
         else:
             taken.append(node)
             stops.append(Stop(place, node, zone, copy=len(taken)))

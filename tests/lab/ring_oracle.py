@@ -23,9 +23,9 @@ def passed(f):
     return owners[: owners.index(f.replicas(walked(f))[-1]) + 1]
 
 
-def next_token(f, place, node):
+def next_token(f, wraps, place, node):
     point, owner = Ring(f.ring).tokens()[Ring(f.ring).slot(walked(f))]
-    return (place, node) == (f"{point / RING_SIZE:.3f}", owner)
+    return (bool(wraps), place, node) == (point < token(walked(f)), f"{point / RING_SIZE:.3f}", owner)
 
 
 def in_a_used_zone(f, nodes):
@@ -62,12 +62,14 @@ def spread(spec):
 RULES = {
     r"The hash of (\S+) is (0\.\d+)(?:\. That's its place on the ring, and from there it walks clockwise)?":
         lambda f, key, place: key.encode() == walked(f) and place == f"{token(walked(f)) / RING_SIZE:.3f}",
-    r"The next token clockwise is at (0\.\d+), so the key belongs to (n\d+)": next_token,
+    r"The next token clockwise is (past 0, )?at (0\.\d+), so the key belongs to (n\d+)": next_token,
     rf"Clockwise, the copies go to {NODES}":
         lambda f, nodes: re.findall(r"n\d+", nodes) == f.replicas(walked(f)),
     rf"The walk skips {NODES} the second time": lambda f, nodes:
         set(re.findall(r"n\d+", nodes)) == {x for x in f.replicas(walked(f)) if passed(f).count(x) > 1},
-    rf"(?:The walk skips )?{NODES}, whose data center has a copy": in_a_used_zone,
+    rf"(?:The walk skips )?{NODES}, whose data (?:center has|centers have) a copy": in_a_used_zone,
+    rf"(?:The walk skips )?{NODES}, because (z\d+) needs a copy": lambda f, nodes, zone:
+        in_a_used_zone(f, nodes) and zone not in [Ring(f.ring).members[x].zone for x in passed(f)[:-1]],
     r"(n\d+) (joins|leaves) and (?:takes|gives up) (\d+) arcs?, so (\d+) of (\d+) keys? ha(?:s|ve) to move\. "
     r"Without a ring \(hash % n\), it would be (\d+)": moves,
     r"A new server brings its own tokens to the ring": lambda f: True,

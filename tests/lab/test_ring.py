@@ -26,7 +26,7 @@ from kvlab.script.parse import ScriptError
 from kvlab.script.rehearsal import rehearsed
 from kvlab.trace.model import Model, summary_events
 from tests.helpers.sweeping import each_seed
-from tests.lab.filming import SMALL, filmed
+from tests.lab.filming import SMALL, filmed, picture
 from tests.lab.reader import Reader
 
 MILK, SIXTY = "put cart:42 milk", "load 600/s for 100ms fill=key: value=eggs"
@@ -152,7 +152,9 @@ def check_walk(scene, size, truth, key):
 
 def check_stops(screen, truth, key):
     replicas, owners = truth.replicas(key), [node for _, node in truth.passed(key)]
-    stops = re.findall(r"\* (n\d+)(?: in (z\d))?: (?:\+ copy (\d)|skip, (?:has )?([nz]\d+))", screen.panel)
+    stops = re.findall(
+        r"\* (n\d+)(?: in (z\d))?: (?:\+ copy (\d)|skip, (?:has |needs )?([nz]\d+))", screen.panel
+    )
     hidden = re.search(r"It skips (\d+)", screen.panel)
     assert [node for node, *_ in stops] == (replicas if hidden else owners)
     assert not hidden or int(hidden[1]) == len(owners) - len(replicas)
@@ -164,6 +166,8 @@ def check_stops(screen, truth, key):
             assert (node, int(copy)) == (replicas[len(taken) - 1], len(taken))
         elif node in taken:
             assert has_one == node
+        elif len({one.zone for one in truth.spec.members}) < truth.n:
+            assert has_one not in [truth.ring.members[one].zone for one in taken]
         else:
             assert has_one == zone
             assert zone in [truth.ring.members[one].zone for one in taken]
@@ -392,3 +396,58 @@ def test_the_tour_of_stage_3_ends_with_the_tokens_that_the_lab_and_every_cluster
     assert [(config.vnodes, config.nodes) for config in configs[:2]] == [(16, 5), (1, 5)]
     assert configs[-1].nodes == 6
     assert configs[-1].vnodes == default_config(3).vnodes == ClusterConfig(stage=3).vnodes
+
+
+# -- any number of servers and data centers -------------------------------------------------------
+
+CLUSTERS = [(5, 2), (10, 3)]
+"""Servers and data centers. Any pair up to (12, 12) must pass."""
+
+
+@pytest.mark.parametrize(
+    ("key", "panel", "said"),
+    [
+        ("cart:42", "after n3's 0.819. The ring wraps from 1 to 0. 2", "is at 0.604"),
+        ("key:26", "The ring wraps from 1 to 0. It's n1's, at 0.604", "is past 0, at 0.604"),
+        ("key:77", "after n1's 0.604. 2", "is at 0.7"),
+    ],
+)
+def test_the_ring_says_where_it_wraps(key, panel, said):
+    with Reader(3, nodes=3, vnodes=1) as reader:
+        scene = shown(reader, f"show ring of {key}")
+        assert panel in Screen(scene, SMALL).panel
+        assert said in sentence(reader.film)
+    for size in SIZES:
+        seen = Screen(scene, size).panel
+        numbers = re.findall(r"after n\d's (0\.\d+)", seen) + re.findall(r"(?<!'s )0\.\d+", seen)
+        assert seen.count("from 1 to 0.") == (numbers != sorted(numbers)), seen
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(("nodes", "zones"), CLUSTERS)
+def test_a_walk_skips_no_server_for_a_reason_that_also_fits_one_that_it_takes(nodes, zones):
+    with Reader(4, nodes=nodes, zones=zones) as reader:
+        ring = Ring(reader.model.ring)
+        for key in (f"cart:{number}" for number in range(25, 45)):
+            panel, said = Screen(shown(reader, f"show ring of {key}"), SMALL).panel, sentence(reader.film)
+            used = [ring.members[node].zone for node in Placement(ring, 3).replicas(key.encode())]
+            if len(set(used)) < len(used):
+                assert not re.search(r"z\d+ has a copy|whose data|different data", f"{panel} {said}")
+            for found in re.finditer(r"(z\d+) needs a copy", panel):
+                assert found[1] == used[-1]
+                assert f"in {found[1]}:" not in panel[: found.start()]
+            assert re.findall(r"(z\d+) needs a copy", said) in ([], used[-1:])
+            for skipped, plural in re.findall(
+                r"(?:skips|, and) (n\d[n\d, ad]*), whose data center(s?)", said
+            ):
+                theirs = {ring.members[node].zone for node in re.findall(r"n\d+", skipped)}
+                assert bool(plural) == (len(theirs) > 1)
+
+
+def test_with_two_data_centers_the_last_copy_is_kept_for_the_one_that_has_none():
+    with Reader(4, nodes=5, zones=2) as reader:
+        panel = Screen(shown(reader, "show ring of cart:11"), SMALL).panel
+        assert "3 servers, with at least one in each data center." in panel
+        assert re.search(r"z1: \+ copy 2 .* in z1: skip, z2 needs a copy .* z2: \+ copy 3", panel)
+        assert "because z2 needs a copy." in sentence(reader.film)
+    assert "2 zones." in picture(4, "put cart:42 milk", size=(120, 34), zones=2)

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import groupby, zip_longest
 from typing import NamedTuple
 
-from kvlab.facts.ring import Moves, Stop, shares_of, token_before, with_one_token
+from kvlab.facts.ring import Moves, Stop, shares_of, token_before, with_one_token, zones_used
 from kvlab.lab.drawing import letters
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.spans import Line, Span, length
@@ -91,12 +91,13 @@ def of_walk(scene: Scene, walk: Walking, width: int) -> Iterator[Block]:
     yield _large([Span(f"{walk.way.start:.3f}", ACCENT, bold=True)], width, rank=3)
     place, node = token_before(scene.ring, walk.key)
     after = [Span("    That's after ", TEXT), _name(node), Span(f"'s {place:.3f}.", TEXT)]
-    yield Block([after] if length(after) <= width else [], rank=4, hidden=not walk.landed)
+    if length(after) <= width:
+        yield Block([after, *_wrap(place, walk.way.start, width)], rank=4, hidden=not walk.landed)
     yield GAP
     clockwise = first_that_fits(width - 4, "Go clockwise to the next token", "Go to the next token")
     yield Block([_step(2, Span(clockwise, TEXT))], hidden=not walk.landed)
     token = [Span("    It's ", TEXT), _name(stop.node), Span(f"'s, at {stop.place:.3f}.", TEXT)]
-    yield Block([token], hidden=waits)
+    yield Block([*_wrap(walk.way.start, stop.place, width), token], hidden=waits)
     yield GAP
     yield Block([_step(3, Span("So the key belongs to", TEXT))], hidden=waits)
     yield _large([_name(stop.node)], width, rank=1)._replace(hidden=waits)
@@ -104,17 +105,31 @@ def of_walk(scene: Scene, walk: Walking, width: int) -> Iterator[Block]:
     yield Block([[Span("    "), _name(stop.node), Span(" ", TEXT), *has]], hidden=waits)
 
 
+def _wrap(start: float, end: float, width: int) -> list[Line]:
+    """Say why a smaller number comes after a larger one, if the way between these places crosses 0."""
+    said = first_that_fits(width - 4, "The ring wraps from 1 to 0.", "It wraps from 1 to 0.")
+    return [[Span(f"    {said}", TEXT)]] if end < start else []
+
+
+def _rule(ring: RingSpec, copies: int) -> str:
+    """Say which servers a walk takes."""
+    walk, zones = f"Walk clockwise to {counted(copies, 'server')}", zones_used(ring, copies)
+    if zones == 1:
+        return f"{walk}, and take none of them twice."
+    if zones == copies:
+        return f"{walk}, each in a different data center."
+    return f"{walk}, with at least one in each data center."
+
+
 def _to_replicas(scene: Scene, walk: Walking, key: str, width: int) -> Iterator[Block]:
     zoned, n = any(one.zone for one in scene.servers), len([stop for stop in walk.stops if stop.copy])
-    rule = f"Walk clockwise to {counted(n, 'server')}, "
-    rule += "with different data centers first." if zoned else "and take none of them twice."
-    yield Block(_text(rule, width, TEXT), rank=1)
+    yield Block(_text(_rule(scene.ring, n), width, TEXT), rank=1)
     yield GAP
     yield Block([[Span(f"◆ {key}", ACCENT, bold=True), Span(f" hash {walk.way.start:.3f}", TEXT)]])
     listed = walk.stops if len(walk.stops) <= STOPS_MAX else [stop for stop in walk.stops if stop.copy]
     for stop in listed:
         yield Block([[Span("↓", ACCENT)]], rank=4, hidden=stop not in walk.reached)
-        yield Block([_stop(scene, stop, width, zoned=zoned)], hidden=stop not in walk.reached)
+        yield Block([_stop(scene, walk, stop, width, zoned=zoned)], hidden=stop not in walk.reached)
     if skipped := len(walk.stops) - len(listed):
         said = f"It skips {counted(skipped, 'token')}."
         yield Block([[Span(said, TEXT)]], hidden=walk.reached != walk.stops)
@@ -123,7 +138,7 @@ def _to_replicas(scene: Scene, walk: Walking, key: str, width: int) -> Iterator[
     yield _large(names, width, rank=3, indent=0)._replace(small=(), hidden=walk.reached != walk.stops)
 
 
-def _stop(scene: Scene, stop: Stop, width: int, *, zoned: bool) -> Line:
+def _stop(scene: Scene, walk: Walking, stop: Stop, width: int, *, zoned: bool) -> Line:
     """Say what happens at one token."""
     where = f" in {stop.zone}" if zoned else ""
     line = [Span("● ", TEXT), _name(stop.node), Span(f"{where}: ", TEXT)]
@@ -134,6 +149,9 @@ def _stop(scene: Scene, stop: Stop, width: int, *, zoned: bool) -> Line:
         return [*line, copy, *(has if length(has) <= room - len(copy.text) else [])]
     if stop.skipped == "zone":
         why = first_that_fits(room, f"skip, {stop.zone} has a copy", f"skip, has {stop.zone}", "skip")
+    elif stop.skipped == "reserved":
+        lacking = walk.stops[-1].zone
+        why = first_that_fits(room, f"skip, {lacking} needs a copy", f"skip, needs {lacking}", "skip")
     else:
         why = first_that_fits(room, f"skip, {stop.node} has a copy", f"skip, has {stop.node}", "skip")
     return [*line, Span(why, ACCENT, bold=True)]

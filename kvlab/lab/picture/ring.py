@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from kvlab.facts.ring import Arc, Stop, arcs_of, place_of, walk_of
+from kvlab.facts.ring import Arc, Stop, arcs_of, place_of, walk_of, zones_used
 from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.spans import Line, Span, length
 from kvlab.lab.drawing.text import printable, wrapped
@@ -71,8 +71,8 @@ def _words(canvas: Canvas, box: Box, lines: Sequence[Line]) -> None:
 def _caption(scene: Scene, *, colors: bool) -> str:
     if not scene.stage.replicated:
         return f"A {'color' if colors else 'number'} is a server."
-    if any(server.zone for server in scene.servers):
-        return f"Copies go to the next {scene.config.n} servers, new zones first."
+    if (zones := zones_used(scene.ring, scene.config.n)) > 1:
+        return f"Copies go to the next {scene.config.n} servers that cover {zones} zones."
     return f"Copies go to the next {scene.config.n} different servers."
 
 

@@ -42,13 +42,17 @@ def _walk(film: Film, key: Key) -> str:
     stops = walk_of(film.model.ring, key, film.model.config.n)
     if not film.stage.replicated:
         (stop,) = stops
-        return f"{start}. The next token clockwise is at {stop.place:.3f}, so the key belongs to {stop.node}."
+        where = f"past 0, at {stop.place:.3f}" if stop.place < place_of(key) else f"at {stop.place:.3f}"
+        return f"{start}. The next token clockwise is {where}, so the key belongs to {stop.node}."
     copies = f"Clockwise, the copies go to {listed([stop.node for stop in stops if stop.copy])}."
     skips = []
     if again := [stop.node for stop in stops if stop.skipped == "server"]:
         skips.append(f"{names(again)} the second time")
-    if neighbors := [stop.node for stop in stops if stop.skipped == "zone"]:
-        skips.append(f"{names(neighbors)}, whose data center has a copy")
+    if zones := {stop.node: stop.zone for stop in stops if stop.skipped == "zone"}:
+        centers = "center has" if len(set(zones.values())) == 1 else "centers have"
+        skips.append(f"{names(zones)}, whose data {centers} a copy")
+    if spare := [stop.node for stop in stops if stop.skipped == "reserved"]:
+        skips.append(f"{names(spare)}, because {stops[-1].zone} needs a copy")
     if not skips:
         return f"{start}. {copies}"
     skipped = f"{copies} The walk skips {', and '.join(skips)}."
