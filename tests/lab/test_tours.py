@@ -4,6 +4,7 @@ from random import Random
 
 import pytest
 
+from kvlab.facts.ring import last_moves
 from kvlab.lab.story.cart import next_cart
 from kvlab.lab.story.tours import TOURS
 from kvlab.stages import STAGES
@@ -157,3 +158,12 @@ def test_a_server_that_crashed_without_a_command_is_noticed():
         reader.enter()
         reader.run.world.run(reader.run.world.kill("n5"))
         assert "fresh cluster" in reader.tour.offer(reader.model).text
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("nodes", [10, 11])
+def test_the_new_server_of_tour_3_takes_the_cart_that_the_reader_has_just_followed(nodes):
+    with Reader(3, nodes=nodes) as reader:
+        while not reader.enter().lines[0].startswith("add"):
+            followed = reader.film.key
+        assert followed in [move.key for move in last_moves(reader.model).moved]

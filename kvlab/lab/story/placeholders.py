@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from functools import lru_cache
+from itertools import count
 
 from kvlab import stages
 from kvlab.config import ClusterConfig
 from kvlab.core.placement import Placement
 from kvlab.core.ring import Ring
 from kvlab.lab.story.cart import CART
-from kvlab.messages import RingSpec
+from kvlab.messages import Member, NodeId, RingSpec
 
 
 def placeholders_of(config: ClusterConfig) -> dict[str, str]:
@@ -22,6 +23,7 @@ def placeholders_of(config: ClusterConfig) -> dict[str, str]:
     keeper   the stand-in for `a`
     zone     the zone of `b`, and `mate` its other server
     new      the next free name
+    moving   another customer's cart, which moves to `new` if that server joins
     left     one half of the servers, with `front`. `right` is the other half, and `far` a server in it
     empty    what makes `restart` wipe a disk, if there is one
     round    a time in which a heartbeat gets around
@@ -47,7 +49,7 @@ def _servers(spec: RingSpec, n: int, on_ring: bool) -> dict[str, str]:
     a, b, c = (order * 3)[:3]
     others = [name for name in names if name != a]
     halves = sorted(names, key=lambda name: name != front)
-    middle = len(names) // 2
+    middle, new = len(names) // 2, NodeId(f"n{len(names) + 1}")
     return {
         "front": front,
         "ann": "" if front == names[0] else f"via {front}",
@@ -58,8 +60,16 @@ def _servers(spec: RingSpec, n: int, on_ring: bool) -> dict[str, str]:
         "keeper": dict(placement.stand_ins(CART, others)).get(a, a),
         "zone": zones[b],
         "mate": next((name for name in names if name != b and zones[name] == zones[b]), b),
-        "new": f"n{len(names) + 1}",
+        "new": new,
+        "moving": _cart_for(new, spec),
         "left": " ".join(halves[:middle]),
         "right": " ".join(halves[middle:]),
         "far": halves[-1],
     }
+
+
+def _cart_for(new: NodeId, spec: RingSpec) -> str:
+    """Return a cart that this server would take. Its arc can be so short that no other key is on it."""
+    ring = Ring(RingSpec(spec.epoch, (*spec.members, Member(new)), spec.vnodes))
+    carts = (b"cart:%d" % number for number in count(1))
+    return next(cart for cart in carts if cart != CART and ring.owner(cart) == new).decode()
