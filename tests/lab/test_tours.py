@@ -65,7 +65,7 @@ def test_a_tour_makes_its_points_legibly_in_few_presses_and_then_ends(stage):
     [
         (1, {"durable": True}),
         (2, {"choice": "ap", "durable": True}),
-        (3, {"nodes": 12}),
+        (3, {"nodes": 12, "zones": 12}),
         (4, {"nodes": 3, "w": 1}),
         (4, {"nodes": 7, "zones": 2}),
         (5, {"nodes": 3}),
@@ -74,7 +74,7 @@ def test_a_tour_makes_its_points_legibly_in_few_presses_and_then_ends(stage):
         (7, {"nodes": 3, "durable": True}),
         (8, {"nodes": 3, "hints": False}),
         (9, {"nodes": 4, "n": 2}),
-        (10, {"nodes": 7, "pre_vote": False}),
+        (10, {"nodes": 7, "zones": 4, "pre_vote": False}),
     ],
 )
 def test_a_tour_makes_its_points_with_other_settings(stage, settings):
