@@ -8,6 +8,7 @@ from kvlab.facts.ring import last_moves
 from kvlab.lab.story.cart import next_cart
 from kvlab.lab.story.tours import TOURS
 from kvlab.stages import STAGES
+from tests.lab.filming import drawn
 from tests.lab.legible import Proofreader
 from tests.lab.reader import Reader
 
@@ -167,3 +168,26 @@ def test_the_new_server_of_tour_3_takes_the_cart_that_the_reader_has_just_follow
         while not reader.enter().lines[0].startswith("add"):
             followed = reader.film.key
         assert followed in [move.key for move in last_moves(reader.model).moved]
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("stage", "answer", "question"),
+    [
+        (1, "was only in memory", "What's in"),
+        (2, "refuse writes", "Can "),
+        (4, "still have a copy", "still read"),
+        (5, "no server has milk, bread and eggs", "eggs in the cart"),
+        (6, "side by side", "What does Ann see"),
+        (7, "no new number for", "When "),
+        (8, "to deliver later", "How do they get"),
+    ],
+)
+def test_a_tour_does_not_ask_what_its_screen_says(stage, answer, question):
+    with Reader(stage, **QUICK) as reader:
+        asked = []
+        while not reader.enter().over:
+            if answer in f"{reader.said[-1]} {drawn(reader.film)}":
+                asked.append(reader.tour.offer(reader.model).text)
+    assert asked
+    assert [text for text in asked if question in text] == []
