@@ -6,9 +6,11 @@ from math import atan2, hypot, tau
 from random import Random
 
 import pytest
+from click.testing import CliRunner
 from msgspec.structs import replace
 from rich.cells import cell_len
 
+from kvlab.cli import main
 from kvlab.config import ClusterConfig
 from kvlab.core.hashing import RING_SIZE, token
 from kvlab.core.placement import Placement, preference_list
@@ -27,7 +29,7 @@ from kvlab.script.rehearsal import rehearsed
 from kvlab.trace.model import Model, summary_events
 from tests.helpers.sweeping import each_seed
 from tests.lab.filming import SMALL, filmed, picture
-from tests.lab.reader import Reader
+from tests.lab.reader import Reader, demo_steps
 
 MILK, SIXTY = "put cart:42 milk", "load 600/s for 100ms fill=key: value=eggs"
 SIZES = (SMALL, (120, 34), (100, 16), (60, 15))
@@ -451,3 +453,23 @@ def test_with_two_data_centers_the_last_copy_is_kept_for_the_one_that_has_none()
         assert re.search(r"z1: \+ copy 2 .* in z1: skip, z2 needs a copy .* z2: \+ copy 3", panel)
         assert "because z2 needs a copy." in sentence(reader.film)
     assert "2 zones." in picture(4, "put cart:42 milk", size=(120, 34), zones=2)
+
+
+@pytest.mark.long
+def test_in_demo_3_the_nearest_token_is_behind_the_key_and_belongs_to_another_server():
+    [scene] = [scene for said, scene in demo_steps(3) if "clockwise" in said]
+    screen = Screen(scene, (100, 20))
+    key, behind, ahead = map(float, re.findall(r"0\.\d+", screen.panel))
+    neighbors = set(re.findall(r"(n\d)'s", screen.panel))
+    assert len(neighbors) == 2
+    assert 0 < key - behind < ahead - key
+    assert {name for name, *_ in screen.marks(r"n\d")} == neighbors
+
+
+@pytest.mark.long
+def test_demo_3_answers_with_the_numbers_that_it_shows():
+    [moves] = [scene.ring_focus.moves for said, scene in demo_steps(3) if "have to move?" in said]
+    printed = CliRunner().invoke(main, "demo 3 --plain --world sim").output
+    seen, answer = re.search(r"(.*)\n\n  ANSWER: (.*)", printed).groups()
+    for said in (answer, seen):
+        assert re.search(rf" {len(moves.moved)} of {len(moves.keys)}\b.* {moves.modulo}\.", said)

@@ -12,7 +12,9 @@ from typing import Any, TextIO
 from kvlab.lab.demo.checkpoint import Checkpoint
 from kvlab.lab.demo.presenter import FIXED, Presenter, steps_of
 from kvlab.lab.drivers.base import WorldDriver
+from kvlab.lab.picture.film import Film
 from kvlab.lab.plain import Plain
+from kvlab.lab.story.ring import ring_shown
 from kvlab.lab.story.trees import trees_shown
 from kvlab.script.parse import Line, Scenario
 from kvlab.script.run import play
@@ -75,6 +77,8 @@ class PlainDemo(Plain):
             return wish in ("r", "c")
         if presenter.phase == "done" and self.driver.model.shown.what == "trees":
             self.print(f"\n  {trees_shown(self.driver.model)}")
+        if presenter.phase == "done" and self.driver.model.shown.what == "ring":
+            self.print(f"\n  {ring_shown(Film(self.driver.model), self.driver.model.shown)}")
         if presenter.phase == "done" and presenter.step.answer:
             self.print(f"\n  ANSWER: {presenter.step.answer}")
         if presenter.why_not_next():

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Sequence
 from math import tau
 from typing import TypeAlias
 
-from kvlab.facts.ring import Arc, Moves, place_of, tokens_of
+from kvlab.facts.ring import Arc, Moves, place_of, token_before, tokens_of
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.spans import Line, Span, length
 from kvlab.lab.drawing.text import counted, printable
@@ -86,6 +86,8 @@ def _walk(canvas: Canvas, around: Box, scene: Scene, walk: Walking) -> None:
         ring, lit = Circle(around, walk.way.start + walk.way.length / 2 - RIGHT), (walk.so_far,)
     labels = _band(canvas, ring, scene, scene.ring, lit)
     passed = [(stop.place, stop.node) for stop in walk.reached]
+    if walk.landed and not scene.stage.replicated:  # the panel names it
+        passed.append(token_before(scene.ring, walk.key))
     chosen = [(stop.place, stop.node) for stop in walk.reached if stop.copy]
     _tokens(labels, ring, scene, _named(scene.ring, passed), chosen)
     if walk.landed:
