@@ -118,7 +118,7 @@ def counts_in(rows):
         ("neither dominates", ["milk", "bread"], ["n3 1 > 0", "n4 0 < 1"], "neither dominates"),
         ("dominates both", ["milk,bread"], ["n3 1 < 2 > 0", "n4 0 < 1 = 1"], "dominates both"),
         ("slow clock", ["eggs"], ["n3 2 = 2", "n4 1 < 2"], "n4's clock is wrong"),
-        ("What was lost", ["milk", "bread"], ["n3 3 > 2", "n4 2 < 3"], "neither dominates"),
+        ("Which write is lost", ["milk", "bread"], ["n3 3 > 2", "n4 2 < 3"], "neither dominates"),
     ],
 )
 def test_demo_6_shows_its_clocks_large(words, values, counts, verdict):

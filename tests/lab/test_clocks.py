@@ -77,11 +77,11 @@ async def all_stored(model, line):
 
 
 @pytest.mark.long
-def test_the_demo_shows_the_clocks_of_both_sides_next_to_the_cut():
+def test_the_demo_shows_no_siblings_next_to_the_cut_before_it_asks_about_them():
     """test_back_row.py reads the large ones."""
     steps = demo_steps(6, DemoProofreader)
     seen = [table("\n".join(painted(scene, DEMO, large=True).text())) for _, scene in steps]
-    assert seen[5] == ["n3 3 > 2", "n4 2 < 3", "neither dominates"]
+    assert seen[5] == ["n3 2 < 3", "n4 2 = 2", "the new one dominates"]
 
 
 def test_two_siblings_that_one_server_numbered_differ_by_a_gap():
