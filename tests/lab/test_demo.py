@@ -510,3 +510,17 @@ def test_in_ascii_the_arrow_keys_have_names() -> None:
         await shows(pilot, app, "right  next ", "left  back ")
 
     demo(look)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("line", ["show ring", "get k"])
+def test_during_a_vote_you_get_the_picture_that_you_ask_for(line):
+    async def present(pilot, app):
+        await shows(pilot, app, "clockwise", "right arrow: next")
+        await pilot.press("right")
+        await shows(pilot, app, "right arrow: see")
+        assert "clockwise" not in text(app)
+        await type_line(pilot, line)
+        await shows(pilot, app, "clockwise", "right arrow: see")
+
+    demo(present, TALK.replace("predict", "show ring\npredict"))

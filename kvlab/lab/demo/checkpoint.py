@@ -13,6 +13,7 @@ from kvlab.facts.copies import known_keys, values_on
 from kvlab.lab.drawing.text import printable
 from kvlab.lab.drivers.base import WorldDriver
 from kvlab.lab.drivers.timeline import Timeline
+from kvlab.script.load import KEY
 from kvlab.trace.events import AnyEvent, NodeDied, OpStarted, ScriptLine
 from kvlab.trace.model import Model
 
@@ -30,6 +31,12 @@ class Checkpoint(NamedTuple):
     @classmethod
     def now(cls, driver: WorldDriver[Any]) -> Checkpoint:
         return cls(driver.timeline, driver.timeline.end, driver.world.at_ms())
+
+    def asked_to_see(self) -> bool:
+        """Return whether you have made a request since, or chosen a picture. A load doesn't count."""
+        model = self.log.model
+        requests = (op.started_ms for op in model.operations.values() if not op.key.startswith(KEY))
+        return any(at_ms > self.at_ms for at_ms in (model.shown.at_ms, *requests))
 
     def changes(self) -> list[str]:
         """Name the nodes, the keys and the rest that you have changed since."""

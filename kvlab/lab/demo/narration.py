@@ -38,6 +38,12 @@ def narration(canvas: Canvas, step: Narration) -> None:
         y = canvas.write(1, y, lines, color, BAR, bold=True) + gap
 
 
+def rows_to_ask(step: Narration, width: int) -> int:
+    """Return the fewest rows in which the question has large letters."""
+    small = sum(len(wrapped(text, width - 2)) for text in step.texts)
+    return small + len(letters.large_lines(step.question, width - 2))
+
+
 def _paragraphs(step: Narration) -> list[tuple[str, str]]:
     """Return the paragraphs, each with its color."""
     if step.failed is not None:

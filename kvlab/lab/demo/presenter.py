@@ -19,8 +19,9 @@ from typing import Literal, TypeAlias
 
 import msgspec
 
+from kvlab.copies import Key
 from kvlab.errors import listed
-from kvlab.script.commands import Check, Expect, Predict, Say, WaitUntil
+from kvlab.script.commands import At, Check, Expect, Predict, Say, Then, WaitUntil
 from kvlab.script.parse import Line, Scenario
 from kvlab.script.run import together
 from kvlab.script.step import StepFailure
@@ -48,6 +49,17 @@ class DemoStep(msgspec.Struct, frozen=True):
     question: str = ""
     answer: str = ""
     groups: tuple[Group, ...] = ()
+
+    @property
+    def key(self) -> Key | None:
+        """The first key that its lines write, read or check."""
+        keys = (_key_of(line) for group in self.groups for line in group)
+        return next(filter(None, keys), None)
+
+
+def _key_of(line: Line) -> Key | None:
+    command = line.command.command if isinstance(line.command, At | Then) else line.command
+    return getattr(command.condition if isinstance(command, Expect | WaitUntil) else command, "key", None)
 
 
 def steps_of(scenario: Scenario) -> tuple[DemoStep, ...]:
@@ -89,9 +101,14 @@ class Presenter:
     def phase(self) -> Phase:
         if self.failure is not None:
             return "failed"
-        if self.target is None and self.step.question and not self._voted:
+        if self.target is None and self.voting:
             return "asked"
         return "doing" if self._group < len(self.step.groups) else "done"
+
+    @property
+    def voting(self) -> bool:
+        """Whether an open question is on the screen. The steps before it may still be repeating."""
+        return self.failure is None and bool(self.steps[self.on_screen].question) and not self._voted
 
     @property
     def due(self) -> Group:

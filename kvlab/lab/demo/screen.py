@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from kvlab.lab import mechanisms
 from kvlab.lab.demo import board
-from kvlab.lab.demo.narration import TEXT_ROWS, narration, status
+from kvlab.lab.demo.narration import TEXT_ROWS, narration, rows_to_ask, status
+from kvlab.lab.demo.vote import VOTE_ROWS, draw_vote
 from kvlab.lab.drawing import letters
 from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.theme import Theme
@@ -38,6 +39,9 @@ def _with_step(canvas: Canvas, view: View, scene: Scene | None) -> None:
     rows, (least, most) = canvas.height - 1, TEXT_ROWS
     notice = view.prompt or click_hint(view.pointed) or view.notice
     status(canvas, rows, step, notice or _said(view, step, canvas.width))
+    if step.voting and scene is not None and view.tab in ("cluster", "servers"):
+        _question(canvas.part(0, 0, height=rows), view, step, scene)
+        return
     wanted = board.ROWS if view.tab == "servers" else PICTURE_ROWS
     if tab is None and scene is not None and scene.shown.what not in LOW_PICTURES:
         wanted = MECHANISM_ROWS
@@ -55,6 +59,19 @@ def _with_step(canvas: Canvas, view: View, scene: Scene | None) -> None:
         mechanisms.draw(below.part(0, 0, height=below.height - values), scene, view.pointed, large=True)
         if values:  # of the film, or they would give its end away
             board.values(below.part(0, below.height - values), scene)
+
+
+def _question(canvas: Canvas, view: View, step: Narration, scene: Scene) -> None:
+    """Draw an open question. Its large letters come first, and the servers get the other rows."""
+    (least, most), asking = VOTE_ROWS, rows_to_ask(step, canvas.width)
+    text = max(TEXT_ROWS[0], min(TEXT_ROWS[1], canvas.height - most))
+    if text < asking <= canvas.height - least and not canvas.theme.ascii:
+        text = asking
+    narration(canvas.part(0, 0, height=text), step)
+    if view.tab == "servers":
+        board.draw(canvas.part(0, text), view)
+    else:
+        draw_vote(canvas.part(0, text), view, scene, step.key or scene.key)
 
 
 def _said(view: View, step: Narration, width: int) -> str:

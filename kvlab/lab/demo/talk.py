@@ -188,6 +188,8 @@ class Talk:
             step = replace(step, answer="", busy=True)
         if step.busy and self.presenter.target is None:
             step = replace(step, why_not_next="")
+        if step.voting and self.presenter.target is None and self._checkpoint is not None:
+            step = replace(step, voting=not (past or self._checkpoint.asked_to_see()))
         return replace(view, narration=replace(step, past=past, before=None if past else self._before))
 
 
@@ -204,4 +206,6 @@ def narration_of(presenter: Presenter) -> Narration:
         failed=(failure.expected, failure.found) if failure is not None else None,
         again=presenter.restarting,
         why_not_next=presenter.why_not_next(),
+        voting=presenter.voting,
+        key=shown.key,
     )

@@ -69,6 +69,8 @@ class Narration(msgspec.Struct, frozen=True, kw_only=True):
     why_not_next: str = ""
     past: bool = False  # the screen shows the past
     before: OpId | None = None  # the last request of the previous step, which isn't news
+    voting: bool = False  # the picture must not give the answer away
+    key: bytes | None = None  # that the step is about, if it names one
 
 
 class View(msgspec.Struct, frozen=True, kw_only=True):
