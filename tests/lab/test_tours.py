@@ -68,7 +68,7 @@ def test_a_tour_makes_its_points_legibly_in_few_presses_and_then_ends(stage):
         (2, {"choice": "ap", "durable": True}),
         (3, {"nodes": 12, "zones": 12}),
         (4, {"nodes": 3, "w": 1}),
-        (4, {"nodes": 7, "zones": 2}),
+        (4, {"nodes": 12, "zones": 2}),
         (5, {"nodes": 3}),
         (5, {"nodes": 12, "preset": "weak"}),
         (6, {"nodes": 3, "resolve": "newest"}),

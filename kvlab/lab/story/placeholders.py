@@ -21,7 +21,7 @@ def placeholders_of(config: ClusterConfig) -> dict[str, str]:
     a, b, c  the replicas of her cart. `a` is the one that `front` asks first, and only `c` can be `front`
     not_a    all servers but `a`
     keeper   the stand-in for `a`
-    zone     the zone of `b`, and `mate` its other server
+    zone     the zone of `a`, and `mate` its other server
     new      the next free name
     moving   another customer's cart, which moves to `new` if that server joins
     left     one half of the servers, with `front`. `right` is the other half, and `far` a server in it
@@ -45,7 +45,7 @@ def _servers(spec: RingSpec, n: int, on_ring: bool) -> dict[str, str]:
     names, placement = list(zones), Placement(Ring(spec), n)
     replicas = placement.replicas(CART) if on_ring else names[::-1]
     front = next((name for name in names if name not in replicas), names[0])
-    order = sorted(replicas, key=lambda name: (name == front, zones[name] != zones[front]))
+    order = sorted(replicas, key=lambda name: name == front)
     a, b, c = (order * 3)[:3]
     others = [name for name in names if name != a]
     halves = sorted(names, key=lambda name: name != front)
@@ -58,8 +58,8 @@ def _servers(spec: RingSpec, n: int, on_ring: bool) -> dict[str, str]:
         "c": c,
         "not_a": " ".join(others),
         "keeper": dict(placement.stand_ins(CART, others)).get(a, a),
-        "zone": zones[b],
-        "mate": next((name for name in names if name != b and zones[name] == zones[b]), b),
+        "zone": zones[a],
+        "mate": next((name for name in names if name != a and zones[name] == zones[a]), a),
         "new": new,
         "moving": _cart_for(new, spec),
         "left": " ".join(halves[:middle]),
