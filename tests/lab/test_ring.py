@@ -473,3 +473,7 @@ def test_demo_3_answers_with_the_numbers_that_it_shows():
     seen, answer = re.search(r"(.*)\n\n  ANSWER: (.*)", printed).groups()
     for said in (answer, seen):
         assert re.search(rf" {len(moves.moved)} of {len(moves.keys)}\b.* {moves.modulo}\.", said)
+
+
+def test_with_one_data_center_the_rule_of_the_walk_is_only_about_servers():
+    assert "3 servers, and take none of them twice." in words("show ring", stage=4)

@@ -96,3 +96,16 @@ def test_the_steps_that_repeat_before_a_question_stay_hidden():
     presenter.go_to(1)
     assert presenter.due
     assert narration_of(presenter).voting
+
+
+def test_a_vote_in_the_smallest_window_names_each_of_many_zones():
+    [(seen, scene)] = votes(parse(OWN.replace("nodes=4 zones=2", "nodes=6 zones=6")))
+    shown = "\n".join(compose(seen, (60, 20), Theme(ascii=True), scene).text())
+    assert "+z2...++ zone z3 ++z4...++z5...++ zone z6 +" in shown
+
+
+def test_a_vote_shows_a_wrong_clock_and_can_begin_before_its_servers():
+    [(seen, scene)] = votes(parse(OWN.replace("show    ring", "skew n2 -60m")))
+    assert "wrong clock" in "".join(compose(seen, (80, 24), Theme(), scene).text())
+    rows = compose(seen, (80, 24), Theme(), replace(scene, servers=())).text()
+    assert is_large(seen.narration.question, rows, 80)
