@@ -24,6 +24,7 @@ UBUNTU = {
     "webkit2gtk-driver": "WebKitWebDriver",
 }
 """Each package, and the programs that it brings."""
+DEBIAN = ("firefox-esr", "chromium-headless-shell")
 
 
 def ci_run(
@@ -51,7 +52,7 @@ def ci_run(
     [
         (GITHUB_HAS, UBUNTU),
         (GITHUB_HAS, {name.replace("2gtk-", "gtk-web"): brings for name, brings in UBUNTU.items()}),
-        ([name for name in GITHUB_HAS if name != "firefox"], UBUNTU | {"firefox-esr": "firefox-esr"}),
+        ([name for name in GITHUB_HAS if name != "firefox"], UBUNTU | {name: name for name in DEBIAN}),
     ],
     ids=["Ubuntu 24.04", "Ubuntu 26.04", "Debian"],
 )

@@ -14,7 +14,17 @@ from kvlab.web.publish.serve import serving
 from tests.site.visit import visit
 
 SITE = Path(__file__).parents[2] / "site"
-BROWSERS = ("chromium", "chromium-browser", "google-chrome", "google-chrome-stable")
+BROWSERS = (
+    "chromium-headless-shell",
+    "chromium",
+    "chromium-browser",
+    "google-chrome",
+    "google-chrome-stable",
+)
+"""The first one is Chromium without its own windows and menus, so it opens a page in half the time."""
+
+OPTIMIZE_LATE = "--js-flags=--wasm-tiering-budget=2000000000"
+"""A page lives for seconds here. Optimizing its Python in the background would take a quarter of the time."""
 
 AXE = "4.14.1"
 """The version of axe-core, which looks for what shuts readers out: faint text, buttons without names, ..."""
@@ -37,7 +47,7 @@ def browser() -> Iterator[Browser]:
     found = [path for path in map(shutil.which, BROWSERS) if path]
     assert found, f"these tests need one of {', '.join(BROWSERS)} on PATH"
     with sync_playwright() as playwright:
-        browser = playwright.chromium.launch(executable_path=found[0])
+        browser = playwright.chromium.launch(executable_path=found[0], args=[OPTIMIZE_LATE])
         yield browser
         browser.close()
 
@@ -63,3 +73,9 @@ def quiet_page(context: BrowserContext) -> Page:
     """A page of a reader who saves data: figures show their recordings until they are touched."""
     context.add_init_script("Object.defineProperty(navigator, 'connection', { value: { saveData: true } })")
     return context.new_page()
+
+
+@pytest.fixture
+def without_python(context: BrowserContext) -> None:
+    """Python never arrives. It takes seconds to start, and a page keeps your work without it."""
+    context.add_init_script("window.Worker = class extends EventTarget { postMessage() {} terminate() {} }")

@@ -21,6 +21,12 @@ def open_exercise(page: Page, chapter: int) -> None:
     says(page, "Ready")
 
 
+def open_page(page: Page, path: str) -> None:
+    """Wait only for the editor, and not for Python."""
+    page.goto(path)
+    expect(button(page, "Reset my code")).to_be_enabled(timeout=PATIENCE_MS)
+
+
 def says(page: Page, text: str | Pattern[str]) -> None:
     expect(page.locator(".kv-said:visible:not(kv-running *, .kv-room *)")).to_contain_text(
         text, timeout=PATIENCE_MS

@@ -7,6 +7,7 @@ import re
 import shutil
 from pathlib import Path
 
+import pytest
 from playwright.sync_api import Page, expect
 
 from kvlab.course import pieces, workspace
@@ -17,6 +18,7 @@ from tests.site.exercise_page import (
     button,
     downloaded,
     open_exercise,
+    open_page,
     says,
     write,
     written,
@@ -79,8 +81,9 @@ def test_a_long_measurement_says_how_far_it_is_and_can_be_stopped(page: Page) ->
     expect(button(page, "Measure")).to_be_enabled()
 
 
+@pytest.mark.usefixtures("without_python")
 def test_starting_a_scenario_over_can_be_undone(page: Page) -> None:
-    open_exercise(page, 3)
+    open_page(page, "exercises/?chapter=3")
     turn_to(page, "Break it")
     scenario = page.get_by_role("textbox", name="Your scenario")
     scenario.fill("cluster stage=3")
@@ -101,8 +104,9 @@ def bring_back(page: Page, what: str = "code", place: int | None = None) -> None
     button(page, f"Bring my {what} back").click(timeout=5000)
 
 
+@pytest.mark.usefixtures("without_python")
 def test_code_outlives_any_number_of_resets(page: Page) -> None:
-    open_exercise(page, 3)
+    open_page(page, "exercises/?chapter=3")
     write(page, "weeks_of_work = 1")
     for typed in ("", "", "oops = 1"):
         if typed:
@@ -117,8 +121,9 @@ def test_code_outlives_any_number_of_resets(page: Page) -> None:
     assert written(page) == "oops = 1"
 
 
+@pytest.mark.usefixtures("without_python")
 def test_a_scenario_outlives_a_second_start(page: Page) -> None:
-    open_exercise(page, 3)
+    open_page(page, "exercises/?chapter=3")
     turn_to(page, "Break it")
     scenario = page.get_by_role("textbox", name="Your scenario")
     for text in ("cluster stage=3", "oops"):
@@ -153,13 +158,14 @@ def test_code_outlives_any_number_of_loaded_files(page: Page, tmp_path: Path) ->
     assert written(page) == "weeks_of_work = 1"
 
 
+@pytest.mark.usefixtures("without_python")
 def test_no_reset_if_the_browser_has_no_room_for_a_copy(page: Page) -> None:
-    open_exercise(page, 3)
+    open_page(page, "exercises/?chapter=3")
     write(page, mine := "mine = 1\n" * 2000)  # the starter is shorter, so it would fit in its place
     page.evaluate(FILL)
     reset(page)
     says(page, "nothing has changed")
-    open_exercise(page, 3)
+    open_page(page, "exercises/?chapter=3")
     assert written(page) == mine
 
 
@@ -200,8 +206,9 @@ def test_work_that_an_earlier_release_stored_is_all_there(page: Page, tmp_path: 
     expect(page.get_by_role("textbox", name="Your scenario")).to_have_value("# reset")
 
 
+@pytest.mark.usefixtures("without_python")
 def test_two_tabs_show_the_same_work(page: Page) -> None:
-    open_exercise(page, 3)
+    open_page(page, "exercises/?chapter=3")
     other = page.context.new_page()
     other.goto("exercises/?chapter=3#break")
     write(page, "mine = 1")
@@ -211,8 +218,9 @@ def test_two_tabs_show_the_same_work(page: Page) -> None:
     assert written(other) == "mine = 1"
 
 
+@pytest.mark.usefixtures("without_python")
 def test_work_that_the_browser_cannot_store_is_in_the_download(page: Page, tmp_path: Path) -> None:
-    open_exercise(page, 3)
+    open_page(page, "exercises/?chapter=3")
     for storage in (FILL, BLOCK):
         page.evaluate(storage)
         mine = f"mine = {len(storage)}"

@@ -80,6 +80,7 @@ def test_project_has_its_letter_and_then_its_failure_next_to_the_code(page: Page
 
 
 @pytest.mark.parametrize("width", [320, 390])
+@pytest.mark.usefixtures("without_python")
 def test_each_link_to_an_exercise_fits_a_phone_when_all_are_done(width: int, quiet_page: Page) -> None:
     page, done = quiet_page, "\n".join(f"{key} build" for key in (*chapters(), "always-open", "too-big"))
     page.set_viewport_size({"width": width, "height": 568})
@@ -93,13 +94,14 @@ def test_each_link_to_an_exercise_fits_a_phone_when_all_are_done(width: int, qui
         assert link.bounding_box()["width"] >= 24
 
 
-@pytest.mark.parametrize("width", [1280, 1366, 1920])
-def test_editor_of_a_laptop_wraps_no_line_of_a_starter(width: int, quiet_page: Page) -> None:
-    page = quiet_page
-    page.set_viewport_size({"width": width, "height": 768})
+@pytest.mark.usefixtures("without_python")
+def test_editor_of_a_laptop_wraps_no_line_of_a_starter(page: Page) -> None:
     for number, chapter in chapters().items():
         page.goto(f"exercises/?chapter={number}")
         expect(page.locator(".ace_line").first).to_be_visible()
         longest = max(map(len, chapter.starter_text.splitlines()))
         fits = "longest => document.querySelector('kv-exercise').editor.session.getWrapLimit() >= longest"
-        page.wait_for_function(fits, arg=longest, timeout=5000)
+        for width in (1920, 1366, 1280):
+            page.set_viewport_size({"width": width, "height": 768})
+            page.evaluate("document.querySelector('kv-exercise').editor.resize(true)")
+            page.wait_for_function(fits, arg=longest, timeout=5000)

@@ -12,7 +12,7 @@ from playwright.sync_api import Browser, BrowserContext, Locator, Page, expect
 from kvlab.course import pieces
 from kvlab.web.exercises import Exercises
 from tests.helpers.wrong import wrong_answer
-from tests.site.exercise_page import PATIENCE_MS, button, open_exercise, says, write, written
+from tests.site.exercise_page import PATIENCE_MS, button, open_exercise, open_page, says, write, written
 from tests.site.visit import visit
 
 RING = pieces.chapter(3)
@@ -138,11 +138,12 @@ def test_first_green_check_wakes_the_servers_with_your_code(page: Page) -> None:
     expect(picture.locator(".kv-said")).to_contain_text("Ann adds butter", timeout=PATIENCE_MS)
 
 
+@pytest.mark.usefixtures("without_python")
 def test_work_outlives_the_page_and_a_new_start(page: Page) -> None:
-    open_exercise(page, 1)
+    open_page(page, "exercises/?chapter=1")
     write(page, "mine = 1")
     expect(page.get_by_text("Saved in this browser", exact=False).first).to_be_visible()
-    open_exercise(page, 1)
+    open_page(page, "exercises/?chapter=1")
     assert written(page) == "mine = 1"
 
     button(page, "Reset my code").click()
@@ -181,8 +182,9 @@ def test_hints_come_one_at_a_time_and_the_solution_after_a_question(page: Page) 
     expect(why(page)).to_contain_text("The solution of chapter 2")
 
 
+@pytest.mark.usefixtures("without_python")
 def test_keyboard_users_pass_the_editor_and_can_leave_it(page: Page) -> None:
-    open_exercise(page, 1)
+    open_page(page, "exercises/?chapter=1")
     before = written(page)
     page.get_by_role("link", name="Read the lesson").focus()
     for key in ("Tab", "Tab", "Tab"):  # the line numbers, the code, and out

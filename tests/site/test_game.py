@@ -30,7 +30,7 @@ STORE = "entries => Object.assign(localStorage, entries)"
 @pytest.fixture(scope="module")
 def running(browser: Browser, address: str) -> Iterator[Page]:
     """One page for most tests: Python takes seconds to start."""
-    with visit(browser, address) as context:
+    with visit(browser, address, offline_copy=True) as context:
         page = context.new_page()
         page.emulate_media(reduced_motion="reduce")
         page.set_viewport_size(PHONE)

@@ -7,21 +7,14 @@ import zipfile
 from pathlib import Path
 
 import pytest
-from playwright.sync_api import BrowserContext, Page, expect
+from playwright.sync_api import Page, expect
 
-from tests.site.exercise_page import PATIENCE_MS, button, downloaded, write, written
+from tests.site.exercise_page import button, downloaded, open_page, write, written
 
 RELEASED = Path(__file__).parents[1] / "released"
 
 
-@pytest.fixture(autouse=True)
-def without_python(context: BrowserContext) -> None:
-    context.add_init_script("window.Worker = class extends EventTarget { postMessage() {} terminate() {} }")
-
-
-def open_page(page: Page, path: str) -> None:
-    page.goto(path)
-    expect(button(page, "Reset my code")).to_be_enabled(timeout=PATIENCE_MS)
+pytestmark = pytest.mark.usefixtures("without_python")
 
 
 def choose(page: Page, name: str) -> None:

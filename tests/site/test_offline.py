@@ -24,6 +24,12 @@ FORGOTTEN = """async (digest) => {
 }"""
 
 
+@pytest.fixture
+def context(browser: Browser, address: str):
+    with visit(browser, address, offline_copy=True, search=True) as context:
+        yield context
+
+
 def test_after_one_visit_the_book_works_without_a_network(page: Page) -> None:
     page.goto("")
     begun = ask(page, "home", "begin")
@@ -44,7 +50,7 @@ def test_books_on_one_host_keep_their_own_copies_which_open_if_the_server_hangs(
         (tmp_path / book).symlink_to(site)
     with bind(tmp_path, 0) as server, ThreadPoolExecutor(1) as thread:
         thread.submit(server.serve_forever)
-        with visit(browser, f"http://127.0.0.1:{server.server_port}/") as context:
+        with visit(browser, f"http://127.0.0.1:{server.server_port}/", offline_copy=True) as context:
             page = context.new_page()
             for book in ("spring", "autumn"):
                 page.goto(f"{book}/lab/")
@@ -60,7 +66,7 @@ def test_a_new_build_is_read_at_once_and_replaces_the_old_one(
     copy = tmp_path / "site"
     shutil.copytree(site, copy)
     glossary = copy / "glossary" / "index.html"
-    with serving(copy) as address, visit(browser, address) as context:
+    with serving(copy) as address, visit(browser, address, offline_copy=True) as context:
         page = context.new_page()
         page.goto("lab/")
         page.evaluate(STORED)

@@ -11,40 +11,56 @@ from playwright.sync_api import Page, expect
 
 from kvlab import __version__
 from tests.site.pages import CHECK, PAGES
+from tests.site.visit import visit
+
+CHECK_COLORS = "axe.run({ resultTypes: ['violations'], runOnly: ['color-contrast', 'link-in-text-block'] })"
+"""The rules that the other theme can break."""
+DRAWN_AGAIN = "new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))"
 
 
 def test_there_are_pages() -> None:
     assert len(PAGES) > 15
 
 
-@pytest.mark.parametrize("path", PAGES)
-def test_a_page_loads_and_shuts_nobody_out(path: str, quiet_page: Page, axe: Path) -> None:
-    page = quiet_page
-    page.emulate_media(color_scheme="dark", reduced_motion="reduce")
+def load(page: Page, path: str) -> None:
     page.goto(path)
     expect(page.locator("h1")).to_be_visible()
     expect(page.locator("[data-figure]:not(:has(.kv-figure))")).to_have_count(0)
+
+
+def assert_fits(page: Page, width: int) -> None:
+    assert page.evaluate("document.documentElement.scrollWidth") <= width
+    assert page.locator(".kv-links").evaluate("links => links.scrollWidth <= links.clientWidth")
+
+
+@pytest.mark.parametrize("path", PAGES)
+def test_a_page_is_accessible_and_needs_no_scrolling_sideways(path: str, quiet_page: Page, axe: Path) -> None:
+    page = quiet_page
+    page.emulate_media(color_scheme="dark", reduced_motion="reduce")
+    load(page, path)
     expect(page.locator("nav.md-code__nav:not([role])")).to_have_count(0)  # theme.js has run
     page.add_script_tag(path=axe)
-    for scheme in ("slate", "default"):
+    for scheme, check in (("slate", CHECK), ("default", CHECK_COLORS)):
         expect(page.locator("body")).to_have_attribute("data-md-color-scheme", scheme)
-        found = page.evaluate(CHECK)
         problems = [
             f"{problem['id']}: {problem['help']}: {[node['target'] for node in problem['nodes'][:5]]}"
-            for problem in found["violations"]
+            for problem in page.evaluate(f"{check}.then((found) => found.violations)")
         ]
         assert not problems, "\n".join([scheme, *problems])
         page.locator(".md-header__button[for^=__palette]:visible").click()
+    for width in (640, 320):  # a large screen at 200 % and at 400 % zoom
+        page.set_viewport_size({"width": width, "height": 512})
+        page.evaluate(DRAWN_AGAIN)
+        assert_fits(page, width)
 
 
-@pytest.mark.parametrize("width", [320, 640])  # a large screen at 400 % and at 200 % zoom
-@pytest.mark.parametrize("path", PAGES)
-def test_enlarged_page_needs_no_scrolling_sideways(path: str, width: int, quiet_page: Page) -> None:
-    quiet_page.set_viewport_size({"width": width, "height": 512})
-    quiet_page.goto(path)
-    expect(quiet_page.locator("[data-figure]:not(:has(.kv-figure))")).to_have_count(0)
-    assert quiet_page.evaluate("document.documentElement.scrollWidth") <= width
-    assert quiet_page.locator(".kv-links").evaluate("links => links.scrollWidth <= links.clientWidth")
+@pytest.mark.parametrize(
+    "path", ["", "chapters/09_merkle/lesson/", "exercises/", "game/", "workbench/", "try/"]
+)
+def test_page_that_opens_in_a_narrow_window_fits_too(path: str, quiet_page: Page) -> None:
+    quiet_page.set_viewport_size({"width": 320, "height": 512})
+    load(quiet_page, path)
+    assert_fits(quiet_page, 320)
 
 
 def test_licenses_of_what_the_site_ships_are_on_a_page_and_in_the_offline_copy(site: Path) -> None:
@@ -93,12 +109,13 @@ def test_a_printed_lesson_asks_its_questions_and_keeps_the_answers(quiet_page: P
         expect(quiet_page.get_by_text(text, exact=True).first).to_be_visible(visible=shown)
 
 
-def test_search_finds_the_lesson_on_hints(quiet_page: Page) -> None:
-    quiet_page.goto("")
-    expect(quiet_page.locator("body")).to_have_attribute("data-md-color-scheme", "default")
-    quiet_page.get_by_role("textbox", name="Search").fill("sloppy quorum")
-    first = quiet_page.locator(".md-search-result__item").first
-    expect(first).to_contain_text("Sloppy quorum")
+def test_search_finds_the_lesson_on_hints(browser, address: str) -> None:
+    with visit(browser, address, search=True) as context:
+        page = context.new_page()
+        page.goto("start/")
+        expect(page.locator("body")).to_have_attribute("data-md-color-scheme", "default")
+        page.get_by_role("textbox", name="Search").fill("sloppy quorum")
+        expect(page.locator(".md-search-result__item").first).to_contain_text("Sloppy quorum")
 
 
 def test_licenses_stay_dark_after_the_reader_has_chosen_that(quiet_page: Page) -> None:

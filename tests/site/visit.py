@@ -14,10 +14,22 @@ ASK = """async ([figure, method, details]) => {
     return JSON.stringify(await engine.shared.ask(figure, method, details));
 }"""
 
+NO_SEARCH = """window.Worker = class extends Worker {
+    constructor(script, options) {
+        super(String(script).includes("workers/search") ? "data:text/javascript," : script, options);
+    }
+}"""
+
 
 @contextmanager
-def visit(browser: Browser, address: str) -> Iterator[BrowserContext]:
-    """Open a context. Fails in the end if a page had an error, or if anything asked another host."""
+def visit(
+    browser: Browser, address: str, *, offline_copy: bool = False, search: bool = False
+) -> Iterator[BrowserContext]:
+    """Open a context. Fails in the end if a page had an error, or if anything asked another host.
+
+    Only with `offline_copy` does the browser store the whole book. Only with `search` does each page build
+    its index. Both take longer than most tests.
+    """
     problems: list[str] = []
 
     def on_console(line: ConsoleMessage) -> None:
@@ -28,7 +40,9 @@ def visit(browser: Browser, address: str) -> Iterator[BrowserContext]:
         if not request.url.startswith((address, "data:", "blob:")):
             problems.append(f"asked another host: {request.url}")
 
-    context = browser.new_context(base_url=address)
+    context = browser.new_context(base_url=address, service_workers="allow" if offline_copy else "block")
+    if not search:
+        context.add_init_script(NO_SEARCH)
     context.on("console", on_console)
     context.on("request", on_request)
     context.on("weberror", lambda error: problems.append(str(error.error)))
