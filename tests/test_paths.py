@@ -40,6 +40,7 @@ def test_the_home_of_an_unknown_user_is_refused(tmp_path: Path) -> None:
     assert [path.name for path in tmp_path.iterdir()] == ["home"]
 
 
+@pytest.mark.long
 def test_data_in_a_folder_called_tilde_is_not_silently_left_behind(home: Path) -> None:
     """Earlier versions made such folders."""
     Path("~", "exam").mkdir(parents=True)

@@ -15,6 +15,7 @@ from kvlab.settings import SETTINGS
 from kvlab.web.publish.reference import DOCS, EXAMPLES, PAGES, page
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("name", PAGES)
 def test_page_in_docs_is_up_to_date(name: str) -> None:
     written = (DOCS / name).read_text(encoding="utf-8")

@@ -131,6 +131,7 @@ def test_unknown_stage_is_refused() -> None:
         scorecard.entries([11], 1)
 
 
+@pytest.mark.long
 def test_command_prints_a_card_or_json() -> None:
     done = CliRunner().invoke(main, ["scorecard", "1"])
     assert done.exit_code == 0, done.output
@@ -141,6 +142,7 @@ def test_command_prints_a_card_or_json() -> None:
     assert CliRunner().invoke(main, ["scorecard", "0"]).exit_code == 2
 
 
+@pytest.mark.long
 def test_your_row_is_below_ours_and_json_has_only_yours() -> None:
     piece = Path(__file__).parents[1] / "chapters/01_hashmap/solution.py"
     arguments = ["scorecard", "1", "--piece", str(piece)]

@@ -27,6 +27,7 @@ def test_clone_and_its_wheel_have_the_same_code(tmp_path: Path) -> None:
     assert said == f"{tmp_path / 'kvlab' / 'version.py'} {version.exact_version()}\n"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("name", ["01_hashmap/check_store.py", "projects/too-big.toml"])
 def test_code_changes_with_a_check_but_not_with_its_line_ends(
     name: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch

@@ -16,6 +16,7 @@ EXERCISES = chapters() | our_cases()
 MOVES = tomllib.loads((FOLDER / "last_hints.toml").read_text(encoding="utf-8"))
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("name", EXERCISES)
 def test_last_hint_wins_word_for_word(name):
     level, steps = level_of(EXERCISES[name]), MOVES[str(name)]

@@ -27,6 +27,8 @@ from tests.cases.seats import mine as mine
 from tests.helpers.classes import OUT, points, said
 from tests.lab.playing import digits
 
+pytestmark = pytest.mark.long
+
 
 def graded(of, text, seed=1):
     return grade_project(of, put("../handed/in.py", text).resolve(), seed, fenced=False)
@@ -271,7 +273,6 @@ def test_update_renews_a_corrected_starter_only_if_it_is_untouched():
     assert piece.read_text() == SOLUTION
 
 
-@pytest.mark.long
 def test_autograders_take_the_starter_along(tmp_path):
     of = teachers(WITH_LEVEL)
     write_autograder("gradescope", [of], 1, tmp_path / "scope")

@@ -22,6 +22,7 @@ def test_files_that_name_no_format_have_the_first():
     assert (named, level_of(named)) == (of, level)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("file", ["project", "level"])
 @pytest.mark.parametrize(
     ("number", "why"), [("2", "from a newer kvlab"), ("0", "expected 1"), ('"1"', "expected 1")]

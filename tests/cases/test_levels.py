@@ -29,6 +29,7 @@ def text_of(code, number):
     return "".join(word.text for word in code.lines[number - 1])
 
 
+@pytest.mark.long
 @each_case
 def test_solution_wins_with_its_last_move(case):
     game = solved(level(case))
@@ -58,6 +59,7 @@ def test_random_games_show_what_is_true_and_their_files_get_the_same_verdict(cas
         )
 
 
+@pytest.mark.long
 @each_case
 def test_some_random_games_are_lost(case):
     assert not all(random_game(level(case), seed).position.won for seed in range(30))
@@ -107,12 +109,14 @@ def test_garbage_of_an_earlier_game_is_not_collected_while_lines_are_noted():
     assert gc.isenabled()
 
 
+@pytest.mark.long
 def test_no_line_is_marked_at_the_start_or_after_a_kill_and_a_restart_marks_only_methods():
     game = solved(level("zombie"))
     assert [position.picture.ran for position in game.positions[:2]] == [None, None]
     assert all(text_of(game.code, line).startswith("    ") for line in game.positions[6].picture.ran.lines)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("case", "moves", "said"),
     [
@@ -131,6 +135,7 @@ def test_sentence_says_what_the_move_did(case, moves, said):
     assert solved(level(case)).positions[moves].picture.said == said
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("case", "moves", "notes"),
     [

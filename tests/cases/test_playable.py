@@ -28,6 +28,7 @@ def played(of, *offers):
     return play.view()
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("level", "why"),
     [
@@ -43,6 +44,7 @@ def test_level_that_cannot_work_is_refused_when_it_is_read(level, why):
         level_of(teachers(WITH_LEVEL, level=level))
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("level", "why"),
     [
@@ -83,6 +85,7 @@ def test_cure_without_a_stage_runs_the_starter_with_its_settings():
     assert "also wins against the cure" in proofreading.proofread_level(of)[0]
 
 
+@pytest.mark.long
 def test_handout_without_the_cures_file_only_tells_of_the_cure():
     put("../teacher/fixed.py", SOLUTION)
     of = teachers(WITH_LEVEL, level=with_cure("stage=fixed.py nodes=3"))

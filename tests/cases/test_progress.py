@@ -15,6 +15,7 @@ def passes(mine, of):
     mine.note_checked(of, mine.version(of), True)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("folder", [".", "cases/stale-cache"])
 def test_case_is_next_until_it_passes(mine, monkeypatch, folder):
     monkeypatch.chdir(folder)
@@ -25,6 +26,7 @@ def test_case_is_next_until_it_passes(mine, monkeypatch, folder):
     assert workspace.chosen(mine, None) == CACHE  # `kvlab check` can still try another seed
 
 
+@pytest.mark.long
 def test_no_chapter_is_next_when_all_pass(mine):
     for of in mine.course().values():
         passes(mine, of)
@@ -35,6 +37,7 @@ def test_no_chapter_is_next_when_all_pass(mine):
     assert "36 of 36 done.\n" in kvlab("progress").output
 
 
+@pytest.mark.long
 def test_teachers_case_is_listed_and_done_only_while_it_is_unchanged(mine):
     of = teachers(WITH_LEVEL)
     mine.reset(of)

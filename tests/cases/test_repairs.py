@@ -51,6 +51,7 @@ def test_wrong_repair_fails_at_its_check_and_not_by_a_crash(case, name, seed, tm
         assert failed.name == FAILS_FIRST[case][name]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("case", CASES)
 def test_case_has_two_right_repairs_of_at_most_ten_lines_and_three_wrong_ones(case):
     pieces = {repaired(case, edits).encode() for edits in RIGHT[case].values()}
@@ -59,6 +60,7 @@ def test_case_has_two_right_repairs_of_at_most_ten_lines_and_three_wrong_ones(ca
     assert len({repaired(case, edits) for edits in WRONG[case].values()}) >= 3
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("name", ["knows the key", "knows the value"])
 def test_repair_that_knows_the_scenario_fails_with_other_keys_and_values(name, tmp_path):
     failed = first_failure("stale-cache", WRONG["stale-cache"][name], 1, tmp_path)
@@ -76,6 +78,7 @@ def test_15_slots_lose_a_key_on_seven_servers_as_the_case_warns(name, survives, 
     assert check.outcome is (CheckOutcome.PASSED if survives else CheckOutcome.FAILED)
 
 
+@pytest.mark.long
 def test_failure_after_a_day_of_waiting_is_explained(tmp_path):
     edits = WRONG["moving-day"]["remembers only in memory"]
     failure = first_failure("moving-day", edits, 1, tmp_path, shrinks=True).failure

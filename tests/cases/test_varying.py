@@ -33,6 +33,7 @@ def test_each_line_gets_the_same_new_names_and_the_values_keep_their_order(seed)
     assert (first.key[:5], door.key[:4], door.value) == (b"seat:", b"door", b"")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("nodes", [3, 7, 9])
 def test_key_stays_in_its_place(nodes):
     for seed in range(5):

@@ -13,6 +13,8 @@ from tests.cases.seats import CACHE, REPAIR, WITH_LEVEL, kvlab, put, teachers
 from tests.cases.seats import mine as mine
 from tests.helpers.classes import OUT, checked, rows, said
 
+pytestmark = pytest.mark.long
+
 FILE = "cases/stale-cache/break.scenario"
 READ = "begin get cart:42 via n2 as ben\n"
 

@@ -81,6 +81,7 @@ def test_each_wrong_answer_is_caught_and_shown(number: int) -> None:
     )
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("number", CHAPTERS)
 def test_answer_without_the_main_idea_gets_less_than_half_of_the_points(number: int) -> None:
     chapter = CHAPTERS[number]

@@ -133,6 +133,7 @@ def test_all_text_fits_into_small_windows(stage: int, window: tuple[int, int]) -
             assert text in words or any(is_large(shown, rows, window[0]) for shown in large), text
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("stage", STAGES)
 def test_all_text_is_in_large_letters_in_a_large_window(stage: int) -> None:
     """There, the font is too small for the last row."""
@@ -184,6 +185,7 @@ def test_the_footer_of_a_demo_is_one_row_in_the_smallest_window() -> None:
     assert "q quit" in rows[-1]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("stage", STAGES)
 def test_the_page_of_a_demo_has_all_texts_in_their_order(stage: int) -> None:
     shown = "\n".join(demo_page(stage))
@@ -265,6 +267,7 @@ def test_demos_are_found_inside_a_wheel(monkeypatch: pytest.MonkeyPatch, tmp_pat
     assert demos() == {3: inside / "demo.scenario"}
 
 
+@pytest.mark.long
 def test_demo_10_shows_the_old_leader_as_a_follower_when_it_says_so() -> None:
     ends = [step for said, step in demo_steps(10, DemoProofreader) if "and follows" in said]
     assert [step.servers[0].node.role for step in ends] == ["follower"]

@@ -35,6 +35,7 @@ def predictions(number: int) -> list[Answered]:
     return ask_all(read_scenario(CHAPTERS[number].file("predict.scenario")), lambda question: None)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("number", CHAPTERS)
 def test_each_of_five_questions_has_one_right_choice(number: int) -> None:
     found = predictions(number)
@@ -87,6 +88,7 @@ def test_a_number_that_fits_two_choices_is_found() -> None:
     assert ambiguous(["10 to 40", "40"]) == [40]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("number", CHAPTERS)
 def test_the_promise_holds_in_the_starter_and_can_be_broken(number: int) -> None:
     chapter = CHAPTERS[number]
@@ -180,6 +182,7 @@ def test_slider_of_each_guess_has_the_answer(number: int, site: Exercises) -> No
     assert 0 < curve["measured"][curve["at"]] <= CHAPTERS[number].estimate.top
 
 
+@pytest.mark.long
 def test_experiment_fits_on_a_phone(site: Exercises) -> None:
     lines = [line for line, _ in site.measure(8, columns=38)["lines"]]
     plot = next(i for i, line in enumerate(lines) if "#" in line)

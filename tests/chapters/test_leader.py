@@ -15,6 +15,8 @@ from kvlab.course.grade.gathering import gather
 from kvlab.course.runner.grader_process import run
 from tests.helpers.archives import AS_DATA
 
+pytestmark = pytest.mark.long
+
 LEADER = pieces.chapter(10)
 NINE = range(1, 10)
 

@@ -171,6 +171,7 @@ def printed() -> str:
     return "\n".join(node.value for node in nodes if isinstance(node.value, str))
 
 
+@pytest.mark.long
 def test_each_error_in_a_lesson_has_the_words_of_the_program() -> None:
     """Between names, numbers and punctuation, the words come from one text of the program, or from two."""
     errors = [

@@ -16,6 +16,7 @@ STORIES = ("02_cap/gift_card", "02_cap/gift_card_ap", "02_cap/likes")
 RINGS = ("03_ring/fifth_server", "03_ring/one_token", "04_replication/three_servers")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("story", [*STORIES, *RINGS])
 def test_a_scenario_passes_in_the_simulator(story: str) -> None:
     done = CliRunner().invoke(run_command, [str(CHAPTERS / f"{story}.scenario"), "--world", "sim"])

@@ -33,6 +33,7 @@ def compare(count: int, seed: int) -> dict[bool, int]:
     return seen
 
 
+@pytest.mark.long
 def test_the_search_agrees_with_brute_force_and_with_zones() -> None:
     seen = compare(4_000, seed=1)
     assert min(seen.values()) > 800  # otherwise the test would miss one of the two verdicts
@@ -126,6 +127,7 @@ def late_writes(random: Random, reads_too_many: int = 0) -> list[Operation]:
     return operations
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("seed", range(5))
 def test_a_history_with_many_unknown_writes_of_equal_values_is_decided(seed: int) -> None:
     history = late_writes(Random(seed))

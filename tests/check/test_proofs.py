@@ -119,11 +119,13 @@ def illegal_among(count, make, judge):
     return sum(judge(make(random)) for _ in range(count))
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("make", [repeating, unique, one_wrong_answer])
 def test_a_proof_against_linearizable_names_operations_that_contradict_each_other(make):
     assert illegal_among(1000, make, judge_linearizable) > 100
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("make", [without_an_if, unique, one_wrong_answer])
 def test_a_proof_against_a_weaker_promise_names_operations_that_contradict_each_other(make):
     assert illegal_among(1000, make, judge_weaker) > 100
@@ -154,6 +156,7 @@ def test_a_proof_has_more_than_four_operations_if_it_needs_them():
     assert judge_linearizable(history)
 
 
+@pytest.mark.long
 def test_a_proof_that_is_too_long_to_read_names_only_the_first_wrong_answer():
     history = refused_writes(10)
     judgement = linearizable(history)

@@ -65,6 +65,7 @@ BREAKS = {
 """Each checker, and what breaks its promise if we know the write that each read has found."""
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("name", BREAKS)
 def test_history_is_illegal_exactly_if_every_choice_of_writes_breaks_the_promise(name):
     (checker, breaks), random, verdicts = BREAKS[name], Random(1), set()
@@ -98,6 +99,7 @@ def of_a_right_store_with_siblings(random):
     return history
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("name", [*BREAKS, "siblings"])
 def test_equal_siblings_never_convict_a_right_store(name):
     checker, random = BREAKS[name][0] if name in BREAKS else last_read(all_siblings), Random(2)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from math import inf
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -65,6 +66,7 @@ def has_an_order(history: Sequence[Operation]) -> bool:
     return search(None, [*must, *may])
 
 
+@pytest.mark.long
 @settings(max_examples=200)
 @given(histories())
 def test_zones_and_brute_force_agree_on_every_small_history(history: list[Operation]) -> None:

@@ -58,6 +58,7 @@ def clocks() -> st.SearchStrategy[Clock]:
     return counts.map(lambda found: tuple(sorted(found.items())))
 
 
+@pytest.mark.long
 @given(clocks(), clocks())
 def test_a_merged_clock_has_seen_what_both_have_seen_and_no_more(a: Clock, b: Clock) -> None:
     both = merged_clocks(a, b)

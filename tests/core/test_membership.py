@@ -7,6 +7,7 @@ from math import log, log2
 from random import Random
 from statistics import mean
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -91,6 +92,7 @@ def rounds_to_all(count: int, seed: int, *, pull: bool) -> int:
     raise AssertionError("never")
 
 
+@pytest.mark.long
 def test_news_reaches_all_nodes_in_about_log_n_rounds() -> None:
     """Pittel 1987: if nodes only push news, it takes log2 n + ln n rounds. For ten nodes, that's about 6.
 
@@ -102,6 +104,7 @@ def test_news_reaches_all_nodes_in_about_log_n_rounds() -> None:
     assert 3 < both < 4.2
 
 
+@pytest.mark.long
 def test_ten_times_the_nodes_need_only_a_few_more_rounds() -> None:
     both = rounds_to_all(100, seed=0, pull=True)
     assert 5 < both < 8.5
@@ -110,6 +113,7 @@ def test_ten_times_the_nodes_need_only_a_few_more_rounds() -> None:
 # -- marking a node as failed ---------------------------------------------------------------------
 
 
+@pytest.mark.long
 @given(st.integers(3, 9), st.integers(0, 10**6), st.booleans())
 @settings(max_examples=20)
 def test_all_nodes_mark_a_dead_node_as_failed_and_no_other(count: int, seed: int, phi: bool) -> None:
@@ -233,6 +237,7 @@ def test_a_node_that_hears_that_it_is_accused_raises_its_heartbeat_at_once() -> 
     assert node.heartbeat == 2
 
 
+@pytest.mark.long
 @given(st.integers(0, 10**6))
 @settings(max_examples=10)
 def test_an_old_table_does_not_bring_back_a_dead_node(seed: int) -> None:

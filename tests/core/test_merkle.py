@@ -67,6 +67,7 @@ def test_exactly_the_keys_that_differ_are_found(
     assert walked(planted(one, *shape), planted(other, *shape))[0] == differing
 
 
+@pytest.mark.long
 @given(contents, contents, shapes, st.randoms(use_true_random=False))
 def test_a_tree_depends_only_on_its_keys_and_digests(
     before: dict[Key, Digest], content: dict[Key, Digest], shape: tuple[int, int], random: Random
@@ -229,6 +230,7 @@ def copies(draw: st.DrawFn) -> Siblings:
     return Siblings(Context(tuple(clock.items()), tuple(seen)), tuple(siblings))
 
 
+@pytest.mark.long
 @given(copies(), st.randoms(use_true_random=False))
 def test_a_digest_does_not_depend_on_the_order_of_siblings_clock_or_dots(
     copy: Siblings, random: Random
@@ -240,6 +242,7 @@ def test_a_digest_does_not_depend_on_the_order_of_siblings_clock_or_dots(
     assert digest_of(Siblings(context, shuffled(copy.siblings))) == digest_of(copy)
 
 
+@pytest.mark.long
 @given(copies(), copies())
 def test_equal_digests_mean_equal_copies_except_for_expiry(one: Siblings, other: Siblings) -> None:
     """A value that will expire counts as expired: two replicas never remove it in the same millisecond."""

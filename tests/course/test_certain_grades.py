@@ -270,6 +270,7 @@ def test_date_that_cannot_be_read_is_a_question_if_it_decides(grade):
     assert (grade({old: GOOD, last: POOR}).exit_code, points()) == (0, {"Nora Vale": "4"})
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("name", ["final.7z", "final.rar", "store.ipynb"])
 def test_file_that_may_have_the_work_and_was_not_opened_is_a_question(name, grade):
     files = {
@@ -322,6 +323,7 @@ def test_large_zip_in_a_folder_is_opened_and_an_odd_encoding_stops_no_run(grade,
     assert (again("all").exit_code, points()) == (0, {"ann": "16"})
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     "ours", ["kvlab/core/store.py", "chapters/01_hashmap/wrong/store.py", "chapters/01_hashmap/solution.py"]
 )
@@ -476,6 +478,7 @@ def test_student_with_a_correction_is_not_said_to_have_no_points(grade, monkeypa
 # -- what the instructor has ---------------------------------------------------------------------
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("name", ["feedback/ann.txt", "graded/ann/store.py"])
 def test_file_that_you_have_edited_is_never_lost(name, grade):
     grade({"ann/store.py": POOR})
@@ -511,6 +514,7 @@ def test_each_grade_that_fell_is_named_and_the_last_table_is_kept(grade):
     assert points("table.1.csv")["leeann"] == "16"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("heads", "cells", "why"),
     [
@@ -547,6 +551,7 @@ def test_name_is_a_text_in_the_file_to_import_too(grade):
     assert rows(OUT / "grades.csv")[1] == ["'=1+1", '="62311"', "16"]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("heads", "participant", "late", "extension"),
     [

@@ -14,10 +14,11 @@ from kvlab.course import pieces
 from kvlab.course.grade import exam
 from kvlab.errors import KvlabError
 
+pytestmark = pytest.mark.long
+
 CHAPTERS = pieces.chapters()
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("number", CHAPTERS)
 def test_other_numbers_give_other_answers(number: int) -> None:
     """Each case is run. `fill` refuses a question that has no right choice, or more than one."""

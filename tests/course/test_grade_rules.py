@@ -163,6 +163,7 @@ def test_late_file_of_ilias_is_named_and_is_the_last_attempt(mark, grade):
 # -- an answer is about the files that the question named ----------------------------------------
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("first", "reply", "then"),
     [
@@ -211,6 +212,7 @@ def test_answer_of_format_2_holds_for_the_same_content_in_a_zip_or_in_a_folder(g
     assert CliRunner().invoke(main, ["grade", "all", "list.csv"]).exit_code == 0
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("then", "code"),
     [({}, 0), ({"coco/store.py": GOOD}, 1), ({"coco/store (1).py": GOOD}, 1), ({"coco/.git/a": ""}, 0)],
@@ -387,6 +389,7 @@ def test_folder_of_a_group_is_opened_if_your_list_has_its_students(grade):
 # -- one cause, one question ---------------------------------------------------------------------
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("paths", "class_list", "advice"),
     [
@@ -415,6 +418,7 @@ def test_many_questions_with_one_cause_are_one_until_you_want_each(paths, class_
     assert len(asked()) == len(files)
 
 
+@pytest.mark.long
 def test_few_questions_in_a_large_class_are_each_asked(grade):
     class_list = "Name,ID\n" + "".join(f"S{at} T,{17000 + at}\n" for at in range(13))
     files = {f"{17000 + at if at > 3 else 'abcd'[at]}/store.py": GOOD for at in range(13)}

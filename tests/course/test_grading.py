@@ -395,6 +395,7 @@ def test_argument_whose_repr_has_a_mistake_is_still_shown() -> None:
     assert caught.value.failure.call == "id(<Ring>)"
 
 
+@pytest.mark.long
 def test_bug_that_our_solution_meets_too_is_no_grade(tmp_path: Path, monkeypatch) -> None:
     importlib.import_module("kvlab.course.compare")  # otherwise it would keep this `same` for later tests
     monkeypatch.setattr(checking, "same", lambda *_, **__: 1 / 0)
@@ -465,6 +466,7 @@ def check_wrong_once(number):
 """
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("private_names", [True, False])
 def test_a_check_can_be_a_property_of_hypothesis(private_names: bool, tmp_path: Path, monkeypatch) -> None:
     """None of our chapters has one. A later version of hypothesis may lack the private names that we use."""

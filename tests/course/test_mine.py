@@ -85,6 +85,7 @@ def test_unwritten_function_is_not_called_a_mistake_in_the_script(world: str, mi
     assert re.fullmatch(r"kvlab run: placement.py, line \d+: preference_list is not written yet", said)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("world", ["sim", "process"])
 def test_print_in_a_piece_is_shown_with_the_name_of_its_node(world: str, mine: Workspace) -> None:
     solution = CHAPTERS[4].file("solution.py").read_text()

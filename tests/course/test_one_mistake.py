@@ -92,12 +92,14 @@ def test_a_mistake_in_the_only_function_fails_its_own_rules(old, new, rules, tmp
     assert {*failed(graded(tmp_path, 4, (old, new)))} == {*rules, "the_list_is_right_on_any_ring"}
 
 
+@pytest.mark.long
 def test_a_mistake_that_only_checks_about_other_functions_find_counts_once(tmp_path):
     """The check of `footprint` has no such key."""
     verdict = graded(tmp_path, 1, ("OVERHEAD_BYTES + len(key)", "OVERHEAD_BYTES + (key == b'a') + len(key)"))
     assert failed(verdict) == ["a_too_large_item_is_refused"]
 
 
+@pytest.mark.long
 def test_a_chosen_check_runs_the_piece_as_it_is(tmp_path):
     only = ["check_descends_compares_each_count", "check_order_has_four_answers"]
     assert graded(tmp_path, 6, (">= count", "> count"), only=only).count == 0

@@ -18,6 +18,8 @@ from kvlab.cli import main
 from kvlab.course import as_test, pieces, workspace
 from tests.helpers.pasting import isolated
 
+pytestmark = pytest.mark.long
+
 ROOT = Path(__file__).parents[2]
 CHAPTERS = pieces.chapters()
 
@@ -52,7 +54,6 @@ def test_debugger_stops_in_the_call_that_gives_the_wrong_answer(mine):
     assert code == 1
 
 
-@pytest.mark.long
 @pytest.mark.parametrize(
     ("number", "old", "new", "check", "function"),
     [

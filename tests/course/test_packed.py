@@ -92,6 +92,7 @@ def test_file_that_is_not_a_zip_is_refused(tmp_path: Path) -> None:
     assert not (tmp_path / "kv").exists()
 
 
+@pytest.mark.long
 def test_zip_that_unpacks_to_too_much_is_refused(tmp_path: Path) -> None:
     with zipfile.ZipFile(tmp_path / "work.zip", "w", zipfile.ZIP_DEFLATED) as packed:
         packed.writestr("kvlab.txt", "")

@@ -112,6 +112,7 @@ def test_a_teachers_file_stands_for_a_name(mine: workspace.Workspace) -> None:
     assert ("rush.toml", "build") in mine.done()
 
 
+@pytest.mark.long
 def test_watch_fits_a_failure_into_a_small_window() -> None:
     of, piece = exercise("too-big"), put("projects/too-big/too_big.py", ALONE)
     now = Progress(of, grade_project(of, piece, whole=False), None, replay="kvlab run it")
@@ -127,6 +128,7 @@ def test_a_new_save_ends_the_checks_of_the_old_file(mine: workspace.Workspace) -
         assert watcher.check(report=lambda _: piece.write_text(ALONE) and None) is None
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("line", "answer"),
     [
@@ -158,6 +160,7 @@ def test_hints_are_noted_in_a_file_with_a_number(mine: workspace.Workspace) -> N
     assert Path("kvlab.txt").read_bytes() == newer
 
 
+@pytest.mark.long
 def test_a_zip_brings_the_design_along(mine: workspace.Workspace, tmp_path: Path) -> None:
     put("projects/too-big/too_big.py", ALONE)
     made = Path(shutil.make_archive(str(tmp_path / "work"), "zip", mine.folder))

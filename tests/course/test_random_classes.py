@@ -14,6 +14,8 @@ from kvlab.course.grade.gathering import gather
 from kvlab.course.grade.sheet import as_csv
 from tests.helpers.classes import OUT, answer, asked, grade, packed, rows
 
+pytestmark = pytest.mark.long
+
 __all__ = ["grade"]  # a fixture
 
 FIRST = ("Nora", "Ada Nora", "Ivo", "Ann", "Ann Marie", "José", "Lee")
@@ -140,7 +142,6 @@ def download(system, everyone, random):
     return dict(random.sample(list(files.items()), len(files))), last
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("system", PATHS)
 def test_each_file_is_with_its_student_or_is_a_question(system, tmp_path):
     questions = 0

@@ -116,6 +116,7 @@ def test_the_same_value_under_another_key_is_no_copy():
     assert kept == [False, True, True]
 
 
+@pytest.mark.long
 def test_slow_message_is_not_lost_however_long_it_takes():
     lines = "put k a via k#out w=3; wait 1s; slow k#3 100s; wait 5s; put k b via k#out"
     assert tried(7, lines).became is Became.BROKEN

@@ -389,6 +389,7 @@ def damaged(kind: int) -> bytes:
     return bytes(data)
 
 
+@pytest.mark.long
 def test_everything_that_cannot_be_graded_has_a_reason(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -21,6 +21,8 @@ from kvlab.course.projects import handouts
 from kvlab.design.examples import example
 from tests.helpers.classes import said
 
+pytestmark = pytest.mark.long
+
 RIGHT = example("one_server").read_text(encoding="utf-8")
 QUICK = """
 title = "Quick"

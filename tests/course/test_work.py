@@ -44,6 +44,7 @@ def test_a_lookup_costs_the_same_in_a_long_list():
     assert cost(keys(10)) == cost(keys(2000)) < 20
 
 
+@pytest.mark.long
 def test_the_guards_ticks_are_not_counted():
     many = keys(3000)
 

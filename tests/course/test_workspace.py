@@ -171,6 +171,7 @@ def test_wrong_call_of_tell_is_reported_with_the_name_that_you_wrote(mine: works
     assert 'as in `self.tell(key, item, "put")`' in said
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("old", "new", "said"),
     [
@@ -333,6 +334,7 @@ def test_predict_asks_questions_and_counts_right_answers(mine: workspace.Workspa
     assert "the number of a choice, 1 to " in kvlab("predict", "5", "--answers", "9,1,1,1,1").output
 
 
+@pytest.mark.long
 def test_measure_explains_itself_before_it_begins(mine: workspace.Workspace) -> None:
     said = kvlab("measure", "1", "--quick").output
     assert said.index("Chapter 1's experiment") < said.index("room for 10 of") < said.index("The hit rate")
@@ -353,6 +355,7 @@ def test_break_finds_the_broken_promise_or_says_why_not(mine: workspace.Workspac
     assert (5, "break") in mine.done()
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("script", "said"),
     [

@@ -93,6 +93,7 @@ def test_right_example_survives_a_seed(name):
     assert not [run.headline for run in search(hurried(declared(example(name))), [1]) if run.failed]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("name", "faults"), [("majority", None), ("one_server", [Fault.DELAY, Fault.DUPLICATION])]
 )

@@ -207,6 +207,7 @@ def test_an_endless_loop_ends_even_if_it_catches_everything(start, caught):
         start(body).put("k", "v")
 
 
+@pytest.mark.long
 @pytest.mark.usefixtures("impatient")
 def test_an_endless_loop_ends_even_if_it_suppresses_everything(start):
     body = f"{PUT}for _ in range(3):\n        with suppress(BaseException):\n            while True: pass"
@@ -282,6 +283,7 @@ def test_a_call_may_be_awaited_later(start):
     assert start(body, top).get("k").value == "n2n3n1n1"
 
 
+@pytest.mark.long
 def test_many_clients_are_no_flood(start):
     cluster = start(f"{PUT}for peer in self.peers * 50:\n        self.send(peer, self.keep, key){KEEP}")
     assert all(cluster.put("k", "v", via="n1").ok for _ in range(60))

@@ -175,6 +175,7 @@ def restarted(cluster):
     return cluster
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("first", "question", "expected"),
     [

@@ -267,7 +267,7 @@ class Saving(RuleBasedStateMachine):
             assert "".join(self.cluster.stored(key, at="n1")) == self.model.store.get(key, "")
 
 
-TestSaving = Saving.TestCase
+TestSaving = pytest.mark.long(Saving.TestCase)
 TestSaving.settings = settings(max_examples=20, stateful_step_count=25, phases=set(Phase) - {Phase.explain})
 
 

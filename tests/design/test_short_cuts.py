@@ -26,6 +26,7 @@ def history_of(path, *, watched):
     return world.run(main()).history
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("path", PLANS, ids=lambda path: path.stem)
 def test_a_run_has_the_same_history_with_and_without_a_watcher(path):
     history = history_of(path, watched=True)

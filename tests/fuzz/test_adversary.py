@@ -69,6 +69,7 @@ def test_the_runs_have_cuts_in_one_direction_and_single_late_lost_and_repeated_m
     )
 
 
+@pytest.mark.long
 def test_the_first_run_of_a_seed_cuts_off_the_node_that_leads():
     survey = next(played(config_of(REAL / "right" / "raft.py"), 4))
     events = judge(survey.plan, recorded=True).events
@@ -120,6 +121,7 @@ def test_a_node_restarts_right_after_it_has_answered_from_memory():
     assert any(isinstance(at.command, Kill) for at in small.plan.fault_lines)
 
 
+@pytest.mark.long
 def test_values_come_in_no_order_and_repeat_only_in_some_runs():
     repeats = set()
     for run in islice(played(config_of(example("abd")), 5), 1, 10):
@@ -152,6 +154,7 @@ def test_a_seed_has_the_same_runs_in_each_python():
 # -- search, shrink, confirm ---------------------------------------------------------------------
 
 
+@pytest.mark.long
 def test_a_hunt_ends_its_search_at_the_first_failure_and_makes_that_small():
     config, closed = hurried(declared(example("majority"))), []
 

@@ -47,6 +47,7 @@ def test_right_design_passes_on_one_node(options: str) -> None:
     assert "2 ok" in result.stdout
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     "options",
     [

@@ -19,12 +19,13 @@ from kvlab.fuzz.report import rows_of
 from tests.pitfalls import leader
 from tests.pitfalls.leader import HURRIED, LATER, MISTAKES, first_failure
 
+pytestmark = pytest.mark.long
+
 FOUND = (*MISTAKES, *LATER[:5])
 FIRST_SEEDS = dict(zip(FOUND, (1, 1, 4, 6, 21, 1, 1, 5, 5, 8, 1, 5, 1, 1, 8, 1, 1, 35), strict=True))
 """What `python -m tests.pitfalls.leader` prints."""
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("mistake", FOUND)
 def test_each_classic_mistake_is_found_within_100_seeds(mistake) -> None:
     assert first_failure(mistake, [FIRST_SEEDS[mistake], *range(1, 101)])

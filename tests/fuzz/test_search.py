@@ -28,6 +28,8 @@ from kvlab.world.sim import SimWorld
 from tests.fuzz.searching import SOLO
 from tests.pitfalls.designs import DESIGNS, MISTAKES, planted
 
+pytestmark = pytest.mark.long
+
 
 @pytest.fixture
 def solo(tmp_path):
@@ -69,14 +71,12 @@ async def _played(scenario, world):
         return await run_scenario(scenario, world)
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("name", ["09_abd", "11_caspaxos", "19_chain"])
 def test_the_search_finds_a_wrong_node(name) -> None:
     """For all that we have: python -m bench fuzz."""
     assert first_failure(DESIGNS / "wrong" / f"{name}.py", range(1, 30)).claim == "linearizable"
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("name", ["raft_figure_8", "raft_vote_not_saved"])
 def test_the_search_finds_a_mistake_in_a_raft_that_it_does_not_know(name, tmp_path) -> None:
     bad = first_failure(planted(name, tmp_path), range(1, 100))
@@ -135,7 +135,6 @@ def test_an_endless_loop_names_its_line(solo, monkeypatch) -> None:
     assert "mine.py, line 16: this never returns" in bad.headline
 
 
-@pytest.mark.long
 def test_an_endless_loop_is_waited_for_only_once(solo, monkeypatch) -> None:
     """Each wait takes seconds, so neither the other nodes nor a smaller plan get their turn."""
     monkeypatch.setattr("kvlab.usercode.guard.TICKS_MAX", 1)
@@ -151,7 +150,6 @@ def plans_of(path: Path, seeds=(3,)):
     return [run.plan for run in runs_of(path, seeds)]
 
 
-@pytest.mark.long
 def test_the_runs_have_every_fault_that_the_design_survives_and_no_other(solo) -> None:
     every = {str(fault) for fault in Fault} - {"change"}
     plans = plans_of(solo(f"survives = {sorted(every)}"), range(3, 12))

@@ -162,6 +162,7 @@ def test_a_gap_stays_about_as_long_as_the_bug_needs(run, method, read_ms):
     assert [at.ms for at in small.plan.operations] == [10, read_ms]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("work", [1, 1000, 4000])
 def test_a_result_is_no_larger_than_after_the_blind_passes(run, work):
     bad = run("", STALE + writes(9), CUT, DOWN)

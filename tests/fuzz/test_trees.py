@@ -28,6 +28,7 @@ def drilled(name: str, folder: Path) -> Judged:
     return judge(replace(ONLY_THE_DRILL, own_code=pieces.own_code(9, piece)))
 
 
+@pytest.mark.long
 def test_kvlabs_trees_are_exact_and_so_are_those_of_all_solutions_together() -> None:
     solutions = {number: CHAPTERS[number].file("solution.py") for number in (1, *range(3, 10))}
     assert DRILLED.ending
@@ -35,6 +36,7 @@ def test_kvlabs_trees_are_exact_and_so_are_those_of_all_solutions_together() -> 
     assert judge(replace(ONLY_THE_DRILL, own_code=pieces.all_own_code(9, solutions))).kind is Kind.HOLDS
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("name", "said"),
     [
@@ -52,6 +54,7 @@ def test_a_wrong_tree_is_found(name: str, said: str, tmp_path: Path) -> None:
     assert said in judged.sentence
 
 
+@pytest.mark.long
 def test_the_report_shows_the_drill_that_found_the_mistake(tmp_path: Path) -> None:
     report = counterexample(shrink(drilled("differing_keys_misses_lost_keys", tmp_path)), "again")
     assert "put t28 same" in report

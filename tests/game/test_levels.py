@@ -27,6 +27,7 @@ def as_typed(number, game):
     return try_to_break(CHAPTERS[number], rehearsed(game.scenario(), trusted=False))
 
 
+@pytest.mark.long
 @each_level
 def test_solution_wins_with_its_last_move_and_also_as_a_file(number):
     game = solved(level(number))
@@ -34,11 +35,13 @@ def test_solution_wins_with_its_last_move_and_also_as_a_file(number):
     assert as_typed(number, game).became is Became.BROKEN
 
 
+@pytest.mark.long
 @each_level
 def test_with_the_cure_the_solution_no_longer_wins(number):
     assert with_cure(solved(level(number))).verdict.became is Became.HELD
 
 
+@pytest.mark.long
 @each_level
 def test_replay_on_the_same_cluster_still_wins(number):
     """So it's the cure that stops an attack, and not the way in which we play it again."""
@@ -47,6 +50,7 @@ def test_replay_on_the_same_cluster_still_wins(number):
     assert with_cure(game).verdict.became is Became.BROKEN
 
 
+@pytest.mark.long
 def test_cure_ends_with_the_picture_that_was_judged():
     *_, before, after = with_cure(solved(level(7))).pictures
     assert [picture.servers[2].values for picture in (before, after)] == [("milk",), ("bread",)]
@@ -71,6 +75,7 @@ def test_five_random_games_get_the_same_verdict_as_their_files(number, seed):
             assert with_cure(game).verdict.became is not Became.BROKEN, game.scenario()
 
 
+@pytest.mark.long
 @each_level
 def test_move_after_an_undo_leads_to_the_same_position(number):
     straight, game = solved(level(number)), Game(level(number))

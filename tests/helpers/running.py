@@ -11,7 +11,9 @@ from xdist.scheduler import LoadFileScheduling
 TESTS = Path(__file__).parents[1]
 
 LONG = (
-    "cases/test_repairs.py", "projects/test_ladders.py",
+    "projects/test_ladders.py", "why/test_truth.py", "fuzz/test_adversary.py", "fuzz/test_search.py",
+    "cases/test_repairs.py", "fuzz/test_rude_customers.py", "why/test_real_bugs.py",
+    "projects/test_judging.py", "lab/test_cases.py",
     "fuzz/test_fuzz.py", "course/test_mine.py", "test_on_a_terminal.py", "pitfalls/test_pitfalls.py",
     "chapters/test_course.py", "chapters/test_demos.py", "test_scorecard.py", "process/test_up.py",
     "chapters/test_exercises.py", "lab/test_serve.py", "lab/test_demo.py", "course/test_whole.py",

@@ -153,6 +153,7 @@ def test_the_large_clocks_show_a_gap_and_what_you_have_just_done():
     assert re.search(r"Ben wrote +eggs +✓ saved .* n1 dead, network cut", rows[0])
 
 
+@pytest.mark.long
 def test_with_three_rows_of_counts_the_values_are_small_and_in_less_room_everything_is():
     scene = clocks_after(
         *(f"put cart:42 {cart} via n{n} as c{n}" for n, cart in enumerate("xyz", 2)), stage=7

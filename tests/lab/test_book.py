@@ -29,6 +29,8 @@ from kvlab.lab.widgets import LabCanvas
 from kvlab.script.rehearsal import read_scenario
 from tests.lab.pilot import click_on, did, lab, lines_done, shows, sim, text, until
 
+pytestmark = pytest.mark.long
+
 GOLDEN = Path(__file__).parent / "golden"
 PRESSES_MAX = 60
 
@@ -573,7 +575,6 @@ async def press_enter(pilot, app):
     await until(pilot, app, lambda: not (app.pane.display and app.controls.runner.dirty), "the next frame")
 
 
-@pytest.mark.long
 def test_enter_leads_from_the_list_through_the_figure_and_the_guess_to_the_tour():
     async def keep_pressing(pilot, app):
         seen = []
@@ -587,7 +588,6 @@ def test_enter_leads_from_the_list_through_the_figure_and_the_guess_to_the_tour(
     book(keep_pressing)
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("number", chapters())
 def test_enter_presses_each_button_of_a_lesson_once_and_gets_to_its_end(number):
     async def keep_pressing(pilot, app):
@@ -610,7 +610,6 @@ def test_enter_presses_each_button_of_a_lesson_once_and_gets_to_its_end(number):
     book(keep_pressing, number)
 
 
-@pytest.mark.long
 def test_enter_answers_all_predictions_and_comes_back():
     async def keep_pressing(pilot, app):
         await shows(pilot, app, "Esc chapters")

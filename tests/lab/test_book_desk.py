@@ -365,6 +365,7 @@ def test_starting_over_keeps_your_file_and_a_missing_file_gets_the_starter(reade
     assert reader.piece.with_name("store.1.bak").read_text() == "# mine\n"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("passed", [True, False])
 def test_hints_come_one_by_one_and_giving_up_is_noted(reader: Reader, passed: bool) -> None:
     async def ask() -> None:
@@ -475,6 +476,7 @@ def test_r_runs_a_design_on_the_nodes_of_its_project(designer: Reader, begun: bo
     designer.gets(design(TO_DO), run)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("lines", "told"), [("put a 1", []), ("", ["We wait for 2 s.", "It's 2 s later now."])]
 )
@@ -561,6 +563,7 @@ def test_measure_says_when_its_results_are_out_of_sight(
 # -- guesses and runs ----------------------------------------------------------------------------
 
 
+@pytest.mark.long
 def test_predict_counts_once_all_questions_are_answered(reader: Reader) -> None:
     async def guess() -> None:
         for number in range(1, 6):

@@ -38,6 +38,7 @@ def _own_state(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("number", chapters())
 def test_a_lesson_fits_next_to_the_picture_and_all_in_it_leads_somewhere(number: int) -> None:
     of = chapter(number)

@@ -45,6 +45,7 @@ def test_nothing_is_cut_and_the_line_that_has_run_is_on_the_screen(case, seed):
                 assert pointed_row(view, size), "\n".join(draw(view, size).canvas.text())
 
 
+@pytest.mark.long
 def test_code_stands_below_a_narrow_picture_and_next_to_a_wide_one():
     view = guided("stale-cache")[2]
     assert pointed_row(view, SMALLEST).startswith(" ▶ 38")
@@ -71,11 +72,13 @@ def test_only_a_case_has_a_key_for_its_code():
     assert clickable(draw(guided(1)[0]), CODE) == ""
 
 
+@pytest.mark.long
 def test_code_gives_way_in_a_window_that_is_too_small_for_the_game():
     view = busiest("two-disks")
     assert "two_disks.py" not in "".join(draw(view, (50, 22)).canvas.text())
 
 
+@pytest.mark.long
 def test_c_shows_all_code_and_no_key_makes_a_move_there():
     async def play():
         with opened("zombie") as levels:

@@ -39,6 +39,7 @@ def table(shown):
     return [" ".join(row.split()) for row in (*rows, *verdict)]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("size", "seed"), [((80, 19), 0), ((60, 19), 1), ((120, 34), 2)])
 def test_the_tour_shows_the_same_clocks_whichever_replica_is_the_fastest(size, seed):
     seen = []

@@ -68,6 +68,7 @@ def test_a_lost_message_belongs_to_the_line_that_sent_it() -> None:
 HOME, OP = late_put()[2].node, late_put()[0].op  # type: ignore[union-attr]
 
 
+@pytest.mark.long
 def test_your_file_has_the_same_lines_however_an_editor_saves_it(tmp_path: Path) -> None:
     solution = pieces.chapter(1).file("solution.py").read_text(encoding="utf-8")
     text = solution.replace('"""', '"""Müller\'s. ', 1)
@@ -80,6 +81,7 @@ def test_your_file_has_the_same_lines_however_an_editor_saves_it(tmp_path: Path)
         assert "Müller" in "".join(lines[:2]), name
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("number", pieces.chapters())
 def test_each_event_has_a_line_and_yours_come_first(number: int, tmp_path: Path) -> None:
     """Some pieces only compute, so they are never running when something happens."""

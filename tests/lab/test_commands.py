@@ -38,6 +38,7 @@ def opened(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> list[LabApp]:
     return apps
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("command", ["lab", "demo", "replay"])
 def test_each_command_accepts_ascii_and_no_animation(
     command: str, opened: list[LabApp], tmp_path: Path
@@ -59,6 +60,7 @@ def test_a_lab_on_a_screen_is_recorded_and_its_stage_remembered(opened: list[Lab
     assert (tmp_path / "kvlab" / "opened.txt").read_text().startswith("stage 6 ")
 
 
+@pytest.mark.long
 def test_a_plain_lab_is_recorded(tmp_path: Path) -> None:
     file = tmp_path / "run.kvlab"
     kvlab("lab", "4", "--world", "sim", "--plain", "--record", str(file), typed="put k 1\n")

@@ -27,6 +27,8 @@ from kvlab.world.sim import SimWorld
 from tests.helpers.worlds import next_ports
 from tests.lab.pilot import ended, shows, text, type_line, until
 
+pytestmark = pytest.mark.long
+
 TALK = """
 cluster stage=4 nodes=5 vnodes=8 timeout=200ms
 say     "Three copies of the milk."
@@ -75,7 +77,6 @@ def demo(
     asyncio.run(run())
 
 
-@pytest.mark.long
 def test_one_key_goes_through_the_steps_and_shows_the_answers() -> None:
     async def present(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "1 of 4", "Three copies of the milk.", "5/5 up", "right arrow: next")
@@ -109,7 +110,6 @@ def test_a_step_begins_without_the_request_of_the_step_before() -> None:
     demo(present)
 
 
-@pytest.mark.long
 def test_what_you_try_between_two_steps_is_undone_before_the_next_question() -> None:
     async def improvise(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "right arrow: next")
@@ -197,7 +197,6 @@ def test_r_restarts_a_node_if_no_step_failed() -> None:
     demo(restart)
 
 
-@pytest.mark.long
 def test_going_back_repeats_the_earlier_steps_on_a_new_cluster() -> None:
     async def back(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "right arrow: next")
@@ -218,7 +217,6 @@ def test_going_back_repeats_the_earlier_steps_on_a_new_cluster() -> None:
     demo(back)
 
 
-@pytest.mark.long
 def test_a_line_that_ends_as_you_go_back_is_repeated_too() -> None:
     async def back(pilot: Pilot[None], app: LabApp) -> None:
         for turns in range(5, 10):
@@ -237,7 +235,6 @@ def test_a_line_that_ends_as_you_go_back_is_repeated_too() -> None:
     demo(back)
 
 
-@pytest.mark.long
 def test_you_can_jump_to_any_step_and_look_at_the_past() -> None:
     async def jump(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "right arrow: next")
@@ -471,7 +468,6 @@ class Slowly(Talk):
             await asyncio.sleep(0)
 
 
-@pytest.mark.long
 @pytest.mark.parametrize(
     "path", sorted(Path("chapters").glob("*/demo.scenario")), ids=lambda path: path.parent.name
 )
@@ -512,7 +508,6 @@ def test_in_ascii_the_arrow_keys_have_names() -> None:
     demo(look)
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("line", ["show ring", "get k"])
 def test_during_a_vote_you_get_the_picture_that_you_ask_for(line):
     async def present(pilot, app):

@@ -154,6 +154,7 @@ def test_save_then_watch_the_failure_then_load_the_repair(mine, in_slices):
     lab(test, SimDriver(SimWorld(default_config(declared(mine)))))
 
 
+@pytest.mark.long
 def test_a_second_save_ends_the_first_search_and_so_does_quitting(mine, monkeypatch):
     begun, cancelled = [], []
 
@@ -200,6 +201,7 @@ def test_the_fuzzers_process_reports_and_ends_when_cancelled(mine):
 # -- a crash, and its recording ------------------------------------------------------------------
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("afterward", [ODD, "print('the file runs'", None], ids=["same", "changed", "gone"])
 def test_a_replay_shows_a_crash_at_a_peer_and_never_runs_the_file(mine, afterward, monkeypatch):
     mine.with_name("s.scenario").write_text("cluster stage=mine.py nodes=3\nget a\n", encoding="utf-8")

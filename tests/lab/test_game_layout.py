@@ -48,6 +48,7 @@ def test_nothing_is_cut_in_a_larger_window(size):
             check_whole(view, size)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("size", [SMALLEST, (120, 40)])
 def test_it_needs_neither_color_nor_unicode(size):
     for number in (5, 6, 10):
@@ -66,6 +67,7 @@ def test_a_projector_gets_large_letters():
         assert all(row in screen for text in texts for row in letters.large(text, 200))
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("number", [2, 3, 5])
 def test_the_servers_stay_in_their_rows_from_move_to_move(number):
     def rows_of_cards(view):
@@ -131,6 +133,7 @@ def test_a_design_with_seven_busy_servers_fits_a_large_window():
     check_whole(replace(view, picture=replace(view.picture, servers=tuple(cards)), offers=offers), (120, 40))
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("size", [(79, 23), (60, 20), (40, 14), (20, 6), (5, 2), (1, 1), (0, 0), (200, 3)])
 def test_a_small_window_keeps_the_offers_and_says_what_it_lacks(size):
     for view in (busiest(8), next(view for view in guided(6) if view.phase == "won")):

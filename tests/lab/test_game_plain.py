@@ -30,6 +30,7 @@ def kvlab(*arguments, typed=()):
     return CliRunner().invoke(main, list(map(str, arguments)), input=lines, catch_exceptions=False)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("number", chapters())
 def test_each_level_can_be_won_with_numbers_and_without_a_terminal(number):
     done = kvlab("break", number, "--play", typed=[*digits(number), "q"])

@@ -191,6 +191,7 @@ async def to_the_button(pilot, app):
     return viewport
 
 
+@pytest.mark.long
 def test_esc_comes_back_to_the_same_place_and_the_game_waits():
     async def read(pilot, app):
         viewport = await to_the_button(pilot, app)
@@ -214,6 +215,7 @@ def test_esc_comes_back_to_the_same_place_and_the_game_waits():
     book(1, read)
 
 
+@pytest.mark.long
 def test_a_win_shows_in_the_lesson_and_in_the_list_of_chapters(tmp_path, monkeypatch):
     monkeypatch.chdir(workspace.begin(tmp_path / "kv").folder)
 
@@ -230,6 +232,7 @@ def test_a_win_shows_in_the_lesson_and_in_the_list_of_chapters(tmp_path, monkeyp
     book(1, read)
 
 
+@pytest.mark.long
 def test_a_win_without_a_folder_is_saved_once_there_is_one(tmp_path):
     async def read(pilot, app):
         await to_the_button(pilot, app)

@@ -49,6 +49,7 @@ def test_the_obvious_commit_rule_ends_with_130_paid(tmp_path):
     assert (last.count("40 if 100"), last.count("30 if 100")) == (1, 2), "each payment is once in a log"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("name", "totals"),
     [
@@ -73,6 +74,7 @@ def test_writing_as_much_or_more_is_no_payment(amount):
     assert "spent" not in picture(10, "put card:7 100", f"put card:7 {amount}", nodes=3)
 
 
+@pytest.mark.long
 def test_a_card_replaces_the_idea_of_a_stage_only_if_it_is_overdrawn():
     lines = "put card:7 100", "get card:7 as ben", "put card:7 40"
     assert "refuse writes" in picture(2, *lines, "put card:7 60 as ben")

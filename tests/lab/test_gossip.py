@@ -18,6 +18,8 @@ from kvlab.trace.model import Model
 from tests.lab.filming import SMALL, drawn
 from tests.lab.reader import FRAME_S, Reader
 
+pytestmark = pytest.mark.long
+
 SHOW, CUT = "show gossip of n3", "lose n1 n3 100%"
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import msgspec
+import pytest
 from textual.pilot import Pilot
 
 from kvlab.facts.copies import KeyCopies, Standing, all_keys
@@ -138,6 +139,7 @@ def test_the_chosen_key_is_always_on_the_screen() -> None:
     assert any(line.startswith("▶  key:57") for line in lines)
 
 
+@pytest.mark.long
 def test_arrows_choose_a_key_and_w_writes_it() -> None:
     async def choose(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "5/5 up")

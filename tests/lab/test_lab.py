@@ -42,8 +42,9 @@ from tests.lab.pilot import (
 )
 from tests.lab.stories import config
 
+pytestmark = pytest.mark.long
 
-@pytest.mark.long
+
 def test_keys_write_read_kill_and_cut() -> None:
     async def keys(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "5/5 up")
@@ -71,7 +72,6 @@ def test_keys_write_read_kill_and_cut() -> None:
     lab(keys, first_put=False)
 
 
-@pytest.mark.long
 def test_keys_add_and_remove_nodes() -> None:
     async def change(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "5/5 up")
@@ -98,7 +98,6 @@ def test_a_key_that_does_not_work_says_why() -> None:
     lab(refuse, first_put=False)
 
 
-@pytest.mark.long
 def test_the_command_line_runs_commands_and_explains_mistakes() -> None:
     async def type_lines(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "5/5 up")
@@ -407,7 +406,6 @@ async def run_lab_headless(app: LabApp) -> None:
     await run_lab(app)
 
 
-@pytest.mark.long
 def test_save_writes_a_script_and_never_replaces_another_file(tmp_path: Path, monkeypatch) -> None:
     monkeypatch.chdir(tmp_path)  # with a long path, its length would decide where the notices wrap
     path = Path("mine.scenario")

@@ -37,6 +37,7 @@ def test_each_figure_and_run_of_the_lesson_has_a_scenario_that_passes():
     )
 
 
+@pytest.mark.long
 def test_list_opens_the_lesson_and_its_figure_runs_the_design():
     async def read(pilot, app):
         await shows(pilot, app, "+  Your own design")

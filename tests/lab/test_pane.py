@@ -20,6 +20,8 @@ from kvlab.world.sim import SimWorld
 from tests.lab.pilot import click_on, did, ended, lab, lines_done, shows, sim, text, type_line, until
 from tests.lab.stories import births, config, put
 
+pytestmark = pytest.mark.long
+
 
 @pytest.fixture(autouse=True)
 def _own_state(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -59,7 +61,6 @@ def test_at_rest_nothing_is_drawn() -> None:
     lab(rest, sim(8))
 
 
-@pytest.mark.long
 def test_enter_goes_through_the_tour_and_on_to_the_next_chapter() -> None:
     async def tour(pilot: Pilot[None], app: LabApp) -> None:
         app.driver.change_speed(3)

@@ -23,6 +23,8 @@ from tests.helpers.nohup import nohup
 from tests.lab.reader import Reader
 from tests.lab.stories import KEY, births, config, put
 
+pytestmark = pytest.mark.long
+
 
 def printed(*lines: str, stage: int = 4) -> list[str]:
     """Run these commands. Return what the lab prints, without the times."""

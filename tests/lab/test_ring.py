@@ -353,6 +353,7 @@ def test_a_join_that_was_aborted_moves_no_key():
     assert "if a server joins?" in seen
 
 
+@pytest.mark.long
 def test_what_the_events_do_not_tell_is_not_made_up():
     lines = [MILK, "load 1000/s for 400ms fill=key: value=eggs", "show ring part=moves", "add n6"]
     film, _ = filmed(3, *lines, nodes=3)
@@ -365,6 +366,7 @@ def test_what_the_events_do_not_tell_is_not_made_up():
     assert "n1 has ?" in words(*lines[:2], "show ring of cart:42", nodes=3, vnodes=16)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("nodes", "change"), [(3, "add n4"), (12, "remove n3")])
 @pytest.mark.parametrize("stage", [3, 4, 9])
 def test_the_ring_fits_into_any_window_and_needs_no_unicode(stage, nodes, change):

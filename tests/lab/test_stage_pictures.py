@@ -20,6 +20,7 @@ PRESSES = {1: 4, 2: 6, 3: 3, 4: 5, 5: 2, 6: 2, 7: 2, 8: 2, 9: 6, 10: 6}
 """How often to press Enter until the stage shows its idea."""
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("stage", PRESSES)
 def test_a_stage_looks_like_its_golden_picture(stage):
     with Reader(stage) as reader:

@@ -108,6 +108,7 @@ def test_keys_for_time_are_gray_only_if_there_is_nowhere_to_go() -> None:
 # -- the simulator -----------------------------------------------------------------------------------
 
 
+@pytest.mark.long
 def test_every_tab_shows_the_past() -> None:
     async def look(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "5/5 up")
@@ -134,6 +135,7 @@ def test_every_tab_shows_the_past() -> None:
     lab(look, first_put=False)
 
 
+@pytest.mark.long
 def test_a_step_back_and_forward_shows_the_same_picture() -> None:
     async def step(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "5/5 up")
@@ -156,6 +158,7 @@ def test_a_step_back_and_forward_shows_the_same_picture() -> None:
     lab(step, first_put=False)
 
 
+@pytest.mark.long
 def test_a_chosen_operation_stays_while_you_go_back() -> None:
     async def stay(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "5/5 up")
@@ -216,6 +219,7 @@ def test_a_command_in_the_past_begins_a_branch(tmp_path: Path) -> None:
     assert list(Recording(path)) == list(app.driver.timeline), "the file tells of one run alone"
 
 
+@pytest.mark.long
 def test_a_branch_keeps_earlier_commands_and_cancels_later_ones() -> None:
     async def run() -> None:
         driver = SimDriver(SimWorld(config()))
@@ -348,6 +352,7 @@ def test_the_simulator_runs_to_a_moment_in_the_future() -> None:
     lab(run, driver=sim(7), first_put=False)
 
 
+@pytest.mark.long
 def test_a_shortened_log_says_where_it_starts(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(timeline, "CHUNK", 10)
 
@@ -381,6 +386,7 @@ class FakeLive(LiveDriver):
         return ""
 
 
+@pytest.mark.long
 def test_looking_back_stops_the_picture_but_not_the_processes() -> None:
     driver = FakeLive()
 
@@ -440,6 +446,7 @@ def test_a_step_skips_heartbeats() -> None:
     assert isinstance(driver.timeline.event(driver.timeline.at - 1), Said)
 
 
+@pytest.mark.long
 def test_each_step_back_counts_down_even_between_commands_that_took_no_time() -> None:
     async def go_back(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "5/5 up")

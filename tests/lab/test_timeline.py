@@ -87,6 +87,7 @@ def timeline(events: list[AnyEvent], limit: int = 10_000) -> Timeline:
     return found
 
 
+@pytest.mark.long
 @given(st.lists(st.integers(0, len(STORY)), max_size=8), st.integers(1, 9), st.integers(0, len(STORY)))
 def test_the_model_at_a_place_has_all_events_before_it(places: list[int], chunk: int, hold_at: int) -> None:
     with pytest.MonkeyPatch.context() as patch:
@@ -104,6 +105,7 @@ def test_the_model_at_a_place_has_all_events_before_it(places: list[int], chunk:
         assert comparable(looked.model) == comparable(folded(STORY))
 
 
+@pytest.mark.long
 @given(st.integers(1, 7), st.integers(1, 40))
 def test_a_full_log_drops_and_counts_its_oldest_events(chunk: int, limit: int) -> None:
     with pytest.MonkeyPatch.context() as patch:

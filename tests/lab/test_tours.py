@@ -61,6 +61,7 @@ def test_a_tour_makes_its_points_legibly_in_few_presses_and_then_ends(stage):
     assert (later.over, later.ending) == (True, "")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("stage", "settings"),
     [
@@ -103,6 +104,7 @@ def test_half_a_step_by_hand_leaves_the_other_half():
         assert reader.tour.offer(reader.model).setup == ()
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("stage", TOURS)
 def test_a_reader_who_strays_is_led_back_and_sees_every_point(stage):
     random = Random(stage)
@@ -128,6 +130,7 @@ def test_a_write_that_no_command_made_is_noticed():
         assert reader.tour.offer(reader.model).setup == ()
 
 
+@pytest.mark.long
 def test_a_hint_that_got_too_old_is_made_again():
     with Reader(8, **QUICK) as reader:
         while reader.enter().number < 4:

@@ -23,6 +23,8 @@ from tests.lab.filming import drawn, frames, painted, picture
 from tests.lab.reader import Reader, demo_steps
 from tests.lab.stories import births, model_of, panel
 
+pytestmark = pytest.mark.long
+
 FILL = "load 1000/s for 50ms fill=cart: value=milk"
 MISS = ("partition n3 | others", "put cart:42 bread", "wait 200ms", "heal", "wait 3s")
 
@@ -36,7 +38,6 @@ def after(*lines, **settings):
     return reader
 
 
-@pytest.mark.long
 def test_the_tour_goes_down_one_level_with_each_press_and_ends_with_the_count():
     with Reader(9) as reader:
         screens = [reader.enter() and drawn(reader.film) for _ in range(12)]
@@ -50,7 +51,6 @@ def test_the_tour_goes_down_one_level_with_each_press_and_ends_with_the_count():
     assert "$130 of $100 spent" in screens[11]
 
 
-@pytest.mark.long
 def test_the_demo_shows_one_cart_among_those_of_its_tree():
     screens = {said: "\n".join(painted(scene, (100, 20)).text()) for said, scene in demo_steps(9)}
     (count,) = (screen for said, screen in screens.items() if "All other carts" in said)

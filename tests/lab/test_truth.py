@@ -234,6 +234,7 @@ def test_each_sentence_and_each_advice_agrees_with_the_events(stage, seed):
     assert len(set(reader.said)) > 3
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("stage", "sync"), [(4, False), (4, True), (10, False), (10, None)])
 def test_each_sentence_around_a_power_failure_is_true(stage, sync):
     lines = ["put cart:42 milk", "kill n2", "blackout", "restart n1", "restart n2", "get cart:42"]
@@ -243,6 +244,7 @@ def test_each_sentence_around_a_power_failure_is_true(stage, sync):
     assert any("has lost its power" in text for text in reader.said)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("stage", "steps"),
     [
@@ -395,6 +397,7 @@ TAB_RULES = {
 # fmt: on
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("name", "nodes"), [("primary_backup", 3), ("abd", 4), ("chain", 3)])
 def test_each_sentence_about_a_design_agrees_with_the_events(name, nodes, monkeypatch):
     for module, rules in ((oracle, RULES), (tab_oracle, TAB_RULES)):
@@ -422,6 +425,7 @@ def screens(file):
     return [text.lower() for text in (*reader.said, *chain(*drawn))]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("name", ["Gossip", "Heartbeat", "Keep", "Append", "Refused", "Forward"])
 def test_a_method_with_the_name_of_one_of_our_messages_is_a_call_like_any_other(name, tmp_path, monkeypatch):
     shown = []

@@ -91,6 +91,7 @@ def test_real_messages_cannot_be_controlled(name: str) -> None:
     )
 
 
+@pytest.mark.long
 def test_keys_deliver_lose_or_repeat_a_simulated_message() -> None:
     async def meddle(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "5/5 up")
@@ -119,6 +120,7 @@ def flying(app):
     return [(row.kind, row.sender, row.to) for row in view_in(app).wire_shown]
 
 
+@pytest.mark.long
 def test_the_cursor_stays_in_its_row_after_a_delivery() -> None:
     async def deliver(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "5/5 up")
@@ -135,6 +137,7 @@ def test_the_cursor_stays_in_its_row_after_a_delivery() -> None:
     lab(deliver, first_put=False)
 
 
+@pytest.mark.long
 def test_messages_are_in_the_order_of_sending_while_time_stands_still() -> None:
     async def deliver(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "5/5 up")
@@ -152,6 +155,7 @@ def test_messages_are_in_the_order_of_sending_while_time_stands_still() -> None:
     lab(deliver, first_put=False)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("goes_on", [True, False], ids=["after the writes", "while they wait"])
 def test_what_the_keys_did_is_saved_and_does_the_same_again(goes_on: bool) -> None:
     async def overtake(pilot: Pilot[None], app: LabApp) -> None:
@@ -183,6 +187,7 @@ def test_what_the_keys_did_is_saved_and_does_the_same_again(goes_on: bool) -> No
     world.run(world.close())
 
 
+@pytest.mark.long
 def test_i_shows_and_hides_heartbeats() -> None:
     async def ask(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "5/5 up")
@@ -241,6 +246,7 @@ def test_a_scale_is_round_and_higher_than_its_values() -> None:
     assert spark([0, 1, 50, 100], 100) == " ▁▄█"
 
 
+@pytest.mark.long
 def test_keys_start_a_load_change_its_rate_and_stop_it() -> None:
     async def load(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "5/5 up")
@@ -280,6 +286,7 @@ def test_real_processes_are_measured() -> None:
     lab(measure, driver=LiveDriver(ProcessWorld(config())), first_put=False)
 
 
+@pytest.mark.long
 def test_the_model_stays_small_after_many_operations() -> None:
     """However many events come, the model keeps only the last ones."""
     events: list[AnyEvent] = [
@@ -309,6 +316,7 @@ def test_a_recording_never_suggests_a_write() -> None:
     assert "w to write" not in seen
 
 
+@pytest.mark.long
 def test_a_message_that_you_lost_never_arrives() -> None:
     async def drop(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "5/5 up")

@@ -195,6 +195,7 @@ def test_other_files_stay_as_they_are_from_start_to_end(tmp_path: Path) -> None:
     assert after == before
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("name", ["n2 (copy).sqlite", "n2.sync-conflict.sqlite", "n02.sqlite", "n20.sqlite"])
 def test_a_stray_copy_brings_no_deleted_key_back(tmp_path: Path, name: str) -> None:
     run(tmp_path, b"old")

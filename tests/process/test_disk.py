@@ -59,6 +59,7 @@ def test_a_killed_nodes_file_is_whole_with_its_log_and_refused_without(
     assert stored(alone) == {}
 
 
+@pytest.mark.long
 def test_a_file_is_whole_or_refused_however_long_its_log_gets(
     file: Path, running: SqliteDisk, monkeypatch: pytest.MonkeyPatch
 ) -> None:

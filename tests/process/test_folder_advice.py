@@ -222,6 +222,7 @@ def test_node_of_the_bank_counts_as_gone_until_it_has_the_log_again(case: Case, 
     assert "Any write that no node but n1 or n2 had is lost" in case.refused()
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("stage", STAGES)
 def test_putting_back_what_is_missing_loses_nothing(case: Case, stage: int) -> None:
     case.missing_log("n1.sqlite")
@@ -273,6 +274,7 @@ def test_folder_of_another_stage_names_the_one_to_start(case: Case, stage: int) 
         opened(case.folder, stage % 10 + 1)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("n", "advice"), [(2, {"n": 2}), (6, {"n": 6, "nodes": 6})])
 def test_folder_with_another_n_names_all_options_that_it_needs(tmp_path: Path, n: int, advice) -> None:
     read(tmp_path, 5, n=n, nodes=6)

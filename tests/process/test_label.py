@@ -21,6 +21,8 @@ from tests.helpers.data_folder import files, opened
 from tests.helpers.operations import ok
 from tests.helpers.worlds import next_ports
 
+pytestmark = pytest.mark.long
+
 DESIGN = Path(__file__).parents[1] / "stages" / "eleventh.py"
 
 
@@ -51,7 +53,6 @@ def replace_n3(folder: Path, source: Path) -> None:
 
 
 @pytest.mark.parametrize("writes", range(6))
-@pytest.mark.long
 def test_start_that_is_killed_while_it_labels_old_files_is_finished_by_the_next(
     old: Path, writes: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:

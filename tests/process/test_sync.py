@@ -42,6 +42,7 @@ def synced(file, times=1) -> list[str]:
         return asyncio.run(main())
 
 
+@pytest.mark.long
 def test_each_sync_is_of_the_log_and_the_first_also_of_new_folders(tmp_path, monkeypatch) -> None:
     (folder := tmp_path / "new" / "data").mkdir(parents=True)
     file, done = folder / "n1.sqlite", []

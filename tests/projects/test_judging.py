@@ -67,6 +67,7 @@ def test_right_node_passes(project: Project, node: str, names: str) -> None:
     assert [(check.name, check.failure) for check in checks] == [(name, None) for name in names.split()]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("project", "node", "name", "noticed"), WRONG, ids=lambda of: getattr(of, "name", of)
 )
@@ -79,6 +80,7 @@ def test_node_that_asks_for_the_loop_of_asyncio_is_refused(tmp_path: Path) -> No
     assert "a node can't use" in failure(BIG, piece, "answers", CheckOutcome.RAISED).got
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("project", "node", "old", "new", "name", "noticed"), ONE_MISTAKE)
 def test_one_mistake_fails_its_check(
     tmp_path: Path, project: Project, node: str, old: str, new: str, name: str, noticed: str
@@ -86,6 +88,7 @@ def test_one_mistake_fails_its_check(
     assert noticed in failure(project, changed(tmp_path, node, old, new), name).got
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("project", "node", "old", "new", "trial"),
     INTERRUPTED,
@@ -102,12 +105,14 @@ def test_cut_lasts_long_enough_to_lose_messages() -> None:
     assert "partition" in failure(OPEN, design("tells_once"), "agrees_afterwards").scenario
 
 
+@pytest.mark.long
 def test_two_rounds_miss_the_last_points() -> None:
     assert checked(CARD, CASPAXOS, "pays_once").passed
     assert "each change takes 16" in failure(CARD, CASPAXOS, "pays_with_few_messages").got
     assert "the line at the checkout grows" in failure(CARD, CASPAXOS, "pays_in_one_round").got
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("best_ms", "worst_ms"), [(40, 110), (65, 80)])
 def test_each_limit_of_time_counts_alone(best_ms: int, worst_ms: int) -> None:
     project = replace(CARD, best_ms=best_ms, worst_ms=worst_ms, recover_s=1)
@@ -124,6 +129,7 @@ def test_example_of_the_book_breaks_a_main_promise_of_each_project(name: str) ->
         run_checks(CARD, example(name))
 
 
+@pytest.mark.long
 def test_store_without_the_main_promise_gets_just_under_half() -> None:
     cheap = [check for check in OPEN.checks if check.trial != "random" and not check.faults]
     found = graded(replace(OPEN, checks=tuple(cheap)), design("tells_once"))
@@ -146,6 +152,7 @@ def test_write_that_ends_unknown_may_be_found_but_not_one_that_has_failed(tmp_pa
     assert failure(lenient, piece, "answers").expected == "missing"
 
 
+@pytest.mark.long
 def test_only_the_methods_that_the_letter_names_are_tried(tmp_path: Path) -> None:
     more = "    async def delete(self, key): 1 / 0\n    async def cas(self, key, old, new): 1 / 0\n"
     piece = changed(tmp_path, "one_copy", "    def owner", f"{more}    def owner")
@@ -155,6 +162,7 @@ def test_only_the_methods_that_the_letter_names_are_tried(tmp_path: Path) -> Non
 # -- what a failure shows ----------------------------------------------------------------------------
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("project", "node", "name", "lines_max"),
     [
@@ -230,6 +238,7 @@ def test_endless_loop_ends_by_count_though_it_catches_errors(name: str) -> None:
     assert "sum(" in found.code
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("burns", "said"),
     [
@@ -260,6 +269,7 @@ def test_bug_in_a_check_is_no_grade(monkeypatch: pytest.MonkeyPatch) -> None:
 # -- figures -----------------------------------------------------------------------------------------
 
 
+@pytest.mark.long
 def test_figures_tell_designs_apart() -> None:
     local, central = figures(OPEN, design("tells_once")), figures(CARD, design("one_cashier"))
     assert local is not None

@@ -21,6 +21,7 @@ def played(wrong, design):
     return run_in("sim", config_of(scenario), lambda world: run_scenario(scenario, world))
 
 
+@pytest.mark.long
 @each_bug
 def test_proof_breaks_a_promise_of_its_wrong_design(wrong):
     report = played(wrong, wrong)

@@ -50,6 +50,7 @@ def test_level_takes_the_settings_that_it_took():
     assert set(promised("levels")) <= set(offers.levels())
 
 
+@pytest.mark.long
 def test_wins_stay_through_an_update_and_still_win(enter):
     enter("workspace")
     mine = {name: Path(name).read_bytes() for name in (*THEN["workspace"]["files"], "kvlab.txt")}
@@ -62,6 +63,7 @@ def test_wins_stay_through_an_update_and_still_win(enter):
         assert kvlab(f"run {folder}/break.scenario --world sim").exit_code == (0 if is_repaired else 1)
 
 
+@pytest.mark.long
 def test_our_solution_of_each_level_still_wins(enter):
     enter("wins")
     codes = {file.stem: kvlab(f"break {file.stem} {file}").exit_code for file in Path().iterdir()}

@@ -52,6 +52,7 @@ async def on_each_node(world: SimWorld, key: bytes) -> list[tuple[bytes, ...]]:
     return [ok(await world.get(key, via=node)) for node in world.members()]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("release", "text"),
     [
@@ -111,6 +112,7 @@ def test_design_that_uses_all_of_node_runs_to_its_end(capsys: pytest.CaptureFixt
     assert capsys.readouterr().out == "all held\n"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("release", "name"),
     [("ac4810b7", "mine-1"), ("0df62988", "mine-1"), ("0df62988", "late-1"), ("0df62988", "4-15")],
@@ -128,6 +130,7 @@ def test_counterexample_still_breaks_its_promise(
     assert report.keys() >= REPORT_KEYS
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("release", ["ac4810b7", "0df62988"])
 def test_scenarios_of_the_recordings_still_run(release: str) -> None:
     unpack("recordings", release)

@@ -19,6 +19,8 @@ from tests.helpers.data_folder import opened
 from tests.helpers.operations import ok
 from tests.helpers.worlds import until
 
+pytestmark = pytest.mark.long
+
 
 @pytest.mark.parametrize("name", [path.stem for path in sorted(DURABLE.glob("*-stage*.txz"))])
 def test_every_key_reads_as_it_was_acknowledged(name: str, tmp_path: Path) -> None:

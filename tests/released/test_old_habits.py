@@ -83,6 +83,7 @@ def test_keywords_of_the_first_starters_still_work() -> None:
         Version(b"v", stamp_ms=1, timestamp_ms=2)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("line", ["predict 10 --answers 1,1,1,1,1", "break 10", "measure 10 --quick"])
 def test_exercise_of_a_chapter_that_an_old_workspace_lacks_says_how_to_add_it(line: str) -> None:
     kvlab("init .")

@@ -115,6 +115,7 @@ def test_workspace_opens_and_can_be_renewed(mine: Workspace, monkeypatch: pytest
     assert f"`kvlab reset {number}` gives you today's starter" in checked
 
 
+@pytest.mark.long
 def test_update_keeps_the_work_and_renews_all_else(mine: Workspace) -> None:
     version = mine.folder.parent.name
     assert done(mine) == DONE[version]
@@ -197,6 +198,7 @@ def test_zipped_workspace_goes_on_in_a_new_folder(tmp_path: Path, monkeypatch: p
             assert (folder / "chapters" / name).read_bytes() == archive.read(f"kv/chapters/{name}")
 
 
+@pytest.mark.long
 def test_lesson_with_notes_stays(mine: Workspace) -> None:
     lesson = mine.chapter_folder(pieces.chapter(3)) / "lesson.md"
     lesson.write_text(noted := lesson.read_text(encoding="utf-8") + "Ask Ann!\n", encoding="utf-8")

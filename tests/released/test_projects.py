@@ -88,6 +88,7 @@ def rows(path: Path) -> list[list[str]]:
         return list(csv.reader(file))[1:]
 
 
+@pytest.mark.long
 def test_update_keeps_the_pieces_the_hints_and_the_progress(then: Then) -> None:
     failure = "failures/too_big_survives_a_death.scenario"
     kept = [Path(name) for name in (then.piece, *PROJECT_PIECES, "kvlab.txt", failure)]
@@ -104,6 +105,7 @@ def test_update_keeps_the_pieces_the_hints_and_the_progress(then: Then) -> None:
     assert [path.read_bytes() for path in kept] == before
 
 
+@pytest.mark.long
 @pytest.mark.usefixtures("then")
 def test_saved_failure_of_a_project_still_fails() -> None:
     kvlab("init", "--update", ".")

@@ -69,6 +69,7 @@ def broken(line):
     return ""
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("name", ["python_in_pages", "python_in_packages", "python_in_recordings"])
 def test_python_names_take_the_arguments_that_they_took(name):
     problems = list(filter(None, map(broken, promised(name))))

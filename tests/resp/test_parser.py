@@ -39,6 +39,7 @@ def parse(chunks: list[bytes]) -> tuple[list[Request], str | None]:
     return requests, parser.error
 
 
+@pytest.mark.long
 @given(st.lists(words, max_size=8), st.lists(st.integers(0, 10_000), max_size=6))
 def test_requests_are_read_correctly_wherever_the_network_splits_them(
     sent: list[Request], at: list[int]
@@ -47,12 +48,14 @@ def test_requests_are_read_correctly_wherever_the_network_splits_them(
     assert parse(cut(data, at)) == (sent, None)
 
 
+@pytest.mark.long
 @given(st.lists(words, max_size=4), st.lists(st.integers(0, 10_000), max_size=6))
 def test_plain_lines_and_arrays_can_be_mixed(sent: list[Request], at: list[int]) -> None:
     data = b"".join(request(*args) + b"PING  hi\r\n\r\n" for args in sent)
     assert parse(cut(data, at)) == ([args for one in sent for args in (one, [b"PING", b"hi"])], None)
 
 
+@pytest.mark.long
 @given(
     st.lists(pieces | st.binary(max_size=4), max_size=40).map(b"".join),
     st.lists(st.integers(0, 300), max_size=4),
@@ -98,6 +101,7 @@ def test_a_request_above_a_limit_is_refused_before_all_of_it_has_arrived(data: b
     assert (parse([data])[1] or "").startswith(error)
 
 
+@pytest.mark.long
 def test_a_request_exactly_as_large_as_the_limit_is_accepted() -> None:
     value = bytes(REQUEST_BYTES_MAX - 4)
     data = request(b"SET", b"k", value)
@@ -115,6 +119,7 @@ def test_a_pattern_with_many_stars_is_still_fast(stars: int) -> None:
     assert glob(b"a*" * stars + b"b")(b"a" * 5000 + b"b")
 
 
+@pytest.mark.long
 @given(st.lists(st.sampled_from([b"a", b"b", b"*", b"?"]), max_size=8), st.text("ab", max_size=8))
 def test_patterns_match_as_redis_defines_them(pattern: list[bytes], text: str) -> None:
     def matches(pattern: list[bytes], key: bytes) -> bool:

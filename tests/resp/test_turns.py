@@ -79,6 +79,7 @@ def test_no_other_client_gets_a_turn_during_a_transaction(port: Port, turns: lis
     assert turns.count(most) >= 3 * len(KEYS)
 
 
+@pytest.mark.long
 def test_a_hundred_clients_scan_at_once(port: Port) -> None:
     with port.connect() as raw:
         raw.ask(request(b"MSET", *PAIRS))
@@ -111,6 +112,7 @@ def test_a_scan_finds_every_key_that_is_there_all_the_time(port: Port) -> None:
         assert calls > 10
 
 
+@pytest.mark.long
 def test_other_clients_get_a_turn_while_a_long_request_arrives(
     port: Port, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -79,6 +79,7 @@ def test_process_that_the_design_ends_fails_the_scenario() -> None:
     assert "found n1 has stopped" in said(result)
 
 
+@pytest.mark.long
 def test_fuzzer_finds_a_crash_in_a_restart_and_its_saved_run_fails_too() -> None:
     result = kvlab("fuzz mine.py --seeds 1", AT_A_RESTART)
     assert result.exit_code == 1
@@ -102,11 +103,13 @@ def test_scorecard_prints_its_row_and_then_names_the_crash(line: str) -> None:
     assert "n1 has a bug: mine.py, line 10" in result.stderr
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("methods", "code"), [(AT_ONCE, 1), ("", 0)])
 def test_plain_lab_ends_with_1_after_a_crash(methods: str, code: int) -> None:
     assert kvlab("lab mine.py --plain --world sim", methods, typed="put a 1\n").exit_code == code
 
 
+@pytest.mark.long
 def test_plain_lab_remembers_a_crash_in_a_cluster_that_was_replaced() -> None:
     fails = "    async def get(self, key):\n        1 / 0\n"
     result = kvlab("lab mine.py --plain --world sim", fails, typed="get a\ncluster nodes=3\nput a 1\n")
@@ -114,6 +117,7 @@ def test_plain_lab_remembers_a_crash_in_a_cluster_that_was_replaced() -> None:
     assert "ZeroDivisionError" in result.stderr
 
 
+@pytest.mark.long
 def test_plain_demo_ends_with_1_after_a_crash_that_no_expectation_notices() -> None:
     once = """
 real_get, crashed = Store.get, []

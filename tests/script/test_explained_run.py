@@ -14,6 +14,8 @@ from kvlab.why.explaining import explain
 from kvlab.why.explanation import Explanation
 from tests.projects.alone import ALONE
 
+pytestmark = pytest.mark.long
+
 FILE = Path("x.scenario")
 LOGGED = "s  put cart milk via n1"
 

@@ -64,6 +64,7 @@ def test_a_scenario_becomes_a_list_of_commands() -> None:
     assert commands[8] == Expect(HeldIs(b"cart:42", third, "=", (b"bread",)))
 
 
+@pytest.mark.long
 @given(script_lines.commands)
 def test_command_can_be_read_back_from_its_line(command: Command) -> None:
     assert parse_line(str(command)) == command
@@ -87,6 +88,7 @@ def test_command_prints_one_line(command: Command) -> None:
     assert str(command).isprintable()
 
 
+@pytest.mark.long
 @given(script_lines.clusters, st.lists(script_lines.lines, max_size=5))
 def test_file_of_printed_commands_can_be_read_back(first: StartCluster, others: list[Command]) -> None:
     text = "".join(f"{command}\n" for command in (first, *others))

@@ -209,12 +209,14 @@ def test_stopped_load_still_gets_its_answers() -> None:
     assert steps("cluster stage=4\nload stop\n")[-1].text == "there was no load to stop"
 
 
+@pytest.mark.long
 def test_load_limits_the_operations_in_flight() -> None:
     report = run("cluster stage=4 nodes=3\nkill n3\nload 5000/s for 400ms reads=0%\n")
     assert "512 operations" in report.steps[-1].text
     assert "1488 held back" in report.steps[-1].text
 
 
+@pytest.mark.long
 def test_a_fill_waits_for_a_slow_cluster_and_leaves_no_key_out() -> None:
     lines = "slow n2 50ms\nload 6000/s for 100ms fill=cart: value=milk\nexpect keys at n2 = 600\n"
     done = steps(
@@ -235,6 +237,7 @@ def test_a_fill_refuses_what_would_choose_other_keys(option: str) -> None:
         rehearsed(f"cluster stage=4\nload 10/s for 1s fill=cart: {option}\n")
 
 
+@pytest.mark.long
 def test_load_frees_the_memory_of_finished_operations() -> None:
     """Otherwise, a load of 500 per second would fill the memory within an hour."""
     tasks: weakref.WeakSet[asyncio.Task[Any]] = weakref.WeakSet()
@@ -275,6 +278,7 @@ def test_load_writes_different_values_and_the_same_ones_with_the_same_seed() -> 
     assert [step.took_ms for step in first.steps] != [step.took_ms for step in other.steps]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("stage", [6, 9])
 def test_load_does_not_pile_up_siblings(stage: int) -> None:
     text = f"cluster stage={stage}\nload 100/s for 8s keys=2\nexpect siblings key:1 < 8\n"
@@ -289,6 +293,7 @@ def test_check_finds_a_write_that_was_lost_with_its_only_copy() -> None:
     assert [operation.kind for operation in report.failure.witness] == ["put", "get"]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("claim", ["no-lost-writes", "all-siblings"])
 def test_a_check_during_a_load_ignores_writes_after_the_last_read_of_their_key(claim: str) -> None:
     report = run(f"cluster stage=6\nat 0s load 100/s for 3s\nat 1s check {claim}\nat 2s check {claim}\n")
@@ -513,6 +518,7 @@ def test_failure_is_not_proven_if_a_removed_operation_may_explain_it() -> None:
     assert proven.text.startswith("illegal: put fresh x failed")
 
 
+@pytest.mark.long
 def test_the_reads_of_a_check_push_no_write_out_before_it_is_judged() -> None:
     async def main(session: ScriptSession) -> list[Step]:
         lines = ("load 400/s for 2s keys=200", "check no-lost-writes")

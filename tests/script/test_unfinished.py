@@ -96,6 +96,7 @@ def test_a_write_that_could_not_begin_is_not_in_the_history():
     assert in_a_session(ClusterConfig(stage=1), play) == []
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("write_back", [True, False])
 def test_a_check_at_any_moment_agrees_with_brute_force_on_the_finished_run(write_back):
     """If the finished run has an order, each earlier moment has one too."""

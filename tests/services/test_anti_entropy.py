@@ -106,6 +106,7 @@ def repairs(told: list[AnyEvent], since_ms: float = 0) -> list[events.Repaired]:
 # -- replicas converge ---------------------------------------------------------------------------
 
 
+@pytest.mark.long
 def test_a_node_restarted_empty_gets_its_data_back_without_any_reads() -> None:
     async def body(world: SimWorld) -> None:
         await put_many(world, 200)
@@ -253,6 +254,7 @@ def test_without_writes_repairs_stop() -> None:
     assert {(e.levels, e.buckets, e.keys, e.size) for e in exchanges} == {(1, 0, 0, 16)}  # the roots only
 
 
+@pytest.mark.long
 def test_a_value_that_has_expired_by_only_one_clock_is_not_repaired() -> None:
     async def body(world: SimWorld) -> None:
         await world.skew("n3", 60_000)
@@ -266,6 +268,7 @@ def test_a_value_that_has_expired_by_only_one_clock_is_not_repaired() -> None:
     assert repairs(live(body, grace_ms=120_000)) == []
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("asker", "asked"), [("n1", "n3"), ("n3", "n1")])
 def test_an_exchange_about_one_key_asks_for_one_bucket_per_level(asker: str, asked: str) -> None:
     held = 0
@@ -331,6 +334,7 @@ def test_a_key_from_another_range_is_not_accepted() -> None:
     live(body, nodes=5)
 
 
+@pytest.mark.long
 def test_incomplete_trees_are_not_compared() -> None:
     async def body(world: SimWorld) -> None:
         await put_many(world, 500)
@@ -373,6 +377,7 @@ def test_during_a_ring_change_no_trees_are_compared() -> None:
     assert "while the ring changes" in refused[0]
 
 
+@pytest.mark.long
 def test_after_a_ring_change_new_trees_compare_the_new_ranges() -> None:
     async def body(world: SimWorld) -> None:
         await put_many(world, 200)
@@ -399,6 +404,7 @@ def test_after_a_ring_change_new_trees_compare_the_new_ranges() -> None:
     live(body, nodes=5, durable=True)
 
 
+@pytest.mark.long
 def test_after_two_ring_changes_in_a_row_all_nodes_exchange_trees_again(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -445,6 +451,7 @@ def test_a_durable_node_has_its_trees_again_after_a_restart() -> None:
 # -- bit rot -------------------------------------------------------------------------------------
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("node", ["n1", "n2", "n3"])
 def test_a_damaged_copy_is_found_by_rebuilding_the_trees_and_repaired(node: str) -> None:
     async def body(world: SimWorld) -> None:
@@ -467,6 +474,7 @@ def test_a_damaged_copy_is_found_by_rebuilding_the_trees_and_repaired(node: str)
     ]
 
 
+@pytest.mark.long
 def test_a_ring_change_during_a_rebuild_is_not_mistaken_for_damage(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -523,6 +531,7 @@ def test_a_copy_that_cannot_be_hashed_does_not_make_others_look_damaged(
 # -- tombstones ----------------------------------------------------------------------------------
 
 
+@pytest.mark.long
 def test_a_tombstone_that_all_replicas_have_is_deleted_after_its_grace() -> None:
     deleted_ms = 0.0
 
@@ -546,6 +555,7 @@ def test_a_tombstone_that_all_replicas_have_is_deleted_after_its_grace() -> None
     assert repairs(told, max(e.at_ms for e in reaped)) == []
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("away", ["killed", "cut off", "paused"])
 def test_no_tombstone_is_deleted_while_a_replica_is_away_and_nothing_comes_back_with_it(away: str) -> None:
     async def body(world: SimWorld) -> None:

@@ -97,6 +97,7 @@ def members(world: SimWorld, node: str) -> Members:
     return found
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("fanout", [1, 3])
 def test_a_node_gossips_with_fanout_others_per_period(fanout: int) -> None:
     told: list[AnyEvent] = []
@@ -113,6 +114,7 @@ def test_a_node_gossips_with_fanout_others_per_period(fanout: int) -> None:
 both_detectors = pytest.mark.parametrize("detector", ["heartbeat", "phi"])
 
 
+@pytest.mark.long
 @both_detectors
 def test_in_a_healthy_cluster_no_node_is_ever_suspected(detector: str) -> None:
     told: list[AnyEvent] = []
@@ -164,6 +166,7 @@ def test_an_outage_moves_no_data() -> None:
     run(body)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("paused", ["n1", "n4"])
 def test_a_paused_node_declares_no_other_failed_and_is_declared_failed_itself(paused: str) -> None:
     """Pitfall 19."""
@@ -224,6 +227,7 @@ def test_both_sides_of_a_partition_declare_each_other_failed_and_recover() -> No
     run(body)
 
 
+@pytest.mark.long
 def test_a_restart_is_recognized_by_its_generation_and_not_by_its_heartbeat() -> None:
     """Pitfall 20: it has lost its count, and its clock is slow."""
     told: list[AnyEvent] = []

@@ -190,6 +190,7 @@ def test_both_ends_notice_a_cable_that_is_cut_in_one_direction() -> None:
     live("cp", body)
 
 
+@pytest.mark.long
 def test_cp_refuses_writes_until_a_dead_node_is_back_and_has_everything() -> None:
     async def body(world: SimWorld) -> None:
         for i in range(500):  # several chunks
@@ -466,6 +467,7 @@ async def everywhere(world: World, keys: int) -> bool:
     return [(await world.count(node)).keys for node in world.up()] == [keys] * 3
 
 
+@pytest.mark.long
 def test_a_node_that_restarts_empty_gets_everything_and_overwrites_nothing() -> None:
     async def body(world: SimWorld) -> None:
         for i in range(500):

@@ -189,6 +189,7 @@ def test_a_node_that_is_back_gets_writes_again_and_a_read_brings_what_it_missed(
     live(body, durable=True)
 
 
+@pytest.mark.long
 def test_an_outage_moves_no_key_and_does_not_change_the_ring() -> None:
     """Pitfall 22."""
 

@@ -146,6 +146,7 @@ def test_a_tombstone_is_deleted_when_all_replicas_have_it_and_the_value_stays_aw
     live(9, body, hint_ttl_ms=1000, grace_ms=GRACE_MS, **QUICK)
 
 
+@pytest.mark.long
 def test_a_replica_that_was_away_longer_than_the_grace_does_not_bring_the_value_back() -> None:
     """Pitfall: resurrection. No tombstone is deleted while a replica is away."""
 
@@ -166,6 +167,7 @@ def test_a_replica_that_was_away_longer_than_the_grace_does_not_bring_the_value_
     live(9, body, durable=True, hint_ttl_ms=1000, grace_ms=GRACE_MS, **QUICK)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("grace_ms", [GRACE_MS, 11_001])
 def test_only_a_message_in_flight_for_longer_than_the_grace_can_bring_a_value_back(
     grace_ms: int,

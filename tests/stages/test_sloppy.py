@@ -348,6 +348,7 @@ def test_a_hint_delivered_twice_and_late_changes_nothing() -> None:
     live(body)
 
 
+@pytest.mark.long
 def test_an_owner_that_dies_during_a_handoff_gets_all_hints_the_next_time() -> None:
     """Pitfall 17. This fails if hints are deleted when they are sent."""
 
@@ -409,6 +410,7 @@ def test_while_members_come_and_go_no_acknowledged_write_is_lost() -> None:
     live(body, nodes=6)
 
 
+@pytest.mark.long
 def test_a_node_that_leaves_delivers_its_hints_first() -> None:
     """This fails if the node just leaves: then 300 copies are only on two replicas."""
 

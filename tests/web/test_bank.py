@@ -108,6 +108,7 @@ def test_an_entry_of_the_leaders_own_term_saves_the_payment() -> None:
     assert reader.does(STEP).payments("n3") == [("Ann $60", "ink"), ("Ben $70", "refused")]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("seed", range(6))
 def test_whatever_the_reader_does_ink_stays_and_the_card_is_never_overdrawn(seed: int) -> None:
     rng, reader, inked = random.Random(seed), Reader("three_votes"), {}

@@ -31,6 +31,7 @@ def test_each_chapter_has_a_starter_hints_and_a_solution(number: int, exercises:
     assert "NotImplementedError" not in exercises.solution(number)
 
 
+@pytest.mark.long
 def test_starter_of_the_ring_says_where_to_start(exercises: Exercises) -> None:
     starter = about(3)["starter"]
     reported: list[dict[str, Any]] = []
@@ -53,6 +54,7 @@ def test_file_that_is_not_python_is_marked_at_its_line(exercises: Exercises) -> 
     assert result["lines"][0] == (f"ring.py, line 2: Python {python} can't read this: invalid syntax", "red")
 
 
+@pytest.mark.long
 def test_messages_never_name_a_command_that_the_page_cannot_run(exercises: Exercises) -> None:
     wrong = exercises.solution(3).replace("bisect_left", "bisect_right")
     for text in (wrong, "def owner(:\n"):
@@ -75,6 +77,7 @@ def test_questions_and_answers_are_those_of_the_terminal(number: int, exercises:
             assert text in said.output
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("number", pieces.chapters())
 def test_break_says_what_the_terminal_says(number: int, exercises: Exercises) -> None:
     scenario = about(number)["scenario"]

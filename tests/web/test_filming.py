@@ -58,6 +58,7 @@ def test_a_wrong_line_is_explained_and_has_no_film() -> None:
     assert "film" not in found
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("chapter", ASKED)
 def test_a_lesson_asks_a_question_that_the_simulator_answers(chapter: int) -> None:
     recorded = (ROOT / f"docs/live/guesses/{chapter}.json").read_bytes()

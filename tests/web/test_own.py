@@ -64,6 +64,7 @@ def test_picture_changes_with_the_reader_s_ring() -> None:
     assert len(begin("virtual_nodes")["rings"][-1]["tokens"]) < len(before["rings"][-1]["tokens"])
 
 
+@pytest.mark.long
 def test_kvlabs_functions_stand_in_until_yours_are_written() -> None:
     begun = pieces.chapter(3).starter.read_text(encoding="utf-8")
     before = [begin(name) for name in FIGURES[3]]

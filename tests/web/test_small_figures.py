@@ -30,12 +30,14 @@ def ring(servers: int, vnodes: int) -> Ring:
     return Ring(RingSpec(1, tuple(Member(NodeId(f"n{i + 1}")) for i in range(servers)), vnodes))
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("figure", [*FIGURES, *BANKS])
 def test_a_recording_is_what_the_store_says_today(figure: str) -> None:
     recorded = (ROOT / f"docs/live/recordings/{figure}.json").read_text(encoding="utf-8")
     assert json.loads(recorded) == begin(figure), "run `python -m kvlab.web.publish.stills`"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("figure", FIGURES)
 def test_a_lesson_shows_the_figure_and_its_still(figure: str) -> None:
     folder = ROOT / "chapters" / begin(figure)["chapter"]
@@ -114,6 +116,7 @@ def test_a_read_misses_the_bread_only_where_r_and_w_are_not_more_than_n() -> Non
     assert missed == {(1, 1), (1, 2), (2, 1)}
 
 
+@pytest.mark.long
 def test_ten_times_the_servers_need_only_a_few_more_rounds() -> None:
     rounds = {run["servers"]: run["rounds"] for run in begin("rumor")["runs"]}
     assert rounds == {10: 3, 100: 7, 1_000: 9, 10_000: 11}

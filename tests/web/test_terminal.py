@@ -26,6 +26,7 @@ class PageLoop(asyncio.SelectorEventLoop):
         return done
 
 
+@pytest.mark.long
 def test_lab_runs_in_a_page_without_threads(monkeypatch: pytest.MonkeyPatch) -> None:
     def refuse(self: Thread) -> None:
         raise RuntimeError("can't start new thread")  # as Pyodide says it

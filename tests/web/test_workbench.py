@@ -138,6 +138,7 @@ def test_fuzzer_names_the_line_of_a_node_that_cannot_start():
     assert (found["line"], "film" in found) == (13, False)
 
 
+@pytest.mark.long
 def test_fuzzer_counts_the_runs_that_pass():
     ask("workbench", "save", text=example("chain").read_text(encoding="utf-8"))
     found = ask("workbench", "fuzz", seed=4)

@@ -31,6 +31,7 @@ class Touchy:
 ONLY_WHILE_RECORDED = "type(self.store).__name__ != 'Values'"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     "start",
     [
@@ -94,6 +95,7 @@ def test_node_that_reaches_into_another_has_no_steps(explained, monkeypatch):
     assert explained(methods, STALE) == SHARED
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("then", ["", "self.disk[0]", "kill n3; restart n3"])
 def test_change_that_escapes_us_costs_the_steps_and_not_the_truth(explained, then):
     methods = f"""{COPIES}

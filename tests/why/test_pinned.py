@@ -19,6 +19,7 @@ def small_run(case, folder):
     return rehearsed(text, folder=folder)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("case", CASES)
 def test_small_run_gets_its_explanation_and_that_is_true(case, tmp_path):
     scenario = small_run(case, tmp_path)

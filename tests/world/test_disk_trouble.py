@@ -35,6 +35,7 @@ def full(world, *nodes):
         yield
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("stage", [3, 5, 9])
 def test_the_ring_can_change_after_a_change_that_a_full_disk_missed(stage):
     world = cluster(stage)
@@ -68,6 +69,7 @@ def test_an_expired_key_is_missing_although_the_disk_is_full():
     world.run(body())
 
 
+@pytest.mark.long
 def test_a_node_compares_trees_again_after_its_disk_was_full():
     told = []
     world = cluster(9, told, antientropy_ms=100, rebuild_ms=1000)

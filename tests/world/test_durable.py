@@ -233,6 +233,7 @@ def test_a_write_is_not_lost_when_its_node_has_an_older_disk(stage: int) -> None
     world.run(body())
 
 
+@pytest.mark.long
 def test_nothing_is_lost_if_all_nodes_die_at_any_moment_of_a_ring_change(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -354,6 +355,7 @@ def test_no_write_is_lost_after_one_node_lost_its_file_and_another_got_an_older_
     ]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("stage", [4, 5, 6])
 def test_a_node_whose_file_is_gone_starts_with_the_newest_copies_of_its_keys(
     stage: int, tmp_path: Path

@@ -46,10 +46,12 @@ def test_a_seed_gives_the_same_run_with_any_hash_seed_and_heap() -> None:
     assert len(set(printed.pop().split())) == 4  # two seeds give two different runs
 
 
+@pytest.mark.long
 def test_a_second_run_in_the_same_process_is_the_same() -> None:
     assert digest(traced(5)[1]) == digest(traced(5)[1])
 
 
+@pytest.mark.long
 def test_a_simulator_runs_the_same_inside_another_event_loop() -> None:
     async def simulate(outer: asyncio.AbstractEventLoop) -> None:
         assert asyncio.current_task(outer) is None  # Python 3.14 has one current task, whatever its loop
@@ -66,6 +68,7 @@ def test_a_simulator_runs_the_same_inside_another_event_loop() -> None:
     asyncio.run(main())
 
 
+@pytest.mark.long
 def test_cluster_that_ends_while_a_node_waits_leaves_no_error(monkeypatch: pytest.MonkeyPatch) -> None:
     """Of three coroutines that wait for each other, Python may close the middle one first."""
     errors: list[object] = []
@@ -182,6 +185,7 @@ def test_time_passes_only_as_far_as_you_let_it() -> None:
     assert putting.done()
 
 
+@pytest.mark.long
 def test_an_endless_loop_is_found() -> None:
     async def circle() -> None:
         while True:  # noqa: ASYNC110
