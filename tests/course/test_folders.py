@@ -2,14 +2,20 @@
 
 import pytest
 
+from kvlab.course.chapters import chapter
 from kvlab.course.grade.archives import File
 from kvlab.course.grade.folders import read_folders
 from kvlab.course.grade.names import Names
 
 
+def uploads(paths):
+    code = dict.fromkeys(["mine.py", "hw.py"], chapter(3).starter_text.encode())
+    places = [tuple(path.split("/")) for path in paths.split()]
+    return read_folders([File(place, code.get(place[-1])) for place in places], Names(), "whole").values()
+
+
 def students(paths):
-    found = read_folders([File(tuple(path.split("/"))) for path in paths.split()], Names(), "whole")
-    return {upload.students[0].name for upload in found.values()}
+    return {upload.students[0].name for upload in uploads(paths)}
 
 
 @pytest.mark.parametrize("beside", ["old/notes.txt", "Backup/ring.py", "v2/zoe/ring.py", "03_ring/lesson.md"])
@@ -23,6 +29,29 @@ def test_students_stay_apart_next_to_a_folder_with_the_name_of_a_version(work, b
 @pytest.mark.parametrize("around", ["final", "03_ring"])
 def test_students_stay_apart_inside_such_a_folder(around):
     assert students(f"{around}/ann/ring.py {around}/ben/ring.py") == {"ann", "ben"}
+    assert students(f"{around}/ann_ring.py {around}/ben_ring.py") == {"ann", "ben"}
+    assert students(f"{around}/ann/ring.py {around}/ben/ring.py {around}/ring.py") >= {"ann", "ben"}
+
+
+def test_single_student_keeps_their_name_next_to_such_a_folder():
+    assert students("ann/ring.py old/notes.txt") == {"ann", "old"}
+
+
+@pytest.mark.parametrize(
+    ("more", "asked"),
+    [
+        ("ann/tests/t.py ann/plots/p.py ann/test_ring.py ann/check_ring.py", False),
+        ("ann/ring.py ann/bo/ring.py ann/cy/ring.py", False),
+        ("ann/bo/ring.py ann/cy/ring.py", True),
+    ],
+)
+def test_folder_of_a_class_with_versions_in_it_is_never_split_without_a_question(more, asked):
+    found = uploads(f"ann/v1/ring.py ann/v2/ring.py ben/src/ring.py {more}")
+    assert {one.whole: one.is_mixed for one in found} == {"ann": asked, "ben": False}
+
+
+def test_win_with_a_students_name_is_theirs():
+    assert students("ann_ring.py ann_break.scenario ben_ring.py") == {"ann", "ben"}
 
 
 @pytest.mark.parametrize(

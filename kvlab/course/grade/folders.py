@@ -14,12 +14,14 @@ from kvlab.course.exercises import Exercise
 from kvlab.course.grade.archives import ARCHIVE, File, Place
 from kvlab.course.grade.file_names import HANDED_IN, Upload
 from kvlab.course.grade.names import Names, Student, key_of
-from kvlab.course.grade.piece_names import chapter_named, split_name
+from kvlab.course.grade.piece_names import chapter_named, chapter_of, split_name
 from kvlab.course.verdict import Key
 from kvlab.course.workspace import PROGRESS
 
 _NUMBERED = re.compile(r"(\D+\d+|kvlab)[-_ .]+")
 _VERSION = re.compile(r"(v|version|try|attempt)[ _-]?\d+|old|new|final|backup", re.IGNORECASE)
+_OUR_FOLDERS = {"cases", "projects", "kvlab", "tests", "docs", "bench"}
+"""What stands next to `chapters` in a workspace, or in a clone of kvlab."""
 
 
 def read_folders(
@@ -43,7 +45,7 @@ def read_folders(
         is_login = are_clones and " " not in name  # then ann-lee is no name, but maybe another one's login
         student = Student(name, (name,), keys=(key_of("github", name),)) if is_login else Student(name)
         piece = "" if tree.inside[place] else split_name(place[-1], named)[1]
-        found[place] = Upload(place[-1], (student,), piece, is_mixed=tree.is_group(place))
+        found[place] = Upload(place[-1], (student,), piece, is_mixed=tree.is_mixed(place))
     return found
 
 
@@ -53,6 +55,12 @@ def _given() -> frozenset[str]:
     return frozenset(["chapters", *(of.folder.name for of in chapters().values())])
 
 
+def _is_renamed_piece(file: File, named: Sequence[Exercise]) -> bool:
+    if ".py" not in file.name.lower() or file.ours:
+        return False
+    return chapter_of(file.name, file.content, named) is not None or b"Node)" in file.content
+
+
 class _Tree:
     """The folders of one download, and the rules that say what each one is."""
 
@@ -60,15 +68,16 @@ class _Tree:
         self.names, self.named = names, named
         self.inside: defaultdict[Place, set[Place]] = defaultdict(set)
         self.pieces: defaultdict[Place, set[Key]] = defaultdict(set)
-        self.with_code: set[Place] = set()
+        self.with_work: set[Place] = set()
         self._labels: dict[int, dict[str, str]] = {}
         for file in files:
             chapter = None if file.ours else chapter_named(file.name, named)
+            has_work = chapter is not None or _is_renamed_piece(file, named)
             for end in range(len(file.path)):
                 self.inside[file.path[:end]].add(file.path[: end + 1])
                 self.pieces[file.path[: end + 1]] |= {chapter.key} if chapter else set()
-                if ".py" in file.name.lower():
-                    self.with_code.add(file.path[: end + 1])
+                if has_work:
+                    self.with_work.add(file.path[: end + 1])
 
     def label(self, place: Place) -> str:
         if (depth := len(place)) not in self._labels:
@@ -88,30 +97,45 @@ class _Tree:
     def is_workspace(self, place: Place) -> bool:
         """A folder with `chapters`, `03_ring` or `v2` in it has the work of one student.
 
-        But a teacher uses such names too: for a folder with a whole class in it, or next to the students.
+        But a teacher uses such names too. So the whole download must not look like a class.
         """
-        parts = {one for one in self.inside[place] if one[-1] in _given() or _VERSION.fullmatch(one[-1])}
-        if parts and (*place, PROGRESS) in self.inside[place]:
-            return True
-        own = [one for one in parts if one in self.with_code and not self.is_group(one)]
-        if not own:
+        if not self.parts_of(place):
             return False
-        others = [one for one in self.inside[place] - parts if self.may_be_student(one)]
-        if any(one[-1] in _given() for one in own):  # next to its chapters, a workspace may have experiments
-            others = [one for one in others if self.pieces[one]]
-        return len(others) < 2
+        is_the_whole = all(len(self.inside[place[:end]]) == 1 for end in range(len(place)))
+        return not (is_the_whole and self.looks_like_a_class(place))
 
-    def may_be_student(self, place: Place) -> bool:
-        """A folder with code, or `ann_ring.py`. But not `ring_final.py`, or the `cases` of a workspace."""
-        if place not in self.with_code or place[-1] in ("cases", "projects"):
+    def parts_of(self, place: Place) -> set[Place]:
+        return {one for one in self.inside[place] if one[-1] in _given() or _VERSION.fullmatch(one[-1])}
+
+    def looks_like_a_class(self, place: Place) -> bool:
+        """`ann/` and `ben/` stand next to `old/`, or inside it. If `old/` has no work, `ann/` is enough."""
+        parts = self.parts_of(place) & self.with_work
+        if not parts:
+            return self.count_strangers(place) > 0
+        return self.count_strangers(place) > 1 or all(self.count_strangers(one) > 1 for one in parts)
+
+    def count_strangers(self, place: Place) -> int:
+        """Count what has work, and may have a student's name: `ann/`, `ann_ring.py`, but no `ring_new.py`."""
+        if (*place, PROGRESS) in self.inside[place]:
+            return 0
+        others = (self.inside[place] & self.with_work) - self.parts_of(place)
+        names = {one[-1] if self.inside[one] else split_name(one[-1], self.named)[0] for one in others}
+        return len([name for name in names - _OUR_FOLDERS if name and not _VERSION.fullmatch(name)])
+
+    def is_mixed(self, place: Place) -> bool:
+        """A group, also with `Monday/old/` next to `Monday/ann/` and `Monday/ben/`."""
+        if self.is_group(place):
+            return True
+        if not self.parts_of(place) or self.has_piece(place) or self.is_student(place):
             return False
-        name = place[-1] if self.inside[place] else split_name(place[-1], self.named)[0]
-        return bool(name) and not _VERSION.fullmatch(name)
+        return self.count_strangers(place) > 1 and self.has_piece_twice(place)
+
+    def has_piece(self, place: Place) -> bool:
+        return any(chapter_named(name, self.named) for *_, name in self.inside[place])
 
     def is_work(self, place: Place) -> bool:
-        """So has a student's folder, and one with `ring.py` in it."""
-        has_piece = any(chapter_named(name, self.named) for *_, name in self.inside[place])
-        return has_piece or self.is_workspace(place) or self.is_student(place)
+        """A workspace has the work of one student. So has their folder, and one with `ring.py` in it."""
+        return self.has_piece(place) or self.is_workspace(place) or self.is_student(place)
 
     def unwrapped(self, place: Place) -> Place:
         """Go into a folder that has only another folder: `week 3/week 3/`. Stop before a student."""

@@ -105,7 +105,9 @@ def copy_number(name: str) -> int:
 
 
 def split_name(name: str, named: Sequence[Exercise] = ()) -> tuple[str, str]:
-    """Split ann_store.py or store_ann.py into the student, who may be "", and the piece."""
+    """Split ann_store.py or store_ann.py into the student, who may be "", and the piece. Or a win."""
+    if found := re.fullmatch(r"(.+?)[ _.-]+(break\b.*\.scenario)", name, re.IGNORECASE):
+        return found[1], found[2]
     for chapter in _mentioned(name, named):
         if found := re.fullmatch(rf"(.+?)[ _.-]+({_pattern(chapter)}\b.*)", name, re.I):
             return found[1], found[2]
