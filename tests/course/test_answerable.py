@@ -2,6 +2,7 @@
 
 import pytest
 
+from kvlab.course.chapters import chapter
 from kvlab.course.grade.gathering import gather
 from kvlab.errors import UserError
 from tests.cases.seats import REPAIR, SOLUTION, put
@@ -70,3 +71,16 @@ def test_ignored_design_that_changes_gets_the_same_question_again(gathered):
     answer("ignore")
     put("class/Eli/mine.py", REPAIR)
     assert gathered(PROJECTS)[1] == ["mine.py doesn't say which project it's for: too-big or gift-card"]
+
+
+def test_design_with_the_name_of_another_project_is_not_taken_whatever_else_it_has(gathered):
+    put("class/Eli/gift_card_v2.py", chapter(3).starter_text + SOLUTION)
+    assert gathered(["too-big"])[0] == []
+
+
+def test_design_that_fits_no_case_is_named_while_a_case_has_no_work(tmp_path):
+    put(tmp_path / "Eli/stale_cache.py", REPAIR)
+    put(tmp_path / "Eli/mine.py", SOLUTION)
+    both, one = (gather([tmp_path], ["stale-cache", *more]).submissions[0] for more in (["zombie"], []))
+    assert both.notes == ["mine.py isn't graded, because it has little of the starter zombie.py"]
+    assert one.notes == []

@@ -131,9 +131,13 @@ def _add_designs(
     for one in (one for one in mine.files if projects and _is_unnamed_design(one, named)):
         possible = [of for of in projects if one.file.place_in(handouts[of.key]) is None]
         fitting = [of for of in possible if may_be_for(one.file.content, of)]
-        if all((of.key, one.attempt) in begun for of in fitting):
-            if work := [begun[of.key, one.attempt] for of in fitting]:
-                mine.notes.append(f"{one.inside[-1]} isn't graded, because there's work in {listed(work)}")
+        without_work = [of for of in possible if (of.key, one.attempt) not in begun]
+        left_out = f"{one.inside[-1]} isn't graded, because"
+        if not fitting:
+            mine.notes += [f"{left_out} it has little of the starter {of.piece}" for of in without_work]
+        elif not any(of in without_work for of in fitting):
+            work = listed(begun[of.key, one.attempt] for of in fitting)
+            mine.notes.append(f"{left_out} there's work in {work}")
         elif len(projects) == 1 or (len(fitting) == 1 and fitting[0].project.starter):
             found[fitting[0].key].append(one)  # a repair still has most of its case's starter
         elif answered := _ask_which(mine, one, projects, answers):
@@ -144,7 +148,8 @@ def _is_unnamed_design(one: SubmittedFile, named: Sequence[Exercise]) -> bool:
     name = one.inside[-1]
     if one.result not in ("not a piece", "another chapter") or not is_design(name, one.file.content):
         return False
-    return not isinstance(chapter_of(name, one.file.content, named), ProjectExercise)
+    meant = chapter_meant(name, named), chapter_of(name, one.file.content, named)
+    return not any(isinstance(of, ProjectExercise) for of in meant)
 
 
 def _ask_which(
