@@ -11,22 +11,23 @@ from kvlab.course.breaking.attempt import Attempt, Became
 from kvlab.course.chapters import Break
 from kvlab.course.exercises import Exercise
 from kvlab.game.level import level_of
-from kvlab.game.wins import played_in
+from kvlab.game.wins import won_in
 from kvlab.script.debugger import breakpoints
-from kvlab.script.parse import Scenario, survey
+from kvlab.script.parse import Scenario, ScriptError, survey
 from kvlab.script.run import Report
 from kvlab.script.step import StepFailure
 
 
 class SavedGame:
-    def __init__(self, of: Exercise) -> None:
+    def __init__(self, of: Exercise, cluster_line: int) -> None:
+        self._cluster_line = cluster_line
         self._of, self._level = of, level_of(of)
 
     @classmethod
     def found_in(cls, source: bytes, folder: Path) -> SavedGame | None:
         scenario, problems = survey(source)
-        of = None if problems else played_in(scenario, folder)
-        return None if of is None else cls(of)
+        of = None if problems else won_in(scenario, folder)
+        return None if of is None else cls(of, scenario.lines[0].number)
 
     def judged(self, scenario: Scenario, config: ClusterConfig, report: Report) -> tuple[Report, str]:
         """Return the report with the verdict in it, and a sentence to end with.
@@ -50,9 +51,9 @@ class SavedGame:
         )
         return replace(report, failure=failure), f"This attack works on {piece}."
 
-    def advice(self) -> str:
+    def advice(self, error: ScriptError) -> str:
         """Say what to do if a move isn't possible. "": the usual advice fits."""
-        if not (piece := self._level.piece):
+        if not (piece := self._level.piece) or error.problems[0].number == self._cluster_line:
             return ""
         return (
             f"This game was played on the starter. If {piece} sends other messages, its moves don't fit, and "

@@ -7,7 +7,7 @@ of that. Otherwise, wiping all disks would win each case.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from contextlib import closing
+from contextlib import closing, suppress
 from pathlib import Path
 
 from msgspec.structs import replace
@@ -15,15 +15,23 @@ from msgspec.structs import replace
 from kvlab.course.breaking import Became, Broken
 from kvlab.course.exercises import Exercise, exercise, exercises
 from kvlab.course.projects import handouts
-from kvlab.game.game import Game
+from kvlab.errors import UserError
+from kvlab.game.game import Game, Position
 from kvlab.game.level import Level, level_of
 from kvlab.game.moves import Move
-from kvlab.script.commands import Check, Command, Expect, StartCluster, WaitUntil
+from kvlab.script.commands import Command, StartCluster
 from kvlab.script.parse import Line, Problem, Scenario, ScriptError, parse_line
 
 
 def replay_on_the_starter(level: Level, scenario: Scenario) -> Broken:
     """Make a scenario's moves in a case's level. The file that it names never runs. Raises UserError."""
+    position, _ = _played(level, scenario)
+    verdict = position.verdict or Broken(Became.UNDECIDED, "it ends before the game is over")
+    return replace(verdict, promise=level.breaks.guarantee)
+
+
+def _played(level: Level, scenario: Scenario) -> tuple[Position, list[Line]]:
+    """Return where the moves lead, and the lines after the game's end. Raises ScriptError."""
     opening = _opening(level)
     for line, command in zip(scenario.lines, opening, strict=False):
         if line.command != command:
@@ -39,23 +47,20 @@ def replay_on_the_starter(level: Level, scenario: Scenario) -> Broken:
             for text in game.position.lines[before:]:  # the move, and the harmless messages after it
                 if left and left[0].command == parse_line(text):
                     del left[0]
-    verdict = game.position.verdict or Broken(Became.UNDECIDED, "it ends before the game is over")
-    return replace(verdict, promise=level.breaks.guarantee)
+    return game.position, left
 
 
-def played_in(scenario: Scenario, folder: Path) -> Exercise | None:
-    """Return the exercise of a saved game in this folder. Raises UserError if its level has a mistake.
+def won_in(scenario: Scenario, folder: Path) -> Exercise | None:
+    """Return the exercise that a scenario in this folder is a saved win of.
 
-    A saved game begins as its level does. If you have added what you expect, it's your own scenario.
+    None: it isn't one, or it has more lines. Then it's the reader's own scenario.
     """
-    stage, handout = scenario.cluster.stage, handouts.project_file(folder.resolve())
-    possible = [exercise(str(handout))] if handout else exercises().values()
-    for of in possible:
-        if of.has_level and stage in (of.key, of.piece):
-            opening = _opening(level_of(of))
-            start, moves = scenario.commands[: len(opening)], scenario.commands[len(opening) :]
-            if start == opening and not any(isinstance(move, Expect | Check | WaitUntil) for move in moves):
-                return of
+    with suppress(UserError):  # a level that can't be read has no wins, and a win has no other moves
+        handout = handouts.project_file(folder.resolve())
+        for of in [exercise(str(handout))] if handout else exercises().values():
+            if of.has_level and scenario.cluster.stage in (of.key, of.piece):
+                position, left = _played(level_of(of), scenario)
+                return of if position.won and not left else None
     return None
 
 

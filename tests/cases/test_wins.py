@@ -7,6 +7,8 @@ import pytest
 
 from kvlab.course.exercises import exercise, our_cases
 from kvlab.course.grade import batch, one_submission
+from kvlab.course.grade.gathering import gather
+from kvlab.course.grade.wins import wins_in
 from kvlab.game.level import level_of
 from kvlab.game.play import solved
 from tests.cases.seats import CACHE, REPAIR, WITH_LEVEL, kvlab, put, teachers
@@ -82,9 +84,34 @@ def test_run_names_the_promise_that_a_chapters_win_breaks_and_keeps_its_exit_cod
     assert (result.exit_code, "breaks linearizable" in said(result)) == (0, True)
 
 
-def test_run_leaves_the_verdict_to_a_scenario_that_expects_something():
-    put(FILE, win("stale-cache") + "expect get cart:42 via n2 = milk\n")
-    assert kvlab(f"run {FILE} --world sim").exit_code == 0
+@pytest.mark.parametrize(
+    ("lines", "more"), [(None, "expect get cart:42 via n2 = milk"), (4, "kill n1\nrestart n1 empty"), (4, "")]
+)
+def test_run_adds_no_verdict_to_a_scenario_of_your_own(lines, more):
+    put(FILE, "\n".join([*win("stale-cache").splitlines()[:lines], more]))
+    result = kvlab(f"run {FILE} --world sim")
+    assert (result.exit_code, "no-lost-writes" in result.output) == (0, False)
+
+
+def test_run_doesnt_blame_the_messages_of_a_file_that_is_missing():
+    result = kvlab(f"run {put('a.scenario', win('stale-cache'))} --world sim")
+    assert (result.exit_code, "other messages" in said(result)) == (2, False)
+
+
+@pytest.mark.parametrize(
+    ("folder", "stage", "keys"),
+    [
+        ("projects/hw3", "3", [3]),
+        ("01_hashmap", "stale_cache.py", ["stale-cache"]),
+        ("projects/rush", "stale_cache.py", []),
+        ("work", "mine.py", [None]),
+    ],
+)
+def test_win_belongs_to_the_exercise_of_its_cluster_unless_it_is_in_a_handout(folder, stage, keys):
+    put(f"class/ann/{folder}/break.scenario", f"cluster stage={stage}\n")
+    put("class/ben/ring.py", "")
+    ann, _ = gather([Path("class")]).submissions
+    assert [one.of and one.of.key for one in wins_in(ann, [])] == keys
 
 
 @pytest.fixture

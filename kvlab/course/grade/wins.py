@@ -78,14 +78,15 @@ def _is_a_game(one: SubmittedFile) -> bool:
 
 
 def _exercise_of(file: File, known: Sequence[Exercise]) -> Exercise | None:
-    """The folder comes first, because a teacher's copy of a case has the same piece as ours."""
-    for of in known:
+    """Go by the stage, and then by the folder: a teacher's copy of a case has the same piece as ours."""
+    said = re.search(r"(?m)^[ \t]*cluster .*\bstage=(\S+)", text_of(file.content))
+    stage = said[1] if said else ""
+    fitting = [of for of in known if stage in (str(of.key), of.piece)]
+    for of in fitting or known:
         if file.path[-2:-1] == (Path(of.place).name,):
             return of
-    stage = re.search(r"(?m)^[ \t]*cluster .*\bstage=(\S+)", text_of(file.content))
-    if stage is None or file.path[-3:-2] == ("projects",):
-        return None
-    return next((of for of in known if stage[1] in (str(of.key), of.piece)), None)
+    is_in_a_handout = file.path[-3:-2] == ("projects",) and not stage.isdecimal()
+    return fitting[0] if fitting and not is_in_a_handout else None
 
 
 def replay_all(
