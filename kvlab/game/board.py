@@ -68,6 +68,8 @@ class Board:
             raise UserError(f"the level's setup fails: {found}")
         for event in self._new_events():
             self.model.apply(event)
+        for sent in self.model.in_flight.values():  # the setup hasn't waited for these
+            self._give_role(sent)
         stage = self.attempt.world.stage
         self.design = stage.file if stage.calls else ""
         """The file that the servers run. "": they run a stage."""
@@ -113,11 +115,15 @@ class Board:
             if isinstance(event, events.OpStarted) and event.client in self.begun:
                 self._errand_of[event.op] = event.client, len(self.begun[event.client])
                 self.begun[event.client].append(self.model.operations[event.op])
-            elif isinstance(event, events.Sent) and event.kind in self.level.inbox:
-                first = Role(self._errand_of.get(event.op), event.kind, event.node, event.to, 0)
-                self.roles[event.msg] = first._replace(earlier=self._alike[first])
-                self._alike[first] += 1
+            elif isinstance(event, events.Sent):
+                self._give_role(event)
         return happened
+
+    def _give_role(self, sent: events.Sent) -> None:
+        if sent.kind in self.level.inbox:
+            first = Role(self._errand_of.get(sent.op), sent.kind, sent.node, sent.to, 0)
+            self.roles[sent.msg] = first._replace(earlier=self._alike[first])
+            self._alike[first] += 1
 
     def _new_events(self) -> list[events.AnyEvent]:
         happened, self._seen = self.attempt.events[self._seen :], len(self.attempt.events)

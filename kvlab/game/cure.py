@@ -14,14 +14,15 @@ import msgspec
 from kvlab.course.breaking import Broken
 from kvlab.errors import UserError, listed
 from kvlab.game.board import Board, Role
+from kvlab.game.code import code_of
 from kvlab.game.game import Game, Position, ended_since, running_errands, sent_names
 from kvlab.game.moves import BY_HAND, Move
 from kvlab.game.picture import picture_of
 from kvlab.game.telling import ending, told, told_at_rest
-from kvlab.game.view import Picture
+from kvlab.game.view import Code, Picture
 from kvlab.script.commands import Begin, Deliver
 from kvlab.script.guarantees import OF_THE_NODES
-from kvlab.trace.events import AnyEvent, Sent
+from kvlab.trace.events import AnyEvent, NodeFault, Sent
 
 DELIVERIES_MAX = 100
 """For one move. Nodes that never stop talking must not stop the game."""
@@ -31,6 +32,8 @@ class Replay(msgspec.Struct, frozen=True):
     pictures: tuple[Picture, ...]
     """The start, and then one for each move."""
     verdict: Broken
+    code: Code | None
+    """What the cure's servers run. None: a stage."""
 
 
 def with_cure(game: Game) -> Replay:
@@ -57,7 +60,11 @@ def with_cure(game: Game) -> Replay:
         said = told_at_rest(board, board.look())
         pictures.append(picture_of(board, said, pictures[-1]))
     board.close()
-    return Replay(tuple(pictures), verdict)
+    for event in board.attempt.events:
+        if isinstance(event, NodeFault):  # a crash would stop each attack
+            raise UserError(event.error)
+    design = level.cure_file
+    return Replay(tuple(pictures), verdict, code_of(design, design.name) if design and board.design else None)
 
 
 def _again(

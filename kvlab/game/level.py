@@ -158,18 +158,27 @@ def _on_the_starter(project: Project, level: Level) -> Level:
                 ("may", move), "only a chapter's level can have this move, not a design. Leave it out"
             )
     starter, folder = project.starter_file.name, project.starter_file.parent
-    given = {"nodes": project.nodes, "timeout_ms": project.timeout_ms, **_settings(level.cluster, "cluster")}
+    given = {"nodes": project.nodes, "timeout_ms": project.timeout_ms, **_settings(level.cluster)}
     _check_servers(level, [f"n{number}" for number in range(1, given["nodes"] + 1)])
     _check_messages(level, project.starter_text)
-    cure = level.cure
-    if cure.cluster and "stage=" not in cure.cluster:
-        cure = replace(cure, cluster=_written(starter, given | _settings(cure.cluster, "cure")))
+    cure = _on_the_same_servers(level.cure, starter, given)
     cluster = _written(starter, given)
     return _checked(replace(level, cluster=cluster, cure=cure, folder=str(folder), piece=project.piece))
 
 
-def _settings(cluster: str, setting: str) -> dict[str, Any]:
-    asked = _command(f"cluster stage=1 {cluster}", setting)  # any stage will do for reading them
+def _on_the_same_servers(cure: Cure, starter: str, given: dict[str, Any]) -> Cure:
+    """Give a case's cure the level's design and settings, unless it has others. A stage has its own."""
+    if not cure.cluster:
+        return cure
+    stage = "" if "stage=" in cure.cluster else f"stage={quoted(starter)} "
+    match _command(f"cluster {stage}{cure.cluster}", "cure"):
+        case StartCluster(stage=str(design), given=own):
+            return replace(cure, cluster=_written(design, given | own))
+    return cure
+
+
+def _settings(cluster: str) -> dict[str, Any]:
+    asked = _command(f"cluster stage=1 {cluster}", "cluster")  # any stage will do for reading them
     assert isinstance(asked, StartCluster)
     return asked.given
 

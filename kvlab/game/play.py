@@ -14,7 +14,7 @@ from kvlab.game.cure import with_cure
 from kvlab.game.game import Game
 from kvlab.game.level import Level
 from kvlab.game.moves import Kind, Move
-from kvlab.game.view import Offer, Phase, Picture, View
+from kvlab.game.view import Code, Offer, Phase, Picture, View
 from kvlab.script.parse import ScriptError
 
 MENUS: dict[Kind, str] = {
@@ -39,6 +39,7 @@ class Show(NamedTuple):
     pictures: Sequence[Picture]
     last_banner: str
     last_text: str
+    code: Code | None = None  # of a cure
 
 
 class Play:
@@ -115,7 +116,7 @@ class Play:
         if show.phase == "solution":
             view = replace(view, moves=self._place)
         else:
-            view = replace(view, rule=self.level.cure.rule)
+            view = replace(view, rule=self.level.cure.rule, code=show.code)
         if self._place < steps:
             return replace(view, banner=f"{show.banner}: step {self._place} of {steps}")
         return replace(view, banner=show.last_banner, text=show.last_text)
@@ -256,7 +257,7 @@ class Play:
             banner, text = f"Your attack also works with {cure.name}.", f"{replay.verdict.sentence}."
         else:
             banner, text = f"With {cure.name}, your attack fails.", cure.text
-        self._watch(Show("cure", f"Your attack on {cure.name}", replay.pictures, banner, text))
+        self._watch(Show("cure", f"Your attack on {cure.name}", replay.pictures, banner, text, replay.code))
 
     def _watch(self, show: Show) -> None:
         self._show, self._place, self._menu, self._hint_is_open = show, 0, None, False

@@ -105,3 +105,22 @@ def test_each_move_of_our_levels_works(key):
     level = level_of(exercise(key))
     offered = {move.line for position in solved(level).positions for move in position.moves}
     assert proofreading.try_each_move(level) >= len(offered)
+
+
+def test_message_that_the_setup_leaves_in_flight_can_be_delivered():
+    hasty = STARTER.replace("await self.each(self.nodes, self.keep,", 'self.send("n2", self.keep,')
+    of = teachers(WITH_LEVEL, hasty, LEVEL + 'inbox = ["keep"]')
+    assert played(of, "deliver keep from n1 to n2").picture.servers[1].values == ("ann",)
+
+
+def test_cure_with_its_own_file_shows_that_code_on_the_servers_of_the_case():
+    put("../teacher/fixed.py", SOLUTION)
+    of = teachers(WITH_LEVEL, level=with_cure("stage=fixed.py"))
+    view = played(of, *level_of(of).solution, "cure")
+    assert (view.code.file, len(view.picture.servers)) == ("fixed.py", 3)
+
+
+def test_cure_that_crashes_is_no_cure():
+    put("../teacher/fixed.py", SOLUTION.replace("had = key", "had = kye"))
+    said, is_fit = proofreading.proofread_level(teachers(WITH_LEVEL, level=with_cure("stage=fixed.py")))
+    assert (is_fit, "its cure fails" in said, "kye" in said) == (False, True, True)
