@@ -382,3 +382,11 @@ def test_error_in_a_starter_is_told_in_the_game():
     assert "n1 raises an error in line 22" in said(
         kvlab("break ../teacher/seats.toml --play --plain", "1\nq\n")
     )
+
+
+@pytest.mark.processes
+def test_repair_gets_no_zero_if_the_starter_passes_everything_with_this_seed():
+    teachers(starter=SOLUTION)
+    put("class/ann/seats.py", f"{SOLUTION}N = 1\n")
+    result = kvlab("grade class --case ../teacher/seats.toml --out reports")
+    assert (result.exit_code, points(), "Try another --seed" in said(result)) == (1, {}, True)

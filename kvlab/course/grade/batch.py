@@ -111,6 +111,8 @@ def grade_all(
 
 def _no_grade(verdict: PieceVerdict) -> str:
     """Return why this verdict isn't a fact about the code, or ""."""
+    if verdict.passed and verdict.like_starter:
+        return "the starter passes all checks too, so no repair could get a point. Try another --seed"
     return verdict.accident or (verdict.ours and f"the grader failed: {verdict.ours}")
 
 
