@@ -169,8 +169,8 @@ def grade_command(
         signal.signal(signal.SIGINT, signal.SIG_DFL)  # the next Ctrl-C ends it without a traceback
         sys.exit(130)
     if not as_json:
-        _summary(done, same, list(_unused(gathered)))
-        title = f"Games that were handed in (no points, see {out / wins_table.FILE}):"
+        _summary(done, same, wins, list(_unused(gathered)))
+        title = f"Students that handed in a game (no points, see {out / wins_table.FILE}):"
         _section(title, list(wins_table.counts(wins)))
         _difficult(found, out / "class.html")
         if len(gathered.chapters) > 1 and not numbers:
@@ -368,7 +368,9 @@ def _table(gathered: Gathered, *, are_named: bool) -> Callable[[Graded], None]:
     return tell
 
 
-def _summary(done: Sequence[Graded], same: Sequence[table.Alike], more: Sequence[str]) -> None:
+def _summary(
+    done: Sequence[Graded], same: Sequence[table.Alike], wins: Sequence[Win], more: Sequence[str]
+) -> None:
     """Say what the instructor should look at."""
     mine = [one.submission for one in done]
     stuck: dict[str, list[str]] = {}  # 40 students can have the same problem, such as a module of their own
@@ -381,6 +383,8 @@ def _summary(done: Sequence[Graded], same: Sequence[table.Alike], more: Sequence
     missing = [
         one.submission.name for one in students if not (one.submission.pieces or one.scores or one.faults)
     ]
+    players = {win.submission.name for win in wins}
+    missing = [name for name in missing if name not in players]
     late = [one.name for one in mine if "late" in one.notes]
     notes = [f"{one.name}: {note}" for one in mine for note in one.notes if note != "late"]
     problems = [f"{'; '.join(names)}, {why}" for why, names in stuck.items()]

@@ -84,3 +84,13 @@ def test_design_that_fits_no_case_is_named_while_a_case_has_no_work(tmp_path):
     both, one = (gather([tmp_path], ["stale-cache", *more]).submissions[0] for more in (["zombie"], []))
     assert both.notes == ["mine.py isn't graded, because it has little of the starter zombie.py"]
     assert one.notes == []
+
+
+def test_student_with_only_a_win_is_a_note_because_no_answer_would_keep_it(gathered, tmp_path):
+    put("class/Eli/kvlab.txt", "")
+    assert gathered([3])[1] == ["no ring.py, only kvlab.txt"]
+    put("class/Eli/break.scenario", "cluster stage=3")
+    assert gathered([3]) == ([], [])
+    assert gather([tmp_path / "class"], [3]).submissions[0].notes == [
+        "no ring.py, only break.scenario, kvlab.txt"
+    ]

@@ -18,6 +18,7 @@ from kvlab.course.grade.folders import read_folders
 from kvlab.course.grade.names import Names, Student, joined, spellings
 from kvlab.course.verdict import Key
 from kvlab.errors import UserError
+from kvlab.text.textfile import text_of
 
 _LISTS = ("index.html", GRADESCOPES, ".csv", ".xls", ".xlsx")  # what lies next to the students
 
@@ -44,6 +45,14 @@ class SubmittedFile(msgspec.Struct, gc=False):
     @property
     def attempt(self) -> tuple[int, str]:
         return self.source_number, self.upload.attempt
+
+    @property
+    def is_game(self) -> bool:
+        """Go by the name, such as break (1).scenario, or by the line `inbox` that each saved game has."""
+        name = self.inside[-1].lower()
+        if self.result != "not a piece" or ".scenario" not in name or name == "break_solution.scenario":
+            return False
+        return "break" in name or "\ninbox " in text_of(self.file.content)
 
 
 class Owner(msgspec.Struct, frozen=True):

@@ -28,6 +28,7 @@ from kvlab.course.grade.piece_names import (
 )
 from kvlab.course.grade.same_code import is_begun, may_be_for, syntax_error
 from kvlab.course.verdict import Key
+from kvlab.course.workspace import PROGRESS
 from kvlab.errors import UserError, listed
 
 VERSIONS_MAX = 5
@@ -82,7 +83,11 @@ class Submission(msgspec.Struct):
         if left and not self.versions and not self.unrecognized:
             wanted = listed((one.piece for one in chapters), "or") if len(chapters) < 4 else "piece"
             said = f"no {wanted}, only {self.handed_in}" if self.handed_in else "an empty submission"
-            self.unrecognized[left[0].upload.students[0].label] = said
+            work = [one for one in left if one.file.name != PROGRESS and not one.file.skipped]
+            if work and all(one.is_game for one in work):  # no piece can hide in those
+                self.notes.append(said)
+            else:
+                self.unrecognized[left[0].upload.students[0].label] = said
 
     def note_useless(self, answers: SavedAnswers) -> None:
         """Say what to write where a question has an answer, and still stands."""

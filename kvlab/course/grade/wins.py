@@ -50,7 +50,7 @@ class Win(msgspec.Struct):
     submission: Submission
     handed_in: SubmittedFile
     of: Exercise | None
-    ruling: Ruling = Ruling("not judged", "neither its folder nor its `cluster` line names an exercise")
+    ruling: Ruling = Ruling("not judged", "kvlab doesn't know its exercise. For a case of yours, add --case")
 
     @property
     def name(self) -> str:
@@ -60,21 +60,13 @@ class Win(msgspec.Struct):
 def wins_in(mine: Submission, named: Sequence[Exercise]) -> Iterator[Win]:
     """Yield a student's games: those of the exercises that you have `named`, or else all."""
     known = [of for of in (*named, *exercises().values()) if of.has_level or isinstance(of.key, int)]
-    for one in filter(_is_a_game, mine.files):
+    for one in (one for one in mine.files if one.is_game):
         of = _exercise_of(one.file, known)
         if of is None and one.inside[-3:-2] == ("projects",):  # of a teacher's case that isn't graded now
             continue
         if of is not None and ((named and of not in named) or is_given(of, SAVED, text_of(one.file.content))):
             continue
         yield Win(mine, one, of)
-
-
-def _is_a_game(one: SubmittedFile) -> bool:
-    """Go by the name, such as break (1).scenario, or by the line `inbox` that each saved game has."""
-    name = one.inside[-1].lower()
-    if one.result != "not a piece" or ".scenario" not in name or name == "break_solution.scenario":
-        return False
-    return "break" in name or "\ninbox " in text_of(one.file.content)
 
 
 def _exercise_of(file: File, known: Sequence[Exercise]) -> Exercise | None:
