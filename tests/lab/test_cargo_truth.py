@@ -112,7 +112,7 @@ def random_lines(random, stage, count):
 
 
 @pytest.mark.long
-@each_seed(20)
+@each_seed(20, fixed=(0,))
 @pytest.mark.parametrize(
     ("stage", "settings"),
     [(2, {"choice": "ap"}), (6, {"w": 1}), (8, {}), (9, {"hints": False, "w": 1})],

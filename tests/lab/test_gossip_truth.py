@@ -156,7 +156,7 @@ def random_line(random):
 
 
 @pytest.mark.long
-@each_seed(20)
+@each_seed(20, fixed=range(3))  # each has other settings
 def test_each_drawn_number_age_accuser_and_message_is_that_of_the_real_nodes(seed, monkeypatch):
     random = Random(seed)
     with Witness(monkeypatch, 7 + seed % 3, seed=seed, timeout_ms=500) as witness:

@@ -249,10 +249,10 @@ def shown(reader, line):
 
 
 @pytest.mark.long
-@each_seed(20, fixed=(0, 1))
+@each_seed(20, fixed=range(8))  # each has other settings
 def test_each_mark_of_the_ring_agrees_with_the_nodes(seed):
     random, stage, changes = Random(seed), 3 + seed % 2, 0
-    settings = {"nodes": random.choice([4, 5, 9]), "vnodes": (1, 1, 16, 8, 2, 16, 8, 3)[seed]}
+    settings = {"nodes": random.choice([4, 5, 9]), "vnodes": (1, 1, 16, 8, 2, 16, 8, 3)[seed % 8]}
     sizes = cycle(SIZES)
     with Reader(stage, **settings, zones=random.randint(1, 3), timeout_ms=100) as reader:
         shown(reader, "show ring")

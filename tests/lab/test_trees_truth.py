@@ -304,7 +304,7 @@ def random_lines(random, nodes):
 
 
 @pytest.mark.long
-@each_seed(20)
+@each_seed(20, fixed=range(3))  # each has other settings
 def test_each_mark_agrees_with_the_stores_and_the_messages(seed, exchanges):
     random, nodes = Random(seed), (3, 4, 3, 5, 12)[seed % 5]
     settings = {"hints": False, "read_repair": False, "antientropy_ms": 500, "gossip_ms": 400}
