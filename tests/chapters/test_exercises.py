@@ -48,6 +48,7 @@ def test_each_of_five_questions_has_one_right_choice(number: int) -> None:
 
 
 @pytest.mark.parametrize("number", CHAPTERS)
+@pytest.mark.long
 def test_answered_questions_can_be_seen_again_with_what_the_run_answered(number: int) -> None:
     file = CHAPTERS[number].file("predict.scenario")
     scenario, found = read_scenario(file), predictions(number)
