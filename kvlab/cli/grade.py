@@ -169,7 +169,7 @@ def grade_command(
         signal.signal(signal.SIGINT, signal.SIG_DFL)  # the next Ctrl-C ends it without a traceback
         sys.exit(130)
     if not as_json:
-        _summary(done, same, wins, list(_unused(gathered)))
+        _summary(done, same, wins, [*_unused(gathered), *_below_the_checks(done)])
         title = f"Students that handed in a game (no points, see {out / wins_table.FILE}):"
         _section(title, list(wins_table.counts(wins)))
         _difficult(found, out / "class.html")
@@ -314,6 +314,15 @@ def _unused(gathered: Gathered) -> Iterator[str]:
                 yield f"{said} of {most[number]} points. Is it a bonus?"
     for what in gathered.answers.unused.values():
         yield f"{gathered.answers.path.name} has an answer for {what}, which isn't here"
+
+
+def _below_the_checks(done: Sequence[Graded]) -> Iterator[str]:
+    """Name the corrections that take points away. The student may have handed in a better piece since."""
+    for one in done:
+        for number, by in one.submission.corrected.items():
+            if number in one.verdicts and by.points < one.verdicts[number].score:
+                said = f"{one.submission.name}: {corrections.FILE} gives {by.points:g} points"
+                yield f"{said} for {label(number)}, but the checks give {one.verdicts[number].score}"
 
 
 @contextlib.contextmanager

@@ -82,10 +82,16 @@ def _xml(text: str) -> str:
     return "".join(char if char in "\t\n\r" or ord(char) >= 32 else "?" for char in text)
 
 
-def gradescope(verdicts: Sequence[PieceVerdict], by_hand: Mapping[Key, float] = {}, why: str = "") -> str:
+def gradescope(
+    verdicts: Sequence[PieceVerdict],
+    by_hand: Mapping[Key, float] = {},
+    why: str = "",
+    most: Mapping[Key, int] = {},
+) -> str:
     """Format verdicts as Gradescope's results.json: one point per check, and fewer without the main idea.
 
     `by_hand` has the points that a person gave, by chapter. They count instead, and `why` tells the student.
+    `most` has the highest points of the chapters that count, even without a verdict.
     Raises KvlabError if a verdict isn't a grade. With zero points for it, Gradescope would show a grade.
     """
     tests: list[dict[str, object]] = []
@@ -97,9 +103,13 @@ def gradescope(verdicts: Sequence[PieceVerdict], by_hand: Mapping[Key, float] = 
             tests += map(_without_points, _gradescope_tests(verdict))
         else:
             tests += _gradescope_tests(verdict)
-    most = {verdict.chapter: {"max_score": verdict.points} for verdict in verdicts}
+    checked = {verdict.chapter: verdict.points for verdict in verdicts}
+    limits = {key: {"max_score": points} for key, points in {**most, **checked}.items()}
     for key, points in by_hand.items():
-        tests.append({"name": f"{key}: points from your teacher", "score": points, **most.get(key, {})})
+        tests.append({"name": f"{key}: points from your teacher", "score": points, **limits.get(key, {})})
+    for key in most:
+        if key not in checked and key not in by_hand:
+            tests.append({"name": f"{key}: the file", "score": 0, **limits[key], "output": "It's missing."})
     said = [why] if why else []
     cut = [one for one in verdicts if one.score < one.count and one.chapter not in by_hand]
     if unrepaired := [one.chapter for one in cut if one.like_starter]:
@@ -107,7 +117,7 @@ def gradescope(verdicts: Sequence[PieceVerdict], by_hand: Mapping[Key, float] = 
     if fewer := [one.chapter for one in cut if not one.like_starter]:
         names = listed(map(label, fewer))
         said.append(f"The main idea of {names} is missing, so it gets less than half of the points.")
-    if not tests:
+    if not verdicts and not by_hand:
         said.append("There is no file to check in this submission.")
     score = sum(by_hand.values()) + sum(one.score for one in verdicts if one.chapter not in by_hand)
     # Without a score, Gradescope adds up the tests.

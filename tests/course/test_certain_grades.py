@@ -466,6 +466,28 @@ def test_correction_settles_a_submission_that_cannot_be_graded(grade):
     assert points("grades.csv") == {"ann": "9", "bo": "16"}
 
 
+def test_correction_of_one_chapter_doesnt_settle_a_file_that_may_have_the_other(grade):
+    files, options = (
+        {"ann/final.7z": "", "bo/store.py": GOOD},
+        ("--chapter=1", "--chapter=2", "--out=reports"),
+    )
+    correct("ann,1,9,I read it\n")
+    done = grade(files, "", *options)
+    assert (done.exit_code, "ann: final.7z" in said(done)) == (1, True)
+    assert grade(files | {"ann/cap.py": POOR}, "", *options).exit_code == 0
+    correct("ann,1,9,I read it\nann,2,0,Nothing of it\n")
+    assert grade(files, "", *options).exit_code == 0
+
+
+def test_correction_is_named_once_a_later_piece_earns_more(grade):
+    correct("ann,1,4,A typo\n")
+    assert "the checks give" not in said(grade({"ann/store.py": POOR}))
+    done = grade({"ann/store.py": GOOD})
+    assert "gives 4 points for chapter 1, but the checks give 16" in said(done)
+    assert points() == {"ann": "4"}
+    assert "These points count, whatever the checks say." in (OUT / "feedback" / "ann.txt").read_text()
+
+
 def test_student_with_a_correction_is_not_said_to_have_no_points(grade, monkeypatch):
     broken = unchecked(STORE, STORE.piece, 1, Failure(got="invalid syntax", file=STORE.piece))
     monkeypatch.setattr(batch, "check_piece", lambda *_, **__: broken)

@@ -356,8 +356,8 @@ def test_report_says_what_to_do_next(grade, monkeypatch):
         False,
     )
     assert ("give 0 of 16 points" in bo, "handed in the same file" in bo) == (True, True)
-    assert cy.startswith("Chapter 1: 2.5 points, corrected by hand: 7.\n\n")
-    assert di.startswith("Chapter 1: 5 points, corrected by hand.\n\n")
+    assert cy.startswith("Chapter 1: 2.5 points, corrected by hand: 7.\nThese points count")
+    assert di.startswith("Chapter 1: 5 points, corrected by hand.\nThese points count")
     assert ed.startswith("This can't be graded: no store.py, only a.pdf.")
 
 

@@ -4,8 +4,11 @@ import msgspec
 import pytest
 from msgspec.structs import replace
 
+from kvlab.course.chapters import chapters
 from kvlab.course.reports import gradescope
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
+from tests.helpers.classes import OUT
+from tests.helpers.classes import grade as grade
 from tests.helpers.gradescope import Results
 
 CHECKS = [
@@ -31,6 +34,17 @@ def test_points_of_the_tests_add_up_to_the_total(changes, by_hand, total):
     assert sum(test.score or 0 for test in results.tests) == results.score == total
     assert sum(test.max_score or 0 for test in results.tests) == 5
     assert all(test.output for test in results.tests if test.score == 0)
+
+
+@pytest.mark.parametrize(("named", "counted"), [((1, 2, 3), (1, 2, 3)), ((), (1, 2))])
+def test_most_points_include_what_is_only_corrected_and_what_you_asked_for(named, counted, grade):
+    OUT.mkdir()
+    (OUT / "corrections.csv").write_text("ann,2,3,On paper\n")
+    files = {"ann/store.py": "a = 1 #16", "bo/ring.py": "a = 1 #4"}
+    grade(files, "", "--out=reports", *(f"--chapter={number}" for number in named))
+    results = msgspec.json.decode((OUT / "feedback" / "ann.gradescope.json").read_bytes(), type=Results)
+    assert sum(test.max_score for test in results.tests) == sum(chapters()[one].points for one in counted)
+    assert sum(test.score for test in results.tests) == results.score == 19
 
 
 def test_teachers_reason_is_not_read_as_html():

@@ -60,6 +60,7 @@ def gather(paths: Sequence[Path], numbers: Sequence[Key] = (), out: Path | None 
     corrections = read_corrections(out, names, named) if out else {}
     chapters = _choose_chapters(every, named, corrections)
     for mine in every:
+        mine.missing = [of.key for of in named if of.key not in (*mine.versions, *mine.corrected)]
         mine.ask_if_empty(chapters)
         mine.note_useless(answers)
     question = question or implausible(every, listed, [one.file for one in files], answers)

@@ -51,6 +51,8 @@ class Submission(msgspec.Struct):
     """What to add to a question of `unrecognized`, for the instructor alone."""
     corrected: Mapping[Key, Correction] = {}
     """The points that a person gave. They count, whatever the verdict."""
+    missing: list[Key] = []
+    """The exercises that you have named, and that have neither a piece nor a correction."""
     name: str = ""
 
     @property
@@ -64,9 +66,14 @@ class Submission(msgspec.Struct):
 
     @property
     def questions(self) -> dict[str, str]:
-        """Return the questions for answers.csv. With a correction, a person has looked at the files."""
+        """Return the questions for answers.csv.
+
+        With a correction, a person has looked at the files. But they may not have looked for what is missing.
+        """
+        if self.corrected and not self.missing:
+            return dict(self.doubts)
         unrecognized = {what: text + self.advice.get(what, "") for what, text in self.unrecognized.items()}
-        return ({} if self.corrected else unrecognized) | self.doubts
+        return unrecognized | self.doubts
 
     @property
     def handed_in(self) -> str:

@@ -48,9 +48,11 @@ def write_feedback(results: Results, name: str, one: Graded, named: Sequence[Exe
     if one.ungraded or not (one.scores or one.submission.unrecognized):
         return None
     by_hand = [f"{label(key).capitalize()}: {by.said}." for key, by in one.submission.corrected.items()]
-    text = "\n".join([*([*by_hand, ""] if by_hand else []), *_text(one.submission, verdicts, named)])
+    top = [*by_hand, "These points count, whatever the checks say.", ""] if by_hand else []
+    text = "\n".join([*top, *_text(one.submission, verdicts, named)])
     points = {number: by.points for number, by in one.submission.corrected.items()}
-    texts = text, reports.junit(verdicts), reports.gradescope(verdicts, points, "\n".join(by_hand))
+    most = {of.key: of.points for of in named if of.key in (*points, *one.submission.missing)}
+    texts = text, reports.junit(verdicts), reports.gradescope(verdicts, points, "\n".join(by_hand), most)
     for kind, text in zip(KINDS, texts, strict=True):
         results.write(f"feedback/{name}.{kind}", text.encode(), edits_stay=True)
     return results.out / "feedback" / f"{name}.txt"

@@ -153,7 +153,8 @@ def _write_columns(
             said += f" Your gradebook has no assignment for {column.head}. {makes}."
             said += " `--column` chooses another."
     if not book.system:
-        said = f"{listed(paths)} has the points next to the names and IDs of your list."
+        has = "has" if len(paths) == 1 else "have"
+        said = f"{listed(paths)} {has} the points next to the names and IDs of your list."
     return [said] if paths else []
 
 
