@@ -12,6 +12,7 @@ from pathlib import Path
 import msgspec
 
 from kvlab.course.breaking import Became, Broken
+from kvlab.errors import NotInThisStage, UserError
 from kvlab.game.board import Board, Role
 from kvlab.game.code import code_of
 from kvlab.game.level import Level
@@ -94,7 +95,11 @@ class Game:
         before, running = self.position.picture, running_errands(board)
         board.begin_move(move.message)
         happened = board.run(move.lines)
-        said = told(board, move, happened, ended_since(board, running, move))
+        ended = ended_since(board, running, move)
+        for operation in ended:
+            if operation.error == NotInThisStage.__name__:  # no order of moves can make it work
+                raise UserError(operation.text)
+        said = told(board, move, happened, ended)
         handled = [] if move.message is None else [move.message]
         proof = board.attempt.proof_so_far()
         seen = proof is not None

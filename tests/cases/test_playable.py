@@ -63,6 +63,12 @@ def test_check_tries_the_moves_that_the_solution_leaves_out(level, why):
     assert (is_fit, why in said) == (False, True), said
 
 
+def test_check_refuses_a_request_that_the_starter_has_no_method_for():
+    starter = STARTER.replace("def delete", "def free")
+    said, is_fit = proofreading.proofread_level(teachers(WITH_LEVEL, starter))
+    assert (is_fit, "has no `delete`" in said) == (False, True), said
+
+
 def test_move_that_fails_says_so_and_the_game_goes_on():
     of = teachers(WITH_LEVEL, level=FOUL)
     view = played(of, "kill n3", "restart n3")
