@@ -63,6 +63,15 @@ class Operation(msgspec.Struct, frozen=True):
         return "put" if self.kind == "cas" else self.kind
 
     @property
+    def via(self) -> str:
+        return self.session.partition(" as ")[0]
+
+    @property
+    def client(self) -> str:
+        """The client, as a sentence names it."""
+        return self.session.partition(" as ")[2].capitalize() or "a client"
+
+    @property
     def is_write(self) -> bool:
         if self.kind == "cas":
             return self.outcome is not Outcome.OK or (self.found == self.expected and not self.mismatch)

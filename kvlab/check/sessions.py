@@ -69,7 +69,7 @@ def _violations(operations: Sequence[Operation], known: Known, how: str) -> Iter
     for operation in operations:
         if operation.outcome is Outcome.OK:
             sessions[operation.session].append(operation)
-    for session, own in sessions.items():
+    for own in sessions.values():
         knowledge: list[tuple[Operation, Operation]] = []
         for op in sorted(own, key=attrgetter("end_ms")):
             past = [(earlier, write) for earlier, write in knowledge if earlier.before(op)]
@@ -82,7 +82,7 @@ def _violations(operations: Sequence[Operation], known: Known, how: str) -> Iter
                 yield LOOK_ALIKE
             elif newest.replaces is None or _replaced(operations, newest, op):
                 what = in_words([newest.value] if newest.value is not None else [])
-                sentence = f"{session} {how} {what}, but then found {in_words(op.found)}"
+                sentence = f"{op.client} {how} {what} via {op.via}, but then found {in_words(op.found)} there"
                 yield illegal(sentence, source, wrong=op, missed=newest)
 
 

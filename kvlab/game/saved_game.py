@@ -38,10 +38,14 @@ class SavedGame:
         without_rules = Break(promise, by_reading=self._level.breaks.by_reading)
         with breakpoints(lambda _: None), Attempt(without_rules, scenario, config) as attempt:
             attempt.run(scenario.lines)
+            waiting = attempt.session.all_begun()[len(attempt.session.history) :]
             verdict = attempt.finish()
         if verdict.became is Became.HELD:
-            others = f" `kvlab check {of.key}` tries other attacks." if piece else ""
-            return report, f"This game doesn't break {promise} in {piece or 'this stage'}.{others}"
+            said = [f"This game doesn't break {promise} in {piece or 'this stage'}."]
+            said += [f"At its end, {op.client}'s {op.verb} still waits for its answer." for op in waiting]
+            if piece:
+                said.append(f"`kvlab check {of.key}` tries other attacks.")
+            return report, " ".join(said)
         if verdict.became is not Became.BROKEN:
             return report, f"This run can't show whether {promise} is broken: {verdict.sentence}."
         if not piece:

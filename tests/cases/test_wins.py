@@ -11,6 +11,7 @@ from kvlab.course.grade.gathering import gather
 from kvlab.course.grade.wins import wins_in
 from kvlab.game.level import level_of
 from kvlab.game.play import solved
+from tests.cases.repairs import RIGHT, repaired
 from tests.cases.seats import CACHE, REPAIR, WITH_LEVEL, kvlab, put, teachers
 from tests.cases.seats import mine as mine
 from tests.helpers.classes import OUT, checked, rows, said
@@ -69,6 +70,20 @@ def test_run_doesnt_blame_the_win_if_your_repair_sends_other_messages(mine):
     result = kvlab(f"run {put(FILE, win('stale-cache'))} --world sim")
     assert (result.exit_code, "Fix 1 line" in result.output) == (2, False)
     assert "`kvlab check stale-cache`" in said(result)
+
+
+def test_run_names_the_request_that_your_repair_leaves_waiting(mine):
+    file = put("cases/two-owners/break.scenario", win("two-owners"))
+    assert "still waits" not in said(kvlab(f"run {file} --world sim"))
+    repair = repaired("two-owners", RIGHT["two-owners"]["waits only for owners"])
+    mine.piece(exercise("two-owners")).write_text(repair)
+    assert "Ben's get still waits for its answer" in said(kvlab(f"run {file} --world sim"))
+
+
+@pytest.mark.processes
+def test_run_on_real_processes_doesnt_ask_you_to_change_a_win():
+    result = kvlab(f"run {put('a.scenario', win(1))} --world process")
+    assert (result.exit_code, "--world sim" in said(result), "Fix" in said(result)) == (2, True, False)
 
 
 def test_run_judges_the_win_of_a_teachers_case():

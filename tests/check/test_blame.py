@@ -1,6 +1,7 @@
 """A checker says which operation is wrong, and which write it has missed."""
 
 import pytest
+from msgspec.structs import replace
 
 from kvlab.check.history import Operation
 from kvlab.check.linear import linearizable
@@ -50,3 +51,9 @@ def test_last_read_is_wrong_and_has_missed_this_write(check, lines, missed):
 def test_proof_has_the_read_that_saw_the_value_gone():
     ops = history("put a", "delete - unknown", "get", "get a")
     assert linearizable(ops).witness == (ops[0], ops[2], ops[3])
+
+
+@pytest.mark.parametrize(("session", "client"), [("n2 as ann", "Ann"), ("n2", "a client")])
+def test_a_client_writes_and_reads_and_its_node_does_not(session, client):
+    ops = [replace(op, session=session) for op in history("put a", "put b", "get a")]
+    assert read_your_writes(ops).sentence == f"{client} wrote b via n2, but then found a there"
