@@ -17,7 +17,7 @@ def save_win(workspace: Workspace, chapter: Exercise, scenario: str) -> str:
     target, data = workspace.existing_folder(chapter) / FILE, scenario.encode()
     if not target.parent.is_dir():
         raise UserError(f"your workspace doesn't have {chapter.label}. `kvlab reset {chapter.key}` adds it")
-    said = f"Saved as {FILE}."
+    said = f"Saved as {target.relative_to(workspace.folder).as_posix()}."
     if target.exists() and (before := target.read_bytes()) != data:
         backup = free_name(target)
         backup.write_bytes(before)

@@ -201,10 +201,11 @@ def test_win_becomes_the_scenario_and_keeps_a_backup(tmp_path):
     file = mine.chapter_folder(chapter(1)) / "break.scenario"
     file.write_bytes(b"# mine \xff\r\n")
     play = begun(1, on_win=partial(save_win, mine, chapter(1)))
-    assert pick(play, *WIN).saved == "Saved as break.scenario. What that file had is now in break.1.bak."
+    saved = "Saved as chapters/01_hashmap/break.scenario."
+    assert pick(play, *WIN).saved == f"{saved} What that file had is now in break.1.bak."
     assert file.with_name("break.1.bak").read_bytes() == b"# mine \xff\r\n"
     assert (file.read_text(), mine.done()[1, "break"]) == (play.game.scenario(), "break.scenario")
-    assert pick(play, "Play again", *WIN).saved == "Saved as break.scenario."
+    assert pick(play, "Play again", *WIN).saved == saved
 
 
 def test_win_that_cant_be_saved_says_why_and_changes_no_file(tmp_path):

@@ -45,7 +45,7 @@ def test_a_win_counts_as_a_typed_one(mine):
     file = mine.chapter_folder(chapter(5)) / "break.scenario"
     starter, before = file.read_text(), kvlab("progress").stdout
     done = kvlab("break", 5, "--play", "--plain", typed=digits(5))
-    assert (done.exit_code, "Saved as break.scenario" in done.stdout) == (0, True)
+    assert (done.exit_code, "Saved as chapters/05_quorum/break.scenario" in done.stdout) == (0, True)
     assert [backup.read_text() for backup in file.parent.glob("break*bak*")] == [starter]
     assert (5, "break") in mine.done()
     after = kvlab("progress").stdout

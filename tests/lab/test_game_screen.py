@@ -223,7 +223,7 @@ def test_a_win_shows_in_the_lesson_and_in_the_list_of_chapters(tmp_path, monkeyp
         await to_the_button(pilot, app)
         assert "✓ done" not in text(app)
         await pilot.press("enter", *digits(1))
-        await shows(pilot, app, "Saved as break.scenario")
+        await shows(pilot, app, "Saved as", "chapters/01_hashmap/break.scenario")
         await pilot.press("escape")
         await shows(pilot, app, "play the game   ✓ done")
         await pilot.press("escape")
