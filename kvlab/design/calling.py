@@ -118,8 +118,8 @@ class Calls:
             else:
                 results[node] = self._packer.unpack(answer.packed)
             if need is not None and len(peers) - len(reasons) < need:
-                said = f"`{request.called}` can't work on {need} of {len(peers)} nodes"
-                raise Unknown(f"{said}: {', '.join(reasons)}")
+                said = f"`{request.called}` needs {need} of {len(peers)} nodes"
+                raise Unknown(f"{said}, but {', '.join(reasons)}")
         return results
 
     def send(self, node: str, method: Method, args: Sequence[object]) -> None:

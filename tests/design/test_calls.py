@@ -73,8 +73,8 @@ def test_a_majority_stores_a_write_and_keeps_it_over_a_kill(start, world):
         ("await self.each([], self.vote, [])", "0 {}"),
         ("await self.each(self.peers, self.vote, [], need=0)", "0 {}"),
         ("await self.majority(self.vote, [])", "0 ['n1', 'n2']"),
-        ("await self.majority(self.vote, ['n2'], timeout_ms=250)", '2 Unknown("`vote` can\'t work on 2 of 3'),
-        ("await self.majority(self.vote, ['n1', 'n2'])", '0 Unknown("`vote` can\'t work on 2 of 3 nodes: n'),
+        ("await self.majority(self.vote, ['n2'], timeout_ms=250)", '2 Unknown("`vote` needs 2 of 3'),
+        ("await self.majority(self.vote, ['n1', 'n2'])", '0 Unknown("`vote` needs 2 of 3 nodes, but n'),
     ],
 )  # fmt: skip
 def test_what_a_call_returns_and_when_while_n3_is_dead(start, expression, expected):
