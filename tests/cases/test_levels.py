@@ -221,3 +221,8 @@ def test_harmless_message_that_changes_a_card_is_told():
     for line in game.level.solution[:3]:
         game.make(game.find(line))
     assert game.position.picture.said.endswith("other messages of that request arrive. n1 stores bread.")
+
+
+def test_cards_of_a_case_have_the_roles_of_its_level():
+    servers = Game(level("stale-cache")).position.picture.servers
+    assert [server.role for server in servers] == ["database", "", ""]

@@ -57,6 +57,11 @@ def test_cure_ends_with_the_picture_that_was_judged():
     assert after.said == "Then the network works for ten seconds. n3 stores bread."
 
 
+def test_messages_that_only_the_cure_sends_arrive_by_themselves():
+    said = with_cure(solved(level(2))).pictures[3].said
+    assert said == "Ben asks n3. n1 stores $40, because the read passes that on. Ben reads $40."
+
+
 def test_sentence_that_is_too_long_keeps_what_the_customer_heard(monkeypatch):
     monkeypatch.setattr("kvlab.game.telling.LENGTH_MAX", 100)
     assert solved(level(6)).positions[3].picture.said == (

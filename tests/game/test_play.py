@@ -107,6 +107,7 @@ def test_game_that_the_checker_cant_judge_doesnt_praise_the_store():
 def test_slow_write_that_arrives_after_the_last_move_is_reported():
     view = pick(begun(7), "Make a server slow...", "Make n3 slow", "Ann writes bread at n1")
     assert view.picture.said.endswith("Then the network works for ten seconds. n3 stores bread.")
+    assert "In the end, all replicas agree." in view.text
 
 
 def test_dead_server_serves_no_customer():

@@ -75,6 +75,11 @@ def test_wrong_node_hears_what_the_shop_notices(project: Project, node: str, nam
     assert noticed in failure(project, design(node), name).got
 
 
+@pytest.mark.long
+def test_always_open_also_asks_the_smaller_side_of_a_cut() -> None:
+    assert "needs 3 of 5 nodes" in failure(OPEN, example("majority"), "survives_a_cut").got
+
+
 def test_node_that_asks_for_the_loop_of_asyncio_is_refused(tmp_path: Path) -> None:
     piece = changed(tmp_path, "other_object", "asyncio.events.", "asyncio.")
     assert "a node can't use" in failure(BIG, piece, "answers", CheckOutcome.RAISED).got
