@@ -12,7 +12,7 @@ from kvlab.course.grade.wins import wins_in
 from kvlab.game.level import level_of
 from kvlab.game.play import solved
 from tests.cases.repairs import RIGHT, repaired
-from tests.cases.seats import CACHE, REPAIR, WITH_LEVEL, kvlab, put, teachers
+from tests.cases.seats import CACHE, LEVEL, REPAIR, WITH_LEVEL, kvlab, put, teachers
 from tests.cases.seats import mine as mine
 from tests.helpers.classes import OUT, checked, rows, said
 
@@ -183,3 +183,15 @@ def test_autograder_tells_of_a_win():
     one_submission.main("settings.json", "class/Ann Lee", "results.json")
     results = json.loads(Path("results.json").read_text())
     assert (results["score"], "break.scenario: won" in results["output"]) == (3, True)
+
+
+@pytest.mark.processes
+def test_win_is_played_again_once_the_teacher_has_changed_the_level():
+    of = teachers(WITH_LEVEL)
+    put("class/Ann Lee/break.scenario", solved(level_of(of)).scenario())
+    results = []
+    for level in (LEVEL, LEVEL.replace("put seat:1 ann", "put seat:1 ben")):
+        teachers(WITH_LEVEL, level=level)
+        kvlab("grade class --case ../teacher/seats.toml --out reports")
+        results += [row[3] for row in rows(OUT / "wins.csv")[1:]]
+    assert results == ["won", "refused"]

@@ -59,6 +59,7 @@ def test_win_with_a_students_name_is_theirs():
     [
         "old/ring.py new/ring.py",
         "old/ring.py handed-in/ring.py",
+        "old/src/ring.py new/src/ring.py",
         "v1/ring.py ring_final.py ring_new.py",
         "chapters/03_ring/ring.py cases/zombie/zombie.py projects/too-big/too_big.py",
         "chapters/03_ring/ring.py tries/a.py ideas/b.py",

@@ -47,6 +47,11 @@ def test_most_points_include_what_is_only_corrected_and_what_you_asked_for(named
     assert sum(test.score for test in results.tests) == results.score == 19
 
 
+def test_check_that_passes_without_a_point_says_so():
+    results = msgspec.json.decode(gradescope([replace(FOUR, like_starter=True)]), type=Results)
+    assert ["no point yet" in test.output for test in results.tests] == [check.passed for check in CHECKS]
+
+
 def test_teachers_reason_is_not_read_as_html():
     results = msgspec.json.decode(gradescope([], {3: 17}, "You test a<b."), type=Results)
     assert (results.output, results.output_format) == ("You test a<b.", "text")
