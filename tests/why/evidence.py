@@ -42,7 +42,6 @@ class Evidence:
     """Variables are only looked at around these `times`, because that is slow."""
 
     def __init__(self, scenario, times):
-
         self.world = world = SimWorld(config_of(scenario))
         self.file = world.stage.file
         self.source = Path(self.file).read_text(encoding="utf-8").splitlines()
@@ -138,12 +137,28 @@ class Evidence:
         return Ran(ms, node, tuple(lines), tuple(functions))
 
 
+def events_of(scenario):
+    """Return the events of a run that looks at nothing else, which is much faster."""
+    world, heard = SimWorld(config_of(scenario)), []
+    world.tell_prints()
+    world.watch(heard.append)
+
+    async def main():
+        async with world:
+            await run_scenario(scenario, world)
+
+    world.run(main())
+    return heard
+
+
 def near(one_ms, other_ms):
     return abs(one_ms - other_ms) < 0.006
 
 
 def plain(value):
     """Copy a value. An object of the design becomes the tuple of its fields."""
+    if type(value) in (str, int, float, bytes):  # nearly all of them, so it comes first
+        return value
     if isinstance(value, dict):
         return {key: plain(part) for key, part in dict.items(value)}
     if isinstance(value, list | deque):

@@ -11,7 +11,7 @@ from kvlab.check.history import Verdict
 from kvlab.check.linear import linearizable
 from kvlab.check.writes import stale_reads
 from kvlab.trace import events
-from tests.why.evidence import ABSENT, LOG, SHOWS, Evidence, fits, has, hides, near
+from tests.why.evidence import ABSENT, LOG, SHOWS, Evidence, events_of, fits, has, hides, near
 
 NODES = r"n\d+(?:(?:, | and | or )n\d+)*"
 VARIABLE = r"self\.\w+|disk\.log|(?:store|disk)\[.*?\]"
@@ -23,12 +23,8 @@ IN_FLIGHT_MS = 3
 
 def falsehoods(scenario, explanation):
     """Return each sentence that the evidence doesn't bear out, with the reason."""
-    times = {moment.at_ms for moment in explanation.moments}
+    times = {moment.at_ms for moment in explanation.moments} | times_of_the_others(scenario, explanation)
     run, found = Evidence(scenario, times), []
-    if any("the same." in moment.text for moment in explanation.moments):  # the others may do it a bit later
-        alike = [moment.at_ms for moment in explanation.moments if "the same." in moment.text]
-        times |= {one.at_ms for one in run.events for ms in alike if ms - 10 < one.at_ms < ms + 10}
-        run = Evidence(scenario, times)
     whole = Whole(run, explanation)
     checks = [(explanation.headline, whole.headline), (explanation.legend, whole.legend)]
     checks += [("The moments are in the order of time.", whole.order), (str(explanation.ending), whole.table)]
@@ -41,6 +37,14 @@ def falsehoods(scenario, explanation):
         if reason := objection(check):
             found.append(f"{text} <- {reason}")
     return found
+
+
+def times_of_the_others(scenario, explanation):
+    """Return when the nodes that "do the same" may have done it: a bit earlier or later."""
+    alike = [moment.at_ms for moment in explanation.moments if "the same." in moment.text]
+    if not alike:
+        return set()
+    return {one.at_ms for one in events_of(scenario) for ms in alike if abs(one.at_ms - ms) < 10}
 
 
 class Untrue(Exception):
@@ -267,9 +271,16 @@ class Whole:
             text.removeprefix(f"{moment.node} ") if moment.node else text
         )
         for other in nodes_in(others or ""):
-            tries = [Claims(self, other, ms) for ms in times if abs(ms - moment.at_ms) < 10]
-            reasons = [objection(lambda one=one: one.check(text.split(" ", 1)[1])) for one in tries]
-            need("" in reasons, f"{other} doesn't do the same: {set(reasons)}")
+            self._does_the_same(other, text.split(" ", 1)[1], moment.at_ms, times)
+
+    def _does_the_same(self, node, text, at_ms, times):
+        reasons = set()
+        for ms in sorted(times, key=lambda ms: abs(ms - at_ms)):
+            if abs(ms - at_ms) < 10:
+                reasons.add(objection(lambda ms=ms: Claims(self, node, ms).check(text)))
+            if "" in reasons:
+                return
+        raise Untrue(f"{node} doesn't do the same: {reasons}")
 
 
 FORMS = []
