@@ -117,7 +117,7 @@ read: site  ## build the course site and open it to this machine's browser
 	@$(RUN) kvlab.web.publish.serve site
 
 test-site: site $(READY)-browser  ## test the course site in Chromium, Firefox and WebKit
-	$(RUN) pytest -n 2 --dist worksteal -o faulthandler_timeout=400 tests/site $(ARGS)
+	$(RUN) pytest -n 2 --dist worksteal tests/site $(ARGS)
 
 clean:  ## remove .venv and everything else that can be made again
 	rm -rf $(VENV) build dist site .hypothesis .mypy_cache .pytest_cache .ruff_cache
