@@ -76,13 +76,13 @@ MOVED = {
     "kvlab.world.process.resp_transactions": "kvlab.world.process.resp.transactions",
     "kvlab.lab.serve": "kvlab.lab.browser.serve",
     "kvlab.lab.draw.board": "kvlab.lab.demo.board",
-    "kvlab.lab.draw.letters": "kvlab.lab.drawing.letters",
+    "kvlab.lab.draw.letters": "kvlab.lab.drawing.font",
     "kvlab.lab.draw.narration": "kvlab.lab.demo.narration",
     "kvlab.lab.draw.canvas": "kvlab.lab.drawing.canvas",
     "kvlab.lab.draw.theme": "kvlab.lab.drawing.theme",
     "kvlab.lab.draw.svg": "kvlab.lab.drawing.svg",
     "kvlab.lab.view.text": "kvlab.lab.drawing.text",
-    "kvlab.lab.draw.demo.letters": "kvlab.lab.drawing.letters",
+    "kvlab.lab.draw.demo.letters": "kvlab.lab.drawing.font",
     "kvlab.lab.draw.demo.board": "kvlab.lab.demo.board",
     "kvlab.lab.draw.demo.narration": "kvlab.lab.demo.narration",
     "kvlab.lab.draw.demo.screen": "kvlab.lab.demo.screen",
@@ -143,6 +143,8 @@ MOVED = {
     "kvlab.course.grade.feedback": "kvlab.course.grade.output.feedback",
     "kvlab.course.grade.html": "kvlab.course.grade.output.html",
     "kvlab.course.grade.gradebook": "kvlab.course.grade.output.gradebook",
+    "kvlab.lab.drawing.letters": "kvlab.lab.drawing.font",
+    "kvlab.facts.letters": "kvlab.facts.message_words",
 }
 """The old name of each module, and its name today."""
 

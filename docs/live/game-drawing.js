@@ -85,20 +85,20 @@ function drawCard({ name, up, role, values, notes, trouble, changed }) {
 }
 
 /** Draw a message. If there's an `offer` for it, it's a button. */
-function drawLetter({ sender, text, count, new: fresh }, offer) {
+function drawMessage({ sender, text, count, new: fresh }, offer) {
   const parts = [element("small", "", `from ${sender}`), " ", element("span", "", ...illustrated(text)), count > 1 && element("b", "kv-times", `×${count}`)];
-  const letter = offer ? button(offer, "kv-mail", ...parts) : element("span", "kv-mail", ...parts);
+  const message = offer ? button(offer, "kv-mail", ...parts) : element("span", "kv-mail", ...parts);
   if (offer) {
-    letter.title = offer.label;
-    letter.setAttribute("aria-label", `${offer.label} (from ${sender}: ${text}${count > 1 ? `, ${count} times` : ""})`);
+    message.title = offer.label;
+    message.setAttribute("aria-label", `${offer.label} (from ${sender}: ${text}${count > 1 ? `, ${count} times` : ""})`);
   }
-  if (fresh) letter.dataset.from = sender;
-  return letter;
+  if (fresh) message.dataset.from = sender;
+  return message;
 }
 
 function drawServer(server, place, offers) {
   const offerFor = ({ offer }) => offers.find(({ id }) => id === offer);
-  const inbox = element("div", "kv-inbox", ...server.inbox.map((letter) => drawLetter(letter, offerFor(letter))));
+  const inbox = element("div", "kv-inbox", ...server.inbox.map((message) => drawMessage(message, offerFor(message))));
   const [card, notes] = drawCard(server);
   const row = element("div", "kv-server-row", card, element("div", "kv-beside", notes, server.inbox.length > 0 && inbox));
   row.setAttribute("role", "group");
@@ -115,19 +115,19 @@ export const drawPicture = ({ customers, servers }, offers) => [
 ];
 
 /** Let a message come from its sender. Only its shadow flies: the button is in its place at once, for a quick thumb. */
-function fly({ letter, from, to }) {
+function fly({ message, from, to }) {
   const start = { opacity: 1, transform: `translate(${from.x - to.x}px, ${from.y - to.y}px) scale(.4)`, easing: "ease-out" };
-  letter.animate([start, { opacity: 1, transform: "none", offset: 0.7 }, { opacity: 0 }], { ...MOTION, pseudoElement: "::after" });
+  message.animate([start, { opacity: 1, transform: "none", offset: 0.7 }, { opacity: 0 }], { ...MOTION, pseudoElement: "::after" });
   const unseen = { color: "transparent", backgroundColor: "transparent", boxShadow: "none" };
-  letter.animate([unseen, unseen], 0.7 * MOTION.duration);
+  message.animate([unseen, unseen], 0.7 * MOTION.duration);
 }
 
 /** Show what the last move did: each new message comes from its sender, and a server that has changed jumps. */
 export function animate(picture) {
   const rows = [...picture.querySelectorAll("[data-server]")];
-  const flights = [...picture.querySelectorAll("[data-from]")].map((letter) => {
-    const sender = rows.find((row) => row.dataset.server === letter.dataset.from)?.firstChild ?? letter;
-    return { letter, from: sender.getBoundingClientRect(), to: letter.getBoundingClientRect() };
+  const flights = [...picture.querySelectorAll("[data-from]")].map((message) => {
+    const sender = rows.find((row) => row.dataset.server === message.dataset.from)?.firstChild ?? message;
+    return { message, from: sender.getBoundingClientRect(), to: message.getBoundingClientRect() };
   });
   flights.forEach(fly); // after all are measured: each change would make the browser lay out the page again
   for (const card of picture.querySelectorAll(".kv-is-changed")) card.animate({ scale: [1, 1.06, 1] }, MOTION);

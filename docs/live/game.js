@@ -109,7 +109,7 @@ class Game extends HTMLElement {
     if (this.error) return this.retry();
     const { level } = this;
     this.busy = true;
-    this.knowsLetters ||= pressed.matches(".kv-mail");
+    this.knowsMessages ||= pressed.matches(".kv-mail");
     clearTimeout(this.thinking);
     pressed.classList.add("kv-is-chosen");
     const turn = (this.ready || (await this.begin())) && (await this.ask("choose", { offer: pressed.dataset.offer }));
@@ -193,8 +193,8 @@ class Game extends HTMLElement {
     const { offers, tools, picture } = view;
     const inPicture = new Set(picture.servers.flatMap(({ inbox }) => inbox.map(({ offer }) => offer)));
     const buttons = offers.map((offer) => button(offer, inPicture.has(offer.id) ? "kv-offer kv-in-picture" : "kv-offer", offer.label));
-    const letters = offers.filter(({ id }) => inPicture.has(id)).length, needsCue = !this.knowsLetters || letters === offers.length;
-    const cue = letters && needsCue ? [element("p", "kv-cue", "Tap a message in an inbox to deliver it.")] : [];
+    const messages = offers.filter(({ id }) => inPicture.has(id)).length, needsCue = !this.knowsMessages || messages === offers.length;
+    const cue = messages && needsCue ? [element("p", "kv-cue", "Tap a message in an inbox to deliver it.")] : [];
     update(this.$(".kv-offers"), ...buttons, ...cue, ...this.waysOn(view));
     for (const [at, { label, enabled }] of tools.entries()) {
       const tool = this.$(".kv-tools").children[at];

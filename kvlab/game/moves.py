@@ -8,7 +8,7 @@ from typing import Literal, TypeAlias
 
 import msgspec
 
-from kvlab.facts.letters import asks_for, shown
+from kvlab.facts.message_words import asks_for, shown
 from kvlab.game.board import Board, ByHand, Request
 from kvlab.game.level import Allowed
 from kvlab.game.variables import with_short_times
@@ -68,7 +68,7 @@ def words_on(sent: Sent, board: Board) -> str:
     return with_short_times(asks_for(sent, board.model))
 
 
-def letters_on(board: Board) -> list[tuple[Sent, str, int]]:
+def messages_on(board: Board) -> list[tuple[Sent, str, int]]:
     """Return the messages that wait, by server, with their words. Of equal ones: the oldest, and how many."""
     alike: dict[tuple[str, str, str], list[Sent]] = {}
     for sent in sorted(board.waiting(), key=lambda sent: sent.to):
@@ -85,9 +85,9 @@ def _errands(board: Board) -> Iterator[Move]:
 
 
 def _with_messages(board: Board, kind: Kind) -> Iterator[Move]:
-    letters = letters_on(board)
-    alike = Counter((sent.to, words) for sent, words, _ in letters)
-    for sent, words, _ in letters:
+    messages = messages_on(board)
+    alike = Counter((sent.to, words) for sent, words, _ in messages)
+    for sent, words, _ in messages:
         whose = f" from {sent.node}" if alike[sent.to, words] > 1 else ""
         label = f'{kind.capitalize()} "{words}"{whose} {"to" if kind == "deliver" else "at"} {sent.to}'
         yield Move(kind, label, (board.line_for(BY_HAND[kind], sent),), sent.to, sent)

@@ -11,12 +11,12 @@ from kvlab.core.clocks import node_of
 from kvlab.errors import listed
 from kvlab.facts.copies import copies_of
 from kvlab.facts.counts import count_of
-from kvlab.facts.letters import entry_shown, shown, values_shown
+from kvlab.facts.message_words import entry_shown, shown, values_shown
 from kvlab.facts.servers import Server, servers_of
 from kvlab.game.board import Board
-from kvlab.game.moves import errand_in_words, letters_on
+from kvlab.game.moves import errand_in_words, messages_on
 from kvlab.game.telling import write_in_words
-from kvlab.game.view import Card, Customer, Errand, Letter, Picture
+from kvlab.game.view import Card, Customer, Errand, Message, Picture
 from kvlab.script.commands import Deliver
 from kvlab.trace.model import Model, TracedNode
 from kvlab.trace.operation import TracedOperation
@@ -27,12 +27,12 @@ ENTRIES_SHOWN = 3
 def picture_of(board: Board, said: str, before: Picture | None, sent_now: Collection[str] = ()) -> Picture:
     """Mark what differs from the picture `before`, and the messages with the names in `sent_now`."""
     earlier = {} if before is None else {card.name: _face(card) for card in before.servers}
-    letters, cards = letters_on(board), []
+    messages, cards = messages_on(board), []
     for server in servers_of(board.model, copies_of(board.model, board.key)):
         card = _card(board, server)
         inbox = tuple(
-            Letter(sent.node, words, count, sent.msg in sent_now, board.line_for(Deliver, sent))
-            for sent, words, count in letters
+            Message(sent.node, words, count, sent.msg in sent_now, board.line_for(Deliver, sent))
+            for sent, words, count in messages
             if sent.to == server.name
         )
         cards.append(replace(card, inbox=inbox, changed=bool(earlier) and card != earlier.get(card.name)))

@@ -281,9 +281,11 @@ def solved(level: Level) -> Game:
 
 
 def _clickable(picture: Picture, offered: set[str]) -> Picture:
-    """Let a click on a letter deliver it only while that is offered."""
+    """Let a click on a message deliver it only while that is offered."""
     cards = []
     for card in picture.servers:
-        inbox = (letter if letter.offer in offered else replace(letter, offer="") for letter in card.inbox)
+        inbox = (
+            message if message.offer in offered else replace(message, offer="") for message in card.inbox
+        )
         cards.append(replace(card, inbox=tuple(inbox)))
     return replace(picture, servers=tuple(cards))

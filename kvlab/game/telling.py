@@ -9,7 +9,7 @@ from kvlab.core.clocks import node_of
 from kvlab.design.packing import text_of
 from kvlab.errors import listed
 from kvlab.facts.copies import copies_of
-from kvlab.facts.letters import entry_shown, shown, values_shown
+from kvlab.facts.message_words import entry_shown, shown, values_shown
 from kvlab.facts.servers import servers_of
 from kvlab.game.board import Board
 from kvlab.game.moves import SLOW_S, Kind, Move, words_on

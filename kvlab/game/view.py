@@ -11,7 +11,7 @@ Phase: TypeAlias = Literal["playing", "won", "lost", "solution", "cure"]
 WordKind: TypeAlias = Literal["plain", "keyword", "name", "comment"]
 
 
-class Letter(msgspec.Struct, frozen=True):
+class Message(msgspec.Struct, frozen=True):
     """A message that waits in an inbox, or several equal ones."""
 
     sender: str
@@ -37,7 +37,7 @@ class Card(msgspec.Struct, frozen=True):
     """Its clock, log, hints or doubts."""
     trouble: str = ""
     """What the player has done to its cables: "cut off", "slow"."""
-    inbox: tuple[Letter, ...] = ()
+    inbox: tuple[Message, ...] = ()
     changed: bool = False
     empty: str = "empty"
     """What stands for no value, right next to the notes."""

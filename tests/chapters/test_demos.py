@@ -17,7 +17,7 @@ from kvlab.config_check import checked
 from kvlab.lab.demo.narration import TEXT_ROWS, narration
 from kvlab.lab.demo.presenter import CHECKS, Presenter, steps_of
 from kvlab.lab.demo.screen import compose
-from kvlab.lab.drawing.letters import large_lines
+from kvlab.lab.drawing.font import large_lines
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.tabs.view import Narration
 from kvlab.script.commands import Delete, Get, Put

@@ -4,7 +4,7 @@ import re
 from itertools import pairwise
 from random import Random
 
-from kvlab.facts.letters import shown
+from kvlab.facts.message_words import shown
 from kvlab.game.play import Play
 from kvlab.game.telling import LENGTH_MAX
 

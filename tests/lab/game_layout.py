@@ -4,7 +4,7 @@ import re
 from collections import Counter
 from functools import cache
 
-from kvlab.lab.drawing import letters
+from kvlab.lab.drawing import font
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.game.compose import TOO_SMALL, Focus, compose
 from tests.lab.playing import guided_views
@@ -50,7 +50,7 @@ def check_whole(view, size, theme=None):
         texts += [card.name, card.role, card.trouble, *card.notes]
         texts += [f"{letter.sender} {letter.text}" for letter in card.inbox]
         for value in card.values:
-            in_large = (letters.large(value, width) for width in (22, 30, 38, 46, size[0]))
+            in_large = (font.large(value, width) for width in (22, 30, 38, 46, size[0]))
             if not any(
                 large and all(row in "\n".join(map("".join, drawn.canvas.chars)) for row in large)
                 for large in in_large

@@ -2,7 +2,7 @@
 
 from kvlab.lab.demo.presenter import Presenter, steps_of
 from kvlab.lab.demo.talk import narration_of
-from kvlab.lab.drawing.letters import large_lines
+from kvlab.lab.drawing.font import large_lines
 from kvlab.lab.tabs.view import Narration
 from kvlab.script.demos import demo
 from kvlab.script.rehearsal import read_scenario

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from kvlab.design.declaring import declared
 from kvlab.errors import UserError
-from kvlab.facts.letters import asks_for
+from kvlab.facts.message_words import asks_for
 from kvlab.lab.picture.film import Film
 from kvlab.lab.picture.flights import words_of
 from kvlab.lab.picture.messages import Flight

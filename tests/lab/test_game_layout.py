@@ -6,8 +6,8 @@ import pytest
 from msgspec.structs import replace
 
 from kvlab.course.chapters import chapters
-from kvlab.game.view import Card, Letter, Offer
-from kvlab.lab.drawing import letters
+from kvlab.game.view import Card, Message, Offer
+from kvlab.lab.drawing import font
 from kvlab.lab.drawing.theme import MARK, Theme
 from kvlab.lab.game.compose import TOO_SMALL, Focus, compose
 from tests.helpers.sweeping import each_seed
@@ -64,7 +64,7 @@ def test_a_projector_gets_large_letters():
     view = guided(5)[0]
     for size, texts in [((100, 28), ["milk"]), ((120, 40), ["milk", "Make Ben read bread"])]:
         screen = "\n".join(map("".join, draw(view, size).canvas.chars))
-        assert all(row in screen for text in texts for row in letters.large(text, 200))
+        assert all(row in screen for text in texts for row in font.large(text, 200))
 
 
 @pytest.mark.long
@@ -105,13 +105,13 @@ def test_large_letters_have_their_notes_below_them():
     card = view.picture.servers[0]
     rows = draw(view, (100, 28)).canvas.text()
     top = next(y for y, row in enumerate(rows) if f"{card.name} {card.role}" in row)
-    assert letters.large(card.values[0], 22)[0] in rows[top + 1]
-    assert all(note in rows[top + 1 + letters.ROWS] for note in card.notes)
+    assert font.large(card.values[0], 22)[0] in rows[top + 1]
+    assert all(note in rows[top + 1 + font.ROWS] for note in card.notes)
 
 
 def test_without_color_you_see_what_has_changed_what_is_dead_and_what_is_chosen():
     cards = (
-        Card("n1", True, "", ("a",), changed=True, inbox=(Letter("n2", "store b", count=2),)),
+        Card("n1", True, "", ("a",), changed=True, inbox=(Message("n2", "store b", count=2),)),
         Card("n2", False, "", ()),
         Card("n3", True, "", ("a",)),
     )
@@ -124,7 +124,7 @@ def test_without_color_you_see_what_has_changed_what_is_dead_and_what_is_chosen(
 
 def test_a_design_with_seven_busy_servers_fits_a_large_window():
     view = busiest(5)
-    inbox = tuple(Letter("n1", f"accept ballot {ballot} for bread") for ballot in range(4))
+    inbox = tuple(Message("n1", f"accept ballot {ballot} for bread") for ballot in range(4))
     cards = [
         Card(f"n{n}", True, "acceptor", ("bread", "milk,eggs"), ("promised 4",), "slow", inbox)
         for n in range(1, 8)

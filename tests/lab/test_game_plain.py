@@ -8,7 +8,7 @@ from click.testing import CliRunner
 from kvlab.cli import main
 from kvlab.course import workspace
 from kvlab.course.chapters import chapter, chapters
-from kvlab.game.view import Card, Customer, Errand, Letter, Offer, Picture, View
+from kvlab.game.view import Card, Customer, Errand, Message, Offer, Picture, View
 from kvlab.lab.game.plain import described, play_plain
 from tests.lab.playing import digits, opened
 
@@ -154,7 +154,7 @@ def test_options_that_do_not_go_together_are_refused(arguments, error):
 
 
 def test_the_list_says_everything_in_words():
-    inbox = (Letter("n2", "store bread", count=2), Letter("n3", "Ben's read"))
+    inbox = (Message("n2", "store bread", count=2), Message("n3", "Ben's read"))
     cards = (
         Card("n1", True, "leader", ("milk", "eggs"), ("log: 2",), "slow", inbox),
         Card("n2", False, "", ()),

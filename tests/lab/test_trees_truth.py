@@ -15,7 +15,7 @@ import pytest
 from msgspec.structs import replace
 
 from kvlab.core.merkle import MerkleTree, digest_of
-from kvlab.lab.drawing import letters
+from kvlab.lab.drawing import font
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.picture.scene import scene_of
 from kvlab.lab.story.tell import about
@@ -190,9 +190,9 @@ def check_marks(row, bucket_at, level, truth):
 
 def in_large(text, rows):
     """Return whether the rows have this text in large letters, wide or narrow."""
-    wide = letters.large(text, 1000)
-    for drawn in (wide, letters.large(text, len(wide[0]) - 1)):
-        for y in range(len(rows) - letters.ROWS + 1):
+    wide = font.large(text, 1000)
+    for drawn in (wide, font.large(text, len(wide[0]) - 1)):
+        for y in range(len(rows) - font.ROWS + 1):
             for x in range(len(rows[y + 1])):
                 if all(rows[y + i].ljust(300).startswith(row, x) for i, row in enumerate(drawn)):
                     return True

@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from kvlab.facts.servers import Server
-from kvlab.lab.drawing import letters
+from kvlab.lab.drawing import font
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.text import counted, fit, printable, short_ms, shortened, wrapped
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, GOOD, TEXT, Theme, node_color
@@ -37,11 +37,11 @@ class ServerColumn(NamedTuple):
 def draw(canvas: Canvas, view: View) -> None:
     """Draw the board. A low window leaves out the least important rows."""
     y = values(canvas, view)
-    if canvas.height - y > letters.ROWS:
+    if canvas.height - y > font.ROWS:
         _others(canvas, y, view)
         y += 1
     if (op := request(view)) is not None:
-        _request(canvas.part(0, min(y + 1, max(y, canvas.height - letters.ROWS))), op)
+        _request(canvas.part(0, min(y + 1, max(y, canvas.height - font.ROWS))), op)
 
 
 def values(canvas: Canvas, view: View | Scene) -> int:
@@ -117,7 +117,7 @@ def _large(texts: tuple[str, ...], width: int, height: int, theme: Theme) -> lis
     """Return the texts in the largest letters that fit: in one line, or below each other, or as they are."""
     if not theme.ascii:
         for split in ((" ".join(texts),), texts):
-            drawn = [letters.large(line, width) for line in split]
+            drawn = [font.large(line, width) for line in split]
             if all(drawn) and sum(map(len, drawn)) <= height:
                 return [row for rows in drawn for row in rows]
     return [row for text in texts for row in wrapped(text, width)][:height]
@@ -138,7 +138,7 @@ def _request(canvas: Canvas, op: ShownOperation) -> None:
     """Draw how the request ended: in large letters, and next to them in a sentence."""
     width, height = canvas.size
     text, color = outcome(op)
-    x, drawn = 1, letters.large(text, width // 2) if height >= letters.ROWS and not canvas.theme.ascii else ()
+    x, drawn = 1, font.large(text, width // 2) if height >= font.ROWS and not canvas.theme.ascii else ()
     if drawn:
         canvas.write(1, 0, drawn, color, bold=True)
         x = len(drawn[0]) + 4

@@ -6,7 +6,7 @@ from kvlab.lab import mechanisms
 from kvlab.lab.demo import board
 from kvlab.lab.demo.narration import TEXT_ROWS, narration, rows_to_ask, status
 from kvlab.lab.demo.vote import VOTE_ROWS, draw_vote
-from kvlab.lab.drawing import letters
+from kvlab.lab.drawing import font
 from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.picture.scene import Scene
@@ -22,7 +22,7 @@ LOW_PICTURES = ("servers", "clocks")
 """The pictures that have large letters in PICTURE_ROWS already."""
 STATUS_COLUMNS = 24
 """Columns of the last row for the number of the step and for the next key."""
-VALUES_ROWS = 1 + letters.ROWS
+VALUES_ROWS = 1 + font.ROWS
 
 
 def compose(view: View, size: Size, theme: Theme, scene: Scene | None = None) -> Canvas:
@@ -45,7 +45,7 @@ def _with_step(canvas: Canvas, view: View, scene: Scene | None) -> None:
     wanted = board.ROWS if view.tab == "servers" else PICTURE_ROWS
     if tab is None and scene is not None and scene.shown.what not in LOW_PICTURES:
         wanted = MECHANISM_ROWS
-    tall = rows >= PICTURE_ROWS + VALUES_ROWS + 2 * letters.ROWS
+    tall = rows >= PICTURE_ROWS + VALUES_ROWS + 2 * font.ROWS
     of_servers = scene is not None and scene.shown.what == "servers"
     values = VALUES_ROWS if tall and tab is None and of_servers else 0
     text = max(least, min(most, rows - wanted - values))

@@ -6,8 +6,8 @@ from collections.abc import Mapping, Sequence
 from itertools import cycle
 from typing import NamedTuple
 
-from kvlab.game.view import Card, Customer, Letter
-from kvlab.lab.drawing import letters
+from kvlab.game.view import Card, Customer, Message
+from kvlab.lab.drawing import font
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DEAD, DIM, FAINT, GOOD, MARK, TEXT, node_color
 from kvlab.lab.game.lines import (
     Line,
@@ -30,14 +30,14 @@ FRAME_COLUMNS = 4
 """Columns that a frame and its margins take."""
 CARD_WIDTHS = (26, 34, 42, 50)
 """A card grows in steps, so it doesn't change with every move."""
-LARGE_ROWS = 1 + letters.ROWS
+LARGE_ROWS = 1 + font.ROWS
 """Rows from which on a card has its value in large letters."""
 CUSTOMER_COLORS = ("#ffc2d4", "#d5e8a0")
 SIGNS = {"later": ("○", DIM), "waiting": ("●", ACCENT), "ok": ("✓", GOOD), "no ok": ("✗", BAD)}
 
 
 class Choices(NamedTuple):
-    """What a letter shows of the offers."""
+    """What a message shows of the offers."""
 
     numbers: Mapping[str, int]  # by id
     chosen: str  # the id that Enter would choose
@@ -60,7 +60,7 @@ def servers(cards: Sequence[Card], choices: Choices, width: int, rows: int) -> l
 
 
 def _card_width(cards: Sequence[Card], width: int, rows: int) -> int:
-    """Return the least width that suits all cards. If there are letters, they keep half of the room."""
+    """Return the least width that suits all cards. If there are messages, they keep half of the room."""
     most = width // 2 if any(card.inbox for card in cards) else width
     least = widest(map(_title, cards)) + FRAME_COLUMNS
     for card_width in CARD_WIDTHS:
@@ -129,7 +129,7 @@ def _large(card: Card, width: int) -> list[Line]:
         word, color = card.values[0], tint(items_of(card.values[0].encode())[-1])
     else:
         word, color = ("empty", FAINT) if card.up else ("dead", BAD)
-    return [[Part(row, color)] for row in letters.large(word, width)]
+    return [[Part(row, color)] for row in font.large(word, width)]
 
 
 def _card(card: Card, width: int, rows: int) -> list[Line]:
@@ -170,23 +170,23 @@ def _in_one_row(card: Card, choices: Choices, width: int, column: int) -> list[L
     """Return a server without frames."""
     mark = Part("┃", ACCENT) if card.changed else Part("│", FAINT)
     room = width - column - 2
-    inbox = [line for letter in card.inbox for line in _slip(letter, choices, room)]
+    inbox = [line for message in card.inbox for line in _slip(message, choices, room)]
     return beside(
         [[mark, Part(" "), *_title(card)]], flowed([*_contents(card, room), *inbox], room), column + 2
     )
 
 
-# -- letters -------------------------------------------------------------------------------------
+# -- messages -------------------------------------------------------------------------------------
 
 
-def _inbox(inbox: Sequence[Letter], choices: Choices, width: int, rows: int) -> list[Line]:
-    """Return the letters in the largest shape in which all of them fit."""
+def _inbox(inbox: Sequence[Message], choices: Choices, width: int, rows: int) -> list[Line]:
+    """Return the messages in the largest shape in which all of them fit."""
     for shape in (_envelope, _postcard):
-        lines = _shelved([shape(letter, choices) for letter in inbox], width)
+        lines = _shelved([shape(message, choices) for message in inbox], width)
         if len(lines) <= rows and widest(lines) <= width:
             break
     else:
-        lines = flowed((line for letter in inbox for line in _slip(letter, choices, width)), width, gap=1)
+        lines = flowed((line for message in inbox for line in _slip(message, choices, width)), width, gap=1)
     return [*blank((rows - len(lines)) // 2), *lines]
 
 
@@ -202,37 +202,39 @@ def _shelved(blocks: list[list[Line]], width: int) -> list[Line]:
     return [*above, *shelf]
 
 
-def _text(letter: Letter) -> str:
-    return letter.text if letter.count == 1 else f"{letter.count}x {letter.text}"
+def _text(message: Message) -> str:
+    return message.text if message.count == 1 else f"{message.count}x {message.text}"
 
 
-def _number(letter: Letter, choices: Choices) -> Line:
-    number = choices.numbers.get(letter.offer)
-    return [Part(f" {number} ", BACKGROUND, ACCENT, True, letter.offer)] if number else []
+def _number(message: Message, choices: Choices) -> Line:
+    number = choices.numbers.get(message.offer)
+    return [Part(f" {number} ", BACKGROUND, ACCENT, True, message.offer)] if number else []
 
 
-def _postcard(letter: Letter, choices: Choices) -> list[Line]:
-    """Return a letter in two rows. The sender of one that has just come is bright."""
-    number = _number(letter, choices)
-    sender = Part(f" from {letter.sender} ", TEXT if letter.new else DIM, bold=letter.new, offer=letter.offer)
-    if letter.offer and letter.offer == choices.chosen:
+def _postcard(message: Message, choices: Choices) -> list[Line]:
+    """Return a message in two rows. The sender of one that has just come is bright."""
+    number = _number(message, choices)
+    sender = Part(
+        f" from {message.sender} ", TEXT if message.new else DIM, bold=message.new, offer=message.offer
+    )
+    if message.offer and message.offer == choices.chosen:
         sender = sender._replace(fg=ACCENT, bg=MARK)
-    text = f" {_text(letter)} ".center(length([*number, sender]))
-    return [[*number, sender], [Part(text, BACKGROUND, PHONE, True, letter.offer)]]
+    text = f" {_text(message)} ".center(length([*number, sender]))
+    return [[*number, sender], [Part(text, BACKGROUND, PHONE, True, message.offer)]]
 
 
-def _envelope(letter: Letter, choices: Choices) -> list[Line]:
-    """Return a letter in a frame, three rows high."""
-    title, text = _postcard(letter, choices)
-    edge = Part("", PHONE, offer=letter.offer)
+def _envelope(message: Message, choices: Choices) -> list[Line]:
+    """Return a message in a frame, three rows high."""
+    title, text = _postcard(message, choices)
+    edge = Part("", PHONE, offer=message.offer)
     return _framed(title, [text], (length(text) + FRAME_COLUMNS, 3), edge, ROUND)
 
 
-def _slip(letter: Letter, choices: Choices, width: int) -> list[Line]:
-    """Return a letter in one line, or in more if it's longer than this."""
-    number = _number(letter, choices)
-    texts = broken(f"{_text(letter)} ◀ {letter.sender}", width - length(number) - 2)
-    lines = [[Part(f" {text} ", BACKGROUND, PHONE, letter.new, letter.offer)] for text in texts]
+def _slip(message: Message, choices: Choices, width: int) -> list[Line]:
+    """Return a message in one line, or in more if it's longer than this."""
+    number = _number(message, choices)
+    texts = broken(f"{_text(message)} ◀ {message.sender}", width - length(number) - 2)
+    lines = [[Part(f" {text} ", BACKGROUND, PHONE, message.new, message.offer)] for text in texts]
     return beside([number], lines, length(number))
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from kvlab.game.view import Offer, View
-from kvlab.lab.drawing import letters
+from kvlab.lab.drawing import font
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DEAD, GOOD, MARK, TEXT
 from kvlab.lab.game.lines import (
     Line,
@@ -36,7 +36,7 @@ def goal(view: View, width: int) -> list[Line]:
 def large_goal(view: View, width: int) -> list[Line]:
     """Return the goal in large letters, or after a win that news. [] if we can't draw it."""
     text, color = (WON, GOOD) if view.phase == "won" else (view.goal, ACCENT)
-    large = band(([Part(row, color)] for row in letters.large_lines(text, width, wide=True)), width)
+    large = band(([Part(row, color)] for row in font.large_lines(text, width, wide=True)), width)
     return [*large, *goal(view, width)] if view.phase == "won" else large
 
 

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 from typing import TextIO
 
 from kvlab.errors import UserError
-from kvlab.game.view import Card, Code, Customer, Letter, View
+from kvlab.game.view import Card, Code, Customer, Message, View
 from kvlab.lab.drawing.text import printable
 from kvlab.lab.game.levels import REPAIR, TOOL_KEYS, Levels
 from kvlab.text.wrapping import width, wrapped
@@ -115,7 +115,7 @@ def described(view: View, before: View | None = None) -> Iterator[str]:
 
 def _text_of(code: Code, number: int) -> str:
     text = "".join(word.text for word in code.lines[number - 1])
-    return "".join(letter for letter in text if letter.isprintable())
+    return "".join(char for char in text if char.isprintable())
 
 
 def _server(card: Card) -> str:
@@ -123,13 +123,13 @@ def _server(card: Card) -> str:
     name = f"{card.name} ({', '.join(about)})" if about else card.name
     sentences = [f"{name} has {' and '.join(card.values) or 'nothing'}", *card.notes]
     if card.inbox:
-        sentences.append(f"In its inbox: {'; '.join(map(_letter, card.inbox))}")
+        sentences.append(f"In its inbox: {'; '.join(map(_message, card.inbox))}")
     return " ".join(f"{sentence.rstrip('.')}." for sentence in sentences)
 
 
-def _letter(letter: Letter) -> str:
-    times = f", {letter.count} times" if letter.count > 1 else ""
-    return f'"{letter.text}" from {letter.sender}{times}'
+def _message(message: Message) -> str:
+    times = f", {message.count} times" if message.count > 1 else ""
+    return f'"{message.text}" from {message.sender}{times}'
 
 
 def _customer(customer: Customer) -> str:

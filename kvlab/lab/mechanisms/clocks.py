@@ -9,7 +9,7 @@ from kvlab.copies import Actor
 from kvlab.core.clocks import node_of
 from kvlab.errors import listed
 from kvlab.facts.versions import Clocked
-from kvlab.lab.drawing import letters
+from kvlab.lab.drawing import font
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.spans import Line, Span, length
 from kvlab.lab.drawing.text import printable
@@ -60,11 +60,11 @@ def _table(versions: Sequence[Clocked], scene: Scene, room: Box) -> list[Line]:
     spare = room.width - NAME_COLUMNS - SIGN_COLUMNS * (len(versions) - 1)
     width = min(VERSION_COLUMNS_MAX, spare // len(versions))
     counts = [_counts(versions, stay, actor, width) for actor in actors]
-    rows_left = room.height - SMALL_ROWS - letters.ROWS * len(actors)
+    rows_left = room.height - SMALL_ROWS - font.ROWS * len(actors)
     if rows_left < 1 or not all(counts):
         return []
     values = [_value(version, width, large=True) for version in versions]
-    if rows_left < letters.ROWS or not all(values):
+    if rows_left < font.ROWS or not all(values):
         values = [_value(version, width, large=False) for version in versions]
     lines = [*_rows([], values, [], width), *(line for rows in counts for line in rows)]
     if len(versions) > 1:
@@ -76,7 +76,7 @@ def _table(versions: Sequence[Clocked], scene: Scene, room: Box) -> list[Line]:
 
 def _value(version: Clocked, width: int, *, large: bool) -> list[Span]:
     value = b"deleted" if version.value is None else version.value
-    texts = letters.large(printable(value), width) if large else (printable(value, width),)
+    texts = font.large(printable(value), width) if large else (printable(value, width),)
     return [Span(text, tint(items_of(value)[-1]), bold=True) for text in texts]
 
 
@@ -92,7 +92,7 @@ def _counts(versions: Sequence[Clocked], stay: Sequence[Clocked], actor: Actor, 
 
 
 def _large(text: str, width: int, color: str) -> list[Span]:
-    return [Span(row, color) for row in letters.large(text, width)]
+    return [Span(row, color) for row in font.large(text, width)]
 
 
 def _rows(

@@ -7,7 +7,7 @@ from itertools import groupby, zip_longest
 from typing import NamedTuple
 
 from kvlab.facts.ring import Moves, Stop, shares_of, token_before, with_one_token, zones_used
-from kvlab.lab.drawing import letters
+from kvlab.lab.drawing import font
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.spans import Line, Span, length
 from kvlab.lab.drawing.text import counted, fit, printable, wrapped
@@ -257,12 +257,12 @@ def _text(text: str, width: int, color: str) -> list[Line]:
 def _large(line: Line, width: int, *, rank: int, indent: int = 4) -> Block:
     """Return these words in large letters, or as they are if they don't fit."""
     small = [[Span(" " * indent, DIM), *line]]
-    drawn = [letters.large(span.text, width - indent) for span in line]
+    drawn = [font.large(span.text, width - indent) for span in line]
     if not all(drawn) or sum(len(rows[0]) for rows in drawn) > width - indent:
         return Block(small)
     rows = [
         [Span(" " * indent), *(Span(rows[y], span.fg) for rows, span in zip(drawn, line, strict=True))]
-        for y in range(letters.ROWS)
+        for y in range(font.ROWS)
     ]
     return Block(rows, small, rank, large=True)
 

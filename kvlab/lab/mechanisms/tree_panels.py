@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from itertools import zip_longest
 
 from kvlab.facts.trees import DEPTH, FANOUT, Bucket, Level, TreeComparison
-from kvlab.lab.drawing import letters
+from kvlab.lab.drawing import font
 from kvlab.lab.drawing.spans import Line, Span, length
 from kvlab.lab.drawing.text import amount, printable
 from kvlab.lab.drawing.theme import ACCENT, BAD, DIM, GOOD, TEXT, node_color
@@ -25,7 +25,7 @@ def centered(width: int, *line: Span) -> Line:
 
 def _large(text: str, width: int, color: str) -> list[Line]:
     """Return the text in large letters, in the middle of this width."""
-    return [centered(width, Span(row, color, bold=True)) for row in letters.large(text, width)]
+    return [centered(width, Span(row, color, bold=True)) for row in font.large(text, width)]
 
 
 def _side_by_side(width: int, left: Sequence[Line], right: Sequence[Line]) -> list[Line]:

@@ -8,7 +8,7 @@ from itertools import pairwise
 from kvlab.copies import Actor
 from kvlab.core.clocks import node_of
 from kvlab.facts.versions import Clocked, Versions
-from kvlab.lab.drawing import letters
+from kvlab.lab.drawing import font
 from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.spans import Line, Span, length
 from kvlab.lab.drawing.text import fit, printable, wrapped
@@ -50,7 +50,7 @@ def draw(canvas: Canvas, box: Box, scene: Scene) -> None:
 
 def _waited(client: str, op: TracedOperation, box: Box, *, large: bool) -> Iterator[Ranked]:
     time = duration(op.took_ms)
-    rows = letters.large(time, box.width) if large and box.height > letters.ROWS + 1 else ()
+    rows = font.large(time, box.width) if large and box.height > font.ROWS + 1 else ()
     yield 0, [Span(f"{client} waited", TEXT, bold=True)]
     yield from ((0, [Span(row, BAD, bold=True)]) for row in rows or (time,))
     yield 0, [Span("and got no ok." if op.kind != "get" else "and got an error.", TEXT, bold=True)]

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TypeAlias
 
 from kvlab.copies import Key
-from kvlab.facts.letters import asks_for, is_call
+from kvlab.facts.message_words import asks_for, is_call
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.text import fit, printable
 from kvlab.lab.drawing.theme import ACCENT, BAD, DIM, GOOD, TEXT, node_color

@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from kvlab.facts.gossip import Opinion, Rumor
-from kvlab.lab.drawing import letters
+from kvlab.lab.drawing import font
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.spans import Line, Span, length
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, FAINT, GOOD, TEXT, node_color
@@ -51,10 +51,10 @@ class Rows(NamedTuple):
 
 
 SIZES = (
-    Rows(top=6, down=4, number=letters.ROWS, bar=2, names=1, lane=2, rule=2),
-    Rows(top=6, down=3, number=letters.ROWS, bar=2, names=1, lane=1, rule=2),
-    Rows(top=3, down=3, number=letters.ROWS, bar=1, names=1, lane=1, rule=1),
-    Rows(top=3, down=2, number=letters.ROWS, bar=1, names=0, lane=1, rule=1),
+    Rows(top=6, down=4, number=font.ROWS, bar=2, names=1, lane=2, rule=2),
+    Rows(top=6, down=3, number=font.ROWS, bar=2, names=1, lane=1, rule=2),
+    Rows(top=3, down=3, number=font.ROWS, bar=1, names=1, lane=1, rule=1),
+    Rows(top=3, down=2, number=font.ROWS, bar=1, names=0, lane=1, rule=1),
     Rows(top=3, down=4, number=2, bar=2, names=1, lane=1, rule=2),
     Rows(top=3, down=2, number=2, bar=1, names=1, lane=1, rule=1),
     Rows(top=3, down=2, number=2, bar=1, names=0, lane=1, rule=1),
@@ -82,7 +82,7 @@ def layout_of(canvas: Canvas, rumor: Rumor) -> Layout | None:
     pitch = min(CARD_MAX, canvas.width // max(1, count))
     large = pitch >= LARGE_FROM and not canvas.theme.ascii
     fitting = (rows for rows in SIZES if rows.total(count) <= canvas.height)
-    rows = next((rows for rows in fitting if large or rows.number < letters.ROWS), None)
+    rows = next((rows for rows in fitting if large or rows.number < font.ROWS), None)
     if rows is None or pitch < CARD_MIN or not 1 < count <= CARDS_MAX:
         return None
     gap = 1 if pitch > MARGINS_FROM else 0
@@ -137,7 +137,7 @@ def _server_in_question(canvas: Canvas, scene: Scene, rumor: Rumor, box: Box) ->
         canvas.put(box.x, box.y, "┌" + " " * (box.width - 2) + "┐", BAD if dead else TEXT, click=click)
     before, number, after = marks.heartbeat(rumor, scene.config)
     head = [*marks.name_and_state(rumor.about, rumor.state), Span(f"   {before} ", TEXT)]
-    digits = letters.large(number, box.width // 3) if box.height > letters.ROWS else ()
+    digits = font.large(number, box.width // 3) if box.height > font.ROWS else ()
     digits, y = digits or (number,), box.y + box.height // 2
     if length(head) + len(f"{digits[0]}   {after}") > box.width - 4:
         after = marks.life(rumor.sent)
@@ -181,7 +181,7 @@ def _number(canvas: Canvas, box: Box, opinion: Opinion, about: NodeId, click: st
     age, life = marks.age(opinion.row), marks.life(opinion.row)
     color = GOOD if opinion.belief == "alive" else TEXT  # like the cable on which it came
     room = box.width - len("from n10")
-    if box.height >= letters.ROWS and (digits := letters.large(number, room)):
+    if box.height >= font.ROWS and (digits := font.large(number, room)):
         canvas.put(box.x + len(opinion.name), box.y - 1, f"'s row for {about} ", TEXT, click=click)
         canvas.write(box.x, box.y, digits, TEXT, bold=True)
         for y, note in enumerate((life, source, "age", age.removeprefix("age ")), start=box.y):

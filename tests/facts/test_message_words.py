@@ -3,7 +3,7 @@
 import pytest
 
 from kvlab import messages
-from kvlab.facts.letters import asks_for, with_type
+from kvlab.facts.message_words import asks_for, with_type
 from kvlab.script.rehearsal import rehearsed
 from kvlab.script.run import config_of, run_scenario
 from kvlab.trace.events import Hinted, RaftMessage, Sent
