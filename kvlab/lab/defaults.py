@@ -20,7 +20,7 @@ DEFAULT_KEY = b"cart:42"
 def defaults_for(stage: int | Stage) -> dict[str, Any]:
     """Return the lab's settings for this stage. Raises UserError if there is no such stage."""
     row, chosen = stages.find(stage), DEFAULTS | usual_for(stage)
-    if row.ring and not row.replicated:  # its story is why a server has as many tokens as everywhere else
+    if row.ring and not row.replicated:  # its tour is why a server has as many tokens as everywhere else
         del chosen["vnodes"]
     return chosen
 

@@ -6,7 +6,7 @@ import asyncio
 
 from kvlab.lab.picture.film import SORT_S
 from kvlab.lab.runner import Runner
-from kvlab.lab.story.tour import Offer, Tour
+from kvlab.lab.tours.tour import Offer, Tour
 
 READ_S = 1.2
 """Seconds to read a sentence before the next line of the same step."""

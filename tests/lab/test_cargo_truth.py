@@ -14,8 +14,8 @@ from kvlab.lab.picture.film import Film
 from kvlab.lab.picture.flights import words_of
 from kvlab.lab.picture.messages import Flight
 from kvlab.lab.picture.pace import Pace
-from kvlab.lab.story.narrator import Narrator
-from kvlab.lab.story.tell import about
+from kvlab.lab.sentences.narrator import Narrator
+from kvlab.lab.sentences.tell import about
 from kvlab.script.rehearsal import rehearsed
 from kvlab.trace import events as e
 from kvlab.trace.model import Model

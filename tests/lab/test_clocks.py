@@ -17,7 +17,7 @@ from kvlab.facts.versions import versions_of
 from kvlab.lab.drivers.live import LiveDriver
 from kvlab.lab.picture.film import Film
 from kvlab.lab.picture.scene import scene_of
-from kvlab.lab.story.tour import Tour
+from kvlab.lab.tours.tour import Tour
 from kvlab.script.parse import parse_line
 from kvlab.trace.model import Model
 from kvlab.world.process.supervisor import ProcessWorld

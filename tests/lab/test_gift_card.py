@@ -8,9 +8,9 @@ import pytest
 
 from kvlab.course import pieces
 from kvlab.lab.book.runs import simulate
+from kvlab.lab.cart import next_value
 from kvlab.lab.picture.film import Film
 from kvlab.lab.picture.scene import scene_of
-from kvlab.lab.story.cart import next_value
 from kvlab.script.rehearsal import read_scenario
 from kvlab.trace.model import Model
 from tests.lab.filming import painted, picture

@@ -6,9 +6,9 @@ import pytest
 from kvlab.facts.copies import copies_of
 from kvlab.lab.drawing.text import wrapped
 from kvlab.lab.picture.film import Film
-from kvlab.lab.story.outcome import outcome
-from kvlab.lab.story.tell import repair_advice, sentence
-from kvlab.lab.story.words import COLUMNS, ROWS
+from kvlab.lab.sentences.outcome import outcome
+from kvlab.lab.sentences.tell import repair_advice, sentence
+from kvlab.lab.sentences.words import COLUMNS, ROWS
 from kvlab.trace.events import Hinted, NodeDied, NodeFault, NodeKilled, NodeLeft, OpEnded, OpStarted, Removed
 from kvlab.trace.model import Model
 from tests.facts.events import MILK, OP, asks, begins, ends, model_of, stores

@@ -5,8 +5,8 @@ from random import Random
 import pytest
 
 from kvlab.facts.ring import last_moves
-from kvlab.lab.story.cart import next_cart
-from kvlab.lab.story.tours import TOURS
+from kvlab.lab.cart import next_cart
+from kvlab.lab.tours.table import TOURS
 from kvlab.stages import STAGES
 from tests.lab.filming import drawn
 from tests.lab.legible import Proofreader

@@ -10,7 +10,7 @@ from kvlab.facts.trees import comparison_of
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.picture.film import Film
 from kvlab.lab.picture.scene import scene_of
-from kvlab.lab.story.tell import sentence
+from kvlab.lab.sentences.tell import sentence
 from kvlab.lab.tabs import data
 from kvlab.lab.tabs.snapshot import view_of
 from kvlab.script.parse import ScriptError

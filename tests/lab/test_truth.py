@@ -19,9 +19,9 @@ from kvlab.errors import UserError
 from kvlab.facts.copies import copies_of
 from kvlab.lab.drawing.text import wrapped
 from kvlab.lab.screen.compose import DRAWN
-from kvlab.lab.story.comparison import on_a_dead_node, verdict
-from kvlab.lab.story.instruments import deed, result
-from kvlab.lab.story.words import COLUMNS, ROWS
+from kvlab.lab.sentences.comparison import on_a_dead_node, verdict
+from kvlab.lab.sentences.instruments import deed, result
+from kvlab.lab.sentences.words import COLUMNS, ROWS
 from kvlab.lab.tabs import load as load_tab
 from kvlab.lab.tabs import messages as messages_tab
 from kvlab.lab.tabs.snapshot import view_of

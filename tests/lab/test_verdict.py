@@ -5,7 +5,7 @@ from __future__ import annotations
 from kvlab.copies import Siblings, Version
 from kvlab.design.declaring import declared
 from kvlab.design.examples import example
-from kvlab.lab.story import comparison
+from kvlab.lab.sentences import comparison
 from kvlab.lab.tabs.view import View
 from kvlab.messages import NodeId
 from kvlab.trace.events import AnyEvent, NodeReady, Removed, Stored

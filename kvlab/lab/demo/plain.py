@@ -14,8 +14,8 @@ from kvlab.lab.demo.presenter import FIXED, Presenter, steps_of
 from kvlab.lab.drivers.base import WorldDriver
 from kvlab.lab.picture.film import Film
 from kvlab.lab.plain import Plain
-from kvlab.lab.story.ring import ring_shown
-from kvlab.lab.story.trees import trees_shown
+from kvlab.lab.sentences.ring import ring_shown
+from kvlab.lab.sentences.trees import trees_shown
 from kvlab.script.parse import Line, Scenario
 from kvlab.script.run import play
 from kvlab.script.step import Step

@@ -24,7 +24,7 @@ from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.lines import explained
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.screen.compose import compose
-from kvlab.lab.story.words import safe
+from kvlab.lab.sentences.words import safe
 from kvlab.lab.tabs.view import Caption, Design, View
 from kvlab.script.parse import parse
 from kvlab.usercode.files import Saves, file_state

@@ -13,7 +13,7 @@ from kvlab.lab.picture.film import Film
 from kvlab.lab.picture.scene import Scene, scene_of
 from kvlab.lab.runner import Runner
 from kvlab.lab.screen import caption
-from kvlab.lab.story.words import safe
+from kvlab.lab.sentences.words import safe
 from kvlab.lab.tabs.lines import column, heading
 from kvlab.lab.tabs.view import Caption, View
 from kvlab.trace import events as e

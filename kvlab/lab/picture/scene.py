@@ -31,7 +31,7 @@ from kvlab.trace.operation import TracedOperation
 
 BEN = "Ben"
 WITH_BEN = (Stage.mirrored, Stage.contexts, Stage.conditions)
-"""The story of a stage that introduces one of these begins with two clients."""
+"""The tour of a stage that introduces one of these begins with two clients."""
 
 
 class ShownPhone(NamedTuple):

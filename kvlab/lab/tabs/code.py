@@ -9,7 +9,7 @@ from __future__ import annotations
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.text import fit, wrapped
 from kvlab.lab.drawing.theme import ACCENT, BAD, DIM, FAINT, GOOD, PALETTE, TEXT, node_color
-from kvlab.lab.story.words import safe
+from kvlab.lab.sentences.words import safe
 from kvlab.lab.tabs.events import Piece, event_words, title, window
 from kvlab.lab.tabs.operation import events
 from kvlab.lab.tabs.source import CodeLine, Role, Source, place

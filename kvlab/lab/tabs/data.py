@@ -15,7 +15,7 @@ from kvlab.lab.drawing.spans import Line, Span, length
 from kvlab.lab.drawing.text import counted, printable, wrapped
 from kvlab.lab.drawing.theme import ACCENT, BAD, DIM, GOOD, TEXT
 from kvlab.lab.mechanisms import trees
-from kvlab.lab.story.comparison import on_a_dead_node, verdict, write_of
+from kvlab.lab.sentences.comparison import on_a_dead_node, verdict, write_of
 from kvlab.lab.tabs.keys import keys
 from kvlab.lab.tabs.lines import INDENT, badge, column, heading
 from kvlab.lab.tabs.view import View

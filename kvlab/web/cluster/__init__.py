@@ -1,4 +1,4 @@
-"""Figures with servers: figure.py takes the clicks, shop.py runs the cluster, story.py says what happens."""
+"""Figures with servers: figure.py takes the clicks, shop.py runs the cluster, and sentences.py tells."""
 
 from kvlab.moved import names_of_old_file
 

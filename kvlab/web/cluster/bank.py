@@ -6,7 +6,7 @@ from msgspec.structs import replace
 
 from kvlab.errors import Outcome
 from kvlab.messages import NodeId, OpId
-from kvlab.web.cluster.bank_story import BankTeller
+from kvlab.web.cluster.bank_sentences import BankTeller
 from kvlab.web.cluster.drawn import (
     Act,
     DrawnFrame,
@@ -98,7 +98,7 @@ class Bank(ClusterFigure):
         self.shop.begin_scene()
         self.history.append((self.shop.now, action))
         opening = Sentence(round(before.t, 3), self.storm.step())
-        return self._told(action, before, [opening, *self._story(action, before)])
+        return self._told(action, before, [opening, *self._sentences(action, before)])
 
-    def _story(self, action: Act, before: DrawnFrame) -> list[Sentence]:
+    def _sentences(self, action: Act, before: DrawnFrame) -> list[Sentence]:
         return BankTeller(self.shop, self.logs, self.phones, action, before).told()

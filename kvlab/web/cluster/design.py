@@ -15,8 +15,8 @@ from kvlab.usercode.guard import Guard
 from kvlab.web.cluster.drawn import Act, DrawnFrame, DrawnScene, Sentence
 from kvlab.web.cluster.figure import ClusterFigure
 from kvlab.web.cluster.plan import FigurePlan, PhonePlan
+from kvlab.web.cluster.sentences import SceneTeller, arrival, items_in, they
 from kvlab.web.cluster.shop import FigureShop
-from kvlab.web.cluster.story import SceneTeller, arrival, items_in, they
 
 PHONES = (
     PhonePlan("Ann", "first", ("add", "read"), ("bread", "butter", "eggs", "milk")),
@@ -57,7 +57,7 @@ class DesignFigure(ClusterFigure):
     def _first(self) -> DrawnScene:
         return self._told(Act("begin"), self.shop.frame(), [Sentence(self.shop.now, self._opening)])
 
-    def _story(self, action: Act, before: DrawnFrame) -> list[Sentence]:
+    def _sentences(self, action: Act, before: DrawnFrame) -> list[Sentence]:
         return DesignTeller(self.shop, self.phones, action, before).told()
 
 

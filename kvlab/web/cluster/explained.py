@@ -1,4 +1,4 @@
-"""Film a design's failure with the sentences of its explanation. docs/live/steps.js lists them."""
+"""Film a design's failure with the sentences of its explanation. docs/live/figures/steps.js lists them."""
 
 from __future__ import annotations
 

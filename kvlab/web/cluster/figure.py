@@ -1,7 +1,7 @@
 """A cluster that readers can touch: they kill servers, cut cables and press buttons on phones.
 
 Each action becomes a scene: all that follows from it, until the cluster is quiet. A scene has the messages, a
-frame after each change, and one sentence for each moment that matters (story.py). All times come from the
+frame after each change, and one sentence for each moment that matters (sentences.py). All times come from the
 simulator. The page plays scenes in slow motion, and can go back. If the reader acts at an earlier moment, we
 run the same cluster again up to there, from its seed.
 """
@@ -13,7 +13,7 @@ from typing import Any
 import msgspec
 
 from kvlab.messages import NodeId
-from kvlab.web.cluster import story
+from kvlab.web.cluster import sentences
 from kvlab.web.cluster.drawn import (
     Act,
     DrawnFrame,
@@ -39,7 +39,7 @@ class ClusterFigure:
         self.on = bool(plan.switch and plan.switch["starts"])
         self.history: list[tuple[float, Act]] = []
         self._build()
-        self.opening = [self._first(), *map(self._scene, msgspec.convert(plan.story, list[Act]))]
+        self.opening = [self._first(), *map(self._scene, msgspec.convert(plan.plays_first, list[Act]))]
 
     # -- what the page calls -----------------------------------------------------------------------
 
@@ -62,7 +62,7 @@ class ClusterFigure:
             "tries": [phone.tries for phone in plan.phones if phone.tries],
             **controls,
             **({"logs": True} if self.shop.logs else {}),
-            "plays": bool(plan.story),
+            "plays": bool(plan.plays_first),
             **self._scenes(self.opening),
         }
 
@@ -176,7 +176,7 @@ class ClusterFigure:
     # -- scenes ------------------------------------------------------------------------------------
 
     def _first(self) -> DrawnScene:
-        text = self.plan.opening or f"{story.they(self.shop.replicas, 'store')} {self.plan.thing}."
+        text = self.plan.opening or f"{sentences.they(self.shop.replicas, 'store')} {self.plan.thing}."
         return self._told(Act("begin"), self.shop.frame(), [Sentence(self.shop.now, text)])
 
     def _scene(self, action: Act) -> DrawnScene:
@@ -193,10 +193,10 @@ class ClusterFigure:
             if due > min(shop.last_ms + QUIET_MS, started + LONGEST_MS):
                 break
             shop.world.step()
-        return self._told(action, before, self._story(action, before))
+        return self._told(action, before, self._sentences(action, before))
 
-    def _story(self, action: Act, before: DrawnFrame) -> list[Sentence]:
-        return story.SceneTeller(self.shop, self.phones, action, before).told()
+    def _sentences(self, action: Act, before: DrawnFrame) -> list[Sentence]:
+        return sentences.SceneTeller(self.shop, self.phones, action, before).told()
 
     def _told(self, action: Act, before: DrawnFrame, said: list[Sentence]) -> DrawnScene:
         """Return the scene that began with this frame, and these sentences about it."""

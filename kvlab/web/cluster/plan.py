@@ -43,7 +43,7 @@ class FigurePlan(msgspec.Struct, frozen=True, kw_only=True):
     """One rule that the reader can change: `label`, `starts` (on or off), and what `on` and `off` do."""
     button: dict[str, Any] | None = None
     """One more control: its `label` and what it does, an `action`."""
-    story: tuple[dict[str, Any], ...] = ()
+    plays_first: tuple[dict[str, Any], ...] = ()
     """Actions that have already happened when the reader arrives."""
     opening: str = ""
     """The first sentence."""

@@ -1,11 +1,11 @@
-"""Tour: where the reader is in a stage's story, and what Enter does next. Pure: the caller runs the lines.
+"""Tour: where the reader is in a stage's tour, and what Enter does next. Pure: the caller runs the lines.
 
     offer = tour.offer(model)
     ...  # run offer.setup, then offer.lines
     tour.done(offer, model)
 
 The reader may do other things in between. Reads are harmless, and a step that is done by hand counts. After
-anything else, the story would go another way. Then the tour offers to repeat it on a fresh cluster, up to the
+anything else, the tour would go another way. Then the tour offers to repeat it on a fresh cluster, up to the
 step where the reader left. So the number of the step never goes down.
 """
 
@@ -21,8 +21,8 @@ from msgspec.structs import replace
 from kvlab import stages
 from kvlab.config import ClusterConfig
 from kvlab.config_check import checked
-from kvlab.lab.story.placeholders import placeholders_of
-from kvlab.lab.story.tours import PLAIN, SUMMARY, TOURS, TourStep
+from kvlab.lab.tours.placeholders import placeholders_of
+from kvlab.lab.tours.table import PLAIN, SUMMARY, TOURS, TourStep
 from kvlab.script.commands import StartCluster
 from kvlab.script.parse import parse_line
 from kvlab.trace.events import LineFailed, Said
@@ -30,17 +30,17 @@ from kvlab.trace.model import Model
 
 WAITS = ("wait",)
 HARMLESS = (*WAITS, "get", "expect", "check", "say", "predict", "show", "cluster")
-"""Commands that leave the story as it is. A `cluster` line is only ever the first one of a log."""
+"""Commands that leave the tour as it is. A `cluster` line is only ever the first one of a log."""
 NO_FRESH_CLUSTER = (
     "The rest of the tour needs a fresh cluster, and this one has your data.\n"
     "To see it, start the lab without --data-dir."
 )
 
 
-class StoryPoint(msgspec.Struct, frozen=True):
-    """A point in the story."""
+class TourPoint(msgspec.Struct, frozen=True):
+    """A point in the tour."""
 
-    config: ClusterConfig  # of the cluster that the story is on
+    config: ClusterConfig  # of the cluster that the tour is on
     number: int = 0  # of the next step
     lines: tuple[str, ...] = ()  # that lead from a fresh cluster to here
 
@@ -51,7 +51,7 @@ class Offer(msgspec.Struct, frozen=True, kw_only=True):
     text: str
     number: int
     of: int
-    then: StoryPoint
+    then: TourPoint
     setup: tuple[str, ...] = ()  # to run first, at full speed
     lines: tuple[str, ...] = ()  # to watch
     over: bool = False
@@ -60,24 +60,24 @@ class Offer(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Tour:
-    """One reader's way through the story of one stage."""
+    """One reader's way through the tour of one stage."""
 
     def __init__(self, stage: int | stages.Stage) -> None:
         self.stage = stages.find(stage).number
-        self.story = TOURS.get(self.stage, PLAIN)
-        self._steps = (self.story.opening, *self.story.steps, SUMMARY)
+        self.plan = TOURS.get(self.stage, PLAIN)
+        self._steps = (self.plan.opening, *self.plan.steps, SUMMARY)
         self._last = len(self._steps) - 1
-        self._progress: StoryPoint | None = None
+        self._progress: TourPoint | None = None
         self._log: list[str] = []  # the cluster's commands when the last step ended
         self._done_ms = 0.0
-        self._spoiled = False  # the cluster had data before the story began
-        self._reached = True  # if not, the story itself has failed, and to repeat it would be a circle
+        self._spoiled = False  # the cluster had data before the tour began
+        self._reached = True  # if not, the tour itself has failed, and to repeat it would be a circle
         self._refused = False  # the lab won't replace a cluster that has a data directory
 
     def offer(self, model: Model) -> Offer:
         """Return the next step, for the cluster as it is now."""
         if self._progress is None:
-            return self._step(StoryPoint(model.config))
+            return self._step(TourPoint(model.config))
         log = _commands(model)
         if self._progress.number > self._last or self._refused:
             return self._end(self._progress, quiet=log == self._log)
@@ -88,11 +88,11 @@ class Tour:
         if step.fresh:
             return self._step(replace(progress, config=self._fitting(progress.config)))
         if progress.config != (fitting := self._fitting(progress.config)):
-            start = StoryPoint(fitting, 1, self._step(StoryPoint(fitting)).lines)
-            return self._repeat(start, "The story needs other settings. Start a fresh cluster.")
+            start = TourPoint(fitting, 1, self._step(TourPoint(fitting)).lines)
+            return self._repeat(start, "The tour needs other settings. Start a fresh cluster.")
         gone = step.needs is not None and self._reached and not (begun or step.needs(model))
         if gone or self._strayed(model, log, progress, begun):
-            return self._repeat(progress, "Go back to the story, on a fresh cluster.")
+            return self._repeat(progress, "Go back to the tour, on a fresh cluster.")
         # The lines that wait belong to a step, also if the reader did it by hand.
         owed = progress.lines[len(self._progress.lines) :]
         waits = list(takewhile(lambda line: not _without([line], WAITS), reversed(owed)))[::-1]
@@ -113,7 +113,7 @@ class Tour:
 
     # -- offers ----------------------------------------------------------------------------------
 
-    def _step(self, progress: StoryPoint) -> Offer:
+    def _step(self, progress: TourPoint) -> Offer:
         step, config, before = self._steps[progress.number], progress.config, progress.lines
         fresh: tuple[str, ...] = ()
         if step.fresh:
@@ -122,21 +122,21 @@ class Tour:
             fresh = (str(StartCluster.of(config)),)
         names = placeholders_of(replace(config, nodes=config.nodes + _added(before)))
         setup, lines = _filled(step.setup, names), _filled(step.lines, names)
-        then = StoryPoint(config, progress.number + 1, (*before, *setup, *lines))
+        then = TourPoint(config, progress.number + 1, (*before, *setup, *lines))
         text = step.text.format_map(names)
         return Offer(
             text=text, number=progress.number, of=self._last, then=then, setup=(*fresh, *setup), lines=lines
         )
 
-    def _repeat(self, progress: StoryPoint, text: str) -> Offer:
+    def _repeat(self, progress: TourPoint, text: str) -> Offer:
         setup = (str(StartCluster.of(progress.config)), *progress.lines)
         return Offer(text=text, number=progress.number, of=self._last, then=progress, setup=setup)
 
-    def _end(self, progress: StoryPoint, *, quiet: bool) -> Offer:
-        summary = f"Fixed: {self.story.fixed}\nStill broken: {self.story.broken}"
-        if self.story is PLAIN:
+    def _end(self, progress: TourPoint, *, quiet: bool) -> Offer:
+        summary = f"Fixed: {self.plan.fixed}\nStill broken: {self.plan.broken}"
+        if self.plan is PLAIN:
             summary = f"That was one run. Now break it yourself.\nOr type: kvlab fuzz {progress.config.stage}"
-        last_step = "" if self.story is PLAIN else "Read the lesson."
+        last_step = "" if self.plan is PLAIN else "Read the lesson."
         following = stages.find(self.stage + 1) if self.stage and self.stage + 1 in TOURS else None
         return Offer(
             text=f"Go on to chapter {following.number}: {following.name}." if following else last_step,
@@ -151,13 +151,13 @@ class Tour:
     # -- what the reader did meanwhile -------------------------------------------------------------
 
     def _fitting(self, config: ClusterConfig) -> ClusterConfig:
-        """Return the nearest settings with which the story works. Later steps choose their own."""
+        """Return the nearest settings with which the tour works. Later steps choose their own."""
         if self._progress is None or self._progress.number > 1:
             return config
-        nodes = min(max(config.nodes, self.story.nodes[0]), self.story.nodes[-1])
-        return _possible(replace(config, nodes=nodes, **self.story.settings))
+        nodes = min(max(config.nodes, self.plan.nodes[0]), self.plan.nodes[-1])
+        return _possible(replace(config, nodes=nodes, **self.plan.settings))
 
-    def _by_hand(self, progress: StoryPoint, commands: list[str]) -> tuple[StoryPoint, int]:
+    def _by_hand(self, progress: TourPoint, commands: list[str]) -> tuple[TourPoint, int]:
         """Return where the reader's own commands lead, and how many lines of that step they have done."""
         begun = 0
         for command in commands:
@@ -170,9 +170,9 @@ class Tour:
             progress, begun = (progress, left[0] + 1) if left[1:] else (offer.then, 0)
         return progress, begun
 
-    def _strayed(self, model: Model, log: list[str], progress: StoryPoint, begun: int) -> bool:
-        """Return whether anything but the story has changed the cluster."""
-        story = _without([*progress.lines, *self._step(progress).lines[:begun]], HARMLESS)
+    def _strayed(self, model: Model, log: list[str], progress: TourPoint, begun: int) -> bool:
+        """Return whether anything but the tour has changed the cluster."""
+        tour = _without([*progress.lines, *self._step(progress).lines[:begun]], HARMLESS)
         if self._spoiled or StartCluster.of(model.config) != StartCluster.of(progress.config):
             return True
         # A Redis client and a crash leave no command in the log.
@@ -180,17 +180,17 @@ class Tour:
             op.kind in ("put", "delete") and op.started_ms > self._done_ms for op in model.operations.values()
         )
         typed = [line.split()[0] for line in log[len(self._log) :]]
-        words = [line.split()[0] for line in story]
+        words = [line.split()[0] for line in tour]
         down = sum(node.state == "down" for node in model.nodes.values())
         return (
-            _without(log, HARMLESS) != story
+            _without(log, HARMLESS) != tour
             or (writes > typed.count("put") and "load" not in typed)
             or down > words.count("kill") - words.count("restart")
         )
 
 
 def _possible(config: ClusterConfig) -> ClusterConfig:
-    """Return these settings, checked. The story may have fewer servers than the reader had zones."""
+    """Return these settings, checked. The tour may have fewer servers than the reader had zones."""
     return checked(replace(config, zones=min(config.zones, config.nodes)))
 
 
@@ -201,7 +201,7 @@ def _commands(model: Model) -> list[str]:
 
 
 def _added(lines: Iterable[str]) -> int:
-    """Return how many servers these lines add. A fresh cluster of the story has them too."""
+    """Return how many servers these lines add. A fresh cluster of the tour has them too."""
     return sum(line.startswith("add ") for line in lines)
 
 

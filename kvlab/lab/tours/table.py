@@ -1,4 +1,4 @@
-"""The tours: one short story at Plum for each stage, as data. To give a new stage its tour, add a row.
+"""The tours: a few steps at Plum for each stage, as data. To give a new stage its tour, add a row.
 
 A step's text is an order or a question, never a promise: tell.py says what really came of it. Words in braces
 come from placeholders.py. Ann is the client without a name, so the reader's own keys are hers too.
@@ -14,7 +14,7 @@ import msgspec
 
 from kvlab.config import NODES_MAX
 from kvlab.facts.copies import kept_hints, values_on
-from kvlab.lab.story.cart import CART, GROCERIES
+from kvlab.lab.cart import CART, GROCERIES
 from kvlab.trace.model import Model
 
 
@@ -32,14 +32,14 @@ OPENING = TourStep("Ann puts milk into her cart.", ("put cart:42 milk {ann}",))
 SUMMARY = TourStep("Sum it up.", ())
 
 
-class Story(msgspec.Struct, frozen=True, kw_only=True):
+class TourPlan(msgspec.Struct, frozen=True, kw_only=True):
     """The tour of one stage. `fixed` and `broken` are its last words."""
 
     steps: tuple[TourStep, ...]
     opening: TourStep = OPENING  # it needs no Enter
     fixed: str
     broken: str
-    settings: dict[str, object] = {}  # without these, the story would go another way
+    settings: dict[str, object] = {}  # without these, the tour would go another way
     nodes: range = range(1, NODES_MAX + 1)
 
 
@@ -106,7 +106,7 @@ ONE_TREE = CLOCKS | {
 }  # fmt: skip
 """A node has a tree for each range. Here, all nodes are replicas of all keys, so one tree has every cart."""
 
-PLAIN = Story(
+PLAIN = TourPlan(
     steps=(
         step("Kill {a}. Can Ann still read her cart?", "kill {a}", READ),
         step("Restart {a}, and cut it off. Can Ann add bread?", "restart {a}", CUT, "wait 1s", BREAD),
@@ -120,8 +120,8 @@ PLAIN = Story(
 """The tour of a stage that has none of its own."""
 
 # fmt: off
-TOURS: dict[int, Story] = {
-    1: Story(
+TOURS: dict[int, TourPlan] = {
+    1: TourPlan(
         settings={"durable": False, "memory_bytes": None},
         steps=(
             step("Ann opens her cart. How long does she wait?", READ),
@@ -135,7 +135,7 @@ TOURS: dict[int, Story] = {
         fixed="one server with everything in memory answers very fast.",
         broken="when that server dies, every cart is gone.",
     ),
-    2: Story(
+    2: TourPlan(
         settings={"choice": "cp"},
         steps=(
             step("Kill {a}. Does Ann still have her milk?", "kill {a}", READ),
@@ -151,7 +151,7 @@ TOURS: dict[int, Story] = {
         fixed="a server can die, because all three have every cart.",
         broken="a cut stops all writes (CP), or can lose one (AP).",
     ),
-    3: Story(
+    3: TourPlan(
         settings={"durable": False, "memory_bytes": None},
         nodes=range(3, NODES_MAX),
         steps=(
@@ -171,7 +171,7 @@ TOURS: dict[int, Story] = {
         fixed="servers share the keys, and a new one takes only its own part.",
         broken="each key has one copy, and it dies with its server.",
     ),
-    4: Story(
+    4: TourPlan(
         settings={"n": 3, "w": None, "memory_bytes": None},
         nodes=range(4, NODES_MAX + 1),
         steps=(
@@ -188,7 +188,7 @@ TOURS: dict[int, Story] = {
         fixed="with three copies, a cart survives a server or a data center.",
         broken="a write needs all three, so one dead server stops it.",
     ),
-    5: Story(
+    5: TourPlan(
         settings=QUORUM,
         steps=(
             step("Cut off {a}, one of the three servers with Ann's cart.", CUT),
@@ -203,7 +203,7 @@ TOURS: dict[int, Story] = {
         fixed="two of three replicas are enough, and a read repairs the third.",
         broken="clocks pick the winner, so a wrong clock loses a write.",
     ),
-    6: Story(
+    6: TourPlan(
         settings=CLOCKS,
         # Ann and Ben each write at a replica, so it's certain which server numbers which write.
         opening=step(OPENING.text, "put cart:42 milk via {a}"),
@@ -222,7 +222,7 @@ TOURS: dict[int, Story] = {
         fixed="if two writers don't see each other, both carts are kept.",
         broken="every request waits for the same dead servers again.",
     ),
-    7: Story(
+    7: TourPlan(
         settings=CLOCKS,
         steps=(
             step("How do the other servers know that {a} is alive?", "show gossip of {a}", "wait {round}"),
@@ -239,7 +239,7 @@ TOURS: dict[int, Story] = {
         fixed="each server sees whose heartbeat has stopped, so it doesn't wait.",
         broken="with two of a cart's three replicas dead, writes stop.",
     ),
-    8: Story(
+    8: TourPlan(
         settings=CLOCKS | {"hints": True, "hint_ttl_ms": 60_000},
         nodes=range(4, NODES_MAX + 1),
         steps=(
@@ -256,7 +256,7 @@ TOURS: dict[int, Story] = {
         fixed="stand-ins take the writes for dead replicas, and deliver them later.",
         broken="a hint can die too. Then a replica stays empty until a read.",
     ),
-    9: Story(
+    9: TourPlan(
         steps=(
             TourStep("Start over: three replicas, 1,000 carts. Are they equal?",
                 (trees("next"), "wait 1200ms"), fresh=ONE_TREE,
@@ -286,7 +286,7 @@ TOURS: dict[int, Story] = {
         fixed="replicas compare trees of hashes, and repair each other.",
         broken="both sides of a cut say ok, so a $100 card can pay $130.",
     ),
-    10: Story(
+    10: TourPlan(
         steps=(
             TourStep("Start over: three servers, and a gift card of $100.",
                 ("get card:7", "get card:7 via n3 as ben"),

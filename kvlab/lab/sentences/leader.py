@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from kvlab.lab.cart import CART
 from kvlab.lab.picture.messages import Flight
-from kvlab.lab.story.cart import CART
-from kvlab.lab.story.words import client, contents, fitted, names, safe, they, thing, took, written
+from kvlab.lab.sentences.words import client, contents, fitted, names, safe, they, thing, took, written
 from kvlab.trace import events as e
 from kvlab.trace.model import Model
 from kvlab.trace.operation import TracedOperation

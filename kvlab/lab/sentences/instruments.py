@@ -9,8 +9,8 @@ from kvlab.copies import Key
 from kvlab.facts.counts import answers_needed
 from kvlab.facts.requests import decisive_request, end_of, requests_of, timed_out
 from kvlab.lab.drawing.text import printable, short_ms
-from kvlab.lab.story.tell import unanswered
-from kvlab.lab.story.words import names, safe
+from kvlab.lab.sentences.tell import unanswered
+from kvlab.lab.sentences.words import names, safe
 from kvlab.trace import events as e
 from kvlab.trace.model import Model
 from kvlab.trace.operation import TracedOperation

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from kvlab.course.pieces import chapters
 from kvlab.facts.requests import end_of, requests_of
-from kvlab.lab.story.words import fitted, safe
+from kvlab.lab.sentences.words import fitted, safe
 from kvlab.trace.events import NodeFault
 from kvlab.trace.model import Model
 from kvlab.trace.operation import TracedOperation

@@ -8,7 +8,7 @@ from kvlab.facts.ring import Moves, last_moves, place_of, shares_of, walk_of, wi
 from kvlab.lab.drawing.text import counted, printable
 from kvlab.lab.picture.film import Film
 from kvlab.lab.picture.ring_focus import part_of
-from kvlab.lab.story.words import fitted, names
+from kvlab.lab.sentences.words import fitted, names
 from kvlab.messages import RingSpec
 from kvlab.trace.events import Shown
 

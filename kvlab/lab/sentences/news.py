@@ -8,12 +8,12 @@ from kvlab.facts.ring import last_moves
 from kvlab.lab.drawing.text import counted
 from kvlab.lab.picture.film import Film
 from kvlab.lab.picture.messages import Flight
-from kvlab.lab.story import calls
-from kvlab.lab.story.gossip import of_gossip
-from kvlab.lab.story.leader import erased, new_role
-from kvlab.lab.story.own_code import raised
-from kvlab.lab.story.ring import moved, ring_shown
-from kvlab.lab.story.words import bracketed, contents, names, safe, they, thing, took
+from kvlab.lab.sentences import calls
+from kvlab.lab.sentences.gossip import of_gossip
+from kvlab.lab.sentences.leader import erased, new_role
+from kvlab.lab.sentences.own_code import raised
+from kvlab.lab.sentences.ring import moved, ring_shown
+from kvlab.lab.sentences.words import bracketed, contents, names, safe, they, thing, took
 from kvlab.messages import NodeId
 from kvlab.stage import Stage
 from kvlab.trace import events as e

@@ -9,8 +9,8 @@ from kvlab.facts.copies import values_on
 from kvlab.lab.drawing.text import counted
 from kvlab.lab.picture.film import Film
 from kvlab.lab.picture.messages import Flight
-from kvlab.lab.story.own_code import trouble_of
-from kvlab.lab.story.words import client, contents, fitted, names, safe, they, thing, took, written
+from kvlab.lab.sentences.own_code import trouble_of
+from kvlab.lab.sentences.words import client, contents, fitted, names, safe, they, thing, took, written
 from kvlab.trace import events as e
 from kvlab.trace.model import Model
 from kvlab.trace.operation import TracedOperation

@@ -14,9 +14,9 @@ from kvlab.facts.cargo import Deliveries
 from kvlab.lab.picture.episode import Episode
 from kvlab.lab.picture.film import NEWS, Film
 from kvlab.lab.picture.messages import Flight
-from kvlab.lab.story.calls import calling
-from kvlab.lab.story.gossip import passed_on
-from kvlab.lab.story.tell import about
+from kvlab.lab.sentences.calls import calling
+from kvlab.lab.sentences.gossip import passed_on
+from kvlab.lab.sentences.tell import about
 from kvlab.script.commands import Load
 from kvlab.script.load import KEY
 from kvlab.script.parse import ScriptError, parse_line
@@ -33,39 +33,39 @@ class Narrator:
     def __init__(self, *, everything: bool = False) -> None:
         """`everything` is for a replay, where you haven't typed the commands, and search for lines."""
         self._everything = everything
-        self._story: _Story | None = None
+        self._telling: _Telling | None = None
         self._held: list[tuple[float, int, e.AnyEvent]] = []
         self._order = count()
 
     @property
     def waiting(self) -> bool:
         """Whether it has events that it hasn't told yet."""
-        return bool(self._held) or (self._story is not None and self._story.unfinished is not None)
+        return bool(self._held) or (self._telling is not None and self._telling.unfinished is not None)
 
     def take(self, model: Model, event: e.AnyEvent) -> list[str]:
         """Return new sentences. `model` is the cluster that the event comes from."""
         lines = []
-        if self._story is None or model is not self._story.cluster:  # a `cluster` line has replaced it
+        if self._telling is None or model is not self._telling.cluster:  # a `cluster` line has replaced it
             lines = self.rest()
-            self._story = _Story(model, self._everything)
+            self._telling = _Telling(model, self._everything)
         heappush(self._held, (event.at_ms, next(self._order), event))
         return lines + self.until(event.at_ms)
 
     def until(self, now_ms: float) -> list[str]:
         """Return the sentences that are certain by this time of the cluster."""
-        if self._story is None:
+        if self._telling is None:
             return []
         lines = []
         while self._held and self._held[0][0] <= now_ms - SETTLE_MS:
-            lines += self._story.tell(heappop(self._held)[2])
-        return lines + self._story.finish(now_ms - 2 * SETTLE_MS)
+            lines += self._telling.tell(heappop(self._held)[2])
+        return lines + self._telling.finish(now_ms - 2 * SETTLE_MS)
 
     def rest(self) -> list[str]:
         """Return all sentences that still wait."""
         return self.until(inf)
 
 
-class _Story:
+class _Telling:
     """The sentences about one cluster, from events that come in order."""
 
     def __init__(self, cluster: Model, everything: bool) -> None:

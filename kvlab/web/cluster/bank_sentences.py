@@ -13,8 +13,8 @@ from kvlab.web.cluster.drawn import (
 )
 from kvlab.web.cluster.logs import Logs
 from kvlab.web.cluster.phone import Phone, Reason
+from kvlab.web.cluster.sentences import SceneTeller, arrival, names, they
 from kvlab.web.cluster.shop import TRAVEL_MS, FigureShop
-from kvlab.web.cluster.story import SceneTeller, arrival, names, they
 
 
 class BankTeller(SceneTeller):

@@ -9,11 +9,11 @@ from kvlab.copies import Version
 from kvlab.facts.copies import copies_of, kept_hints, replicas_of, values_on
 from kvlab.facts.counts import answers_needed
 from kvlab.facts.requests import FINDS, answers_to, end_of, requests_of, timed_out
-from kvlab.lab.story import calls
-from kvlab.lab.story.cart import CART
-from kvlab.lab.story.leader import decided
-from kvlab.lab.story.own_code import trouble_of
-from kvlab.lab.story.words import (
+from kvlab.lab.cart import CART
+from kvlab.lab.sentences import calls
+from kvlab.lab.sentences.leader import decided
+from kvlab.lab.sentences.own_code import trouble_of
+from kvlab.lab.sentences.words import (
     bracketed,
     client,
     contents,

@@ -10,14 +10,14 @@ from kvlab.facts.requests import requests_of
 from kvlab.lab.drawing.text import counted
 from kvlab.lab.picture.film import Film
 from kvlab.lab.picture.messages import CLIENT, RAFT, Flight
-from kvlab.lab.story import calls
-from kvlab.lab.story.leader import on_its_way
-from kvlab.lab.story.news import news
-from kvlab.lab.story.outcome import outcome
-from kvlab.lab.story.own_code import repair_advice as repair_advice
-from kvlab.lab.story.own_code import trouble_of
-from kvlab.lab.story.trees import is_of_trees, trees_shown
-from kvlab.lab.story.words import client, contents, fitted, names, safe, they, thing, written
+from kvlab.lab.sentences import calls
+from kvlab.lab.sentences.leader import on_its_way
+from kvlab.lab.sentences.news import news
+from kvlab.lab.sentences.outcome import outcome
+from kvlab.lab.sentences.own_code import repair_advice as repair_advice
+from kvlab.lab.sentences.own_code import trouble_of
+from kvlab.lab.sentences.trees import is_of_trees, trees_shown
+from kvlab.lab.sentences.words import client, contents, fitted, names, safe, they, thing, written
 from kvlab.messages import HEARTBEATS, NodeId
 from kvlab.trace import events as e
 from kvlab.trace.model import Model

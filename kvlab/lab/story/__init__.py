@@ -1,1 +1,0 @@
-"""What the lab says: one sentence about the scene, and the next step of the tour."""
