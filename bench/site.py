@@ -27,7 +27,7 @@ SITE = Path(__file__).parents[1] / "site"
 ROUNDS = 3
 
 SECONDS_TO_ANSWER = """async () => {
-    const engine = await import("/live/engine.js");
+    const engine = await import("/live/engine/engine.js");
     const began = performance.now();
     await engine.shared.ask("home", "begin");
     return (performance.now() - began) / 1000;
@@ -102,7 +102,7 @@ def measure() -> Iterator[Figure]:
             page = reader.new_page()
             page.on("response", answers.append)
             page.goto("", wait_until="networkidle")
-            engine = ("/live/engine/", "blob:")  # the worker unpacks modules into blobs
+            engine = (".bin", "blob:")  # the worker unpacks modules into blobs
             return [answer.body() for answer in answers if not any(part in answer.url for part in engine)]
 
     def seconds_to_answer(browser: Browser, address: str) -> tuple[float, float]:

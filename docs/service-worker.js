@@ -1,6 +1,6 @@
 // Makes the book work without a network. It stores all pages when a reader first visits, and uses them only when the
-// network doesn't answer: online, you never see a stale page. The engine isn't listed. live/python.js stores it when a
-// page needs it.
+// network doesn't answer: online, you never see a stale page. The engine's packed files aren't listed.
+// live/engine/python.js stores them when a page needs them.
 
 /** Each file of the site, with a digest of its content. `make site` fills this in, so a new build is a new worker. */
 const FILES = {};
@@ -84,6 +84,6 @@ self.addEventListener("install", (event) => event.waitUntil(download().then(() =
 self.addEventListener("activate", (event) => event.waitUntil(forgetOldFiles().then(() => self.clients.claim())));
 self.addEventListener("fetch", (event) => {
   const { method, url } = event.request;
-  const engine = new URL("live/engine/", root).href;
-  if (method === "GET" && url.startsWith(root.href) && !url.startsWith(engine)) event.respondWith(answer(event.request));
+  const isPacked = url.endsWith(".bin"); // a part of the engine
+  if (method === "GET" && url.startsWith(root.href) && !isPacked) event.respondWith(answer(event.request));
 });

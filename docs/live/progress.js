@@ -1,7 +1,7 @@
 // Shows how far the reader is: a line on the home page, a mark at each finished chapter in the side bar, and the store
 // in its parts.
 import { ABOUT } from "./chapters.js";
-import { face } from "./shapes.js";
+import { face } from "./figures/shapes.js";
 import { CHAPTERS, isDone, kept, progress } from "./work.js";
 
 const ROWS = { "answers clients": [5, 6], "finds the servers": [3, 4, 7], "keeps the data": [1, 8, 9] }; // as kvlab progress has them

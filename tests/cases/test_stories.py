@@ -77,7 +77,7 @@ def test_lesson_says_it_really_happened_only_of_an_incident(case):
 
 
 def test_no_page_says_of_all_cases_that_they_really_happened():
-    pages = [ROOT / "README.md", *ROOT.glob("docs/*.md"), *ROOT.glob("docs/live/*.js")]
+    pages = [ROOT / "README.md", *ROOT.glob("docs/*.md"), *ROOT.glob("docs/live/**/*.js")]
     assert [page.name for page in pages if "really happened" in page.read_text()] == []
 
 

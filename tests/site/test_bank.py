@@ -75,9 +75,9 @@ def test_the_storm_erases_a_payment_and_can_be_seen_again(book: Book) -> None:
 def test_the_storm_shows_the_term_on_a_phone_too(browser: Browser, width: int, shown: str) -> None:
     live = Path(__file__).parents[2] / "docs" / "live"
     with browser.new_context(service_workers="block") as context:
-        context.route("**/*.js", lambda route: route.fulfill(path=live / Path(route.request.url).name))
+        context.route("**/*.js", lambda route: route.fulfill(path=live / route.request.url.split("/", 3)[3]))
         page = context.new_page()
-        page.goto("http://localhost/logs-drawing.js")
+        page.goto("http://localhost/figures/logs-drawing.js")
         drawn = page.evaluate(
             """async (width) => {
                 const { layout, server } = await import("./logs-drawing.js"), storm = { storm: true },

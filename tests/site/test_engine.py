@@ -16,7 +16,7 @@ from kvlab.web.figures import FIGURES
 from tests.site.visit import ask, visit
 
 WATCH = """async () => {
-    const engine = await import("/live/engine.js");
+    const engine = await import("/live/engine/engine.js");
     const seen = [];
     engine.shared.watch((loading) => seen.push({ ...loading }));
     await engine.shared.ask("home", "begin").catch(() => {});
@@ -25,7 +25,7 @@ WATCH = """async () => {
 
 
 REPLACE = """async () => {
-    const { engineWith } = await import("/live/engine.js");
+    const { engineWith } = await import("/live/engine/engine.js");
     const answer = engineWith({ stage: 1, pieces: { 1: "old" } }).ask("home", "begin");
     engineWith({ stage: 1, pieces: { 1: "new" } });
     const waits = new Promise((resolve) => setTimeout(resolve, 0, "it still waits"));

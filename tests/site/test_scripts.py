@@ -14,16 +14,16 @@ ROOT = Path(__file__).parents[2]
 
 NOT_LINTED = """
     address cache-drawing cache checker cluster-drawing cluster copies-drawing copies curve days draw-stills
-    drawn engine exercise-worker exercise experiments figure figures film gossip guess keys-drawing keys
+    drawn engine exercise-worker exercise experiments figure page film gossip guess keys-drawing keys
     lab-worker lab offline overlap-drawing overlap present progress python rumor-drawing rumor run running
-    screening shapes start-worker text theme tokens-drawing tokens trees-drawing trees work worker workspace
+    slow-motion shapes start-worker text theme tokens-drawing tokens trees-drawing trees work worker workspace
     zip service-worker
 """
 """The scripts that are older than the linter. Add none."""
 
 
 def test_scripts_pass_the_linter() -> None:
-    scripts = [*ROOT.glob("docs/*.js"), *ROOT.glob("docs/live/*.js")]
+    scripts = [*ROOT.glob("docs/*.js"), *ROOT.glob("docs/live/**/*.js")]
     linted = [str(path) for path in scripts if path.stem not in NOT_LINTED.split()]
     assert linted
     command = ["--yes", BIOME, "lint", "--error-on-warnings", "--colors=off", *linted]

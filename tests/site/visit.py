@@ -10,7 +10,7 @@ from typing import Any
 from playwright.sync_api import Browser, BrowserContext, ConsoleMessage, Page, Request
 
 ASK = """async ([figure, method, details]) => {
-    const engine = await import("/live/engine.js");
+    const engine = await import("/live/engine/engine.js");
     return JSON.stringify(await engine.shared.ask(figure, method, details));
 }"""
 

@@ -61,7 +61,7 @@ def test_a_wrong_line_is_explained_and_has_no_film() -> None:
 @pytest.mark.long
 @pytest.mark.parametrize("chapter", ASKED)
 def test_a_lesson_asks_a_question_that_the_simulator_answers(chapter: int) -> None:
-    recorded = (ROOT / f"docs/live/guesses/{chapter}.json").read_bytes()
+    recorded = (ROOT / f"docs/live/figures/guesses/{chapter}.json").read_bytes()
     found = guess(chapter)
     assert json.loads(recorded) == json.loads(msgspec.json.encode(found)), (
         "run `python -m kvlab.web.publish.stills`"

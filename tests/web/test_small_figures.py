@@ -33,7 +33,7 @@ def ring(servers: int, vnodes: int) -> Ring:
 @pytest.mark.long
 @pytest.mark.parametrize("figure", [*FIGURES, *BANKS])
 def test_a_recording_is_what_the_store_says_today(figure: str) -> None:
-    recorded = (ROOT / f"docs/live/recordings/{figure}.json").read_text(encoding="utf-8")
+    recorded = (ROOT / f"docs/live/figures/recordings/{figure}.json").read_text(encoding="utf-8")
     assert json.loads(recorded) == begin(figure), "run `python -m kvlab.web.publish.stills`"
 
 

@@ -1,8 +1,8 @@
 """The card of a fuzzing run: a picture of the reader's database, to share.
 
 All numbers come from the run. The picture is one SVG with text in it, and needs no other file: it brings its
-typeface. It has the colors and faces of the site's figures (docs/live/shapes.js), written out, because many
-viewers know no CSS variables.
+typeface. It has the colors and faces of the site's figures (docs/live/figures/shapes.js), written out,
+because many viewers know no CSS variables.
 """
 
 from __future__ import annotations

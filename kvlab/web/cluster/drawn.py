@@ -1,4 +1,4 @@
-"""What the page gets: scenes, and all that is in them. docs/live/figures/cluster.js reads these fields as JSON."""
+"""What the page gets: scenes, and all that is in them. docs/live/figures/cluster.js reads them as JSON."""
 
 from __future__ import annotations
 

@@ -20,8 +20,8 @@ from kvlab.lab.demo.talk import PACE_S, READ_S, narration_of
 from kvlab.lab.drawing.text import counted
 from kvlab.lab.drivers.base import Run
 from kvlab.lab.picture.film import Film
-from kvlab.lab.story.ring import ring_shown
-from kvlab.lab.story.trees import trees_shown
+from kvlab.lab.sentences.ring import ring_shown
+from kvlab.lab.sentences.trees import trees_shown
 from kvlab.lab.tabs.events import title
 from kvlab.lab.tabs.panels import network
 from kvlab.lab.tabs.snapshot import view_of

@@ -8,8 +8,11 @@ from pathlib import Path
 
 import click
 
-NOT_LISTED = ("404.html", "assets/javascripts/lunr/", "live/engine/", "service-worker.js", "sitemap")
-"""Files that an offline reader doesn't need, and the engine: the page that uses it stores it."""
+NOT_LISTED = ("404.html", "assets/javascripts/lunr/", "service-worker.js", "sitemap")
+"""Files that an offline reader doesn't need."""
+
+PACKED = ".bin"
+"""How the names of the engine's packed files end. The page that uses them stores them."""
 
 
 def digests(site: Path) -> dict[str, str]:
@@ -18,7 +21,7 @@ def digests(site: Path) -> dict[str, str]:
     return {
         name: hashlib.sha256(path.read_bytes()).hexdigest()[:12]
         for name, path in files.items()
-        if not name.startswith(NOT_LISTED) and not name.endswith((".map", ".whl"))
+        if not name.startswith(NOT_LISTED) and not name.endswith((".map", ".whl", PACKED))
     }
 
 

@@ -1,8 +1,9 @@
 """Pack the engine of the site: a Python that runs in browsers, the store, and the libraries that pages need.
 
-This adds `live/engine.json` and the folder `live/engine` to a built site. Pyodide comes from its npm package
-and the libraries from their wheels, all at fixed versions. Everything is compiled to bytecode, so readers
-don't wait for that. Figures and the game load Python and the store. The lab and the exercises load more.
+This adds `live/engine.json` and the packed files in `live/engine` to a built site. Pyodide comes from its
+npm package and the libraries from their wheels, all at fixed versions. Everything is compiled to bytecode, so
+readers don't wait for that. Figures and the game load Python and the store. The lab and the exercises load
+more.
 
 Each file is compressed here and unpacked in the page. So it's small whatever the web server does. Its name
 has a digest of its content. So a browser keeps what hasn't changed, and never mixes two versions.
@@ -34,6 +35,7 @@ from kvlab.course import pieces
 from kvlab.course.exercises import exercises as every_exercise
 from kvlab.course.exercises import our_cases
 from kvlab.web import exercises, game
+from kvlab.web.publish.offline import PACKED
 
 PYODIDE = "314.0.8"
 PYTHON = "3.14"
@@ -278,29 +280,28 @@ def pack(site: Path) -> int:
     parts = pack_all(pyodide)
 
     live = site / "live"
-    for old in ("engine", "vendor"):
-        shutil.rmtree(live / old, ignore_errors=True)
+    shutil.rmtree(live / "vendor", ignore_errors=True)
     shutil.copytree(cached("libraries", [], fetch_libraries), live / "vendor")
-    (live / "engine").mkdir(parents=True)
+    for old in live.glob(f"engine/*{PACKED}"):
+        old.unlink()
     found: dict[str, dict[str, str | int]] = {}
     for file in parts:
         data = file.read_bytes()
-        name = f"engine/{file.name}-{hashlib.sha256(data).hexdigest()[:12]}.bin"
+        name = f"engine/{file.name}-{hashlib.sha256(data).hexdigest()[:12]}{PACKED}"
         (live / name).write_bytes(data)
         found[file.name] = {"name": name, "size": len(data)}
     lock = json.loads((pyodide / "pyodide-lock.json").read_text(encoding="utf-8"))
     lock["packages"] = {}  # Pyodide asks for a list of further packages. There are none.
-    scripts = b"".join(script.read_bytes() for script in sorted(live.glob("*.js")))
+    scripts = b"".join(script.read_bytes() for script in sorted(live.rglob("*.js")))
     version = hashlib.sha256(json.dumps(found).encode() + scripts).hexdigest()[:12]
     about = {"files": found, "lock": lock, "version": version}
     (live / "engine.json").write_text(json.dumps(about), encoding="utf-8")
-    (live / "exercises").mkdir(exist_ok=True)
     for number in every_exercise():  # the editor shows them before Python is there
         text = json.dumps(exercises.about(number))
         (live / "exercises" / f"{number}.json").write_text(text, encoding="utf-8")
     (live / "levels.json").write_text(json.dumps(game.levels()), encoding="utf-8")  # the same for the game
     (live / "cases.json").write_text(json.dumps(list(map(game.about, our_cases()))), encoding="utf-8")
-    starts = live / "start-worker.js"
+    starts = live / "engine" / "start-worker.js"
     text = starts.read_text(encoding="utf-8")
     starts.write_text(text.replace('VERSION = ""', f'VERSION = "{version}"'), encoding="utf-8")
     return sum(int(found[name]["size"]) for name in FOR_FIGURES)

@@ -1,7 +1,7 @@
 """Write what the book shows before its engine has loaded: `python -m kvlab.web.publish.stills`.
 
-For each figure, `docs/live/recordings/NAME.json` has what the simulator answered when the book was written.
-`draw-stills.js` turns each recording into a still picture next to the lesson that shows it.
+For each figure, `docs/live/figures/recordings/NAME.json` has what the simulator answered when the book was
+written. `draw-stills.js` turns each recording into a still picture next to the lesson that shows it.
 """
 
 from __future__ import annotations
@@ -15,8 +15,8 @@ from kvlab.web.figures import FIGURES
 from kvlab.web.publish.guesses import ASKED, guess
 
 DOCS = Path(__file__).parents[3] / "docs"
-RECORDINGS = DOCS / "live" / "recordings"
-GUESSES = DOCS / "live" / "guesses"
+RECORDINGS = DOCS / "live" / "figures" / "recordings"
+GUESSES = DOCS / "live" / "figures" / "guesses"
 
 
 def main() -> None:
@@ -29,7 +29,7 @@ def main() -> None:
     for chapter in ASKED:
         recorded = msgspec.json.encode(guess(chapter)).decode()
         (GUESSES / f"{chapter}.json").write_text(recorded + "\n", encoding="utf-8")
-    node([str(DOCS / "live" / "draw-stills.js")], check=True)
+    node([str(DOCS / "live" / "figures" / "draw-stills.js")], check=True)
 
 
 if __name__ == "__main__":

@@ -2,7 +2,7 @@
 // It takes the place of cluster-drawing.js, and keeps what is the same: cables, phones and the gift card.
 import * as carts from "./cluster-drawing.js";
 import { colorOf, face, SLIP, textWidth } from "./shapes.js";
-import { escapeHtml } from "./text.js";
+import { escapeHtml } from "../text.js";
 
 export { antenna, bill, cable, namesIn, pairs, signal } from "./cluster-drawing.js";
 

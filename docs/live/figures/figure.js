@@ -1,8 +1,8 @@
 // What all figures share: a task, a line on how to do it, the picture, a sentence that says what just happened,
 // the controls, "Start over", and how far the database has loaded.
-import { engineWith, shared } from "./engine.js";
-import { megabytes } from "./text.js";
-import { ownCode, whose } from "./work.js";
+import { engineWith, shared } from "../engine/engine.js";
+import { megabytes } from "../text.js";
+import { ownCode, whose } from "../work.js";
 
 /**
  * The base class of all figures' elements. A subclass has

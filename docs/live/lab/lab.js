@@ -1,9 +1,9 @@
 // <kv-lab>: the whole lab in a terminal on the page. It's the same program as `kvlab lab N`, on the simulator.
-import { startWorker } from "./start-worker.js";
-import { megabytes } from "./text.js";
-import { CHAPTERS, ownCode, whose } from "./work.js";
+import { startWorker } from "../engine/start-worker.js";
+import { megabytes } from "../text.js";
+import { CHAPTERS, ownCode, whose } from "../work.js";
 
-const here = new URL("./", import.meta.url);
+const live = new URL("../", import.meta.url);
 const TAPS = { "Next step": "\r", "Write": "w", "Read": "g", "Stop time": " " }; // for a phone, which has no keys
 
 class Lab extends HTMLElement {
@@ -13,7 +13,7 @@ class Lab extends HTMLElement {
     this.innerHTML = `<nav class="kv-chapters" aria-label="Stages">Stage ${CHAPTERS.map(link).join("")}</nav>
       <div class="kv-controls"><label class="kv-switch"><input type="checkbox" role="switch"><span>With my code</span></label>
         <span class="kv-whose"></span></div>
-      <p class="kv-said" role="status">Loading the lab …</p><div class="kv-terminal"><img src="${new URL("../lab.svg#still", here)}" alt=""></div>
+      <p class="kv-said" role="status">Loading the lab …</p><div class="kv-terminal"><img src="${new URL("../lab.svg#still", live)}" alt=""></div>
       <div class="kv-taps">${Object.entries(TAPS)
         .map(([name, keys]) => `<button type="button" class="kv-reset" data-keys="${keys}">${name}</button>`)
         .join("")}</div>`;
@@ -22,11 +22,11 @@ class Lab extends HTMLElement {
     Object.assign(mine, { checked: this.mine && code !== null, disabled: code === null });
     mine.addEventListener("change", () => this.open(mine.checked ? code : null));
     const [{ Terminal }, { FitAddon }] = await Promise.all([
-      import(new URL("vendor/xterm.mjs", here).href),
-      import(new URL("vendor/addon-fit.mjs", here).href),
+      import(new URL("vendor/xterm.mjs", live).href),
+      import(new URL("vendor/addon-fit.mjs", live).href),
     ]);
     const style = document.createElement("link");
-    Object.assign(style, { rel: "stylesheet", href: new URL("vendor/xterm.css", here).href });
+    Object.assign(style, { rel: "stylesheet", href: new URL("vendor/xterm.css", live).href });
     document.head.append(style);
     this.terminal = new Terminal({
       fontFamily: "'DejaVu Sans Mono', Menlo, Consolas, monospace",
@@ -55,7 +55,7 @@ class Lab extends HTMLElement {
     this.worker?.terminate();
     this.terminal.reset();
     const fail = (error) => this.say(`The lab ended: ${error}. Reload the page to try again.`);
-    this.worker = startWorker("lab-worker.js", (data) => this.hear(data), fail);
+    this.worker = startWorker("../lab/lab-worker.js", (data) => this.hear(data), fail);
     const { cols, rows } = this.terminal;
     this.worker.postMessage({ open: { stage: this.stage, pieces: code?.pieces ?? {}, size: [cols, rows] } });
     this.terminal.focus();

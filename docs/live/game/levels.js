@@ -1,12 +1,12 @@
 // The page of the game: all levels with what the reader has won, and above them the level that its address names.
 // Going to another level doesn't load the page again, so Python keeps running.
-import { DAYS } from "./days.js";
-import { shared } from "./engine.js";
+import { DAYS } from "../figures/days.js";
+import { shared } from "../engine/engine.js";
 import { element, shape } from "./game-drawing.js";
 import { addressOf, link, loadLevels, storyOf } from "./game.js";
 import { isWon } from "./wins.js";
-import { isDone } from "./work.js";
-import { downloadWork } from "./workspace.js";
+import { isDone } from "../work.js";
+import { downloadWork } from "../exercises/workspace.js";
 
 const place = document.querySelector("[data-levels]"), title = document.title;
 const loadingCases = loadLevels(element("div"), "cases"), levels = await loadLevels(place), cases = await loadingCases;

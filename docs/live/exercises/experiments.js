@@ -1,9 +1,9 @@
 // The other exercises of a chapter: <kv-predict>, <kv-break> and <kv-measure>. Each is a part of <kv-exercise>.
-import { ABOUT } from "./chapters.js";
+import { ABOUT } from "../chapters.js";
 import { curve } from "./curve.js";
-import { columnsOf } from "./desk.js";
-import { escapeHtml, inColors, marked } from "./text.js";
-import { keep, kept, NOT_SAVED, note, watch } from "./work.js";
+import { columnsOf } from "./split.js";
+import { escapeHtml, inColors, marked } from "../text.js";
+import { keep, kept, NOT_SAVED, note, watch } from "../work.js";
 
 class Part extends HTMLElement {
   connectedCallback() {

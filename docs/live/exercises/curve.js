@@ -1,6 +1,6 @@
 // Draws an experiment: what was measured, what the theory says, and what the reader guessed.
-import { svg, textWidth } from "./shapes.js";
-import { escapeHtml } from "./text.js";
+import { svg, textWidth } from "../figures/shapes.js";
+import { escapeHtml } from "../text.js";
 
 const H = 300, TOP = 44, FOOT = 236;
 

@@ -3,7 +3,7 @@ const waiting = [];
 let answer = (request) => waiting.push(request);
 self.onmessage = ({ data }) => answer(data); // before the first await, or early requests get lost
 
-const { lastLine, loadPython } = await import("./python.js");
+const { lastLine, loadPython } = await import("../engine/python.js");
 const plain = (value) => value.toJs?.({ dict_converter: Object.fromEntries }) ?? value;
 try {
   const env = { HOME: "/tmp", PYTEST_DISABLE_PLUGIN_AUTOLOAD: "1" };

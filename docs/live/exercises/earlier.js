@@ -1,5 +1,5 @@
 // <kv-earlier>: the versions of a piece, a design or a scenario that the page has replaced, and a button that brings one back.
-import { earlier, NO_ROOM, replace } from "./work.js";
+import { earlier, NO_ROOM, replace } from "../work.js";
 
 const when = new Intl.DateTimeFormat("en", { month: "short", day: "numeric", hour: "numeric", minute: "2-digit" });
 

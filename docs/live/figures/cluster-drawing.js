@@ -3,7 +3,7 @@
 
 import { bars } from "./gossip.js";
 import { colorOf, face, ICONS, SLIP, textWidth } from "./shapes.js";
-import { escapeHtml } from "./text.js";
+import { escapeHtml } from "../text.js";
 
 const MONEY = `<rect x="1" y="3.5" width="14" height="10" rx="2" fill="var(--kv-milk)"/><path d="M1 7h14" fill="none"/>`;
 

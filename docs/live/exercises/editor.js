@@ -8,7 +8,7 @@ export function loadEditor() {
   const load = (name) =>
     new Promise((resolve, reject) => {
       const script = document.createElement("script");
-      Object.assign(script, { src: new URL(`vendor/${name}`, import.meta.url).href, onload: resolve });
+      Object.assign(script, { src: new URL(`../vendor/${name}`, import.meta.url).href, onload: resolve });
       script.onerror = () => reject(new Error("The editor didn't load. Reload the page to try again."));
       document.head.append(script);
     });

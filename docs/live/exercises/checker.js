@@ -1,5 +1,5 @@
 // Python for the exercises, seen from the page. It runs in a worker of its own, because the reader's code may hang it.
-import { startWorker } from "./start-worker.js";
+import { startWorker } from "../engine/start-worker.js";
 
 const LIMIT_S = 60; // how long a check may take without an answer. Its own guard ends a loop after seconds
 
@@ -19,7 +19,7 @@ export class Checker {
 
   start() {
     this.ready = false;
-    this.worker = startWorker("exercise-worker.js", (data) => this.receive(data), (error) => this.fail(error));
+    this.worker = startWorker("../exercises/exercise-worker.js", (data) => this.receive(data), (error) => this.fail(error));
   }
 
   receive({ id, result, error, ...news }) {

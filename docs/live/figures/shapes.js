@@ -1,5 +1,5 @@
 // Small parts that several drawings share. All are pure functions that return SVG text.
-import { escapeHtml } from "./text.js";
+import { escapeHtml } from "../text.js";
 
 /** The products, in a square of 16 pixels. */
 export const ICONS = {

@@ -1,7 +1,7 @@
 // A "Run" button next to each `kvlab run FILE` of a lesson. It runs the scenario on the page, plays what happened, and
 // lets the reader change it. A link shares what they wrote.
-import { shared as engine } from "./engine.js";
-import { escapeHtml, megabytes } from "./text.js";
+import { shared as engine } from "../engine/engine.js";
+import { escapeHtml, megabytes } from "../text.js";
 
 const COMMAND = /kvlab run (chapters\/\S+\.scenario)/,
   LAB = /^\s*kvlab lab (\d)\s*$/m,
@@ -73,7 +73,7 @@ class Run extends HTMLElement {
   async run() {
     this.say("Running …");
     const details = { text: this.editor.value, name: this.path },
-      [{ rows, end, problems = [], proof = [], film }, { screen }] = await Promise.all([engine.ask("run", "run", details), import("./screening.js")]);
+      [{ rows, end, problems = [], proof = [], film }, { screen }] = await Promise.all([engine.ask("run", "run", details), import("./film.js")]);
     this.rows = rows;
     this.$(".kv-rows").innerHTML = rows.map(line).join("") + proof.map((one) => `<li class="kv-proof"><code>${escapeHtml(one)}</code></li>`).join("");
     const why = ({ line, text, why }) => (line ? `Line ${line}, ${text.trim()}: ${why}` : why);
@@ -173,7 +173,7 @@ function linkTo(page, text, block) {
   const link = document.createElement("a");
   link.className = "kv-run-here";
   link.textContent = text;
-  link.href = new URL(`../${page}`, import.meta.url);
+  link.href = new URL(`../../${page}`, import.meta.url);
   block.after(link);
 }
 

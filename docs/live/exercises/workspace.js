@@ -1,7 +1,7 @@
 // <kv-workspace>: the reader's work as a file. "Download" makes a zip that `kvlab init --from` continues, and "Load"
 // reads such a zip, a zipped workspace, or a single piece.
-import { CASES, PROJECTS } from "./chapters.js";
-import { add, CHAPTERS, kept, NO_ROOM, progress, replaced, undo } from "./work.js";
+import { CASES, PROJECTS } from "../chapters.js";
+import { add, CHAPTERS, kept, NO_ROOM, progress, replaced, undo } from "../work.js";
 import { zip } from "./zip.js";
 
 const TITLE = "# Your progress in kvlab's chapters. `kvlab progress` shows it. You can edit this file.";

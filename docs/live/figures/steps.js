@@ -1,6 +1,6 @@
 // The steps of an explanation (kvlab/web/cluster/explained.py). They follow the film, and a click goes to one.
-import { mark } from "./editor.js";
-import { escapeHtml } from "./text.js";
+import { mark } from "../exercises/editor.js";
+import { escapeHtml } from "../text.js";
 
 const cells = (tag, row) => `<tr>${row.map((text) => `<${tag}>${escapeHtml(text)}</${tag}>`).join("")}</tr>`;
 

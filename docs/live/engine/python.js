@@ -1,6 +1,6 @@
 // Loads Python, with the parts of kvlab that a worker needs. Each part is fetched once, and then comes from the cache.
-const here = new URL("./", import.meta.url);
-const KEPT = `kvlab-engine ${new URL("../", here).pathname}`; // a cache. Another book on this host has its own
+const live = new URL("../", import.meta.url);
+const KEPT = `kvlab-engine ${new URL("../", live).pathname}`; // a cache. Another book on this host has its own
 
 /** Open the browser's cache. Pages that came over plain HTTP have none, and private windows may refuse. */
 async function openCache() {
@@ -13,7 +13,7 @@ async function openCache() {
 
 /** Get one packed file, from the cache if it's there. Its name changes with its content, so it's never stale. */
 async function fetched(cache, { name }) {
-  const url = new URL(name, here);
+  const url = new URL(name, live);
   const found = await cache?.match(url);
   if (found) return found;
   let response;
@@ -38,7 +38,7 @@ async function imported(text) {
   }
 }
 
-/** Load Python, and let the offline copy wait meanwhile: both share one line (see ../service-worker.js). */
+/** Load Python, and let the offline copy wait meanwhile: both share one line (see ../../service-worker.js). */
 export function loadPython(...wanted) {
   const loading = load(...wanted);
   navigator.locks?.request("kvlab-python", { mode: "shared" }, () => loading).catch(() => {}); // who called gets the error
@@ -50,7 +50,7 @@ export function loadPython(...wanted) {
  * It calls `report` with {state, loaded, total} while the bytes arrive. `options` go to loadPyodide.
  */
 async function load(names, report, options = {}) {
-  const { files, lock, version } = await fetch(new URL("engine.json", here), { cache: "no-cache" }).then((found) => found.json());
+  const { files, lock, version } = await fetch(new URL("engine.json", live), { cache: "no-cache" }).then((found) => found.json());
   if (version !== self.name) throw new Error("this site has changed"); // the page is older than this worker
   const wanted = ["pyodide.mjs", "pyodide.asm.mjs", "pyodide.asm.wasm", "python.zip", ...names.map((name) => `${name}.zip`)],
     total = wanted.reduce((sum, name) => sum + files[name].size, 0),
@@ -87,11 +87,11 @@ async function load(names, report, options = {}) {
   const fetchAnything = self.fetch;
   self.fetch = (resource, init) => parts[String(resource).split("/").pop()] ?? fetchAnything(resource, init);
   const python = await loadPyodide({
-    indexURL: here.href,
-    stdLibURL: new URL("python.zip", here).href,
+    indexURL: live.href,
+    stdLibURL: new URL("python.zip", live).href,
     createPyodideModule,
     lockFileContents: lock,
-    packageBaseUrl: here.href,
+    packageBaseUrl: live.href,
     ...options,
   });
   self.fetch = fetchAnything;
@@ -99,7 +99,7 @@ async function load(names, report, options = {}) {
   python.runPython("import sys; sys.path.insert(0, '/kvlab')");
   if (names.includes("source")) python.pyimport("kvlab.web.no_keyboard").install(); // only that part runs the reader's code
 
-  const current = new Set(Object.values(files).map(({ name }) => new URL(name, here).href));
+  const current = new Set(Object.values(files).map(({ name }) => new URL(name, live).href));
   for (const { url } of (await cache?.keys()) ?? []) if (!current.has(url)) await cache.delete(url);
   return python;
 }

@@ -1,9 +1,9 @@
 // <kv-running>: the chapter's picture next to the editor. It sleeps until a first check passes, and then runs the
 // reader's code.
-import { Engine } from "./engine.js";
-import { ownCode } from "./work.js";
+import { Engine } from "../engine/engine.js";
+import { ownCode } from "../work.js";
 
-const here = new URL("./", import.meta.url);
+const live = new URL("../", import.meta.url);
 const PICTURES = ["one_server", "gift_card", "moved_keys", "three_copies", "slow_clock", "two_phones", "one_cable", "stand_ins", "lost_note", "three_votes"];
 const WIDE = "(min-width: 1100px)"; // then the picture is next to the editor, as in exercises.css
 const SLEEPS = "Your code runs here as soon as a first check passes.";
@@ -14,8 +14,8 @@ class Running extends HTMLElement {
     if (this.chapter || !PICTURES[chapter - 1]) return;
     this.chapter = chapter;
     const name = PICTURES[chapter - 1],
-      first = await fetch(new URL(`recordings/${name}.json`, here)).then((found) => found.json());
-    await import(new URL(`${first.element}.js`, here).href);
+      first = await fetch(new URL(`figures/recordings/${name}.json`, live)).then((found) => found.json());
+    await import(new URL(`figures/${first.element}.js`, live).href);
     this.engine = new Engine({ stage: chapter, pieces: {} });
     this.picture = document.createElement(`kv-${first.element}`);
     Object.assign(this.picture, { name, first, engine: this.engine, inert: true });

@@ -1,17 +1,17 @@
 // <kv-exercise>: the exercise of a chapter or a project, with an editor and the same checks as `kvlab check N`.
 import { Checker } from "./checker.js";
-import { columnsOf, fitToScreen } from "./desk.js";
+import { columnsOf, fitToScreen } from "./split.js";
 import "./earlier.js";
 import { editorIn, fitFont, loadEditor, mark } from "./editor.js";
 import "./experiments.js";
 import "./running.js";
-import { screen } from "./screening.js";
-import { escapeHtml, inColors, linked, megabytes, paragraph } from "./text.js";
-import { ABOUT, CASES, PROJECTS } from "./chapters.js";
-import { CHAPTERS, EXERCISES, isDone, keep, kept, NOT_SAVED, note, noteOf, watch } from "./work.js";
+import { screen } from "../figures/film.js";
+import { escapeHtml, inColors, linked, megabytes, paragraph } from "../text.js";
+import { ABOUT, CASES, PROJECTS } from "../chapters.js";
+import { CHAPTERS, EXERCISES, isDone, keep, kept, NOT_SAVED, note, noteOf, watch } from "../work.js";
 import "./workspace.js";
 
-const here = new URL("./", import.meta.url);
+const live = new URL("../", import.meta.url);
 const PARTS = { write: "Write it", predict: "Predict", break: "Break it", measure: "Measure" };
 
 /** Link to what follows a chapter: the next one, or the reader's database if the rest is optional. */
@@ -56,7 +56,7 @@ class Exercise extends HTMLElement {
       <div class="kv-choice kv-parts" role="radiogroup" aria-label="Exercise">${Object.entries(PARTS)
         .map(([part, name]) => `<label><input type="radio" name="part" value="${part}">${name}</label>`)
         .join("")}</div></div>
-      <section data-part="write" class="kv-desk"><div>
+      <section data-part="write" class="kv-split"><div>
       <p class="kv-how"><kbd>Ctrl</kbd> <kbd>Enter</kbd> checks your code.
         Without a mouse: <kbd>Enter</kbd> starts typing, and <kbd>Esc</kbd> leaves the editor.
         <a class="kv-lesson" hidden>Read the ${this.kind.text}</a></p>
@@ -83,7 +83,7 @@ class Exercise extends HTMLElement {
       <dialog><p></p><form method="dialog"><button class="kv-reset" value="">No</button> <button class="kv-main" value="yes"></button></form></dialog>`;
     this.$ = (what) => this.querySelector(what);
     if (this.isProject) this.arrangeProject();
-    fitToScreen(this.$(".kv-desk"));
+    fitToScreen(this.$(".kv-split"));
     for (const [button, act] of Object.entries({
       ".kv-main": () => (this.checking ? this.checker.stop("You stopped it.") : this.check()),
       ".kv-hint": () => {
@@ -96,7 +96,7 @@ class Exercise extends HTMLElement {
       this.$(button).addEventListener("click", act);
     this.$(".kv-parts").addEventListener("change", ({ target }) => this.turnTo(target.value));
     this.turnTo(location.hash.slice(1));
-    const about = fetch(new URL(`exercises/${chapter}.json`, here)).then((found) => found.json());
+    const about = fetch(new URL(`exercises/${chapter}.json`, live)).then((found) => found.json());
     try {
       await loadEditor();
       this.open(await about);
@@ -115,9 +115,9 @@ class Exercise extends HTMLElement {
       <details class="kv-brief" open><summary>${this.isCase ? "Your task" : "The letter"}</summary></details>
       <div class="kv-after" tabindex="-1" hidden></div><div class="kv-room"></div></div>`;
     this.$(".kv-result-side").append(this.$(".kv-explained"), this.$(".kv-hints"));
-    this.$(".kv-desk > div").prepend(this.$(".kv-heading"));
-    this.$(".kv-desk > div > .kv-controls").append(this.$(".kv-hint"), this.$(".kv-over"));
-    this.$(".kv-desk").classList.add("kv-fitted");
+    this.$(".kv-split > div").prepend(this.$(".kv-heading"));
+    this.$(".kv-split > div > .kv-controls").append(this.$(".kv-hint"), this.$(".kv-over"));
+    this.$(".kv-split").classList.add("kv-fitted");
   }
 
   /**
@@ -201,7 +201,7 @@ class Exercise extends HTMLElement {
     this.openEditor();
     this.list([]);
     this.$(".kv-task").textContent = `${this.kind.name} ${shortName(this.chapter)}: ${title}`;
-    const lesson = new URL(this.kind.page(folder), here);
+    const lesson = new URL(this.kind.page(folder), live);
     Object.assign(this.$(".kv-lesson"), { href: lesson, hidden: false });
     for (const button of this.querySelectorAll(".kv-controls button")) button.disabled = false;
     if (this.isProject) this.showLetter(lesson);

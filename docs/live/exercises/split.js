@@ -1,8 +1,8 @@
-// The desk: an editor, and next to it what the code does. exercises.css lays it out.
+// The split view: an editor, and next to it what the code does. exercises.css lays it out.
 
-/** Tell the stylesheet where a desk begins on its page, so it can end where the first screen ends. */
-export function fitToScreen(desk) {
-  const measure = () => desk.hidden || desk.style.setProperty("--kv-top", `${Math.round(desk.getBoundingClientRect().top + scrollY)}px`);
+/** Tell the stylesheet where a split view begins on its page, so it can end where the first screen ends. */
+export function fitToScreen(split) {
+  const measure = () => split.hidden || split.style.setProperty("--kv-top", `${Math.round(split.getBoundingClientRect().top + scrollY)}px`);
   measure();
   new ResizeObserver(() => requestAnimationFrame(measure)).observe(document.body); // in the next frame, because it resizes the body
 }

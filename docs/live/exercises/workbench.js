@@ -1,14 +1,14 @@
 // <kv-workbench>: write a node, watch it in the picture, and let the fuzzer try it (kvlab/web/workbench.py).
 // A link can only name one of the book's examples. Any other code runs when the reader presses a button.
-import { EXAMPLES } from "./chapters.js";
-import { fitToScreen } from "./desk.js";
+import { EXAMPLES } from "../chapters.js";
+import { fitToScreen } from "./split.js";
 import "./earlier.js";
 import { editorIn, loadEditor, mark } from "./editor.js";
-import { Engine } from "./engine.js";
-import { screen } from "./screening.js";
-import { stepsOf } from "./steps.js";
-import { megabytes } from "./text.js";
-import { keep, kept, NOT_SAVED, watch } from "./work.js";
+import { Engine } from "../engine/engine.js";
+import { screen } from "../figures/film.js";
+import { stepsOf } from "../figures/steps.js";
+import { megabytes } from "../text.js";
+import { keep, kept, NOT_SAVED, watch } from "../work.js";
 
 const SEEDS = 30;
 const PATIENCE_MS = 4000; // for the last request, before its worker is ended
@@ -47,7 +47,7 @@ class Workbench extends HTMLElement {
   turn = 0; // counts what the reader has begun. Only the last one may go on
 
   async connectedCallback() {
-    this.innerHTML = `<section class="kv-desk kv-fitted"><div>
+    this.innerHTML = `<section class="kv-split kv-fitted"><div>
       <div class="kv-controls">
         <label class="kv-example">Begin with <select>${EXAMPLES.map((name) => `<option value="${name}">${name}</option>`).join("")}</select></label>
         <button type="button" class="kv-reset kv-over" disabled>Reset my code</button>
@@ -70,7 +70,7 @@ class Workbench extends HTMLElement {
         <pre class="kv-explained" tabindex="0" aria-label="What your nodes have printed"></pre></div>
       </div></section>`;
     this.$ = (what) => this.querySelector(what);
-    fitToScreen(this.$(".kv-desk"));
+    fitToScreen(this.$(".kv-split"));
     for (const [button, act] of Object.entries({
       ".kv-go": () => this.begin(this.watchIt),
       ".kv-fuzz": () => this.begin(this.fuzz),
@@ -102,7 +102,7 @@ class Workbench extends HTMLElement {
 
   /** Show an example, or what the reader has made of it. */
   async open(name) {
-    const found = await fetch(new URL(`../designs/${name}.py`, import.meta.url)).catch(() => null),
+    const found = await fetch(new URL(`../../designs/${name}.py`, import.meta.url)).catch(() => null),
       example = found?.ok && (await found.text());
     if (name !== this.$(".kv-example select").value) return;
     if (!example) return this.say(`The example ${name} didn't load. Reload the page to try again.`);

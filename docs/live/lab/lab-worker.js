@@ -7,7 +7,7 @@ self.onmessage = ({ data }) => {
 };
 
 async function open({ stage, size, pieces }) {
-  const { lastLine, loadPython } = await import("./python.js");
+  const { lastLine, loadPython } = await import("../engine/python.js");
   try {
     const env = { COLORTERM: "truecolor", HOME: "/tmp", LANG: "C.UTF-8", TERM: "xterm-256color" };
     env.TEXTUAL_DRIVER = "kvlab.web.terminal:PageDriver";

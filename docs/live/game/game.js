@@ -1,27 +1,27 @@
 // <kv-game>: one level of the game. Python has all its rules (kvlab/web/game.py). This shows each view that it gets,
 // and passes the id of the player's choice back.
-import { CASES } from "./chapters.js";
-import { shared } from "./engine.js";
+import { CASES } from "../chapters.js";
+import { shared } from "../engine/engine.js";
 import { drawCode, markLines } from "./game-code.js";
 import { animate, button, celebrate, drawPicture, element, update } from "./game-drawing.js";
-import { megabytes } from "./text.js";
+import { megabytes } from "../text.js";
 import { storeWin } from "./wins.js";
-import { downloadWork } from "./workspace.js";
+import { downloadWork } from "../exercises/workspace.js";
 
 const THINKING_MS = 150; // after this long without a choice, Python prepares the next one
 const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
 
 /** Return the address of a level, or of all levels. */
-export const addressOf = (number) => new URL(`../game/${number ? `?level=${number}` : ""}`, import.meta.url).href;
+export const addressOf = (number) => new URL(`../../game/${number ? `?level=${number}` : ""}`, import.meta.url).href;
 
-export const storyOf = (name) => new URL(`../chapters/cases/${name}/story/`, import.meta.url).href;
+export const storyOf = (name) => new URL(`../../chapters/cases/${name}/story/`, import.meta.url).href;
 
 /**
  * Return the "levels" or the "cases", each with its `number` or name, and its `first` view. If they don't load, say so in
  * `place`, and return none.
  */
 export async function loadLevels(place, which = "levels") {
-  const found = await fetch(new URL(`${which}.json`, import.meta.url)).catch(() => null);
+  const found = await fetch(new URL(`../${which}.json`, import.meta.url)).catch(() => null);
   if (found?.ok) return found.json();
   place.prepend(element("p", "", "The game didn't load. Check your connection, and reload the page."));
   return [];
@@ -216,7 +216,7 @@ class Game extends HTMLElement {
 
   wayOn({ code }) {
     const kind = "kv-offer kv-way-on";
-    if (code) return link(new URL(`../exercises/?chapter=${this.level.number}`, import.meta.url).href, kind, "Now repair it →");
+    if (code) return link(new URL(`../../exercises/?chapter=${this.level.number}`, import.meta.url).href, kind, "Now repair it →");
     return link(addressOf(this.next?.number), kind, this.next ? "Next level →" : "All levels →");
   }
 

@@ -2,11 +2,11 @@
 // Python returns what happened as scenes. This element plays them. Each picture depends only on the moment shown.
 import * as carts from "./cluster-drawing.js";
 import { Figure } from "./figure.js";
-import { FALL_MS, falls, Film } from "./film.js";
+import { FALL_MS, falls, Film } from "./slow-motion.js";
 import { BAR, dots, level } from "./gossip.js";
 import * as logs from "./logs-drawing.js";
 import { bubble, bubbleBox, colorOf, freeSpot, look, onItsWay, receipt, SLIP } from "./shapes.js";
-import { escapeHtml } from "./text.js";
+import { escapeHtml } from "../text.js";
 
 const SVG = "http://www.w3.org/2000/svg";
 const REST_MS = 5000; // what moves by itself stops after this time, until the reader comes back

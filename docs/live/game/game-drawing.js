@@ -1,6 +1,6 @@
 // Draws the picture of the game: a row for each server with its inbox, and the customers (see kvlab/game/view.py).
 // Whatever Python says goes in as text. Only our own shapes are markup.
-import { face, icon, ICONS } from "./shapes.js";
+import { face, icon, ICONS } from "../figures/shapes.js";
 
 const PRODUCT = new RegExp(`\\b(${Object.keys(ICONS).join("|")})\\b`);
 const COLORS = 8; // --kv-1 to --kv-8

@@ -1,6 +1,6 @@
 // <kv-guess>: a question of the lesson. The reader chooses an answer, and then sees in a film what really happens.
-import { screen } from "./screening.js";
-import { escapeHtml, marked } from "./text.js";
+import { screen } from "./film.js";
+import { escapeHtml, marked } from "../text.js";
 
 class KvGuess extends HTMLElement {
   connectedCallback() {

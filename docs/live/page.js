@@ -3,17 +3,17 @@
 // later the real database.
 import { offline } from "./offline.js";
 import { showProgress } from "./progress.js";
-import { addButtons } from "./run.js";
+import { addButtons } from "./figures/run.js";
 
 const here = new URL("./", import.meta.url);
 
 /** Put the live element into a figure. If anything fails, the still picture stays. */
 async function enliven(figure) {
   const name = figure.dataset.figure;
-  const response = await fetch(new URL(`recordings/${name}.json`, here));
+  const response = await fetch(new URL(`figures/recordings/${name}.json`, here));
   if (!response.ok) throw new Error(`there is no recording of the figure "${name}"`);
   const first = await response.json();
-  await import(new URL(`${first.element}.js`, here).href);
+  await import(new URL(`figures/${first.element}.js`, here).href);
   const element = document.createElement(`kv-${first.element}`);
   element.name = name;
   element.first = first;
@@ -25,14 +25,14 @@ async function enliven(figure) {
 
 const alive = [...document.querySelectorAll("[data-figure]")].map(enliven);
 const guess = document.querySelector("[data-guess]");
-if (guess) import("./guess.js").then(({ askIn }) => askIn(guess));
+if (guess) import("./figures/guess.js").then(({ askIn }) => askIn(guess));
 const game = document.querySelector("[data-game]");
-if (game) import("./game.js").then(({ playIn }) => playIn(game));
-if (document.querySelector("[data-levels]")) import("./levels.js");
-if (document.querySelector("[data-lab]")) import("./lab.js");
-if (document.querySelector("[data-exercise]")) import("./exercise.js");
-if (document.querySelector("[data-workbench]")) import("./workbench.js");
-if (document.querySelector(".kv-days")) import("./days.js");
+if (game) import("./game/game.js").then(({ playIn }) => playIn(game));
+if (document.querySelector("[data-levels]")) import("./game/levels.js");
+if (document.querySelector("[data-lab]")) import("./lab/lab.js");
+if (document.querySelector("[data-exercise]")) import("./exercises/exercise.js");
+if (document.querySelector("[data-workbench]")) import("./exercises/workbench.js");
+if (document.querySelector(".kv-days")) import("./figures/days.js");
 showProgress();
 addButtons(document.querySelector("article"));
 Promise.allSettled(alive).then(offline); // it downloads the whole book, and would delay the figures
