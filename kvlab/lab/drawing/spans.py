@@ -15,6 +15,8 @@ class Span(NamedTuple):
     fg: str = DIM
     bg: str = BACKGROUND
     bold: bool = False
+    offer: str = ""
+    """In the game: the id that a click on it chooses."""
 
 
 Line: TypeAlias = Sequence[Span]

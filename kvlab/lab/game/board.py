@@ -8,20 +8,9 @@ from typing import NamedTuple
 
 from kvlab.game.view import Card, Customer, Message
 from kvlab.lab.drawing import font
+from kvlab.lab.drawing.spans import Span, length
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DEAD, DIM, FAINT, GOOD, MARK, TEXT, node_color
-from kvlab.lab.game.lines import (
-    Line,
-    Part,
-    beside,
-    blank,
-    broken,
-    flowed,
-    length,
-    padded,
-    paragraph,
-    widest,
-    with_foods,
-)
+from kvlab.lab.game.lines import Line, beside, blank, broken, flowed, padded, paragraph, widest, with_foods
 from kvlab.lab.picture.shapes import DASHED, GOLD, PHONE, ROUND, in_a_row, items_of, tint
 
 HEAVY = "━┃┏┓┗┛"
@@ -78,12 +67,12 @@ def _suits(card: Card, width: int, rows: int) -> bool:
 
 
 def _title(card: Card) -> Line:
-    name = Part(card.name, node_color(card.name, "up" if card.up else "down"), bold=True)
+    name = Span(card.name, node_color(card.name, "up" if card.up else "down"), bold=True)
     if card.up:
-        role = Part(f" {card.role}".rstrip(), GOLD if card.role == "leader" else DIM)
+        role = Span(f" {card.role}".rstrip(), GOLD if card.role == "leader" else DIM)
     else:
-        role = Part(f" ✗ {card.role or 'dead'}", BAD, bold=True)
-    trouble = [Part(" "), Part(f" {card.trouble} ", BACKGROUND, BAD, True)] if card.trouble else []
+        role = Span(f" ✗ {card.role or 'dead'}", BAD, bold=True)
+    trouble = [Span(" "), Span(f" {card.trouble} ", BACKGROUND, BAD, True)] if card.trouble else []
     return [name, role, *trouble]
 
 
@@ -92,9 +81,9 @@ def _contents(card: Card, width: int) -> list[Line]:
     values: list[Line] = []
     for value in card.values:
         spans = in_a_row([value.encode()], len(value) + 2 * len(items_of(value.encode())))
-        chips = [Part(*span) for span in spans]
+        chips = list(spans)
         values += [chips] if length(chips) <= width else paragraph(value, width, bold=True)
-    return [*(values or [[Part(card.empty, DEAD)]]), *_notes(card, width)]
+    return [*(values or [[Span(card.empty, DEAD)]]), *_notes(card, width)]
 
 
 def _notes(card: Card, width: int) -> list[Line]:
@@ -129,20 +118,20 @@ def _large(card: Card, width: int) -> list[Line]:
         word, color = card.values[0], tint(items_of(card.values[0].encode())[-1])
     else:
         word, color = ("empty", FAINT) if card.up else ("dead", BAD)
-    return [[Part(row, color)] for row in font.large(word, width)]
+    return [[Span(row, color)] for row in font.large(word, width)]
 
 
 def _card(card: Card, width: int, rows: int) -> list[Line]:
     if not card.up:
-        edge, glyphs = Part("", BAD), DASHED
+        edge, glyphs = Span("", BAD), DASHED
     elif card.changed:
-        edge, glyphs = Part("", ACCENT), HEAVY
+        edge, glyphs = Span("", ACCENT), HEAVY
     else:
-        edge, glyphs = Part("", DIM), ROUND
+        edge, glyphs = Span("", DIM), ROUND
     return _framed(_title(card), _inside(card, width, rows), (width, rows), edge, glyphs)
 
 
-def _framed(title: Line, inside: list[Line], size: tuple[int, int], edge: Part, glyphs: str) -> list[Line]:
+def _framed(title: Line, inside: list[Line], size: tuple[int, int], edge: Span, glyphs: str) -> list[Line]:
     """Put a frame around lines. The title stands in its top, and if rows are scarce, a line in its bottom."""
     (width, rows), across, down, corners = size, glyphs[0], glyphs[1], glyphs[2:]
     inner = width - FRAME_COLUMNS
@@ -168,11 +157,11 @@ def _framed(title: Line, inside: list[Line], size: tuple[int, int], edge: Part, 
 
 def _in_one_row(card: Card, choices: Choices, width: int, column: int) -> list[Line]:
     """Return a server without frames."""
-    mark = Part("┃", ACCENT) if card.changed else Part("│", FAINT)
+    mark = Span("┃", ACCENT) if card.changed else Span("│", FAINT)
     room = width - column - 2
     inbox = [line for message in card.inbox for line in _slip(message, choices, room)]
     return beside(
-        [[mark, Part(" "), *_title(card)]], flowed([*_contents(card, room), *inbox], room), column + 2
+        [[mark, Span(" "), *_title(card)]], flowed([*_contents(card, room), *inbox], room), column + 2
     )
 
 
@@ -208,25 +197,25 @@ def _text(message: Message) -> str:
 
 def _number(message: Message, choices: Choices) -> Line:
     number = choices.numbers.get(message.offer)
-    return [Part(f" {number} ", BACKGROUND, ACCENT, True, message.offer)] if number else []
+    return [Span(f" {number} ", BACKGROUND, ACCENT, True, message.offer)] if number else []
 
 
 def _postcard(message: Message, choices: Choices) -> list[Line]:
     """Return a message in two rows. The sender of one that has just come is bright."""
     number = _number(message, choices)
-    sender = Part(
+    sender = Span(
         f" from {message.sender} ", TEXT if message.new else DIM, bold=message.new, offer=message.offer
     )
     if message.offer and message.offer == choices.chosen:
         sender = sender._replace(fg=ACCENT, bg=MARK)
     text = f" {_text(message)} ".center(length([*number, sender]))
-    return [[*number, sender], [Part(text, BACKGROUND, PHONE, True, message.offer)]]
+    return [[*number, sender], [Span(text, BACKGROUND, PHONE, True, message.offer)]]
 
 
 def _envelope(message: Message, choices: Choices) -> list[Line]:
     """Return a message in a frame, three rows high."""
     title, text = _postcard(message, choices)
-    edge = Part("", PHONE, offer=message.offer)
+    edge = Span("", PHONE, offer=message.offer)
     return _framed(title, [text], (length(text) + FRAME_COLUMNS, 3), edge, ROUND)
 
 
@@ -234,7 +223,7 @@ def _slip(message: Message, choices: Choices, width: int) -> list[Line]:
     """Return a message in one line, or in more if it's longer than this."""
     number = _number(message, choices)
     texts = broken(f"{_text(message)} ◀ {message.sender}", width - length(number) - 2)
-    lines = [[Part(f" {text} ", BACKGROUND, PHONE, message.new, message.offer)] for text in texts]
+    lines = [[Span(f" {text} ", BACKGROUND, PHONE, message.new, message.offer)] for text in texts]
     return beside([number], lines, length(number))
 
 
@@ -251,10 +240,10 @@ def customers(people: Sequence[Customer], width: int) -> list[Line]:
             sign, color = SIGNS[errand.state]
             texts = broken(errand.text, width - column - 2)
             if errand.state == "later":
-                said = [[Part(text, DIM)] for text in texts]
+                said = [[Span(text, DIM)] for text in texts]
             else:
                 said = [with_foods(text, TEXT, bold=errand.state == "waiting") for text in texts]
-            errands += beside([[Part(sign, color, bold=True)]], said, 2)
-        name = Part(f" {customer.name}".ljust(column - 1), BACKGROUND, tinted, True)
+            errands += beside([[Span(sign, color, bold=True)]], said, 2)
+        name = Span(f" {customer.name}".ljust(column - 1), BACKGROUND, tinted, True)
         lines += beside([[name]], flowed(errands, width - column), column)
     return lines

@@ -8,11 +8,12 @@ from typing import NamedTuple
 
 from kvlab.game.view import Code, View
 from kvlab.lab.drawing.canvas import Canvas, Size
+from kvlab.lab.drawing.spans import Span, length
 from kvlab.lab.drawing.text import fit
 from kvlab.lab.drawing.theme import ACCENT, BAD, BAR, DEAD, DIM, TEXT, Theme
 from kvlab.lab.game import board, panel
 from kvlab.lab.game.levels import NEXT_LEVEL, TOOL_KEYS
-from kvlab.lab.game.lines import Line, Part, beside, blank, flowed, length
+from kvlab.lab.game.lines import Line, beside, blank, flowed
 from kvlab.lab.game.listing import columns_for, listing
 
 LEAVE = "leave the game"
@@ -106,10 +107,15 @@ def _write(drawn: Drawn, x: int, y: int, line: Line) -> None:
 
 def _header(view: View, focus: Focus, width: int) -> Line:
     if focus.notice:
-        return [Part(fit(focus.notice, width), BAD, bold=True)]
-    count = [Part("moves ", DIM), Part(str(view.moves), bold=True), Part("  par ", DIM), Part(str(view.par))]
+        return [Span(fit(focus.notice, width), BAD, bold=True)]
+    count = [
+        Span("moves ", DIM),
+        Span(str(view.moves), TEXT, bold=True),
+        Span("  par ", DIM),
+        Span(str(view.par), TEXT),
+    ]
     room = width - length(count)
-    return beside([[Part(fit(view.title, room - 2), bold=True)]], [count], room)[0]
+    return beside([[Span(fit(view.title, room - 2), bold=True)]], [count], room)[0]
 
 
 def _footer(view: View, focus: Focus, width: int, theme: Theme) -> list[Line]:
@@ -130,8 +136,8 @@ def _footer(view: View, focus: Focus, width: int, theme: Theme) -> list[Line]:
 
 def _key(key: str, label: str, offer: str, *, usable: bool = True) -> Line:
     return [
-        Part(f"{key} ", ACCENT if usable else DEAD, bold=usable, offer=offer),
-        Part(label, TEXT if usable else DEAD, offer=offer),
+        Span(f"{key} ", ACCENT if usable else DEAD, bold=usable, offer=offer),
+        Span(label, TEXT if usable else DEAD, offer=offer),
     ]
 
 
@@ -160,7 +166,7 @@ class _Body:
         for lines in self._layouts():
             if len(lines) <= self._height:
                 return lines
-        top = [[Part(TOO_SMALL, BAD)], *panel.goal(self._view, self._width)]
+        top = [[Span(TOO_SMALL, BAD)], *panel.goal(self._view, self._width)]
         top = top[: max(0, self._height - len(self._offers(self._width, packed=True)))]
         return [*top, *lines[len(lines) - self._height + len(top) :]]
 

@@ -5,10 +5,11 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Sequence
 from itertools import zip_longest
-from typing import NamedTuple, TypeAlias
+from typing import TypeAlias
 
-from rich.cells import cell_len, chop_cells
+from rich.cells import chop_cells
 
+from kvlab.lab.drawing.spans import Span, length
 from kvlab.lab.drawing.text import wrapped
 from kvlab.lab.drawing.theme import BACKGROUND, BAR, TEXT
 from kvlab.lab.picture.shapes import FOODS
@@ -16,22 +17,7 @@ from kvlab.lab.picture.shapes import FOODS
 FOOD = re.compile(rf"\b({b'|'.join(FOODS).decode()})\b")
 
 
-class Part(NamedTuple):
-    """Text in one style."""
-
-    text: str
-    fg: str = TEXT
-    bg: str = BACKGROUND
-    bold: bool = False
-    offer: str = ""
-    """The id that a click on it chooses."""
-
-
-Line: TypeAlias = list[Part]
-
-
-def length(line: Line) -> int:
-    return sum(cell_len(part.text) for part in line)
+Line: TypeAlias = list[Span]
 
 
 def widest(lines: Iterable[Line]) -> int:
@@ -40,7 +26,7 @@ def widest(lines: Iterable[Line]) -> int:
 
 def padded(line: Line, width: int, bg: str = BACKGROUND, offer: str = "") -> Line:
     """Fill a line with spaces up to this width."""
-    return [*line, Part(" " * (width - length(line)), TEXT, bg, offer=offer)]
+    return [*line, Span(" " * (width - length(line)), TEXT, bg, offer=offer)]
 
 
 def band(lines: Iterable[Line], width: int) -> list[Line]:
@@ -55,13 +41,13 @@ def broken(text: str, width: int) -> list[str]:
 
 def paragraph(text: str, width: int, fg: str = TEXT, *, bold: bool = False) -> list[Line]:
     """Return the lines of a text. An empty text has none."""
-    return [[Part(line, fg, bold=bold)] for line in broken(text, width)]
+    return [[Span(line, fg, bold=bold)] for line in broken(text, width)]
 
 
 def with_foods(text: str, fg: str = TEXT, *, bold: bool = False) -> Line:
     """Return a line in which each food has the color that it has on the cards."""
     words = filter(None, FOOD.split(text))
-    return [Part(word, FOODS.get(word.encode(), fg), bold=bold) for word in words]
+    return [Span(word, FOODS.get(word.encode(), fg), bold=bold) for word in words]
 
 
 def flowed(items: Iterable[Line], width: int, gap: int = 2) -> list[Line]:
@@ -69,7 +55,7 @@ def flowed(items: Iterable[Line], width: int, gap: int = 2) -> list[Line]:
     lines: list[Line] = []
     for item in items:
         if lines and length(lines[-1]) + gap + length(item) <= width:
-            lines[-1] += [Part(" " * gap), *item]
+            lines[-1] += [Span(" " * gap), *item]
         else:
             lines.append(list(item))
     return lines

@@ -5,9 +5,10 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from kvlab.game.view import Code, Ran, Word, WordKind
+from kvlab.lab.drawing.spans import Span, length
 from kvlab.lab.drawing.text import fit
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, DIM, GOOD, MARK, PALETTE, TEXT
-from kvlab.lab.game.lines import Line, Part, band, length, padded
+from kvlab.lab.game.lines import Line, band, padded
 
 COLORS: dict[WordKind, str] = {"plain": TEXT, "keyword": PALETTE[0], "name": GOOD, "comment": DIM}
 GUTTER = 5
@@ -35,7 +36,7 @@ def listing(code: Code, ran: Ran | None, size: tuple[int, int], top: int | None 
     top = max(0, min(top, len(code.lines) - rows))
     numbers = range(top + 1, min(top + rows, len(code.lines)) + 1)
     title = code.file if ran is None else f"{code.file}: {ran.sentence}"
-    heading = band([[Part(fit(f" {title}", width), bold=True)]], width)
+    heading = band([[Span(fit(f" {title}", width), bold=True)]], width)
     return Listing([*heading, *(_line(code, ran, number, width) for number in numbers)], top)
 
 
@@ -50,9 +51,9 @@ def _line(code: Code, ran: Ran | None, number: int, width: int) -> Line:
     bg, mark = BACKGROUND, "┃" if has_run else " "
     if is_last:
         bg, mark = MARK, "▶"
-    line = [Part(mark, ACCENT, bg, True), Part(f"{number:>3} ", ACCENT if has_run else DIM, bg)]
+    line = [Span(mark, ACCENT, bg, True), Span(f"{number:>3} ", ACCENT if has_run else DIM, bg)]
     for word in code.lines[number - 1]:
         text = "".join(letter if letter.isprintable() else "?" for letter in word.text)
         if (room := width - length(line)) > 0:
-            line.append(Part(fit(text, room), COLORS[word.kind], bg, is_last))
+            line.append(Span(fit(text, room), COLORS[word.kind], bg, is_last))
     return padded(line, width, bg)

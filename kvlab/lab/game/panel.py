@@ -6,19 +6,9 @@ from collections.abc import Sequence
 
 from kvlab.game.view import Offer, View
 from kvlab.lab.drawing import font
+from kvlab.lab.drawing.spans import Span, length
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DEAD, GOOD, MARK, TEXT
-from kvlab.lab.game.lines import (
-    Line,
-    Part,
-    band,
-    beside,
-    broken,
-    length,
-    padded,
-    paragraph,
-    widest,
-    with_foods,
-)
+from kvlab.lab.game.lines import Line, band, beside, broken, padded, paragraph, widest, with_foods
 from kvlab.lab.picture.shapes import NOTE, PHONE
 
 BANNERS = {"playing": ACCENT, "won": GOOD, "lost": BAD, "solution": PHONE, "cure": PHONE}
@@ -28,7 +18,7 @@ NUMBER_COLUMNS = 5
 
 
 def goal(view: View, width: int) -> list[Line]:
-    label = Part("Goal: ", ACCENT)
+    label = Span("Goal: ", ACCENT)
     text = paragraph(view.goal, width - len(label.text), ACCENT, bold=True)
     return band(beside([[label]], text, len(label.text)), width)
 
@@ -36,7 +26,7 @@ def goal(view: View, width: int) -> list[Line]:
 def large_goal(view: View, width: int) -> list[Line]:
     """Return the goal in large letters, or after a win that news. [] if we can't draw it."""
     text, color = (WON, GOOD) if view.phase == "won" else (view.goal, ACCENT)
-    large = band(([Part(row, color)] for row in font.large_lines(text, width, wide=True)), width)
+    large = band(([Span(row, color)] for row in font.large_lines(text, width, wide=True)), width)
     return [*large, *goal(view, width)] if view.phase == "won" else large
 
 
@@ -52,7 +42,7 @@ def said(view: View, width: int) -> list[Line]:
 def verdict(view: View, width: int) -> list[Line]:
     """Return the banner with its text, and the hint. While you play without a hint, that's nothing."""
     color = BANNERS[view.phase]
-    banner = [[Part(f" {line}", BACKGROUND, color, True)] for line in broken(view.banner, width - 2)]
+    banner = [[Span(f" {line}", BACKGROUND, color, True)] for line in broken(view.banner, width - 2)]
     return [
         *(padded(line, width, color) for line in banner),
         *paragraph(view.text, width),
@@ -81,8 +71,8 @@ def _offer(number: int, offer: Offer, chosen: str, width: int) -> list[Line]:
     is_chosen = offer.id == chosen
     fg, bg = TEXT if offer.enabled else DEAD, MARK if is_chosen else BACKGROUND
     key = [
-        Part("▶" if is_chosen else " ", ACCENT, bold=True, offer=offer.id),
-        Part(f" {number} ", BACKGROUND, ACCENT if offer.enabled else DEAD, True, offer.id),
+        Span("▶" if is_chosen else " ", ACCENT, bold=True, offer=offer.id),
+        Span(f" {number} ", BACKGROUND, ACCENT if offer.enabled else DEAD, True, offer.id),
     ]
     texts = broken(offer.label, width - NUMBER_COLUMNS - 1)
-    return beside([key], [[Part(f" {text} ", fg, bg, is_chosen, offer.id)] for text in texts], length(key))
+    return beside([key], [[Span(f" {text} ", fg, bg, is_chosen, offer.id)] for text in texts], length(key))

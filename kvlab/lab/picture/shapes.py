@@ -53,7 +53,7 @@ Ranked: TypeAlias = tuple[int, Line]
 
 def write(canvas: Canvas, x: int, y: int, line: Line, click: str = "") -> int:
     """Draw a line, and return the column after it."""
-    for text, fg, bg, bold in line:
+    for text, fg, bg, bold, _ in line:
         x = canvas.put(x, y, text, fg, bg, bold=bold, click=click)
     return x
 
