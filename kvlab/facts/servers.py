@@ -47,40 +47,42 @@ class Server(msgspec.Struct, frozen=True, kw_only=True):
 
 def servers_of(model: Model, copies: KeyCopies) -> tuple[Server, ...]:
     """Return all servers but those that have left, with what each has of this key."""
-    nodes = [node for node in model.nodes.values() if node.state != "left"]
-    own = {one.node: one for one in copies.stored if one.owner is None}
+    return tuple(server_of(model, copies, node) for node in _members(model))
+
+
+def server_of(model: Model, copies: KeyCopies, node: TracedNode) -> Server:
+    """Return one server, with what it has of this key."""
+    name, had, members = node.node, model.had.get(node.node, Holdings()), _members(model)
+    own = (one for one in copies.stored if one.node == name and one.owner is None)
+    mine = next(own, StoredCopy(name, 0, ()))
+    if name in model.had:
+        mine = StoredCopy(name, mine.place, (), standing="down")
     shares = shares_of(model.ring) if stages.find(model.config.stage).ring else {}
-    zoned = len({node.zone for node in nodes}) > 1
-    servers = []
-    for node in nodes:
-        name, had = node.node, model.had.get(node.node, Holdings())
-        mine = own.get(name, StoredCopy(name, 0, ()))
-        if name in model.had:
-            mine = StoredCopy(name, mine.place, (), standing="down")
-        slow = [link for link in model.links.values() if link.node == name and link.delay_ms]
-        servers.append(
-            Server(
-                node=node,
-                name=name,
-                state=node.state,
-                side=_side(model, name),
-                zone=node.zone if zoned else "",
-                replica=name in copies.replicas or not copies.replicas,
-                values=mine.values,
-                copy=mine.copy,
-                standing=mine.standing,
-                old=mine.old,
-                known=mine.known,
-                hints=tuple(model.kept_hints.get(name, {}).values()),
-                had=had.values(copies.key),
-                had_keys=had.keys,
-                had_hints=tuple(had.hints.values()),
-                items=tuple(model.items.get(name, {}).items()),
-                share=shares.get(name, 0.0),
-                slow=0 < len(slow) == len(nodes) - 1,
-            )
-        )
-    return tuple(servers)
+    slow = [link for link in model.links.values() if link.node == name and link.delay_ms]
+    return Server(
+        node=node,
+        name=name,
+        state=node.state,
+        side=_side(model, name),
+        zone=node.zone if any(other.zone != node.zone for other in members) else "",
+        replica=name in copies.replicas or not copies.replicas,
+        values=mine.values,
+        copy=mine.copy,
+        standing=mine.standing,
+        old=mine.old,
+        known=mine.known,
+        hints=tuple(model.kept_hints.get(name, {}).values()),
+        had=had.values(copies.key),
+        had_keys=had.keys,
+        had_hints=tuple(had.hints.values()),
+        items=tuple(model.items.get(name, {}).items()),
+        share=shares.get(name, 0.0),
+        slow=0 < len(slow) == len(members) - 1,
+    )
+
+
+def _members(model: Model) -> list[TracedNode]:
+    return [node for node in model.nodes.values() if node.state != "left"]
 
 
 def cut_cables(model: Model) -> frozenset[frozenset[NodeId]]:
