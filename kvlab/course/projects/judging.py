@@ -33,11 +33,37 @@ from kvlab.why.explaining import explain
 from kvlab.why.explanation import Explanation, NoSteps
 from kvlab.why.replaying import Reported
 
-_SCRIPTS = vars(trials) | vars(midway) | vars(rude) | vars(budgets)
 TRIALS: dict[Trial, Callable[[Visit, Rung], None]] = {
-    trial: _SCRIPTS[trial.name.lower()] for trial in Trial if trial is not Trial.RANDOM
+    Trial.ANSWERS: trials.answers,
+    Trial.SHARES: trials.shares,
+    Trial.PAYS: trials.pays,
+    Trial.RESTART: trials.restart,
+    Trial.AWAY: trials.away,
+    Trial.RETURNS: trials.returns,
+    Trial.ALONE: trials.alone,
+    Trial.CUT_AND_RESTART: trials.cut_and_restart,
+    Trial.CUT_AND_DEATH: trials.cut_and_death,
+    Trial.BAD_NETWORK: trials.bad_network,
+    Trial.CLOCKS: trials.clocks,
+    Trial.SURVIVORS: trials.survivors,
+    Trial.LAST_COPY: trials.last_copy,
+    Trial.SCENARIO: trials.scenario,
+    Trial.HALF_WRITE: midway.half_write,
+    Trial.CUT_OFF: midway.cut_off,
+    Trial.TAKEOVER: midway.takeover,
+    Trial.SECOND_FAULT: midway.second_fault,
+    Trial.LATE_COPY: midway.late_copy,
+    Trial.SAME_VALUES: rude.same_values,
+    Trial.SAME_PAYMENTS: rude.same_payments,
+    Trial.LONG_OUTAGE: rude.long_outage,
+    Trial.ONE_RESTART: rude.one_restart,
+    Trial.WRITE_IN_REPAIR: rude.write_in_repair,
+    Trial.DATA: budgets.data,
+    Trial.IDLE: budgets.idle,
+    Trial.MESSAGES: budgets.messages,
+    Trial.TIME: budgets.time,
 }
-"""Each trial's function has its name."""
+"""What each trial does. Only `RANDOM` is missing: it plays many runs, and not one."""
 
 TRAIL_MAX = 14
 """The most lines of a run that a failure shows. Its scenario has all."""
