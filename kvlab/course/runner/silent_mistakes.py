@@ -1,4 +1,4 @@
-"""Unnoticed: find mistakes in a piece that raise no error. So the failure says nothing about them."""
+"""Find mistakes in a piece that raise no error. The failure of a check says nothing about them."""
 
 from __future__ import annotations
 

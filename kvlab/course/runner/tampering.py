@@ -1,4 +1,4 @@
-"""Judges: notice if a piece replaces a function, a class or a method that judges it."""
+"""Notice if a piece replaces a function, a class or a method that judges it."""
 
 from __future__ import annotations
 
