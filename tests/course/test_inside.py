@@ -78,9 +78,10 @@ def test_an_operation_that_still_waits_is_there_too():
     )
 
 
-def test_reads_that_begin_at_the_same_time_each_have_their_own_replicas():
+def test_reads_that_begin_at_the_same_time_each_show_what_the_replica_had_at_their_end():
     inside = tried(1, "get cart:42\nput cart:42 bread\nget cart:42").inside
-    assert [passage.sentences[-1][-6:] for passage in inside[:4]] == [" milk.", " milk.", "bread.", "bread."]
+    had = [passage.sentences[-1].removeprefix("When it ended: ") for passage in inside[:4]]
+    assert had == ["n1 had milk.", "n1 had milk.", "n1 had bread.", "n1 had bread."]
 
 
 def test_a_repair_after_the_scenario_is_told_apart_from_its_end():
