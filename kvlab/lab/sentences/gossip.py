@@ -6,8 +6,8 @@ from kvlab.config import ClusterConfig
 from kvlab.facts.gossip import Rumor, in_question, rumor_of
 from kvlab.lab.picture.episode import concerns
 from kvlab.lab.picture.shapes import duration
-from kvlab.lab.sentences.words import names, them, they
 from kvlab.messages import NodeId
+from kvlab.text.servers import names, them, they
 from kvlab.trace import events as e
 from kvlab.trace.model import Model
 from kvlab.trace.tables import Told

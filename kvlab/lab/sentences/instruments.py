@@ -10,7 +10,8 @@ from kvlab.facts.counts import answers_needed
 from kvlab.facts.requests import decisive_request, end_of, requests_of, timed_out
 from kvlab.lab.drawing.text import printable, short_ms
 from kvlab.lab.sentences.tell import unanswered
-from kvlab.lab.sentences.words import names, safe
+from kvlab.lab.sentences.words import safe
+from kvlab.text.servers import names
 from kvlab.trace import events as e
 from kvlab.trace.model import Model
 from kvlab.trace.operation import TracedOperation

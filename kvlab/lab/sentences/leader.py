@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from kvlab.lab.cart import CART
 from kvlab.lab.picture.messages import Flight
-from kvlab.lab.sentences.words import client, contents, fitted, names, safe, they, thing, took, written
+from kvlab.lab.sentences.words import client, contents, fitted, safe, thing, took, written
+from kvlab.text.servers import names, they
 from kvlab.trace import events as e
 from kvlab.trace.model import Model
 from kvlab.trace.operation import TracedOperation

@@ -13,9 +13,10 @@ from kvlab.lab.sentences.gossip import of_gossip
 from kvlab.lab.sentences.leader import erased, new_role
 from kvlab.lab.sentences.own_code import raised
 from kvlab.lab.sentences.ring import moved, ring_shown
-from kvlab.lab.sentences.words import bracketed, contents, names, safe, they, thing, took
+from kvlab.lab.sentences.words import bracketed, contents, safe, thing, took
 from kvlab.messages import NodeId
 from kvlab.stage import Stage
+from kvlab.text.servers import names, they
 from kvlab.trace import events as e
 from kvlab.trace.model import Model
 

@@ -13,20 +13,9 @@ from kvlab.lab.cart import CART
 from kvlab.lab.sentences import calls
 from kvlab.lab.sentences.leader import decided
 from kvlab.lab.sentences.own_code import trouble_of
-from kvlab.lab.sentences.words import (
-    bracketed,
-    client,
-    contents,
-    fitted,
-    names,
-    safe,
-    them,
-    they,
-    thing,
-    took,
-    written,
-)
+from kvlab.lab.sentences.words import bracketed, client, contents, fitted, safe, thing, took, written
 from kvlab.messages import NodeId
+from kvlab.text.servers import names, them, they
 from kvlab.trace import events as e
 from kvlab.trace.model import Model
 from kvlab.trace.operation import TracedOperation

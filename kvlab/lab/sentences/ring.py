@@ -8,8 +8,9 @@ from kvlab.facts.ring import Moves, last_moves, place_of, shares_of, walk_of, wi
 from kvlab.lab.drawing.text import counted, printable
 from kvlab.lab.picture.film import Film
 from kvlab.lab.picture.ring_focus import part_of
-from kvlab.lab.sentences.words import fitted, names
+from kvlab.lab.sentences.words import fitted
 from kvlab.messages import RingSpec
+from kvlab.text.servers import names
 from kvlab.trace.events import Shown
 
 

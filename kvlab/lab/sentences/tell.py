@@ -17,8 +17,9 @@ from kvlab.lab.sentences.outcome import outcome
 from kvlab.lab.sentences.own_code import repair_advice as repair_advice
 from kvlab.lab.sentences.own_code import trouble_of
 from kvlab.lab.sentences.trees import is_of_trees, trees_shown
-from kvlab.lab.sentences.words import client, contents, fitted, names, safe, they, thing, written
+from kvlab.lab.sentences.words import client, contents, fitted, safe, thing, written
 from kvlab.messages import HEARTBEATS, NodeId
+from kvlab.text.servers import names, they
 from kvlab.trace import events as e
 from kvlab.trace.model import Model
 from kvlab.trace.operation import TracedOperation

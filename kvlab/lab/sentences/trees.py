@@ -8,7 +8,8 @@ from __future__ import annotations
 from kvlab.facts.trees import Level, TreeComparison, comparison_of, levels_shown
 from kvlab.lab.drawing.text import amount
 from kvlab.lab.picture.messages import Flight
-from kvlab.lab.sentences.words import fitted, names, thing
+from kvlab.lab.sentences.words import fitted, thing
+from kvlab.text.servers import names
 from kvlab.trace import events as e
 from kvlab.trace.model import Model
 

@@ -1,8 +1,8 @@
-"""Words that the lab's sentences are made of: servers, values, keys and times, short enough for two lines."""
+"""Words that the lab's sentences are made of: values, keys and times, short enough for two lines."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 
 from kvlab.copies import Key
 from kvlab.errors import listed
@@ -12,8 +12,6 @@ from kvlab.trace.operation import TracedOperation
 
 COLUMNS, ROWS = 76, 2
 """The room for a sentence."""
-NAMES_MAX = 5
-"""More servers than this are counted instead of named."""
 VALUE_COLUMNS = 22
 
 
@@ -23,22 +21,6 @@ def fitted(*choices: str) -> str:
         if len(lines := wrapped(text, COLUMNS)) <= ROWS:
             return text
     return " ".join(shortened(lines, ROWS, COLUMNS, "…"))
-
-
-def names(nodes: Iterable[str]) -> str:
-    """Return `n1`, `n1 and n2`, or `7 servers`."""
-    ordered = sorted(set(nodes), key=lambda name: (len(name), name))
-    return listed(ordered) if len(ordered) <= NAMES_MAX else f"{len(ordered)} servers"
-
-
-def they(nodes: Iterable[str], one: str, many: str) -> str:
-    """Return the servers with the verb that fits their number: `n1 has`, `n1 and n2 have`."""
-    nodes = set(nodes)
-    return f"{names(nodes)} {one if len(nodes) == 1 else many}"
-
-
-def them(nodes: Iterable[str]) -> str:
-    return "it" if len(set(nodes)) == 1 else "them"
 
 
 def contents(values: Sequence[bytes]) -> str:

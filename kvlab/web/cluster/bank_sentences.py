@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from kvlab.messages import NodeId, Verdict
+from kvlab.text.servers import names, they
 from kvlab.trace import events as e
 from kvlab.web.cluster.drawn import (
     Act,
@@ -13,7 +14,7 @@ from kvlab.web.cluster.drawn import (
 )
 from kvlab.web.cluster.logs import Logs
 from kvlab.web.cluster.phone import Phone, Reason
-from kvlab.web.cluster.sentences import SceneTeller, arrival, names, they
+from kvlab.web.cluster.sentences import SceneTeller, arrival
 from kvlab.web.cluster.shop import TRAVEL_MS, FigureShop
 
 
@@ -189,7 +190,8 @@ class BankTeller(SceneTeller):
         if self._overspent(now):
             return
         if len(pencil) >= self.majority > len(was):
-            text = f"{they(pencil, 'have')} the payment. But it's from an old term, so it stays in pencil."
+            have = they(pencil, "has", "have")
+            text = f"{have} the payment. But it's from an old term, so it stays in pencil."
             aloud = f"{len(pencil)} of {self.count}, but from an old term. Still pencil!"
             if self.action.do == "step":
                 self.say(now, text, max(pencil), aloud)

@@ -10,12 +10,13 @@ from msgspec.structs import replace
 from kvlab.config import usual_for
 from kvlab.design.declaring import declared
 from kvlab.errors import Outcome
+from kvlab.text.servers import they
 from kvlab.trace import events as e
 from kvlab.usercode.guard import Guard
 from kvlab.web.cluster.drawn import Act, DrawnFrame, DrawnScene, Sentence
 from kvlab.web.cluster.figure import ClusterFigure
 from kvlab.web.cluster.plan import FigurePlan, PhonePlan
-from kvlab.web.cluster.sentences import SceneTeller, arrival, items_in, they
+from kvlab.web.cluster.sentences import SceneTeller, arrival, items_in
 from kvlab.web.cluster.shop import FigureShop
 
 PHONES = (
@@ -46,7 +47,7 @@ class DesignFigure(ClusterFigure):
             first = shop.do(shop.world.put(shop.key, value.encode(), via=shop.replicas[0]))
             shop.world.run_to(shop.now + TRY_MS)
             if first.done() and first.result().outcome is Outcome.OK:
-                self._opening = f"Ann has saved {value}. {they(_storing(shop, value), 'store')} it."
+                self._opening = f"Ann has saved {value}. {they(_storing(shop, value), 'stores', 'store')} it."
                 for phone in self.phones.values():
                     phone.has_seen(first.result(), value)
                 break
@@ -82,7 +83,9 @@ class DesignTeller(SceneTeller):
         if (answer := self._answer(owner)) is None:
             self.say(self.shop.last_ms, f"{via} hasn't answered.", owner, "No answer.")
         elif answer.kind == "saved":
-            text = f"{owner} hears ok. {they(_storing(self.shop, phone.wrote), 'store')} the new cart."
+            text = (
+                f"{owner} hears ok. {they(_storing(self.shop, phone.wrote), 'stores', 'store')} the new cart."
+            )
             self.say(arrival(answer), text, via, "Saved!")
         elif answer.kind == "cart":
             self._saw(owner, phone.items, arrival(answer))

@@ -13,6 +13,7 @@ from typing import Any
 import msgspec
 
 from kvlab.messages import NodeId
+from kvlab.text.servers import they
 from kvlab.web.cluster import sentences
 from kvlab.web.cluster.drawn import (
     Act,
@@ -176,7 +177,7 @@ class ClusterFigure:
     # -- scenes ------------------------------------------------------------------------------------
 
     def _first(self) -> DrawnScene:
-        text = self.plan.opening or f"{sentences.they(self.shop.replicas, 'store')} {self.plan.thing}."
+        text = self.plan.opening or f"{they(self.shop.replicas, 'stores', 'store')} {self.plan.thing}."
         return self._told(Act("begin"), self.shop.frame(), [Sentence(self.shop.now, text)])
 
     def _scene(self, action: Act) -> DrawnScene:

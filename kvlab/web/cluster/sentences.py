@@ -7,11 +7,12 @@ reader sees in the picture.
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Sequence
 from typing import TypeVar
 
 from kvlab.errors import listed
 from kvlab.messages import NodeId
+from kvlab.text.servers import names, they
 from kvlab.trace import events as e
 from kvlab.web.cluster.drawn import (
     Act,
@@ -84,7 +85,7 @@ class SceneTeller:
         if answer.kind != "saved":
             why, sure = self._not_saved(wanted, stored), answer.kind == "failed"
             ends = f"{owner} gets an error." if sure else f"{owner}'s phone isn't sure."
-            have = f"{they(stored, 'have')} it. Why not say so?"
+            have = f"{they(stored, 'has', 'have')} it. Why not say so?"
             aloud = "An error!" if sure else "Is it saved?"
             self.say(end, f"{why} {ends}".strip(), owner, have if stored else aloud)
         elif self._hinted():
@@ -96,7 +97,7 @@ class SceneTeller:
             text = f"{owner} hadn't seen the cart with {siblings}. So the servers keep both carts."
             self.say(end, text, via, "Neither saw the other. I keep both.")
         else:
-            text = f"{owner} has {wanted}. {they(stored, 'store')} the new cart."
+            text = f"{owner} has {wanted}. {they(stored, 'stores', 'store')} the new cart."
             self.say(end, text, via, self._enough())
 
     def _stood_in(self, start: str, end: float) -> None:
@@ -305,9 +306,9 @@ class SceneTeller:
             alike[belief, names(event.peer for event in events)] += events
         for (belief, peers), events in alike.items():
             believers = sorted({event.node for event in events})
-            text, aloud = f"{they(believers, 'hear')} {peers} again.", "There you are again!"
+            text, aloud = f"{they(believers, 'hears', 'hear')} {peers} again.", "There you are again!"
             if belief == "failed":
-                text = f"{they(believers, 'mark')} {peers} as failed."
+                text = f"{they(believers, 'marks', 'mark')} {peers} as failed."
                 whom = peers if len({event.peer for event in events}) < 3 else "anybody"
                 aloud = f"I don't hear {whom} any more."
             self.say(max(event.at_ms for event in events), text, believers[0], aloud)
@@ -382,7 +383,7 @@ class SceneTeller:
     def _copies_lost(self, via: str) -> None:
         lost = self._lost()
         if down := {event.to for event in lost if event.why == "receiver down"}:
-            text = f"{they(down, 'are')} down. No answer."
+            text = f"{they(down, 'is', 'are')} down. No answer."
             self.say(lost[0].at_ms + LOST_MS, text, via, f"{names(down)}? Hello?")
         if cut := {event.to for event in lost} - down:
             copy = "copies for {} are" if len(cut) > 1 else "copy for {} is"
@@ -470,18 +471,6 @@ def arrival(flight: DrawnMessage) -> float:
     """Return when a message has arrived, or fell."""
     assert flight.due is not None
     return flight.due
-
-
-def names(nodes: Iterable[str]) -> str:
-    """Join names for a sentence: n1, n3 and n6."""
-    return listed(sorted(nodes) or ["no server"])
-
-
-def they(nodes: Collection[str], verb: str) -> str:
-    """Say what these servers do: `n1 stores`, or `n1 and n3 store`."""
-    if len(nodes) == 1:
-        verb = {"are": "is", "have": "has"}.get(verb, f"{verb}s")
-    return f"{names(nodes)} {verb}"
 
 
 def items_in(cart: str) -> str:

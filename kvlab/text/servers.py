@@ -1,0 +1,26 @@
+"""Name several servers in a sentence."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from kvlab.errors import listed
+
+NAMES_MAX = 5
+"""More servers than this are counted instead of named."""
+
+
+def names(nodes: Iterable[str]) -> str:
+    """Return `no server`, `n1`, `n1 and n2`, or `7 servers`."""
+    ordered = sorted(set(nodes), key=lambda name: (len(name), name))
+    return listed(ordered or ["no server"]) if len(ordered) <= NAMES_MAX else f"{len(ordered)} servers"
+
+
+def they(nodes: Iterable[str], one: str, many: str) -> str:
+    """Return the servers with the verb that fits their number: `n1 has`, `n1 and n2 have`."""
+    nodes = set(nodes)
+    return f"{names(nodes)} {many if len(nodes) > 1 else one}"
+
+
+def them(nodes: Iterable[str]) -> str:
+    return "it" if len(set(nodes)) == 1 else "them"
