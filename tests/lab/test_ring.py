@@ -72,10 +72,10 @@ def place(key):
 
 
 class Screen:
-    """A drawn picture, read back. `top` is the place at the top of its circle."""
+    """A drawn picture, read back."""
 
-    def __init__(self, scene, size, top=0.0):
-        self.canvas, self.top = drawn(scene, size), top
+    def __init__(self, scene, size):
+        self.canvas = drawn(scene, size)
         self.box, panel = layout(self.canvas)
         self.circle = ["".join(row[: panel.x]) for row in self.canvas.chars]
         # In ASCII, no number is in large letters.
@@ -85,7 +85,7 @@ class Screen:
     def polar(self, x, half_row):
         """Return the place of a point, and its distance from the middle."""
         dx, dy = x - self.box.middle, half_row - 2 * self.box.y - self.box.height
-        return (self.top + atan2(dx, -dy) / tau) % 1, hypot(dx, dy)
+        return atan2(dx, -dy) / tau % 1, hypot(dx, dy)
 
     def is_near(self, x, y, there, columns):
         here, radius = self.polar(x + 0.5, 2 * y + 1)
@@ -107,6 +107,9 @@ class Screen:
 
 def check_circle(screen, truth, lit):
     """Each arc has its owner's color, and is bright if it's `lit`. Each token and name is near a real one."""
+    assert [(int(x), y) for _, x, y, _, _ in screen.marks(r"(?<!\S)0 →")] == [
+        (screen.box.middle + 1, screen.box.y - 1)
+    ]
     pixels = list(screen.pixels())
     assert len(pixels) > 3 * screen.box.width
     for there, color in pixels:
@@ -125,7 +128,7 @@ def check_circle(screen, truth, lit):
 def check_walk(scene, size, truth, key):
     passed, replicas = truth.passed(key), truth.replicas(key)
     way = (passed[-1][0] - place(key)) % 1
-    screen = Screen(scene, size, place(key) + way / 2 - 0.25 if truth.n > 1 else 0.0)
+    screen = Screen(scene, size)
     check_circle(screen, truth, lambda there: truth.n == 1 or (there - place(key)) % 1 <= way)
     [(_, x, y, _, _)] = screen.marks("◆")
     assert screen.is_near(x, y, place(key), 1.2)
@@ -134,7 +137,7 @@ def check_walk(scene, size, truth, key):
         assert screen.is_near(
             x, y, place(key) + way / 2, 4 + way * tau / 2 * screen.polar(x + 0.5, 2 * y + 1)[1]
         )
-        assert screen.is_near(x, y, screen.top + "→↓←↑".index(arrow) / 4, 1.2 + screen.box.width * tau / 16)
+        assert screen.is_near(x, y, "→↓←↑".index(arrow) / 4, 1.2 + screen.box.width * tau / 16)
     for _, x, y, color, _ in screen.marks(r"•(?! a key)"):
         held = [one for node, store in truth.stores.items() if node_color(node) == color for one in store]
         assert any(screen.is_near(x, y, place(one), 1.2) for one in held)
@@ -479,3 +482,24 @@ def test_demo_3_answers_with_the_numbers_that_it_shows():
 
 def test_with_one_data_center_the_rule_of_the_walk_is_only_about_servers():
     assert "3 servers, and take none of them twice." in words("show ring", stage=4)
+
+
+def test_with_ten_servers_no_name_hides_the_0():
+    said = words("show ring part=shares", nodes=10, vnodes=1)
+    assert "0 →" in said
+    assert " n9 " in said.partition("0 →")[0][-20:] + said.partition("0 →")[2]
+
+
+@pytest.mark.parametrize("stage", [3, 4])
+def test_the_small_ring_has_its_0_at_the_top_and_the_key_at_its_place(stage):
+    rows = picture(stage, MILK).splitlines()
+    [(zero_x, zero_y)] = [(row.index("0 →"), y) for y, row in enumerate(rows) if "0 →" in row]
+    [(x, y)] = [(found.start(), y) for y, row in enumerate(rows) for found in re.finditer("◆(?! )", row)]
+    middle_y = (zero_y + 1 + max(y for y, row in enumerate(rows) if "▀" in row)) / 2
+    assert atan2(x - zero_x, 2 * (middle_y - y)) / tau == pytest.approx(place(b"cart:42"), abs=0.03)
+
+
+def test_stage_4_says_why_the_cart_had_another_server_in_stage_3():
+    owner = re.search(r"belongs to (n\d)", words("show ring", vnodes=default_config(3).vnodes))[1]
+    assert f"With 16, as in stage 3, {owner} would be first" in words("show ring", stage=4)
+    assert "stage 3" not in words("show ring", stage=4, vnodes=16)

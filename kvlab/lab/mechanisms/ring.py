@@ -35,8 +35,6 @@ LANES = (1.5, 3.5, 5.5)
 """The circles of marks, in columns inside the arcs."""
 ARROW_MIN = 3
 """Columns of a way that has room for an arrow."""
-RIGHT = 0.25
-"""The share of a turn at which the circle faces the panel."""
 ARROWS = "→↓←↑"
 """Clockwise at the top, on the right, at the bottom, and on the left."""
 TOKEN, KEY, FOLLOWED = "●", Span("•", TEXT), Span("◆", ACCENT, bold=True)
@@ -80,10 +78,9 @@ def layout(canvas: Canvas) -> tuple[Box, Box]:
 
 
 def _walk(canvas: Canvas, around: Box, scene: Scene, walk: Walking) -> None:
-    """Draw the key, and its way so far. A walk to several servers is short, so it's turned to the panel."""
-    ring, lit = Circle(around), WHOLE
-    if scene.stage.replicated:
-        ring, lit = Circle(around, walk.way.start + walk.way.length / 2 - RIGHT), (walk.so_far,)
+    """Draw the key, and its way so far."""
+    ring = Circle(around)
+    lit = (walk.so_far,) if scene.stage.replicated else WHOLE
     labels = _band(canvas, ring, scene, scene.ring, lit)
     passed = [(stop.place, stop.node) for stop in walk.reached]
     if walk.landed and not scene.stage.replicated:  # the panel names it
@@ -138,9 +135,11 @@ def _moves(canvas: Canvas, around: Box, scene: Scene, moves: Moves) -> None:
 
 
 def _band(canvas: Canvas, ring: Circle, scene: Scene, spec: RingSpec, lit: tuple[Arc, ...]) -> Labels:
-    """Draw the arcs. Return the writer of all other marks, which keeps them from covering each other."""
+    """Draw the arcs and their 0. Return the writer of all other marks, so none covers another."""
     circle.draw(canvas, ring, spec, frozenset(scene.in_state("down")), lit)
-    return Labels(canvas, [])
+    labels = Labels(canvas, [])
+    labels.write([(ring.box.middle, ring.box.y - 1, [Span(circle.ZERO, TEXT)])])
+    return labels
 
 
 def _named(spec: RingSpec, important: list[Token]) -> list[Token]:
@@ -163,11 +162,16 @@ def _tokens(
             label = Span(f" {name} ", BACKGROUND, color, bold=True)
         else:
             label = Span(f" {name} ", color, bold=True)
-        labels.write(_outside(ring, there, [label]) for there in places)
-    if not ring.top:
-        labels.write([(ring.box.middle, ring.box.y - 1, [Span("0 →", TEXT)])])
-    else:  # the ring is turned
-        labels.write([_outside(ring, 0, [Span(" 0 ", TEXT)])])
+        labels.write([*_along_the_row(ring, place, [label]), *(_outside(ring, at, [label]) for at in places)])
+
+
+def _along_the_row(ring: Circle, place: float, line: Line) -> list[tuple[int, int, Line]]:
+    """Return the spots for a name above or below the ring, the nearest first. They lead away from the 0."""
+    x, y, _ = _outside(ring, place, line)
+    if ring.box.y <= y < ring.box.below:
+        return []
+    step = 1 if y < ring.box.y and place < 0.5 else -1
+    return [(x + step * nudge, y, line) for nudge in range(NUDGES)]
 
 
 def _outside(ring: Circle, place: float, line: Line) -> tuple[int, int, Line]:
@@ -199,7 +203,7 @@ def _arrows(labels: Labels, ring: Circle, way: Arc) -> None:
         place = way.start + step * _column(ring)
         x, y = ring.within(place, LANES[0])
         if y != last_y or abs(x - last_x) > 1:
-            arrow = ARROWS[round((place - ring.top) * len(ARROWS)) % len(ARROWS)]
+            arrow = ARROWS[round(place * len(ARROWS)) % len(ARROWS)]
             labels.write([(x, y, [Span(arrow, ACCENT, bold=True)])])
             last_x, last_y = x, y
 

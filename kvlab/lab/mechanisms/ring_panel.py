@@ -3,15 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from itertools import groupby, zip_longest
+from itertools import zip_longest
 from typing import NamedTuple
 
-from kvlab.facts.ring import Moves, Stop, shares_of, token_before, with_one_token, zones_used
+from msgspec.structs import replace
+
+from kvlab.config import ClusterConfig
+from kvlab.facts.ring import Moves, Stop, owner_at, shares_of, token_before, with_one_token, zones_used
 from kvlab.lab.drawing import font
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.spans import Line, Span, length
 from kvlab.lab.drawing.text import counted, fit, printable, wrapped
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, GOOD, TEXT, node_color
+from kvlab.lab.mechanisms.faults import faults_of
 from kvlab.lab.mechanisms.ring_walk import Walking
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.picture.shapes import Box, first_that_fits, in_a_row, write
@@ -46,7 +50,7 @@ GAP = Block([[]], rank=2)
 
 def draw(canvas: Canvas, box: Box, scene: Scene, blocks: Iterable[Block]) -> None:
     """Draw the blocks below each other, and what is wrong with the cluster below them."""
-    faults = _text(_faults(scene), box.width, BAD) if _faults(scene) else []
+    faults = _text(faults_of(scene), box.width, BAD) if faults_of(scene) else []
     kept = [*blocks, *([GAP, Block(faults)] if faults else [])]
     if canvas.theme.ascii:
         kept = [Block(one.small, hidden=one.hidden) if one.large else one for one in kept]
@@ -56,25 +60,6 @@ def draw(canvas: Canvas, box: Box, scene: Scene, blocks: Iterable[Block]) -> Non
     lines = [[] if one.hidden else line for one in kept for line in one.lines]
     for y, line in enumerate(lines, start=box.y + max(0, box.height - len(lines)) // 2):
         write(canvas, box.x, y, line)
-
-
-def _faults(scene: Scene) -> str:
-    """Name what the cards and cables would show."""
-    said = [
-        f"{word}: {' '.join(nodes)}."
-        for word, nodes in (
-            ("Dead", scene.in_state("down")),
-            ("Paused", scene.in_state("paused")),
-            ("Slow", [one.name for one in scene.servers if one.slow]),
-        )
-        if nodes
-    ]
-    sides = [" ".join(one.name for one in side) for _, side in groupby(scene.servers, lambda one: one.side)]
-    if len(sides) > 1:
-        said.append(f"Cut: {' | '.join(sides)}.")
-    if scene.cut:
-        said.append(f"{counted(len(scene.cut), 'cable')} cut.")
-    return " ".join(said)
 
 
 # -- the walk ------------------------------------------------------------------------------------
@@ -136,6 +121,17 @@ def _to_replicas(scene: Scene, walk: Walking, key: str, width: int) -> Iterator[
     yield GAP
     names = [span for stop in walk.stops if stop.copy for span in (Span(" "), _name(stop.node))][1:]
     yield _large(names, width, rank=3, indent=0)._replace(small=(), hidden=walk.reached != walk.stops)
+    if not zoned and (other := _with_usual_tokens(scene.ring, walk)):
+        yield Block(_text(other, width, DIM), rank=1, hidden=not walk.reached)
+
+
+def _with_usual_tokens(ring: RingSpec, walk: Walking) -> str:
+    """Say why the key had another server in stage 3, where the lab keeps the usual number of tokens."""
+    usual = ClusterConfig(stage=3).vnodes
+    owner = owner_at(replace(ring, vnodes=usual), walk.way.start)
+    if owner == walk.stops[0].node:
+        return ""
+    return f"Tokens per server: {ring.vnodes}. With {usual}, as in stage 3, {owner} would be first."
 
 
 def _stop(scene: Scene, walk: Walking, stop: Stop, width: int, *, zoned: bool) -> Line:

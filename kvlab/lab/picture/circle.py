@@ -13,13 +13,14 @@ from kvlab.lab.picture.shapes import Box, Point
 from kvlab.messages import NodeId, RingSpec
 
 WHOLE = (Arc(0.0, 1.0),)
+ZERO = "0 →"
+"""What stands above each ring: places count clockwise from the top."""
 
 
 class Circle(NamedTuple):
     """Where the ring is drawn. A cell is twice as high as wide, so its box is twice as wide as high."""
 
     box: Box
-    top: float = 0.0  # the place that is at the top
 
     @property
     def band(self) -> float:
@@ -28,7 +29,7 @@ class Circle(NamedTuple):
 
     def at(self, place: float, inset: float) -> Point:
         """Return the cell at this place, so many columns inside the edge."""
-        radius, angle = self.box.width / 2, (place - self.top) * tau
+        radius, angle = self.box.width / 2, place * tau
         x, y = radius + (radius - inset) * sin(angle), radius - (radius - inset) * cos(angle)
         return self.box.x + int(x // 1), self.box.y + int(y // 2)
 
@@ -52,7 +53,7 @@ def draw(
 ) -> None:
     """Draw the arcs. All but the `lit` ones step back."""
     box = circle.box
-    arcs = _arcs(Circle(Box(0, 0, box.width, box.height), circle.top), ring, dead, lit, canvas.theme)
+    arcs = _arcs(Circle(Box(0, 0, box.width, box.height)), ring, dead, lit, canvas.theme)
     canvas.part(box.x, box.y).paste(arcs)
 
 
@@ -79,7 +80,7 @@ def _arcs(
             canvas.put(x, row, *half)
         return canvas
     # Without color, an arc is made of its server's number. One that steps back is dotted.
-    places = [circle.top + i / (4 * across) for i in reversed(range(4 * across))]
+    places = [i / (4 * across) for i in reversed(range(4 * across))]
     for place in sorted(places, key=is_lit):
         if is_lit(place):
             canvas.put(*circle.at(place, 0.5), f"{int(owner_at(ring, place)[1:]):X}"[-1], color(place))
@@ -92,7 +93,7 @@ def _pixels(circle: Circle) -> dict[Point, float]:
     """Return the place of each half cell of the ring."""
     across, middle = range(circle.box.width), circle.box.width / 2 - 0.5
     return {
-        (x, y): (circle.top + atan2(x - middle, middle - y) / tau) % 1
+        (x, y): atan2(x - middle, middle - y) / tau % 1
         for x in across
         for y in across
         if circle.is_on_band(x, y)

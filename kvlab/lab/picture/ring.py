@@ -1,4 +1,4 @@
-"""The small ring next to the servers. The key is at the top. mechanisms/ring.py has the large one."""
+"""The small ring next to the servers. As on the large one in mechanisms/ring.py, 0 is at the top."""
 
 from __future__ import annotations
 
@@ -15,6 +15,7 @@ from kvlab.lab.picture.layout import CARD_MIN
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.picture.shapes import Box, center
 
+TITLE = "the ring:"
 STEPS_MAX = 6
 """A longer walk lists only the tokens that get a copy."""
 RING_MIN = 18
@@ -45,12 +46,14 @@ def draw(canvas: Canvas, box: Box, scene: Scene) -> None:
         around = Box(box.x + (box.width - across) // 2, top, across, across // 2)
         _words(canvas, Box(box.x, around.below + 1, box.width, len(caption)), caption)
     dead = frozenset(scene.in_state("down"))
-    circle.draw(canvas, Circle(around, start), scene.ring, dead, _lit(scene, start, walk))
-    name = printable(scene.key, max(3, across // 2 - 1))
-    canvas.put(around.middle - len(name) - 1, around.y - 1, f"{name} ▼", ACCENT, bold=True)
-    canvas.put(around.middle + 2, around.y - 1, "──▶", DIM)
+    ring = Circle(around)
+    circle.draw(canvas, ring, scene.ring, dead, _lit(scene, start, walk))
+    canvas.put(around.middle, around.y - 1, circle.ZERO, TEXT)
+    canvas.put(around.middle - len(TITLE) - 1, around.y - 1, TITLE, DIM)
+    name = Span(f"◆ {printable(scene.key, max(3, across - 6))}", ACCENT, bold=True)
     inside = Box(around.x + 2, around.y + 2, across - 4, around.height - 4)
-    _words(canvas, inside, [[Span("the ring", TEXT, bold=True)], *servers])
+    _words(canvas, inside, [[name], *servers])
+    canvas.put(*ring.at(start, ring.band / 2), "◆", ACCENT, bold=True)
 
 
 def _lit(scene: Scene, start: float, walk: Sequence[Stop]) -> tuple[Arc, ...]:
@@ -81,7 +84,7 @@ def _servers(scene: Scene, walk: Sequence[Stop]) -> Iterator[Line]:
     for stop in walk:
         color = node_color(stop.node)
         if not scene.stage.replicated:
-            yield [Span("▼ ", ACCENT), Span("goes to "), Span(stop.node, color, bold=True)]
+            yield [Span("goes to "), Span(stop.node, color, bold=True)]
         elif stop.copy:
             yield [Span(f"{stop.node:<3}", color, bold=True), Span(f" copy {stop.copy} ", TEXT)]
         elif len(walk) <= STEPS_MAX:
