@@ -69,6 +69,14 @@ def test_the_sentence_names_the_server_with_the_largest_share_of_the_ring() -> N
     assert rings[1]["shares"]["n1"] == 78
 
 
+def test_the_cart_walks_to_the_next_token_of_each_ring() -> None:
+    for shown in begin("virtual_nodes")["rings"]:
+        walk = shown["walk"]
+        assert walk["from"] == pytest.approx(0.417, abs=0.001)
+        assert [walk["to"], walk["node"]] == next(one for one in shown["tokens"] if one[0] > walk["from"])
+        assert walk["node"] == ring(3, shown["vnodes"]).owner(b"cart:42")
+
+
 def test_three_tokens_can_be_on_two_servers_but_the_store_chooses_three() -> None:
     first = begin("three_copies")
     circle = ring(5, 8)

@@ -1,7 +1,10 @@
-// Draws a ring whose stretches are colored by owner, and each server's share as a bar.
+// Draws a ring whose stretches are colored by owner, one key's walk to the next token, and each server's share as a bar.
 import { arc, colorOf, onCircle, svg } from "./shapes.js";
 
 const BAND = 26; // width of the ring's band
+const AROUND = 22; // room outside the band, for the 0 and the walk
+const MARKED = 24; // the most tokens that all get a mark
+const ARROW = 0.018; // the shortest walk that has room for an arrow, in turns
 
 /** Return each server's stretches as [from, to, server]. A stretch belongs to the token at its end. */
 function stretches(tokens) {
@@ -33,13 +36,36 @@ const names = (x, y, r, tokens) =>
     })
     .join("");
 
+/** Mark each token, while there are few enough to tell apart. */
+const marks = (x, y, r, tokens) =>
+  (tokens.length > MARKED ? [] : tokens).map(([turn]) => mark(x, y, r, turn)).join("");
+
+function mark(x, y, r, turn) {
+  const [cx, cy] = onCircle(x, y, r, turn);
+  return `<circle class="kv-ring-token" cx="${cx}" cy="${cy}" r="6"/>`;
+}
+
+/** Draw the key outside the band, and an arrow from there to the next token. */
+function walk(x, y, r, { key, from, to }) {
+  const lane = r + BAND / 2 + 11,
+    [kx, ky] = onCircle(x, y, lane, from),
+    [tx, ty] = onCircle(x, y, lane, to),
+    head = `<path class="kv-pin" transform="translate(${tx} ${ty}) rotate(${(360 * to).toFixed(1)})" d="M2 0l-12 -7v14z"/>`,
+    way = `<path class="kv-walk" d="${arc(x, y, lane, from, to - 0.008)}"/>${head}`;
+  return (
+    `${to - from > ARROW ? way : ""}${mark(x, y, r, to)}` +
+    `<path class="kv-pin" d="M${kx} ${ky - 8}l8 8l-8 8l-8 -8z"/>` +
+    `<text x="${kx + 10}" y="${ky + 20}" class="kv-name">${key}</text>`
+  );
+}
+
 export function picture(ring, width, role) {
   const wide = width >= 560,
-    size = wide ? 290 : Math.min(width, 300),
+    size = wide ? 320 : Math.min(width, 330),
     x = wide ? size / 2 : width / 2,
-    r = size / 2 - BAND / 2 - 2;
+    r = size / 2 - BAND / 2 - AROUND;
   const left = wide ? size + 34 : 0,
-    top = wide ? 84 : size + 22,
+    top = wide ? 110 : size + 52,
     room = width - left - 80,
     fair = left + 30 + room / 3;
   const bars = Object.entries(ring.shares).map(([node, share], i) => {
@@ -53,13 +79,18 @@ export function picture(ring, width, role) {
   });
   const line = `<path class="kv-fair" d="M${fair} ${top - 6}V${top + 106}"/><text x="${fair}" y="${top + 120}" text-anchor="middle" class="kv-muted">a fair third</text>`;
   const each = ring.vnodes === 1 ? "token" : "tokens";
+  const { key, node } = ring.walk,
+    owner = `${key} walks to the next token: ${node}'s.`;
   return svg(
     width,
     wide ? size : top + 126,
     `The ring with ${ring.vnodes} ${each} per server. ${Object.entries(ring.shares)
       .map(([node, share]) => `${node} owns ${share}%`)
-      .join(", ")}.`,
+      .join(", ")}. ${owner}`,
     `${band(x, size / 2, r, ring.tokens)}${names(x, size / 2, r - 30, ring.tokens)}` +
+      `${marks(x, size / 2, r, ring.tokens)}${walk(x, size / 2, r, ring.walk)}` +
+      `<text x="${x - 4}" y="15" class="kv-muted">0 →</text>` +
+      `<text x="${left}" y="${top - 22}">${owner}</text>` +
       `<text x="${x}" y="${size / 2 + 6}" text-anchor="middle" class="kv-large">${ring.vnodes}</text>` +
       `<text x="${x}" y="${size / 2 + 26}" text-anchor="middle" class="kv-muted">${each} each</text>${bars.join("")}${line}`,
     role,

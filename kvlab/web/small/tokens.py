@@ -6,8 +6,10 @@ from typing import Any
 
 from kvlab.core.hashing import RING_SIZE
 from kvlab.core.ring import Ring
+from kvlab.facts.ring import place_of, walk_of
 from kvlab.messages import Member, NodeId, RingSpec
 
+KEY = b"cart:42"
 SERVERS = 3
 CHOICES = (1, 2, 4, 8, 16, 32, 64)
 
@@ -18,13 +20,14 @@ def begin() -> dict[str, Any]:
         "element": "tokens",
         "chapter": "03_ring",
         "task": "With one token each, n1 does most of the work. How many make it fair?",
-        "how": "The ring's colors show which server owns each stretch. Drag the slider up.",
+        "how": "A key walks clockwise to the next token. Each color is a server. Drag the slider up.",
         "rings": [_ring(vnodes) for vnodes in CHOICES],
     }
 
 
 def _ring(vnodes: int) -> dict[str, Any]:
-    ring = Ring(RingSpec(1, tuple(Member(NodeId(f"n{i + 1}")) for i in range(SERVERS)), vnodes))
+    spec = RingSpec(1, tuple(Member(NodeId(f"n{i + 1}")) for i in range(SERVERS)), vnodes)
+    ring, (stop,) = Ring(spec), walk_of(spec, KEY, 1)
     shares = ring.shares()
     largest, smallest = max(shares, key=shares.__getitem__), min(shares, key=shares.__getitem__)
     each = "token" if vnodes == 1 else "tokens"
@@ -40,5 +43,11 @@ def _ring(vnodes: int) -> dict[str, Any]:
         "vnodes": vnodes,
         "tokens": [[round(point / RING_SIZE, 5), node] for point, node in ring.tokens()],
         "shares": {node: round(100 * share) for node, share in shares.items()},
+        "walk": {
+            "key": KEY.decode(),
+            "from": round(place_of(KEY), 5),
+            "to": round(stop.place, 5),
+            "node": stop.node,
+        },
         "said": said,
     }
