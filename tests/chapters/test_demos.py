@@ -56,7 +56,7 @@ def test_every_stage_has_a_demo_of_its_own() -> None:
     ("stage", "seen"),
     [
         (5, "n2 **dead** · n3 **milk** · n4 **dead**"),  # in the order of the picture, not of the ring
-        (5, "LINKS of n2: 300 ms"),
+        (5, "answered the read: no replica is in both"),
         (10, "n1 (1 in pencil) **100** · n2 **30** · n3 (leader) **30**"),
     ],
 )

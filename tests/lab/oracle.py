@@ -13,6 +13,7 @@ from kvlab.core.placement import Placement
 from kvlab.core.ring import Ring
 from kvlab.messages import RingSpec
 from kvlab.trace import events as e
+from tests.lab.quorum_oracle import RULES as QUORUM_RULES
 from tests.lab.ring_oracle import RULES as RING_RULES
 
 NODES = r"(n\d+(?:(?:, | and )n\d+)*|\d+ servers)"
@@ -274,6 +275,7 @@ LINK = rf"(?:to or from {NODE}|between {NODE} and {NODE})"
 
 # fmt: off
 RULES = {
+    **QUORUM_RULES,
     # A leader and its log
     rf"{NODE} passes {WRITE} on to {NODES}, which it knows as the leader":
         lambda f, node, v, to: writes(f, v) and sent(f, node, to, "Submit"),

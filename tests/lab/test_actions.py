@@ -59,7 +59,7 @@ def test_the_footer_of_stage_3_says_how_to_add_a_server() -> None:
 
 
 @pytest.mark.parametrize(
-    ("stage", "what"), [(3, "ring"), (5, "ring"), (6, "clocks"), (8, "gossip"), (9, "trees")]
+    ("stage", "what"), [(3, "ring"), (5, "quorum"), (6, "clocks"), (8, "gossip"), (9, "trees")]
 )
 def test_one_key_shows_the_mechanism_of_the_stage_and_the_servers_again(stage: int, what: str) -> None:
     line = find("mechanism").line

@@ -16,7 +16,7 @@ from tests.lab.filming import painted
 from tests.lab.reader import Reader
 
 GOLDEN = Path(__file__).parent / "golden"
-PRESSES = {1: 4, 2: 6, 3: 3, 4: 5, 5: 2, 6: 2, 7: 2, 8: 2, 9: 6, 10: 6}
+PRESSES = {1: 4, 2: 6, 3: 3, 4: 5, 5: 4, 6: 2, 7: 2, 8: 2, 9: 6, 10: 6}
 """How often to press Enter until the stage shows its idea."""
 
 

@@ -210,6 +210,8 @@ def random_line(reader, random, number):
         f"add n{len(nodes) + 1}": 0.5,
         f"remove {one}": 0.5,
     }
+    if world.stage.quorum and not world.stage.contexts:
+        lines |= {"show quorum": 2, f"quorum {random.choice('rw')}={random.randint(1, 3)}": 2}
     if world.stage.trees:
         lines |= {"show trees": 2, f"show trees part={random.choice(['next', 'top', 'level2'])}": 1}
     if world.stage.gossip:

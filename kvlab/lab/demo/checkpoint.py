@@ -10,6 +10,7 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 from kvlab.facts.copies import known_keys, values_on
+from kvlab.facts.overlap import quorums_of
 from kvlab.lab.drawing.text import printable
 from kvlab.lab.drivers.base import WorldDriver
 from kvlab.lab.drivers.timeline import Timeline
@@ -59,6 +60,7 @@ def _state(model: Model) -> dict[str, object]:
         name: (node.state, node.generation, node.skew_ms) for name, node in model.nodes.items()
     }
     state["the network"] = model.groups, list(model.links.values())
+    state["R and W"] = quorums_of(model)
     for key in known_keys(model):
         state[printable(key)] = [values_on(model, name, key) for name in model.nodes]
     return state

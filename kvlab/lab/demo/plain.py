@@ -14,6 +14,7 @@ from kvlab.lab.demo.presenter import FIXED, Presenter, steps_of
 from kvlab.lab.drivers.base import WorldDriver
 from kvlab.lab.picture.film import Film
 from kvlab.lab.plain import Plain
+from kvlab.lab.sentences.quorum import last_request
 from kvlab.lab.sentences.ring import ring_shown
 from kvlab.lab.sentences.trees import trees_shown
 from kvlab.script.parse import Line, Scenario
@@ -34,6 +35,7 @@ class PlainDemo(Plain):
         self.make_driver, self.presenter = make_driver, Presenter(steps_of(scenario))
         self.passed = True  # every line so far
         self._introduced = -1  # the last step whose text was printed
+        self._introduced_ms = 0.0
 
     async def work(self) -> None:
         """Go through the steps, until you quit."""
@@ -79,6 +81,9 @@ class PlainDemo(Plain):
             self.print(f"\n  {trees_shown(self.driver.model)}")
         if presenter.phase == "done" and self.driver.model.shown.what == "ring":
             self.print(f"\n  {ring_shown(Film(self.driver.model), self.driver.model.shown)}")
+        quorums_shown = presenter.phase == "done" and self.driver.model.shown.what == "quorum"
+        if quorums_shown and (said := last_request(self.driver.model, self._introduced_ms)):
+            self.print(f"\n  {said}")
         if presenter.phase == "done" and presenter.step.answer:
             self.print(f"\n  ANSWER: {presenter.step.answer}")
         if presenter.why_not_next():
@@ -113,7 +118,7 @@ class PlainDemo(Plain):
 
     def _introduce(self) -> None:
         shown, presenter = self.presenter.step, self.presenter
-        self._introduced = presenter.at
+        self._introduced, self._introduced_ms = presenter.at, self.driver.world.at_ms()
         self.print(f"\n{presenter.at + 1} of {len(presenter.steps)}")
         for text in (*shown.texts, *([f"QUESTION: {shown.question}"] if shown.question else [])):
             self.print(f"  {text}")

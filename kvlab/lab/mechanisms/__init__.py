@@ -8,13 +8,14 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from kvlab.lab.drawing.canvas import Canvas
-from kvlab.lab.mechanisms import clocks, gossip, ring, trees
+from kvlab.lab.mechanisms import clocks, gossip, quorum, ring, trees
 from kvlab.lab.picture import paint
 from kvlab.lab.picture.scene import Scene
 from kvlab.trace.events import Subject
 
 PICTURES: dict[Subject, Callable[[Canvas, Scene], None]] = {
     "ring": ring.draw,
+    "quorum": quorum.draw,
     "clocks": clocks.draw,
     "gossip": gossip.draw,
     "trees": trees.draw,

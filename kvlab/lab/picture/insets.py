@@ -52,17 +52,24 @@ def switch(canvas: Canvas, box: Box, scene: Scene) -> None:
 
 
 def quorum(canvas: Canvas, box: Box, scene: Scene) -> None:
-    config = scene.config
+    n, r, w = scene.quorums
 
     def needs(what: str, count: int) -> Line:
-        marks = [Span("● " * count, GOOD), Span("○ " * (config.n - count), FAINT)]
-        return [Span(f"{what:<7} needs "), Span(f"{count} of {config.n}  ", TEXT, bold=True), *marks]
+        marks = [Span("● " * count, GOOD), Span("○ " * (n - count), FAINT)]
+        return [Span(f"{what:<7} needs "), Span(f"{count} of {n}  ", TEXT, bold=True), *marks]
 
-    lines = [needs("A write", config.w or config.n), needs("A read", config.r or config.n)]
+    lines = [needs("A write", w), needs("A read", r)]
     if (sent_ms := scene.written_ms()) and scene.op is not None and scene.op.kind != "get":
         lines.append([Span("This write's time: "), Span(time_of_day(sent_ms), ACCENT, bold=True)])
         lines.append([Span(_rule_of_time(sent_ms, scene))])
+    else:
+        lines.append([_key("W"), Span(" and "), _key("R"), Span(" change that.")])
+        lines.append([_key("o"), Span(" shows the overlap.")])
     _lines(canvas, box, lines)
+
+
+def _key(key: str) -> Span:
+    return Span(key, ACCENT, bold=True)
 
 
 def _rule_of_time(sent_ms: float, scene: Scene) -> str:
@@ -120,7 +127,7 @@ def comparing(canvas: Canvas, box: Box, scene: Scene) -> None:
         _lines(canvas, box, [[Span("Trees are off")]])
         return
     often = [Span(f"Replicas compare trees every {duration(scene.config.antientropy_ms)}")]
-    _lines(canvas, box, [often, [Span("o", ACCENT, bold=True), Span(" shows the trees")]])
+    _lines(canvas, box, [often, [_key("o"), Span(" shows the trees")]])
 
 
 def bank(canvas: Canvas, box: Box, scene: Scene) -> None:

@@ -15,6 +15,7 @@ from kvlab.copies import Key
 from kvlab.facts.copies import copies_of
 from kvlab.facts.counts import Count
 from kvlab.facts.gossip import Rumor, in_question, rumor_of
+from kvlab.facts.overlap import Overlap, Quorums, overlap_of, quorums_of
 from kvlab.facts.servers import Server, cut_cables, servers_of
 from kvlab.facts.trees import TreeComparison, comparison_of
 from kvlab.facts.versions import Versions, versions_of
@@ -58,6 +59,8 @@ class Scene(msgspec.Struct, frozen=True, kw_only=True):
     client: str
     op: TracedOperation | None
     count: Count | None
+    quorums: Quorums  # for the next request
+    overlap: Overlap | None  # while the quorums are shown
     trees: TreeComparison | None  # while they are shown
     versions: Versions  # with their vector clocks, in the stage whose idea those are
     cut: frozenset[frozenset[NodeId]]  # single cables
@@ -121,6 +124,8 @@ def scene_of(film: Film) -> Scene:
         client=film.client,
         op=film.op,
         count=count_shown(film),
+        quorums=quorums_of(model),
+        overlap=overlap_of(model, key) if model.shown.what == "quorum" else None,
         trees=comparison_of(model, model.shown) if model.shown.what == "trees" else None,
         versions=versions_of(model, key, clocked),
         cut=cut_cables(model),

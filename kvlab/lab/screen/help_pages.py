@@ -21,7 +21,7 @@ TABS = ("2 to 7", "Look inside: messages, data, the code that runs.")
 IN_THE_LAB = (
     ("Enter", "Take the step below the picture."),
     *MOUSE,
-    ("o", "See how it works: the ring, clocks, gossip or trees."),
+    ("o", "See the ring, quorum, clocks, gossip or trees."),
     TABS,
     ("space", "Stop time. Then b goes back, and n goes on."),
     ("Tab", "Go to the lesson, and on to the exercise."),

@@ -12,6 +12,7 @@ from kvlab.lab.sentences import calls
 from kvlab.lab.sentences.gossip import of_gossip
 from kvlab.lab.sentences.leader import erased, new_role
 from kvlab.lab.sentences.own_code import raised
+from kvlab.lab.sentences.quorum import numbers
 from kvlab.lab.sentences.ring import moved, ring_shown
 from kvlab.lab.sentences.words import bracketed, contents, safe, thing, took
 from kvlab.messages import NodeId
@@ -43,6 +44,8 @@ def news(film: Film, what: e.AnyEvent | Flight | None) -> str:
             return _ring(film)
         case e.Shown(what="ring"):
             return ring_shown(film, what)
+        case e.Shown(what="quorum") | e.QuorumChosen():
+            return numbers(model)
         case e.Locked():
             return _locked(model)
         case e.Believed(peer=peer):

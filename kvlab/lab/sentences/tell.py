@@ -10,7 +10,7 @@ from kvlab.facts.requests import requests_of
 from kvlab.lab.drawing.text import counted
 from kvlab.lab.picture.film import Film
 from kvlab.lab.picture.messages import CLIENT, RAFT, Flight
-from kvlab.lab.sentences import calls
+from kvlab.lab.sentences import calls, quorum
 from kvlab.lab.sentences.leader import on_its_way
 from kvlab.lab.sentences.news import news
 from kvlab.lab.sentences.outcome import outcome
@@ -51,6 +51,8 @@ def about(film: Film, what: e.AnyEvent | Flight | None) -> str:
         return fitted(news(film, what))
     if (op := film.model.operations.get(what.op)) is None:
         return f"{what.node} works on {thing(what.key)}."
+    if op.outcome and film.model.shown.what == "quorum":
+        return fitted(quorum.counted(film.model, op))
     if op.outcome:
         return fitted(outcome(film.model, op))
     return fitted(f"{_asks(op)}." if film.stage.calls else _waiting(op))  # not every call wants an answer

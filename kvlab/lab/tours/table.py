@@ -83,6 +83,7 @@ def _an_old_copy(model: Model) -> bool:
 
 
 READ = "get cart:42 {ann}"
+READ_AT_A = "get cart:42 via {a}"
 BREAD = "put cart:42 milk,bread {ann}"
 EGGS = "put cart:42 milk,bread,eggs {ann}"
 OTHER_CARTS = tuple(f"put cart:{i + 1} {GROCERIES[(i + 1) % 4]}" for i in range(13))
@@ -191,16 +192,23 @@ TOURS: dict[int, TourPlan] = {
     5: TourPlan(
         settings=QUORUM,
         steps=(
-            step("Cut off {a}, one of the three servers with Ann's cart.", CUT),
-            step("Can Ann add bread without {a}?", BREAD),
-            step("Heal the network. Does {a} catch up?", "heal"),
-            TourStep("Ann reads her cart. Watch {a}.", (READ, *stored("milk,bread", "{a}")),
-                needs=_an_old_copy),
-            step("Ben uses {b}. Set its clock one hour back.", "skew {b} -60m"),
-            step("Ben adds eggs. Which timestamp do they get?", "put cart:42 milk,bread,eggs via {b} as ben"),
+            TourStep("Why two? Try W = 1 and R = 1. Cut {a} off, and add bread.",
+                ("quorum r=1 w=1", CUT, BREAD, *stored("milk,bread", "{b}", "{c}")),
+                setup=(*stored("milk", "{a}", "{b}", "{c}"), "show quorum")),
+            # A replica hears its own answer first, so it's certain that the old copy counts.
+            step("Ann reads her cart, and this time she asks {a}.", READ_AT_A),
+            step("Now W = 2 and R = 2. Ann saves her bread again.", "quorum r=2 w=2", BREAD),
+            TourStep("Heal the network. Ann asks {a} again, and needs two answers.",
+                ("heal", READ_AT_A, *stored("milk,bread", "{a}")), needs=_an_old_copy),
+            step("Are 3 and 3 even better? Kill {a}. Ann saves, and reads.",
+                "quorum r=3 w=3", "kill {a}", BREAD, READ),
+            TourStep("Back to 2 and 2. Ben adds eggs, but {b}'s clock is slow.",
+                ("skew {b} -60m", "put cart:42 milk,bread,eggs via {b} as ben"),
+                setup=("restart {a}", "quorum r=2 w=2", f"{READ} r=3", *stored("milk,bread", "{a}"),
+                    SERVERS)),
             step("Ben looks again. Does Plum warn him?", "get cart:42 via {b} as ben"),
         ),
-        fixed="two of three replicas are enough, and a read repairs the third.",
+        fixed="with R + W > N, a read meets the last write, and a server can die.",
         broken="clocks pick the winner, so a wrong clock loses a write.",
     ),
     6: TourPlan(

@@ -20,6 +20,7 @@ from kvlab.lab.demo.talk import PACE_S, READ_S, narration_of
 from kvlab.lab.drawing.text import counted
 from kvlab.lab.drivers.base import Run
 from kvlab.lab.picture.film import Film
+from kvlab.lab.sentences.quorum import last_request
 from kvlab.lab.sentences.ring import ring_shown
 from kvlab.lab.sentences.trees import trees_shown
 from kvlab.lab.tabs.events import title
@@ -98,6 +99,9 @@ def screen(view: View) -> Iterator[str]:
     """Say what the board of the demo shows, and what is below it."""
     if view.model.shown.what == "ring":
         yield f"**They see:** the ring. {ring_shown(Film(view.model), view.model.shown)}"
+        return
+    if view.model.shown.what == "quorum" and (op := request(view)) is not None:
+        yield f"**They see:** the quorums. {last_request(view.model, op.started_ms)}"
         return
     if view.model.shown.what == "trees":
         yield f"**They see:** the trees. {trees_shown(view.model)}"

@@ -1,0 +1,72 @@
+"""The lines below the picture of the quorums: whether R + W > N, and what that is called."""
+
+from __future__ import annotations
+
+from kvlab.config import ClusterConfig
+from kvlab.facts.overlap import Consistency, Quorums, consistency_of
+from kvlab.lab.drawing import font
+from kvlab.lab.drawing.canvas import Canvas
+from kvlab.lab.drawing.spans import Line, Span
+from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, GOOD, TEXT
+from kvlab.lab.picture.shapes import Ranked, first_that_fits
+
+MEANINGS: dict[Consistency, str] = {
+    "weak": "a read may miss a write, as with R = W = 1",
+    "eventual": "weak, plus read repair: old copies catch up",
+    "overlap": "R + W > N: a read meets the last write",
+    "strong": "overlap, plus write-back (preset=strong)",
+}
+KEYS = (
+    Span("W", ACCENT, bold=True),
+    Span(" and "),
+    Span("R", ACCENT, bold=True),
+    Span(" change the numbers."),
+)
+BACK = (Span("  o", ACCENT, bold=True), Span(" shows all servers."))
+
+
+def lines(config: ClusterConfig, quorums: Quorums, canvas: Canvas, rows: int) -> list[Line]:
+    """Return as many of the lines as fit into these rows."""
+    color, now = GOOD if quorums.must_overlap else BAD, consistency_of(config, quorums)
+    answer = f" {'Yes' if quorums.must_overlap else 'No'}: {_compared(quorums)} "
+    ranked: list[Ranked] = [
+        (0, [Span("Is R + W > N?  ", TEXT, bold=True), Span(answer, BACKGROUND, color, True)]),
+        (0, [Span(_why(quorums, canvas.width), TEXT)]),
+        (4, []),
+        *((1 if name == now else 2, _meaning(name, current=name == now)) for name in MEANINGS),
+        (5, []),
+        (3, [*KEYS, *BACK]),
+    ]
+    large = () if canvas.theme.ascii else font.large(_compared(quorums), canvas.width)
+    if large and rows > len(ranked) + font.ROWS:
+        ranked[:0] = [(0, []), *((0, [Span(row, color)]) for row in large)]
+    while len(ranked) > max(0, rows):
+        least = max(rank for rank, _ in ranked)
+        ranked = [one for one in ranked if one[0] < least]
+    return [line for _, line in ranked]
+
+
+def _compared(quorums: Quorums) -> str:
+    n, r, w = quorums
+    if r + w == n:
+        return f"{r} + {w} = {n}"
+    return f"{r} + {w} {'>' if quorums.must_overlap else '<'} {n}"
+
+
+def _why(quorums: Quorums, width: int) -> str:
+    """Count the replicas that the two rows need, against those that there are."""
+    n, r, w = quorums
+    needs = f"{w} must confirm and {r} must answer"
+    if quorums.must_overlap:
+        both = f"{r + w - n} must do both."
+        return first_that_fits(width, f"{needs}, but there are only {n}: {both}", f"{needs}, of {n}: {both}")
+    return first_that_fits(
+        width, f"{needs}, out of {n}: the read can miss the write.", f"{needs}, of {n}: they can miss."
+    )
+
+
+def _meaning(name: Consistency, *, current: bool) -> Line:
+    meaning = MEANINGS[name].ljust(max(map(len, MEANINGS.values())))
+    if current:
+        return [Span(f"▶ {name:<10}", ACCENT, bold=True), Span(meaning, TEXT)]
+    return [Span(f"  {name:<10}{meaning}", DIM)]
