@@ -29,7 +29,7 @@ OVERVIEW = {name: usage for name, usage in USAGE.items() if name not in _NOT_LIS
     "wait": "wait 2s, or wait until CONDITION",
     "check": "check PROMISE",
     "load": "load 200/s for 10s, or load stop",
-    "show": "show servers|ring|clocks|gossip|trees",
+    "show": "show servers|ring|quorum|clocks|...",
 }
 """What you can type in the lab. It must fit on one screen of 24 rows."""
 

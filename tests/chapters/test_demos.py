@@ -84,7 +84,7 @@ def test_a_demo_says_when_a_request_needs_fewer_replicas_than_usual(stage: int) 
             for name in ("r", "w"):
                 needed = getattr(command, name, None)
                 if needed is not None and needed < (getattr(usual, name) or usual.n):
-                    assert f"{name}={needed}" in said, command
+                    assert f"{name}={needed}" in said.lower().replace(" = ", "="), command
 
 
 @pytest.mark.processes

@@ -150,7 +150,7 @@ def test_in_the_tour_1_and_1_miss_each_other_2_and_2_meet_and_3_and_3_stop():
     check_tour([screens[2], screens[4], screens[5]])
     assert len(marked(screens[2], "confirmed late")) == len(marked(screens[4], "answered late")) == 1
     assert marked(screens[2], "old copy") == marked(screens[4], "repaired") == {"n3"}
-    assert "2 must confirm and 2 must answer, but there are only 3: 1 must do both" in screens[4]
+    assert "2 must confirm and 2 must answer, but there are only 3. So 1 must do both" in screens[4]
 
 
 @pytest.mark.processes

@@ -59,7 +59,9 @@ def _why(quorums: Quorums, width: int) -> str:
     needs = f"{w} must confirm and {r} must answer"
     if quorums.must_overlap:
         both = f"{r + w - n} must do both."
-        return first_that_fits(width, f"{needs}, but there are only {n}: {both}", f"{needs}, of {n}: {both}")
+        return first_that_fits(
+            width, f"{needs}, but there are only {n}. So {both}", f"{needs}, of {n}: {both}"
+        )
     return first_that_fits(
         width, f"{needs}, out of {n}: the read can miss the write.", f"{needs}, of {n}: they can miss."
     )

@@ -50,6 +50,7 @@ EXAMPLES = {
         "get": "get cart:42",
         "del": "del cart:42",
         "begin": "begin put cart:42 bread as ann",
+        "quorum": "quorum r=1 w=1",
         "load": "load 200/s for 10s reads=80%",
     },
     "Break something": {
