@@ -113,12 +113,12 @@ def group_of(model: Model, op: TracedOperation) -> Group:
 
 
 def _confirmations(op: TracedOperation) -> list[RoundTrip]:
-    """Return the answers to the write itself. If it reads first, it may also send older copies around."""
+    """Return the answers to the write itself. If it reads first, it may also send other copies around."""
     copies = [one for one in op.events if isinstance(one, Sent) and one.kind == "Keep"]
     values = () if op.value is None else (op.value,)
-    written = values, max((one.timestamp_ms for one in copies), default=0.0)
-    older = [one for one in copies if (one.values, one.timestamp_ms) != written]
-    if older and older == copies:  # the write itself hasn't left yet
+    written = values, max((one.timestamp_ms for one in copies if one.values == values), default=0.0)
+    others = [one for one in copies if (one.values, one.timestamp_ms) != written]
+    if others and others == copies:  # the write itself hasn't left yet
         return []
-    own = replace(op, events=[event for event in op.events if event not in older])
+    own = replace(op, events=[event for event in op.events if event not in others])
     return answers_to(op.via, requests_of(own), CONFIRMS)

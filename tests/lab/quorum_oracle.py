@@ -44,7 +44,7 @@ def both(f):
 RULES = {
     r"Writes wait for W = (\d+) of N = (\d+) replicas, reads for R = (\d+)":
         lambda f, w, n, r: (int(r), int(w), int(n)) == (*chosen(f), f.config.n),
-    r"R \+ W > N is false, so a read can miss a write\. That's weak(, or eventual with read repair)?":
+    r"R \+ W > N is false, so a read can miss a write\. That's weak(, or eventual with repair)?":
         lambda f, repairs: not overlaps(f) and bool(repairs) == f.config.read_repair,
     r"R \+ W > N, so a read meets the last write\. To be strong, reads must also write back":
         lambda f: overlaps(f) and not f.config.read_write_back,

@@ -166,3 +166,13 @@ def test_with_three_rows_of_counts_the_values_are_small_and_in_less_room_everyth
 
 def test_the_clocks_say_when_there_are_none():
     assert "No server has a version of" in "\n".join(drawn(clocks_after()))
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("words", "rule"), [("in both rows", "2 + 2 > 3"), ("can miss a write", "1 + 1 < 3")]
+)
+def test_demo_5_shows_its_sum_large(words, rule):
+    rows = drawn(end_of(5, words))
+    assert places_of(rule, rows)
+    assert re.search("Write, W.*✓ saved.*Read, R.*✓ read", "".join(rows))

@@ -18,6 +18,8 @@ from kvlab.lab.drivers.live import LiveDriver
 from kvlab.lab.drivers.simulated import SimDriver
 from kvlab.lab.picture.film import Film
 from kvlab.lab.plain import Plain
+from kvlab.lab.sentences.quorum import last_request
+from kvlab.lab.sentences.tell import sentence
 from kvlab.lab.tabs.snapshot import view_of
 from kvlab.lab.tours.tour import Tour
 from kvlab.messages import Fetched
@@ -33,6 +35,7 @@ from tests.lab.filming import SMALL, drawn, frames, painted
 from tests.lab.reader import Reader, demo_steps
 
 CART, ASCII = b"cart:42", Theme(color=False, ascii=True)
+MILK = "put cart:42 milk"
 
 
 def columns(screen):
@@ -190,6 +193,13 @@ def test_the_marks_come_one_by_one_and_none_is_missed_before_the_end():
     assert not any("no answer" in screen for screen in seen if "waiting" in screen)
 
 
+def test_a_repair_with_a_later_timestamp_is_not_taken_for_the_delete_that_caused_it():
+    with Reader(5) as reader:
+        missed = ("partition n3 | others", MILK, "heal")
+        screen = after(reader, "show quorum", *missed, "skew n1 -1m", "del cart:42")
+    assert len(groups(screen)[0]) == 2
+
+
 def test_a_request_with_other_numbers_leaves_the_picture_when_its_number_changes():
     with Reader(5) as reader:
         own = after(reader, "show quorum", "put cart:42 milk w=1", "get cart:42 r=1")
@@ -310,3 +320,21 @@ def test_demo_5_shows_the_miss_and_the_replica_in_both_when_it_says_so():
     [missed] = (screen for said, screen in screens.items() if "can miss a write" in said)
     assert [len(group) for group in groups(met)] == [2, 2, 1]
     assert [len(group) for group in groups(missed)] == [1, 1, 0]
+
+
+@pytest.mark.parametrize(
+    ("lines", "said"),
+    [
+        (["quorum r=1 w=1"], r"Writes wait for W = 1 .* That's weak, or eventual with repair\."),
+        (["get cart:7"], r"Ann gets nothing for cart:7: n\d and n\d answered the read\."),
+        (["kill n3", MILK], r"Ann hears ok as soon as n2 and n4 have confirmed\. No confirmation .* n3\."),
+        (["kill n3", f"{MILK} w=3"], r"Ann waits 1\.5 s and gets no ok: n3 didn't answer, .* have milk\."),
+        (["kill n3", "get cart:42 r=3"], r".* n3 didn't answer\. A read needs R = 3 answers\."),
+    ],
+)
+def test_the_sentence_says_which_answers_counted_or_why_there_were_too_few(lines, said):
+    with Reader(5) as reader:
+        after(reader, "show quorum", *lines)
+        assert re.fullmatch(said, sentence(reader.film))
+        assert last_request(reader.model, 0) == (sentence(reader.film) if reader.model.operations else "")
+        assert last_request(reader.model, reader.run.world.at_ms()) == ""

@@ -18,7 +18,7 @@ PICTURE_ROWS = 16
 """Rows that the picture needs, and so does any other tab."""
 MECHANISM_ROWS = 28
 """Rows that the picture of a mechanism can use. It comes before large letters for the text."""
-LOW_PICTURES = ("servers", "clocks")
+LOW_PICTURES = ("servers", "quorum", "clocks")
 """The pictures that have large letters in PICTURE_ROWS already."""
 STATUS_COLUMNS = 24
 """Columns of the last row for the number of the step and for the next key."""

@@ -23,8 +23,10 @@ PICTURES: dict[Subject, Callable[[Canvas, Scene], None]] = {
 
 
 def draw(canvas: Canvas, scene: Scene, pointed: str = "", *, large: bool = False) -> None:
-    """Draw what the scene is about. `pointed` and `large` are for the servers' picture."""
-    if scene.shown.what in PICTURES:
+    """Draw what the scene is about. `pointed` is for the servers' picture, and `large` for the back row."""
+    if scene.shown.what == "quorum" and large:
+        quorum.draw(canvas, scene, large=True)
+    elif scene.shown.what in PICTURES:
         PICTURES[scene.shown.what](canvas, scene)
     else:
         paint.draw(canvas, scene, pointed, large=large)

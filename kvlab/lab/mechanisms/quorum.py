@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 from kvlab.facts.overlap import Group, Overlap
 from kvlab.facts.servers import Server
+from kvlab.lab.drawing import font
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.spans import Line, Span
 from kvlab.lab.drawing.text import fit, printable
@@ -27,15 +28,14 @@ from kvlab.lab.picture.shapes import (
     first_that_fits,
     frame,
     in_a_row,
+    items_of,
+    tint,
     write,
 )
 from kvlab.messages import NodeId
 
-TABLE_ROWS = 10
-"""Rows for the faults, and for the columns with their frames."""
-STORES, WRITE, READ = 1, 3, 6
-"""Where each part of a column begins, in rows below its top."""
 LABEL_COLUMNS, COLUMN_MIN, COLUMN_MAX = (18, 24), 7, 24
+LABEL_ROWS = 3
 HEAVY = "━┃┏┓┗┛"
 
 
@@ -49,39 +49,55 @@ class Row(NamedTuple):
     group: Group | None
 
 
-def draw(canvas: Canvas, scene: Scene) -> None:
+class Heights(NamedTuple):
+    """Where each part of a column begins, in rows below its top. The stored value comes first."""
+
+    note: int
+    write: int
+    read: int
+    rows: int  # with the frame
+
+
+USUAL, LARGE = Heights(2, 3, 6, 9), Heights(5, 6, 7, 10)
+
+
+def draw(canvas: Canvas, scene: Scene, *, large: bool = False) -> None:
+    """Draw the faults, the columns and the rule. `large`: for the back row, large letters come first."""
     overlap = scene.overlap
     if overlap is None or not scene.servers:
         return
-    rule = quorum_rule.lines(scene.config, overlap.quorums, canvas, canvas.height - TABLE_ROWS)
-    top = max(0, canvas.height - TABLE_ROWS - len(rule)) // 2
-    faults = [Span(fit(faults_of(scene), canvas.width), BAD, bold=True)]
-    center(canvas, Box(0, top, canvas.width, 1), top, faults)
-    _table(canvas, Box(0, top + 1, canvas.width, TABLE_ROWS - 1), scene, overlap)
-    for y, line in enumerate(rule, start=top + TABLE_ROWS):
-        center(canvas, Box(0, y, canvas.width, 1), y, line)
+    large = large and canvas.theme.blocks and canvas.height > 1 + LARGE.rows + font.ROWS
+    heights = LARGE if large else USUAL
+    spare = canvas.height - 1 - heights.rows
+    rule = quorum_rule.lines(scene.config, overlap.quorums, canvas, spare, large=large)
+    table = Box(0, 1 + max(0, spare - len(rule)) // 2, canvas.width, heights.rows)
+    center(canvas, table, table.y - 1, [Span(fit(faults_of(scene), canvas.width), BAD, bold=True)])
+    _table(canvas, table, scene, overlap, heights)
+    for y, line in enumerate(rule, start=table.below):
+        center(canvas, table, y, line)
 
 
-def _table(canvas: Canvas, box: Box, scene: Scene, overlap: Overlap) -> None:
-    rows = (
-        Row(box.y + WRITE, f"Write, W = {overlap.quorums.w}", "confirmed", GOOD, overlap.write),
-        Row(box.y + READ, f"Read, R = {overlap.quorums.r}", "answered", PHONE, overlap.read),
-    )
+def _table(canvas: Canvas, box: Box, scene: Scene, overlap: Overlap, heights: Heights) -> None:
+    written = Row(box.y + heights.write, f"Write, W = {overlap.quorums.w}", "confirmed", GOOD, overlap.write)
+    read = Row(box.y + heights.read, f"Read, R = {overlap.quorums.r}", "answered", PHONE, overlap.read)
     servers = sorted((one for one in scene.servers if one.name in overlap.replicas), key=_number)
     labels = min(max(LABEL_COLUMNS[0], box.width // 4), LABEL_COLUMNS[1])
     width = min(COLUMN_MAX, (box.width - labels - 1) // len(overlap.replicas))
     if width < COLUMN_MIN:
-        center_lines(canvas, box, ((0, line) for line in _listed(rows, overlap)))
+        center_lines(canvas, box, ((0, line) for line in _listed((written, read), overlap)))
         return
     left = max(1, (box.width - labels - width * len(servers)) // 2)
-    canvas.put(left, box.y + STORES, f"{printable(scene.key, labels - 5)} now", DIM)
-    for row in rows:
-        for y, line in enumerate(_label(row, labels - 1), start=row.y):
+    canvas.put(left, box.y + 1, f"{printable(scene.key, labels - 5)} now", DIM)
+    for row, end in ((written, read.y), (read, box.below)):
+        for y, line in enumerate(_label(row, labels - 1), start=end - LABEL_ROWS):
             write(canvas, left, y, line)
     for place, server in enumerate(servers):
         column = Box(left + labels + place * width, box.y, width, box.height)
-        _replica(canvas, column, scene, server, in_both=server.name in (overlap.both or ()))
-        for row in rows:
+        _frame(canvas, column, server, in_both=server.name in (overlap.both or ()))
+        stored = Box(column.x + 1, box.y + 1, width - 2, heights.note - 1)
+        center_lines(canvas, stored, ((0, line) for line in _stored(server, stored)))
+        center(canvas, column, box.y + heights.note, _note(scene, server, width - 2))
+        for row in (written, read):
             for y, line in enumerate(_cell(row, server.name, width - 2), start=row.y):
                 center(canvas, column, y, line)
 
@@ -100,25 +116,36 @@ def _label(row: Row, width: int) -> Iterator[Line]:
     yield phones.result(row.group.op, width)
 
 
-def _replica(canvas: Canvas, box: Box, scene: Scene, server: Server, *, in_both: bool) -> None:
-    """Draw a replica's frame, and what it stores now."""
+def _frame(canvas: Canvas, box: Box, server: Server, *, in_both: bool) -> None:
     frame(canvas, box, ACCENT if in_both else DIM, HEAVY if in_both else ROUND)
     center(canvas, box, box.y, [Span(f" {server.name} ", node_color(server.name, server.state), bold=True)])
     if in_both:
         both = first_that_fits(box.width - 2, " in both ", "both")
         center(canvas, box, box.below - 1, [Span(both, BACKGROUND, ACCENT, True)])
+
+
+def _stored(server: Server, box: Box) -> list[Line]:
+    """Return what a replica stores now, in large letters if the box has room for them."""
+    small: Line
     if server.state == "down":
-        center(canvas, box, box.y + STORES, [Span("dead", BAD, bold=True)])
-        return
-    center(
-        canvas, box, box.y + STORES, _values(server.values, box.width - 2) if server.known else [Span("?")]
-    )
+        text, color, small = "dead", BAD, [Span("dead", BAD, bold=True)]
+    elif not server.known:
+        text, color, small = "?", DIM, [Span("?")]
+    elif server.values:
+        value = server.values[0]
+        text, color, small = printable(value), tint(items_of(value)[-1]), _values(server.values, box.width)
+    else:
+        text, color, small = "empty", TEXT, _values((), box.width)
+    rows = font.large(text, box.width) if box.height >= font.ROWS else ()
+    return [[Span(row, color)] for row in rows] or [small]
+
+
+def _note(scene: Scene, server: Server, width: int) -> Line:
+    """Say that a replica is behind, or what has just happened to it."""
     if server.old:
-        center(
-            canvas, box, box.y + STORES + 1, [Span(first_that_fits(box.width - 2, "old copy", "old"), BAD)]
-        )
-    elif mark := scene.marks.get(server.name):
-        center(canvas, box, box.y + STORES + 1, [Span(first_that_fits(box.width - 2, mark), TEXT)])
+        return [Span(first_that_fits(width, "old copy", "old"), BAD)]
+    mark = "" if server.state == "down" else scene.marks.get(server.name, "")
+    return [Span(first_that_fits(width, mark), TEXT)]
 
 
 def _values(values: tuple[bytes, ...], width: int) -> Line:

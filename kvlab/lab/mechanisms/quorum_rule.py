@@ -25,21 +25,21 @@ KEYS = (
 BACK = (Span("  o", ACCENT, bold=True), Span(" shows all servers."))
 
 
-def lines(config: ClusterConfig, quorums: Quorums, canvas: Canvas, rows: int) -> list[Line]:
-    """Return as many of the lines as fit into these rows."""
+def lines(config: ClusterConfig, quorums: Quorums, canvas: Canvas, rows: int, *, large: bool) -> list[Line]:
+    """Return as many of the lines as fit into these rows. `large`: the sum in large letters comes first."""
     color, now = GOOD if quorums.must_overlap else BAD, consistency_of(config, quorums)
     answer = f" {'Yes' if quorums.must_overlap else 'No'}: {_compared(quorums)} "
     ranked: list[Ranked] = [
         (0, [Span("Is R + W > N?  ", TEXT, bold=True), Span(answer, BACKGROUND, color, True)]),
-        (0, [Span(_why(quorums, canvas.width), TEXT)]),
+        (1 if large else 0, [Span(_why(quorums, canvas.width), TEXT)]),
         (4, []),
         *((1 if name == now else 2, _meaning(name, current=name == now)) for name in MEANINGS),
         (5, []),
         (3, [*KEYS, *BACK]),
     ]
-    large = () if canvas.theme.ascii else font.large(_compared(quorums), canvas.width)
-    if large and rows > len(ranked) + font.ROWS:
-        ranked[:0] = [(0, []), *((0, [Span(row, color)]) for row in large)]
+    if not canvas.theme.ascii and (large or rows > len(ranked) + font.ROWS):
+        letters = font.large(_compared(quorums), canvas.width)
+        ranked[:0] = [(5, []), *((0, [Span(row, color)]) for row in letters)]
     while len(ranked) > max(0, rows):
         least = max(rank for rank, _ in ranked)
         ranked = [one for one in ranked if one[0] < least]
