@@ -28,6 +28,7 @@ class Server(msgspec.Struct, frozen=True, kw_only=True):
     known: bool  # False: it may have the key, but hasn't reported it, or the model has forgotten it
     hints: tuple[KeptHint, ...]
     had: tuple[bytes, ...]  # under the key. With `durable`, its disk still has all this
+    had_copy: Copy | None
     had_keys: int
     had_hints: tuple[KeptHint, ...]
     items: tuple[tuple[Key, bytes], ...]  # the last keys that it stored, the newest last
@@ -73,6 +74,7 @@ def server_of(model: Model, copies: KeyCopies, node: TracedNode) -> Server:
         known=mine.known,
         hints=tuple(model.kept_hints.get(name, {}).values()),
         had=had.values(copies.key),
+        had_copy=had.copies.get(copies.key),
         had_keys=had.keys,
         had_hints=tuple(had.hints.values()),
         items=tuple(model.items.get(name, {}).items()),
