@@ -34,7 +34,7 @@ LEGEND = (
     "delay, loss, duplication  messages arrive late, never or twice",
     "partition                 nodes can't reach each other",
     "pause                     a node stops for a while, then goes on",
-    "death                     a node dies and stays down",
+    "death                     a node dies and stays dead",
     "restart                   a node dies and comes back with its data (--data-dir)",
     "power                     the same, but it has only what was synced (--sync, or stage 10)",
     "amnesia, backup           a node comes back without its data, or with an old backup",

@@ -230,7 +230,7 @@ def test_stored_finds_a_node_by_its_place_and_says_if_it_is_down():
         cluster.put("cart", "milk", blind=None)
         assert (cluster.stored("cart", at="cart#1"), cluster.stored("cart", at="cart#out")) == (["milk"], [])
         cluster.kill("cart#1")
-        with pytest.raises(kvlab.NotDone, match="is down") as raised:
+        with pytest.raises(kvlab.NotDone, match="is dead") as raised:
             cluster.stored("cart", at="cart#1")
     copied = pickle.loads(pickle.dumps(raised.value))  # as a pool of processes hands it back
     assert (str(copied), copied.outcome) == (str(raised.value), "failed")

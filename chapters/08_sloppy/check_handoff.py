@@ -72,7 +72,7 @@ def check_healthy_replicas_get_their_own_copies():
     same(
         placement.stand_ins(KEY, [N3, N4, N6]),
         [(N3, N3), (N4, N4), (N6, N6)],
-        "it makes no difference that the other nodes are down",
+        "it makes no difference that the other nodes are dead",
     )
 
 
@@ -80,7 +80,7 @@ def check_healthy_replicas_get_their_own_copies():
 def check_stand_in_is_the_next_free_node_clockwise():
     """The stand-in is the next node clockwise that is healthy and not a replica of the key.
 
-    Likely: did you take the next node, whichever it is? It may be down. Or it's a replica of the key, and
+    Likely: did you take the next node, whichever it is? It may be dead. Or it's a replica of the key, and
     has a copy already.
     """
     placement = watch(six_nodes, name="placement")
@@ -89,14 +89,14 @@ def check_stand_in_is_the_next_free_node_clockwise():
         N2,
         "clockwise from the key: n3 n4 n6 n2 n1 n5",
     )
-    same(placement.stand_in(KEY, [N1, N3, N5, N6], [N3, N6]), N1, "n2 is down too")
+    same(placement.stand_in(KEY, [N1, N3, N5, N6], [N3, N6]), N1, "n2 is dead too")
     first = "did you choose the first three healthy nodes clockwise? Start with `self.replicas(key)`."
     same(placement.stand_ins(KEY, [N1, N2, N3, N5, N6]), [(N3, N3), (N4, N2), (N6, N6)], likely=first)
 
 
 @about("Placement.stand_ins", "Placement.stand_in")
 def check_each_replica_has_its_own_stand_in():
-    """If several replicas are down, each has a different stand-in.
+    """If several replicas are dead, each has a different stand-in.
 
     Likely: did you add the first stand-in to `taken` before you looked for the second? Two copies on one
     node are lost together.
@@ -129,7 +129,7 @@ def check_stand_in_prefers_a_zone_without_a_copy():
     placement = watch(six_nodes, 2, name="placement")  # z1: n1 n3 n5, z2: n2 n4 n6
     healthy, why = [N1, N2, N4, N5, N6], "n2 is in z2, where n4 and n6 have copies already"
     same(placement.stand_in(KEY, healthy, [N4, N6]), N1, why)
-    taken = "what do you pass as `taken`? Only nodes that get a copy belong there, and n3 is down."
+    taken = "what do you pass as `taken`? Only nodes that get a copy belong there, and n3 is dead."
     same(placement.stand_ins(KEY, healthy), [(N3, N1), (N4, N4), (N6, N6)], why, taken)
     same(
         placement.stand_ins(KEY, [N2, N4, N6]),
@@ -490,7 +490,7 @@ def check_hand_back_sends_one_batch():
 
 
 def check_cluster_writes_with_two_replicas_down():
-    """Two of three replicas are down. A write still works, and both get it after they restart."""
+    """Two of three replicas are dead. A write still works, and both get it after they restart."""
     play("""
         cluster stage=8 nodes=5 n=3 r=2 w=2 durable=on seed=8
         put     k milk via k#1 w=3

@@ -1,9 +1,9 @@
-"""Chapter 8's experiment: how many keys can you still write while more and more of twelve nodes are down?
+"""Chapter 8's experiment: how many keys can you still write while more and more of twelve nodes are dead?
 
 Twelve simulated nodes, with N=3 and W=2. We kill them one by one. Each time, we wait until all others know,
 and then write some new keys: in one cluster only to the replicas (`hints=off`), in another with stand-ins.
 
-Theory, without stand-ins: k of n nodes are down, and a key's replicas can be any three of the n. Of the C(n,
+Theory, without stand-ins: k of n nodes are dead, and a key's replicas can be any three of the n. Of the C(n,
 3) combinations, two or three replicas are up in C(n-k, 3) + k C(n-k, 2). With stand-ins, every write works
 as long as two nodes are up.
 """
@@ -21,7 +21,7 @@ from kvlab.world.sim import SimWorld
 
 NODES, N, W = 12, 3, 2
 AWAY = (0, 1, 2, 4, 6, 8, 9, 10)
-WRITES = 150  # to each cluster, for each number of nodes that are down
+WRITES = 150  # to each cluster, for each number of nodes that are dead
 CLIENT = "n1"
 
 
@@ -31,7 +31,7 @@ def theory(away: int) -> float:
 
 
 def written(stand_ins: bool, away: tuple[int, ...], seed: int) -> list[float]:
-    """Return the share of writes that are acknowledged, for each number of nodes that are down."""
+    """Return the share of writes that are acknowledged, for each number of nodes that are dead."""
     config = ClusterConfig(
         stage=8, nodes=NODES, n=N, w=W, vnodes=64, hints=stand_ins, timeout_ms=100, seed=seed,
         gossip_ms=500, suspect_ms=2500, fail_ms=5000,
@@ -73,7 +73,7 @@ def measure(quick: bool, tell: Callable[[str], None]) -> Table:
         theory="theory",
         unit="share of writes",
         note=(
-            "With four nodes down and no stand-ins, you can't write a quarter of all keys. With stand-ins, "
+            "With four nodes dead and no stand-ins, you can't write a quarter of all keys. With stand-ins, "
             "two nodes of twelve are enough. The table doesn't show the price: a read may miss such a write."
         ),
     )

@@ -670,7 +670,7 @@ def check_repairs_stop_when_nothing_differs():
 
 
 def check_deleted_key_stays_deleted():
-    """A replica that was down for longer than tombstones are kept doesn't bring back a deleted value."""
+    """A replica that was dead for longer than tombstones are kept doesn't bring back a deleted value."""
     times = f"hint-ttl=2s grace=4s exchange=200ms timeout=200ms {SLOW_GOSSIP}"
     play(f"""
         cluster stage=9 nodes=4 durable=on {times} seed=9

@@ -104,7 +104,7 @@ class Play:
         elif game.position.verdict is not None:
             view = replace(view, phase="lost", banner="Not this time.", text=self._why_not())
         if self._hint_is_open:
-            hint = f"Hint {self.hints_seen} of {len(level.hints)}: {level.hints[self.hints_seen - 1]}"
+            hint = f"Tip {self.hints_seen} of {len(level.hints)}: {level.hints[self.hints_seen - 1]}"
             view = replace(view, hint=hint)
         if self._mistake:
             view = replace(view, picture=replace(view.picture, said=self._mistake))
@@ -204,8 +204,8 @@ class Play:
     def _next_help(self) -> str:
         """A hint that a move has closed comes once more before the next one."""
         if self.hints_seen and not self._hint_is_open:
-            return f"Hint {self.hints_seen}"
-        return f"Hint {self.hints_seen + 1}" if self.hints_seen < len(self.level.hints) else "Solution"
+            return f"Tip {self.hints_seen}"
+        return f"Tip {self.hints_seen + 1}" if self.hints_seen < len(self.level.hints) else "Solution"
 
     # -- what a choice does ----------------------------------------------------------------------
 

@@ -95,7 +95,7 @@ class Places:
                 others = [member for member in self._world.members() if member not in replicas]
                 if not others:
                     raise UserError(f"{node} doesn't exist. Every node is a replica of the key")
-                found = others[0]  # even if it's down: `restart k#out` should find what `kill k#out` killed
+                found = others[0]  # even if it's dead: `restart k#out` should find what `kill k#out` killed
             case WithRole(place):
                 leader = await self._leader()
                 nodes = [leader, *[other for other in self._world.up() if other != leader]]

@@ -56,7 +56,7 @@ async def leave(transfer: Transfer[Any], node: NodeId, dead: tuple[NodeId, ...] 
         )
     if node in dead and transfer.n == 1:
         raise RingChangeFailed(
-            f"{node} is down and has the only copy of its keys. Removing it would lose them. Restart it "
+            f"{node} is dead and has the only copy of its keys. Removing it would lose them. Restart it "
             "first, then remove it (from stage 4 on, keys have other copies)"
         )
     return await _until_first(transfer, lambda ring: left(ring, node), dead)

@@ -28,7 +28,7 @@ def ending_of(findings: Findings) -> tuple[tuple[str, ...], ...]:
         cells = []
     if len(set(cells)) > 1:
         rows.append((name_of(LOG), *cells))
-    heading = ("At the end", *(f"{node} (down)" if node in down else node for node in state))
+    heading = ("At the end", *(f"{node} (dead)" if node in down else node for node in state))
     return (heading, *rows) if rows else ()
 
 

@@ -37,6 +37,11 @@ class NodeState(StrEnum):
     DOWN = "down"
     LEFT = "left"
 
+    @property
+    def word(self) -> str:
+        """What a sentence calls it."""
+        return "dead" if self is NodeState.DOWN else self.value
+
 
 class NodeInfo(msgspec.Struct):
     """One node as its world sees it. `port` is the Redis port. In the simulator, `port` and `pid` are 0."""
@@ -147,7 +152,8 @@ class BaseWorld(ABC):
     def _in_state(self, node: str, doing: str, *wanted: NodeState) -> NodeInfo:
         info = self.info(node)
         if info.state not in wanted:
-            raise UserError(f"cannot {doing} {node}: it is {info.state}, not {' or '.join(wanted)}")
+            allowed = " or ".join(state.word for state in wanted)
+            raise UserError(f"cannot {doing} {node}: it is {info.state.word}, not {allowed}")
         return info
 
     def _any_up(self) -> NodeId:

@@ -60,5 +60,5 @@ class Inspection(BaseWorld):
     def _looked_at(self, node: str) -> NodeId:
         info = self.info(node)
         if info.state is not NodeState.UP:
-            raise NodeDown(f"{node} is {info.state}, so we can't look into it")
+            raise NodeDown(f"{node} is {info.state.word}, so we can't look into it")
         return info.node

@@ -67,7 +67,7 @@ class ResizeCommands(BaseWorld):
                 raise
             raise RingChangeFailed(
                 f"{error}. But the others had already added {name} to the ring. It's a member now, and "
-                "it's down. Restart it or remove it"
+                "it's dead. Restart it or remove it"
             ) from error
         finally:
             self._joining.discard(name)

@@ -141,5 +141,5 @@ def test_command_finds_out_which_part_fails(tmp_path, monkeypatch):
     mine = workspace.begin(tmp_path / "kv")
     monkeypatch.chdir(mine.folder)
     mine.piece(chapter(7)).write_text(without_rounds(), encoding="utf-8")
-    assert "Hint 1 of 3: A nudge (Part 3, the rounds)" in CliRunner().invoke(main, ["hint", "7"]).output
+    assert "Tip 1 of 3: A nudge (Part 3, the rounds)" in CliRunner().invoke(main, ["hint", "7"]).output
     assert mine.hints_seen(7) == 1

@@ -152,7 +152,7 @@ def test_click_on_a_letter_delivers_it_and_a_second_click_does_nothing():
 def test_three_hints_come_before_the_solution_and_watching_it_is_no_win():
     play = begun(1, on_win=pytest.fail)
     for number, hint in enumerate(play.level.hints, start=1):
-        assert pick(play, f"Hint {number}").hint == f"Hint {number} of 3: {hint}"
+        assert pick(play, f"Tip {number}").hint == f"Tip {number} of 3: {hint}"
     view = pick(play, "Kill n1", "Solution", "Next step", "Next step", "Undo")
     assert (view.phase, view.banner, view.moves, view.hint) == (
         "solution",
@@ -169,8 +169,8 @@ def test_three_hints_come_before_the_solution_and_watching_it_is_no_win():
 
 def test_hint_that_the_end_of_a_game_has_closed_comes_again():
     play = begun(1)
-    assert pick(play, "Hint 1", "Ann writes milk at n1", "Ann reads at n1").hint == ""
-    assert pick(play, "Start again", "Hint 1").hint.startswith("Hint 1 of 3")
+    assert pick(play, "Tip 1", "Ann writes milk at n1", "Ann reads at n1").hint == ""
+    assert pick(play, "Start again", "Tip 1").hint.startswith("Tip 1 of 3")
 
 
 def test_cure_plays_the_players_own_moves():

@@ -250,7 +250,7 @@ def is_called(f):
 
 LETTER = r"(\w+)([:(].*?)?(?: \w+:\d+)? (?:background|for (put|get|delete) (\d+))"
 MESSAGE = rf"{NODE} → {NODE} {LETTER}"
-LOST = rf"([\d.]+) s {NODE} ✗ {NODE} (the network is cut|the link loses messages|the receiver is down):"
+LOST = rf"([\d.]+) s {NODE} ✗ {NODE} (the network is cut|the link loses messages|the receiver is dead):"
 
 # fmt: off
 RULES = {
@@ -284,12 +284,12 @@ RULES = {
         lambda f: not reported(f) and not any(key == f.key for of in f.hints.values() for _, key in of),
     r"No replica that runs has reported a copy": lambda f: set(map(type, compared(f).values())) != {set}
         and not any(compared(f).values()),
-    rf"{NODE} is down, and its memory is gone":
+    rf"{NODE} is dead, and its memory is gone":
         lambda f, node: f.state[node] == "down" and not f.config.durable,
-    rf"{NODE} is down\. Its disk has {VALUES}":
+    rf"{NODE} is dead\. Its disk has {VALUES}":
         lambda f, node, text: f.config.durable and f.state[node] == "down" and values(text) in [
             f.data[node].get(f.key), *(of for (_, key), of in f.hints[node].items() if key == f.key)],
-    rf"{NODE} is down": lambda f, node: f.state[node] == "down",
+    rf"{NODE} is dead": lambda f, node: f.state[node] == "down",
     # The result of an operation
     rf"waiting(?: for {NODES})?, \d+ ms":
         lambda f, nodes: not f.all(e.OpEnded)

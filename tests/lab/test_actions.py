@@ -89,7 +89,7 @@ def test_an_action_offers_only_nodes_in_the_right_state() -> None:
 @pytest.mark.parametrize(
     ("name", "seen", "why"),
     [
-        ("restart", WELL, "no node is down"),
+        ("restart", WELL, "no node is dead"),
         ("heal", WELL, "the network is fine"),
         ("partition", WOUNDED, "already"),
         ("step", WELL, "--world sim"),

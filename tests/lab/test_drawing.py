@@ -118,7 +118,7 @@ def test_at_80x24_the_servers_tab_has_all_its_panels(stage: int) -> None:
         "kill n3",
     )
     assert [panel for panel in panels if panel not in drawn] == []
-    assert all(f"n{i}  {'✗ down' if i == 3 else '● up'}" in drawn for i in range(1, 6))
+    assert all(f"n{i}  {'✗ dead' if i == 3 else '● up'}" in drawn for i in range(1, 6))
 
 
 def test_the_value_on_each_replica_stands_out_if_they_differ() -> None:

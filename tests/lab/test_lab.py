@@ -88,7 +88,7 @@ def test_a_key_that_does_not_work_says_why() -> None:
     async def refuse(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "5/5 up")
         await pilot.press("r")
-        await shows(pilot, app, "r (restart) doesn't work now: no node is down")
+        await shows(pilot, app, "r (restart) doesn't work now: no node is dead")
         await pilot.press("k", "9")
         await shows(pilot, app, "kill n9: that's not possible. Choose one of 1 2 3 4 5")
         await pilot.press("k", "escape", "1", "w")
@@ -187,7 +187,7 @@ def test_a_refused_command_is_marked_in_the_script() -> None:
         await shows(pilot, app, "4/5 up")
         await pilot.press("7")
         await type_line(pilot, "kill n2")
-        await shows(pilot, app, "cannot kill n2: it is down", "kill n2  ✗ not done")
+        await shows(pilot, app, "cannot kill n2: it is dead", "kill n2  ✗ not done")
 
     lab(refuse, first_put=False)
 

@@ -45,7 +45,7 @@ def test_the_table_of_beliefs_has_a_row_and_a_column_for_each_node() -> None:
     assert text[1].split() == ["n1", "n2", "n3", "n4", "n5"]
     assert text[2].split() == ["n1", "·", "✓", "✗f", "✓", "✓", "failed", "2.0", "s"]
     assert text[3].split() == ["n2", "✓", "·", "?s", "✓", "✓", "suspect", "1.0", "s"]
-    assert text[4].split() == ["n3", "is", "down"]
+    assert text[4].split() == ["n3", "is", "dead"]
 
 
 def test_a_node_that_has_not_noticed_a_failure_says_not_yet() -> None:
@@ -148,7 +148,7 @@ def test_the_data_tab_shows_the_values_and_the_context_of_each_replica() -> None
 def test_the_data_tab_shows_which_node_keeps_a_hint_for_which() -> None:
     text = drawn(view(births(), put(), hinted_write(), stage=8, now_ms=2500.0))
     assert "n5  hint for n3   bread  kept apart" in text
-    assert "n3  replica 1     ✗ is down" in text
+    assert "n3  replica 1     ✗ is dead" in text
     assert "n5  →  n3  cart:42 for 1.8 s" in text
 
 

@@ -29,8 +29,8 @@ def text(model, tab, size=(80, 24), **more):
 @pytest.mark.parametrize("stage", [1, 2])
 def test_the_data_tab_knows_whether_a_dead_server_has_a_disk(stage):
     lines = "put cart:42 milk", "kill n1"
-    assert "n1 ✗ is down. Its disk has milk" in text(after(stage, *lines, durable=True), "data")
-    assert "n1 ✗ is down, and its memory is gone" in text(after(stage, *lines), "data")
+    assert "n1 ✗ is dead. Its disk has milk" in text(after(stage, *lines, durable=True), "data")
+    assert "n1 ✗ is dead, and its memory is gone" in text(after(stage, *lines), "data")
 
 
 def test_the_tabs_show_roles_terms_and_logs():

@@ -82,7 +82,7 @@ def test_failed_expectation_says_the_line_and_what_was_expected_and_found() -> N
 
 
 def test_command_that_makes_no_sense_now_points_at_its_line() -> None:
-    with pytest.raises(ScriptError, match="cannot kill n1: it is down") as caught:
+    with pytest.raises(ScriptError, match="cannot kill n1: it is dead") as caught:
         run("cluster stage=4\nkill n1\nkill n1\n")
     assert caught.value.problems[0].number == 3
 
@@ -164,7 +164,7 @@ def test_no_condition_about_a_dead_node_holds() -> None:
     ):
         report = run(f"cluster stage=8\nkill n1\nexpect {condition}\n")
         assert report.failure is not None
-        assert report.failure.found == "n1 is down, so we can't look into it"
+        assert report.failure.found == "n1 is dead, so we can't look into it"
 
 
 def test_result_is_an_outcome_or_the_name_of_an_error() -> None:
@@ -410,7 +410,7 @@ def test_timeline_skips_a_command_that_makes_no_sense_at_its_time() -> None:
     assert [step.text for step in report.steps] == [
         "skipped: cannot resume n2: it is up, not paused",
         "",
-        "skipped: cannot kill n3: it is down, not up or paused",
+        "skipped: cannot kill n3: it is dead, not up or paused",
     ]
 
 

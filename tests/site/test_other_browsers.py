@@ -34,7 +34,7 @@ def test_a_click_on_the_home_page_kills_a_server(browser: Browser, address: str)
     browser.open(address)
     browser.says("kv-cluster", "Start over")
     browser.click("[data-node=n1]")
-    browser.says(".kv-said", "n1 is down")
+    browser.says(".kv-said", "n1 is dead")
 
 
 def test_code_passes_and_the_back_button_never_brings_back_old_code(browser: Browser, address: str) -> None:

@@ -25,7 +25,7 @@ def test_reader_goes_from_the_letter_to_a_failure_and_downloads_the_design(
     expect(page.locator("kv-film [data-node]")).to_have_count(5)
     expect(page.get_by_label("Why it fails")).to_contain_text("(line 9)")  # only the explanation cites it
     expect(page.locator("kv-film .kv-bubble")).to_contain_text("I answer", timeout=PATIENCE_MS)
-    button(page, "Hint").click()
+    button(page, "Tip").click()
     with page.expect_download() as download:
         button(page, "Download my work").click()
     mine = packed.unpack(download.value.path(), tmp_path / "kv")

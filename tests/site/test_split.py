@@ -60,7 +60,7 @@ def test_click_hits_the_cable_of_a_picture_that_has_shrunk(page: Page) -> None:
 
 def test_project_has_its_letter_and_then_its_failure_next_to_the_code(page: Page) -> None:
     on_a_laptop(page, "exercises/?chapter=too-big")
-    always = page.locator(".kv-editor"), button(page, "Check"), button(page, "Hint")
+    always = page.locator(".kv-editor"), button(page, "Check"), button(page, "Tip")
     letter, why = page.get_by_text("Dear engineer"), page.get_by_label("Why it fails")
     expect_on_the_first_screen(page, *always, letter)
     expect(page.locator(".kv-brief")).to_contain_text("The fine print")

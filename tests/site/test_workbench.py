@@ -37,7 +37,7 @@ def test_reader_edits_a_node_watches_it_and_lets_the_fuzzer_break_it(page: Page)
     run(page, '"n1"', '"n2"')
     says(page, "n2 stores it")
     page.locator("[data-node=n2]").press("Enter")
-    says(page, "n2 is down")
+    says(page, "n2 is dead")
     button(page, "Fuzz").click()
     says(page, "Click a step")
 

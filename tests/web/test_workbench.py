@@ -58,7 +58,7 @@ def test_workbench_runs_the_last_text():
     for node in ("n1", "n2"):
         assert ask("workbench", "save", text=ONE_SERVER.replace('"n1"', f'"{node}"')) == {}
         assert said(ask("workbench", "begin")["scenes"][0]) == f"Ann has saved milk. {node} stores it."
-    assert said(act("workbench", do="kill", node="n2")) == "n2 is down."
+    assert said(act("workbench", do="kill", node="n2")) == "n2 is dead."
     assert said(act("workbench", do="restart", node="n2")) == "n2 is back, with what it had saved."
 
 

@@ -247,7 +247,7 @@ class Whole:
         (corner, *columns), *rows = self.explanation.ending or [("At the end",)]
         need(corner == "At the end", f"unknown form: {corner}")
         for at, column in enumerate(columns, 1):
-            node, down = parts(r"(n\d+)( \(down\))?", column)
+            node, down = parts(r"(n\d+)( \(dead\))?", column)
             lives = self.run.of(events.NodeStarting | events.NodeKilled | events.NodeDied, node)
             last = [one for one in lives if one.at_ms <= ms and one not in later][-1]
             need(bool(down) != isinstance(last, events.NodeStarting), f"{node} is {last}")

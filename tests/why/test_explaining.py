@@ -160,7 +160,7 @@ def test_role_without_the_value_and_a_dead_node_are_told(explained):
     assert "n1 is dead." in texts(why)
     assert "n2 shows 'boss' (line 6). Its disk has no 'milk'." in texts(why)
     assert why.moments[-1].held["n1"] == {"disk['value', 'k']": "'milk'", "disk.log": "[]"}
-    assert (why.ending[0][1], why.ending[-1]) == ("n1 (down)", ("shows", "-", "'boss'", "-"))
+    assert (why.ending[0][1], why.ending[-1]) == ("n1 (dead)", ("shows", "-", "'boss'", "-"))
 
 
 def test_restart_with_an_empty_disk_says_so_and_blames_no_line(explained):

@@ -415,7 +415,7 @@ def test_mistakes_are_refused_before_anything_happens(kind: str) -> None:
         mistakes: list[tuple[Callable[[], Awaitable[object]], str]] = [
             (lambda: world.kill("n9"), "there is no node 'n9'. The nodes are n1, n2, n3"),
             (lambda: world.resume("n1"), "cannot resume n1: it is up, not paused"),
-            (lambda: world.restart("n1"), "cannot restart n1: it is up, not down"),
+            (lambda: world.restart("n1"), "cannot restart n1: it is up, not dead"),
             (lambda: world.partition([["n1"]]), "needs two groups"),
             (lambda: world.partition([["n1", "n2"], ["n2", "n3"]]), "n2 is in two groups"),
             (lambda: world.partition([["n1"], ["n2"]]), "Add n3 to a group"),

@@ -423,7 +423,7 @@ def test_a_node_that_died_while_it_was_added_is_a_member_that_is_down(stage: int
         meddle(world, fate)
         await seen.wait()
         await world.kill("n4")
-        with pytest.raises(RingChangeFailed, match=r"n4 died before.* It's a member now, and it's down"):
+        with pytest.raises(RingChangeFailed, match=r"n4 died before.* It's a member now, and it's dead"):
             await joining
         assert world.info("n4").state is NodeState.DOWN
         await world.sleep(3)

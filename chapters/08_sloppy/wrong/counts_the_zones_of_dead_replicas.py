@@ -1,4 +1,4 @@
-"""stand_ins passes all replicas as `taken`, also those that are down. So their zones seem to have a copy.
+"""stand_ins passes all replicas as `taken`, also those that are dead. So their zones seem to have a copy.
 
 Caught by: check_stand_in_prefers_a_zone_without_a_copy
 """

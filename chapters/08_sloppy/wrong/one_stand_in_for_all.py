@@ -1,4 +1,4 @@
-"""`stand_ins` gives the same stand-in to every replica that is down, because it doesn't mark it as taken.
+"""`stand_ins` gives the same stand-in to every replica that is dead, because it doesn't mark it as taken.
 
 Caught by: check_each_replica_has_its_own_stand_in
 """

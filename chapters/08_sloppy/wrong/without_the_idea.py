@@ -1,4 +1,4 @@
-"""No node stands in: each copy is for the replica itself, also if it's down.
+"""No node stands in: each copy is for the replica itself, also if it's dead.
 
 Caught by: check_stand_in_is_the_next_free_node_clockwise (no advice)
 """

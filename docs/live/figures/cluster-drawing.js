@@ -200,7 +200,7 @@ export const namesIn = (text) => text.replace(/\bn\d\b/g, (name) => `<i class="k
 
 /** Describe a server for screen readers. */
 export function serverLabel(name, now, figure) {
-  if (!now.up) return `${name}, down. Press Enter to restart it.`;
+  if (!now.up) return `${name}, dead. Press Enter to restart it.`;
   const stores = now.has.length
     ? `stores ${now.has.map((cart, i) => itemList(cart) + (figure.versions ? `, ${figure.versions} ${now.versions[i]}` : "")).join(" and also ")}`
     : figure.replicas.includes(name)

@@ -46,7 +46,7 @@ export function picture(first, now, width, role) {
       count = where.filter((home) => home === node).length;
     const has = count ? `${count} ${count > 1 ? "copies" : "copy"}` : "no copy";
     return (
-      `<g ${press(`server ${node}`, `${node} ${has}, ${down ? "down" : "up"}. ${down ? "Restart" : "Kill"} it`, `kv-server ${down ? "kv-down" : ""}${count ? " kv-replica" : ""}`)}>` +
+      `<g ${press(`server ${node}`, `${node} ${has}, ${down ? "dead" : "up"}. ${down ? "Restart" : "Kill"} it`, `kv-server ${down ? "kv-down" : ""}${count ? " kv-replica" : ""}`)}>` +
       `<rect class="kv-card" x="${left + 1}" y="${top}" width="${card - 2}" height="56" rx="8"/>` +
       (down
         ? `<path class="kv-slash" d="M${middle - 19} ${top + 12}l10 10m0 -10l-10 10"/>`

@@ -73,7 +73,7 @@ def report_lines(of: Exercise, tried: Broken, columns: int = WIDTH_MAX) -> Itera
     broken = tried.became is Became.BROKEN
     yield from colored(sentences(said, columns), "green" if broken else "red")
     if broken:
-        onward = "The exercise is solved." if isinstance(of, Chapter) else "Your attack works on the starter."
+        onward = "You have broken it." if isinstance(of, Chapter) else "Your attack works on the starter."
         yield f"You won! {onward}", "green"
         yield from _proof_lines(tried, columns)
         return

@@ -198,4 +198,4 @@ def _require_a_copy(judgement: Judgement, happened: Sequence[AnyEvent], *, durab
         return
     if not is_kept(missed, wrong.end_ms, happened, durable=durable):
         what = f"no node had {in_words([missed.value])} any more when the read missed it"
-        raise UserError(f"in this exercise, one node must keep the write. But {what}")
+        raise UserError(f"in this attack, one node must keep the write. But {what}")

@@ -165,7 +165,7 @@ def _fate(op: TracedOperation, request: RoundTrip) -> str:
             verb = "confirm" if request.kind in WRITES else "answer"
             return f"{{}} didn't {verb} in time." if op.outcome else f"{{}} hadn't {verb}ed yet."
         case "receiver down":
-            return "{} didn't get the repair (down)." if repairs else "{} didn't get the message (down)."
+            return "{} didn't get the repair (dead)." if repairs else "{} didn't get the message (dead)."
         case "partition":
             return f"{what} to {{}} was lost in the cut."
     return f"{what} to {{}} was lost."
@@ -216,7 +216,7 @@ def _stored(model: Model, key: Key) -> str:
 
 
 def _had(model: Model, key: Key, copy: StoredCopy) -> str:
-    down = " (down)" if copy.standing == "down" else ""
+    down = " (dead)" if copy.standing == "down" else ""
     if not copy.known:
         return ""
     if copy.owner is not None:

@@ -71,7 +71,7 @@ class Referee:
         """Judge a command whose harm no event shows, such as `rot`."""
         word = str(step.command).split(maxsplit=1)[0]
         if word in self._forbids and word not in RULES and not step.skipped:
-            self._fouls.setdefault(word, f"line {step.line}: this exercise doesn't allow `{word}`")
+            self._fouls.setdefault(word, f"line {step.line}: this attack can't use `{word}`")
 
     def in_flight(self, sent_by_ms: float) -> list[events.Sent]:
         """Return the messages that were sent by then, and have neither arrived nor been lost."""
@@ -101,12 +101,12 @@ class Referee:
         name, what = ("r", "read") if started.kind == "get" else ("w", "write")
         least = self._quorums.get(name, 0)
         if started.needs < least:
-            rule = f"in this exercise, each {what} needs at least {name}={least}"
+            rule = f"in this attack, each {what} needs at least {name}={least}"
             self._fouls.setdefault(name, f"{rule}. But one had {name}={started.needs} {_when(started.at_ms)}")
 
     def _foul(self, word: str, what: str) -> None:
         if word in self._forbids:
-            self._fouls.setdefault(word, f"in this exercise, {RULES[word]}. But {what}")
+            self._fouls.setdefault(word, f"in this attack, {RULES[word]}. But {what}")
 
 
 def is_kept(write: Operation, at_ms: float, happened: Iterable[events.AnyEvent], *, durable: bool) -> bool:

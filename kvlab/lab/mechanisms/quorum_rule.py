@@ -11,8 +11,8 @@ from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, GOOD, TEXT
 from kvlab.lab.picture.shapes import Ranked, first_that_fits
 
 MEANINGS: dict[Consistency, str] = {
-    "weak": "a read may miss a write, as with R = W = 1",
-    "eventual": "weak, plus read repair: old copies catch up",
+    "weak": "a read may miss a write (R = W = 1)",
+    "eventual": "the same, but reads repair old copies",
     "overlap": "R + W > N: a read meets the last write",
     "strong": "overlap, plus write-back (preset=strong)",
 }
@@ -20,7 +20,7 @@ KEYS = (
     Span("W", ACCENT, bold=True),
     Span(" and "),
     Span("R", ACCENT, bold=True),
-    Span(" change the numbers."),
+    Span(" (with Shift) set them."),
 )
 BACK = (Span("  o", ACCENT, bold=True), Span(" shows all servers."))
 

@@ -6,12 +6,12 @@ from collections.abc import Iterable
 
 from kvlab.copies import Key
 from kvlab.facts.copies import values_on
+from kvlab.facts.server_names import names, they
 from kvlab.lab.drawing.text import counted
 from kvlab.lab.picture.film import Film
 from kvlab.lab.picture.messages import Flight
 from kvlab.lab.sentences.own_code import trouble_of
 from kvlab.lab.sentences.words import client, contents, fitted, safe, thing, took, written
-from kvlab.text.servers import names, they
 from kvlab.trace import events as e
 from kvlab.trace.model import Model
 from kvlab.trace.operation import TracedOperation

@@ -46,8 +46,8 @@ def verdict(model: Model, copies: KeyCopies) -> list[Remark]:
 def on_a_dead_node(model: Model, copy: StoredCopy) -> str:
     """Say what became of the copy of a node that is down. The words come after the node's name."""
     if not model.config.durable:
-        return "is down, and its memory is gone"
-    return f"is down. Its disk has {' and '.join(map(_value, copy.values))}" if copy.values else "is down"
+        return "is dead, and its memory is gone"
+    return f"is dead. Its disk has {' and '.join(map(_value, copy.values))}" if copy.values else "is dead"
 
 
 def _in_stores(compared: list[StoredCopy]) -> Remark:

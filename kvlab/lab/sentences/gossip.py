@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from kvlab.config import ClusterConfig
 from kvlab.facts.gossip import Rumor, in_question, rumor_of
+from kvlab.facts.server_names import names, them, they
 from kvlab.lab.picture.episode import concerns
 from kvlab.lab.picture.shapes import duration
 from kvlab.messages import NodeId
-from kvlab.text.servers import names, them, they
 from kvlab.trace import events as e
 from kvlab.trace.model import Model
 from kvlab.trace.tables import Told

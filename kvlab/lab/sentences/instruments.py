@@ -8,10 +8,10 @@ from kvlab import stages
 from kvlab.copies import Key
 from kvlab.facts.counts import answers_needed
 from kvlab.facts.requests import decisive_request, end_of, requests_of, timed_out
+from kvlab.facts.server_names import names
 from kvlab.lab.drawing.text import printable, short_ms
 from kvlab.lab.sentences.tell import unanswered
 from kvlab.lab.sentences.words import safe
-from kvlab.text.servers import names
 from kvlab.trace import events as e
 from kvlab.trace.model import Model
 from kvlab.trace.operation import TracedOperation
@@ -21,7 +21,7 @@ REASONS = {
     "partition": "the network is cut",
     "loss": "the link loses messages",
     "no connection": "no node listens there",
-    "receiver down": "the receiver is down",
+    "receiver down": "the receiver is dead",
     "buffer full": "too much is waiting to be sent",
     "by hand": "you lost it",
 }

@@ -5,6 +5,7 @@ from __future__ import annotations
 from kvlab.config_check import waits_for_disk
 from kvlab.facts.copies import copies_of, replicas_of, values_on
 from kvlab.facts.ring import last_moves
+from kvlab.facts.server_names import names, they
 from kvlab.lab.drawing.text import counted
 from kvlab.lab.picture.film import Film
 from kvlab.lab.picture.messages import Flight
@@ -17,7 +18,6 @@ from kvlab.lab.sentences.ring import moved, ring_shown
 from kvlab.lab.sentences.words import bracketed, contents, safe, thing, took
 from kvlab.messages import NodeId
 from kvlab.stage import Stage
-from kvlab.text.servers import names, they
 from kvlab.trace import events as e
 from kvlab.trace.model import Model
 

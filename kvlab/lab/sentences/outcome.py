@@ -9,13 +9,13 @@ from kvlab.copies import Version
 from kvlab.facts.copies import copies_of, kept_hints, replicas_of, values_on
 from kvlab.facts.counts import answers_needed
 from kvlab.facts.requests import FINDS, answers_to, end_of, requests_of, timed_out
+from kvlab.facts.server_names import names, them, they
 from kvlab.lab.cart import CART
 from kvlab.lab.sentences import calls
 from kvlab.lab.sentences.leader import decided
 from kvlab.lab.sentences.own_code import trouble_of
 from kvlab.lab.sentences.words import bracketed, client, contents, fitted, safe, thing, took, written
 from kvlab.messages import NodeId
-from kvlab.text.servers import names, them, they
 from kvlab.trace import events as e
 from kvlab.trace.model import Model
 from kvlab.trace.operation import TracedOperation

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from kvlab import stages
 from kvlab.facts.overlap import Consistency, Group, consistency_of, group_of, overlap_of, quorums_of
+from kvlab.facts.server_names import names, they
 from kvlab.lab.cart import CART
 from kvlab.lab.sentences.outcome import outcome
 from kvlab.lab.sentences.words import client, contents, fitted, thing
-from kvlab.text.servers import names, they
 from kvlab.trace.model import Model
 from kvlab.trace.operation import TracedOperation
 

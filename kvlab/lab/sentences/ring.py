@@ -5,12 +5,12 @@ from __future__ import annotations
 from kvlab.copies import Key
 from kvlab.errors import listed
 from kvlab.facts.ring import Moves, last_moves, place_of, shares_of, walk_of, with_one_token
+from kvlab.facts.server_names import names
 from kvlab.lab.drawing.text import counted, printable
 from kvlab.lab.picture.film import Film
 from kvlab.lab.picture.ring_focus import part_of
 from kvlab.lab.sentences.words import fitted
 from kvlab.messages import RingSpec
-from kvlab.text.servers import names
 from kvlab.trace.events import Shown
 
 

@@ -7,6 +7,7 @@ flight. outcome.py says how it ended, and news.py says everything else.
 from __future__ import annotations
 
 from kvlab.facts.requests import requests_of
+from kvlab.facts.server_names import names, they
 from kvlab.lab.drawing.text import counted
 from kvlab.lab.picture.film import Film
 from kvlab.lab.picture.messages import CLIENT, RAFT, Flight
@@ -19,7 +20,6 @@ from kvlab.lab.sentences.own_code import trouble_of
 from kvlab.lab.sentences.trees import is_of_trees, trees_shown
 from kvlab.lab.sentences.words import client, contents, fitted, safe, thing, written
 from kvlab.messages import HEARTBEATS, NodeId
-from kvlab.text.servers import names, they
 from kvlab.trace import events as e
 from kvlab.trace.model import Model
 from kvlab.trace.operation import TracedOperation

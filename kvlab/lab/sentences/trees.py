@@ -5,11 +5,11 @@ The comparison is over, and the trees may have changed since. So its sentences a
 
 from __future__ import annotations
 
+from kvlab.facts.server_names import names
 from kvlab.facts.trees import Level, TreeComparison, comparison_of, levels_shown
 from kvlab.lab.drawing.text import amount
 from kvlab.lab.picture.messages import Flight
 from kvlab.lab.sentences.words import fitted, thing
-from kvlab.text.servers import names
 from kvlab.trace import events as e
 from kvlab.trace.model import Model
 

@@ -18,7 +18,7 @@ SIGNS: dict[Standing, tuple[str, str, str]] = {
     "differs": ("!", ACCENT, "they differ"),
     "missing": ("✗", BAD, "no copy"),
     "hint": ("h", ACCENT, "hint"),
-    "down": ("-", DIM, "down"),
+    "down": ("-", DIM, "dead"),
     "unknown": ("?", DIM, "unknown"),
     "extra": ("+", DIM, "extra copy"),
 }

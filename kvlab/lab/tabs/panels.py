@@ -56,7 +56,7 @@ def _node_row(canvas: Canvas, y: int, server: Server, view: View) -> None:
     color = node_color(node.node, node.state)
     canvas.put(1, y, f"{node.node:>3} ", BACKGROUND, color, bold=True)
     glyph, state_color = STATES[node.state]
-    canvas.put(6, y, f"{glyph} {node.state}", state_color, bold=node.state != "up")
+    canvas.put(6, y, f"{glyph} {_state_of(node)}", state_color, bold=node.state != "up")
     if node.state == "starting":
         return
     if node.state == "down":
@@ -145,7 +145,7 @@ def logs(canvas: Canvas, view: View) -> None:
     canvas.put(1, 0, LOGS_HEAD, DIM)
     for y, node in enumerate(view.nodes, start=1):
         put(canvas, 1, y, [badge(node.node, view)])
-        role = f"{node.role or node.state:<12}{node.term:>3} {node.vote or '-':<4}"
+        role = f"{node.role or _state_of(node):<12}{node.term:>3} {node.vote or '-':<4}"
         text = f"{role} {node.log.end:>4} {node.log.committed:>9}"
         canvas.put(6, y, text, ACCENT if node.role == "leader" else TEXT, bold=node.role == "leader")
 
@@ -182,7 +182,7 @@ def matrix(canvas: Canvas, view: View) -> None:
         color = node_color(observer.node, observer.state)
         canvas.put(1, y, f"{observer.node:>3} ", BACKGROUND, color, bold=True)
         if observer.state not in ("up", "paused"):
-            why = "is starting" if observer.state == "starting" else "is down"
+            why = "is starting" if observer.state == "starting" else "is dead"
             canvas.put(OBSERVER + 1, y, why, DIM)
             continue
         for i, name in enumerate(names):
@@ -218,3 +218,7 @@ def belief_about(view: View, observer: TracedNode, gone: TracedNode) -> tuple[st
         return f"not yet, {max(0.0, view.now_ms - gone.gone_ms) / 1000:.1f} s", DIM
     after_ms = observer.believed_ms.get(gone.node, 0.0) - gone.gone_ms
     return f"{belief} {after_ms / 1000:.1f} s" if after_ms >= 0 else f"{belief} before", BELIEF_COLORS[belief]
+
+
+def _state_of(node: TracedNode) -> str:
+    return "dead" if node.state == "down" else node.state

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+from kvlab.facts.server_names import names, they
 from kvlab.messages import NodeId, Verdict
-from kvlab.text.servers import names, they
 from kvlab.trace import events as e
 from kvlab.web.cluster.drawn import (
     Act,
@@ -54,7 +54,7 @@ class BankTeller(SceneTeller):
         """Say nothing: the storm has its own first sentence."""
 
     def kill(self) -> None:
-        self.say(self.started, f"{self.action.node} is down. Its log stays on its disk.")
+        self.say(self.started, f"{self.action.node} is dead. Its log stays on its disk.")
 
     def restart(self) -> None:
         self.say(self.started, f"{self.action.node} is back, as a follower.")

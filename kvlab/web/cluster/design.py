@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from kvlab.config import usual_for
 from kvlab.design.declaring import declared
 from kvlab.errors import Outcome
-from kvlab.text.servers import they
+from kvlab.facts.server_names import they
 from kvlab.trace import events as e
 from kvlab.usercode.guard import Guard
 from kvlab.web.cluster.drawn import Act, DrawnFrame, DrawnScene, Sentence
@@ -100,7 +100,7 @@ class DesignTeller(SceneTeller):
         self.say(at_ms, text, owner, f"I see {items_in(cart)}.")
 
     def kill(self) -> None:
-        self.say(self.started, f"{self.action.node} is down.")
+        self.say(self.started, f"{self.action.node} is dead.")
 
     def restart(self) -> None:
         node = self.action.node

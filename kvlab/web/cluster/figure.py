@@ -12,8 +12,8 @@ from typing import Any
 
 import msgspec
 
+from kvlab.facts.server_names import they
 from kvlab.messages import NodeId
-from kvlab.text.servers import they
 from kvlab.web.cluster import sentences
 from kvlab.web.cluster.drawn import (
     Act,
@@ -125,7 +125,7 @@ class ClusterFigure:
             case "restart" if self.shop.servers[node].up:
                 return f"{node} is up already."
             case "kill" | "clock" if not self.shop.servers[node].up:
-                return f"{node} is down. Start it first."
+                return f"{node} is dead. Start it first."
             case "press":
                 self.phones[action.phone].press(action.button)
             case "kill":

@@ -11,8 +11,8 @@ from collections.abc import Sequence
 from typing import TypeVar
 
 from kvlab.errors import listed
+from kvlab.facts.server_names import names, they
 from kvlab.messages import NodeId
-from kvlab.text.servers import names, they
 from kvlab.trace import events as e
 from kvlab.web.cluster.drawn import (
     Act,
@@ -199,14 +199,14 @@ class SceneTeller:
             next_question, hope = "Can they still pay?", "Can I still pay?"
         if self.shop.plan.beliefs:
             unaware = any(server.up and node not in server.failed for server in self.servers.values())
-            return f"{node} is down." + (" The others don't know it yet." if unaware else ""), worry
+            return f"{node} is dead." + (" The others don't know it yet." if unaware else ""), worry
         if notes := self.before.servers[node].notes:
-            return f"{node} is down, and its note for {names(note.owner for note in notes)} with it.", worry
+            return f"{node} is dead, and its note for {names(note.owner for note in notes)} with it.", worry
         if node not in replicas:
             unnoticed = ", so Ann won't notice" if left == replicas else ""
-            return f"{node} is down. It didn't store {thing}{unnoticed}.", worry
+            return f"{node} is dead. It didn't store {thing}{unnoticed}.", worry
         if left:
-            return f"{node} is down. {upper(thing)} is still on {names(left)}. {next_question}", hope
+            return f"{node} is dead. {upper(thing)} is still on {names(left)}. {next_question}", hope
         return self._last_killed(node, next_question), worry
 
     def _last_killed(self, node: str, next_question: str) -> str:
@@ -214,10 +214,10 @@ class SceneTeller:
         if len(self.shop.replicas) == 1:
             known = any(phone.items for phone in self.phones.values())
             only = f" It was the only server with {thing}." if known else ""
-            return f"{node} is down.{only} Start it again."
+            return f"{node} is dead.{only} Start it again."
         if keepers := [name for name, server in self.servers.items() if server.up and server.notes]:
-            return f"{node} is down too. {upper(thing)} is now only in the notes of {names(keepers)}."
-        return f"{node} is down too. No server with {thing} is left. {next_question}"
+            return f"{node} is dead too. {upper(thing)} is now only in the notes of {names(keepers)}."
+        return f"{node} is dead too. No server with {thing} is left. {next_question}"
 
     def restart(self) -> None:
         node = self.action.node
@@ -383,7 +383,7 @@ class SceneTeller:
     def _copies_lost(self, via: str) -> None:
         lost = self._lost()
         if down := {event.to for event in lost if event.why == "receiver down"}:
-            text = f"{they(down, 'is', 'are')} down. No answer."
+            text = f"{they(down, 'is', 'are')} dead. No answer."
             self.say(lost[0].at_ms + LOST_MS, text, via, f"{names(down)}? Hello?")
         if cut := {event.to for event in lost} - down:
             copy = "copies for {} are" if len(cut) > 1 else "copy for {} is"
@@ -410,7 +410,7 @@ class SceneTeller:
         if self.stage.mirrored:
             return "One server can't be reached, so Plum takes no orders."
         if not stored and len(self.shop.replicas) == 1:
-            return f"The only server with {thing} is down."
+            return f"The only server with {thing} is dead."
         if not stored:
             helps = self.stage.hints and config.hints
             able = [node for node in (self.servers if helps else self.shop.replicas) if self.servers[node].up]

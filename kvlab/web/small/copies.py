@@ -60,7 +60,7 @@ def begin() -> dict[str, Any]:
 def _after_deaths(copies: Sequence[NodeId], servers: Sequence[NodeId]) -> dict[str, str]:
     """Return what to say for each one or two dead servers, by their names."""
     return {
-        " ".join(down): f"{listed(down)} {verb} down. {_what_is_left(copies, down)}"
+        " ".join(down): f"{listed(down)} {verb} dead. {_what_is_left(copies, down)}"
         for count, verb in ((1, "is"), (2, "are"))
         for down in combinations(servers, count)
     }

@@ -115,7 +115,7 @@ def owner(port: int) -> str:
     import psutil
 
     if can_listen(port):
-        return "a node of another kvlab cluster, which is down, or just starting"
+        return "a node of another kvlab cluster, which is dead, or just starting"
     with contextlib.suppress(psutil.Error):
         for connection, pid in _connections():
             if connection.status != psutil.CONN_LISTEN or port not in tuple(connection.laddr)[1:]:

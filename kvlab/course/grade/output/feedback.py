@@ -110,7 +110,7 @@ def _text(
         site = "" if of.is_teachers else ", or press Check on the book's site"
         yield f"To go on, type `kvlab check {of.key}`{site}."
         if of.hints:
-            yield f"`kvlab hint {of.key}` gives you a hint{site and ', and so does the site'}."
+            yield f"`kvlab hint {of.key}` gives you a tip{site and ', and so does the site'}."
         if failed.problem is None:
             yield "Does everything pass there? It tries other examples. Your code fails for those above."
         else:
