@@ -7,7 +7,7 @@ import os
 import sys
 import tempfile
 from collections.abc import Iterator
-from itertools import takewhile
+from itertools import count, takewhile
 from pathlib import Path
 
 import pytest
@@ -28,6 +28,8 @@ settings.load_profile("sweep" if sweeping.FIRST else "fixed")
 # process would compile all of kvlab again, which takes longer than the rest of its start.
 os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
 sys.dont_write_bytecode = False
+
+_TESTS = count()
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -51,6 +53,18 @@ def _forks() -> None:
 def _temporary_folder(tmp_path_factory: pytest.TempPathFactory) -> None:
     """Put what tests leave behind, such as logs of killed nodes, where pytest removes it."""
     tempfile.tempdir = os.environ["TMPDIR"] = str(tmp_path_factory.mktemp("left"))
+
+
+@pytest.fixture(scope="session", autouse=True)
+def _state_of_fixtures(tmp_path_factory: pytest.TempPathFactory) -> None:
+    """Keep all tests away from the bookmark of the person who runs them."""
+    os.environ["XDG_STATE_HOME"] = str(tmp_path_factory.mktemp("state"))
+
+
+@pytest.fixture(autouse=True)
+def _own_state(_own_environment: None) -> None:
+    """Give each test its own bookmark. Its folder is only made if the test saves something."""
+    os.environ["XDG_STATE_HOME"] += f"/{next(_TESTS)}"
 
 
 @pytest.fixture(autouse=True)

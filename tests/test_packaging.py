@@ -172,7 +172,7 @@ def test_wheel_plays_a_level_and_checks_a_case_without_the_clone(
     for file in case.glob("*.toml"):
         file.write_text(file.read_text().replace("Three copies of nothing", "In the wheel"))
     played = kvlab("break", "all-gone", "--play", "--plain", typed="\n".join([*digits("all-gone"), "q"]))
-    assert "Case: In the wheel" in played
+    assert "Repair - In the wheel" in played
     assert "You broke it" in played
     checked = kvlab("check", "all-gone", "--piece", str(case / "all_gone.py"))
     assert "case all-gone: In the wheel" in checked

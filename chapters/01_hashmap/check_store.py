@@ -279,9 +279,7 @@ def check_the_key_used_longest_ago_is_evicted():
         store.put(key, Item(b"1"), 0)
     store.get(A, 0)
     store.put(D, Item(b"1"), 0)
-    same(
-        len(store), 3, "only three entries fit", "does put evict anything yet? See its steps in the starter."
-    )
+    same(len(store), 3, "only three entries fit", "does put evict anything yet? See its steps in your file.")
     same(store.get(B, 0), None, "b was used longest ago")
     for key in (A, C, D):
         true(found := store.get(key, 0), "its item", found, "only b had to go")

@@ -12,6 +12,7 @@ from pathlib import Path
 import click
 
 from kvlab.cli.options import FILE
+from kvlab.cli.path.way import way_after
 from kvlab.cli.say import no_piece, not_written, say, show_lines
 from kvlab.course import reports, workspace
 from kvlab.course.exercises import Exercise, ProjectExercise, exercise, scenario_in
@@ -89,7 +90,7 @@ def check_command(
     if as_json:
         click.echo(reports.as_json(verdict))
     elif progress and verdict.passed:
-        show_lines([*lines_of(verdict), ("", ""), *next_steps(of)])
+        show_lines([*lines_of(verdict), ("", ""), *next_steps(of), *way_after(progress, of.key, "build")])
     else:
         show_lines(lines_of(verdict))
     for sentence in of_the_starter:

@@ -1,37 +1,35 @@
-"""`kvlab init`, `new`, `hint`, `reset`, `solution` and `progress`: manage the files that you work on."""
+"""`kvlab init`, `new`, `hint`, `reset` and `solution`: manage the files that you work on."""
 
 from __future__ import annotations
 
-import json
 import shlex
 import shutil
 import sys
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 
 import click
 
 from kvlab.cli.options import FOLDER
-from kvlab.cli.say import no_piece, say
+from kvlab.cli.path.way import way_lines
+from kvlab.cli.say import no_piece, say, show_lines
 from kvlab.course import pieces, workspace
 from kvlab.course.chapters import ExerciseHint
 from kvlab.course.exercises import (
     Exercise,
     ProjectExercise,
-    case_of,
     chapter_with,
     exercise,
     exercises,
-    our_cases,
-    our_projects,
 )
 from kvlab.course.packed import unpack
 from kvlab.course.projects.project import CASES, OURS, find
 from kvlab.course.projects.starters import copied
-from kvlab.course.workspace import EXERCISES, Workspace
+from kvlab.course.workspace import Workspace
 from kvlab.design.examples import EXAMPLES, example
 from kvlab.errors import UserError, listed
-from kvlab.text.wrapping import rewrapped, short_path
+from kvlab.lab.path.reader import Reader
+from kvlab.text.wrapping import rewrapped, short_path, width
 
 
 @click.command("init")
@@ -54,18 +52,20 @@ def init_command(folder: Path, packed: Path | None, update: bool) -> None:
         for text in _updated(workspace.find(folder)):
             say(text)
         return
-    workspace.begin(folder)
-    first = next(iter(pieces.chapters().values()))
+    you = Reader(None)
+    moved = you.move_into(workspace.begin(folder))
     say(
         f"{folder} is your workspace. Write your code in chapters/. Your progress is in "
-        f"{workspace.PROGRESS}.\n\n"
+        f"{workspace.PROGRESS}. {moved}".rstrip()
+        + "\n\n"
         f"    cd {folder}\n"
         "    kvlab doctor         check whether kvlab works on this machine\n"
-        f"    kvlab watch          check {first.piece} each time you save it\n"
-        "    kvlab watch 3        the same for the piece of chapter 3\n\n"
-        f"Read chapters/{first.folder.name}/lesson.md first. No check passes yet, because you haven't "
-        f"written anything.\n\nTo try the lessons' Python examples (>>>), type {_python()}."
+        "    kvlab lab            open the book, which leads you from step to step\n"
+        "    kvlab progress       show how far you are, and what comes next\n"
+        "    kvlab watch          check your code each time you save it\n\n"
+        f"To try the lessons' Python examples (>>>), type {_python()}.\n"
     )
+    show_lines(list(way_lines(you.way(), width())))
 
 
 def _updated(mine: Workspace) -> Iterator[str]:
@@ -104,38 +104,38 @@ def _go_on(mine: Workspace, folder: Path) -> None:
         + (f"Chapters that pass: {', '.join(passed)}.\n\n" if passed else "No chapter passes yet.\n\n")
         + f"    cd {folder}\n"
         "    kvlab doctor         check whether kvlab works on this machine\n"
-        f"    kvlab watch          check {now.piece} each time you save it\n\n"
-        f"You're in chapter {now.number}. Its lesson is chapters/{now.folder.name}/lesson.md."
+        f"    kvlab watch          check {now.piece} each time you save it\n"
     )
+    show_lines(list(way_lines(Reader(mine).way(), width())))
 
 
 @click.command("hint")
 @click.argument("chapter", required=False, callback=no_piece)
-@click.option("--again", is_flag=True, help="Show the hints that you have seen, and no new one.")
+@click.option("--again", is_flag=True, help="Show the tips that you have seen, and no new one.")
 def hint_command(chapter: str | None, again: bool) -> None:
-    """Show the next hint for CHAPTER or a project: first a nudge, then the idea, then nearly all."""
+    """Show the next tip for CHAPTER or a project: first a nudge, then the idea, then nearly all."""
     mine = workspace.find()
     of = workspace.chosen(mine, chapter)
     if not of.hints:
-        raise UserError(f"{of.label} has no hints. `kvlab check {of.key}` shows a run that goes wrong")
+        raise UserError(f"{of.label} has no tips. `kvlab check {of.key}` shows a run that goes wrong")
     known = _fitting_hints(mine, of)
     had = min(mine.hints_seen(of.key), len(known))
     upto = had if again else min(had + 1, len(known))
     if again and not had:
-        raise UserError(f"you haven't seen a hint for {of.label} yet. Type `kvlab hint {of.key}`")
+        raise UserError(f"you haven't seen a tip for {of.label} yet. Type `kvlab hint {of.key}`")
     for number, hint in enumerate(known[:upto], start=1):
         if again or number == upto:
-            click.echo(click.style(f"Hint {number} of {len(known)}: {hint.title}", bold=True))
+            click.echo(click.style(f"Tip {number} of {len(known)}: {hint.title}", bold=True))
             click.echo(f"\n{rewrapped(hint.text)}\n")
     if upto > had:
         mine.note(of.key, "hint", str(upto))
     if upto < len(known):
         say(f"`kvlab hint {of.key}` shows the next one.")
     elif isinstance(of, ProjectExercise):
-        say("That was the last hint.")
+        say("That was the last tip.")
     else:
         give_up = "" if (of.key, "build") in mine.noted() else " --give-up"
-        say(f"That was the last hint. `kvlab solution {of.key}{give_up}` shows our solution.")
+        say(f"That was the last tip. `kvlab solution {of.key}{give_up}` shows our solution.")
 
 
 def _fitting_hints(mine: Workspace, of: Exercise) -> list[ExerciseHint]:
@@ -180,102 +180,6 @@ def solution_command(chapter: str, give_up: bool) -> None:
             )
         mine.note(of.key, "solution", "before it passed")
     click.echo(text, nl=False)
-
-
-@click.command("progress")
-@click.option("--json", "as_json", is_flag=True, help="Print a JSON object.")
-def progress_command(as_json: bool) -> None:
-    """Show how far you are."""
-    mine = workspace.find()
-    done, changed = mine.done(), mine.changed()
-    known = mine.course()
-    teachers, problems = mine.handed_out()
-    for problem in problems:
-        say(f"A project from your teacher isn't listed: {problem}", err=True)
-    if as_json:
-        steps = {number: {step: (number, step) in done for step in EXERCISES} for number in known}
-        built, cases = {}, {}
-        for one in (*our_projects().values(), *our_cases().values(), *teachers):
-            if one.project.starter:
-                cases[one.key] = {step: (one.key, step) in done for step in ("break", "build")}
-            else:
-                built[one.key] = {"build": (one.key, "build") in done}
-        every = {"folder": str(mine.folder), "chapters": steps, "projects": built, "cases": cases}
-        click.echo(json.dumps(every))
-        return
-
-    def how_far(of: Exercise) -> str:
-        if (of.key, "build") in done:
-            return "done"
-        return "changed" if of.key in changed else "begun" if mine.has_begun(of) else "-"
-
-    def state_of(of: ProjectExercise) -> str:
-        return "broken" if how_far(of) == "-" and (of.key, "break") in done else how_far(of)
-
-    def case_cell(number: int) -> str:
-        if (of := case_of(number)) is None:
-            return ""
-        return of.key if state_of(of) == "-" else f"{of.key}: {state_of(of)}"
-
-    def with_state(of: ProjectExercise) -> str:
-        return of.name if state_of(of) == "-" else f"{of.name} ({state_of(of)})"
-
-    width = max(len(of.title) for of in known.values())
-    click.echo(" " * (width + 7) + "".join(f"{step:<9}" for step in EXERCISES) + "case (optional)")
-    for number, of in known.items():
-        cells = [how_far(of), *("done" if (number, step) in done else "-" for step in EXERCISES[1:])]
-        row = "".join(f"{cell:<9}" for cell in cells) + case_cell(number)
-        click.echo(f"{number:>3}  {of.title:<{width}}  {row}".rstrip())
-    if changed:
-        again = listed([f"`kvlab check {number}`" for number in changed])
-        say(f"\nYou have changed code that had passed. Check it again: {again}")
-    _show_database(mine)
-    count = sum((number, step) in done for number in known for step in EXERCISES)
-    now = pieces.chapter(workspace.current(mine)) if problems else workspace.chosen(mine, None)
-    onward = f" Next: {command}" if (command := _next_command(mine, now)) else ""
-    click.echo(f"\n{count} of {len(known) * len(EXERCISES)} done.{onward}")
-    for number, of in pieces.chapters().items():
-        if number not in known:
-            click.echo(f"Chapter {number}, {of.title}, is optional. It counts when you start on it.")
-    say(f"Projects, where you write a whole design: {', '.join(map(with_state, our_projects().values()))}.")
-    if teachers:
-        say(f"From your teacher: {', '.join(map(with_state, teachers))}.")
-
-
-def _next_command(mine: Workspace, now: Exercise) -> str:
-    """Return the command for something that isn't done: a piece, or else another exercise. Or ""."""
-    done = mine.done()
-    for key in (now.key, workspace.current(mine)):
-        if (key, "build") not in done:
-            return f"kvlab check {key}"
-    left = [(number, step) for number in mine.course() for step in EXERCISES if (number, step) not in done]
-    return next((f"kvlab {step} {number}" for number, step in left), "")
-
-
-def _show_database(mine: workspace.Workspace) -> None:
-    parts = [number for row in ROWS.values() for number in row]
-    yours = [number for number in mine.begun() if number in parts and (number, "build") in mine.done()]
-    click.echo(f"\nAll pieces together: {len(yours)} of {len(parts)} are yours.\n")
-    for line in _drawn(yours):
-        click.echo(line)
-    if yours:
-        click.echo(f"\nTo run it, with kvlab's code for the rest: kvlab lab {max(yours)} --mine")
-
-
-ROWS = {"answers clients": (5, 6), "finds the servers": (3, 4, 7), "keeps the data": (1, 8, 9)}
-"""The chapters whose pieces run in stage 9, by what they do together."""
-
-
-def _drawn(yours: Collection[int]) -> Iterator[str]:
-    """Draw the store. Yours are in brackets, for a screen without colors."""
-    known = pieces.chapters()
-    widest = max(len(of.module) for of in known.values())
-    for does, numbers in ROWS.items():
-        cells = []
-        for number in numbers:
-            name = f"{known[number].module:^{widest}}"
-            cells.append(click.style(f"[ {name} ]", "green", bold=True) if number in yours else f"  {name}  ")
-        yield f"  {does:<{max(map(len, ROWS))}}  {' '.join(cells)}".rstrip()
 
 
 @click.command("new")

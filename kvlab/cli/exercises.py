@@ -1,4 +1,4 @@
-"""`kvlab predict N`, `kvlab break N FILE` and `kvlab measure N`: the other exercises of a chapter."""
+"""`kvlab predict N`, `kvlab break N FILE` and `kvlab measure N`: all of a chapter that needs no code."""
 
 from __future__ import annotations
 
@@ -12,21 +12,23 @@ from pathlib import Path
 import click
 
 from kvlab.cli.options import FILE
+from kvlab.cli.path.way import way_after
 from kvlab.cli.say import no_piece, say, show_lines
 from kvlab.course import workspace
 from kvlab.course.breaking import Became, Broken, report_lines, try_to_break
 from kvlab.course.exercises import Exercise, ProjectExercise, chapter_with, exercise
 from kvlab.course.measuring import as_csv, as_lines, explained, measured
-from kvlab.course.predict import Answered, Question, ask_all, questions, with_answers
+from kvlab.course.predict import Answered, Question, ask_all, questions, recalled, with_answers
 from kvlab.course.workspace import Workspace
 from kvlab.errors import KvlabError, UserError
+from kvlab.lab import state
 from kvlab.script.parse import ScriptError, parse
 from kvlab.script.rehearsal import read_scenario, read_source
 from kvlab.text.wrapping import short_path, width, with_command, wrapped
 
 
 def _mine() -> Workspace | None:
-    """Return the workspace, to save progress. None outside of one: these exercises work without it."""
+    """Return the workspace, to save progress. None outside of one: these commands work without it."""
     try:
         return workspace.find()
     except UserError:
@@ -40,7 +42,7 @@ def _mine() -> Workspace | None:
 @click.argument("chapter", callback=no_piece)
 @click.option("--answers", metavar="1,3,...", help="Give your answers here, without a keyboard.")
 def predict_command(chapter: str, answers: str | None) -> None:
-    """Answer five questions about what a cluster of CHAPTER will do. Then watch it.
+    """Guess what a cluster of CHAPTER will do, in five questions. Then watch it.
 
     The answers come from the run itself. Exit code: 0 if all five guesses are right.
     """
@@ -51,6 +53,11 @@ def predict_command(chapter: str, answers: str | None) -> None:
     if (mine := _mine()) is not None:
         answered = mine.existing_folder(of) / file.name  # before the first question
 
+    # The lesson has asked one of them. Only if you repeat all five, it comes again.
+    is_repeat = mine is not None and (of.key, "predict") in mine.noted()
+    of_lesson = questions(scenario)[of.guess - 1]
+    earlier = None if is_repeat else recalled(of_lesson, state.bookmark().guesses.get(of.number))
+
     def ask(question: Question) -> int | None:
         click.echo("\n" + click.style(wrapped(question.text, f"{question.number}. "), bold=True))
         for number, choice in enumerate(question.choices, start=1):
@@ -58,6 +65,9 @@ def predict_command(chapter: str, answers: str | None) -> None:
         if given is not None:
             click.echo(f"   : {given[question.number - 1] + 1}")
             return given[question.number - 1]
+        if earlier is not None and question == of_lesson:
+            click.echo(f"   In the lesson, you said: {earlier.in_words[0]}")
+            return earlier.said
         prompt = f"   1 to {len(question.choices)}, or q to quit"
         return int(click.prompt(prompt, value_proc=partial(_choice, question)))
 
@@ -74,6 +84,9 @@ def predict_command(chapter: str, answers: str | None) -> None:
         answered.write_text(with_answers(file.read_text(encoding="utf-8"), scenario, found), encoding="utf-8")
         run = f"kvlab run {shlex.quote(str(short_path(answered)))} --world sim"
         click.echo("\n" + with_command(f"{score} To see it again:", run))
+        if earlier is None and not is_repeat:
+            state.save(state.Bookmark(guesses={of.number: found[of.guess - 1].in_words}))
+        show_lines(way_after(mine, of.key, "predict"))
     sys.exit(0 if correct == len(found) else 1)
 
 
@@ -145,6 +158,8 @@ def break_command(
         _report(of, tried, file)
     if has_won and mine is not None:
         mine.note(of.key, "break", file.name)
+        if not as_json and not isinstance(of, ProjectExercise):
+            show_lines(way_after(mine, of.key, "break"))
     sys.exit(0 if has_won else 1)
 
 

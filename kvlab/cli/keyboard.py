@@ -33,9 +33,9 @@ def single_keys() -> Iterator[None]:
 
 
 def pressed(seconds: float) -> str:
-    """Wait this long for a key, and return it in lower case. "": none, or one that has no character.
+    """Wait this long for a key, and return it in lower case, except for S.
 
-    Bytes that aren't UTF-8 become U+FFFD.
+    "": none, or one that has no character. Bytes that aren't UTF-8 become U+FFFD.
     """
     if not select.select([sys.stdin], [], [], seconds)[0]:
         return ""
@@ -48,7 +48,8 @@ def pressed(seconds: float) -> str:
         typed = typed and (typed.strip() or b"\n")
     if typed.startswith(b"\x1b"):
         return ""
-    return typed.decode(errors="replace")[:1].lower() or END
+    key = typed.decode(errors="replace")[:1]
+    return key if key == "S" else key.lower() or END
 
 
 def forget_keys() -> None:

@@ -6,14 +6,16 @@ import contextlib
 import io
 import os
 import sys
-from functools import partial
 
-from kvlab.cli.say import say
+from kvlab.cli.path.way import way_lines
+from kvlab.cli.say import say, show_lines
 from kvlab.course.exercises import Exercise
+from kvlab.course.path import Step
 from kvlab.course.workspace import Workspace
-from kvlab.game.saving import save_win
-from kvlab.lab.game.levels import Levels
+from kvlab.lab.game.levels import SKIP, Levels
 from kvlab.lab.game.plain import play_plain
+from kvlab.lab.path.reader import Reader
+from kvlab.text.wrapping import width
 
 NOT_SAVED = (
     "This win isn't saved, because you aren't in a workspace. "
@@ -23,15 +25,25 @@ NOT_SAVED = (
 
 def play_level(of: Exercise, mine: Workspace | None, *, plain: bool, ascii_only: bool) -> bool:
     """Play until you quit. Returns whether you have won."""
-    levels = Levels(of, partial(save_win, mine) if mine else lambda *_: NOT_SAVED)
+    you = Reader(mine)
+    levels = Levels(of, you.save_win if mine else lambda *_: NOT_SAVED, lambda: you.noted)
     with contextlib.closing(levels):
         if plain or not _has_screen():
             if isinstance(sys.stdin, io.TextIOWrapper):
                 sys.stdin.reconfigure(errors="replace")  # a stray byte is a wrong choice like any other
-            play_plain(levels, sys.stdin or io.StringIO(), sys.stdout)
+            offer = play_plain(levels, sys.stdin or io.StringIO(), sys.stdout)
         else:
-            _on_screen(levels, ascii_only=ascii_only)
+            offer = _on_screen(levels, ascii_only=ascii_only)
+        way = levels.way()
+        if offer == SKIP and (stop := levels.stop_after(offer)) is not None:
+            way = you.way(stop)
+            if mine is not None:
+                you.go_to(stop)
     say(levels.result())
+    if way is not None and (
+        offer == SKIP or way.here.step is not Step.REPAIR
+    ):  # a case goes on with its repair
+        show_lines(list(way_lines(way, width())))
     return bool(levels.won)
 
 
@@ -39,7 +51,7 @@ def _has_screen() -> bool:
     return bool(sys.stdin) and sys.stdin.isatty() and sys.stdout.isatty() and os.environ.get("TERM") != "dumb"
 
 
-def _on_screen(levels: Levels, *, ascii_only: bool) -> None:
+def _on_screen(levels: Levels, *, ascii_only: bool) -> str:
     # Textual takes 0.3 s to import, so the plain game doesn't.
     from kvlab.lab.drawing.theme import theme_for
     from kvlab.lab.game.screen import GameApp
@@ -47,6 +59,7 @@ def _on_screen(levels: Levels, *, ascii_only: bool) -> None:
 
     app = GameApp(levels, theme_for(ascii=ascii_only))
     with guarded():
-        app.run()
+        offer = app.run()
     if app.failure is not None:
         raise app.failure
+    return offer or ""

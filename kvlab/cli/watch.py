@@ -11,17 +11,22 @@ from pathlib import Path
 
 import click
 import msgspec
+from msgspec.structs import replace
 
 from kvlab.cli import keyboard
 from kvlab.cli.check import saved_failure, showing_progress
 from kvlab.cli.course import hint_command, solution_command
+from kvlab.cli.path.way import way_lines
 from kvlab.cli.say import no_piece, say, show_lines
-from kvlab.course import pieces, workspace
-from kvlab.course.exercises import LETTER, Exercise, ProjectExercise
+from kvlab.course import workspace
+from kvlab.course.exercises import LETTER, Exercise, ProjectExercise, exercise
+from kvlab.course.path import Step, Stop, Way, stop_of
 from kvlab.course.runner.watcher import LOOK_S, PieceWatcher
 from kvlab.course.verdict import CheckOutcome, PieceVerdict
 from kvlab.course.verdict_text import ROWS, Line, colored, next_steps, verdict_lines
+from kvlab.course.workspace import Workspace
 from kvlab.errors import listed
+from kvlab.lab.path.reader import Reader
 from kvlab.text.wrapping import WIDTH_MAX, short_path, width, with_command, wrapped
 
 
@@ -30,8 +35,8 @@ class Progress(msgspec.Struct, frozen=True):
 
     chapter: Exercise
     verdict: PieceVerdict
-    next_chapter: int | None
-    """The next chapter whose piece doesn't pass yet."""
+    way: Way | None
+    """The way on from this step. A project is no step."""
     done: Sequence[int] = ()
     """The chapters whose piece passes."""
     replay: str = ""
@@ -53,14 +58,12 @@ class Progress(msgspec.Struct, frozen=True):
     @property
     def keys(self) -> Mapping[str, str]:
         """Return the keys that work now, and what they do."""
-        keys = {"enter": "check again"}
+        keys = {"enter": "check again", **(keys_of(self.way) if self.way else {})}
         if self.verdict.passed:
-            if self.next_chapter is not None:
-                keys["n"] = f"go on to chapter {self.next_chapter}"
             if not self.is_project:
-                keys["s"] = "show our solution"
+                keys["s"] = "our solution"
         elif self.chapter.hints:
-            keys["h"] = "show a hint"
+            keys["h"] = "a tip"
         if self.verdict.stopped_early and not self.untouched:
             keys["a"] = "try all checks"
         elif len(self.verdict.failures) > 1 and not self.untouched:
@@ -76,14 +79,16 @@ class Progress(msgspec.Struct, frozen=True):
         return lines if fits else list(self._screen(file, whole, True, columns, (rows or 0) - 7))
 
     def _screen(self, file: Path, whole: bool, folded: bool, columns: int, rows: int) -> Iterator[Line]:
+        if self.way is not None and not self.way.is_done:
+            yield self.way.sentence, "bold"
+            rows -= 1
         if self.untouched:
             begins = (
                 "No check passes yet, because you haven't written anything. That's where everyone starts."
             )
             if self.done and not self.is_project:
-                many, number = len(self.done) > 1, self.chapter.key
-                chapters = f"Chapter{'s' * many} {listed(map(str, self.done))} {'are' if many else 'is'} done"
-                begins = f"{chapters}. This is chapter {number}, and you haven't written anything for it yet."
+                chapters = f"chapter{'s' * (len(self.done) > 1)} {listed(map(str, self.done))}"
+                begins = f"Your code for {chapters} passes. For this one, you haven't written anything yet."
             yield from colored(wrapped(begins, columns=columns))
             lesson = short_path(file.with_name(LETTER if self.is_project else "lesson.md"))
             piece = short_path(file)
@@ -104,12 +109,20 @@ class Progress(msgspec.Struct, frozen=True):
         if self.verdict.passed:
             yield from next_steps(self.chapter)
             yield "", ""
+            if self.way is not None:
+                yield from (*way_lines(self.way, columns), ("", ""))
         yield self.keys_line
 
     @property
     def keys_line(self) -> Line:
         """Return the last line of the screen: the keys that work now."""
-        return "   ".join(f"{key}: {what}" for key, what in self.keys.items()), "bright_black"
+        return _keys_line(self.keys)
+
+
+def keys_of(way: Way) -> dict[str, str]:
+    """Return the keys of the path, and what they do."""
+    keys = {"n": "next step"} if way.is_done and way.on is not None else {}
+    return keys | ({"S": "skip"} if way.skip is not None else {})
 
 
 @click.command("watch")
@@ -117,21 +130,71 @@ class Progress(msgspec.Struct, frozen=True):
 def watch_command(chapter: str | None) -> None:
     """Check your piece of CHAPTER, a project or a case each time you save it. When it passes, you can go on.
 
-    Without CHAPTER, choose the piece as `kvlab check` does.
+    Without CHAPTER, take the code that you are working on, or else lead you on from your next step.
     """
 
     with contextlib.suppress(KeyboardInterrupt):
         mine = workspace.find()
         of: Exercise | None = workspace.chosen(mine, chapter)
         with keyboard.single_keys():
+            if chapter is None and of is not None and _follows_the_path(mine, of):
+                of = _next_code(mine, Reader(mine).way().on)
             while of is not None:
                 with PieceWatcher(mine, of) as watcher:
-                    number = _watch(watcher)
-                of = None if number is None else pieces.chapter(number)
+                    stop = _watch(watcher)
+                of = _next_code(mine, stop)
 
 
-def _watch(watcher: PieceWatcher) -> int | None:
-    """Show a verdict after each save, and follow the keys. Return the chapter to go on with, or None."""
+def _follows_the_path(mine: Workspace, of: Exercise) -> bool:
+    """Return whether to begin at your next step. Not if you work on this code, or are in its folder."""
+    you = Reader(mine)
+    if not you.noted or you.way().on is None or Path.cwd().is_relative_to(mine.chapter_folder(of)):
+        return False
+    here = stop_of(of.key, "build", you.noted)
+    return here is not None and (here.is_done(you.noted) or not mine.has_begun(of))
+
+
+def _next_code(mine: Workspace, stop: Stop | None) -> Exercise | None:
+    """Lead through the steps from this one on, up to the next one with code to watch. None: quit."""
+    you = Reader(mine)
+    while stop is not None:
+        you.go_to(stop)
+        if stop.step in (Step.BUILD, Step.REPAIR):
+            return exercise(stop.key)
+        stop = _without_code(you, stop)
+    return None
+
+
+def _without_code(you: Reader, stop: Stop) -> Stop | None:
+    """Show Learn or Break, and wait for a key. Return the step to show then, or None to quit."""
+    way = you.way(stop)
+    keys = keys_of(way) | {"q": "quit"}
+    if not way.is_done:
+        keys = {"n": "I have read it" if stop.step is Step.LEARN else "play"} | keys
+    click.clear()
+    show_lines([*way_lines(way, width()), ("", ""), _keys_line(keys)])
+    while (key := keyboard.pressed(LOOK_S)) not in (*keys, keyboard.END):
+        pass
+    if key != "n":
+        return way.skip if key == "S" else None
+    if way.is_done:
+        return way.on
+    if stop.step is Step.LEARN:
+        you.note(stop.key, "learn")
+    else:
+        from kvlab.cli.play import play_level  # a check doesn't wait for the game's imports
+
+        play_level(exercise(stop.key), you.mine, plain=False, ascii_only=False)
+        you.look()
+    return you.way().on
+
+
+def _keys_line(keys: Mapping[str, str]) -> Line:
+    return "   ".join(f"{key}: {what}" for key, what in keys.items()), "bright_black"
+
+
+def _watch(watcher: PieceWatcher) -> Stop | None:
+    """Show a verdict after each save, and follow the keys. Return the step to go on with, or None."""
     now: Progress | None = None
     missing = False
     while True:
@@ -158,8 +221,8 @@ def _watch(watcher: PieceWatcher) -> int | None:
             missing = key != "\n"  # Enter looks again
         elif now is None or (key != "\n" and key not in now.keys):
             continue
-        elif key == "n":
-            return now.next_chapter
+        elif key in ("n", "S") and now.way is not None:
+            return now.way.on if key == "n" else now.way.skip
         elif key in ("\n", "a"):
             now = _checked(watcher, whole=key == "a")
         else:
@@ -176,11 +239,14 @@ def _checked(watcher: PieceWatcher, *, whole: bool = False) -> Progress | None:
         verdict = watcher.check(whole=whole, report=report)
     if verdict is None:
         return None
+    you = Reader(mine)
+    here = stop_of(of.key, "build", you.noted)
+    way = None if here is None else replace(you.way(here), is_done=verdict.passed)
     if isinstance(of, ProjectExercise):
         replay, is_starter = saved_failure(of, verdict, mine.folder), not mine.has_begun(of)
-        now = Progress(of, verdict, None, replay=replay, is_starter=is_starter and bool(of.project.starter))
+        now = Progress(of, verdict, way, replay=replay, is_starter=is_starter and bool(of.project.starter))
     else:
-        now = Progress(of, verdict, workspace.next_after(mine, of.number), mine.built())
+        now = Progress(of, verdict, way, mine.built())
     click.clear()
     rows = shutil.get_terminal_size().lines if sys.stdout.isatty() else None
     show_lines(now.screen(watcher.piece, whole=whole, columns=width(), rows=rows))

@@ -53,6 +53,15 @@ class Estimate(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """`%`: the table has shares, and the reader sees percent."""
 
 
+class HardCase(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """A chapter's case that needs a later chapter. The path offers it a second time."""
+
+    again_after: int
+    first: str
+    """What the reader is told at the first offer."""
+    second: str
+
+
 class ExerciseHint(msgspec.Struct, frozen=True):
     title: str
     text: str
@@ -82,6 +91,9 @@ class Chapter(msgspec.Struct, frozen=True, forbid_unknown_fields=True, dict=True
     """What the piece is divided into, if it's long."""
     last_stage: int | None = None
     """The last stage that runs the piece. None: all later ones do."""
+    case_system: str = ""
+    """The real system that its case is about."""
+    hard_case: HardCase | None = None
     optional: bool = False
     """The book is complete without it, so it counts only for a reader who has begun it."""
     number: int = 0
@@ -204,6 +216,6 @@ def chapter(number: int) -> Chapter:
     known = chapters()
     if number not in known:
         raise UserError(
-            f"chapter {number} has no exercises. Choose one of {', '.join(map(str, known)) or 'none'}"
+            f"chapter {number} isn't in the book. Choose one of {', '.join(map(str, known)) or 'none'}"
         )
     return known[number]

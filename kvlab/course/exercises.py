@@ -161,7 +161,7 @@ def exercise(typed: Key) -> Exercise:
     if found := (our_projects() | our_cases()).get(typed.lower().replace("_", "-")):
         return found
     raise UserError(
-        f"there is no exercise {typed}. Give the number of a chapter, a project ({listed(OURS, 'or')}), a "
+        f"there is nothing called {typed}. Give the number of a chapter, a project ({listed(OURS, 'or')}), a "
         f"case ({listed(CASES, 'or')}), or a project's file, such as rush-hour{PROJECT_ENDING}"
     )
 

@@ -10,6 +10,7 @@ import zlib
 from pathlib import Path, PurePosixPath
 
 from kvlab.course.exercises import exercises
+from kvlab.course.path import AT
 from kvlab.course.workspace import PROGRESS, Workspace, begin, done_in
 from kvlab.errors import UserError
 from kvlab.text.textfile import text_of
@@ -69,4 +70,6 @@ def unpack(path: Path, folder: Path) -> Workspace:
         if target.name in yours or not target.exists():
             target.parent.mkdir(parents=True, exist_ok=True)
             target.write_bytes(data)
+    if any(word == AT for _, word in mine.noted()):
+        (mine.folder / PROGRESS).touch()  # it says where the reader is, whichever piece was written last
     return mine

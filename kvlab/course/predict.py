@@ -58,6 +58,19 @@ class Answered(msgspec.Struct, frozen=True):
         """Return what the run answered."""
         return " or ".join(self.question.choices[i] for i in self.right)
 
+    @property
+    def in_words(self) -> tuple[str, str]:
+        """Return what you said, and what happened, to keep them for another day."""
+        return self.question.choices[self.said or 0], self.answer
+
+
+def recalled(question: Question, words: tuple[str, str] | None) -> Answered | None:
+    """Return an answer that you gave on another day, unless the question has changed since."""
+    if words is None or not set(words) <= set(question.choices):
+        return None
+    said, right = map(question.choices.index, words)
+    return Answered(question, said, (right,))
+
 
 Ask = Callable[[Question], int | None]
 """Ask a question, and return the choice, counted from 0. None: only look, don't guess."""

@@ -209,7 +209,6 @@ def next_steps(of: Exercise) -> Iterator[Line]:
         yield f"See it run: kvlab lab {of.place}/{of.piece}{nodes}", "bold"
     else:
         yield f"See it run: kvlab lab {of.key} --mine", "bold"
-        yield f"Then try: kvlab predict {of.key}, kvlab break {of.key}, kvlab measure {of.key}", ""
     yield f"Is it homework? Then hand in {of.place}/{of.piece}", ""
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Callable
 
 from kvlab.lab.picture.film import SORT_S
 from kvlab.lab.runner import Runner
@@ -19,12 +20,20 @@ class Touring:
     def __init__(self, runner: Runner) -> None:
         self.runner, self.read_s = runner, READ_S
         self.busy = False  # a step is being taken
+        self.on_end: Callable[[], None] = lambda: None  # called after the last step
         self.start_over()
 
     def start_over(self) -> None:
         """Begin the tour of the stage that runs now."""
-        self._stage = self.runner.driver.config.stage
+        self.first_config = self.runner.driver.config  # its steps may choose other settings
+        self._stage = self.first_config.stage
         self._tour = Tour(self._stage)
+        self._lines_begun = self.runner.lines_begun  # as it would be if only the tour gave commands
+
+    @property
+    def is_alone(self) -> bool:
+        """Whether you have done nothing with the cluster but follow the tour."""
+        return self.runner.lines_begun == self._lines_begun
 
     def offer(self) -> Offer:
         """Return the next step."""
@@ -38,10 +47,13 @@ class Touring:
             return
         offer, tour = self.offer(), self._tour
         self.busy = True
+        self._lines_begun += len(offer.setup) + len(offer.lines)
         try:
             refused = not await self._prepare(offer.setup)  # then the tour ends, and says why
             if refused or await self._show(offer.lines):
                 tour.done(offer, self.runner.driver.model)
+                if offer.number == offer.of:
+                    self.on_end()
             if self.runner.player.slow_motion:  # or the next step would flash up before the film begins
                 await self.runner.player.watched(2 * SORT_S)
         finally:

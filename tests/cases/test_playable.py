@@ -48,7 +48,7 @@ def test_level_that_cannot_work_is_refused_when_it_is_read(level, why):
 @pytest.mark.parametrize(
     ("level", "why"),
     [
-        (FOUL, "`restart n3` fails: in this exercise, no node may restart"),
+        (FOUL, "`restart n3` fails: in this attack, no node may restart"),
         (
             LEVEL.replace('["del seat:1 via n1"]', '[["del seat:1 via n1", "put seat:1 a via n1 ttl=1s"]]'),
             "ttl",

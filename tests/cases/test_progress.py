@@ -1,6 +1,7 @@
 """`kvlab progress` lists all that you work on, and never sends you to something that is done."""
 
 import json
+import os
 
 import pytest
 
@@ -20,9 +21,10 @@ def passes(mine, of):
 def test_case_is_next_until_it_passes(mine, monkeypatch, folder):
     monkeypatch.chdir(folder)
     mine.piece(CACHE).write_text(SOLUTION)
-    assert "Next: kvlab check stale-cache" in said(kvlab("progress"))
+    os.utime(mine.folder / workspace.PROGRESS, (0, 0))  # the clock of files may be too coarse to tell
+    assert "Next: Repair (Chapter 1, step 4 of 4): kvlab watch stale-cache" in said(kvlab("progress"))
     passes(mine, CACHE)
-    assert "Next: kvlab check 1" in said(kvlab("progress"))
+    assert "Next: Learn (Chapter 2, step 1 of 4)" in said(kvlab("progress"))
     assert workspace.chosen(mine, None) == CACHE  # `kvlab check` can still try another seed
 
 
@@ -30,11 +32,11 @@ def test_case_is_next_until_it_passes(mine, monkeypatch, folder):
 def test_no_chapter_is_next_when_all_pass(mine):
     for of in mine.course().values():
         passes(mine, of)
-    assert "Next: kvlab predict 1" in said(kvlab("progress"))
+    assert "You have skipped Learn (Chapter 1, step 1 of 4)" in said(kvlab("progress"))
     for number in mine.course():
         for step in workspace.EXERCISES[1:]:
             mine.note(number, step)
-    assert "36 of 36 done.\n" in kvlab("progress").output
+    assert "27 of 27 steps are done" in kvlab("progress").output
 
 
 @pytest.mark.long

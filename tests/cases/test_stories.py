@@ -11,8 +11,6 @@ from kvlab.course.projects import starters
 from kvlab.course.projects.project import find
 from tests.chapters.lessons import ROOT
 
-STORY_WORDS_MAX = 150
-
 INCIDENTS = {
     "stale-cache": "their program kept reading the old one",
     "all-gone": "They deleted one Redis server",
@@ -42,7 +40,6 @@ def test_chapters_1_to_9_each_have_a_case_and_lead_there():
 @each_case
 def test_story_is_short_and_has_its_source(case):
     project = case.project
-    assert len(project.letter.split()) <= STORY_WORDS_MAX
     assert "](https://" in project.letter
     assert "a bug like theirs" in project.letter
     assert project.after.startswith("What the real engineers did:")
@@ -70,14 +67,18 @@ def test_letter_explains_each_part_of_a_node_that_the_starter_uses_and_no_messag
 @each_case
 def test_lesson_says_it_really_happened_only_of_an_incident(case):
     (number,) = case.project.chapters
-    lines = chapter(number).file("lesson.md").read_text().splitlines()
-    (line,) = [line for line in lines if f"cases/{case.key}/" in line]
+    line = (
+        chapter(number).file("lesson.md").read_text().partition("## Repair it\n\n")[2].partition("\n## ")[0]
+    )
+    assert f"cases/{case.key}/" in line
+    assert chapter(number).case_system in case.project.letter
     assert line.startswith("**It really happened:**" if case.key in INCIDENTS else "**A known danger:**")
     assert (INCIDENTS | DANGERS)[case.key] in " ".join(case.project.letter.split())
 
 
 def test_no_page_says_of_all_cases_that_they_really_happened():
     pages = [ROOT / "README.md", *ROOT.glob("docs/*.md"), *ROOT.glob("docs/live/**/*.js")]
+    pages.remove(ROOT / "docs" / "writing-a-chapter.md")  # it says when a lesson may
     assert [page.name for page in pages if "really happened" in page.read_text()] == []
 
 

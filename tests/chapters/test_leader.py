@@ -1,6 +1,7 @@
 """Chapter 10 can be written one part at a time, and the first nine chapters are a whole book without it."""
 
 import json
+import os
 import re
 import shutil
 import tarfile
@@ -100,11 +101,13 @@ def finished(mine, tmp_path):
 
 
 def test_chapter_10_counts_for_a_reader_only_once_it_is_begun(finished):
-    assert "36 of 36 done.\n" in kvlab("progress")
+    assert "27 of 27 steps are done" in kvlab("progress")
     assert list(json.loads(kvlab("progress", "--json"))["chapters"]) == list(map(str, NINE))
     assert workspace.next_after(finished, 9) is None
     finished.piece(LEADER).write_text(written_until("take"))
-    assert "36 of 40 done. Next: kvlab check 10\n" in kvlab("progress")
+    os.utime(finished.piece(LEADER), (2**32, 2**32))  # the clock of files may be too coarse to tell
+    assert "27 of 30 steps are done" in kvlab("progress")
+    assert "Next: Build (Chapter 10, step 3 of 3): kvlab watch 10" in kvlab("progress")
 
 
 def test_chapter_10_counts_for_a_class_only_if_it_is_named(finished, tmp_path):

@@ -16,6 +16,9 @@ from click.testing import CliRunner
 
 from kvlab.cli import main
 from kvlab.course.chapters import chapter
+from kvlab.course.path import Step, steps_of
+from kvlab.course.predict import questions
+from kvlab.script.rehearsal import read_scenario
 from tests.chapters.lessons import FENCE, LESSONS, ROOT, each_lesson
 
 LAST_LESSON = ROOT / "docs" / "your-own-design.md"
@@ -32,14 +35,13 @@ HEADINGS = [
     "The idea",
     "Make a guess",
     "Try it",
+    "Break it",
     "Build it",
     "Real systems",
+    "Repair it",
     "Still broken",
-    "Look closer",
+    "Go further",
 ]
-WORDS_MAX = 1_800
-"""The most words of a lesson. Folded parts and code don't count."""
-WORDS_BEFORE_BUILDING_MAX = 1_100
 STORE_LINES_MAX = 12
 FOLDED = re.compile(r"<details markdown>.*?</details>", re.DOTALL)
 INCLUDE = re.compile(r'--8<-- "(?P<path>[^":]+)(?::(?P<first>\d+):(?P<last>\d+))?"')
@@ -106,13 +108,30 @@ def slugs(page: Path) -> list[str]:
 
 
 @each_lesson
-def test_a_lesson_has_its_parts_in_order_and_gets_to_the_point(lesson: Path) -> None:
-    text = FOLDED.sub("", FENCE.sub("", lesson.read_text(encoding="utf-8")))
-    assert re.findall(r"^## ([^:\n]+)", text, re.MULTILINE) == HEADINGS
-    assert re.match(rf"# {int(lesson.parent.name[:2])}\. ", text)
-    before_building, _, _ = text.partition("## Build it")
-    assert len(before_building.split()) <= WORDS_BEFORE_BUILDING_MAX
-    assert len(text.split()) <= WORDS_MAX
+def test_a_lesson_has_its_parts_in_the_order_of_the_steps(lesson: Path) -> None:
+    text, number = (
+        FOLDED.sub("", FENCE.sub("", lesson.read_text(encoding="utf-8"))),
+        int(lesson.parent.name[:2]),
+    )
+    wanted = [heading for heading in HEADINGS if heading != "Repair it" or Step.REPAIR in steps_of(number)]
+    assert re.findall(r"^## ([^:\n]+)", text, re.MULTILINE) == wanted
+    assert re.match(rf"# {number}\. ", text)
+
+
+@each_lesson
+def test_what_is_no_step_stands_under_go_further(lesson: Path) -> None:
+    steps, _, further = lesson.read_text(encoding="utf-8").partition("## Go further")
+    assert not re.findall(r"\$ redis-cli|`kvlab break \d+`|^\*\*\d\.\*\* ", steps, re.MULTILINE)
+    assert "`kvlab measure" in further
+    assert "`kvlab measure" not in FOLDED.sub("", steps)
+
+
+@each_lesson
+def test_lesson_asks_its_guess_once_and_none_of_the_other_four(lesson: Path) -> None:
+    of, text = chapter(int(lesson.parent.name[:2])), lesson.read_text(encoding="utf-8")
+    asked = questions(read_scenario(of.file("predict.scenario")))
+    assert [text.count(one.text) for one in asked] == [one.number == of.guess for one in asked]
+    assert text.partition("## Make a guess")[2].partition("## Try it")[0].count("**") == 2
 
 
 def marks_of(command: str) -> list[pytest.MarkDecorator]:

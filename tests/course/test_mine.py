@@ -188,7 +188,7 @@ def watching(mine: Workspace) -> Iterator[Watching]:
 
 
 @pytest.mark.processes
-def test_saving_shows_the_verdict_and_n_opens_the_next_chapter(mine: Workspace, watching: Watching) -> None:
+def test_saving_shows_the_verdict_and_n_opens_the_next_step(mine: Workspace, watching: Watching) -> None:
     first = watching.until("q: quit")
     assert "No check passes yet, because you haven't written anything" in " ".join(first.split())
     assert "0 of 16 checks pass" in first
@@ -203,12 +203,12 @@ def test_saving_shows_the_verdict_and_n_opens_the_next_chapter(mine: Workspace, 
     mine.piece(CHAPTERS[1]).write_text(solution)
     passed = watching.until("q: quit")
     assert "all 16 checks pass" in passed
-    assert "n: go on to chapter 2" in passed
+    assert "n: next step   S: skip" in passed
     assert set(mine.done()) == {(1, "build")}
     watching.press("n")
-    assert "Chapter 1 is done. This is chapter 2" in watching.until("q: quit")
+    assert "Chapter 1, step 4 of 4: Repair" in watching.until("q: quit")
     watching.press("h")
-    assert "Hint 1 of 3" in watching.until("q: quit")
+    assert "Tip 1 of 3" in watching.until("q: quit")
     watching.press("q")
     assert watching.end() == 0
 
@@ -221,7 +221,7 @@ def test_keys_of_another_alphabet_are_explained_and_other_bytes_end_nothing(watc
     watching.press(b"\xe9")  # é in Latin-1
     watching.until("Latin letters")
     watching.press("H")
-    assert "Hint 1 of 3" in watching.until("q: quit")
+    assert "Tip 1 of 3" in watching.until("q: quit")
     watching.press("q")
     assert watching.end() == 0
 

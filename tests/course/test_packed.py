@@ -35,7 +35,7 @@ def test_init_from_a_zip_adds_your_work_to_a_new_workspace(tmp_path: Path) -> No
     done = init(make_zip(tmp_path / "work.zip", files), tmp_path / "kv")
     assert done.exit_code == 0
     assert "Chapters that pass: 1, 2." in done.output
-    assert "You're in chapter 3." in done.output
+    assert "Next: Build (Chapter 3, step 3 of 4): kvlab watch 3" in done.output
     mine = workspace.find(tmp_path / "kv")
     assert mine.done() == {(1, "build"): "", (2, "build"): "", (3, "predict"): "4/5"}
     assert {name: (mine.folder / name).read_text() for name in files} == files

@@ -140,7 +140,7 @@ def test_a_new_save_ends_the_checks_of_the_old_file(mine: workspace.Workspace) -
         ("check gift-card --only answer", "Do you mean answers?"),
         ("check giftcard", "always-open, too-big or gift-card"),
         ("check gone.toml", "gone.toml"),
-        ("hint rush.toml", "has no hints"),
+        ("hint rush.toml", "has no tips"),
     ],
 )
 def test_what_a_project_lacks_gets_an_honest_answer(line: str, answer: str) -> None:
@@ -150,11 +150,11 @@ def test_what_a_project_lacks_gets_an_honest_answer(line: str, answer: str) -> N
 
 
 def test_hints_are_noted_in_a_file_with_a_number(mine: workspace.Workspace) -> None:
-    assert "Hint 1 of" in kvlab("hint too-big").output
-    assert "Hint 2 of" in kvlab("hint too-big").output
+    assert "Tip 1 of" in kvlab("hint too-big").output
+    assert "Tip 2 of" in kvlab("hint too-big").output
     text = Path("kvlab.txt").read_text()
     assert text.splitlines()[1:] == ["format 2", "too-big hint 2"]
-    newer = put("kvlab.txt", text.replace("format 2", "format 4")).read_bytes()
+    newer = put("kvlab.txt", text.replace("format 2", "format 5")).read_bytes()
     with pytest.raises(UserError, match="newer kvlab"):
         mine.note(1, "measure")
     assert Path("kvlab.txt").read_bytes() == newer

@@ -35,7 +35,7 @@ def tried(number, lines, chapter=None):
     [
         (3, "put k a; then kill k#1; then restart k#1; get k", "no node may die. But n. was killed at 0.0"),
         (3, "put k a; blackout k#1; restart k#1; get k", "no node may die"),
-        (3, "put k a; at 1ms rot k at k#1; get k", "line 3: this exercise doesn't allow `rot`"),
+        (3, "put k a; at 1ms rot k at k#1; get k", "line 3: this attack can't use `rot`"),
         (3, "put k a; remove k#1", "no node may leave. But n. left"),
         (3, "partition k#1 | others; put k a via k#out", "in a partition. But Keep from n. to n."),
         (4, "cut from k#1 to k#2; put k a via k#1", "no message may be lost"),
@@ -48,7 +48,7 @@ def tried(number, lines, chapter=None):
         (5, "then put k a w=1", "each write needs at least w=2. But one had w=1"),
         (5, "at 1ms get k r=1", "each read needs at least r=2. But one had r=1"),
         (7, "hold Keep to k#2 lost; put k a via k#1", "no message may be lost"),
-        (10, "then backup n1", "doesn't allow `backup`"),
+        (10, "then backup n1", "can't use `backup`"),
     ],
 )
 def test_a_forbidden_fault_is_refused_by_whichever_command(number, lines, refusal):

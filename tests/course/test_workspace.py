@@ -17,6 +17,7 @@ from click.testing import CliRunner, Result
 from kvlab.cli import main
 from kvlab.cli.watch import Progress
 from kvlab.course import pieces, workspace
+from kvlab.course.path import Step, Stop, way
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
 
 STORE = pieces.chapter(1)
@@ -123,12 +124,12 @@ def test_check_goes_on_with_the_piece_that_was_saved_last(mine: workspace.Worksp
 def test_chapter_0_is_refused_and_does_not_mean_the_current_one(
     command: str, mine: workspace.Workspace
 ) -> None:
-    assert "chapter 0 has no exercises" in kvlab(command, "0").output
+    assert "chapter 0 isn't in the book" in kvlab(command, "0").output
 
 
 def test_hint_whose_number_was_edited_away_is_shown_again(mine: workspace.Workspace) -> None:
     mine.note(1, "hint", "seen")
-    assert "Hint 1 of 3" in kvlab("hint", "1").output
+    assert "Tip 1 of 3" in kvlab("hint", "1").output
 
 
 def test_init_names_the_python_that_has_kvlab(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -200,11 +201,11 @@ def test_every_command_reports_a_piece_that_cannot_run_in_one_sentence(
 def test_hints_come_one_at_a_time(mine: workspace.Workspace) -> None:
     titles = [kvlab("hint", "1").output.splitlines()[0] for _ in range(4)]
     assert titles == [
-        "Hint 1 of 3: A nudge", "Hint 2 of 3: The idea", "Hint 3 of 3: Nearly there",
-        "Hint 3 of 3: Nearly there",
+        "Tip 1 of 3: A nudge", "Tip 2 of 3: The idea", "Tip 3 of 3: Nearly there",
+        "Tip 3 of 3: Nearly there",
     ]  # fmt: skip
     assert "`kvlab solution 1 --give-up` shows" in kvlab("hint", "1", "--again").output
-    assert kvlab("hint", "1", "--again").output.count("Hint ") == 3
+    assert kvlab("hint", "1", "--again").output.count("Tip ") == 3
     assert mine.done() == {(1, "hint"): "3"}
 
 
@@ -253,7 +254,7 @@ def test_progress_draws_the_store_and_marks_your_parts(mine: workspace.Workspace
 def test_progress_tells_a_piece_that_is_begun_from_a_starter(mine):
     mine.piece(STORE).write_text(STORE.starter.read_text() + "\nROOM = 3\n")
     shown = kvlab("progress").output
-    assert re.search(r"1 +Hash map +begun +- ", shown)
+    assert re.search(r"1 +Hash map +- +- +begun ", shown)
     assert shown.count("begun") == 1
 
 
@@ -267,7 +268,7 @@ def test_piece_that_changed_since_it_passed_is_not_done_until_it_passes_again(
     right = mine.piece(STORE).read_text()
     mine.piece(STORE).write_text(right.replace("return item", "return None"))
     shown = kvlab("progress").output
-    assert re.search(r"1 +Hash map +changed", shown)
+    assert re.search(r"1 +Hash map +- +- +changed", shown)
     assert "0 of 8 are yours" in shown
     assert "Check it again: `kvlab check 1`" in shown
     assert "Check again what has changed since it passed: `kvlab check 1`" in " ".join(
@@ -297,7 +298,7 @@ def test_workspace_works_whatever_editor_you_use(encoding: str, mine: workspace.
     for path in (mine.piece(STORE), scenario):
         path.write_text(path.read_text(encoding="utf-8"), encoding=encoding, newline="\r\n")
     assert "0 of 16 checks pass" in kvlab("check").output
-    assert "Hint 1 of 3" in kvlab("hint", "1").output
+    assert "Tip 1 of 3" in kvlab("hint", "1").output
     assert "Not broken" in kvlab("break", "1").output
     assert mine.done() == {(3, "build"): "", (1, "hint"): "1"}
     assert mine.begun(3) == {}
@@ -323,7 +324,7 @@ def test_predict_asks_questions_and_counts_right_answers(mine: workspace.Workspa
     assert done.exit_code == 1
     assert "no, it's: missing" in done.output
     assert mine.done() == {(5, "predict"): "4/5"}
-    again = done.output[done.output.index("kvlab run ") :].split()
+    again = done.output[done.output.index("kvlab run ") :].partition("\n")[0].split()
     assert "Answer: missing" in kvlab(*again[1:]).output
     assert "type the number of a choice, 1 to 3" in kvlab("predict", "5", typed="milk\n0\n").output
     left = kvlab("predict", "5", typed="1\nq\n").output
@@ -379,45 +380,45 @@ def test_break_says_why_a_scenario_proves_nothing(script: str, said: str, mine: 
 # -- watch ---------------------------------------------------------------------------------------
 
 
-def stand(*outcomes: CheckOutcome, next_chapter: int | None = 2) -> Progress:
+def stand(*outcomes: CheckOutcome, in_project: bool = False) -> Progress:
     failure = Failure(got="f is not written yet")
     checks = tuple(
         Check(f"check_{i}", f"Rule {i}.", outcome, 0.0, None if outcome is CheckOutcome.PASSED else failure)
         for i, outcome in enumerate(outcomes)
     )
-    return Progress(STORE, PieceVerdict(1, "A store", "store.py", 1, checks), next_chapter)
+    verdict = PieceVerdict(1, "A store", "store.py", 1, checks)
+    onward = way({(1, "build"): ""} if verdict.passed else {}, Stop(1, Step.BUILD))
+    return Progress(STORE, verdict, None if in_project else onward)
 
 
 def test_watch_shows_only_the_keys_that_work_now() -> None:
-    assert list(stand(CheckOutcome.TO_DO, CheckOutcome.TO_DO).keys) == ["enter", "h", "q"]
-    assert list(stand(CheckOutcome.FAILED, CheckOutcome.FAILED).keys) == ["enter", "h", "a", "q"]
-    assert list(stand(CheckOutcome.PASSED).keys) == ["enter", "n", "s", "q"]
-    assert list(stand(CheckOutcome.PASSED, next_chapter=None).keys) == ["enter", "s", "q"]
+    assert list(stand(CheckOutcome.TO_DO, CheckOutcome.TO_DO).keys) == ["enter", "S", "h", "q"]
+    assert list(stand(CheckOutcome.FAILED, CheckOutcome.FAILED).keys) == ["enter", "S", "h", "a", "q"]
+    assert list(stand(CheckOutcome.PASSED).keys) == ["enter", "n", "S", "s", "q"]
+    assert list(stand(CheckOutcome.PASSED, in_project=True).keys) == ["enter", "s", "q"]
 
 
 def test_first_screen_says_that_no_check_passes_yet() -> None:
-    first, *_ = stand(CheckOutcome.TO_DO, CheckOutcome.TO_DO).screen(Path("store.py"))
+    where, first, *_ = stand(CheckOutcome.TO_DO, CheckOutcome.TO_DO).screen(Path("store.py"))
+    assert where[0] == "Chapter 1, step 3 of 4: Build"
     assert "No check passes yet" in first[0]
-    assert (
-        "No check"
-        not in next(iter(stand(CheckOutcome.PASSED, CheckOutcome.TO_DO).screen(Path("store.py"))))[0]
-    )
+    assert "No check" not in stand(CheckOutcome.PASSED, CheckOutcome.TO_DO).screen(Path("store.py"))[1][0]
 
 
 @pytest.mark.parametrize(
     ("done", "said"),
-    [([1], "Chapter 1 is done. This is chapter 2, and"), ([1, 3], "Chapters 1 and 3 are done.")],
+    [([1], "Your code for chapter 1 passes."), ([1, 3], "Your code for chapters 1 and 3 passes.")],
 )
 def test_first_screen_of_a_later_chapter_says_what_is_done(done: list[int], said: str) -> None:
     now = msgspec.structs.replace(stand(CheckOutcome.TO_DO), chapter=pieces.chapter(2), done=done)
-    assert " ".join(line for line, _ in now.screen(Path("cap.py"))).startswith(said)
+    assert " ".join(line for line, _ in now.screen(Path("cap.py"))[1:]).startswith(said)
 
 
 def test_small_terminal_gets_a_verdict_without_the_list_of_checks() -> None:
     now = stand(*[CheckOutcome.PASSED] * 20, CheckOutcome.FAILED, *[CheckOutcome.TO_DO] * 12)
     lines = [line for line, _ in now.screen(Path("store.py"), rows=24)]
     assert len(lines) < 24
-    assert lines[2] == "  kvlab check 1 --all lists all 33 checks"
+    assert lines[3] == "  kvlab check 1 --all lists all 33 checks"
     assert len(now.screen(Path("store.py"), rows=80)) == len(now.screen(Path("store.py"))) > 24
     assert lines[-1] == now.screen(Path("store.py"))[-1][0]
 

@@ -35,7 +35,7 @@ def won(number):
 def test_next_level_is_the_next_one_that_exists():
     levels = won(1)
     levels.choose(NEXT_LEVEL)
-    assert levels.view().title.startswith("Level 3")
+    assert levels.view().title.startswith("Chapter 3, step 2 of 4")
     assert NEXT_LEVEL not in [offer.id for offer in won(9).view().offers]
 
 

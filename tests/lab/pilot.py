@@ -38,9 +38,11 @@ def text(app: LabApp) -> str:
     return "\n".join("".join(canvas.render_line(y).text for canvas in shown) for y in range(app.size.height))
 
 
-async def until(pilot: Pilot[None], app: LabApp, condition: Callable[[], bool], what: str) -> None:
-    """Wait until this is true. After 20 s, fail and show the screen."""
-    deadline = asyncio.get_running_loop().time() + LIMIT_S
+async def until(
+    pilot: Pilot[None], app: LabApp, condition: Callable[[], bool], what: str, limit_s: float = LIMIT_S
+) -> None:
+    """Wait until this is true. After `limit_s`, fail and show the screen."""
+    deadline = asyncio.get_running_loop().time() + limit_s
     while not condition():
         assert asyncio.get_running_loop().time() < deadline, f"waited for {what}; the screen:\n{text(app)}"
         await pilot.pause(0.02)

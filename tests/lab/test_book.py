@@ -13,20 +13,18 @@ import pytest
 from textual import events as ui
 from textual.pilot import Pilot
 
-from kvlab.course import predict, workspace
-from kvlab.course.chapters import chapter, chapters
+from kvlab.course import workspace
+from kvlab.course.chapters import chapter
 from kvlab.course.exercises import exercise
 from kvlab.lab import state
 from kvlab.lab.app import LabApp
 from kvlab.lab.book.blocks import Button, Prose, linked, said
 from kvlab.lab.book.layout import console, lay_out
-from kvlab.lab.book.lesson import LAST_LESSON_FILE
-from kvlab.lab.book.links import CallPage, OpenChapter, OpenPage, PlayFigure, ReadFile
+from kvlab.lab.book.links import LAST_LESSON_FILE, OpenChapter, OpenPage, PlayFigure, ReadFile
 from kvlab.lab.book.page import BookPage
 from kvlab.lab.book.viewport import Viewport
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.widgets import LabCanvas
-from kvlab.script.rehearsal import read_scenario
 from tests.lab.pilot import click_on, did, lab, lines_done, shows, sim, text, until
 
 pytestmark = pytest.mark.long
@@ -135,7 +133,9 @@ def test_the_mouse_in_a_page() -> None:
         await click_on(pilot, app, "/ search")
         await pilot.click(offset=(70, 1))
         await until(pilot, app, lambda: "Search this page" not in text(app), "the line to close")
-        await click_on(pilot, app, "cluster")
+        await click_on(pilot, app, "Build")
+        await shows(pilot, app, "You write this store", "[Build]")
+        await pilot.press("shift+tab")
         await shows(pilot, app, "1/1 up")
 
     book(point, 1)
@@ -214,15 +214,16 @@ def bars(app: LabApp) -> list[str]:
 
 
 def test_each_link_leads_to_its_page_and_the_bookmark_follows_at_once() -> None:
-    sides, moves = "1 Hash map lesson exercise cluster", "↑↓ Space move Enter"
+    learn, moves = "Chapter 1, step 1 of 4: [Learn] Break Build Repair", "↑↓ Space move Enter"
+    build = "Chapter 1, step 3 of 4: Learn Break [Build] Repair Hash map"
     last = [ReadFile(LAST_LESSON_FILE), "Your own design", "c contents / search Tab cluster Esc back", 2]
     way = [
-        [OpenPage("exercise"), sides, "↑↓ move Enter go Tab cluster Esc chapters ? keys", 1],
-        [OpenChapter(1), sides, f"{moves} play c contents / search Tab exercise Esc chapters", 1],
+        [OpenPage("exercise"), build, "↑↓ move Enter go s skip Tab cluster Esc chapters ? keys", 1],
+        [OpenChapter(1), f"{learn} Hash map", f"{moves} play s skip c contents / search Tab code", 1],
         last,
         last,
-        [OpenChapter(1), sides, "Tab exercise Esc chapters", 1],
-        [OpenPage("predict"), f"{sides} predict", "↑↓ move Enter answer Tab exercise Esc back ? keys", 2],
+        [OpenChapter(1), f"{learn} Hash map", "Tab code Esc chapters", 1],
+        [OpenPage("predict"), f"{learn} guess", "↑↓ move s skip Tab code Esc back ? keys", 2],
     ]
 
     async def follow(pilot: Pilot[None], app: LabApp) -> None:
@@ -235,16 +236,16 @@ def test_each_link_leads_to_its_page_and_the_bookmark_follows_at_once() -> None:
             assert (bars(app)[0], len(app.book.desk.stack), app.book.desk.notice) == (header, pages, "")
             assert footer in bars(app)[1]
             colors = [part.style.bgcolor for part in app.book.text.query_one(LabCanvas).render_line(0)]
-            assert len(set(colors)) == (2 if sides in header else 1), "the side in front stands out"
+            assert len(set(colors)) == (2 if "step" in header else 1), "the step stands out"
             assert state.bookmark().side == app.book.desk.side
         app.book.follow(OpenChapter(2))
         assert app.book.desk.confirmed
         app.book.press("question_mark")  # any other key does what it always does
         assert (app.book.desk.page.title, app.book.desk.confirmed) == ("keys", None)
         app.book.press("escape")
-        app.book.press("enter")
+        app.book.press("1")
         await shows(pilot, app, "your guess", "Back to the questions.")
-        assert app.controls.view().title == "chapter 1 · your guess"
+        assert app.controls.view().title == "Chapter 1, step 1 of 4 · your guess"
 
     book(follow, 1, "cluster")
 
@@ -255,10 +256,10 @@ def test_a_project_has_its_own_pages_and_leaves_your_place_in_the_chapter_alone(
         app.book.press("end")
         place = app.book.desk.page.viewport.block
         app.book.open_project(project := exercise("too-big"))
-        assert bars(app)[0] == f"{project.title} letter exercise cluster"
+        assert bars(app)[0] == f"{project.title} letter code cluster"
         app.book.press("end")
         app.book.press("enter")
-        assert "You write too_big.py in a folder, your workspace." in text(app)
+        assert "You write too_big.py in a folder of your own." in text(app)
         assert (state.bookmark().side, state.bookmark().places) == ("", {1: place})
         app.book.open(1)
         assert (app.book.desk.project, app.book.desk.page.viewport.block) == (None, place)
@@ -269,8 +270,8 @@ def test_a_project_has_its_own_pages_and_leaves_your_place_in_the_chapter_alone(
 @pytest.mark.parametrize(
     ("size", "columns", "footer"),
     [
-        ((60, 24), 60, ["↑↓ Space move Enter play Tab exercise Esc chapters"]),
-        ((140, 30), 66, ["↑↓ Space move Enter play c contents / search Tab exercise",
+        ((60, 24), 60, ["↑↓ Space move Enter play s skip Tab code Esc chapters"]),
+        ((140, 30), 66, ["↑↓ Space move Enter play s skip c contents / search Tab code",
                          "Esc chapters f full width ? keys"]),
     ],
 )  # fmt: skip
@@ -279,7 +280,8 @@ def test_a_narrow_page_shows_fewer_keys_or_two_rows_of_them(size, columns, foote
         await shows(pilot, app, "Enter play")
         assert (app.book.desk.room[0], bars(app)[1:]) == (columns, footer)
         app.book.desk.push(BookPage("x" * 50))
-        assert text(app).startswith(f" 1 Hash map   lesson  exercise  cluster   {'x' * (columns - 44)}… ")
+        assert text(app).startswith(" Chapter 1, step 1 of 4: [Learn] ")
+        assert "Repair" in bars(app)[0]
 
     book(look, 1, size=size)
 
@@ -301,7 +303,7 @@ def test_tab_goes_round_escape_leads_back_and_the_book_opens_where_you_left_it()
         await go_to(pilot, app, "Real systems")
 
     async def again(pilot: Pilot[None], app: LabApp) -> None:
-        await shows(pilot, app, "5 Quorum", "Kingsbury")
+        await shows(pilot, app, "Chapter 5, step 4 of 4", "Kingsbury")
         await pilot.press("escape")
         await shows(pilot, app, "Chapter 5: Quorum")
 
@@ -351,8 +353,8 @@ def test_a_guess_is_acted_out_and_counts_and_your_cluster_stays() -> None:
     async def guess(pilot: Pilot[None], app: LabApp) -> None:
         await go_to(pilot, app, "Make a guess")
         own = app.driver
-        await pilot.press("down", "enter")
-        await shows(pilot, app, "chapter 6 · your guess", "slow motion")
+        await pilot.press("2")
+        await shows(pilot, app, "Chapter 6, step 1 of 4 · your guess", "slow motion")
         player = app.controls.runner.player
         assert player.film.left_s / player.rate <= 20 < player.film.left_s
         assert "Yes:" not in text(app)
@@ -367,20 +369,20 @@ def test_a_guess_is_acted_out_and_counts_and_your_cluster_stays() -> None:
         await shows(pilot, app, "Yes: ", "Watch it again")
 
     book(guess, 6, animate=True)
-    assert (6, "guess") in state.progress().done
+    assert state.bookmark().guesses == {6: ("2", "2")}
     book(next_day)
 
 
 def test_the_servers_of_a_figure_are_there_to_play_with() -> None:
     async def figure(pilot: Pilot[None], app: LabApp) -> None:
         await click_on(pilot, app, "Play with it")
-        await shows(pilot, app, "chapter 5 · the figure, on stage 4", "Watch what happens.")
+        await shows(pilot, app, "Chapter 5, step 1 of 4 · the figure, on stage 4", "Watch what happens.")
         await pilot.press("k", "2")
         await did(pilot, app, "kill n2")
         await pilot.press("enter")
         await shows(pilot, app, "the lesson's run", "Back to the lesson.")
         await pilot.press("tab", "shift+tab")
-        await shows(pilot, app, "stage 5", "5/5 up")
+        await shows(pilot, app, "Chapter 5, step 1 of 4: Learn", "5/5 up")
 
     book(figure, 5)
 
@@ -399,8 +401,8 @@ def test_the_next_chapter_asks_before_it_ends_a_cluster_that_you_played_with() -
         await shows(pilot, app, "(1 of ")
         await pilot.press("k", "1")
         await did(pilot, app, "kill n1")
-        await pilot.press("tab", "end")
-        await click_on(pilot, app, "Next chapter")
+        await pilot.press("tab", "slash", *"Next: Learn", "enter")
+        await click_on(pilot, app, "Next: Learn (Chapter 2")
         await shows(pilot, app, "End the one that you played with?")
         await pilot.press("n")
         assert (app.book.desk.chapter.number, app.driver.config.stage) == (1, 1)
@@ -433,7 +435,7 @@ def test_the_list_asks_too_before_it_ends_a_cluster_that_you_played_with() -> No
 def test_the_book_follows_a_tour_that_goes_on_to_the_next_stage() -> None:
     async def follow(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "1. Hash map", "(1 of ")
-        app.action_act("open_stage 2")  # what Enter does at the end of a tour
+        app.action_act("open_stage 2")  # what t does at the end of a tour
         await shows(pilot, app, "2. CAP", "3/3 up")
 
     book(follow, 1, "cluster", size=(120, 40))
@@ -443,11 +445,11 @@ def test_a_bookmark_that_points_nowhere_opens_the_book_all_the_same() -> None:
     async def listed(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "bad day")
         await pilot.press("1", "enter")
-        await shows(pilot, app, "Next chapter")
+        await shows(pilot, app, "Chapter 1, step ")
         await pilot.press("tab")
         await shows(pilot, app, "Make the folder")
 
-    state.save(state.Bookmark(1, 77, "lesson", {1: 10**9}, {1: ("no", "choice")}, "/nowhere\0"))
+    state.save(state.Bookmark(2, 77, "lesson", {1: 10**9}, {1: ("no", "choice")}, "/nowhere\0"))
     book(listed)
 
 
@@ -536,8 +538,7 @@ def test_from_no_folder_to_the_last_green_check(tmp_path: Path, monkeypatch: pyt
         await shows(pilot, app, "your store.py", "1/1 up")
 
     book(build, 1, "exercise")
-    assert set(workspace.find(tmp_path / "kv").done()) == {(1, "build")}
-    assert (1, "build") in state.progress().done
+    assert workspace.find(tmp_path / "kv").built() == [1]
 
 
 @pytest.mark.processes
@@ -554,7 +555,9 @@ def test_you_can_watch_your_code_fail_a_check(tmp_path: Path, monkeypatch: pytes
         await shows(pilot, app, "never both hear ok")
         own = app.driver
         await click_on(pilot, app, "Watch it go wrong")
-        await shows(pilot, app, "chapter 10 · the check", "breaks this rule", "Back to the exercise.")
+        await shows(
+            pilot, app, "Chapter 10, step 3 of 3 · the check", "breaks this rule", "Back to the code."
+        )
         payments = [op for op in app.driver.model.operations.values() if op.value in (b"40", b"30")]
         assert [op.outcome for op in payments] == ["ok", "ok"]
         await pilot.press("enter")
@@ -582,45 +585,33 @@ def test_enter_leads_from_the_list_through_the_figure_and_the_guess_to_the_tour(
             seen.append(text(app))
             assert len(seen) < PRESSES_MAX, seen[-1]
             await press_enter(pilot, app)
-        for part in ("the figure", "the lesson's run", "Memory ends", "your guess", "Go to the cluster"):
+        for part in ("the figure", "the lesson's run", "Memory ends", "What's your guess?", "Take the tour"):
             assert any(part in screen for screen in seen), part
+        assert state.bookmark().guesses == {}, "Enter never answers"
 
     book(keep_pressing)
 
 
-@pytest.mark.parametrize("number", chapters())
-def test_enter_presses_each_button_of_a_lesson_once_and_gets_to_its_end(number):
-    async def keep_pressing(pilot, app):
-        await shows(pilot, app, "Esc chapters")
-        followed, desk = [], app.book.desk
-        viewport, follow = desk.page.viewport, app.book.follow
-        app.book.follow = lambda link: (follow if isinstance(link, CallPage) else followed.append)(link)
-        for _ in range(PRESSES_MAX):
-            app.book.press("enter")
-            if desk.notice or OpenChapter(number + 1) in followed:
-                break
-        assert viewport.top > viewport.top_max - viewport.height
-        assert OpenPage("exercise") not in followed, "it would make a folder, and open an editor"
-        assert len(followed) == len(set(followed))
-        assert followed[-1] == OpenChapter(number + 1) or desk.notice.startswith("This is the end")
-
-    asked = predict.questions(read_scenario(chapter(number).file("predict.scenario")))
-    guess = asked[chapter(number).guess - 1].choices[0]
-    state.save(state.Bookmark(guesses={number: (guess, guess)}))
-    book(keep_pressing, number)
-
-
-def test_enter_answers_all_predictions_and_comes_back():
-    async def keep_pressing(pilot, app):
-        await shows(pilot, app, "Esc chapters")
-        app.book.follow(OpenPage("predict"))
+def test_the_other_guesses_leave_out_the_lessons_and_all_five_count():
+    async def guess(pilot, app):
+        await go_to(pilot, app, "Make a guess")
+        await click_on(pilot, app, "Guess 4 more")
+        await shows(pilot, app, "1 of 5: ", "Yes: bread.", "2 of 5: ")
+        for _ in range(4):
+            while "Press the number" not in text(app):
+                await press_enter(pilot, app)
+            await pilot.press("1")
+            await shows(pilot, app, "Back to the questions.")
+            await press_enter(pilot, app)
+        assert app.book.desk.reader.noted[1, "predict"] == "2/5"
         for _ in range(PRESSES_MAX):
             await press_enter(pilot, app)
             if len(app.book.desk.stack) == 1:
                 return
         pytest.fail(text(app))
 
-    book(keep_pressing, 1)
+    state.save(state.Bookmark(guesses={1: ("bread", "bread")}))
+    book(guess, 1)
 
 
 def test_enter_opens_a_fold_closes_it_and_reads_on_and_an_arrow_goes_back_to_it():

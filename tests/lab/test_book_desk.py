@@ -20,6 +20,7 @@ from msgspec.structs import replace
 from kvlab.course import workspace
 from kvlab.course.chapters import chapter
 from kvlab.course.exercises import exercise
+from kvlab.course.path import Step, Stop
 from kvlab.course.projects.figures import Figures
 from kvlab.course.runner.grader_process import PieceGone
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict, TrailKind
@@ -30,7 +31,7 @@ from kvlab.lab.book.desk import Desk
 from kvlab.lab.book.exercise import ExercisePage
 from kvlab.lab.book.guess import PredictPage
 from kvlab.lab.book.lesson import LessonPage
-from kvlab.lab.book.links import BookLink, CallPage, OpenChapter, Unfold
+from kvlab.lab.book.links import Answer, BookLink, CallPage, GoOn, Unfold
 from kvlab.lab.book.page import BookPage
 from kvlab.lab.book.project import ProjectPage
 from kvlab.lab.book.runs import Runs, simulate
@@ -68,7 +69,7 @@ class Reader:
         self.app = Mock(is_web=False, begin=self.begin)
         self.controls = Controls(Runner(sim(1, 1), animate=False), Theme(), self.begin)
         self.desk = Desk(self.app, Runs(self.controls, self.app.shown), chapter(1), Theme())
-        self.desk.workspace = self.mine
+        self.desk.reader.mine = self.mine
 
     def begin(self, work: Any) -> asyncio.Task[None]:
         self.tasks.append(asyncio.ensure_future(work))
@@ -166,8 +167,8 @@ def test_the_text_gets_what_the_bars_leave(
 
 STORY = {"kind": TrailKind.SCENARIO, "trail": ("put a 1",), "scenario": "cluster stage=1\nput a 1\n"}
 SOMETIMES = ("Watch it go wrong", "Copy these lines", "Start over", "It works!", "main idea",
-             "earlier version", "No check could run", "Edit store.py", "Show a hint")  # fmt: skip
-USUAL = {"Edit store.py", "Show a hint"}
+             "earlier version", "No check could run", "Edit store.py", "Show a tip")  # fmt: skip
+USUAL = {"Edit store.py", "Show a tip"}
 
 
 @pytest.mark.parametrize(
@@ -204,23 +205,24 @@ def test_the_exercise_offers_what_fits_the_verdict(
 
 def test_a_piece_that_passes_leads_on(reader: Reader) -> None:
     async def go_on() -> None:
-        assert reader.link("Next chapter") == OpenChapter(2)
-        assert "Predict ✓ done ▶ Break Make our store" in reader.text
+        assert reader.link("Next: Repair") == GoOn(Stop(1, Step.BUILD), Stop(1, Step.REPAIR))
+        assert reader.desk.page.viewport.chosen.link == reader.link("Run the servers with my code")
+        assert "Measure ✓ done ▶ Type an attack Reach" in reader.text
         reader.desk.page.viewport.opened.add(Unfold(0))
         reader.desk.redraw()
         assert "✓ A passes." in reader.text
         reader.presses("Read our solution")
         assert "Our store.py" in reader.text
 
-    reader.mine.note(1, "predict")
+    reader.mine.note(1, "measure")
     reader.gets(verdict(PASSES), go_on)
     assert reader.grader.process.return_value.close.call_count == 2  # the one that checked, and the next
 
 
-@pytest.mark.parametrize(("number", "button"), [(8, ["Next chapter"]), (9, ["One more"]), (10, [])])
-def test_only_the_last_chapter_is_optional(reader: Reader, number: int, button: list[str]) -> None:
+@pytest.mark.parametrize(("number", "button"), [(9, ["Next: Repair"]), (10, ["Read how the chapter ends"])])
+def test_last_chapter_has_no_repair(reader: Reader, number: int, button: list[str]) -> None:
     async def look() -> None:
-        assert re.findall("Next chapter|One more", reader.text) == button
+        assert re.findall(r"Next: \w+|Read how the chapter ends", reader.text) == button
         assert [span.style for span in reader.desk.page.viewport.page.rows[1].spans] == ["green", "green"]
 
     of = reader.desk.chapter = chapter(number)
@@ -358,7 +360,7 @@ def test_starting_over_keeps_your_file_and_a_missing_file_gets_the_starter(reade
         assert "store.1.bak" in reader.desk.notice
         reader.piece.unlink()
         await reader.sees("store.py isn't there.")
-        reader.presses("Put the starter there")
+        reader.presses("Put a fresh file there")
         await reader.sees("Edit store.py")
 
     reader.gets(verdict(TO_DO, older=True), reset)
@@ -371,7 +373,7 @@ def test_hints_come_one_by_one_and_giving_up_is_noted(reader: Reader, passed: bo
     async def ask() -> None:
         for _ in range(2):  # opening the page again shows no new one
             reader.presses("h")
-            assert ("Hint 1 of 3" in reader.text, "Hint 2" in reader.text) == (True, False)
+            assert ("Tip 1 of 3" in reader.text, "Tip 2" in reader.text) == (True, False)
             assert "Give up" not in reader.text
             reader.desk.pop()
         reader.desk.room = 80, 6
@@ -432,7 +434,7 @@ def test_a_project_offers_what_fits_the_verdict(
 ) -> None:
     async def look() -> None:
         every = ("It works!", "Run the servers", "answers 50% while", "Try all checks", "main idea")
-        assert {part for part in (*every, "our solution", "More exercises") if part in designer.text} == parts
+        assert {part for part in (*every, "our solution", "Go further") if part in designer.text} == parts
         designer.presses("w")
         await designer.waits()
         assert "nothing to watch" in designer.desk.notice
@@ -569,9 +571,11 @@ def test_predict_counts_once_all_questions_are_answered(reader: Reader) -> None:
         for number in range(1, 6):
             assert (f"{number} of 5:" in reader.text, f"{number + 1} of 5:" in reader.text) == (True, False)
             assert not reader.mine.noted()
-            link = reader.desk.page.viewport.chosen.link
-            assert (link.arguments, link.label) == ((number, 0), "answer")
-            link.method(*link.arguments)
+            targets, chosen = reader.desk.page.viewport.page.targets, reader.desk.page.viewport.chosen
+            link = next(target.link for target in targets if isinstance(target.link, Answer))
+            assert (link.question, link.choice) == (number, 0)
+            assert chosen is None or not isinstance(chosen.link, Answer), "Enter never answers"
+            link.method(link.question, link.choice)
             await reader.sees("Now watch the servers.")
             await reader.waits()
             said.append(reader.caption.sentence)

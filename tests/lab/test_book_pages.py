@@ -29,6 +29,7 @@ from kvlab.lab.book.pane import in_ascii
 from kvlab.lab.book.viewport import Viewport
 from kvlab.lab.book.wide import fitted
 from kvlab.lab.drawing.theme import Theme
+from kvlab.lab.path.reader import Reader
 from kvlab.script.demos import chapters_folder
 from kvlab.script.rehearsal import read_scenario
 
@@ -138,7 +139,9 @@ def test_the_bookmark_is_a_file_with_a_number() -> None:
     (state.folder() / "book.json").write_text(
         '{"format":1,"chapter":5,"side":"exercise","places":{"5":12},"guesses":{"5":["milk","missing"]},"folder":"/kv"}'
     )
-    mark = state.Bookmark(1, 5, "exercise", {5: 12}, {5: ("milk", "missing")}, "/kv")
+    mark = state.Bookmark(
+        2, 5, "exercise", {5: 12}, {5: ("milk", "missing")}, "/kv", ["5 learn", "5 at learn"]
+    )
     assert state.bookmark() == mark
     state.save(state.Bookmark(guesses={1: ("a", "b")}))  # from another window
     assert set(state.bookmark().guesses) == {1, 5}
@@ -157,7 +160,7 @@ def test_a_damaged_bookmark_is_the_start_of_the_book(data: bytes) -> None:
 
 def test_the_bookmark_of_a_newer_kvlab_stays_as_it_is() -> None:
     state.folder().mkdir(parents=True)
-    (file := state.folder() / "book.json").write_text(newer := '{"format":2,"chapter":3}')
+    (file := state.folder() / "book.json").write_text(newer := '{"format":3,"chapter":3}')
     assert state.bookmark() == state.Bookmark()
     state.save(state.Bookmark(chapter=1))
     assert file.read_text() == newer
@@ -244,8 +247,7 @@ def test_an_open_fold_or_term_shows_its_text() -> None:
         ("`kvlab hint 5`, `kvlab break 5`, `kvlab break 6`", [OpenPage("exercise"), OpenPage("break")]),
         ("[a](../06_clocks/lesson.md#b) [c](quorum.py) [d](nowhere.md)", [OpenChapter(6)]),
         ("[a](hints.md)", [ReadFile(chapter(5).file("hints.md").resolve())]),
-        ("```\nkvlab lab 5\n```\n```\nkvlab lab 6\n```", [OpenPage("cluster")]),
-        ("```\nkvlab check 5 --watch\n```", [OpenPage("exercise"), Unfold(0)]),
+        ("```\nkvlab check 5 --watch\n```", [Unfold(0)]),
         ('```text title="chapters/a.scenario"\nb\n```', [WatchRun(Path("a.scenario"))]),
         (f"| a |\n| - |\n| [{'long ' * 12}](../06_clocks/lesson.md) |", [OpenChapter(6)]),
     ],
@@ -349,4 +351,4 @@ def test_a_folder_is_made_or_refused_and_a_damaged_one_has_no_progress(tmp_path:
     with pytest.raises(UserError, match="can't be a folder"):
         folder.make_or_use("~no-such-user/kv")
     (tmp_path / "kvlab.txt").write_text("nonsense")
-    assert folder.noted(folder.make_or_use(str(tmp_path))) == ()
+    assert Reader(folder.make_or_use(str(tmp_path))).noted == {}

@@ -106,7 +106,7 @@ def test_the_editor_has_the_terminal_to_itself(
     (tmp_path / "later").write_text("now\n")
     terminal.shows("a late warning")
     terminal.press("x")
-    terminal.shows("That key does nothing", "1 Hash map", without="a late warning")
+    terminal.shows("That key does nothing", "Chapter 1, step 3 of 4", without="a late warning")
     terminal.press("q")
     terminal.shows("continued\nready>")
     terminal.press("echo is on")

@@ -36,7 +36,8 @@ def test_each_level_can_be_won_with_numbers_and_without_a_terminal(number):
     done = kvlab("break", number, "--play", typed=[*digits(number), "q"])
     assert done.exit_code == 0
     assert done.stdout.isascii()
-    last = done.stdout.splitlines()[-1]
+    last = done.stdout[done.stdout.index("You won level") :]
+    assert f"Next: Build (Chapter {number}, step 3 of " in last
     assert last.startswith(f"You won level {number}. This win isn't saved")
     assert "`kvlab init ~/kv`" in last
 
@@ -82,7 +83,7 @@ def test_a_win_that_cannot_be_saved_is_still_a_win_and_says_so(mine):
     file.mkdir()
     done = kvlab("break", 1, "--play", typed=digits(1))
     assert (done.exit_code, "Your win isn't saved: " in done.stdout) == (0, True)
-    assert done.stdout.endswith("You won level 1. It couldn't be saved.\n")
+    assert "You won level 1. It couldn't be saved.\n" in done.stdout
     assert (1, "break") not in mine.done()
 
 
@@ -90,7 +91,7 @@ def test_the_end_of_the_input_ends_a_game_that_is_not_won_and_changes_no_file(mi
     before = {path: path.read_bytes() for path in mine.folder.rglob("*") if path.is_file()}
     done = kvlab("break", 5, "--play", typed=digits(5)[:-1])
     assert done.exit_code == 1
-    assert done.stdout.endswith("and so has the game.\nYou haven't won level 5 this time.\n")
+    assert "and so has the game.\nYou haven't won level 5 this time.\nNext: Break (Chapter 5," in done.stdout
     assert before == {path: path.read_bytes() for path in mine.folder.rglob("*") if path.is_file()}
 
 
@@ -108,15 +109,15 @@ def test_the_tools_have_letters_and_an_empty_line_repeats_everything():
     done = kvlab("break", 1, "--play", typed=["u", "1", "U", "1", "again", "h", "", "q"])
     _, refused, moved, undone, _, again, hint, repeated, _ = done.stdout.split("Your choice: ")
     assert "Undo: you can't choose that now" in refused
-    assert ("Moves: 1" in moved, "u: Undo" in moved, "Level 1" in moved) == (True, True, False)
+    assert ("Moves: 1" in moved, "u: Undo" in moved, "Chapter 1, step 2 of 4" in moved) == (True, True, False)
     assert all("Moves: 0" in text for text in (undone, again))
-    assert ("Hint 1 of 3" in hint, "Servers:" in hint, "Goal: " in hint) == (True, False, True)
-    assert all(words in repeated for words in ("Level 1", "Servers:", "Hint 1 of 3"))
+    assert ("Tip 1 of 3" in hint, "Servers:" in hint, "Goal: " in hint) == (True, False, True)
+    assert all(words in repeated for words in ("Chapter 1, step 2 of 4", "Servers:", "Tip 1 of 3"))
 
 
-def test_after_a_win_the_first_choice_leads_through_the_cure_to_the_next_level():
+def test_after_a_win_the_first_choice_leads_through_the_cure_to_the_next_step():
     done = kvlab("break", 5, "--play", typed=[*digits(5), *["1"] * 15])
-    assert done.stdout.index("your attack fails") < done.stdout.index("Level 6: ")
+    assert done.stdout.index("your attack fails") < done.stdout.index("step 3 of 4): kvlab watch 5")
     assert done.exit_code == 0
 
 

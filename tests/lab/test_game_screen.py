@@ -7,11 +7,9 @@ import pytest
 from textual.events import MouseDown, MouseUp
 
 from kvlab.course import workspace
-from kvlab.course.chapters import chapter, chapters
+from kvlab.course.path import Step, Stop
 from kvlab.lab import state
-from kvlab.lab.book import markdown
-from kvlab.lab.book.blocks import Button
-from kvlab.lab.book.links import OpenPage, PlayLevel, UseFolder
+from kvlab.lab.book.links import BeginStep, OpenPage, PlayLevel, UseFolder
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.game.screen import GameApp, GameScreen
 from tests.lab.pilot import click_on, lab, shows, sim, text
@@ -32,7 +30,7 @@ def game(number, test):
         with opened(number) as levels:
             app = GameApp(levels, Theme())
             async with app.run_test(size=(80, 24)) as pilot:
-                await shows(pilot, app, f"Level {number}: ", "moves 0")
+                await shows(pilot, app, f"Chapter {number}, step 2 of ", "moves 0")
                 await test(pilot, app)
             assert app.failure is None, app.failure
 
@@ -51,7 +49,7 @@ def test_digits_win_a_level_and_n_goes_to_the_next():
         await pilot.press(*digits(4))
         await shows(pilot, app, "You broke it", "n Next level", "isn't saved")
         await pilot.press("n")
-        await shows(pilot, app, "Level 5: ", "moves 0")
+        await shows(pilot, app, "Chapter 5, step 2 of ", "moves 0")
         assert "Next level" not in text(app)
 
     game(4, play)
@@ -81,7 +79,7 @@ def test_the_arrows_choose_and_enter_does_it():
             await pilot.press(key)
             await shows(pilot, app, f"▶ {chosen} ")
         await pilot.press("h")
-        await shows(pilot, app, "Hint 1 of 3", "▶ 2  Kill n1")
+        await shows(pilot, app, "Tip 1 of 3", "▶ 2  Kill n1")
         await pilot.press("enter")
         await shows(pilot, app, "n1 ✗ dead", "moves 1", "▶ 1 ")
 
@@ -119,8 +117,8 @@ def test_a_click_on_an_offer_a_letter_or_a_tool_chooses_it():
         await click_on(pilot, app, "Goal")
         await click_on(pilot, app, "Undo")
         await shows(pilot, app, "moves 1")
-        await click_on(pilot, app, "Hint")
-        await shows(pilot, app, "Hint 1 of 3")
+        await click_on(pilot, app, "Tip")
+        await shows(pilot, app, "Tip 1 of 3")
         await click_on(pilot, app, "Quit")
         assert app.return_code == 0
 
@@ -164,7 +162,7 @@ def test_the_game_follows_the_size_of_its_window():
 @pytest.mark.parametrize(("keys", "code"), [(["q"], 1), (["C-c"], 1), ([*digits(1), "C-c"], 0)])
 def test_q_and_ctrl_c_leave_the_terminal_clean(terminal, keys, code):
     terminal.start("1", "--play", name="break")
-    terminal.shows("Level 1: ", "moves 0")
+    terminal.shows("Chapter 1, step 2 of ", "moves 0")
     terminal.press(*keys[:-1])
     terminal.shows(f"moves {len(keys) - 1}")
     terminal.press(keys[-1])
@@ -175,19 +173,15 @@ def test_q_and_ctrl_c_leave_the_terminal_clean(terminal, keys, code):
 # -- in the book ---------------------------------------------------------------------------------
 
 
-@pytest.mark.parametrize("number", chapters())
-def test_each_lesson_has_a_button_for_its_game(number):
-    blocks = markdown.read(chapter(number).file("lesson.md"))
-    buttons = [block for block in blocks if isinstance(block, Button) and isinstance(block.link, PlayLevel)]
-    assert [(button.link, button.optional) for button in buttons] == [(PlayLevel(number), False)]
+GAME = BeginStep(Stop(1, Step.BREAK))
 
 
 async def to_the_button(pilot, app):
     await shows(pilot, app, "Esc chapters")
     viewport = app.book.desk.page.viewport
-    viewport.choose([target for target in viewport.page.targets if target.link == PlayLevel(1)][-1])
+    viewport.choose([target for target in viewport.page.targets if target.link == GAME][-1])
     app.book.desk.changed()
-    await shows(pilot, app, "Break it: play the game", "Enter play")
+    await shows(pilot, app, "Play the game", "Enter go")
     return viewport
 
 
@@ -204,13 +198,13 @@ def test_esc_comes_back_to_the_same_place_and_the_game_waits():
         await pilot.press("escape")
         await shows(pilot, app, "Esc chapters")
         assert text(app).splitlines()[:-1] == page
-        assert viewport.chosen is None or viewport.chosen.link != PlayLevel(1), "Enter leads onward"
-        await click_on(pilot, app, "play the game")
-        await shows(pilot, app, "Level 1: ", "moves 1")
+        assert viewport.chosen.link == GAME, "Enter leaves out no step"
+        await click_on(pilot, app, "Play the game")
+        await shows(pilot, app, "Chapter 1, step 2 of ", "moves 1")
         await click_on(pilot, app, "Back")
         await shows(pilot, app, "Esc chapters")
         app.book.follow(PlayLevel(2))
-        await shows(pilot, app, "Level 2: ", "moves 0")
+        await shows(pilot, app, "Chapter 2, step 2 of ", "moves 0")
 
     book(1, read)
 
@@ -221,13 +215,13 @@ def test_a_win_shows_in_the_lesson_and_in_the_list_of_chapters(tmp_path, monkeyp
 
     async def read(pilot, app):
         await to_the_button(pilot, app)
-        assert "✓ done" not in text(app)
+        assert "is done" not in text(app)
         await pilot.press("enter", *digits(1))
         await shows(pilot, app, "Saved as", "chapters/01_hashmap/break.scenario")
         await pilot.press("escape")
-        await shows(pilot, app, "play the game   ✓ done")
+        await shows(pilot, app, "Play the game   ✓ Chapter 1, step 2 of 4: Break is done.")
         await pilot.press("escape")
-        await shows(pilot, app, "● break")
+        await shows(pilot, app, "● Break")
 
     book(1, read)
 
@@ -237,29 +231,27 @@ def test_a_win_without_a_folder_is_saved_once_there_is_one(tmp_path):
     async def read(pilot, app):
         await to_the_button(pilot, app)
         await pilot.press("enter", *digits(1))
-        await shows(pilot, app, "This win isn't saved yet")
+        await shows(pilot, app, "Your win is kept")
         await pilot.press("escape")
         app.book.follow(UseFolder("~/kv"))
-        await shows(pilot, app, "You won level 1. Saved as", "✓ done")
+        await shows(pilot, app, "is now in this folder", "Break is done")
         assert (1, "break") in workspace.find(tmp_path / "kv").done()
 
     book(1, read)
 
 
 @pytest.mark.processes
-def test_the_exercise_and_the_typed_way_lead_with_the_game(tmp_path, monkeypatch):
+def test_the_typed_way_leads_with_the_game(tmp_path, monkeypatch):
     monkeypatch.chdir(workspace.begin(tmp_path / "kv").folder)
 
     async def read(pilot, app):
         await shows(pilot, app, "Esc chapters")
         app.book.turn("exercise")
-        await shows(pilot, app, "Show a hint")
-        links = [target.link for target in app.book.desk.page.viewport.page.targets]
-        assert links.index(PlayLevel(1)) < links.index(OpenPage("break"))
+        await shows(pilot, app, "Show a tip")
         app.book.follow(OpenPage("break"))
         await shows(pilot, app, "Edit break.scenario")
         assert "--play" not in text(app).partition("Edit")[0]
         await pilot.press("enter")
-        await shows(pilot, app, "Level 1: ")
+        await shows(pilot, app, "Chapter 1, step 2 of ")
 
     book(1, read)

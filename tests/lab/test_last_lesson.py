@@ -54,6 +54,6 @@ def test_list_opens_the_lesson_and_its_figure_runs_the_design():
         await pilot.press("escape", "escape")  # the search, and the lesson
         await shows(pilot, app, "+  Your own design")
         await pilot.press("1", "enter")
-        await shows(pilot, app, "1 Hash map", "exercise")
+        await shows(pilot, app, "Chapter 1, step 1 of 4")
 
     lab(read, lambda stage: sim(stage, 1), with_book=True, size=(80, 24))

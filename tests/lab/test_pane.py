@@ -61,7 +61,7 @@ def test_at_rest_nothing_is_drawn() -> None:
     lab(rest, sim(8))
 
 
-def test_enter_goes_through_the_tour_and_on_to_the_next_chapter() -> None:
+def test_without_a_book_enter_goes_through_the_tour_and_t_to_the_next_one() -> None:
     async def tour(pilot: Pilot[None], app: LabApp) -> None:
         app.driver.change_speed(3)
         touring = app.controls.touring
@@ -70,10 +70,12 @@ def test_enter_goes_through_the_tour_and_on_to_the_next_chapter() -> None:
             await shows(pilot, app, offer.text)
             await pilot.press("enter")
             await until(pilot, app, lambda was=offer: touring.offer() != was and not touring.busy, "the step")
-        await shows(pilot, app, "Still broken:", "Tab: the lesson")
+        await shows(pilot, app, "Still broken:", "That was the tour.", "t: the next")
         await pilot.press("tab")
         await shows(pilot, app, "The lesson is chapter 1")
         await pilot.press("enter")
+        assert app.driver.config.stage == 1, "the page has the way on"
+        await pilot.press("t")
         await shows(pilot, app, "stage 2", "3/3 up", "(1 of ")
 
     lab(tour, sim(1, 1))

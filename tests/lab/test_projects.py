@@ -24,7 +24,7 @@ def test_list_opens_the_letter_and_one_key_plays_the_failure(tmp_path, monkeypat
         await pilot.press("tab")
         await shows(pilot, app, "check 2 of", "Watch it go wrong")
         await pilot.press("h")
-        await shows(pilot, app, "Hint 1 of")
+        await shows(pilot, app, "Tip 1 of")
         await pilot.press("escape", "w")
         await shows(pilot, app, "too_big.py · the check", "Tab letter")
         await pilot.press("escape")
@@ -32,8 +32,8 @@ def test_list_opens_the_letter_and_one_key_plays_the_failure(tmp_path, monkeypat
         await pilot.press("escape")
         await shows(pilot, app, "Project too-big", "Esc back")
         await pilot.press("1", "enter")
-        await shows(pilot, app, "1 Hash map", " lesson ")
+        await shows(pilot, app, "Chapter 1, step 1 of 4")
 
     lab(read, lambda stage: sim(stage, 1), with_book=True, size=(80, 24))
     assert mine.hints_seen("too-big") == 1
-    assert state.bookmark().format == 1
+    assert state.bookmark().format == state.FORMAT

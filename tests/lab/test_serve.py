@@ -98,7 +98,7 @@ async def open_the_cluster(tab: aiohttp.ClientWebSocketResponse) -> None:
     await tab.send_json(["stdin", "\r"])
     await sees(tab, "1. Hash map")
     await tab.send_json(["stdin", "\x1b[Z"])  # Shift+Tab
-    await sees(tab, "stage 1", "1/1 up", "milk")
+    await sees(tab, "Chapter 1, step 1 of 4", "1/1 up", "milk")
 
 
 def ended(processes: list[psutil.Process]) -> bool:

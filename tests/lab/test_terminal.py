@@ -119,7 +119,7 @@ def test_the_start_screen_opens_a_stage_and_remembers_it(terminal: Terminal) -> 
     terminal.press("Enter")
     terminal.shows("3. Ring")
     terminal.press("BTab")
-    terminal.shows("stage 3", "5/5 up")
+    terminal.shows("Chapter 3, step 1 of 4", "5/5 up")
     terminal.press("q")
     terminal.shows("ended=0")
     assert (terminal.state / "kvlab" / "opened.txt").read_text().startswith("stage 3 ")

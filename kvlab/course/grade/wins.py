@@ -50,7 +50,7 @@ class Win(msgspec.Struct):
     submission: Submission
     handed_in: SubmittedFile
     of: Exercise | None
-    ruling: Ruling = Ruling("not judged", "kvlab doesn't know its exercise. For a case of yours, add --case")
+    ruling: Ruling = Ruling("not judged", "kvlab doesn't know its level. For a case of yours, add --case")
 
     @property
     def name(self) -> str:

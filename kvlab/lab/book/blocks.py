@@ -12,6 +12,7 @@ from msgspec import Struct
 from rich.style import Style
 from rich.text import Text
 
+from kvlab.course.path import Step
 from kvlab.lab.book.links import BookLink
 
 
@@ -71,7 +72,13 @@ class GuessHere(Struct, frozen=True):
     question: str
 
 
-Block: TypeAlias = Heading | Prose | Code | Verbatim | Cells | Button | Fold | Group | GuessHere
+class StepHere(Struct, frozen=True):
+    """The place of the button that begins a step of the chapter. None: of the way to the next chapter."""
+
+    step: Step | None
+
+
+Block: TypeAlias = Heading | Prose | Code | Verbatim | Cells | Button | Fold | Group | GuessHere | StepHere
 
 
 def said(text: str, style: str = "") -> Prose:

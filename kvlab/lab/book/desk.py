@@ -10,6 +10,8 @@ from typing import Any
 
 from kvlab.course.chapters import Chapter
 from kvlab.course.exercises import Exercise, ProjectExercise
+from kvlab.course.path import Stop, stop_of
+from kvlab.course.workspace import Workspace
 from kvlab.errors import UserError
 from kvlab.lab import lines, state
 from kvlab.lab.book import editor, folder
@@ -19,6 +21,7 @@ from kvlab.lab.book.links import SIDES, BookLink, CallPage, Side
 from kvlab.lab.book.page import BookPage
 from kvlab.lab.book.runs import Runs
 from kvlab.lab.drawing.theme import Theme
+from kvlab.lab.path.reader import Reader
 from kvlab.lab.screen.start import END_IT
 from kvlab.lab.terminal_app import TerminalApp
 
@@ -32,7 +35,8 @@ class Desk:
     def __init__(self, app: TerminalApp[Any], runs: Runs, chapter: Chapter, look: Theme) -> None:
         self.app, self.runs, self.chapter, self.look = app, runs, chapter, look
         self.project: ProjectExercise | None = None  # while one is open, it takes the place of the chapter
-        self.mark, self.workspace = state.bookmark(), state.reader_workspace()
+        self.mark, self.reader = state.bookmark(), Reader(state.reader_workspace())
+        self.here: Callable[[], Stop | None] = lambda: None  # the step on the screen. The book knows it
         self.side: Side = "cluster"
         self.stack = [BookPage()]  # a link puts a page on top, and Esc takes it off
         self.room = 80, 24  # of the pane
@@ -42,6 +46,10 @@ class Desk:
         self._run: asyncio.Task[None] | None = None
 
     @property
+    def workspace(self) -> Workspace | None:
+        return self.reader.mine
+
+    @property
     def exercise(self) -> Exercise:
         return self.project or self.chapter
 
@@ -49,7 +57,13 @@ class Desk:
     def in_case(self) -> bool:
         return self.project is not None and bool(self.project.project.starter)
 
+    def here_in_code(self) -> Stop | None:
+        """Return the step in which you edit the open file. A project belongs to none."""
+        return stop_of(self.exercise.key, "build", self.reader.noted)
+
     def side_name(self, side: Side) -> str:
+        if side == "exercise":
+            return "code"
         if self.project is None or side != "lesson":
             return side
         return "story" if self.in_case else "letter"
@@ -90,6 +104,7 @@ class Desk:
     def redraw(self, *choose: BookLink) -> None:
         """Lay the page out again, because it has changed. Then go to these buttons, if they're there."""
         viewport = self.page.viewport
+        self.reader.look()
         viewport.show(lay_out(list(self.page.blocks()), self.columns, self.look, viewport.opened), self.rows)
         for link in choose:
             viewport.choose_link(link)
@@ -109,15 +124,11 @@ class Desk:
             self.say(f"{error.filename or 'That failed'}: {error.strerror}.")
 
     def after_asking(self, why: str, do: Callable[[], object]) -> None:
-        """Do what ends the cluster. If you have played with it, ask first."""
-        if self.runs.runner.played_with:
+        """Do what ends the cluster. If you have done more with it than its tour, ask first."""
+        if self.runs.played_with:
             self.say(f"{why} {END_IT}", do)
         else:
             do()
-
-    def has_broken(self, number: int | str) -> bool:
-        """Return whether your folder has a win of this chapter, played or typed."""
-        return self.workspace is not None and (number, "break") in folder.noted(self.workspace)
 
     def note(self, news: state.Bookmark) -> None:
         """Add this to the bookmark."""

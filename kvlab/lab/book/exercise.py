@@ -1,15 +1,16 @@
-"""The exercise of a chapter: your file, checked each time you save it, with its hints."""
+"""The step Build: your file, checked each time you save it, with its tips."""
 
 from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterable, Iterator, Sequence
 
+from msgspec.structs import replace
 from rich.text import Text
 
 from kvlab.course import pieces
 from kvlab.course.chapters import Chapter
-from kvlab.course.exercises import case_of
+from kvlab.course.path import Step, Stop
 from kvlab.course.runner.hints import hints_for
 from kvlab.course.runner.watcher import PieceWatcher
 from kvlab.course.verdict import Check, CheckOutcome, PieceVerdict, TrailKind
@@ -24,20 +25,19 @@ from kvlab.course.verdict_text import (
 )
 from kvlab.course.workspace import Workspace
 from kvlab.errors import KvlabError, UserError
-from kvlab.lab.book import folder, markdown
+from kvlab.lab.book import folder, markdown, ways
 from kvlab.lab.book.blocks import Block, Button, Code, Fold, Group, Heading, Prose, Verbatim, said
 from kvlab.lab.book.desk import Desk
-from kvlab.lab.book.links import CallPage, OpenCase, OpenChapter, OpenPage, PlayLevel, Unfold
+from kvlab.lab.book.links import CallPage, OpenPage, Unfold
 from kvlab.lab.book.page import BookPage
 from kvlab.lab.book.runs import Simulated, simulate
 from kvlab.script.rehearsal import rehearsed
 
-WITHOUT_A_GAME = "Make our store break its promise, with a scenario."
-OTHERS = {
-    "predict": "Guess what the servers will do.",
-    "break": "Make our store break its promise, in a game.",
-    "measure": "Compare a number with the theory.",
+FURTHER = {
+    "measure": ("Measure", "Compare a number with the theory."),
+    "break": ("Type an attack", "Reach the game's goal with commands."),
 }
+"""The pages under "Go further", with their buttons."""
 NEEDS_A_CLUSTER = "Your code needs a fresh cluster."
 SIGNS = {
     CheckOutcome.PASSED: ("✓", "green"),
@@ -85,7 +85,8 @@ class ExercisePage(BookPage):
         self._done = self._done_shown = 0  # of a project's checks, while they run
         self._verdict: PieceVerdict | None = None
         self._checking, self._missing, self._trouble = False, False, ""
-        self.keys = {"e": ("edit", self._edit), "h": ("hint", self._hint), "r": ("run", self._run_mine)}
+        self._has_run = False  # the servers, with your code
+        self.keys = {"e": ("edit", self._edit), "h": ("tip", self._hint), "r": ("run", self._run_mine)}
 
     # -- checking ----------------------------------------------------------------------------------
 
@@ -129,7 +130,7 @@ class ExercisePage(BookPage):
         if self._missing:
             yield from (
                 said(f"{path} isn't there.", "red"),
-                Button("Put the starter there", CallPage(self._reset)),
+                Button("Put a fresh file there", CallPage(self._reset)),
             )
             return
         if verdict is not None and verdict.passed:
@@ -177,36 +178,27 @@ class ExercisePage(BookPage):
             yield said(f"A check of the main idea fails. As homework, this gets only {points}.")
         if verdict.older:
             yield said(f"{self._chapter.older}.")
-        ways = [Button("Show a hint", CallPage(self._hint))]
+        buttons = [Button("Show a tip", CallPage(self._hint))]
         if verdict.problem is not None or verdict.older:
-            ways.append(Button("Start over", CallPage(self._reset), "Your file is kept as a backup."))
-        yield Group(ways, tight=True)
+            buttons.append(Button("Start over", CallPage(self._reset), "Your file is kept as a backup."))
+        if (here := self._desk.here_in_code()) is not None:
+            buttons.append(ways.skip_button(replace(self._desk.reader.way(here), is_done=False)))
+        yield Group(buttons, tight=True)
 
     def _passed(self, path: str) -> Iterator[Block]:
         yield said(f"It works! Is it homework? Then hand in {path}")
-        onward = [
-            Button("Run the servers with my code", CallPage(self._run_mine)),
-            Button("Read our solution", CallPage(self._solution)),
-        ]
-        if following := pieces.chapters().get(self._chapter.number + 1):
-            label = "One more, if you like" if following.optional else "Next chapter"
-            onward.append(Button(label, OpenChapter(following.number), following.bad_day))
-        yield Group(onward, tight=True)
+        way = replace(self._desk.reader.way(Stop(self._chapter.number, Step.BUILD)), is_done=True)
+        run = Button("Run the servers with my code", CallPage(self._run_mine), optional=self._has_run)
+        onward = [*ways.after_step(way), Button("Read our solution", CallPage(self._solution), optional=True)]
+        yield said(way.sentence, "bold")
+        yield Group([*onward, run] if self._has_run else [run, *onward], tight=True)
 
     def _others(self) -> Iterator[Block]:
-        done = folder.noted(self._mine)
-        yield Heading("More exercises", 3)
         buttons = []
-        has_level = self._chapter.has_level
-        for name, about in (OTHERS if has_level else OTHERS | {"break": WITHOUT_A_GAME}).items():
-            aside = "✓ done" if (self._chapter.number, name) in done else about
-            link = PlayLevel(self._chapter.number) if name == "break" and has_level else OpenPage(name)
-            buttons.append(Button(name.capitalize().ljust(7), link, aside))
-        if has_level:
-            buttons.append(Button("Break it by typing", OpenPage("break"), "The same goal, with a scenario."))
-        if case := case_of(self._chapter.number):
-            aside = "✓ done" if (case.key, "build") in done else f"A real bug: {case.title}."
-            buttons.append(Button("Case".ljust(7), OpenCase(case.key), aside))
+        for name, (label, about) in FURTHER.items():
+            is_done = name == "measure" and (self._chapter.number, name) in self._desk.reader.noted
+            buttons.append(Button(label, OpenPage(name), "✓ done" if is_done else about, optional=True))
+        yield Heading("Go further", 3)
         yield Group(buttons, tight=True)
 
     # -- what you can do ---------------------------------------------------------------------------
@@ -236,7 +228,14 @@ class ExercisePage(BookPage):
         self._must_be_runnable()
         mine, stage = self._mine, self._chapter.number
         desk, code = self._desk, pieces.all_own_code(stage, mine.running(stage), completed=True)
-        desk.after_asking(NEEDS_A_CLUSTER, lambda: desk.app.begin(desk.runs.restart(stage, code)))
+
+        def run() -> None:
+            self._has_run, self.viewport.chosen = True, None
+            desk.redraw()
+            desk.reader.go_to(Stop(stage, Step.BUILD))
+            desk.app.begin(desk.runs.restart(stage, code))
+
+        desk.after_asking(NEEDS_A_CLUSTER, run)
 
     def _must_be_runnable(self) -> None:
         # A file that can't even be loaded might hang, and the lab is about to load it.
@@ -276,7 +275,7 @@ class ExercisePage(BookPage):
 
     def _reset(self) -> None:
         if kept := self._mine.reset(self._of):
-            self._desk.say(f"{self._of.piece} is the starter again. Your old file is now {kept.name}.")
+            self._desk.say(f"{self._of.piece} is fresh again. Your old file is now {kept.name}.")
 
 
 def solution_page(chapter: Chapter) -> BookPage:
@@ -288,22 +287,22 @@ class HintsPage(BookPage):
     """The hints that you have asked for. After the last one, you can give up."""
 
     def __init__(self, desk: Desk, mine: Workspace, verdict: PieceVerdict | None = None) -> None:
-        super().__init__("hints")
+        super().__init__("tips")
         self._desk, self._mine, self._hints = desk, mine, hints_for(desk.exercise, verdict)
         self.seen = min(mine.hints_seen(desk.exercise.key), len(self._hints))
-        self.keys = {"h": ("next hint", self.more)}
+        self.keys = {"h": ("next tip", self.more)}
 
     def blocks(self) -> Iterator[Block]:
         count = len(self._hints)
         for number, hint in enumerate(self._hints[: self.seen], start=1):
             text = markdown.blocks_of(hint.text, self._desk.chapter.folder)
-            yield Group([Heading(f"Hint {number} of {count}: {hint.title}", 2), *text])
-        ways = [Button("Back to my code", CallPage(self._desk.pop))]
+            yield Group([Heading(f"Tip {number} of {count}: {hint.title}", 2), *text])
+        buttons = [Button("Back to my code", CallPage(self._desk.pop))]
         if self.seen < count:
-            ways.append(Button("Show a bigger hint", CallPage(self.more)))
+            buttons.append(Button("Show a bigger tip", CallPage(self.more)))
         elif self._desk.project is None:
-            ways.append(Button("Give up, and read our solution", CallPage(self._give_up)))
-        yield Group(ways, tight=True)
+            buttons.append(Button("Give up, and read our solution", CallPage(self._give_up)))
+        yield Group(buttons, tight=True)
 
     def more(self) -> None:
         """Show one more hint, if there is one."""

@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Container
 from pathlib import Path
 
 from kvlab.course import workspace
-from kvlab.course.verdict import Key
 from kvlab.course.workspace import PROGRESS, Workspace
 from kvlab.errors import UserError
 from kvlab.lab.book.blocks import Button, Group, said
@@ -17,14 +15,14 @@ USUAL = "~/kv"
 
 
 class FolderPage(BookPage):
-    """The offer to make a folder. It stands in for the exercise `name`, in which you write `what`."""
+    """The offer to make a folder. It stands in for the page `name`, in which you write `what`."""
 
     def __init__(self, name: str, what: str) -> None:
         there = (Path(USUAL).expanduser() / PROGRESS).is_file()
         usual = Button(f"{'Use my' if there else 'Make the'} folder {USUAL}", UseFolder(USUAL))
-        why = "The folder gets a starter for each chapter, and keeps your progress."
+        why = "It gets a file to begin with for each chapter, and keeps your progress."
         buttons = Group([usual, Button("Choose another folder", UseFolder(""))], tight=True)
-        super().__init__(blocks=[said(f"You write {what} in a folder, your workspace. {why}"), buttons])
+        super().__init__(blocks=[said(f"You write {what} in a folder of your own. {why}"), buttons])
         self.name = name
 
 
@@ -40,11 +38,3 @@ def make_or_use(typed: str) -> Workspace:
 def shown(path: Path) -> str:
     """Return a path that is right in any terminal."""
     return f"~/{path.relative_to(Path.home())}" if path.is_relative_to(Path.home()) else str(path)
-
-
-def noted(mine: Workspace) -> Container[tuple[Key, str]]:
-    """Return the exercises that are done. A damaged progress file has none: each check says what's wrong."""
-    try:
-        return mine.noted()
-    except (UserError, OSError):
-        return ()

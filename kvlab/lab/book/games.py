@@ -5,24 +5,20 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
-from kvlab.course.exercises import Exercise, exercise
-from kvlab.course.verdict import Key
+from kvlab.course.exercises import Exercise
 from kvlab.lab.book.desk import Desk
+from kvlab.lab.book.links import BookLink, GoOn, OpenPage
 
 if TYPE_CHECKING:
     from kvlab.lab.game.levels import Levels
 
-NO_FOLDER = "This win isn't saved yet. It will be, when you make your folder in the exercise."
-
 
 class Games:
-    """Opens the game, and puts its wins into your folder. Without one, they wait until you quit."""
+    """Opens the game, and follows the way by which you leave it."""
 
-    def __init__(self, desk: Desk, repair: Callable[[], None]) -> None:
-        """`repair` leads from the level of a case to its exercise."""
-        self._desk, self._repair = desk, repair
+    def __init__(self, desk: Desk, follow: Callable[[BookLink], None]) -> None:
+        self._desk, self._follow = desk, follow
         self._levels: Levels | None = None  # what you played last
-        self._waiting: dict[Key, str] = {}  # the scenarios of wins, by exercise
 
     def open(self, of: Exercise) -> None:
         """Show this level, as you left it if you have played no other since."""
@@ -34,32 +30,20 @@ class Games:
             return
         if self._levels is None or self._levels.chapter != of:
             self.close()
-            self._levels = Levels(of, self._save)
+            self._levels = Levels(of, desk.reader.save_win, lambda: desk.reader.noted)
         desk.app.push_screen(GameScreen(self._levels, desk.look, in_book=True), self._come_back)
 
-    def _come_back(self, repairs: bool | None) -> None:
-        if repairs:
-            self._repair()
+    def _come_back(self, offer: str | None) -> None:
+        from kvlab.lab.game.levels import REPAIR  # as above
+
         self._desk.redraw()
+        way = self._levels.way() if self._levels is not None else None
+        if offer == REPAIR:
+            self._follow(OpenPage("exercise"))
+        elif offer and way is not None and self._levels is not None:
+            self._follow(GoOn(way.here, self._levels.stop_after(offer)))
 
     def close(self) -> None:
         if self._levels is not None:
             self._levels.close()
             self._levels = None
-
-    def _save(self, of: Exercise, scenario: str) -> str:
-        from kvlab.game.saving import save_win
-
-        if self._desk.workspace is None:
-            self._waiting[of.key] = scenario
-            return NO_FOLDER
-        return save_win(self._desk.workspace, of, scenario)
-
-    def save_waiting(self) -> None:
-        """Save what you won before you had a folder."""
-        for key in list(self._waiting):
-            from kvlab.lab.game.levels import level_name
-
-            saved = self._save(exercise(key), self._waiting.pop(key))
-            self._desk.say(f"You won {level_name(key)}. {saved}")
-            self._desk.redraw()

@@ -5,20 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterator
 from pathlib import Path
 
-from msgspec.structs import replace
-
-from kvlab.lab.book import markdown
-from kvlab.lab.book.blocks import Block, Button, Group, GuessHere, Heading
+from kvlab.course.path import SECTIONS, Step, Stop, ending_of, steps_of
+from kvlab.lab.book import markdown, ways
+from kvlab.lab.book.blocks import Block, Button, Group, GuessHere, Heading, StepHere
 from kvlab.lab.book.desk import Desk
 from kvlab.lab.book.guess import Quiz
-from kvlab.lab.book.links import CallPage, PlayLevel
+from kvlab.lab.book.links import LAST_LESSON_FILE, CallPage
 from kvlab.lab.book.page import BookPage
 from kvlab.lab.book.viewport import Viewport
 from kvlab.lab.screen.start import LAST_LESSON
-from kvlab.lab.state import Bookmark
-from kvlab.script.demos import chapters_folder
-
-LAST_LESSON_FILE = (chapters_folder().parent / "docs" / "your-own-design.md").resolve()
 
 
 class _Sections(BookPage):
@@ -69,23 +64,34 @@ class LessonPage(_Sections):
         super().__init__(desk, desk.chapter.file("lesson.md"))
         number = desk.chapter.number
         self.viewport = Viewport(desk.mark.places.get(number, 0))
-        self._quiz = Quiz(desk, self._note_guess)
-        self._questions = {question.text: question for question in self._quiz.questions}
-        for block in self.fixed:
-            if isinstance(block, GuessHere) and (guess := desk.mark.guesses.get(number)):
-                self._quiz.recall(self._questions[block.question], *guess)
+        self._quiz = Quiz(desk)
+        self._steps = steps_of(number)
 
     def blocks(self) -> Iterator[Block]:
+        number, you = self._desk.chapter.number, self._desk.reader
         for block in self.fixed:
             match block:
-                case GuessHere(question):
-                    yield self._quiz.block(self._questions[question])
-                case Button(link=PlayLevel(number)) if self._desk.has_broken(number):
-                    yield replace(block, aside="✓ done")
+                case GuessHere():
+                    yield self._quiz.in_lesson()
+                case StepHere(None):
+                    yield ways.end_of_lesson(you.way(Stop(number, self._steps[-1])))
+                case StepHere(Step() as step):
+                    yield ways.step_in_lesson(you.way(Stop(number, step)))
                 case _:
                     yield block
 
-    def _note_guess(self) -> None:
-        [found] = self._quiz.answers.values()
-        guess = found.question.choices[found.said or 0], found.answer
-        self._desk.note(Bookmark(guesses={self._desk.chapter.number: guess}))
+    def _block_of(self, heading: str) -> int:
+        return next((at for at, found in self._headings() if found.text == heading), 0)
+
+    def step(self) -> Step:
+        """Return the step whose part of the lesson you are reading."""
+        at = self.viewport.block_in_use
+        return [step for step in self._steps if self._block_of(SECTIONS.get(step, "")) <= at][-1]
+
+    def is_at_its_end(self) -> bool:
+        """Return whether all steps lie above what you are reading."""
+        return self.viewport.block_in_use >= self._block_of(ending_of(self._desk.chapter.number))
+
+    def show(self, heading: str) -> None:
+        """Scroll to this heading, or to the top if it's ""."""
+        self.viewport.begin_at(self._block_of(heading))

@@ -8,6 +8,11 @@ from typing import ClassVar, Literal, TypeAlias
 
 from msgspec import Struct
 
+from kvlab.course.path import Stop
+from kvlab.script.demos import chapters_folder
+
+LAST_LESSON_FILE = (chapters_folder().parent / "docs" / "your-own-design.md").resolve()
+
 Side: TypeAlias = Literal["lesson", "exercise", "cluster"]
 SIDES: tuple[Side, ...] = ("lesson", "exercise", "cluster")
 """What Tab goes through."""
@@ -16,6 +21,7 @@ SIDES: tuple[Side, ...] = ("lesson", "exercise", "cluster")
 class BookLink(Struct, frozen=True):
     verb: ClassVar[str] = "go"  # what the footer calls Enter
     once: ClassVar[bool] = True  # afterward, Enter goes on to something else
+    by_itself: ClassVar[bool] = True  # False: Enter only follows it after you have chosen it
 
 
 class Unfold(BookLink, frozen=True):
@@ -58,7 +64,34 @@ class OpenChapter(BookLink, frozen=True):
 
 
 class OpenPage(BookLink, frozen=True):
-    name: str  # a side, or one of the other exercises
+    name: str  # a side, or one of the other pages
+
+
+class BeginStep(BookLink, frozen=True):
+    """Open the tour, the game, your code or the case."""
+
+    once = False  # until it's done, or you skip it
+    stop: Stop
+
+
+class GoOn(BookLink, frozen=True):
+    once = False
+    start: Stop | None  # None: the end of a lesson
+    to: Stop | None  # None: the end of the book
+
+
+class Skip(GoOn, frozen=True):
+    verb = "skip"
+    by_itself = False
+
+
+class Answer(BookLink, frozen=True):
+    verb = "answer"
+    once = False
+    by_itself = False
+    method: Callable[[int, int], None]
+    question: int
+    choice: int
 
 
 class UseFolder(BookLink, frozen=True):

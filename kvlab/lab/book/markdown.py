@@ -15,6 +15,7 @@ from markdown_it import MarkdownIt
 from markdown_it.tree import SyntaxTreeNode as Node
 from rich.text import Text
 
+from kvlab.course.path import Step
 from kvlab.course.projects.project import CASES
 from kvlab.course.released import with_includes
 from kvlab.lab.book import blocks as kinds
@@ -44,7 +45,7 @@ def blocks_of(text: str, folder: Path) -> list[Block]:
 
 
 def game_button(key: int | str) -> Button:
-    return Button("Break it: play the game", links.PlayLevel(key), "You are the network.")
+    return Button("Play the game", links.PlayLevel(key), "You are the network.")
 
 
 def _part(pattern: str, text: str) -> str:
@@ -94,7 +95,10 @@ class _LessonReader:
         elif html.startswith("<figure"):
             yield self._figure(html)
         elif key := _part(r'data-game="([\w-]+)"', html):
-            yield game_button(int(key) if key.isdecimal() else key)
+            yield kinds.StepHere(Step.BREAK) if key.isdecimal() else game_button(key)
+        elif "data-case" in html:
+            list(self.blocks(nodes, "</div"))  # the button replaces its link
+            yield kinds.StepHere(Step.REPAIR)
         elif label := _part(r'data-repair="(.+?)"', html):
             yield Button(label, links.OpenPage("exercise"))
         elif "data-guess" in html:
@@ -103,9 +107,10 @@ class _LessonReader:
             yield kinds.GuessHere(question)
         elif "kv-next-day" in html:
             link = next(node for node in next(nodes).walk() if node.type == "link")
-            if target := self._target(str(link.attrs["href"])):
-                label = "Next chapter" if isinstance(target, links.OpenChapter) else "Read on"
-                yield Button(label, target, self._prose(link).text.plain)
+            target = self._target(str(link.attrs["href"]))
+            if isinstance(target, links.ReadFile) and target.path != links.LAST_LESSON_FILE:
+                yield Button("Read on", target, self._prose(link).text.plain)
+            yield kinds.StepHere(None)
 
     def _figure(self, html: str) -> Block:
         """Describe a figure. If a scenario has its servers, offer to play with them."""
@@ -121,10 +126,9 @@ class _LessonReader:
         """Yield code, or a button in place of the commands that the book has."""
         code = Code(text, info.partition(" ")[0], _part(r'title="(.*?)"', info))
         if text == f"kvlab lab {self._chapter}":
-            yield Button("Go to the cluster", links.OpenPage("cluster"), f"or in a terminal: {text}")
+            yield kinds.StepHere(Step.LEARN)
         elif text.startswith(f"kvlab check {self._chapter} "):
-            checked = "It's checked each time you save."
-            yield Button("Go to the exercise", links.OpenPage("exercise"), checked, optional=True)
+            yield kinds.StepHere(Step.BUILD)
             yield self._fold("The same as commands in a terminal", [code])
         else:
             yield code

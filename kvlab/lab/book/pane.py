@@ -13,16 +13,19 @@ from textual.binding import Binding, BindingType
 from textual.widget import Widget
 from textual.widgets import Input
 
+from kvlab.course.path import Stop, steps_of
 from kvlab.lab.book.desk import Desk
 from kvlab.lab.book.layout import console
 from kvlab.lab.book.links import SIDES, BookLink, CallPage
 from kvlab.lab.book.viewport import Viewport
 from kvlab.lab.drawing.canvas import Canvas, Row
 from kvlab.lab.drawing.text import fit, wrapped
-from kvlab.lab.drawing.theme import ACCENT, ASCII, BACKGROUND, BAR, DIM, TEXT
+from kvlab.lab.drawing.theme import ACCENT, ASCII, BACKGROUND, BAR, DIM, GOOD, TEXT
 from kvlab.lab.widgets import LabCanvas
 
 WHEEL_ROWS = 3
+ROOMY = 66
+"""Columns from which on the header has room for gaps between the steps."""
 LOOKALIKES = ASCII | dict(zip("•┃≈\N{MINUS SIGN}\N{EN DASH}\N{MULTIPLICATION SIGN}", "*|~--x", strict=True))
 SHOWN = {"enter": "Enter", "tab": "Tab", "escape": "Esc", "slash": "/", "question_mark": "?"}
 """Keys that the footer doesn't show by their name in Textual."""
@@ -79,18 +82,35 @@ class TextPane(Widget, can_focus=True):
         self._canvas.show([header, *(self._row(viewport, y) for y in range(height - bars.height)), *below])
 
     def _header(self, canvas: Canvas) -> None:
-        desk, of = self._desk, self._desk.chapter
-        title = desk.project.title if desk.project else f"{of.number} {of.title}"
-        name = fit(desk.lesson or title, canvas.width - 33)
+        desk, here = self._desk, self._desk.here()
+        x = self._sides(canvas) if here is None else self._steps(canvas, here)
+        if (room := canvas.width - x - 3) >= 7:
+            where = fit(desk.page.where() or desk.exercise.title * (here is not None), room)
+            canvas.put(canvas.width - len(where) - 1, 0, where, DIM, BAR)
+
+    def _steps(self, canvas: Canvas, here: Stop) -> int:
+        """Draw where you are, and the steps of this chapter. Returns the column after them."""
+        x = canvas.put(1, 0, f"{here.where}:", TEXT, BAR, bold=True, click="chapters") + 1
+        for step in steps_of(here.chapter):
+            is_done = Stop(here.chapter, step).is_done(self._desk.reader.noted)
+            colors = (BACKGROUND, ACCENT) if step is here.step else (GOOD if is_done else DIM, BAR)
+            name = f"[{step}]" if step is here.step else f" {step} "
+            name = name.rstrip() + "✓" if is_done else name
+            x = canvas.put(x, 0, name, *colors, bold=step is here.step, click=f"show_step {step}")
+            x += canvas.width >= ROOMY
+        return x
+
+    def _sides(self, canvas: Canvas) -> int:
+        """Draw the name of a project or of the last lesson, and its sides. Returns the column after them."""
+        desk = self._desk
+        name = fit(desk.lesson or desk.exercise.title, canvas.width - 33)
         x = canvas.put(1, 0, name, TEXT, BAR, bold=True, click="chapters") + 2
         for side in () if desk.lesson else SIDES:
             colors = (BACKGROUND, ACCENT) if side == desk.side else (DIM, BAR)
             x = canvas.put(
                 x, 0, f" {desk.side_name(side)} ", *colors, bold=side == desk.side, click=f"lesson {side}"
             )
-        if (room := canvas.width - x - 3) >= 7:
-            where = fit(desk.page.where(), room)
-            canvas.put(canvas.width - len(where) - 1, 0, where, DIM, BAR)
+        return x
 
     def _keys(self) -> dict[str, str]:
         """Return the keys of the footer, each with its word."""
@@ -104,6 +124,8 @@ class TextPane(Widget, can_focus=True):
             keys["enter"] = "close" if link in viewport.opened else verb
         elif viewport.top < viewport.top_max:
             keys["enter"] = "read on"
+        if desk.here() is not None:
+            keys["s"] = "skip"
         keys |= {key: word for key, (word, _) in page.keys.items()}
         if viewport.top_max > viewport.height:
             keys["slash"] = "search"

@@ -1,4 +1,4 @@
-"""The exercise of a project: a ladder of checks, each of whose failures you can watch in the picture."""
+"""Your code for a project: a ladder of checks, each of whose failures you can watch in the picture."""
 
 from __future__ import annotations
 
@@ -13,11 +13,11 @@ from kvlab.course.verdict_text import MEASURED
 from kvlab.course.workspace import Workspace
 from kvlab.design.declaring import declared
 from kvlab.errors import UserError
-from kvlab.lab.book import markdown
-from kvlab.lab.book.blocks import Block, Button, said
+from kvlab.lab.book import markdown, ways
+from kvlab.lab.book.blocks import Block, Button, Group, said
 from kvlab.lab.book.desk import Desk
 from kvlab.lab.book.exercise import NEEDS_A_CLUSTER, ExercisePage
-from kvlab.lab.book.links import CallPage, OpenChapter
+from kvlab.lab.book.links import CallPage
 from kvlab.lab.book.runs import Simulated, simulate
 from kvlab.lab.defaults import default_config
 from kvlab.script.commands import Say, StartCluster, Wait
@@ -40,9 +40,11 @@ class ProjectPage(ExercisePage):
     def _passed(self, path: str) -> Iterator[Block]:
         yield said(f"It works! Is it homework? Then hand in {path}")
         yield from markdown.blocks_of(self._project.after, self._project.path.parent)
-        yield Button("Run the servers with my code", CallPage(self._run_mine))
-        if self._project.starter:
-            yield Button("Back to the chapter", OpenChapter(self._chapter.number))
+        if (here := self._desk.here_in_code()) is not None:
+            way = replace(self._desk.reader.way(here), is_done=True)
+            yield said(way.sentence, "bold")
+            yield Group(ways.after_step(way), tight=True)
+        yield Button("Run the servers with my code", CallPage(self._run_mine), optional=here is not None)
 
     def _others(self) -> Iterator[Block]:
         verdict = self._verdict

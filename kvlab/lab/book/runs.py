@@ -121,10 +121,16 @@ class Runs:
         self._ending = Caption()  # once the film is over
         self._lines_begun = 0
 
+    @property
+    def played_with(self) -> bool:
+        """Whether you have done more with your own cluster than to follow its tour."""
+        return self.runner.played_with and not self._controls.touring.is_alone
+
     async def restart(self, stage: int, code: OwnCode) -> None:
         """Replace your own cluster by one that runs this code."""
-        await self._controls.touring.settled()
-        own = self.runner.driver.config
+        touring = self._controls.touring
+        await touring.settled()
+        own = touring.first_config if touring.is_alone else self.runner.driver.config
         await self.replace_cluster(
             replace(own if own.stage == stage else default_config(stage), own_code=code)
         )

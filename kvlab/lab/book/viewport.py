@@ -35,6 +35,13 @@ class Viewport:
         return bisect_right(self.page.starts, self.top) - 1 if self.page.starts else self._first_block
 
     @property
+    def block_in_use(self) -> int:
+        """The block of the chosen button, or else the one at the top."""
+        if self.chosen is None or not self.chosen.on_the_way:
+            return self.block
+        return bisect_right(self.page.starts, self.chosen.first) - 1
+
+    @property
     def top_max(self) -> int:
         return max(0, len(self.page.rows) - self.height)
 
@@ -50,23 +57,23 @@ class Viewport:
         self.page, self.height, self.chosen = page, max(1, height), None
         start, end = (*page.starts, len(page.rows))[block : block + 2]
         self.go_to(min(start + into, end - 1))
-        if old is not None and (same := [target for target in self._in_sight() if target.link == old.link]):
+        if old is not None and (same := [target for target in self.in_sight() if target.link == old.link]):
             self.chosen = min(same, key=lambda target: abs(target.first - old.first))
 
-    def _in_sight(self) -> list[Target]:
+    def in_sight(self) -> list[Target]:
         return [target for target in self.page.targets if self.top <= target.first < self.top + self.height]
 
     def go_to(self, row: int) -> None:
         """Scroll this row to the top. Keep the choice if it stays in sight."""
         self.top = max(0, min(row, self.top_max))
-        if self.chosen not in (targets := self._in_sight()):
+        if self.chosen not in (targets := self.in_sight()):
             offered = filter(self._offers, targets)
             self.chosen = min(offered, key=lambda target: isinstance(target.link, ASIDES), default=None)
 
     def _offers(self, target: Target) -> bool:
         """Return whether it may be chosen by itself. A sentence may name a chapter that leads back."""
         named_chapter = isinstance(target.link, OpenChapter) and not target.on_the_way
-        return target.link not in self._passed and not named_chapter
+        return target.link.by_itself and target.link not in self._passed and not named_chapter
 
     def go_past(self, link: BookLink) -> None:
         """Note that you are done with this link, and choose the next button in sight, if there is one."""
@@ -81,7 +88,7 @@ class Viewport:
         return self.top > before
 
     def _choose_a_button(self) -> None:
-        in_sight = self._in_sight()
+        in_sight = self.in_sight()
         buttons = {target.link for target in in_sight if target.on_the_way}
         self._passed |= {target.link for target in in_sight} - buttons
         self.chosen = None
@@ -92,6 +99,11 @@ class Viewport:
         self._passed.clear()
         self.go_to(self.page.starts[block])
 
+    def begin_at(self, block: int) -> None:
+        """Scroll this block to the top. Enter then presses the first button in sight, or reads on."""
+        self.go_to_block(block)
+        self._choose_a_button()
+
     def scroll(self, rows: int) -> None:
         self._passed.clear()
         self.go_to(self.top + rows)
@@ -100,12 +112,12 @@ class Viewport:
         """Scroll by screens. Where the page ends, choose its first or last target instead."""
         before = self.top
         self.scroll(pages * self._screen)
-        if self.top == before and (targets := self._in_sight()):
+        if self.top == before and (targets := self.in_sight()):
             self.chosen = targets[-1 if pages > 0 else 0]
 
     def step(self, by: int) -> None:
         """Choose the next target in this direction if it's in sight, or else scroll by a row."""
-        targets = self._in_sight()
+        targets = self.in_sight()
         if self.chosen is None and targets:
             self.choose(targets[0 if by > 0 else -1])
         elif self.chosen is not None and 0 <= (at := targets.index(self.chosen) + by) < len(targets):
@@ -117,6 +129,12 @@ class Viewport:
         """Choose this target, and scroll until you see it with so many rows below."""
         self.chosen = target
         self.go_to(min(max(self.top, target.last + below + 1 - self.height), target.first - MARGIN))
+
+    def bring_into_sight(self, link: BookLink) -> None:
+        """Scroll down until you see this link, but don't choose it."""
+        last = max(target.last for target in self.page.targets if target.link == link)
+        self.go_to(max(self.top, last + MARGIN + 1 - self.height))
+        self._choose_a_button()
 
     def choose_link(self, link: BookLink) -> None:
         if target := next((target for target in self.page.targets if target.link == link), None):
@@ -143,6 +161,6 @@ class Viewport:
         here = self._found if in_sight else self.top - by
         self._found = next((y for y in found[::by] if (y - here) * by > 0), found[::by][0])
         self.go_to(self._found - self.height // 3)
-        self.chosen = next((target for target in self._in_sight() if target.last >= self._found), self.chosen)
+        self.chosen = next((target for target in self.in_sight() if target.last >= self._found), self.chosen)
         number = found.index(self._found) + 1
         return f"{self.sought}: {number} of {len(found)}. n: next, N: previous, Esc: done"

@@ -130,6 +130,8 @@ def _footer(view: View, focus: Focus, width: int, theme: Theme) -> list[Line]:
         keys.append(_key("c", "All code", CODE))
     keys.append(_key(*focus.leave, LEAVE))
     arrows = _key("Enter" if theme.ascii else "↑↓ Enter", "Choose", focus.chosen)
+    if not focus.chosen and view.offers:
+        arrows = _key(f"1-{len(view.offers)}", "Choose", "")
     with_arrows = flowed([arrows, *keys], width)
     return with_arrows if len(with_arrows) == 1 else flowed(keys, width)
 

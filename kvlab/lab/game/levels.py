@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from kvlab.course.chapters import Chapter, chapters
 from kvlab.course.exercises import Exercise
+from kvlab.course.path import Noted, Stop, Way, stop_of, way
 from kvlab.course.verdict import Key
 from kvlab.game.level import level_of
 from kvlab.game.play import Play
@@ -18,11 +19,11 @@ Save: TypeAlias = Callable[[Exercise, str], str]
 """Takes the scenario of a win, and says what became of it."""
 
 NEXT_LEVEL = "next level"
-REPAIR = "repair"
-"""The ids of the offers that the game itself doesn't have. The second one ends the level of a case."""
+REPAIR, GO_ON, SKIP = EXITS = "repair", "go on", "skip"
+"""The ids of the offers that the game itself doesn't have. The last three end it."""
 ONWARD = ("cure", "next")
-"""The offers that come before them. So after a win, Enter leads through the cure to the next level."""
-TOOL_KEYS = {"undo": "u", "again": "r", "hint": "h"}
+"""The offers that come before them. So after a win, Enter leads through the cure to the next step."""
+TOOL_KEYS = {"undo": "u", "again": "r", "hint": "h", SKIP: "s"}
 
 
 def level_name(key: Key) -> str:
@@ -32,8 +33,9 @@ def level_name(key: Key) -> str:
 class Levels:
     """Plays the level of a chapter, and after a win those that follow. Or plays that of a case."""
 
-    def __init__(self, first: Exercise, save: Save) -> None:
-        self._save = save
+    def __init__(self, first: Exercise, save: Save, noted: Callable[[], Noted] = dict) -> None:
+        """`noted` returns the reader's progress."""
+        self._save, self._noted = save, noted
         self.won: dict[Key, str] = {}  # by exercise: what became of the last win
         self._open(first)
 
@@ -54,18 +56,44 @@ class Levels:
             return None
         return next((of for of in chapters().values() if of.number > key and of.has_level), None)
 
+    def way(self) -> Way | None:
+        """Return the way on from this level. A teacher's case isn't on the path."""
+        key = self.chapter.key
+        noted = {**self._noted(), **{(won, "break"): "" for won in self.won}}
+        here = stop_of(key, "break", noted)
+        return None if here is None else way(noted, here)
+
+    def stop_after(self, offer: str) -> Stop | None:
+        """Return the step to which GO_ON or SKIP leads. If you can go on, SKIP leaves out the next step."""
+        found = self.way()
+        assert found is not None
+        return found.beyond if offer == SKIP and self._can_go_on(self._play.view()) else found.following
+
+    def _can_go_on(self, view: View) -> bool:
+        return (
+            isinstance(self.chapter, Chapter)
+            and self.chapter.key in self.won
+            and view.phase in ("won", "cure")
+        )
+
     def view(self) -> View:
         """Return what to show now."""
-        view, following = self._play.view(), self._following()
+        view, found = self._play.view(), self.way()
+        if found is None:
+            view = replace(view, title=f"Case: {view.title}")
+        else:
+            skip = Offer(SKIP, "Skip")
+            view = replace(view, title=f"{found.here.title} - {view.title}", tools=(*view.tools, skip))
         if not isinstance(self.chapter, Chapter):
             repair = [Offer(REPAIR, "Now repair it")] if view.phase == "won" else []
-            return replace(view, title=f"Case: {view.title}", offers=(*repair, *view.offers))
-        view = replace(view, title=f"Level {self.chapter.number}: {view.title}")
-        if following is None or view.phase not in ("won", "cure"):
+            return replace(view, offers=(*repair, *view.offers))
+        if found is None or not self._can_go_on(view):
             return view
         onward = [offer for offer in view.offers if offer.id in ONWARD]
-        back = [offer for offer in view.offers if offer.id not in ONWARD]
-        return replace(view, offers=(*onward, Offer(NEXT_LEVEL, "Next level"), *back))
+        onward.append(Offer(GO_ON, f"Next: {found.on.name}" if found.on else "Leave the game"))
+        if self._following() is not None:
+            onward.append(Offer(NEXT_LEVEL, "Next level"))
+        return replace(view, offers=(*onward, *(offer for offer in view.offers if offer.id not in ONWARD)))
 
     def choose(self, offer: str) -> None:
         """Do what the offer with this id says. One that isn't offered does nothing."""

@@ -8,7 +8,7 @@ from typing import TextIO
 from kvlab.errors import UserError
 from kvlab.game.view import Card, Code, Customer, Message, View
 from kvlab.lab.drawing.text import printable
-from kvlab.lab.game.levels import REPAIR, TOOL_KEYS, Levels
+from kvlab.lab.game.levels import EXITS, TOOL_KEYS, Levels
 from kvlab.text.wrapping import width, wrapped
 
 QUIT, AGAIN = ("q", "quit"), ("", "?")
@@ -16,8 +16,8 @@ CODE = ("c", "code")
 STATES = {"later": " (later)", "waiting": " (waiting)", "ok": "", "no ok": " (no ok)"}
 
 
-def play_plain(levels: Levels, typed: TextIO, out: TextIO) -> None:
-    """Print each view and read a choice, until you quit or the input ends."""
+def play_plain(levels: Levels, typed: TextIO, out: TextIO) -> str:
+    """Print each view and read a choice, until you quit or the input ends. Returns the last offer, if any."""
     view = levels.view()
     _say(described(view), out)
     try:
@@ -30,8 +30,8 @@ def play_plain(levels: Levels, typed: TextIO, out: TextIO) -> None:
                     print(f"{number:>3} {_text_of(view.code, number)}".rstrip(), file=out)
                 continue
             try:
-                if (offer := chosen(view, line)) == REPAIR:
-                    return
+                if (offer := chosen(view, line)) in EXITS:
+                    return offer
                 levels.choose(offer)
             except UserError as error:
                 _say([str(error)], out)
@@ -42,6 +42,7 @@ def play_plain(levels: Levels, typed: TextIO, out: TextIO) -> None:
         _say(["", "The input has ended, and so has the game."], out)
     except KeyboardInterrupt:  # like q, so a win keeps its exit code
         _say([""], out)
+    return ""
 
 
 def _say(lines: Iterable[str], out: TextIO) -> None:
@@ -66,7 +67,7 @@ def chosen(view: View, line: str) -> str:
     word = line.lower()
     offers = {str(number): offer for number, offer in enumerate(view.offers, start=1)}
     for tool in view.tools:
-        offers |= {TOOL_KEYS[tool.id]: tool, tool.id: tool}
+        offers |= {TOOL_KEYS[tool.id]: tool, tool.id: tool, tool.label.split()[0].lower(): tool}
     if word not in offers:
         raise UserError(f"There is no choice {line!r}, so nothing has changed. {_how(view)}")
     if not offers[word].enabled:

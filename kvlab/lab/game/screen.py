@@ -12,7 +12,7 @@ from textual.timer import Timer
 
 from kvlab.lab.drawing.theme import BACKGROUND, Theme
 from kvlab.lab.game.compose import CODE, LEAVE, Drawn, Focus, compose
-from kvlab.lab.game.levels import NEXT_LEVEL, REPAIR, TOOL_KEYS, Levels
+from kvlab.lab.game.levels import EXITS, NEXT_LEVEL, SKIP, TOOL_KEYS, Levels
 from kvlab.lab.terminal_app import TerminalApp
 from kvlab.lab.widgets import LabCanvas
 
@@ -21,17 +21,22 @@ SCROLLS = {"pageup": -10, "pagedown": 10}
 """By how many lines these keys scroll the code."""
 WHEEL_LINES = 3
 KEYS = {key: tool for tool, key in TOOL_KEYS.items()}
-KEYS |= {"backspace": "undo", "question_mark": "hint", "n": NEXT_LEVEL, "c": CODE}
+KEYS |= {"backspace": "undo", "question_mark": "hint", "n": NEXT_LEVEL, "c": CODE, "S": SKIP}
 """The id that each key chooses, besides the digits."""
 PREPARE_AFTER_S = 0.04
 """Seconds from a choice to the work that an undo has put off. Any sooner, and it delays the picture."""
 CLOSE_MENU = "close"
 NO_KEY = "That key does nothing here. Press the number of a choice, or a key below."
+CHOOSE = (
+    "Choose a move: press its number.",
+    "To play, press a move's number. To skip this game, press Enter again.",
+)
+"""What Enter says, one after the other, if you have come with Enter and haven't chosen anything."""
 NOT_LATIN = "The keys are Latin letters: switch the layout of your keyboard."
 
 
-class GameScreen(Screen[bool]):
-    """Shows the view of the open level. In the book, Esc closes it. Returns whether a repair is next."""
+class GameScreen(Screen[str]):
+    """Shows the view of the open level. In the book, Esc closes it. Returns the offer that ended it."""
 
     ALLOW_SELECT = False
     DEFAULT_CSS = f"""
@@ -44,6 +49,8 @@ class GameScreen(Screen[bool]):
         self.levels, self._look, self._in_book = levels, theme, in_book
         self._view = levels.view()
         self._at = 0  # the offer that Enter would choose
+        # In the book, Enter has led you here. It must not make your first move for you.
+        self._waits = in_book and self._view.phase == "playing" and not self._view.moves
         self._notice = ""
         self._only_code = False
         self._code_top: int | None = None  # None until you scroll
@@ -59,7 +66,7 @@ class GameScreen(Screen[bool]):
         self._draw()
 
     def _draw(self) -> None:
-        chosen = self._view.offers[self._at].id if self._view.offers else ""
+        chosen = self._view.offers[self._at].id if self._view.offers and not self._waits else ""
         leave = ("Esc", "Back") if self._in_book else ("q", "Quit")
         focus = Focus(chosen, self._notice, leave, self._only_code, self._code_top)
         self._drawn = compose(self._view, self.app.size, self._look, focus)
@@ -81,17 +88,25 @@ class GameScreen(Screen[bool]):
             self.say("")
         elif offer not in known:
             self.say(NO_KEY)
-        elif offer == REPAIR:
-            self._leave(repairs=True)
+        elif offer in EXITS:
+            self._leave(offer)
         elif not known[offer].enabled:
             self.say(f"{known[offer].label}: that doesn't work now.")
         else:
             self.levels.choose(offer)
+            self._waits = self._waits and offer in TOOL_KEYS
             self._view, self._code_top = self.levels.view(), None
             if self._view.offers != view.offers:
                 self._at = 0
             self.say("")
             self._prepare_soon()
+
+    def _ask_for_a_move(self) -> None:
+        if self._notice == CHOOSE[1]:
+            self._choose(SKIP)
+        else:
+            can_skip = any(tool.id == SKIP for tool in self._view.tools)
+            self.say(CHOOSE[1] if self._notice == CHOOSE[0] and can_skip else CHOOSE[0])
 
     def _prepare_soon(self) -> None:
         if self._preparing is not None:
@@ -103,11 +118,11 @@ class GameScreen(Screen[bool]):
             self._code_top = self._drawn.code_top + lines
             self.say("")
 
-    def _leave(self, *, repairs: bool = False) -> None:
+    def _leave(self, offer: str = "") -> None:
         if not self._in_book:
-            self.app.exit()
+            self.app.exit(offer)
         elif self.is_active:  # a second Esc may be waiting already
-            self.dismiss(repairs)
+            self.dismiss(offer)
 
     # -- keys and the mouse ------------------------------------------------------------------------
 
@@ -130,8 +145,11 @@ class GameScreen(Screen[bool]):
         elif key in KEYS:
             self._choose(KEYS[key])
         elif key in STEPS and offers:
-            self._at = (self._at + STEPS[key]) % len(offers)
+            self._at = 0 if self._waits and STEPS[key] > 0 else (self._at + STEPS[key]) % len(offers)
+            self._waits = False
             self.say("")
+        elif key in ("enter", "ctrl+j", "space") and self._waits:
+            self._ask_for_a_move()
         elif key in ("enter", "ctrl+j", "space") and offers:
             self._choose(offers[self._at].id)
         elif key.isdecimal() and 1 <= int(key) <= len(offers):
@@ -161,12 +179,12 @@ class GameScreen(Screen[bool]):
 
     def on_mouse_move(self, event: ui.MouseMove) -> None:
         ids, offer = [offer.id for offer in self._view.offers], self._offer_at(event)
-        if offer in ids and ids.index(offer) != self._at:
-            self._at = ids.index(offer)
+        if offer in ids and (ids.index(offer) != self._at or self._waits):
+            self._at, self._waits = ids.index(offer), False
             self._draw()
 
 
-class GameApp(TerminalApp[None]):
+class GameApp(TerminalApp[str]):
     """`kvlab break N --play`."""
 
     TITLE = "kvlab"

@@ -34,6 +34,8 @@ def header(canvas: Canvas, view: View, up: int, *, with_tabs: bool) -> None:
     x = canvas.put(1, 0, "kvlab", ACCENT, BAR, bold=True)
     x = canvas.put(x + 2, 0, view.title or view.stage.short, TEXT, BAR, bold=True)
     alive, mine, name = f"{up}/{len(view.nodes)} up", _mine(view), f" · {view.stage.name}"
+    if mine and x + len(alive + mine) + 7 >= end:
+        mine = "your code"  # there is no room for the names
     if not (view.title or view.stage.file) and x + len(name + alive + mine) + 7 < end:
         x = canvas.put(x, 0, name, TEXT, BAR, bold=True)
     if x + len(alive) + 4 < end:

@@ -24,7 +24,7 @@ IN_THE_LAB = (
     ("o", "See the ring, quorum, clocks, gossip or trees."),
     TABS,
     ("space", "Stop time. Then b goes back, and n goes on."),
-    ("Tab", "Go to the lesson, and on to the exercise."),
+    ("Tab", "Go to the lesson, and on to your code."),
     ("Esc", "Go back, up to the list of chapters."),
 )
 WITH_A_DESIGN = (

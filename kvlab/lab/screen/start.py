@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Set
+from collections.abc import Mapping
 
 import msgspec
 
 from kvlab.course.chapters import Chapter, chapters
-from kvlab.course.exercises import Exercise, ProjectExercise, case_of, our_projects
-from kvlab.course.verdict import Key
-from kvlab.course.workspace import EXERCISES
+from kvlab.course.exercises import ProjectExercise, our_projects
+from kvlab.course.path import Noted, Step, Stop, steps_of, way
 from kvlab.errors import listed
 from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.text import fit, shortened, wrapped
@@ -17,12 +16,10 @@ from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, BAR, DIM, GOOD, TEX
 from kvlab.lab.screen.compose import too_small
 from kvlab.stages import find
 
-STEPS = ("guess", *EXERCISES)
-"""What you can do in a chapter. Each is a dot in its row."""
 WIDTH_MAX = 92
 HEIGHT_FOR_ALL = 24
 LAST_LESSON = "Your own design"
-"""The row below the chapters. It has no stage and no exercise."""
+"""The row below the chapters. It has no stage and no steps."""
 END_IT = "End the one that you played with? (y/n)"
 
 
@@ -30,16 +27,14 @@ class Known(msgspec.Struct, frozen=True):
     """What we know about the reader."""
 
     opened: Mapping[int, str] = {}  # the stages you opened, each with the last day
-    done: Set[tuple[Key, str]] = frozenset()  # exercises and steps
-    last: int = 0  # the chapter in which you left the book
+    noted: Noted = {}  # your progress
     trouble: str = ""  # why we can't say what you have done, if we can't
 
 
 def next_chapter(known: Known) -> int:
-    """Return the chapter to go on with: where you left off, or the first after it that you haven't built."""
-    numbers = [number for number, of in chapters().items() if not of.optional or number == known.last]
-    last = known.last or max(known.opened, key=lambda number: (known.opened[number], number), default=0)
-    return next((one for one in numbers if one >= last and (one, "build") not in known.done), numbers[-1])
+    """Return the row to go on with."""
+    on = way(known.noted).on
+    return last_row() if on is None else on.chapter
 
 
 def last_row() -> int:
@@ -82,7 +77,7 @@ def compose(
     width, top, every = min(canvas.width, WIDTH_MAX), first_row(canvas.height), chapters()
     body = canvas.part((canvas.width - width) // 2, 0, width, canvas.height - 1)
     if top >= 2:
-        days = "These are your bad days:" if known.done else "Begin with bad day 1:"
+        days = "These are your bad days:" if known.noted else "Begin with bad day 1:"
         body.put(
             2, max(1, top - 2), fit(f"You are the only engineer at an online shop. {days}", width - 3), DIM
         )
@@ -92,7 +87,7 @@ def compose(
     for y, number in enumerate(rows_below(canvas.height, at), start=top + len(every)):
         if of_row := projects.get(number):
             end = _line(body, y, f"  +  Project: {of_row.title}", chosen=number == at)
-            body.put(end + STEPS.index("build"), y, *_dot(known, of_row, "build"))
+            body.put(end, y, *_dot((of_row.key, "build") in known.noted))
         else:
             _line(body, y, f"  +  {LAST_LESSON}: you begin with an empty file.", chosen=number == at)
     if at in every:
@@ -111,13 +106,13 @@ def _row(canvas: Canvas, y: int, of: Chapter, known: Known, *, chosen: bool) -> 
     """Draw a chapter. A narrow window has no room for its title."""
     title = f"{of.title:<15}" if canvas.width >= 88 else ""
     end = _line(canvas, y, f"{of.number:>3}  {title}{of.bad_day}", chosen=chosen)
-    for x, step in enumerate(STEPS, start=end):
-        canvas.put(x, y, *_dot(known, of, step))
+    for x, step in enumerate(steps_of(of.number), start=end):
+        canvas.put(x, y, *_dot(Stop(of.number, step).is_done(known.noted)))
 
 
 def _line(canvas: Canvas, y: int, text: str, *, chosen: bool) -> int:
     """Draw the text of a row. Returns the column of its dots."""
-    end = canvas.width - len(STEPS) - 2
+    end = canvas.width - len(Step) - 2
     colors = (BACKGROUND, ACCENT) if chosen else (TEXT, BACKGROUND)
     canvas.put(1, y, fit(text, end - 2).ljust(end - 2), *colors, bold=chosen)
     return end
@@ -136,8 +131,8 @@ def _about_project(canvas: Canvas, y: int, of: ProjectExercise) -> int:
     return canvas.write(2, y + 1, wrapped(about, canvas.width - 4))
 
 
-def _dot(known: Known, of: Exercise, step: str) -> tuple[str, str]:
-    return ("●", GOOD) if (of.key, step) in known.done else ("○", DIM)
+def _dot(is_done: bool) -> tuple[str, str]:
+    return ("●", GOOD) if is_done else ("○", DIM)
 
 
 def _about(canvas: Canvas, y: int, of: Chapter, known: Known) -> int:
@@ -147,12 +142,13 @@ def _about(canvas: Canvas, y: int, of: Chapter, known: Known) -> int:
         canvas.put(x + 2, y, f"last opened {day}", DIM)
     adds = wrapped(f"You add {find(of.number).adds}.", canvas.width - 4)
     y, x = canvas.write(2, y + 1, shortened(adds, 2, canvas.width - 4, "…")), 2
-    for step in STEPS:
-        dot, color = _dot(known, of, step)
-        x = canvas.put(x, y, f"{dot} {step}", color) + 3
-    if case := case_of(of.number):
-        dot, color = _dot(known, case, "build")
-        canvas.put(x, y, f"{dot} case", color)
+    for step in steps_of(of.number):
+        dot, color = _dot(Stop(of.number, step).is_done(known.noted))
+        x = canvas.put(x, y, f"{dot} {step}", color) + 2
+    if (on := way(known.noted).on) is not None:
+        following = f"Next: {on.name}"
+        if x + len(following) + 2 <= canvas.width:
+            canvas.put(canvas.width - len(following) - 2, y, following, ACCENT)
     return y + 1
 
 

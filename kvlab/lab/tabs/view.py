@@ -45,6 +45,7 @@ class Caption(msgspec.Struct, frozen=True):
     step: str = ""  # what you could do next
     do: str = ""  # the action of Enter
     aside: str = ""  # a few words after the step
+    ends_tour: bool = False
 
 
 class Design(msgspec.Struct, frozen=True):
@@ -120,6 +121,8 @@ class View(msgspec.Struct, frozen=True, kw_only=True):
     badge: str = ""  # for the header, in place of the moment's
     more_keys: tuple[str, ...] = ()  # names of actions that the footer must show
     text_side: str = "lesson"  # what Tab opens
+    has_book: bool = False
+    has_next_tour: bool = False
     notice: str = ""
     notices: tuple[str, ...] = ()  # the last ones, newest first
     prompt: str = ""  # a question for the next keys

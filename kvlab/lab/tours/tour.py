@@ -136,16 +136,14 @@ class Tour:
         summary = f"Fixed: {self.plan.fixed}\nStill broken: {self.plan.broken}"
         if self.plan is PLAIN:
             summary = f"That was one run. Now break it yourself.\nOr type: kvlab fuzz {progress.config.stage}"
-        last_step = "" if self.plan is PLAIN else "Read the lesson."
-        following = stages.find(self.stage + 1) if self.stage and self.stage + 1 in TOURS else None
         return Offer(
-            text=f"Go on to chapter {following.number}: {following.name}." if following else last_step,
+            text="",
             number=self._last,
             of=self._last,
             then=progress,
             over=True,
             ending=(NO_FRESH_CLUSTER if self._refused else summary) if quiet else "",
-            next_stage=following.number if following else None,
+            next_stage=next_tour(self.stage),
         )
 
     # -- what the reader did meanwhile -------------------------------------------------------------
@@ -187,6 +185,11 @@ class Tour:
             or (writes > typed.count("put") and "load" not in typed)
             or down > words.count("kill") - words.count("restart")
         )
+
+
+def next_tour(stage: int) -> int | None:
+    """Return the stage whose tour follows this one. A design has the number 0, and no tour follows it."""
+    return stage + 1 if stage and stage + 1 in TOURS else None
 
 
 def _possible(config: ClusterConfig) -> ClusterConfig:

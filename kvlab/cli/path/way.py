@@ -1,0 +1,48 @@
+"""Say the way on in a terminal: the same words as in the book, each with its command."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from kvlab.course.chapters import chapter
+from kvlab.course.path import Step, Stop, Way, stop_of, way
+from kvlab.course.verdict import Key
+from kvlab.course.verdict_text import Line
+from kvlab.course.workspace import Workspace
+from kvlab.lab.path.reader import Reader
+from kvlab.text.wrapping import WIDTH_MAX, width, with_command, wrapped
+
+THE_END = 'No step comes after that. The last lesson is "Your own design", in `kvlab lab` and on the site.'
+
+
+def command_for(stop: Stop) -> str:
+    """Return what begins this step in the reader's folder."""
+    match stop.step:
+        case Step.LEARN:
+            return f"read {chapter(stop.chapter).place}/lesson.md, then kvlab predict {stop.chapter}"
+        case Step.BREAK:
+            return f"kvlab break {stop.key} --play"
+        case _:
+            return f"kvlab watch {stop.key}"
+
+
+def way_lines(found: Way, columns: int = WIDTH_MAX) -> Iterator[Line]:
+    """Yield where you are, the way on, and the way to skip. Each line comes with its color."""
+    texts = [(found.sentence, "")] if found.is_done else []
+    if found.on is None:
+        texts.append((wrapped(THE_END, columns=columns), "bold"))
+    else:
+        texts.append((with_command(f"Next: {found.on.name}:", command_for(found.on), columns), "bold"))
+        if found.on.advice:
+            texts.append((wrapped(found.on.advice, columns=columns), ""))
+    if found.skip is not None:
+        texts.append((with_command(f"Or skip to {found.skip.name}:", command_for(found.skip), columns), ""))
+    for text, color in texts:
+        yield from ((line, color) for line in text.splitlines())
+
+
+def way_after(mine: Workspace, key: Key, word: str) -> list[Line]:
+    """Return the way on after you have done this, with an empty line before it. A project has none."""
+    noted = {**Reader(mine).noted, (key, word): ""}
+    here = stop_of(key, word, noted)
+    return [] if here is None else [("", ""), *way_lines(way(noted, here), width())]

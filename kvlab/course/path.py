@@ -1,0 +1,184 @@
+"""The path through the book: four steps in each chapter. `way` says where a reader is, and what comes next.
+
+The lab, the commands and the game all ask it. The site gets the same path as a table (docs/live/path.js).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from enum import StrEnum
+from functools import cache
+from typing import TypeAlias
+
+import msgspec
+
+from kvlab.course.chapters import chapter, chapters
+from kvlab.course.projects.project import CASES
+from kvlab.course.verdict import Key
+
+Noted: TypeAlias = Mapping[tuple[Key, str], str]
+"""The lines of a progress file, the newest last: {(chapter or case, word): note}."""
+
+
+class Step(StrEnum):
+    LEARN = "Learn"
+    BREAK = "Break"
+    BUILD = "Build"
+    REPAIR = "Repair"
+
+
+WORDS = {
+    "learn": Step.LEARN,
+    "predict": Step.LEARN,
+    "break": Step.BREAK,
+    "build": Step.BUILD,
+    "hint": Step.BUILD,
+    "solution": Step.BUILD,
+}
+"""The step that a chapter's line in the progress file belongs to. All lines of a case belong to Repair."""
+
+AT = "at"
+"""The word of a line that only says where the reader has gone, such as `5 at break`."""
+
+SECTIONS = {Step.BREAK: "Break it", Step.BUILD: "Build it", Step.REPAIR: "Real systems"}
+"""The heading of a lesson at which each step begins. Learn begins at the top."""
+
+
+class Stop(msgspec.Struct, frozen=True):
+    """One step of one chapter."""
+
+    chapter: int
+    step: Step
+    again: bool = False
+    """It's the second offer of a case that was hard at first."""
+
+    @property
+    def where(self) -> str:
+        steps = steps_of(self.chapter)
+        return f"Chapter {self.chapter}, step {steps.index(self.step) + 1} of {len(steps)}"
+
+    @property
+    def title(self) -> str:
+        """What a header says."""
+        return f"{self.where}: {self.step}"
+
+    @property
+    def name(self) -> str:
+        """What a sentence calls it."""
+        return f"{self.step} ({self.where})"
+
+    @property
+    def key(self) -> Key:
+        """The chapter or the case that you work on."""
+        return CASES[self.chapter - 1] if self.step is Step.REPAIR else self.chapter
+
+    @property
+    def marks(self) -> tuple[tuple[Key, str], ...]:
+        """The lines of a progress file, each of which says that it's done."""
+        match self.step:
+            case Step.LEARN:
+                return (self.key, "learn"), (self.key, "predict")
+            case Step.BREAK:
+                return ((self.key, "break"),)
+            case _:
+                return ((self.key, "build"),)
+
+    @property
+    def at(self) -> str:
+        """The note of the line that says that the reader has gone here."""
+        return self.step.lower() + (" again" if self.again else "")
+
+    @property
+    def is_optional(self) -> bool:
+        return self.step is Step.REPAIR or chapter(self.chapter).optional
+
+    @property
+    def advice(self) -> str:
+        """What you should know before you begin."""
+        hard = chapter(self.chapter).hard_case
+        if self.step is Step.REPAIR and hard is not None:
+            return hard.second if self.again else hard.first
+        if self.step is Step.REPAIR:
+            return "This step is optional."
+        return "This chapter is optional." if self.is_optional and self.step is Step.LEARN else ""
+
+    def is_done(self, noted: Noted) -> bool:
+        return any(mark in noted for mark in self.marks)
+
+
+class Way(msgspec.Struct, frozen=True):
+    """Where a reader is, and the next two steps that they haven't done. None: the book ends before."""
+
+    here: Stop
+    is_done: bool
+    following: Stop | None
+    beyond: Stop | None
+
+    @property
+    def on(self) -> Stop | None:
+        """The step to do now."""
+        return self.following if self.is_done else self.here
+
+    @property
+    def skip(self) -> Stop | None:
+        """The step to do if you skip that one."""
+        return self.beyond if self.is_done else self.following
+
+    @property
+    def sentence(self) -> str:
+        return f"{self.here.title} is done." if self.is_done else self.here.title
+
+
+def way(noted: Noted, here: Stop | None = None) -> Way:
+    """Return the way on from this step, or else from the reader's place. It never leads back."""
+    here = here or place(noted)
+    later = path()[path().index(here) + 1 :]
+    still_open = (stop for stop in later if not stop.is_done(noted))
+    return Way(here, here.is_done(noted), next(still_open, None), next(still_open, None))
+
+
+def place(noted: Noted) -> Stop:
+    """Return the step in which the reader did something last, or to which they went last."""
+    stops = (stop_of(key, word, noted) for key, word in reversed(list(noted)))
+    return next(filter(None, stops), path()[0])
+
+
+def stop_of(key: Key, word: str, noted: Noted) -> Stop | None:
+    """Return the step that a line of the progress file is about. A project's line is about none."""
+    if key in CASES:
+        return _repair(CASES.index(key) + 1, noted)
+    for stop in path():
+        is_meant = stop.at == noted.get((key, AT)) if word == AT else stop.step is WORDS.get(word)
+        if stop.chapter == key and is_meant:
+            return stop
+    return None
+
+
+def _repair(number: int, noted: Noted) -> Stop:
+    """Return the offer of this chapter's case that the reader has reached."""
+    again, hard = Stop(number, Step.REPAIR, again=True), chapter(number).hard_case
+    if hard is not None and (noted.get((number, AT)) == again.at or (hard.again_after, "build") in noted):
+        return again
+    return Stop(number, Step.REPAIR)
+
+
+def steps_of(number: int) -> list[Step]:
+    """Return the steps of a chapter. One without a case has three."""
+    return [step for step in Step if step is not Step.REPAIR or number <= len(CASES)]
+
+
+def ending_of(number: int) -> str:
+    """Return the heading of a lesson that follows its last step."""
+    return "Still broken" if Step.REPAIR in steps_of(number) else SECTIONS[Step.REPAIR]
+
+
+@cache
+def path() -> tuple[Stop, ...]:
+    """Return all steps of the book, in order."""
+    stops = []
+    for number in chapters():
+        stops += [Stop(number, step) for step in steps_of(number)]
+        for earlier in chapters().values():
+            if earlier.hard_case is not None and earlier.hard_case.again_after == number:
+                stops.append(Stop(earlier.number, Step.REPAIR, again=True))
+    return tuple(stops)
