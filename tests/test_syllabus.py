@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from kvlab import __version__
-from kvlab.course.exercises import our_projects
+from kvlab.course.exercises import our_cases, our_projects
 from kvlab.course.pieces import Chapter, chapters
 
 ROOT = Path(__file__).parents[1]
@@ -92,3 +92,16 @@ def test_the_citation_names_this_version() -> None:
     year = re.search(r"\(c\) (\d+)", (ROOT / "LICENSE").read_text(encoding="utf-8"))
     assert year
     assert re.findall(r"year += \{(\d+)\}", page) == [year[1]]
+
+
+def test_each_case_has_its_chapter_its_system_and_its_points():
+    assert rows("The cases") == [
+        [
+            str(of.number),
+            f"[{case.title}](chapters/{case.place}/story.md)",
+            f"`{case.key}`",
+            of.case_system,
+            str(case.points),
+        ]
+        for of, case in zip(chapters().values(), our_cases().values(), strict=False)
+    ]

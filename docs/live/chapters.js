@@ -1,16 +1,16 @@
 // The chapters, from each chapter.toml. `python -m kvlab.web.publish.reference` writes this file.
 
 export const ABOUT = {
-  1: {"part": "store", "stages": [1, 2, 3, 4, 5, 6, 7, 8, 9, 10], "optional": false, "level": true},
-  2: {"part": "cap", "stages": [2], "optional": false, "level": true},
-  3: {"part": "ring", "stages": [3, 4, 5, 6, 7, 8, 9], "optional": false, "level": true},
-  4: {"part": "placement", "stages": [4, 5, 6, 7, 8, 9], "optional": false, "level": true},
-  5: {"part": "quorum", "stages": [5, 6, 7, 8, 9], "optional": false, "level": true},
-  6: {"part": "clocks", "stages": [6, 7, 8, 9], "optional": false, "level": true},
-  7: {"part": "members", "stages": [7, 8, 9], "optional": false, "level": true},
-  8: {"part": "handoff", "stages": [8, 9], "optional": false, "level": true},
-  9: {"part": "merkle", "stages": [9], "optional": false, "level": true},
-  10: {"part": "raft", "stages": [10], "optional": true, "level": true},
+  1: {"part": "store", "stages": [1, 2, 3, 4, 5, 6, 7, 8, 9, 10], "optional": false, "level": true, "guess": 1, "system": "Lettuce"},
+  2: {"part": "cap", "stages": [2], "optional": false, "level": true, "guess": 1, "system": "Redis"},
+  3: {"part": "ring", "stages": [3, 4, 5, 6, 7, 8, 9], "optional": false, "level": true, "guess": 5, "system": "ScyllaDB"},
+  4: {"part": "placement", "stages": [4, 5, 6, 7, 8, 9], "optional": false, "level": true, "guess": 2, "system": "Riak"},
+  5: {"part": "quorum", "stages": [5, 6, 7, 8, 9], "optional": false, "level": true, "guess": 2, "system": "CockroachDB"},
+  6: {"part": "clocks", "stages": [6, 7, 8, 9], "optional": false, "level": true, "guess": 2, "system": "Riak"},
+  7: {"part": "members", "stages": [7, 8, 9], "optional": false, "level": true, "guess": 1, "system": "ScyllaDB"},
+  8: {"part": "handoff", "stages": [8, 9], "optional": false, "level": true, "guess": 1, "system": "Riak"},
+  9: {"part": "merkle", "stages": [9], "optional": false, "level": true, "guess": 2, "system": "ScyllaDB"},
+  10: {"part": "raft", "stages": [10], "optional": true, "level": true, "guess": 1, "system": ""},
 };
 
 export const EXAMPLES = ["one_server", "primary_backup", "majority", "abd", "chain"]; // from kvlab/design/examples.py

@@ -28,8 +28,13 @@ const guess = document.querySelector("[data-guess]");
 if (guess) import("./figures/guess.js").then(({ askIn }) => askIn(guess));
 const game = document.querySelector("[data-game]");
 if (game) import("./game/game.js").then(({ playIn }) => playIn(game));
+if (guess) import("./lesson.js").then(({ leadThroughLesson }) => leadThroughLesson(Number(guess.dataset.guess)));
+else if (game) import("./lesson.js").then(({ leadThroughCase }) => leadThroughCase(game.dataset.game));
 if (document.querySelector("[data-levels]")) import("./game/levels.js");
-if (document.querySelector("[data-lab]")) import("./lab/lab.js");
+if (document.querySelector("[data-lab]")) {
+  import("./lab/lab.js");
+  import("./lesson.js").then(({ leadFromTour }) => leadFromTour());
+}
 if (document.querySelector("[data-exercise]")) import("./exercises/exercise.js");
 if (document.querySelector("[data-workbench]")) import("./exercises/workbench.js");
 if (document.querySelector(".kv-days")) import("./figures/days.js");

@@ -2,11 +2,14 @@
 // in its parts.
 import { ABOUT } from "./chapters.js";
 import { face } from "./figures/shapes.js";
-import { CHAPTERS, isDone, kept, progress } from "./work.js";
+import { isStopDone, ROOT, way } from "./path.js";
+import { PATH } from "./stops.js";
+import { nextLink, whenever } from "./ways.js";
+import { isDone, progress } from "./work.js";
 
 const ROWS = { "answers clients": [5, 6], "finds the servers": [3, 4, 7], "keeps the data": [1, 8, 9] }; // as kvlab progress has them
 
-/** Draw the store. The reader's parts are awake. Each part leads to its exercise. */
+/** Draw the store. The reader's parts are awake. Each part leads to its code. */
 function drawParts(place) {
   const part = (chapter) => {
     const mine = isDone(chapter, "build");
@@ -22,20 +25,19 @@ const numberOf = (link) => Number(link.href.match(/\/chapters\/(\d\d)_/)?.[1]);
 
 export function showProgress() {
   for (const place of document.querySelectorAll("[data-parts]")) drawParts(place);
-  const begun = (chapter) => kept(chapter).text !== undefined;
-  if (!progress().length && !CHAPTERS.some(begun)) return; // a new reader
-  const lessons = [...document.querySelectorAll(".md-nav--primary a.md-nav__link")].filter(numberOf);
-  for (const link of lessons)
-    if (isDone(numberOf(link), "build"))
-      link.insertAdjacentHTML("beforeend", `<span class="kv-finished" role="img" aria-label="finished">✓</span>`);
+  if (!progress().length) return; // a new reader
+  const isFinished = (chapter) => isDone(chapter, "build");
+  for (const lesson of document.querySelectorAll(".md-nav--primary a.md-nav__link"))
+    if (lesson.pathname.endsWith("/lesson/") && isFinished(numberOf(lesson))) mark(lesson, "finished");
+  for (const step of document.querySelectorAll(".kv-steps-of a"))
+    if (PATH.some((stop) => step.href === new URL(stop.address, ROOT).href && isStopDone(stop))) mark(step, "done");
 
-  const line = document.querySelector("[data-go-on]"),
-    now = CHAPTERS.find((chapter) => !isDone(chapter, "build") && (!ABOUT[chapter].optional || begun(chapter)));
+  const line = document.querySelector("[data-go-on]");
   if (!line) return;
-  const lesson = lessons.find((link) => numberOf(link) === now)?.href,
-    place = begun(now) ? `exercises/?chapter=${now}` : lesson;
-  line.innerHTML = now
-    ? `You're in chapter ${now}: <a href="${place}">go on</a>`
-    : `You're done: <a href="your-database/">run all pieces together</a>`;
+  whenever(() => line.replaceChildren(nextLink(null, way().on, "")));
   line.hidden = false;
+}
+
+function mark(link, label) {
+  link.insertAdjacentHTML("beforeend", ` <span class="kv-finished" role="img" aria-label="${label}">✓</span>`);
 }

@@ -91,7 +91,31 @@ export function noteOf(chapter, exercise) {
 /** Save that an exercise is done. Return whether the browser has stored it. */
 export function note(chapter, exercise, text = "") {
   const others = progress().filter((line) => !isAbout(line, chapter, exercise));
-  return write(PROGRESS, [...others, `${chapter} ${exercise} ${text}`.trimEnd()].join("\n"));
+  const isStored = write(PROGRESS, [...others, `${chapter} ${exercise} ${text}`.trimEnd()].join("\n"));
+  dispatchEvent(new Event("kv-noted"));
+  return isStored;
+}
+
+/** Return what the reader has guessed in a chapter's lesson, or null. */
+export const guessed = (chapter) => read(`kvlab-guess-${chapter}`);
+
+export function keepGuess(chapter, choice) {
+  tryToWrite(`kvlab-guess-${chapter}`, choice);
+}
+
+/** Note where the reader is, or what they have read. That's no work, so the page may close if the browser can't store it. */
+export function notePlace(chapter, word, text = "") {
+  const others = progress().filter((line) => !isAbout(line, chapter, word)), lines = [...others, `${chapter} ${word} ${text}`.trimEnd()];
+  if (!unsaved.has(PROGRESS)) tryToWrite(PROGRESS, lines.join("\n"));
+  dispatchEvent(new Event("kv-noted"));
+}
+
+function tryToWrite(name, text) {
+  try {
+    localStorage.setItem(name, text);
+  } catch (error) {
+    console.info(`${name} was not kept: ${error.message}`);
+  }
 }
 
 // -- earlier versions --------------------------------------------------------------------------------

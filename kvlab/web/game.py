@@ -15,7 +15,7 @@ from kvlab.game.level import level_of
 from kvlab.game.play import Play
 from kvlab.game.view import View
 
-SAVED = "Saved in this browser, as your break.scenario."
+SAVED = "Your win is saved in this browser."
 """What becomes of a win. If the browser can't store it, the page says that instead."""
 
 

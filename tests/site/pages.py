@@ -1,11 +1,15 @@
-"""The addresses of all pages in the navigation, and how to check a page."""
+"""The addresses of all pages, and how to check a page."""
 
 import re
 from pathlib import Path
 
+from kvlab.course.projects.project import CASES
+
 ROOT = Path(__file__).parents[2]
 NAV = re.findall(r"^ +- .*?([\w/-]+)\.md$", (ROOT / "mkdocs.yml").read_text(encoding="utf-8"), re.MULTILINE)
-PAGES = [f"{name}/".removesuffix("index/") for name in NAV]
+NOT_IN_NAV = ["chapters", "licenses", *(f"chapters/cases/{name}/story" for name in CASES)]
+IN_NAV = [f"{name}/".removesuffix("index/") for name in NAV]
+PAGES = [*IN_NAV, *(f"{name}/" for name in NOT_IN_NAV)]
 
 CHECK = """axe.run({
     resultTypes: ["violations"],

@@ -22,7 +22,7 @@ def test_reader_goes_from_the_lesson_to_a_repair_and_downloads_it(page, tmp_path
     case = our_cases()["stale-cache"]
     repair = repaired(case.key, RIGHT[case.key]["counts the forgets"])
     page.goto("chapters/01_hashmap/lesson/")
-    page.get_by_role("link", name="Cause a bug like it").click()
+    page.get_by_role("link", name="Open the case").click()
     win(page, case.key)
     expect(page.locator(".kv-is-last")).to_contain_text("return self.cache[key]")
     expect(page.locator(".kv-has-run")).to_have_count(3)
@@ -48,7 +48,7 @@ def test_reader_goes_from_the_lesson_to_a_repair_and_downloads_it(page, tmp_path
     mine = packed.unpack(download.value.path(), tmp_path / "kv")
     assert mine.piece(case).read_text() == repair
     assert {(case.key, "break"), (case.key, "build")} <= set(mine.done())
-    assert "format 3" in (mine.folder / "kvlab.txt").read_text().splitlines()
+    assert "format 4" in (mine.folder / "kvlab.txt").read_text().splitlines()
     assert "stage=stale_cache.py" in (mine.chapter_folder(case) / "break.scenario").read_text()
     page.goto("game/")
     cards = page.get_by_role("navigation", name="Cases").get_by_role("link")

@@ -43,14 +43,14 @@ def expect_moved(page: Page, text: str) -> None:
 
 def test_each_part_of_an_exercise_answers_and_is_in_the_progress(page: Page) -> None:
     open_exercise(page, 3)
-    turn_to(page, "Predict")
+    turn_to(page, "Guess")
     button(page, "Ask me").click()
     for choice in ("missing", "> 50", "> 40", "milk", "failed"):
         button(page, choice).last.click(timeout=PATIENCE_MS)
     expect(page.get_by_text("No, it's: unknown")).to_be_visible()
     says(page, "4 of 5 right")
 
-    turn_to(page, "Break it")
+    turn_to(page, "Type an attack")
     button(page, "Run it").click()
     result = page.get_by_label("The result")
     expect(result.locator("visible=true")).to_contain_text("Not broken: in this run")
@@ -84,7 +84,7 @@ def test_a_long_measurement_says_how_far_it_is_and_can_be_stopped(page: Page) ->
 @pytest.mark.usefixtures("without_python")
 def test_starting_a_scenario_over_can_be_undone(page: Page) -> None:
     open_page(page, "exercises/?chapter=3")
-    turn_to(page, "Break it")
+    turn_to(page, "Type an attack")
     scenario = page.get_by_role("textbox", name="Your scenario")
     scenario.fill("cluster stage=3")
     button(page, "Start over").last.click()
@@ -124,7 +124,7 @@ def test_code_outlives_any_number_of_resets(page: Page) -> None:
 @pytest.mark.usefixtures("without_python")
 def test_a_scenario_outlives_a_second_start(page: Page) -> None:
     open_page(page, "exercises/?chapter=3")
-    turn_to(page, "Break it")
+    turn_to(page, "Type an attack")
     scenario = page.get_by_role("textbox", name="Your scenario")
     for text in ("cluster stage=3", "oops"):
         scenario.fill(text)
@@ -200,7 +200,7 @@ def test_work_that_an_earlier_release_stored_is_all_there(page: Page, tmp_path: 
         bring_back(page, place=2)
         found.add(written(page))
     assert found == {"now = 1", "reset = 1", "loaded_over = 1", "new = 1"}
-    turn_to(page, "Break it")
+    turn_to(page, "Type an attack")
     expect(page.get_by_role("textbox", name="Your scenario")).to_have_value("# now")
     bring_back(page, "scenario")
     expect(page.get_by_role("textbox", name="Your scenario")).to_have_value("# reset")
@@ -212,7 +212,7 @@ def test_two_tabs_show_the_same_work(page: Page) -> None:
     other = page.context.new_page()
     other.goto("exercises/?chapter=3#break")
     write(page, "mine = 1")
-    turn_to(page, "Break it")
+    turn_to(page, "Type an attack")
     page.get_by_role("textbox", name="Your scenario").fill("cluster stage=3")
     expect(other.get_by_role("textbox", name="Your scenario")).to_have_value("cluster stage=3")
     assert written(other) == "mine = 1"
@@ -281,12 +281,12 @@ def test_the_home_page_and_the_side_bar_say_where_you_are(quiet_page: Page) -> N
     page = quiet_page
     page.goto("")
     expect(page.locator("kv-cluster")).to_be_visible()
-    expect(page.get_by_text("You're in chapter")).to_have_count(0)
+    expect(page.get_by_text("Next: ")).to_have_count(0)
     page.evaluate(PASSED)
     page.reload()
-    expect(page.get_by_text("You're in chapter 3")).to_be_visible()
-    page.get_by_role("link", name="go on").click()
-    expect(page).to_have_title("3. Ring - kvlab")
+    expect(page.get_by_text("Next: Repair (Chapter 2, step 4 of 4)")).to_be_visible()
+    page.get_by_role("link", name="Next: Repair").click()
+    expect(page).to_have_title("2. CAP - kvlab")
     expect(page.get_by_role("img", name="finished")).to_have_count(2)
 
 

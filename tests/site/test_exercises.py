@@ -117,7 +117,7 @@ def test_a_wrong_answer_gets_the_same_message_as_in_the_terminal(
 
 
 def test_starter_is_there_before_python(context: BrowserContext, page: Page) -> None:
-    context.route("**/engine/*", lambda _: None)  # it never arrives
+    context.route("**/engine/*.bin", lambda _: None)  # it never arrives
     page.goto("exercises/?chapter=3")
     expect(page.locator(".ace_content")).to_contain_text("def tokens_of", timeout=PATIENCE_MS)
     expect(page.get_by_role("list", name="Checks").get_by_role("listitem")).to_have_count(18)
@@ -172,10 +172,10 @@ def test_work_is_there_even_if_python_does_not_load(browser: Browser, address: s
 
 def test_hints_come_one_at_a_time_and_the_solution_after_a_question(page: Page) -> None:
     open_exercise(page, 2)
-    expect(page.get_by_role("heading", name="Hint")).to_have_count(0)
-    button(page, "Hint").click()
-    button(page, "Next hint").click()
-    expect(page.get_by_role("heading", name="Hint")).to_have_count(2)
+    expect(page.get_by_role("heading", name="Tip")).to_have_count(0)
+    button(page, "Tip").click()
+    button(page, "Next tip").click()
+    expect(page.get_by_role("heading", name="Tip")).to_have_count(2)
     button(page, "Give up").click()
     expect(why(page)).to_be_hidden()
     button(page, "Show it").click()
@@ -199,14 +199,14 @@ def test_keyboard_users_pass_the_editor_and_can_leave_it(page: Page) -> None:
 
 def test_a_lesson_links_to_its_exercise(quiet_page: Page) -> None:
     quiet_page.goto("chapters/03_ring/lesson/")
-    link = quiet_page.get_by_role("link", name="Do it here")
+    link = quiet_page.get_by_role("link", name="Write the code")
     expect(link).to_have_attribute("href", re.compile(r"/exercises/\?chapter=3$"))
 
 
 def test_hints_follow_the_part_that_fails(page: Page) -> None:
     open_exercise(page, 7)
-    button(page, "Hint").click()
+    button(page, "Tip").click()
     solution = pieces.chapter(7).file("solution.py").read_text(encoding="utf-8")
     write(page, solution.replace("self.env.later(self.exchange(peer))", "pass"))
     button(page, "Check").click()
-    expect(page.get_by_role("heading", name="Hint 1")).to_contain_text("Part 3", timeout=PATIENCE_MS)
+    expect(page.get_by_role("heading", name="Tip 1")).to_contain_text("Part 3", timeout=PATIENCE_MS)

@@ -16,13 +16,12 @@ from kvlab.course import pieces
 from kvlab.course.packed import unpack
 from kvlab.game.level import level_of
 from tests.site.exercise_page import FILL, PATIENCE_MS, button, downloaded
+from tests.site.game_page import PHONE, choose, offer, wait
 from tests.site.pages import CHECK
 from tests.site.visit import visit
 from tests.web.playing import way_to_win
 
-PHONE = {"width": 390, "height": 844}
 RELEASED = Path(__file__).parents[1] / "released" / "browser-0df62988.json"
-IDLE = "() => { const game = document.querySelector('kv-game'); return game?.ready && !game.busy }"
 BOXES = "all => all.map((part) => part.getBoundingClientRect().toJSON())"
 STORE = "entries => Object.assign(localStorage, entries)"
 
@@ -44,24 +43,10 @@ def phone(running: Page) -> Page:
     return running
 
 
-def wait(page: Page) -> None:
-    page.wait_for_function(IDLE, timeout=PATIENCE_MS)
-
-
 def open_level(page: Page, number: int) -> None:
     page.locator(".kv-levels a").nth(number - 1).click()
     wait(page)
     choose(page, "again")
-
-
-def offer(page: Page, name: str) -> Locator:
-    return page.locator(f"[data-offer={json.dumps(name)}]:visible").first
-
-
-def choose(page: Page, *offers: str) -> None:
-    for name in offers:
-        offer(page, name).click(force=True)
-        wait(page)
 
 
 def stored(page: Page, name: str) -> str:
@@ -112,7 +97,7 @@ def test_a_keyboard_wins_and_goes_on_and_each_move_is_read_aloud(phone: Page) ->
     phone.keyboard.press("1")
     expect(phone.locator(".kv-score")).to_contain_text("1 move ")
     phone.go_back()
-    expect(phone.locator(".kv-level")).to_contain_text("Level 5")
+    expect(phone.locator(".kv-level")).to_contain_text("Chapter 5, step 2 of 4")
 
 
 def test_no_phase_shuts_anybody_out(phone: Page, axe: Path) -> None:
@@ -217,8 +202,8 @@ def test_a_lesson_has_its_level_also_without_a_network(phone: Page, request: pyt
     with phone.context.new_page() as page:
         page.goto("chapters/01_hashmap/lesson/")
         choose(page, *way_to_win(1))
-        page.get_by_role("link", name="Next level").click()
-        expect(page.locator(".kv-level")).to_contain_text("Level 2")
+        page.get_by_role("link", name="This level on its own page").click()
+        expect(page.locator(".kv-level")).to_contain_text("Chapter 1, step 2 of 4")
         expect(page.locator(".kv-tally")).to_contain_text("won 1 of")
 
 

@@ -39,6 +39,9 @@ def test_a_page_is_accessible_and_needs_no_scrolling_sideways(path: str, quiet_p
     page.emulate_media(color_scheme="dark", reduced_motion="reduce")
     load(page, path)
     expect(page.locator("nav.md-code__nav:not([role])")).to_have_count(0)  # theme.js has run
+    if path == "try/":  # it scrolls to its terminal, and axe would find its first links under the header
+        page.wait_for_function("scrollY > 0")
+        page.evaluate("scrollTo(0, 0)")
     page.add_script_tag(path=axe)
     for scheme, check in (("slate", CHECK), ("default", CHECK_COLORS)):
         expect(page.locator("body")).to_have_attribute("data-md-color-scheme", scheme)

@@ -7,20 +7,15 @@ import "./experiments.js";
 import "./running.js";
 import { screen } from "../figures/film.js";
 import { escapeHtml, inColors, linked, megabytes, paragraph } from "../text.js";
-import { ABOUT, CASES, PROJECTS } from "../chapters.js";
+import { CASES, PROJECTS } from "../chapters.js";
+import { goTo, stopOf, way } from "../path.js";
+import { afterStep, showBar, skipLink, whenever } from "../ways.js";
 import { CHAPTERS, EXERCISES, isDone, keep, kept, NOT_SAVED, note, noteOf, watch } from "../work.js";
 import "./workspace.js";
 
 const live = new URL("../", import.meta.url);
-const PARTS = { write: "Write it", predict: "Predict", break: "Break it", measure: "Measure" };
-
-/** Link to what follows a chapter: the next one, or the reader's database if the rest is optional. */
-function wayOn(chapter) {
-  if (ABOUT[chapter]?.optional !== false) return "";
-  return ABOUT[chapter + 1]?.optional === false
-    ? `<a href="?chapter=${chapter + 1}">Go on with chapter ${chapter + 1}</a>`
-    : `<a href="../your-database/">Run all pieces together</a>`;
-}
+const PARTS = { write: "Build", predict: "Guess", break: "Type an attack", measure: "Measure" };
+const FURTHER = "break"; // this part and those after it are no step of the path
 
 /** A case goes by the number of its chapter. */
 const shortName = (key) => (CASES.includes(key) ? CASES.indexOf(key) + 1 : key);
@@ -39,9 +34,9 @@ class Exercise extends HTMLElement {
   }
 
   get kind() {
-    if (this.isCase) return { name: "Case", text: "story", page: (folder) => `../chapters/cases/${folder}/story/` };
-    if (this.isProject) return { name: "Project", text: "letter", page: (folder) => `../letters/${folder}/` };
-    return { name: "Chapter", text: "lesson", page: (folder) => `../chapters/${folder}/lesson/` };
+    if (this.isCase) return { text: "story", page: (folder) => `../chapters/cases/${folder}/story/` };
+    if (this.isProject) return { text: "letter", page: (folder) => `../letters/${folder}/` };
+    return { text: "lesson", page: (folder) => `../chapters/${folder}/lesson/` };
   }
 
   async connectedCallback() {
@@ -50,11 +45,11 @@ class Exercise extends HTMLElement {
       link = (number) =>
         `<a href="?chapter=${number}" ${number === chapter ? 'aria-current="page"' : ""}>${shortName(number)}${isDone(number, "build") ? " ✓" : ""}</a>`;
     this.innerHTML = `
-      <div class="kv-lists"><nav class="kv-chapters" aria-label="Exercises"><span>Chapter</span> ${CHAPTERS.map(link).join("")}</nav>
+      <div class="kv-lists"><nav class="kv-chapters" aria-label="Chapters"><span>Chapter</span> ${CHAPTERS.map(link).join("")}</nav>
       <nav class="kv-chapters kv-projects" aria-label="${others}s"><span>${others}</span> ${(this.isCase ? CASES : PROJECTS).map(link).join("")}</nav></div>
-      <div class="kv-heading"><h2 class="kv-task">${this.kind.name} ${shortName(chapter)}</h2>
-      <div class="kv-choice kv-parts" role="radiogroup" aria-label="Exercise">${Object.entries(PARTS)
-        .map(([part, name]) => `<label><input type="radio" name="part" value="${part}">${name}</label>`)
+      <div class="kv-heading"><h2 class="kv-task"></h2>
+      <div class="kv-choice kv-parts" role="radiogroup" aria-label="What to do">${Object.entries(PARTS)
+        .map(([part, name]) => `${part === FURTHER ? "<span>Go further:</span>" : ""}<label><input type="radio" name="part" value="${part}">${name}</label>`)
         .join("")}</div></div>
       <section data-part="write" class="kv-split"><div>
       <p class="kv-how"><kbd>Ctrl</kbd> <kbd>Enter</kbd> checks your code.
@@ -66,23 +61,23 @@ class Exercise extends HTMLElement {
         <ol class="kv-squares" aria-label="Checks"></ol></div>
       <p class="kv-said" role="status">Loading Python …</p>
       <pre class="kv-explained" tabindex="0" aria-label="Why it fails" hidden></pre>
-      <p class="kv-next" hidden><a class="kv-pictures">See your code in the lesson's pictures</a>
-        <a href="../try/?stage=${chapter}&mine">Open the lab with your code</a>
-        ${CASES[chapter - 1] ? `<a href="../chapters/cases/${CASES[chapter - 1]}/story/">Repair a real bug</a>` : ""}
-        ${wayOn(chapter)}</p>
+      <div class="kv-next" hidden><p class="kv-runs"><a class="kv-pictures">See your code in the lesson's pictures</a>
+        <a href="../try/?stage=${chapter}&mine">Open the lab with your code</a></p><p class="kv-ways"></p></div>
       <div class="kv-hints" aria-live="polite"></div>
       <div class="kv-controls">
-        <button type="button" class="kv-reset kv-hint" disabled>Hint</button>
+        <button type="button" class="kv-reset kv-hint" disabled>Tip</button>
         <button type="button" class="kv-reset kv-solve" disabled>Give up</button>
         <button type="button" class="kv-reset kv-over" disabled>Reset my code</button>
         <kv-earlier hidden></kv-earlier>
-        <span class="kv-kept"></span></div>
+        <span class="kv-skips"></span><span class="kv-kept"></span></div>
       </div><kv-running></kv-running></section>
       <kv-predict data-part="predict"></kv-predict><kv-break data-part="break"></kv-break><kv-measure data-part="measure"></kv-measure>
       <kv-workspace></kv-workspace>
       <dialog><p></p><form method="dialog"><button class="kv-reset" value="">No</button> <button class="kv-main" value="yes"></button></form></dialog>`;
     this.$ = (what) => this.querySelector(what);
+    this.stop = stopOf(`${chapter} build`); // a project is no step
     if (this.isProject) this.arrangeProject();
+    if (this.stop) this.showPath();
     fitToScreen(this.$(".kv-split"));
     for (const [button, act] of Object.entries({
       ".kv-main": () => (this.checking ? this.checker.stop("You stopped it.") : this.check()),
@@ -106,11 +101,27 @@ class Exercise extends HTMLElement {
     this.checker = new Checker((news) => this.hear(news)); // takes seconds. The reader is reading
   }
 
+  /** Say which step this is, and offer to skip it until it's done. */
+  showPath() {
+    const { stop } = this;
+    showBar(() => ({ stop: this.stopShown ?? stop }));
+    whenever(() => {
+      const found = way(stop);
+      this.$(".kv-skips").replaceChildren(found.isDone ? "" : skipLink(found));
+    });
+  }
+
+  /** Write the heading: the step of the part that is shown, and the title once it has loaded. */
+  showHeading() {
+    const where = this.stopShown?.title ?? (this.stop ? `Chapter ${this.chapter}: Go further` : `Project ${this.chapter}`);
+    document.querySelector("h1").firstChild.data = this.stopShown?.step ?? "Build";
+    this.$(".kv-task").textContent = [where, this.called].filter(Boolean).join(" · ");
+  }
+
   /** All that is to read stands next to the code: the letter, the run of a failure with its explanation, and the hints. */
   arrangeProject() {
     for (const part of this.isCase ? [".kv-parts"] : [".kv-parts", ".kv-solve"]) this.$(part).style.display = "none";
-    this.$(".kv-next").textContent = "It works! Is it homework? Then download your work, and hand in the zip.";
-    if (this.isCase) this.$(".kv-next").insertAdjacentHTML("beforeend", ` <a href="?chapter=${shortName(this.chapter)}">Back to the chapter</a>`);
+    this.$(".kv-runs").textContent = "It works! Is it homework? Then download your work, and hand in the zip.";
     this.$("kv-running").outerHTML = `<div class="kv-result-side">
       <details class="kv-brief" open><summary>${this.isCase ? "Your task" : "The letter"}</summary></details>
       <div class="kv-after" tabindex="-1" hidden></div><div class="kv-room"></div></div>`;
@@ -137,6 +148,9 @@ class Exercise extends HTMLElement {
     const part = asked in PARTS && !this.isProject ? asked : "write";
     this.$(`[value=${part}]`).checked = true;
     for (const other of this.querySelectorAll("[data-part]")) other.hidden = other.dataset.part !== part;
+    this.stopShown = stopOf(`${this.chapter} ${part === "write" ? "build" : part}`);
+    this.showHeading();
+    dispatchEvent(new Event("kv-noted")); // the bar follows
     if (asked) history.replaceState(null, "", `#${part}`);
     if (part !== "write") return;
     this.editor?.resize(); // it may have been created while it was hidden
@@ -152,7 +166,9 @@ class Exercise extends HTMLElement {
     this.editor.session.getUndoManager().reset();
     if (!this.isCase) this.turnToWork();
     this.editor.on("change", () => {
-      if (!this.writing) this.keep({ text: this.editor.getValue(), ...this.place });
+      if (this.writing) return;
+      this.keep({ text: this.editor.getValue(), ...this.place });
+      if (this.stop) goTo(this.stop);
     });
     watch(this.chapter, ({ text = this.starter }) => text !== this.editor.getValue() && this.write(text));
   }
@@ -200,9 +216,10 @@ class Exercise extends HTMLElement {
     Object.assign(this, { place: { file, folder }, starter, hints, hintsShown: 0, rules, after });
     this.openEditor();
     this.list([]);
-    this.$(".kv-task").textContent = `${this.kind.name} ${shortName(this.chapter)}: ${title}`;
+    this.called = title;
+    this.showHeading();
     const lesson = new URL(this.kind.page(folder), live);
-    Object.assign(this.$(".kv-lesson"), { href: lesson, hidden: false });
+    Object.assign(this.$(".kv-lesson"), { href: this.isProject ? lesson : new URL("#build-it", lesson), hidden: false });
     for (const button of this.querySelectorAll(".kv-controls button")) button.disabled = false;
     if (this.isProject) this.showLetter(lesson);
     else {
@@ -267,7 +284,7 @@ class Exercise extends HTMLElement {
       if (passed) {
         note(this.chapter, "build");
         this.passed();
-        if (this.isCase) this.$(".kv-after").scrollIntoView({ block: "nearest" });
+        this.$(this.isCase ? ".kv-after" : ".kv-next").scrollIntoView({ block: "nearest" });
       }
     } catch (error) {
       this.stopped = error.message;
@@ -280,6 +297,7 @@ class Exercise extends HTMLElement {
   /** Offer what a reader can do once the piece passes. */
   passed() {
     this.$(".kv-next").hidden = false;
+    if (this.stop) this.$(".kv-ways").replaceChildren(...afterStep(this.stop));
     this.$(".kv-solve").textContent = "Our solution";
     this.$("[aria-current]").textContent = `${shortName(this.chapter)} ✓`;
     if (!this.isCase) return;
@@ -329,12 +347,12 @@ class Exercise extends HTMLElement {
       shown = Math.min(count, hints.length);
     this.$(".kv-hints").innerHTML = hints
       .slice(0, shown)
-      .map(({ title, text }, at) => `<h3>Hint ${at + 1} of ${hints.length}: ${escapeHtml(title)}</h3>${text.split(/\n\n+/).map(paragraph).join("")}`)
+      .map(({ title, text }, at) => `<h3>Tip ${at + 1} of ${hints.length}: ${escapeHtml(title)}</h3>${text.split(/\n\n+/).map(paragraph).join("")}`)
       .join("");
     if (shown > this.hintsShown) note(this.chapter, "hint", shown);
     this.hintsShown = shown;
     this.$(".kv-hint").disabled = shown === hints.length;
-    this.$(".kv-hint").textContent = shown ? "Next hint" : "Hint";
+    this.$(".kv-hint").textContent = shown ? "Next tip" : "Tip";
   }
 
   /** Ask before something that the reader may regret. */
@@ -350,7 +368,7 @@ class Exercise extends HTMLElement {
   }
 
   async giveUpCase() {
-    const question = "Do you want to read what the real engineers did? It tells the cause. A hint may be enough.";
+    const question = "Do you want to read what the real engineers did? It tells the cause. A tip may be enough.";
     if (!(await this.confirm(question, "Show it"))) return;
     note(this.chapter, "solution", "before it passed");
     this.showAfter();
@@ -359,7 +377,7 @@ class Exercise extends HTMLElement {
 
   async solve() {
     if (this.isCase) return this.giveUpCase();
-    const question = "Do you want to see our solution? A hint may be enough. Your own code stays as it is.";
+    const question = "Do you want to see our solution? A tip may be enough. Your own code stays as it is.";
     if (!isDone(this.chapter, "build") && !(await this.confirm(question, "Show it"))) return;
     if (!isDone(this.chapter, "build")) note(this.chapter, "solution", "before it passed");
     const solution = await this.checker.ask("solution", { chapter: this.chapter });

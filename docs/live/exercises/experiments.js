@@ -1,9 +1,9 @@
-// The other exercises of a chapter: <kv-predict>, <kv-break> and <kv-measure>. Each is a part of <kv-exercise>.
+// All of a chapter that needs no code: <kv-predict>, <kv-break> and <kv-measure>. Each is a part of <kv-exercise>.
 import { ABOUT } from "../chapters.js";
 import { curve } from "./curve.js";
 import { columnsOf } from "./split.js";
 import { escapeHtml, inColors, marked } from "../text.js";
-import { keep, kept, NOT_SAVED, note, watch } from "../work.js";
+import { guessed, isDone, keep, keepGuess, kept, NOT_SAVED, note, watch } from "../work.js";
 
 class Part extends HTMLElement {
   connectedCallback() {
@@ -71,14 +71,20 @@ class Predict extends Part {
     const again = this.$(".kv-main");
     again.hidden = true;
     let right = 0;
-    for (const question of questions) right += await this.guess(question);
+    const isRepeat = isDone(chapter, "predict"); // only then, the lesson's question comes again
+    for (const [at, question] of questions.entries()) {
+      const isLessons = at + 1 === ABOUT[chapter].guess && !isRepeat;
+      const choice = await this.guess(question, isLessons ? guessed(chapter) : null);
+      if (isLessons) keepGuess(chapter, choice.text);
+      right += choice.correct;
+    }
     this.done(chapter, "predict", `${right}/${questions.length}`, `${right} of ${questions.length} right.`);
     again.hidden = false;
     again.textContent = "Ask me again";
   }
 
-  /** Show a question, and wait for the reader's choice. Return whether it's right. */
-  guess({ text, choices, told }) {
+  /** Show a question, and return the reader's choice. If they have made it `earlier`, don't wait for it. */
+  guess({ text, choices, told }, earlier) {
     const item = document.createElement("li");
     item.innerHTML = `<p>${marked(text)}</p><div class="kv-controls">${choices
       .map((choice) => `<button type="button" class="kv-reset">${escapeHtml(choice.text)}</button>`)
@@ -96,10 +102,11 @@ class Predict extends Part {
           said.innerHTML = `<p class="kv-${correct ? "green" : "red"}">${escapeHtml(answer[0].toUpperCase() + answer.slice(1))}</p>
             ${told.map((line) => `<p>${marked(line)}</p>`).join("")}`;
           item.append(said);
-          resolve(correct);
+          resolve(choices[at]);
           said.focus({ preventScroll: true }); // screen readers read the answer, and Tab goes to the next question
         }),
       );
+      buttons.find((button) => button.textContent === earlier)?.click();
     });
   }
 }

@@ -20,6 +20,7 @@ function files() {
 /** Return the line with the format of the progress, if it needs one: see workspace.py. */
 function format() {
   const has = (names) => progress().some((line) => names.includes(line.split(" ")[0]));
+  if (progress().some((line) => ["learn", "at"].includes(line.split(" ")[1]))) return ["format 4"];
   if (has(CASES)) return ["format 3"];
   return has(PROJECTS) ? ["format 2"] : [];
 }

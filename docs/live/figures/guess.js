@@ -1,6 +1,8 @@
 // <kv-guess>: a question of the lesson. The reader chooses an answer, and then sees in a film what really happens.
 import { screen } from "./film.js";
 import { escapeHtml, marked } from "../text.js";
+import { link } from "../ways.js";
+import { guessed, keepGuess } from "../work.js";
 
 class KvGuess extends HTMLElement {
   connectedCallback() {
@@ -15,14 +17,27 @@ class KvGuess extends HTMLElement {
     this.lastElementChild.before(this.film);
     this.film.seek(0); // how it is when the question is asked
     this.film.inert = true; // nothing in it can be pressed, and the answer is also in words
-    this.film.addEventListener("kv-rest", () => this.chosen && this.tell());
+    this.film.addEventListener("kv-rest", () => {
+      if (!this.chosen) return;
+      this.tell();
+      if (this.contains(document.activeElement)) this.lastElementChild.scrollIntoView({ block: "nearest" });
+    });
     for (const button of this.buttons) button.addEventListener("click", () => this.choose(button));
+    const earlier = this.buttons.find((button) => button.textContent === guessed(this.chapter));
+    if (!earlier) return;
+    this.press(earlier);
+    this.tell();
+  }
+
+  press(chosen) {
+    this.chosen = chosen.textContent;
+    for (const button of this.buttons) button.setAttribute("aria-pressed", String(button === chosen));
   }
 
   /** Let the cluster answer. */
   choose(chosen) {
-    this.chosen = chosen.textContent;
-    for (const button of this.buttons) button.setAttribute("aria-pressed", String(button === chosen));
+    this.press(chosen);
+    if (guessed(this.chapter) === null) keepGuess(this.chapter, this.chosen); // only the first one is a guess
     this.lastElementChild.textContent = "Let's see …";
     this.film.playFrom(0);
   }
@@ -32,7 +47,8 @@ class KvGuess extends HTMLElement {
     const { answer, told } = this.recorded,
       said = this.chosen === answer ? "You knew it" : "Surprised? It's";
     for (const button of this.buttons) button.classList.toggle("kv-right", button.textContent === answer);
-    this.lastElementChild.innerHTML = `<b>${said}: ${escapeHtml(answer)}.</b> ${told.map(marked).join(" ")}`;
+    this.lastElementChild.innerHTML = `<b>${said}: ${escapeHtml(answer)}.</b> ${told.map(marked).join(" ")} `;
+    this.lastElementChild.append(link(`exercises/?chapter=${this.chapter}#predict`, "kv-more", "Guess 4 more"));
   }
 }
 customElements.define("kv-guess", KvGuess);
@@ -42,6 +58,7 @@ export async function askIn(place) {
   const response = await fetch(new URL(`guesses/${place.dataset.guess}.json`, import.meta.url));
   if (!response.ok) throw new Error(`there is no question for chapter ${place.dataset.guess}`);
   const element = document.createElement("kv-guess");
+  element.chapter = place.dataset.guess;
   element.recorded = await response.json();
   place.replaceChildren(element);
 }

@@ -4,8 +4,7 @@ import { shared as engine } from "../engine/engine.js";
 import { escapeHtml, megabytes } from "../text.js";
 
 const COMMAND = /kvlab run (chapters\/\S+\.scenario)/,
-  LAB = /^\s*kvlab lab (\d)\s*$/m,
-  CHECK = /^\s*kvlab check (\d)\b(?!.* --piece)/m;
+  LAB = /^\s*kvlab lab (\d+)\s*$/m;
 
 class Run extends HTMLElement {
   connectedCallback() {
@@ -184,12 +183,8 @@ export function addButtons(lesson) {
   for (const code of lesson.querySelectorAll("code")) {
     const path = code.textContent.match(COMMAND)?.[1],
       stage = code.textContent.match(LAB)?.[1],
-      chapter = code.textContent.match(CHECK)?.[1],
       block = code.closest(".highlight") ?? code.closest("pre, p, figcaption, li");
-    if (block?.matches(".highlight, pre")) {
-      if (stage) linkTo(`try/?stage=${stage}`, "Open it here", block);
-      if (chapter) linkTo(`exercises/?chapter=${chapter}`, "Do it here", block);
-    }
+    if (stage && block?.matches(".highlight, pre")) linkTo(`try/?stage=${stage}`, "Take the tour here, on simulated servers", block);
     if (!path || !block || seen.has(path + block.textContent)) continue;
     seen.add(path + block.textContent);
     const button = document.createElement("button");

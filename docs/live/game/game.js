@@ -4,7 +4,9 @@ import { CASES } from "../chapters.js";
 import { shared } from "../engine/engine.js";
 import { drawCode, markLines } from "./game-code.js";
 import { animate, button, celebrate, drawPicture, element, update } from "./game-drawing.js";
+import { ROOT, stopOf, stopsOf, way } from "../path.js";
 import { megabytes } from "../text.js";
+import { nextLink, skipLink, whenever } from "../ways.js";
 import { storeWin } from "./wins.js";
 import { downloadWork } from "../exercises/workspace.js";
 
@@ -51,7 +53,9 @@ class Game extends HTMLElement {
         <div class="kv-offers" role="group" aria-label="Your moves"></div>
         <div class="kv-tools"></div></div>
       <div class="kv-game-code" hidden></div>
-      <div class="kv-spoken kv-news" aria-live="polite" aria-atomic="true"></div></section>`;
+      <div class="kv-spoken kv-news" aria-live="polite" aria-atomic="true"></div></section>
+      <p class="kv-game-links"></p>`;
+    whenever(() => this.offerToSkip());
     this.addEventListener("click", ({ target }) => this.press(target.closest("[data-offer]")));
     this.addEventListener("keydown", (event) => this.type(event));
     shared.watch(() => this.showLoading());
@@ -61,12 +65,24 @@ class Game extends HTMLElement {
   open(level, next) {
     Object.assign(this, { level, next, view: null, begun: null, ready: false, busy: false, error: "", stored: {} });
     this.$(".kv-tools").replaceChildren(...level.first.tools.map((tool) => button(tool, "kv-tool")));
-    const { code } = level.first;
+    const { code, title } = level.first;
+    this.stop = stopOf(`${level.number} break`);
+    const lesson = new URL(stopsOf(this.stop.chapter).find(({ step }) => step === this.stop.step).address, ROOT);
+    this.$(".kv-level").replaceChildren(link(lesson, "", this.stop.title), element("span", "kv-level-title", ` · ${title}`));
+    this.offerToSkip();
     this.$(".kv-game").classList.toggle("kv-has-code", Boolean(code));
     this.$(".kv-game-code").hidden = !code;
     if (code) drawCode(this.$(".kv-game-code"), code);
     this.show(level.first);
     this.showLoading();
+  }
+
+  /** Write the links below the game. */
+  offerToSkip() {
+    if (!this.stop) return;
+    const isOwnPage = this.closest("[data-levels]"), ownPage = addressOf(this.level.number);
+    const links = [skipLink(way(this.stop)), !isOwnPage && !this.level.first.code && link(ownPage, "", "This level on its own page"), link(addressOf(), "", "All levels")];
+    this.$(".kv-game-links").replaceChildren(...links.filter(Boolean).flatMap((one) => [" · ", one]).slice(1));
   }
 
   /** Load Python, and begin the level there. After an error, begin again. */
@@ -140,7 +156,6 @@ class Game extends HTMLElement {
     this.view = view;
     this.keepRoomForOffers(view, before);
     this.$(".kv-game").dataset.phase = view.phase;
-    update(this.$(".kv-level"), `${view.code ? "Case" : `Level ${this.level.number}`} · ${view.title}`);
     update(this.$(".kv-score"), element("b", "", `${view.moves} ${view.moves === 1 ? "move" : "moves"}`), ` · par ${view.par}`);
     update(this.$(".kv-goal"), view.goal);
     update(this.$(".kv-game-rule"), view.rule);
@@ -208,7 +223,7 @@ class Game extends HTMLElement {
   waysOn(view) {
     const sawCure = view.phase === "cure" && view.text; // only its last step has a text
     if (view.phase !== "won" && !sawCure) return [];
-    const ways = [this.wayOn(view)];
+    const ways = this.wayOn(view);
     if (!this.stored.trouble) return ways;
     const download = Object.assign(element("button", "kv-offer", "Download my work"), { type: "button", onclick: downloadWork });
     return [...ways, download];
@@ -216,8 +231,9 @@ class Game extends HTMLElement {
 
   wayOn({ code }) {
     const kind = "kv-offer kv-way-on";
-    if (code) return link(new URL(`../../exercises/?chapter=${this.level.number}`, import.meta.url).href, kind, "Now repair it →");
-    return link(addressOf(this.next?.number), kind, this.next ? "Next level →" : "All levels →");
+    if (code) return [link(new URL(`exercises/?chapter=${this.level.number}`, ROOT), kind, "Now repair it →")];
+    const nextLevel = this.next && this.closest("[data-levels]") ? [link(addressOf(this.next.number), "kv-offer", "Next level")] : [];
+    return [nextLink(this.stop, way(this.stop).following, kind), ...nextLevel];
   }
 
   /** Tell a screen reader what is new. */
@@ -260,9 +276,9 @@ export async function playIn(place) {
   const isCase = CASES.includes(place.dataset.game), levels = await loadLevels(place, isCase ? "cases" : "levels");
   const at = levels.findIndex(({ number }) => String(number) === place.dataset.game);
   if (at < 0) return;
-  const game = element("kv-game"), ownPage = isCase ? [] : [link(addressOf(levels[at].number), "", "This level on its own page"), " · "];
+  const game = element("kv-game");
   document.body.classList.toggle("kv-case", isCase);
-  place.replaceChildren(game, element("p", "kv-game-links", ...ownPage, link(addressOf(), "", "All levels")));
+  place.replaceChildren(game);
   game.open(levels[at], levels[at + 1]);
   if (navigator.connection?.saveData) return;
   const near = new IntersectionObserver(

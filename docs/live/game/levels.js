@@ -1,5 +1,6 @@
 // The page of the game: all levels with what the reader has won, and above them the level that its address names.
 // Going to another level doesn't load the page again, so Python keeps running.
+import { ABOUT } from "../chapters.js";
 import { DAYS } from "../figures/days.js";
 import { shared } from "../engine/engine.js";
 import { element, shape } from "./game-drawing.js";
@@ -27,7 +28,7 @@ function drawLevel(level) {
 /** A case begins with its story, so its card leads to that page. */
 function drawCase({ number: name, first }, at) {
   const done = [isWon(name) && "✓ Broken", isDone(name, "build") && "✓ Repaired"].filter(Boolean);
-  const state = element("small", "", [...done, `after chapter ${at + 1}`].join(" · "));
+  const state = element("small", "", [...done, ABOUT[at + 1].system, `chapter ${at + 1}`].join(" · "));
   return link(storyOf(name), isDone(name, "build") ? "kv-is-won" : "", element("span", "", element("b", "", first.title), " ", first.goal, " ", state));
 }
 
@@ -75,7 +76,7 @@ if (levels.length) {
   document.body.classList.add("kv-all-levels");
   list.setAttribute("aria-label", "Levels");
   caseList.setAttribute("aria-label", "Cases");
-  const aboutCases = element("p", "kv-about-cases", cases.length ? "Bugs like those of real systems. Break each one, and then repair it." : "The cases didn't load. Reload the page to try again.");
+  const aboutCases = element("p", "kv-about-cases", cases.length ? "Each case is about a real system's bug. You cause it at Plum, and then you repair it." : "The cases didn't load. Reload the page to try again.");
   place.replaceChildren(game, tally, list, aboutCases, caseList, element("div", "kv-controls", download, said));
   place.addEventListener("click", go);
   game.addEventListener("won", showLevels);

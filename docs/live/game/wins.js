@@ -2,7 +2,7 @@
 import { isDone, keep, kept, NOT_SAVED, note, replace } from "../work.js";
 
 const NO_BACKUP = "Not saved: this browser has no room for a copy of your earlier scenario, so that one stays.";
-const BACKUP = 'The scenario before it is in the exercises, under "Bring my scenario back".';
+const BACKUP = 'The scenario before it is on the page Build, under "Bring my scenario back".';
 
 /** The scenarios that this page has won with, by chapter. */
 const wonHere = new Map();

@@ -37,6 +37,7 @@ from kvlab.text import textfile
 from kvlab.usercode import guard
 from kvlab.web.publish.demos import page as demo_page
 from kvlab.web.publish.faults import with_changes
+from kvlab.web.publish.path_pages import chapters_page, path_script
 from kvlab.world.process.resp import parser as resp_parser
 from kvlab.world.process.resp import server
 from kvlab.world.process.resp import session as resp_session
@@ -322,6 +323,7 @@ def chapters_script() -> Iterator[str]:
     for number, of in chapters().items():
         runs_in = [stage.number for stage in STAGES if of.runs_in(stage.number)]
         about = {"part": of.module, "stages": runs_in, "optional": of.optional, "level": of.has_level}
+        about |= {"guess": of.guess, "system": of.case_system}
         rows.append(f"  {number}: {json.dumps(about)},")
     yield "\n".join(["export const ABOUT = {", *rows, "};"])
     yield f"export const EXAMPLES = {json.dumps(EXAMPLE_DESIGNS)}; // from kvlab/design/examples.py"
@@ -339,12 +341,13 @@ def letter(name: str) -> Iterator[str]:
 
 def story(name: str) -> Iterator[str]:
     play = f'<div data-game="{name}">In a terminal: <code>kvlab break {name} --play</code></div>'
-    repair = f"**[Repair it in your browser][exercise]**, or type `kvlab watch {name}` in your workspace."
+    repair = f"**[Repair it in your browser][exercise]**, or type `kvlab watch {name}` in your folder."
     yield "---\nhide: [navigation, toc]\n---"
     of = our_cases()[name]
     yield of.letter_with(play, repair).strip()
     chapter = chapters()[of.project.chapters[0]]
-    yield f"[Back to chapter {chapter.number}](../../{chapter.folder.name}/lesson.md#real-systems)"
+    yield "We could read this story's source only in excerpts. The link at the top leads to all of it."
+    yield f"[Back to chapter {chapter.number}](../../{chapter.folder.name}/lesson.md#repair-it)"
     # As in a lesson: editors and GitHub take the first address, and the site takes the last one.
     yield f"[exercise]:\n  ../../../docs/exercises.md\n[exercise]: ../../../exercises.md?chapter={name}"
 
@@ -353,7 +356,9 @@ PAGES: dict[str, Callable[[], Iterator[str]]] = {
     "command-line.md": command_line,
     "scenario-commands.md": scenario_commands,
     "limits.md": limits,
+    "chapters.md": chapters_page,
     "live/chapters.js": chapters_script,
+    "live/stops.js": path_script,
     **{f"letters/{name}.md": partial(letter, name) for name in our_projects()},
     **{f"chapters/cases/{name}/story.md": partial(story, name) for name in our_cases()},
     **{f"chapters/{path.parent.name}/demo.md": partial(demo_page, stage) for stage, path in demos().items()},

@@ -1,0 +1,24 @@
+"""What a player does in the game on a page."""
+
+import json
+
+from playwright.sync_api import Locator, Page
+
+from tests.site.exercise_page import PATIENCE_MS
+
+PHONE = {"width": 390, "height": 844}
+IDLE = "() => { const game = document.querySelector('kv-game'); return game?.ready && !game.busy }"
+
+
+def wait(page: Page) -> None:
+    page.wait_for_function(IDLE, timeout=PATIENCE_MS)
+
+
+def offer(page: Page, name: str) -> Locator:
+    return page.locator(f"[data-offer={json.dumps(name)}]:visible").first
+
+
+def choose(page: Page, *offers: str) -> None:
+    for name in offers:
+        offer(page, name).click(force=True)
+        wait(page)

@@ -1,0 +1,197 @@
+"""On a phone, a reader who only takes the way that the site offers meets each step of the book once."""
+
+import random
+import re
+from itertools import groupby
+
+import pytest
+from playwright.sync_api import expect
+
+from kvlab.course.chapters import chapter
+from kvlab.course.exercises import our_cases
+from kvlab.course.packed import unpack
+from kvlab.course.path import Step, Stop, path, way
+from kvlab.course.workspace import done_in
+from kvlab.lab.path.reader import Reader
+from tests.site.exercise_page import PATIENCE_MS, button, downloaded, says, write
+from tests.site.game_page import PHONE, choose, wait
+from tests.web.playing import way_to_win
+
+NOTE = "async (line) => (await import('/live/work.js')).note(...line)"
+WAYS = """async (files) => {
+    const { way } = await import("/live/path.js");
+    const named = (stop) => (stop ? `${stop.chapter} ${stop.at}` : null);
+    const ways = files.map((lines) => way(undefined, lines));
+    return ways.map((one) => [one.sentence, ...[one.here, one.on, one.skip].map(named)]);
+}"""
+
+
+@pytest.fixture
+def phone(quiet_page):
+    quiet_page.set_viewport_size(PHONE)
+    quiet_page.emulate_media(reduced_motion="reduce")
+    return quiet_page
+
+
+def is_at(page, stop):
+    """Wait until the bar, or else the game that stands in its place, names this step."""
+    where = page.locator(".kv-path .kv-where:visible, body:has(.kv-gives-way) .kv-level a")
+    expect(where.first).to_contain_text(stop.title)
+
+
+def follow(page, name):
+    page.locator("article a:visible", has_text=name).first.click()
+
+
+def learn(page):
+    page.locator("kv-guess .kv-choices button").first.click()
+    expect(page.get_by_role("link", name="Guess 4 more")).to_be_visible()
+    page.get_by_role("link", name="Take the tour here").scroll_into_view_if_needed()
+    expect(page.locator(".kv-step").first).to_contain_text("Learn ✓")
+
+
+def test_site_and_python_find_the_same_way(phone):
+    words = [
+        *(
+            f"{number} {word}"
+            for number in (1, 2, 3, 9, 10)
+            for word in ("learn", "predict", "break", "build", "hint", "measure")
+        ),
+        *(
+            f"{name} {word}"
+            for name in ("stale-cache", "all-gone", "zombie", "too-big")
+            for word in ("break", "build")
+        ),
+        *("1 at repair again", "1 at repair", "2 at build", "9 at learn", "3 at nowhere"),
+    ]
+    chance = random.Random(65)
+    files = [chance.sample(words, chance.randrange(len(words) // chance.choice((1, 8)))) for _ in range(400)]
+    files = [list({tuple(line.split()[:2]): line for line in lines}.values()) for lines in files]
+    wanted = []
+    for lines in files:
+        found = way(done_in("\n".join(lines)))
+        wanted.append(
+            [
+                found.sentence,
+                *(stop and f"{stop.chapter} {stop.at}" for stop in (found.here, found.on, found.skip)),
+            ]
+        )
+    phone.goto("glossary/")
+    assert phone.evaluate(WAYS, files) == wanted
+
+
+def test_reader_does_the_steps_of_chapter_1_and_goes_on_in_a_terminal(phone, tmp_path):
+    page, (first, game, build, repair, second) = phone, path()[:5]
+    page.goto("")
+    follow(page, "Start chapter 1")
+    is_at(page, first)
+    learn(page)
+    page.locator(".kv-path .kv-skip").click()
+    is_at(page, game)
+    page.locator("kv-game").scroll_into_view_if_needed()
+    page.evaluate("document.querySelector('kv-game').begin()")
+    wait(page)
+    choose(page, *way_to_win(1))
+    follow(page, f"Next: {build.name}")
+    is_at(page, build)
+    follow(page, "Write the code")
+    says(page, "Ready")
+    is_at(page, build)
+    write(page, chapter(1).file("solution.py").read_text())
+    button(page, "Check").click()
+    expect(page.locator(".kv-next")).to_contain_text(f"{build.title} is done.", timeout=PATIENCE_MS)
+    assert Reader(unpack(downloaded(page).path(), tmp_path / "kv")).way().on == repair
+    assert "format 4" in (tmp_path / "kv" / "kvlab.txt").read_text()
+    follow(page, f"Next: {repair.name}")
+    is_at(page, repair)
+    expect(page.locator(".kv-advice").first).to_contain_text("three servers and a race")
+    follow(page, "Skip to the end of the chapter")
+    follow(page, f"Next: {second.name}")
+    is_at(page, second)
+
+
+@pytest.mark.usefixtures("without_python")
+def test_offered_way_leads_through_all_chapters(phone):
+    """The work of a step is noted as its page notes it. The test above does it for real."""
+    page, met = phone, []
+    page.goto("chapters/01_hashmap/lesson/")
+    for stop in path():
+        is_at(page, stop)
+        met.append(page.locator(".kv-path .kv-where").text_content().removesuffix(" ✓"))
+        if stop.step is Step.LEARN:
+            learn(page)
+        elif stop.step is not Step.REPAIR:
+            page.evaluate(NOTE, list(stop.marks[0]))
+        onward = page.locator(".kv-path .kv-skip")
+        ends = re.search("chapter ends|Skip it", onward.text_content())
+        onward.dispatch_event("click")  # at a game, the bar gives way
+        if ends:
+            expect(onward).to_contain_text(re.compile("Next: |The last lesson"))
+            page.locator(".kv-way-out .kv-on").click()
+    assert [title for title, _ in groupby(met)] == [stop.title for stop in path()]
+    expect(page.locator("h1")).to_contain_text("Your own design")
+
+
+def test_lessons_guess_is_not_asked_again(phone):
+    phone.goto("chapters/05_quorum/lesson/")
+    phone.locator("kv-guess").get_by_role("button", name="milk").click()
+    phone.reload()
+    expect(phone.locator("kv-guess")).to_contain_text("Surprised? It's: missing.")
+    follow(phone, "Guess 4 more")
+    is_at(phone, Stop(5, Step.LEARN))
+    button(phone, "Ask me").click()
+    phone.locator(".kv-questions button", has_text="ok").click(timeout=PATIENCE_MS)
+    second, third = (phone.locator(".kv-questions li").nth(at) for at in (1, 2))
+    expect(second.locator("[aria-pressed=true]")).to_have_text("milk")
+    expect(third.get_by_role("button").first).to_be_enabled()
+
+
+@pytest.mark.usefixtures("without_python")
+def test_levels_link_to_their_lessons_and_cases_name_their_systems(phone):
+    phone.goto("game/?level=5")
+    expect(phone.locator(".kv-cases a")).to_have_count(len(our_cases()))
+    expect(phone.locator(".kv-cases a").nth(4)).to_contain_text("CockroachDB")
+    phone.locator(".kv-level a").click()
+    expect(phone).to_have_url(re.compile("05_quorum/lesson/#break-it$"))
+    phone.goto("chapters/cases/zombie/story/")
+    phone.locator(".kv-step a").click()
+    expect(phone).to_have_url(re.compile("09_merkle/lesson/#real-systems$"))
+
+
+def test_page_of_the_chapters_marks_what_is_done_and_names_the_next_step(phone):
+    phone.goto("chapters/")
+    phone.evaluate(NOTE, [5, "break"])
+    phone.reload()
+    expect(phone.locator(".kv-steps-of a:has(.kv-finished)")).to_have_text(["Break ✓"])
+    follow(phone, "Next: Build (Chapter 5, step 3 of 4)")
+    is_at(phone, Stop(5, Step.BUILD))
+
+
+@pytest.mark.usefixtures("without_python")
+@pytest.mark.parametrize("come_back", ["reload", "back"])
+def test_reader_who_comes_back_to_a_lesson_is_in_the_same_step(phone, come_back):
+    phone.goto("chapters/05_quorum/lesson/#build-it")
+    expect(phone.locator(".kv-game")).to_be_attached()
+    is_at(phone, Stop(5, Step.BUILD))
+    phone.keyboard.press("Shift")  # the reader takes over
+    phone.locator("#try-it").evaluate("heading => heading.scrollIntoView()")
+    if come_back == "back":
+        phone.goto("try/?stage=5")
+        is_at(phone, Stop(5, Step.LEARN))
+        phone.go_back()
+    else:
+        phone.reload()
+    expect(phone.locator(".kv-game")).to_be_attached()
+    expect(
+        phone.locator("[data-figure]:not(:has(.kv-figure)), [data-guess]:not(:has(kv-guess))")
+    ).to_have_count(0)
+    expect(phone.locator("#try-it")).to_be_in_viewport()
+
+
+@pytest.mark.usefixtures("without_python")
+def test_way_to_break_shows_the_moves_on_a_phone(phone):
+    phone.goto("chapters/05_quorum/lesson/")
+    expect(phone.locator(".kv-game")).to_be_attached()
+    phone.locator(".kv-path .kv-skip").click()
+    expect(phone.locator(".kv-offer").first).to_be_in_viewport(ratio=0.99)
+    expect(phone.locator(".kv-level")).to_be_in_viewport()
