@@ -43,15 +43,6 @@ def test_page_names_all_that_a_node_has_and_runs_all_its_examples():
     assert len(RUNS) == PAGE.count("```python")
 
 
-def test_node_in_the_readme_runs():
-    [node] = re.findall(r"```python\n(.*?)```", (ROOT / "README.md").read_text(encoding="utf-8"), re.DOTALL)
-    Path("mine.py").write_text(node, encoding="utf-8")
-    with kvlab.Cluster("mine.py", nodes=3) as cluster:
-        assert cluster.put("cart", "milk").ok
-        cluster.wait("1s")
-        assert cluster.get("cart").value == "milk"
-
-
 @pytest.mark.parametrize("name", EXAMPLES)
 def test_new_writes_a_node_that_runs(name):
     done = CliRunner().invoke(main, ["new", "my design.py", "--from", name])

@@ -10,7 +10,7 @@ import pytest
 from kvlab.lab.drawing import svg
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.theme import Theme
-from kvlab.lab.movie import STAGE, movie
+from kvlab.lab.movie import STAGE, movie, still
 from kvlab.trace.events import ScriptLine
 from tests.lab.pilot import sim
 
@@ -35,3 +35,10 @@ def test_the_movie_writes_kills_reads_and_cuts_in_less_than_500_kb() -> None:
     for drawn in (made, (Path(__file__).parents[2] / "docs" / "lab.svg").read_bytes()):
         assert b"@keyframes" in drawn
         assert len(drawn) < 500_000
+
+
+@pytest.mark.long
+def test_picture_of_the_ring_in_the_readme_is_what_the_tour_shows():
+    drawn = (Path(__file__).parents[2] / "docs" / "lab-ring.svg").read_text(encoding="utf-8")
+    for picture in (drawn, still("ring")):
+        assert "clockwise" in "".join(ElementTree.fromstring(picture).itertext())
