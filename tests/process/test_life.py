@@ -173,7 +173,7 @@ def test_a_node_can_be_restarted_once_even_before_its_kill_is_done(folder: Path,
             again = [world.restart("n1"), world.restart("n1")]
             killed, *restarted = await asyncio.gather(world.kill("n1"), *again, return_exceptions=True)
             assert killed is None
-            assert set(map(str, restarted)) == {"None", "cannot restart n1: it is starting, not down"}
+            assert set(map(str, restarted)) == {"None", "cannot restart n1: it is starting, not dead"}
             assert len(started()) == config.nodes
             assert (await world.put(b"k", b"v", via="n1")).outcome is Outcome.OK
 
