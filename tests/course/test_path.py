@@ -153,6 +153,14 @@ def test_path_goes_on_with_a_home_that_cannot_be_written(tmp_path, monkeypatch):
     assert you.way().on == Stop(1, Step.BREAK)
 
 
+@pytest.mark.parametrize("damaged", ["nonsense", "77 break x", "format 99"])
+def test_damaged_note_in_the_bookmark_costs_no_other_one(damaged, tmp_path):
+    state.save(state.Bookmark(notes=[damaged, "1 learn"], wins={"77": "x"}))
+    assert Reader(None).noted == {(1, "learn"): ""}
+    assert "so far is now in this folder" in kvlab(f"init {tmp_path / 'kv'}")
+    assert list(workspace.find(tmp_path / "kv").noted()) == [(1, "learn")]
+
+
 def test_damaged_progress_file_is_named_and_not_written(mine):
     (mine.folder / "kvlab.txt").write_text("nonsense")
     you = Reader(mine)

@@ -2,15 +2,29 @@
 
 from __future__ import annotations
 
+import contextlib
+
 from kvlab.course import path
+from kvlab.course.chapters import chapters
 from kvlab.course.exercises import Exercise, exercise
 from kvlab.course.path import AT, Noted, Stop
+from kvlab.course.projects.project import CASES, OURS
 from kvlab.course.verdict import Key
 from kvlab.course.workspace import Workspace, done_in
 from kvlab.errors import UserError
 from kvlab.lab import state
 
 KEPT = "Your win is kept. It goes into your folder, which you make in the step Build."
+
+
+def _waiting_in(mark: state.Bookmark) -> Noted:
+    """Return the notes of a bookmark. Nobody edits that file, so a damaged line is left out, not reported."""
+    found: dict[tuple[Key, str], str] = {}
+    for line in mark.notes:
+        with contextlib.suppress(UserError):
+            found |= done_in(line)
+    known = (*chapters(), *OURS, *CASES)
+    return {(key, word): text for (key, word), text in found.items() if key in known}
 
 
 class Reader:
@@ -36,7 +50,7 @@ class Reader:
         """Read the progress again."""
         self.trouble = ""
         try:
-            waiting = done_in("\n".join(self._bookmark().notes), "book.json")
+            waiting = _waiting_in(self._bookmark())
             if self.mine is None:
                 self.noted = waiting
             else:  # a win or a place counts only once it's in the folder
@@ -83,7 +97,7 @@ class Reader:
         Raises UserError or OSError. Then the bookmark still has it all.
         """
         self.mine, mark = mine, self._bookmark()
-        notes = done_in("\n".join(mark.notes), "book.json")
+        notes = _waiting_in(mark)
         for (key, word), text in notes.items():
             if word == "break" and str(key) in mark.wins:
                 self.save_win(exercise(key), mark.wins[str(key)])
