@@ -15,7 +15,7 @@ from kvlab.cli.options import FILE
 from kvlab.cli.path.way import way_after
 from kvlab.cli.say import no_piece, say, show_lines
 from kvlab.course import workspace
-from kvlab.course.breaking import Became, Broken, report_lines, try_to_break
+from kvlab.course.breaking import Became, Broken, report_lines
 from kvlab.course.exercises import Exercise, ProjectExercise, chapter_with, exercise
 from kvlab.course.measuring import as_csv, as_lines, explained, measured
 from kvlab.course.predict import Answered, Question, ask_all, questions, recalled, with_answers
@@ -117,11 +117,12 @@ def _choices(answers: str | None, asked: Sequence[Question]) -> list[int] | None
 @click.argument("chapter", callback=no_piece)
 @click.argument("file", type=click.Path(path_type=Path), required=False)
 @click.option("--play", is_flag=True, help="Play it as a game, in which you are the network.")
+@click.option("--second", is_flag=True, help="With --play: open the chapter's second level, which is harder.")
 @click.option("--plain", is_flag=True, help="With --play: print a numbered list, and read from stdin.")
 @click.option("--ascii", "ascii_only", is_flag=True, help="With --play: draw with ASCII characters only.")
 @click.option("--json", "as_json", is_flag=True, help="Print the verdict as a JSON object.")
 def break_command(
-    chapter: str, file: Path | None, play: bool, plain: bool, ascii_only: bool, as_json: bool
+    chapter: str, file: Path | None, play: bool, second: bool, plain: bool, ascii_only: bool, as_json: bool
 ) -> None:
     """Break a promise of stage CHAPTER: in a game with --play, or with the scenario in FILE.
 
@@ -135,13 +136,15 @@ def break_command(
         raise click.UsageError(f"--play takes no FILE. Leave out {file} to play, or --play to try that file")
     if play and as_json:
         raise click.UsageError("--json is for a scenario. To play with a program, use --plain")
-    if (plain or ascii_only) and not play:
-        raise click.UsageError(f"{'--plain' if plain else '--ascii'} is for the game. Add --play")
+    for flag, is_given in (("--second", second), ("--plain", plain), ("--ascii", ascii_only)):
+        if is_given and not play:
+            raise click.UsageError(f"{flag} is for the game. Add --play")
     mine = _mine()
     if play:
-        from kvlab.cli.play import play_level  # a typed scenario doesn't wait for the game's imports
+        from kvlab.cli.play import play_level  # other commands don't wait for the game's imports
 
-        sys.exit(0 if play_level(_to_break(chapter), mine, plain=plain, ascii_only=ascii_only) else 1)
+        has_won = play_level(_to_break(chapter), mine, second=second, plain=plain, ascii_only=ascii_only)
+        sys.exit(0 if has_won else 1)
     try:
         of = _to_break(chapter)
         file = _scenario_of(of, file, mine)
@@ -186,12 +189,12 @@ def _scenario_of(of: Exercise, file: Path | None, mine: Workspace | None) -> Pat
 
 
 def _judged(of: Exercise, file: Path) -> Broken:
-    if not isinstance(of, ProjectExercise):
-        return try_to_break(of, read_scenario(file))
     from kvlab.game.level import level_of  # as above
-    from kvlab.game.wins import replay_on_the_starter
+    from kvlab.game.wins import judge_scenario, replayed
 
-    return replay_on_the_starter(level_of(of), parse(read_source(file), str(file)))
+    if not isinstance(of, ProjectExercise):
+        return judge_scenario(of, read_scenario(file))
+    return replayed(level_of(of), parse(read_source(file), str(file)))
 
 
 def _report(of: Exercise, tried: Broken, file: Path) -> None:

@@ -23,10 +23,12 @@ NOT_SAVED = (
 )
 
 
-def play_level(of: Exercise, mine: Workspace | None, *, plain: bool, ascii_only: bool) -> bool:
+def play_level(
+    of: Exercise, mine: Workspace | None, *, plain: bool, ascii_only: bool, second: bool = False
+) -> bool:
     """Play until you quit. Returns whether you have won."""
     you = Reader(mine)
-    levels = Levels(of, you.save_win if mine else lambda *_: NOT_SAVED, lambda: you.noted)
+    levels = Levels(of, you.save_win if mine else lambda *_: NOT_SAVED, lambda: you.noted, second=second)
     with contextlib.closing(levels):
         if plain or not _has_screen():
             if isinstance(sys.stdin, io.TextIOWrapper):

@@ -14,6 +14,8 @@ from kvlab.script.demos import chapters_folder
 
 LEVEL = "level.toml"
 """A chapter's game. One that was written before 0.6.0 has none."""
+SECOND_LEVEL = "second_level.toml"
+"""A harder one, which is optional."""
 
 
 class Break(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -153,6 +155,10 @@ class Chapter(msgspec.Struct, frozen=True, forbid_unknown_fields=True, dict=True
     @property
     def has_level(self) -> bool:
         return self.file(LEVEL).is_file()
+
+    @property
+    def has_second_level(self) -> bool:
+        return self.has_level and self.file(SECOND_LEVEL).is_file()
 
     @property
     def hints(self) -> list[ExerciseHint]:

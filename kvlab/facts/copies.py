@@ -89,6 +89,12 @@ def replicas_of(model: Model, key: Key) -> tuple[NodeId, ...]:
     return tuple(preference_list(ring, ring.slot(key), model.config.n))
 
 
+def stand_ins_of(spec: RingSpec, key: Key, replicas: Sequence[NodeId]) -> tuple[NodeId, ...]:
+    """Return the other servers, clockwise from the key. In that order, they stand in for its replicas."""
+    ring = ring_of(spec)
+    return tuple(name for name in dict.fromkeys(ring.clockwise(ring.slot(key))) if name not in replicas)
+
+
 def kept_hints(model: Model) -> list[KeptHint]:
     """Return the hints of the nodes that run."""
     return [hint for hints in model.kept_hints.values() for hint in hints.values()]

@@ -6,6 +6,7 @@ late. This is for stage 5: later stages pass a write on, and let stand-ins answe
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import Literal, NamedTuple, TypeAlias
 
 import msgspec
@@ -79,10 +80,13 @@ def consistency_of(config: ClusterConfig, quorums: Quorums) -> Consistency:
     return "strong" if config.read_write_back and least.must_overlap else "overlap"
 
 
-def overlap_of(model: Model, key: Key) -> Overlap:
-    """Return the key's last write and read. One that was made with other numbers or replicas is left out."""
+def overlap_of(model: Model, key: Key, among: Iterable[TracedOperation] | None = None) -> Overlap:
+    """Return the key's last write and read, of all operations or `among` these.
+
+    One that was made with other numbers or replicas is left out.
+    """
     last_write = last_read = None
-    for op in sorted(model.operations.values(), key=lambda op: op.started_ms):
+    for op in sorted(model.operations.values() if among is None else among, key=lambda op: op.started_ms):
         if op.key == key and op.kind == "get":
             last_read = op
         elif op.key == key:

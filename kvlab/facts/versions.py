@@ -19,6 +19,16 @@ from kvlab.trace.model import Model
 OPERATIONS_MAX = 12
 """How many operations on the key to look back for earlier copies."""
 
+SIGNS = {(True, False): ">", (False, True): "<", (False, False): "=", (True, True): "≠"}
+"""By whether the left version is ahead, and whether the right one is."""
+VERDICTS = {  # by how many versions stay, and how many are shown
+    (2, 2): ("neither dominates", "Each has a write that the other hasn't seen."),
+    (3, 3): ("none dominates", "Each has a write that the others haven't seen."),
+    (1, 2): ("the new one dominates", "It has seen every write of the old one."),
+    (1, 3): ("dominates both", "The new one has seen every write of both."),
+}
+LEGEND = "", "A row counts the writes that one server numbered."
+
 
 class Clocked(NamedTuple):
     """One version. The value None is a delete."""
@@ -82,7 +92,14 @@ def _learn(
         if one.dot not in known:
             written = one.value == value and clocks.highest(copy.context, one.dot.actor) == one.dot.count
             clock = clocks.with_dot(seen, one.dot) if written and seen is not None else _alone(one, copy)
-            known[one.dot] = Clocked(one.value, clock)
+            known[one.dot] = Clocked(one.value, _as_pruned(clock, copy.context))
+
+
+def _as_pruned(clock: Context, stored: Context) -> Context:
+    """Leave out the actors that the stored context has forgotten."""
+    kept = set(Clocked(None, stored).actors())
+    pairs = tuple(pair for pair in clock.clock if pair[0] in kept)
+    return Context(pairs, tuple(dot for dot in clock.dots if dot.actor in kept))
 
 
 def _alone(sibling: Sibling, copy: Siblings) -> Context:
@@ -93,3 +110,33 @@ def _alone(sibling: Sibling, copy: Siblings) -> Context:
         clock.append((actor, min(count, gap - 1)))
         dots += [Dot(actor, later) for later in range(gap, count + 1)]
     return Context(tuple(pair for pair in clock if pair[1]), tuple(sorted(set(dots) - others)))
+
+
+# -- comparing them --------------------------------------------------------------------------------
+
+
+def side_by_side(found: Versions) -> list[Clocked]:
+    """Return the versions to show. A merged one stands between the two that it replaced."""
+    return [*found.replaced[:1], *found.stay, *found.replaced[1:2]]
+
+
+def verdict_on(found: Versions) -> tuple[str, str]:
+    """Return the verdict, and the reason."""
+    return VERDICTS.get((len(found.stay), len(side_by_side(found))), LEGEND)
+
+
+def actors_of(versions: Sequence[Clocked]) -> list[Actor]:
+    return sorted({actor for version in versions for actor in version.actors()})
+
+
+def sign(left: Clocked, right: Clocked, actor: Actor) -> str:
+    return SIGNS[left.is_ahead(right, actor), right.is_ahead(left, actor)]
+
+
+def leads(version: Clocked, actor: Actor, rivals: Sequence[Clocked]) -> bool:
+    return any(version.is_ahead(rival, actor) for rival in rivals)
+
+
+def count_text(version: Clocked, actor: Actor) -> str:
+    """Return a count. `1 +3` means the first write and the third."""
+    return " +".join(map(str, version.counts(actor)))

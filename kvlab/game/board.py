@@ -5,20 +5,22 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Sequence
 from contextlib import nullcontext
+from itertools import chain
 from pathlib import Path
 from typing import NamedTuple
-
-from msgspec.structs import replace
 
 from kvlab.copies import Key
 from kvlab.course.breaking.attempt import Attempt, Became, Broken
 from kvlab.design.packing import text_of
 from kvlab.errors import UserError
+from kvlab.game import aims
 from kvlab.game.code import LineWatch
+from kvlab.game.errands import FOUND, Wish, errands_of
 from kvlab.game.level import Level
+from kvlab.game.trees import Forest
 from kvlab.game.variables import Variables, variables_in
 from kvlab.messages import OpId
-from kvlab.script.commands import Delete, Deliver, Get, LoseOne, Put, Repeat
+from kvlab.script.commands import Deliver, Get, LoseOne, Repeat
 from kvlab.script.noderef import NodeName
 from kvlab.script.parse import Line, parse_line
 from kvlab.script.rehearsal import rehearsed
@@ -27,7 +29,6 @@ from kvlab.trace.model import Model
 from kvlab.trace.operation import TracedOperation
 
 ByHand = type[Deliver | LoseOne | Repeat]
-Request = Put | Get | Delete
 
 
 class Role(NamedTuple):
@@ -47,10 +48,12 @@ class Board:
 
     def __init__(self, level: Level, cluster: str = "") -> None:
         self.level = level
-        self.errands = {name: _errands(name, lines) for name, lines in level.customers.items()}
-        """For each customer and each of their errands, the commands that the player can choose from."""
-        self.keys = _keys_of(self.errands)
-        """Those that the player can choose from."""
+        self.errands = {name: errands_of(name, lines) for name, lines in level.customers.items()}
+        """For each customer and each of their errands, the ways that the player can choose from."""
+        self.keys = _keys_of(self.errands, may_differ=level.hidden)
+        """Those that the customers use."""
+        self.is_hidden = level.hidden
+        """Whether the cards still hide what they store."""
         self.lines = level.opening(cluster)
         """The scenario so far."""
         scenario = rehearsed("\n".join(self.lines), level.title, folder=Path(level.folder))
@@ -74,21 +77,46 @@ class Board:
         self.design = stage.file if stage.calls else ""
         """The file that the servers run. "": they run a stage."""
         self.line_watch = LineWatch(self.design)
-        self.variables_before = self.variables()
+        self.remember_cards()
 
     def close(self) -> None:
         self.attempt.close()
 
+    def proof_so_far(self) -> Broken | None:
+        """Return the verdict if the game is won already, and else None. This doesn't touch the cluster."""
+        if self.level.wins is None:
+            return self.attempt.proof_so_far()
+        verdict = aims.verdict_on(self.level.wins, self.model, self.begun, is_over=self.is_decided())
+        return verdict if verdict.became is Became.BROKEN else None
+
     def finish(self) -> Broken:
-        """Let the checker judge. Its last reads need a server."""
+        """Judge the game. The checker's last reads need a server."""
+        if self.level.wins is not None:
+            return aims.verdict_on(self.level.wins, self.model, self.begun, is_over=True)
         if not self.attempt.world.up():
             return Broken(Became.UNDECIDED, "all servers are dead")
         return self.attempt.finish()
 
     @property
     def key(self) -> Key:
-        """Return the key that the picture shows."""
+        """Return the key that the cards show."""
         return next((begun[0].key for begun in self.begun.values() if begun), self.keys[0])
+
+    @property
+    def has_cards(self) -> bool:
+        """Return whether the level names a key. If it doesn't, its picture is the whole board."""
+        return self.keys != [FOUND]
+
+    def owners(self) -> dict[Key, str]:
+        """Return the first customer of each key."""
+        owners: dict[Key, str] = {}
+        for customer, errands in self.errands.items():
+            for wish in chain(*errands):
+                owners.setdefault(wish.command.key, customer)
+        return owners
+
+    def forest(self) -> Forest:
+        return Forest(self.attempt.world, self.key, self.lines, self.level.may.look)
 
     def variables(self) -> Variables:
         return variables_in(self.attempt.world, self.level.shows if self.design else {}, text_of(self.key))
@@ -96,7 +124,12 @@ class Board:
     def begin_move(self, message: events.Sent | None) -> None:
         """Note how things are now, so the picture can show what the next lines do."""
         self.line_watch.begin("" if message is None else message.to)
+        self.remember_cards()
+
+    def remember_cards(self) -> None:
+        """Note what the cards show that no event compares, so a sentence can tell what has changed."""
         self.variables_before = self.variables()
+        self.roles_before = {name: (node.role, node.term) for name, node in self.model.nodes.items()}
 
     def run(self, texts: Sequence[str]) -> list[events.AnyEvent]:
         """Run more lines of the scenario, and return what happened."""
@@ -106,6 +139,14 @@ class Board:
             self.attempt.run(lines)
         self.lines += texts
         return self.look()
+
+    def wait_for_answers(self) -> list[events.AnyEvent]:
+        """Let time pass until no customer waits, if the player has no move that could answer one."""
+        happened: list[events.AnyEvent] = []
+        if self.level.wins is not None and not self.level.inbox and not self.level.may.wait:
+            while self.attempt.session.is_waiting:  # each client gives up in the end
+                happened += self.run(["wait 500ms"])
+        return happened
 
     def look(self) -> list[events.AnyEvent]:
         """Take in what has happened since the last look, and return it."""
@@ -151,17 +192,32 @@ class Board:
     def is_up(self, node: str) -> bool:
         return node in self.attempt.world.up()
 
-    def next_errands(self, customer: str) -> list[Request]:
-        """Return what this customer can begin now."""
+    def next_errands(self, customer: str) -> list[Wish]:
+        """Return what this customer can begin now, with its key, its value and its server."""
         begun, errands = self.begun[customer], self.errands[customer]
         if len(begun) == len(errands) or (begun and not begun[-1].outcome):
             return []
-        return [command for command in self.choices(errands[len(begun)]) if self.is_up(str(command.via))]
+        wishes = []
+        for wish in self.choices(errands[len(begun)]):
+            via = wish.command.via or NodeName(next(iter(self.attempt.world.up()), ""))
+            if self.is_up(str(via)):
+                keys = self.forest().found() if wish.command.key == FOUND else [wish.command.key]
+                wishes += [
+                    wish.after(self._last_seen(customer, key)).changed(key=key, via=via) for key in keys
+                ]
+        return wishes
 
-    def choices(self, errand: Sequence[Request]) -> list[Request]:
+    def _last_seen(self, customer: str, key: Key) -> Sequence[bytes]:
+        """Return what the customer has last read or written, also in the setup."""
+        for operation in reversed(self.model.operations.values()):
+            if (operation.client, operation.key, operation.outcome) == (customer, key, "ok"):
+                return operation.values if operation.value is None else [operation.value]
+        return []
+
+    def choices(self, errand: Sequence[Wish]) -> list[Wish]:
         """Return the ways to do an errand. Once a key is chosen, it stays."""
-        is_chosen = any(self.begun.values())
-        return [command for command in errand if command.key == self.key or not is_chosen]
+        chosen = [wish for wish in errand if wish.command.key == self.key]
+        return chosen if chosen and any(self.begun.values()) else list(errand)
 
     def is_decided(self) -> bool:
         """Return whether all reads have ended. In a level without reads: whether everything has."""
@@ -170,25 +226,13 @@ class Board:
         for customer, errands in self.errands.items():
             ended = sum(bool(operation.outcome) for operation in self.begun[customer])
             for place, choices in enumerate(errands):
-                (reads if isinstance(choices[0], Get) else writes).append(place < ended)
-        return all(reads) if reads else all(writes) and not self.waiting()
+                (reads if isinstance(choices[0].command, Get) else writes).append(place < ended)
+        return all(reads) if reads else bool(writes) and all(writes) and not self.waiting()
 
 
-def _errands(customer: str, lines: Sequence[str | Sequence[str]]) -> list[list[Request]]:
-    choices = [[line] if isinstance(line, str) else line for line in lines]
-    return [[_errand(customer, line) for line in choice] for choice in choices]
-
-
-def _errand(customer: str, line: str) -> Request:
-    command = parse_line(line)
-    if not isinstance(command, Request) or not isinstance(command.via, NodeName):
-        raise UserError(f"{customer} can't do `{line}`. Write a put, get or del that names a server: via n1")
-    return replace(command, name=customer)
-
-
-def _keys_of(errands: dict[str, list[list[Request]]]) -> list[Key]:
-    every = [choices for customers_own in errands.values() for choices in customers_own]
-    keys = list(dict.fromkeys(command.key for choices in every for command in choices))
-    if not keys or any({command.key for command in choices} != set(keys) for choices in every):
+def _keys_of(errands: dict[str, list[list[Wish]]], *, may_differ: bool) -> list[Key]:
+    every = [{wish.command.key: None for wish in choices} for choices in chain(*errands.values())]
+    keys = list(dict.fromkeys(chain(*every)))
+    if not may_differ and any(len(choices) != len(keys) for choices in every):
         raise UserError(f"the picture shows one key, but the level's customers use {len(keys)}")
-    return keys
+    return keys or [FOUND]

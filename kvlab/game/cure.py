@@ -13,15 +13,15 @@ import msgspec
 
 from kvlab.course.breaking import Broken
 from kvlab.errors import UserError, listed
+from kvlab.game.blame import with_the_broken_promise
 from kvlab.game.board import Board, Role
 from kvlab.game.code import code_of
 from kvlab.game.game import Game, Position, ended_since, running_errands, sent_names
-from kvlab.game.moves import BY_HAND, Move
+from kvlab.game.moves import BY_HAND, Move, errands_on
 from kvlab.game.picture import picture_of
 from kvlab.game.telling import ending, told, told_at_rest
 from kvlab.game.view import Code, Picture
-from kvlab.script.commands import Begin, Deliver
-from kvlab.script.guarantees import OF_THE_NODES
+from kvlab.script.commands import Deliver
 from kvlab.trace.events import AnyEvent, NodeFault, Sent
 
 DELIVERIES_MAX = 100
@@ -40,7 +40,9 @@ def with_cure(game: Game) -> Replay:
     """Play the game's moves on the cluster of its level's cure. Raises UserError."""
     level = game.level
     board = Board(level, level.cure.cluster)
-    needed = {str(command.via) for errands in board.errands.values() for command in chain(*errands)}
+    board.is_hidden = False
+    wishes = [wish for errands in board.errands.values() for wish in chain(*errands)]
+    needed = {str(wish.command.via) for wish in wishes if wish.command.via}
     if missing := sorted(needed - {*board.model.nodes, *level.may.add.nodes}):
         board.close()
         raise UserError(f"the customers use {listed(missing)}, which the cure's cluster doesn't have")
@@ -56,9 +58,10 @@ def with_cure(game: Game) -> Replay:
         said = " ".join(["The attack is over, and all waiting messages arrive.", *map(ending, running)])
         pictures.append(picture_of(board, said, pictures[-1]))
     verdict = board.finish()
-    if level.breaks.guarantee in OF_THE_NODES:
+    if level.is_judged_at_rest:
         said = told_at_rest(board, board.look())
         pictures.append(picture_of(board, said, pictures[-1]))
+    pictures[-1] = with_the_broken_promise(pictures[-1], board, verdict)
     board.close()
     for event in board.attempt.events:
         if isinstance(event, NodeFault):  # a crash would stop each attack
@@ -77,13 +80,15 @@ def _again(
         if (sent := _waiting_as(board, role)) is None:
             return f"{move.label}? This time, there is no such message.", []
         move = msgspec.structs.replace(move, message=sent, lines=(board.line_for(BY_HAND[move.kind], sent),))
-    elif move.kind == "errand" and move.line not in map(str, map(Begin, board.next_errands(move.about))):
-        return f"{move.label}? This time, {move.about.capitalize()} is still waiting.", []
+    elif move.kind == "errand":  # what a customer adds to can differ, so its line can
+        if (same := next((one for one in errands_on(board) if one.label == move.label), None)) is None:
+            return f"{move.label}? This time, {move.about.capitalize()} is still waiting.", []
+        move = same
     elif move.kind == "restart" and board.is_up(move.about):  # in the attack, it had stopped by itself
         return f"{move.label}? This time, it's still running.", []
     elif move.kind in ("kill", "wipe", "elect") and not board.is_up(move.about):
         return f"{move.label}? This time, it has stopped by itself.", []
-    happened = board.run(move.lines) + _deliver_all_but(board, known)
+    happened = board.run(move.lines) + board.wait_for_answers() + _deliver_all_but(board, known)
     for role in leftovers:
         if (sent := _waiting_as(board, role)) is not None:
             happened += board.run([board.line_for(Deliver, sent)]) + _deliver_all_but(board, known)

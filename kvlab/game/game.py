@@ -13,6 +13,7 @@ import msgspec
 
 from kvlab.course.breaking import Became, Broken
 from kvlab.errors import NotInThisStage, UserError
+from kvlab.game.blame import with_the_broken_promise
 from kvlab.game.board import Board, Role
 from kvlab.game.code import code_of
 from kvlab.game.level import Level
@@ -21,7 +22,6 @@ from kvlab.game.picture import picture_of
 from kvlab.game.telling import told, told_at_rest, told_of_leftovers
 from kvlab.game.view import Picture
 from kvlab.script.commands import Deliver, StartCluster
-from kvlab.script.guarantees import OF_THE_NODES
 from kvlab.script.parse import parse_line
 from kvlab.trace.events import AnyEvent, Sent
 from kvlab.trace.operation import TracedOperation
@@ -94,14 +94,14 @@ class Game:
     def _make(self, move: Move, board: Board) -> None:
         before, running = self.position.picture, running_errands(board)
         board.begin_move(move.message)
-        happened = board.run(move.lines)
+        happened = board.run(move.lines) + board.wait_for_answers()
         ended = ended_since(board, running, move)
         for operation in ended:
             if operation.error == NotInThisStage.__name__:  # no order of moves can make it work
                 raise UserError(operation.text)
         said = told(board, move, happened, ended)
         handled = [] if move.message is None else [move.message]
-        proof = board.attempt.proof_so_far()
+        proof = board.proof_so_far()
         seen = proof is not None
         later: list[AnyEvent] = []
         while not seen and (leftovers := board.leftovers()):
@@ -116,10 +116,14 @@ class Game:
         stopped = "" if decided else _why_it_stops(made, moves)
         if decided or stopped:
             moves, verdict = [], proof or board.finish()
-            if self.level.breaks.guarantee in OF_THE_NODES:
+            if self.level.is_judged_at_rest:
                 said = f"{said} {told_at_rest(board, board.look())}"
                 picture, seen = picture_of(board, said, before), True
+            elif board.is_hidden:
+                board.is_hidden = False
+                picture = picture_of(board, said, None)
             seen = seen or _is_what_a_customer_read(board, verdict)
+            picture = with_the_broken_promise(picture, board, verdict)
         else:
             self._board = board
         self.made = made
@@ -132,9 +136,12 @@ class Game:
 
     def go_back_to(self, moves: int) -> None:
         """Take back all moves but this many."""
-        if moves < len(self.made):
-            del self.made[moves:], self.positions[moves + 1 :]
+        has_only_looked = all(move.kind == "look" for move in self.made[moves:])
+        del self.made[moves:], self.positions[moves + 1 :]
+        if not has_only_looked:
             self.close()
+        elif self._board is not None:  # the cluster hasn't noticed, and its thousand keys are slow to load
+            self._board.lines = list(self.position.lines)
 
     def board(self) -> Board:
         """Return the cluster in the present position."""

@@ -1,7 +1,7 @@
 """Level: a goal, a cluster, its customers, and what the player may do.
 
-A chapter has one in level.toml. A case names its own, in which the servers run its starter.
-docs/own-level.md explains the file.
+A chapter has one in level.toml, and maybe a harder one in second_level.toml. A case names its own, in
+which the servers run its starter. docs/own-level.md explains the file.
 """
 
 from __future__ import annotations
@@ -11,26 +11,30 @@ from collections.abc import Sequence
 from functools import partial
 from itertools import chain
 from pathlib import Path
-from typing import Any
+from typing import Any, Literal, TypeAlias
 
 import msgspec
 from msgspec.structs import replace
 
-from kvlab.course.chapters import LEVEL, Break, Chapter
+from kvlab.course.chapters import LEVEL, SECOND_LEVEL, Break, Chapter
 from kvlab.course.exercises import Exercise
 from kvlab.course.projects.project import Project
 from kvlab.course.projects.reading import Mistake, read_file
 from kvlab.design.calling import words
 from kvlab.errors import UserError, listed
+from kvlab.game.errands import as_command
 from kvlab.promises import GUARANTEES
 from kvlab.script.commands import Command, StartCluster
+from kvlab.script.guarantees import OF_THE_NODES
 from kvlab.script.noderef import NodeName
 from kvlab.script.parse import ScriptError, parse_line
 from kvlab.script.rehearsal import nodes_of
 from kvlab.text.quoting import quoted
 
-FORMAT = 1
-"""A file may name it: `format = 1`. One that doesn't has the first."""
+FORMAT = 2
+"""A file may name it: `format = 2`. One that doesn't has the first, which only lacks some settings."""
+
+Idea: TypeAlias = Literal["ring", "overlap", "clocks", "heartbeats", "hints", "trees"]
 
 
 class Allowed(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -41,10 +45,7 @@ class Allowed(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class May(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """What the player may do, besides delivering messages and letting customers go on.
-
-    They may always restart a server that they have killed, and heal one that is cut off or slow.
-    """
+    """What the player may do, besides delivering messages and letting customers go on."""
 
     lose: int = 0
     repeat: int = 0
@@ -57,6 +58,27 @@ class May(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     slow: Allowed = Allowed()
     add: Allowed = Allowed()
     elect: Allowed = Allowed()
+    snip: int = 0
+    """How many single cables they may cut."""
+    look: tuple[str, ...] = ()
+    """The replicas whose trees they may go down, once."""
+    repair: bool = True
+    """They may restart a dead server, and heal the network."""
+    later: bool = True
+    """False: once a customer has begun, it's too late to harm a server, or to add one."""
+
+
+class Wins(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """What must be true for a win, in a level that no promise of `check` fits (aims.py)."""
+
+    reads: dict[str, str] = {}
+    """What the last errand of each of these customers must read."""
+    errors: tuple[str, ...] = ()
+    """The customers whose last errand, a read, must get an error."""
+    broken: str = ""
+    """What the store had promised, and what has happened then."""
+    marked_as_failed: bool = False
+    """A server must have marked a living one as failed."""
 
 
 class Cure(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -87,17 +109,23 @@ class Level(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=Tru
     """The types of messages that wait for the player. All others arrive at once."""
     harmless: tuple[str, ...] = ()
     """Those of them that arrive by themselves when their customer has an answer."""
-    customers: dict[str, tuple[str | tuple[str, ...], ...]]
-    """Each one's puts, gets and dels, in order, and with a `via`. A list is a choice.
+    customers: dict[str, tuple[str | tuple[str, ...], ...]] = {}
+    """Each one's errands, in order (errands.py). A list is a choice.
 
-    The picture shows one key. If all errands offer several, the first errand chooses one for the game."""
+    The cards show one key. If all errands offer several, the first errand chooses one for the game."""
     may: May = May()
+    picture: Idea | None = None
+    """What the board shows besides the cards."""
+    hidden: bool = False
+    """Until the game is over, the cards don't show what they store. Then each customer may have a key."""
     clocks: bool = False
     """The cards show vector clocks."""
     roles: dict[str, str] = {}
     """In a design: a word or two for the card of each of these servers."""
     shows: dict[str, str] = {}
     """In a design: the attributes of a node that its card shows, each with what to call it."""
+    decides: str = ""
+    """The one of those that the cards show largest."""
     hints: tuple[str, str, str]
     solution: tuple[str, ...]
     """The `line` of each move."""
@@ -105,9 +133,11 @@ class Level(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=Tru
     """Why a win works. It must fit every way to win."""
     cure: Cure = Cure("")
     breaks: Break
-    """The promise and the rules. A chapter's level leaves this out: it has those of its chapter.
+    """The promise and the rules. If a chapter's level leaves this out, it has those of its chapter.
 
     `guarantee` is a promise of `check`. With `by_reading`, one read that misses a write wins at once."""
+    wins: Wins | None = None
+    """If it's there, it judges in place of `breaks`."""
     folder: str = ""
     piece: str = ""
     """In a case: the player's own copy of the design. A saved win names that."""
@@ -115,6 +145,11 @@ class Level(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=Tru
     @property
     def par(self) -> int:
         return len(self.solution)
+
+    @property
+    def is_judged_at_rest(self) -> bool:
+        """Return whether what the servers have in the end decides, after the network has worked again."""
+        return self.wins is None and self.breaks.guarantee in OF_THE_NODES
 
     def opening(self, cluster: str = "") -> list[str]:
         """Return the lines of a game before its first move, on the level's cluster or on this one."""
@@ -134,15 +169,25 @@ class Level(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=Tru
         return bool(self.cure.cluster) and (self.cure_file is None or self.cure_file.is_file())
 
 
-def level_of(of: Exercise) -> Level:
-    """Return the level of a chapter, or of a case. Raises UserError."""
+def level_of(of: Exercise, *, second: bool = False) -> Level:
+    """Return the first or second level of a chapter, or that of a case. Raises UserError."""
+    if second and not (isinstance(of, Chapter) and of.has_second_level):
+        raise UserError(f"{of.label} has no second level")
     if isinstance(of, Chapter):
         if not of.has_level:
             raise UserError(f"{of.label} has no game. Break it with a scenario: `kvlab break {of.key} FILE`")
-        return read_level(of.file(LEVEL), of.breaks)
+        return read_level(of.file(SECOND_LEVEL if second else LEVEL), of.breaks)
     if of.project.level_file is None:
         raise UserError(f"{of.label} has no level")
     return read_file(of.project.level_file, Level, partial(_on_the_starter, of.project), newest=FORMAT)
+
+
+def levels_of(of: Exercise) -> list[Level]:
+    """Return all its levels. Raises UserError."""
+    levels = [level_of(of)] if of.has_level else []
+    if isinstance(of, Chapter) and of.has_second_level:
+        levels.append(level_of(of, second=True))
+    return levels
 
 
 def _on_the_starter(project: Project, level: Level) -> Level:
@@ -157,6 +202,10 @@ def _on_the_starter(project: Project, level: Level) -> Level:
             raise Mistake(
                 ("may", move), "only a chapter's level can have this move, not a design. Leave it out"
             )
+    for setting, is_there in (("picture", level.picture), ("look", level.may.look), ("wins", level.wins)):
+        if is_there:
+            place = ("may", setting) if setting == "look" else (setting,)
+            raise Mistake(place, "only a chapter's level can have this, not a design. Leave it out")
     starter, folder = project.starter_file.name, project.starter_file.parent
     given = {"nodes": project.nodes, "timeout_ms": project.timeout_ms, **_settings(level.cluster)}
     _check_servers(level, [f"n{number}" for number in range(1, given["nodes"] + 1)])
@@ -193,7 +242,9 @@ def _check_servers(level: Level, servers: Sequence[str]) -> None:
         named += [("may", node) for node in allowed.nodes]
     lines = [("setup", line) for line in level.setup]
     for errand in chain.from_iterable(level.customers.values()):
-        lines += [("customers", line) for line in ([errand] if isinstance(errand, str) else errand)]
+        lines += [
+            ("customers", as_command(line)) for line in ([errand] if isinstance(errand, str) else errand)
+        ]
     for setting, line in lines:
         nodes = nodes_of(_command(line, setting))
         named += [(setting, node.name) for node in nodes if isinstance(node, NodeName)]
@@ -220,10 +271,8 @@ def _command(line: str, setting: str) -> Command:
 
 def read_level(path: Path, breaks: Break | None = None) -> Level:
     """Read a level's file. That runs no code. Raises UserError."""
-    given = {"folder": str(path.parent)}
-    if breaks is not None:
-        given["breaks"] = msgspec.to_builtins(breaks)
-    return read_file(path, Level, _checked, newest=FORMAT, given=given)
+    usual = {} if breaks is None else {"breaks": msgspec.to_builtins(breaks)}
+    return read_file(path, Level, _checked, newest=FORMAT, given={"folder": str(path.parent)}, usual=usual)
 
 
 def _checked(level: Level) -> Level:
@@ -234,6 +283,24 @@ def _checked(level: Level) -> Level:
         except ScriptError:
             expected = "expected a name of Latin letters and digits, such as ann"
             raise Mistake(("customers",), f"{expected}, not {name}") from None
+    if level.decides and level.decides not in level.shows:
+        raise Mistake(("decides",), "expected one of the attributes in `shows`")
+    if level.wins is not None:
+        _check_wins(level.wins, level)
+        level = replace(level, breaks=Break(level.breaks.guarantee))  # its moves are its only rules
+    elif not level.customers:
+        raise Mistake(("customers",), "a level needs a customer. Add the table [customers]")
     if level.cure.cluster:
         _command(f"cluster {level.cure.cluster}", "cure")
     return replace(level, title=" ".join(level.title.split()))
+
+
+def _check_wins(wins: Wins, level: Level) -> None:
+    named = [*wins.reads, *wins.errors]
+    for name in named:
+        if name not in level.customers:
+            raise Mistake(("wins",), f"there is no customer {name}")
+    if not named and not wins.marked_as_failed:
+        raise Mistake(("wins",), "say what wins: reads, errors or marked_as_failed")
+    if not wins.broken and not wins.marked_as_failed:
+        raise Mistake(("wins",), "add `broken`: a sentence on the promise that a win breaks")

@@ -4,21 +4,23 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
+from itertools import combinations
 from typing import Literal, TypeAlias
 
 import msgspec
 
-from kvlab.facts.message_words import asks_for, shown
-from kvlab.game.board import Board, ByHand, Request
-from kvlab.game.level import Allowed
+from kvlab.facts.message_words import asks_for
+from kvlab.facts.servers import cut_cables
+from kvlab.game.board import Board, ByHand
+from kvlab.game.level import Allowed, May
 from kvlab.game.variables import with_short_times
 from kvlab.messages import NodeId
-from kvlab.script.commands import Begin, Delete, Deliver, LoseOne, Put, Repeat
+from kvlab.script.commands import Begin, Deliver, LoseOne, Repeat
 from kvlab.trace.events import Sent
 
 Kind: TypeAlias = Literal[
     "errand", "deliver", "lose", "repeat", "wait",
-    "kill", "restart", "wipe", "cut", "slow", "heal", "add", "elect",
+    "kill", "restart", "wipe", "cut", "slow", "heal", "add", "elect", "snip", "look",
 ]  # fmt: skip
 
 BY_HAND: dict[Kind, ByHand] = {"deliver": Deliver, "lose": LoseOne, "repeat": Repeat}
@@ -44,23 +46,28 @@ class Move(msgspec.Struct, frozen=True):
 def moves_on(board: Board, made: Sequence[Move]) -> list[Move]:
     """Return the moves that the level allows after those that were made."""
     used, may = Counter(move.kind for move in made), board.level.may
-    moves = [*_errands(board), *_with_messages(board, "deliver")]
+    moves = [*_looks(board), *errands_on(board), *_with_messages(board, "deliver")]
     if used["lose"] < may.lose:
         moves += _with_messages(board, "lose")
     if used["repeat"] < may.repeat:
         moves += _with_messages(board, "repeat")
     if used["wait"] < may.wait:
         moves.append(Move("wait", "Let a second pass", ("wait 1s",)))
-    return [*moves, *_faults(board, used), *_repairs(board)]
+    if may.later or not used["errand"]:
+        moves += _faults(board, used)
+    if may.repair:
+        moves += _repairs(board)
+    return moves
 
 
-def errand_in_words(command: Request, *, with_key: bool = False) -> str:
-    key = shown(command.key)
-    if isinstance(command, Delete):
-        return f"deletes {key}"
-    if isinstance(command, Put):
-        return f"writes {shown(command.value)}{f' to {key}' if with_key else ''}"
-    return f"reads {key}" if with_key else "reads"
+def times_left(may: May, kind: Kind, made: Sequence[Move]) -> int:
+    """Return how many more moves of this kind the level allows. It must be a kind that `may` has."""
+    allowed: Allowed | int = getattr(may, kind)
+    return (allowed if isinstance(allowed, int) else allowed.times) - sum(move.kind == kind for move in made)
+
+
+def snip_line(one: str, other: str) -> str:
+    return f"lose {one} {other} 100%"
 
 
 def words_on(sent: Sent, board: Board) -> str:
@@ -76,12 +83,23 @@ def messages_on(board: Board) -> list[tuple[Sent, str, int]]:
     return [(messages[0], words, len(messages)) for (_, _, words), messages in alike.items()]
 
 
-def _errands(board: Board) -> Iterator[Move]:
+def errands_on(board: Board) -> Iterator[Move]:
     for customer in board.errands:
-        for command in board.next_errands(customer):
-            words = errand_in_words(command, with_key=len(board.keys) > 1)
-            label = f"{customer.capitalize()} {words} at {command.via}"
-            yield Move("errand", label, (str(Begin(command)),), customer)
+        for wish in board.next_errands(customer):
+            words = wish.in_words(with_key=len(board.keys) > 1 or not board.has_cards)
+            label = f"{customer.capitalize()} {words} at {wish.command.via}"
+            yield Move("errand", label, (str(Begin(wish.command)),), customer)
+
+
+def _looks(board: Board) -> Iterator[Move]:
+    if not board.level.may.look:
+        return
+    *above, last = board.forest().rows(may_look=True)
+    for number, branch in enumerate(last, start=1):
+        if branch.offer:
+            name = f"hash {number}" if above else "the top"
+            hashes = " and ".join(one or "none" for one in branch.hashes)
+            yield Move("look", f"Look below {name}: {hashes}", (branch.offer,), name)
 
 
 def _with_messages(board: Board, kind: Kind) -> Iterator[Move]:
@@ -106,9 +124,14 @@ def _faults(board: Board, used: Counter[Kind]) -> Iterator[Move]:
     for node in running("elect", may.elect):
         if model.nodes[NodeId(node)].role != "leader":
             yield Move("elect", f"Let {node} ask for votes", (f"elect {node}",), node)
-    for node in may.add.nodes:
-        if node not in model.nodes and used["add"] < may.add.times:
-            yield Move("add", f"Add the server {node}", (f"add {node}",), node)
+    if used["add"] < may.add.times and all(map(board.is_up, model.nodes)):  # a join waits for all servers
+        for node in may.add.nodes:
+            if node not in model.nodes:
+                yield Move("add", f"Add the server {node}", (f"add {node}",), node)
+    if used["snip"] < may.snip:
+        for one, other in combinations(model.nodes, 2):
+            if {one, other} not in cut_cables(model):
+                yield Move("snip", f"Cut {one}-{other}", (snip_line(one, other),), f"{one} and {other}")
     if not model.groups and not model.links:
         for node in running("cut", may.cut):
             yield Move("cut", f"Cut {node} off", (f"partition {node} | others",), node)

@@ -14,9 +14,11 @@ from kvlab.facts.counts import count_of
 from kvlab.facts.message_words import entry_shown, shown, values_shown
 from kvlab.facts.servers import Server, servers_of
 from kvlab.game.board import Board
-from kvlab.game.moves import errand_in_words, messages_on
+from kvlab.game.ideas import sketch_of
+from kvlab.game.moves import messages_on
 from kvlab.game.telling import write_in_words
-from kvlab.game.view import Card, Customer, Errand, Message, Picture
+from kvlab.game.view import Card, Customer, Errand, Message, Picture, Variable
+from kvlab.messages import NodeId
 from kvlab.script.commands import Deliver
 from kvlab.trace.model import Model, TracedNode
 from kvlab.trace.operation import TracedOperation
@@ -37,7 +39,8 @@ def picture_of(board: Board, said: str, before: Picture | None, sent_now: Collec
         )
         cards.append(replace(card, inbox=inbox, changed=bool(earlier) and card != earlier.get(card.name)))
     customers = (Customer(name.capitalize(), tuple(_errands(board, name))) for name in board.errands)
-    return Picture(tuple(cards), tuple(customers), said, board.line_watch.ran())
+    servers = tuple(cards) if board.has_cards else ()
+    return Picture(servers, tuple(customers), said, board.line_watch.ran(), sketch_of(board))
 
 
 def _face(card: Card) -> Card:
@@ -48,10 +51,27 @@ def _face(card: Card) -> Card:
 
 
 def _card(board: Board, server: Server) -> Card:
-    up, notes = server.state != "down", tuple(_notes(board, server))
-    values = tuple(map(shown, server.values))
-    card = Card(server.name, up, _role(board, server), values, notes, _trouble(board.model, server))
-    return replace(card, empty="empty store") if board.design and up and notes else card
+    card = Card(server.name, server.state != "down", _role(board, server), ())
+    card = replace(card, trouble=_trouble(board.model, server))
+    if board.level.hidden:
+        return _with_carts(board, card)
+    card = replace(card, values=tuple(map(shown, server.values)), notes=tuple(_notes(board, server)))
+    if card.up and board.design and board.level.decides:
+        label = board.level.shows[board.level.decides]
+        card = replace(card, decides=Variable(label, board.variables()[server.name, label]))
+    has_more = card.up and (card.notes or card.decides)
+    return replace(card, empty="empty store") if board.design and has_more else card
+
+
+def _with_carts(board: Board, card: Card) -> Card:
+    """Return a card that hides its carts, or in the end names them."""
+    if board.is_hidden:
+        return replace(card, hidden=True)
+    held = board.model.holdings(NodeId(card.name))
+    carts = tuple(f"{owner.capitalize()}'s cart" for key, owner in board.owners().items() if held.values(key))
+    if card.up:
+        return replace(card, values=carts, empty="no cart")
+    return replace(card, notes=tuple(f"had {cart}" for cart in carts), empty="no cart")
 
 
 def _role(board: Board, server: Server) -> str:
@@ -59,6 +79,8 @@ def _role(board: Board, server: Server) -> str:
         return "dead"
     if server.node.role is not None:
         return {"precandidate": "follower"}.get(server.node.role, server.node.role)
+    if board.level.hidden:
+        return server.zone
     if len(board.model.nodes) == 1 or board.design:
         return board.level.roles.get(server.name, "")
     return "replica" if server.replica else "no replica"
@@ -78,7 +100,8 @@ def _notes(board: Board, server: Server) -> Iterator[str]:
     if board.level.clocks and isinstance(server.copy, Siblings):
         dots = [f"{node_of(sibling.dot.actor)}:{sibling.dot.count}" for sibling in server.copy.siblings]
         yield f"written as {listed(dots)}"
-        yield f"clock {clock_in_words(server.copy.context)}"
+        if board.level.picture != "clocks":  # that has a clock for each value, and this is all of them merged
+            yield f"clock {clock_in_words(server.copy.context)}"
     if server.node.role is not None:
         yield f"term {server.node.term}"
         yield _log(server.node)
@@ -90,7 +113,7 @@ def _notes(board: Board, server: Server) -> Iterator[str]:
     if server.node.label:
         yield server.node.label
     for (node, label), words in board.variables().items():
-        if node == server.name and words:
+        if node == server.name and words and label != board.level.shows.get(board.level.decides):
             yield f"{label}: {words}"
 
 
@@ -111,9 +134,9 @@ def _errands(board: Board, customer: str) -> Iterator[Errand]:
     begun = board.begun[customer]
     for operation in begun:
         yield _begun(board.model, operation)
-    for command, *others in map(board.choices, board.errands[customer][len(begun) :]):
-        where = "" if others else f" at {command.via}"
-        yield Errand(f"{errand_in_words(command)}{where}", "later")
+    for wish, *others in map(board.choices, board.errands[customer][len(begun) :]):
+        where = "" if others or wish.command.via is None else f" at {wish.command.via}"
+        yield Errand(f"{wish.in_words()}{where}", "later")
 
 
 def _begun(model: Model, operation: TracedOperation) -> Errand:

@@ -13,7 +13,8 @@ from kvlab.errors import KvlabError, UserError
 from kvlab.game.cure import with_cure
 from kvlab.game.game import Game
 from kvlab.game.level import Level
-from kvlab.game.moves import Kind, Move
+from kvlab.game.moves import Kind, Move, times_left
+from kvlab.game.sketches import Heartbeats, Trees
 from kvlab.game.view import Code, Offer, Phase, Picture, View
 from kvlab.script.parse import ScriptError
 
@@ -146,7 +147,9 @@ class Play:
                 told.append(
                     f"{customer.name} hasn't heard ok yet, and until then, a read may find the old value."
                 )
-        if position.verdict.became is not Became.HELD:
+        if self.level.wins is not None:
+            told.append(f"{position.verdict.sentence[0].upper()}{position.verdict.sentence[1:]}.")
+        elif position.verdict.became is not Became.HELD:
             told.append("That doesn't show a broken promise.")
         elif position.seen:
             told.append("In the end, all replicas agree. So the store has kept its promise.")
@@ -188,7 +191,10 @@ class Play:
         offers = {}
         for move in moves:
             if move.kind in MENUS and sum(other.kind == move.kind for other in moves) > 1:
-                offers[Offer(f"menu {move.kind}", f"{MENUS[move.kind]}...")] = partial(self._open, move.kind)
+                label = (
+                    f"{MENUS[move.kind]} ({times_left(self.level.may, move.kind, self.game.made)} left)..."
+                )
+                offers[Offer(f"menu {move.kind}", label)] = partial(self._open, move.kind)
             else:
                 offers[Offer(move.line, move.label)] = partial(self._make, move)
         return offers
@@ -281,11 +287,20 @@ def solved(level: Level) -> Game:
 
 
 def _clickable(picture: Picture, offered: set[str]) -> Picture:
-    """Let a click on a message deliver it only while that is offered."""
+    """Let a click on a message, a cable or a hash make its move only while that is offered."""
     cards = []
     for card in picture.servers:
         inbox = (
             message if message.offer in offered else replace(message, offer="") for message in card.inbox
         )
         cards.append(replace(card, inbox=tuple(inbox)))
-    return replace(picture, servers=tuple(cards))
+    sketch = picture.sketch
+    if isinstance(sketch, Heartbeats):
+        cables = (cable if cable.offer in offered else replace(cable, offer="") for cable in sketch.cables)
+        sketch = replace(sketch, cables=tuple(cables))
+    elif isinstance(sketch, Trees):
+        last = (
+            branch if branch.offer in offered else replace(branch, offer="") for branch in sketch.rows[-1]
+        )
+        sketch = replace(sketch, rows=(*sketch.rows[:-1], tuple(last)))
+    return replace(picture, servers=tuple(cards), sketch=sketch)

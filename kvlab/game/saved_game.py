@@ -7,10 +7,10 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from kvlab.config import ClusterConfig
-from kvlab.course.breaking.attempt import Attempt, Became
+from kvlab.course.breaking.attempt import Attempt, Became, Broken
 from kvlab.course.chapters import Break
 from kvlab.course.exercises import Exercise
-from kvlab.game.level import level_of
+from kvlab.game.level import Level
 from kvlab.game.wins import won_in
 from kvlab.script.debugger import breakpoints
 from kvlab.script.parse import Scenario, ScriptError, survey
@@ -19,21 +19,22 @@ from kvlab.script.step import StepFailure
 
 
 class SavedGame:
-    def __init__(self, of: Exercise, cluster_line: int) -> None:
-        self._cluster_line = cluster_line
-        self._of, self._level = of, level_of(of)
+    def __init__(self, of: Exercise, level: Level, won: Broken, cluster_line: int) -> None:
+        self._of, self._level, self._won, self._cluster_line = of, level, won, cluster_line
 
     @classmethod
     def found_in(cls, source: bytes, folder: Path) -> SavedGame | None:
         scenario, problems = survey(source)
-        of = None if problems else won_in(scenario, folder)
-        return None if of is None else cls(of, scenario.lines[0].number)
+        found = None if problems else won_in(scenario, folder)
+        return None if found is None else cls(*found, scenario.lines[0].number)
 
     def judged(self, scenario: Scenario, config: ClusterConfig, report: Report) -> tuple[Report, str]:
         """Return the report with the verdict in it, and a sentence to end with.
 
         Only a case fails by a broken promise: you can repair that. A stage is meant to break it.
         """
+        if self._level.wins is not None:  # only its game can judge it
+            return report, f"In its level, this game wins: {self._won.sentence}."
         of, piece, promise = self._of, self._level.piece, self._level.breaks.guarantee
         without_rules = Break(promise, by_reading=self._level.breaks.by_reading)
         with breakpoints(lambda _: None), Attempt(without_rules, scenario, config) as attempt:

@@ -8,9 +8,7 @@ from kvlab.copies import Siblings
 from kvlab.core.clocks import node_of
 from kvlab.design.packing import text_of
 from kvlab.errors import listed
-from kvlab.facts.copies import copies_of
 from kvlab.facts.message_words import entry_shown, shown, values_shown
-from kvlab.facts.servers import servers_of
 from kvlab.game.board import Board
 from kvlab.game.moves import SLOW_S, Kind, Move, words_on
 from kvlab.game.variables import with_short_times
@@ -18,7 +16,7 @@ from kvlab.trace import events as e
 from kvlab.trace.operation import TracedOperation
 
 LENGTH_MAX = 150
-"""Characters. If there is more to say, the least important parts go."""
+"""Characters. If there is more to say, parts go that no card shows, the least important first."""
 
 AT_REST = "Then the network works for ten seconds."
 LEFTOVERS = "Then the other messages of that request arrive."
@@ -33,6 +31,8 @@ OPENINGS: dict[Kind, str] = {
     "heal": "The network works again.",
     "add": "{node} joins the ring, and takes over some keys.",
     "elect": "{node} begins a new term, and asks for votes.",
+    "snip": "The cable between {node} is cut.",
+    "look": "You ask the trees what is below {node}.",
 }
 STARTS = ("restart", "wipe")
 BELIEFS = {
@@ -46,37 +46,51 @@ def told(board: Board, move: Move, happened: Sequence[e.AnyEvent], ended: Iterab
     """`ended` are the errands that have got their answer by this move."""
     opening, endings = _opening(board, move, happened), [ending(operation) for operation in ended]
     started = move.about if move.kind in STARTS else ""
-    effects = [
-        *_errors(happened),
-        *_passed_on(happened),
-        *_pruned(board, happened),
-        *_data(board, _without_loading(happened, started) if board.design else happened),
-        *_variables(board, started),
+    causes = [*_errors(happened), *_passed_on(happened), *_pruned(board, happened)]
+    changes = _on_the_cards(board, happened, started, move.about if move.kind == "elect" else "")
+    extras = [
+        *_seen_in_the_trees(board, move),
         *_confirmed(move, happened),
-        *_leaders(happened),
         *_why_a_read_waits(board, move),
-        *(_beliefs(board, happened) if move.kind == "wait" else ()),
         *_messages(board, happened),
     ]
+    effects = [*causes, *changes, *extras]
     if move.kind == "wait" and not effects and not endings:
         now = f" It's now T+{board.attempt.world.at_ms():.0f}." if board.design else ""
         return f"A second passes, and nothing happens to the data.{now}"
     if move.message is not None and not (opening or effects):
         opening = f'{move.about} gets "{words_on(move.message, board)}", and changes nothing.'
-    while effects and len(" ".join([opening, *effects, *endings])) > LENGTH_MAX:
+    while (
+        len(effects) > len(causes) + len(changes)
+        and len(" ".join([opening, *effects, *endings])) > LENGTH_MAX
+    ):
         effects.pop()
     return " ".join([opening, *effects, *endings]).strip()
 
 
 def told_at_rest(board: Board, happened: Sequence[e.AnyEvent]) -> str:
     """Say what became of the data while the checker waited for the last messages."""
-    return " ".join([AT_REST, *_data(board, happened)])
+    return " ".join([AT_REST, *_on_the_cards(board, happened)])
 
 
 def told_of_leftovers(board: Board, happened: Sequence[e.AnyEvent]) -> str:
     """Say what became of the data when the harmless messages arrived by themselves. Usually, that's ""."""
-    changes = list(_data(board, happened))
+    changes = _on_the_cards(board, happened)
     return " ".join([LEFTOVERS, *changes]) if changes else ""
+
+
+def _on_the_cards(
+    board: Board, happened: Sequence[e.AnyEvent], started: str = "", elected: str = ""
+) -> list[str]:
+    """Say what has changed on the cards. The move itself says what it did to `started` and `elected`."""
+    told = [
+        *_data(board, _without_loading(happened, started) if board.design else happened),
+        *_variables(board, started),
+        *_roles(board, told_already=started or elected),
+        *_beliefs(happened),
+    ]
+    board.remember_cards()  # what follows in the same move must not tell them again
+    return told
 
 
 def ending(operation: TracedOperation) -> str:
@@ -166,9 +180,15 @@ def _source(board: Board, stored: e.Stored, happened: Sequence[e.AnyEvent]) -> s
 
 def _data(board: Board, happened: Sequence[e.AnyEvent]) -> Iterator[str]:
     doings = []
-    for event in happened:
+    for event in () if board.is_hidden else happened:
         match event:
-            case e.Stored() if event.key == board.key and not board.attempt.world.stage.elections:
+            case e.Repaired() if not board.has_cards:
+                doings.append(
+                    (event.peer, f"get{{s}} the newer {shown(event.key)}, because the trees differ")
+                )
+            case e.Stored() if event.key == board.key and board.attempt.world.stage.elections:
+                doings.append((event.node, f"store{{s}} {shown(event.value)}"))
+            case e.Stored() if event.key == board.key:
                 values = values_shown((event.value, *event.siblings))
                 by_a_read = any(
                     op.op == event.op and op.kind == "get" for op in board.model.operations.values()
@@ -179,6 +199,8 @@ def _data(board: Board, happened: Sequence[e.AnyEvent]) -> Iterator[str]:
                 doings.append((event.node, "drop{s} the key"))
             case e.Hinted(what="kept"):
                 doings.append((event.node, f"keep{{s}} {values_shown(event.values)} for {event.owner}"))
+            case e.Hinted(values=()):
+                doings.append((event.node, f"drop{{s}} the hint for {event.owner}"))
             case e.Logged() if event.entry.write is not None:
                 doings.append((event.node, f"log{{s}} {entry_shown(event.entry)}"))
             case e.LogCut():
@@ -229,26 +251,45 @@ def _pruned(board: Board, happened: Sequence[e.AnyEvent]) -> Iterator[str]:
     if board.level.clocks and seen is not None and isinstance(copy, Siblings):
         kept = dict(copy.context.clock)
         if gone := [node_of(actor) for actor, _ in seen.clock if actor not in kept]:
-            yield f"The clock forgets {listed(gone)}, because it's full."
+            yield f"The new clock forgets {listed(gone)}, because it's full."
 
 
-def _leaders(happened: Sequence[e.AnyEvent]) -> Iterator[str]:
-    roles = {event.node: event for event in happened if isinstance(event, e.RoleChanged)}
-    for event in roles.values():
-        if event.role == "leader":
-            yield f"{event.node} leads term {event.term}."
+def _roles(board: Board, told_already: str) -> Iterator[str]:
+    doings = []
+    for name, node in board.model.nodes.items():
+        if (node.role, node.term) == board.roles_before.get(name) or node.state != "up":
+            continue
+        if node.role == "leader":
+            doings.append((name, f"lead{{s}} term {node.term}"))
+        elif node.role is not None and name != told_already:
+            doing = "ask{s} for votes" if node.role == "candidate" else "follow{s}"
+            doings.append((name, f"{doing} in term {node.term}"))
+    return _together(doings)
 
 
-def _beliefs(board: Board, happened: Sequence[e.AnyEvent]) -> Iterator[str]:
-    """Say how servers have changed their minds. A slow one doubts all others, which its card shows."""
-    slow = {
-        server.name for server in servers_of(board.model, copies_of(board.model, board.key)) if server.slow
-    }
+def _seen_in_the_trees(board: Board, move: Move) -> Iterator[str]:
+    """Count the pairs that differ. To find them is the player's part."""
+    if move.kind != "look":
+        return
+    row = board.forest().rows(may_look=False)[-1]
+    differing = sum(len(set(branch.hashes)) > 1 for branch in row)
+    if not differing:
+        yield "Its hashes were equal, so everything below it is equal too."
+    elif row[0].key:
+        yield f"That's one bucket, and it has {listed([branch.key for branch in row])}."
+    else:
+        yield f"Of these {len(row)} pairs, {differing} differ{'s' if differing == 1 else ''}."
+
+
+def _beliefs(happened: Sequence[e.AnyEvent]) -> Iterator[str]:
+    """Say how servers have changed their minds."""
     last = {(event.node, event.peer): event.belief for event in happened if isinstance(event, e.Believed)}
+    peers: dict[tuple[str, str], list[str]] = {}
+    for (node, peer), belief in sorted(last.items()):
+        if belief in BELIEFS:
+            peers.setdefault((node, belief), []).append(peer)
     return _together(
-        (node, BELIEFS[belief].replace("{peer}", peer))
-        for (node, peer), belief in last.items()
-        if belief in BELIEFS and node not in slow
+        (node, BELIEFS[belief].replace("{peer}", listed(names))) for (node, belief), names in peers.items()
     )
 
 

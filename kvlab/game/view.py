@@ -6,6 +6,8 @@ from typing import Literal, TypeAlias
 
 import msgspec
 
+from kvlab.game.sketches import AnySketch
+
 Phase: TypeAlias = Literal["playing", "won", "lost", "solution", "cure"]
 """In the last two, the player only watches."""
 WordKind: TypeAlias = Literal["plain", "keyword", "name", "comment"]
@@ -24,6 +26,14 @@ class Message(msgspec.Struct, frozen=True):
     """The id of the offer that a click on it chooses. "": none."""
 
 
+class Variable(msgspec.Struct, frozen=True):
+    """An attribute of a design's node."""
+
+    label: str
+    words: str
+    """"": it's empty."""
+
+
 class Card(msgspec.Struct, frozen=True):
     """One server."""
 
@@ -39,16 +49,21 @@ class Card(msgspec.Struct, frozen=True):
     """What the player has done to its cables: "cut off", "slow"."""
     inbox: tuple[Message, ...] = ()
     changed: bool = False
+    """The last move has changed it, apart from its inbox."""
     empty: str = "empty"
     """What stands for no value, right next to the notes."""
-    """The last move has changed it, apart from its inbox."""
+    hidden: bool = False
+    """What it stores is for the player to find out. So no values doesn't mean that it has none."""
+    decides: Variable | None = None
+    """What matters more than its values. It isn't among the notes."""
 
 
 class Errand(msgspec.Struct, frozen=True):
     """One thing that a customer has done, is doing, or will do."""
 
     text: str
-    state: Literal["later", "waiting", "ok", "no ok"]
+    state: Literal["later", "waiting", "ok", "no ok", "wrong"]
+    """wrong: it has ended, and its answer breaks the promise."""
 
 
 class Customer(msgspec.Struct, frozen=True):
@@ -84,9 +99,14 @@ class Picture(msgspec.Struct, frozen=True):
     """The servers and customers at one moment, and what has just happened."""
 
     servers: tuple[Card, ...]
+    """(): the sketch shows the servers."""
     customers: tuple[Customer, ...]
     said: str
     ran: Ran | None = None
+    sketch: AnySketch | None = None
+    """The picture of the chapter's idea."""
+    broken: str = ""
+    """Once a promise is broken: what was promised, and what contradicts it."""
 
 
 class Offer(msgspec.Struct, frozen=True):

@@ -1,7 +1,8 @@
 """Wins: judge a saved game.
 
 A chapter has rules for any scenario (course/breaking). A case has only its level, so each line must be a move
-of that. Otherwise, wiping all disks would win each case.
+of that. Otherwise, wiping all disks would win each case. The same goes for a chapter's level that has a goal
+of its own.
 """
 
 from __future__ import annotations
@@ -12,22 +13,39 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from kvlab.course.breaking import Became, Broken
+from kvlab.course.breaking import Became, Broken, try_to_break
+from kvlab.course.chapters import Chapter
 from kvlab.course.exercises import Exercise, exercise, exercises
 from kvlab.course.projects import handouts
 from kvlab.errors import UserError
+from kvlab.game import aims
 from kvlab.game.game import Game, Position
-from kvlab.game.level import Level, level_of
+from kvlab.game.level import Level, levels_of
 from kvlab.game.moves import Move
 from kvlab.script.commands import Command, StartCluster
 from kvlab.script.parse import Line, Problem, Scenario, ScriptError, parse_line
 
 
-def replay_on_the_starter(level: Level, scenario: Scenario) -> Broken:
-    """Make a scenario's moves in a case's level. The file that it names never runs. Raises UserError."""
+def judge_scenario(chapter: Chapter, scenario: Scenario) -> Broken:
+    """Judge a saved game by its level, and any other scenario by the chapter's rules. Raises UserError."""
+    for level in levels_of(chapter):
+        has_its_own_goal = level.wins is not None or level.breaks != chapter.breaks
+        if has_its_own_goal and _begins_like(level, scenario):
+            with suppress(ScriptError):  # it has other lines than moves, so the reader has typed it
+                return replayed(level, scenario)
+    return try_to_break(chapter, scenario)
+
+
+def replayed(level: Level, scenario: Scenario) -> Broken:
+    """Make a scenario's moves in a level. A file that it names never runs. Raises UserError."""
     position, _ = _played(level, scenario)
     verdict = position.verdict or Broken(Became.UNDECIDED, "it ends before the game is over")
-    return replace(verdict, promise=level.breaks.guarantee)
+    return replace(verdict, promise=aims.PROMISE if level.wins else level.breaks.guarantee)
+
+
+def _begins_like(level: Level, scenario: Scenario) -> bool:
+    opening = _opening(level)
+    return opening == tuple(line.command for line in scenario.lines[: len(opening)])
 
 
 def _played(level: Level, scenario: Scenario) -> tuple[Position, list[Line]]:
@@ -50,17 +68,22 @@ def _played(level: Level, scenario: Scenario) -> tuple[Position, list[Line]]:
     return game.position, left
 
 
-def won_in(scenario: Scenario, folder: Path) -> Exercise | None:
-    """Return the exercise that a scenario in this folder is a saved win of.
+def won_in(scenario: Scenario, folder: Path) -> tuple[Exercise, Level, Broken] | None:
+    """Return the exercise and the level that a scenario in this folder is a saved win of, and the verdict.
 
     None: it isn't one, or it has more lines. Then it's the reader's own scenario.
     """
     with suppress(UserError):  # a level that can't be read has no wins, and a win has no other moves
         handout = handouts.project_file(folder.resolve())
         for of in [exercise(str(handout))] if handout else exercises().values():
-            if of.has_level and scenario.cluster.stage in (of.key, of.piece):
-                position, left = _played(level_of(of), scenario)
-                return of if position.won and not left else None
+            for level in levels_of(of) if scenario.cluster.stage in (of.key, of.piece) else ():
+                if _begins_like(level, scenario):
+                    position, left = _played(level, scenario)
+                    return (
+                        (of, level, position.verdict)
+                        if position.verdict and position.won and not left
+                        else None
+                    )
     return None
 
 

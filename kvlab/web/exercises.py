@@ -140,11 +140,13 @@ class Exercises:
 
     def break_it(self, number: int, text: str, columns: int = COLUMNS) -> dict[str, Any]:
         """Run the reader's scenario, and say whether it breaks the chapter's promise."""
+        from kvlab.game.wins import judge_scenario  # checking a piece doesn't wait for the game's imports
+
         chapter = pieces.chapter(number)
         path = self.folder / "break.scenario"
         path.write_text(text, encoding="utf-8")
         try:
-            tried = breaking.try_to_break(chapter, read_scenario(path))
+            tried = judge_scenario(chapter, read_scenario(path))
         except KvlabError as error:
             why = str(error).replace(str(path), path.name)
             said = why if isinstance(error, ScriptError) else f"{why[0].upper()}{why[1:]}."

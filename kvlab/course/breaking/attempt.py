@@ -61,6 +61,9 @@ class Broken(msgspec.Struct, frozen=True):
     """If a typed scenario has broken nothing: who answered, and what the replicas had."""
     promise: str = ""
     """For the report on a file: what it should break."""
+    wrong: Operation | None = None
+    missed: Operation | None = None
+    """If the checker names them: the read that can't be right, and the write that it had to find."""
 
 
 def settings_of(breaks: Break) -> dict[str, Any]:
@@ -138,7 +141,8 @@ class Attempt:
         if self.breaks.keeps_a_copy:
             _require_a_copy(judgement, self.events, durable=self.world.config.durable)
         diagram = drawn(rows(self.events, [operation.start_ms for operation in judgement.witness]))
-        return Broken(Became.BROKEN, judgement.sentence, judgement.witness or last, tuple(diagram))
+        proof, wrong, missed = judgement.witness or last, judgement.wrong, judgement.missed
+        return Broken(Became.BROKEN, judgement.sentence, proof, tuple(diagram), wrong=wrong, missed=missed)
 
     def _proven_by_a_read(self) -> Judgement | None:
         """Look for a read that proves it, if one is enough. None: there's no such read."""

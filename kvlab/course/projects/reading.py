@@ -36,11 +36,18 @@ class Mistake(Exception):
 
 
 def read_file(
-    path: Path, kind: type[T], finish: Callable[[T], R], *, newest: int, given: Mapping[str, object] = {}
+    path: Path,
+    kind: type[T],
+    finish: Callable[[T], R],
+    *,
+    newest: int,
+    given: Mapping[str, object] = {},
+    usual: Mapping[str, object] = {},
 ) -> R:
     """Read the file as a `kind`, and return what `finish` makes of it. Raises UserError.
 
     `newest` is the last format that we can read. What is `given` stands in place of the file's own settings.
+    What is `usual` counts where the file says nothing.
     """
     try:
         text = read_text(path)
@@ -51,7 +58,7 @@ def read_file(
         raise UserError(f"{path} isn't valid TOML: {error}") from None
     try:
         _check_format(table.pop("format", 1), newest)
-        return finish(_converted({**table, **given}, kind))
+        return finish(_converted({**usual, **table, **given}, kind))
     except Mistake as mistake:
         line = _line(text, mistake.place)
         if mistake.inner_line and (opening := re.search("(?:'''|\"\"\")(.*)", text.split("\n")[line - 1])):

@@ -22,7 +22,13 @@ CARD_WIDTHS = (26, 34, 42, 50)
 LARGE_ROWS = 1 + font.ROWS
 """Rows from which on a card has its value in large letters."""
 CUSTOMER_COLORS = ("#ffc2d4", "#d5e8a0")
-SIGNS = {"later": ("○", DIM), "waiting": ("●", ACCENT), "ok": ("✓", GOOD), "no ok": ("✗", BAD)}
+SIGNS = {
+    "later": ("○", DIM),
+    "waiting": ("●", ACCENT),
+    "ok": ("✓", GOOD),
+    "no ok": ("✗", BAD),
+    "wrong": ("✗", BAD),
+}
 
 
 class Choices(NamedTuple):

@@ -18,7 +18,7 @@ from kvlab.game.view import Offer, View
 Save: TypeAlias = Callable[[Exercise, str], str]
 """Takes the scenario of a win, and says what became of it."""
 
-NEXT_LEVEL = "next level"
+NEXT_LEVEL, SECOND_LEVEL = "next level", "second level"
 REPAIR, GO_ON, SKIP = EXITS = "repair", "go on", "skip"
 """The ids of the offers that the game itself doesn't have. The last three end it."""
 ONWARD = ("cure", "next")
@@ -33,15 +33,20 @@ def level_name(key: Key) -> str:
 class Levels:
     """Plays the level of a chapter, and after a win those that follow. Or plays that of a case."""
 
-    def __init__(self, first: Exercise, save: Save, noted: Callable[[], Noted] = dict) -> None:
+    def __init__(
+        self, first: Exercise, save: Save, noted: Callable[[], Noted] = dict, *, second: bool = False
+    ) -> None:
         """`noted` returns the reader's progress."""
         self._save, self._noted = save, noted
         self.won: dict[Key, str] = {}  # by exercise: what became of the last win
-        self._open(first)
+        self._open(first, second=second)
 
-    def _open(self, of: Exercise) -> None:
-        self.chapter = of
-        self._play = Play(level_of(of), on_win=self._note_win)
+    def _open(self, of: Exercise, *, second: bool = False) -> None:
+        self.chapter, self._is_second = of, second
+        self._play = Play(level_of(of, second=second), on_win=self._note_win)
+
+    def _has_harder_level(self) -> bool:
+        return isinstance(self.chapter, Chapter) and self.chapter.has_second_level and not self._is_second
 
     def _note_win(self, scenario: str) -> str:
         key = self.chapter.key
@@ -91,13 +96,18 @@ class Levels:
             return view
         onward = [offer for offer in view.offers if offer.id in ONWARD]
         onward.append(Offer(GO_ON, f"Next: {found.on.name}" if found.on else "Leave the game"))
+        if self._has_harder_level():
+            onward.append(Offer(SECOND_LEVEL, "A harder level"))
         if self._following() is not None:
             onward.append(Offer(NEXT_LEVEL, "Next level"))
         return replace(view, offers=(*onward, *(offer for offer in view.offers if offer.id not in ONWARD)))
 
     def choose(self, offer: str) -> None:
         """Do what the offer with this id says. One that isn't offered does nothing."""
-        if offer != NEXT_LEVEL:
+        if offer == SECOND_LEVEL and self._has_harder_level():
+            self._play.close()
+            self._open(self.chapter, second=True)
+        elif offer != NEXT_LEVEL:
             self._play.choose(offer)
         elif following := self._following():
             self._play.close()

@@ -6,14 +6,14 @@ from collections.abc import Iterable, Iterator
 from typing import TextIO
 
 from kvlab.errors import UserError
-from kvlab.game.view import Card, Code, Customer, Message, View
+from kvlab.game.view import Card, Code, Customer, Message, Picture, View
 from kvlab.lab.drawing.text import printable
 from kvlab.lab.game.levels import EXITS, TOOL_KEYS, Levels
 from kvlab.text.wrapping import width, wrapped
 
 QUIT, AGAIN = ("q", "quit"), ("", "?")
 CODE = ("c", "code")
-STATES = {"later": " (later)", "waiting": " (waiting)", "ok": "", "no ok": " (no ok)"}
+STATES = {"later": " (later)", "waiting": " (waiting)", "ok": "", "no ok": " (no ok)", "wrong": " (wrong)"}
 
 
 def play_plain(levels: Levels, typed: TextIO, out: TextIO) -> str:
@@ -96,12 +96,7 @@ def described(view: View, before: View | None = None) -> Iterator[str]:
             yield view.picture.said
         if view.code is not None and (ran := view.picture.ran) is not None:
             yield f"{ran.sentence}: {_text_of(view.code, ran.line).strip()}"
-        yield "Servers:"
-        for card in view.picture.servers:
-            yield f"  {_server(card)}"
-        yield "Customers:"
-        for customer in view.picture.customers:
-            yield f"  {_customer(customer)}"
+        yield from _board(view.picture)
     if view.banner:
         yield view.banner
     if view.text and (before is None or before.text != view.text):
@@ -114,6 +109,20 @@ def described(view: View, before: View | None = None) -> Iterator[str]:
     yield _how(view)
 
 
+def _board(picture: Picture) -> Iterator[str]:
+    parts = {
+        "Servers:": [_server(card) for card in picture.servers],
+        "The picture:": picture.sketch.in_words if picture.sketch else (),
+        "Customers:": [_customer(customer) for customer in picture.customers],
+    }
+    for title, lines in parts.items():
+        if lines:
+            yield title
+            yield from (f"  {line}" for line in lines)
+    if picture.broken:
+        yield f"Broken promise: {picture.broken}"
+
+
 def _text_of(code: Code, number: int) -> str:
     text = "".join(word.text for word in code.lines[number - 1])
     return "".join(char for char in text if char.isprintable())
@@ -123,6 +132,10 @@ def _server(card: Card) -> str:
     about = [word for word in (card.role or ("" if card.up else "dead"), card.trouble) if word]
     name = f"{card.name} ({', '.join(about)})" if about else card.name
     sentences = [f"{name} has {' and '.join(card.values) or 'nothing'}", *card.notes]
+    if card.hidden:
+        sentences = [name]
+    if card.decides is not None:
+        sentences.append(f"{card.decides.label}: {card.decides.words or 'empty'}")
     if card.inbox:
         sentences.append(f"In its inbox: {'; '.join(map(_message, card.inbox))}")
     return " ".join(f"{sentence.rstrip('.')}." for sentence in sentences)

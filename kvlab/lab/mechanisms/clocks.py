@@ -8,7 +8,7 @@ from itertools import pairwise
 from kvlab.copies import Actor
 from kvlab.core.clocks import node_of
 from kvlab.errors import listed
-from kvlab.facts.versions import Clocked
+from kvlab.facts.versions import Clocked, actors_of, count_text, leads, side_by_side, sign
 from kvlab.lab.drawing import font
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.spans import Line, Span, length
@@ -29,7 +29,7 @@ def draw(canvas: Canvas, scene: Scene) -> None:
     """Draw the last request, and the clocks below it. If large letters don't fit, draw the small table."""
     _what_happened(canvas, scene)
     room = Box(0, 1, canvas.width, canvas.height - 1)
-    versions = clocks.side_by_side(scene.versions)
+    versions = side_by_side(scene.versions)
     if not versions:
         center_lines(canvas, room, [(0, [Span(f"No server has a version of {printable(scene.key, 20)}.")])])
     elif canvas.theme.blocks and (lines := _table(versions, scene, room)):
@@ -56,7 +56,7 @@ def _what_happened(canvas: Canvas, scene: Scene) -> None:
 
 def _table(versions: Sequence[Clocked], scene: Scene, room: Box) -> list[Line]:
     """Return all rows, or none if the counts can't be large. If it's tight, the values are small."""
-    stay, actors = scene.versions.stay, clocks.actors_of(versions)
+    stay, actors = scene.versions.stay, actors_of(versions)
     spare = room.width - NAME_COLUMNS - SIGN_COLUMNS * (len(versions) - 1)
     width = min(VERSION_COLUMNS_MAX, spare // len(versions))
     counts = [_counts(versions, stay, actor, width) for actor in actors]
@@ -69,7 +69,7 @@ def _table(versions: Sequence[Clocked], scene: Scene, room: Box) -> list[Line]:
     lines = [*_rows([], values, [], width), *(line for rows in counts for line in rows)]
     if len(versions) > 1:
         lines += _rows([], [[clocks.fate(version, stay)] for version in versions], [], width)
-    verdict, color, why = clocks.verdict_on(scene.versions)
+    verdict, color, why = clocks.colored_verdict(scene.versions)
     said = [Span(f" {verdict} ", BACKGROUND, color, True)] if verdict else []
     return [*lines, [*said, Span(first_that_fits(room.width - length(said), f" {why}"), TEXT)]]
 
@@ -84,9 +84,9 @@ def _counts(versions: Sequence[Clocked], stay: Sequence[Clocked], actor: Actor, 
     """Return the rows of one server's counts, or none if one is too long. A count that is ahead is green."""
     cells = []
     for version in versions:
-        color = GOOD if version in stay and clocks.leads(version, actor, versions) else TEXT
-        cells.append(_large(clocks.count_text(version, actor), width, color))
-    signs = [_large(clocks.sign(a, b, actor), SIGN_COLUMNS, TEXT) for a, b in pairwise(versions)]
+        color = GOOD if version in stay and leads(version, actor, versions) else TEXT
+        cells.append(_large(count_text(version, actor), width, color))
+    signs = [_large(sign(a, b, actor), SIGN_COLUMNS, TEXT) for a, b in pairwise(versions)]
     name = _large(node_of(actor), NAME_COLUMNS, node_color(node_of(actor)))
     return list(_rows(name, cells, signs, width)) if name and all(cells) else []
 

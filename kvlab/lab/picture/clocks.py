@@ -7,7 +7,16 @@ from itertools import pairwise
 
 from kvlab.copies import Actor
 from kvlab.core.clocks import node_of
-from kvlab.facts.versions import Clocked, Versions
+from kvlab.facts.versions import (
+    Clocked,
+    Versions,
+    actors_of,
+    count_text,
+    leads,
+    side_by_side,
+    sign,
+    verdict_on,
+)
 from kvlab.lab.drawing import font
 from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.spans import Line, Span, length
@@ -17,16 +26,7 @@ from kvlab.lab.picture.scene import Scene
 from kvlab.lab.picture.shapes import Box, Ranked, center_lines, duration, items_of, tint
 from kvlab.trace.operation import TracedOperation
 
-SIGNS = {(True, False): ">", (False, True): "<", (False, False): "=", (True, True): "≠"}
-"""By whether the left version is ahead, and whether the right one is."""
-VERDICTS = {  # by how many versions stay, and how many are shown
-    (2, 2): ("neither dominates", ACCENT, "Each has a write that the other hasn't seen."),
-    (3, 3): ("none dominates", ACCENT, "Each has a write that the others haven't seen."),
-    (1, 2): ("the new one dominates", GOOD, "It has seen every write of the old one."),
-    (1, 3): ("dominates both", GOOD, "The new one has seen every write of both."),
-}
 NO_NAME = Span("")
-LEGEND = "", DIM, "A row counts the writes that one server numbered."
 
 
 def columns_beside(size: Size, servers: int) -> int:
@@ -58,7 +58,7 @@ def _waited(client: str, op: TracedOperation, box: Box, *, large: bool) -> Itera
 
 def small(found: Versions, width: int, *, explained: bool) -> list[Ranked]:
     """Return the table in small letters, with its verdict."""
-    verdict, color, why = verdict_on(found)
+    verdict, color, why = colored_verdict(found)
     lines: list[Ranked] = [(3, [Span("vector clocks", TEXT, bold=True)]), (5, [])]
     lines += [*_table(side_by_side(found), found.stay, width), (5, [])]
     if verdict:
@@ -68,31 +68,12 @@ def small(found: Versions, width: int, *, explained: bool) -> list[Ranked]:
     return lines
 
 
-def side_by_side(found: Versions) -> list[Clocked]:
-    """Return the versions to show. A merged one stands between the two that it replaced."""
-    return [*found.replaced[:1], *found.stay, *found.replaced[1:2]]
-
-
-def verdict_on(found: Versions) -> tuple[str, str, str]:
+def colored_verdict(found: Versions) -> tuple[str, str, str]:
     """Return the verdict, its color, and the reason."""
-    return VERDICTS.get((len(found.stay), len(side_by_side(found))), LEGEND)
-
-
-def actors_of(versions: Sequence[Clocked]) -> list[Actor]:
-    return sorted({actor for version in versions for actor in version.actors()})
-
-
-def sign(left: Clocked, right: Clocked, actor: Actor) -> str:
-    return SIGNS[left.is_ahead(right, actor), right.is_ahead(left, actor)]
-
-
-def leads(version: Clocked, actor: Actor, rivals: Sequence[Clocked]) -> bool:
-    return any(version.is_ahead(rival, actor) for rival in rivals)
-
-
-def count_text(version: Clocked, actor: Actor) -> str:
-    """Return a count. `1 +3` means the first write and the third."""
-    return " +".join(map(str, version.counts(actor)))
+    verdict, why = verdict_on(found)
+    if not verdict:
+        return verdict, DIM, why
+    return verdict, ACCENT if len(found.stay) > 1 else GOOD, why
 
 
 def fate(version: Clocked, stay: Sequence[Clocked]) -> Span:

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable
 from typing import NamedTuple
 
 from kvlab.copies import Version
-from kvlab.facts.copies import ring_of
+from kvlab.facts.copies import stand_ins_of
 from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.spans import Line, Span
 from kvlab.lab.drawing.text import counted, fit
@@ -99,9 +99,7 @@ def rumor(canvas: Canvas, box: Box, scene: Scene) -> None:
 def stand_ins(canvas: Canvas, box: Box, scene: Scene) -> None:
     """Draw the servers in the order of the ring, from the key on. That order picks the stand-in."""
     servers = {one.name: one for one in scene.servers}
-    circle = ring_of(scene.ring)
-    clockwise = dict.fromkeys(circle.clockwise(circle.slot(scene.key)))
-    others = [name for name in clockwise if name not in scene.replicas]
+    others = stand_ins_of(scene.ring, scene.key, scene.replicas)
 
     def chips(names: Iterable[NodeId]) -> Iterable[Span]:
         for name in names:

@@ -1,0 +1,48 @@
+"""Aims: judge a level whose goal is narrower than a promise of `check`, or has none."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+
+from kvlab.course.breaking.attempt import Became, Broken
+from kvlab.facts.message_words import values_shown
+from kvlab.game.level import Wins
+from kvlab.trace.model import Model
+from kvlab.trace.operation import TracedOperation
+
+PROMISE = "the level's promise"
+
+Begun = Mapping[str, Sequence[TracedOperation]]
+"""The errands of each customer so far."""
+
+
+def verdict_on(wins: Wins, model: Model, begun: Begun, *, is_over: bool) -> Broken:
+    """Say whether the aim is reached. Reads count only when the game `is_over`."""
+    wronged = next(_living_but_failed(model), None) if wins.marked_as_failed else None
+    if wins.marked_as_failed and wronged is None:
+        return Broken(Became.HELD, "no living server is marked as failed")
+    for customer in (*wins.reads, *wins.errors):
+        wanted = wins.reads.get(customer)
+        if not is_over or not _ends_with(begun[customer], wanted):
+            what = "get an error" if wanted is None else f"read {wanted}"
+            return Broken(Became.ASTRAY, f"for the goal, {customer.capitalize()} must {what}")
+    return Broken(Became.BROKEN, wronged or wins.broken.rstrip("."))
+
+
+def _ends_with(errands: Sequence[TracedOperation], wanted: str | None) -> bool:
+    """Return whether the last errand is a read of this value. None: one that got an error."""
+    if not errands or errands[-1].kind != "get" or not errands[-1].outcome:
+        return False
+    return wanted == (values_shown(errands[-1].values) if errands[-1].outcome == "ok" else None)
+
+
+def _living_but_failed(model: Model) -> Iterator[str]:
+    """Yield sentences. The server that most others have marked comes first: it marks all of them, too."""
+    living = [node for node in model.nodes.values() if node.state == "up"]
+    markers = {
+        node.node: [other.node for other in living if other.beliefs.get(node.node) == "failed"]
+        for node in living
+    }
+    for name in sorted(markers, key=lambda name: -len(markers[name])):
+        if markers[name]:
+            yield f"{name} is alive, but {markers[name][0]} has marked it as failed"
