@@ -6,6 +6,7 @@ from msgspec.structs import replace
 
 from kvlab.check.history import Operation
 from kvlab.course.breaking import Became, Broken
+from kvlab.course.breaking.inside import DIGITS
 from kvlab.errors import listed
 from kvlab.facts.message_words import shown, values_shown
 from kvlab.game.board import Board
@@ -20,8 +21,12 @@ def with_the_broken_promise(picture: Picture, board: Board, verdict: Broken) -> 
         wronged = wins.errors or tuple(wins.reads)  # next to an error, a read is the one that must work
         broken = f"{verdict.sentence}."
     elif (read := _wrong_read(verdict)) is not None:
-        reader = _customer_with(board, read)
-        wronged, broken = (reader,), _contradiction(verdict, read, reader)
+        earlier = _contradicted(verdict, read)
+        reader = _customer_with(board, read, earlier)
+        wronged, broken = (
+            (reader,),
+            _contradiction(earlier, read, reader) if earlier else f"{verdict.sentence}.",
+        )
     else:
         wronged, broken = (), _disagreement(picture) or f"{verdict.sentence}."
     names = {name.capitalize() for name in wronged}
@@ -35,26 +40,25 @@ def _wrong_read(verdict: Broken) -> Operation | None:
     return wrong if wrong is not None and wrong.kind == "get" else None
 
 
-def _customer_with(board: Board, read: Operation) -> str:
-    """Return the customer whose last errand has read the same. "": only the checker's own read has."""
-    readers = [
-        name
-        for name, begun in board.begun.items()
-        if begun and (begun[-1].kind, begun[-1].outcome, begun[-1].values) == ("get", "ok", read.found)
-    ]
-    return next((name for name in readers if name.capitalize() == read.client), readers[0] if readers else "")
+def _contradicted(verdict: Broken, read: Operation) -> Operation | None:
+    """Return the write that had its ok before the read, or else the earlier read that has found it."""
+    ended = [one for one in verdict.proof if one.before(read)]
+    return verdict.missed if verdict.missed in ended else max(ended, key=lambda one: one.end_ms, default=None)
 
 
-def _contradiction(verdict: Broken, read: Operation, reader: str) -> str:
+def _customer_with(board: Board, read: Operation, earlier: Operation | None) -> str:
+    """Return the customer whose last errand has read the same after `earlier`. "": only the checker has."""
+    for name, begun in board.begun.items():
+        if not begun or (begun[-1].kind, begun[-1].outcome, begun[-1].values) != ("get", "ok", read.found):
+            continue
+        if earlier is None or begun[-1].started_ms >= round(earlier.end_ms, DIGITS):
+            return name
+    return ""
+
+
+def _contradiction(earlier: Operation, read: Operation, reader: str) -> str:
     found = values_shown(read.found)
     then = f"{reader.capitalize()} read {found}" if reader else f"a later read finds {found}"
-    # A write that was still on its way has promised nothing. Then an earlier read has found it.
-    ended = [one for one in verdict.proof if one.before(read)]
-    earlier = (
-        verdict.missed if verdict.missed in ended else max(ended, key=lambda one: one.end_ms, default=None)
-    )
-    if earlier is None:
-        return f"{verdict.sentence}."
     who = earlier.client[0].upper() + earlier.client[1:]
     if who == reader.capitalize():
         then = f"then read {found}"

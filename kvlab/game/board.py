@@ -52,7 +52,8 @@ class Board:
         """For each customer and each of their errands, the ways that the player can choose from."""
         self.keys = _keys_of(self.errands, may_differ=level.hidden)
         """Those that the customers use."""
-        self.is_hidden = level.hidden
+        self.is_the_cure = bool(cluster)
+        self.is_hidden = level.hidden and not self.is_the_cure
         """Whether the cards still hide what they store."""
         self.lines = level.opening(cluster)
         """The scenario so far."""
@@ -158,6 +159,7 @@ class Board:
                 self.begun[event.client].append(self.model.operations[event.op])
             elif isinstance(event, events.Sent):
                 self._give_role(event)
+        self.model.at_ms = self.attempt.world.at_ms()  # a heartbeat also ages between two events
         return happened
 
     def _give_role(self, sent: events.Sent) -> None:

@@ -40,7 +40,6 @@ def with_cure(game: Game) -> Replay:
     """Play the game's moves on the cluster of its level's cure. Raises UserError."""
     level = game.level
     board = Board(level, level.cure.cluster)
-    board.is_hidden = False
     wishes = [wish for errands in board.errands.values() for wish in chain(*errands)]
     needed = {str(wish.command.via) for wish in wishes if wish.command.via}
     if missing := sorted(needed - {*board.model.nodes, *level.may.add.nodes}):

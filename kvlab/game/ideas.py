@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator
 from itertools import chain, combinations, pairwise
 
 from kvlab.core.clocks import node_of
-from kvlab.errors import listed
+from kvlab.errors import UserError, listed
 from kvlab.facts import versions
 from kvlab.facts.copies import copies_of, kept_hints, replicas_of, stand_ins_of
 from kvlab.facts.gossip import rumor_of
@@ -20,12 +20,22 @@ from kvlab.game.level import Idea
 from kvlab.game.moves import snip_line
 from kvlab.game.sketches import AnySketch, Token
 from kvlab.messages import Member, NodeId, RingSpec
+from kvlab.stage import Feature
+from kvlab.stages import Stage
 
 PLACE_DIGITS = 3
 
 
 def sketch_of(board: Board) -> AnySketch | None:
-    return None if board.level.picture is None else SKETCHES[board.level.picture](board)
+    """Raises UserError if the level's own stage lacks that idea. A cure's stage may."""
+    if board.level.picture is None:
+        return None
+    feature, sketch = SKETCHES[board.level.picture]
+    if board.attempt.world.stage.has(feature):
+        return sketch(board)
+    if board.is_the_cure:
+        return None
+    raise UserError(f"the level's picture is {board.level.picture}, but its stage doesn't have that")
 
 
 # -- the ring ------------------------------------------------------------------------------------
@@ -179,11 +189,12 @@ def _trees(board: Board) -> sketches.Trees:
     return sketches.Trees(in_words=tuple(words), nodes=nodes, rows=rows, keys=keys, can_open=can_open)
 
 
-SKETCHES: dict[Idea, Callable[[Board], AnySketch]] = {
-    "ring": _ring,
-    "overlap": _overlap,
-    "clocks": _clocks,
-    "heartbeats": _heartbeats,
-    "hints": _hints,
-    "trees": _trees,
+SKETCHES: dict[Idea, tuple[Feature, Callable[[Board], AnySketch]]] = {
+    "ring": (Stage.ring, _ring),
+    "overlap": (Stage.quorum, _overlap),
+    "clocks": (Stage.contexts, _clocks),
+    "heartbeats": (Stage.gossip, _heartbeats),
+    "hints": (Stage.hints, _hints),
+    "trees": (Stage.trees, _trees),
 }
+"""What a stage needs for each picture, and what sketches it."""

@@ -13,7 +13,7 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from kvlab.course.breaking import Became, Broken, try_to_break
+from kvlab.course.breaking import Became, Broken, objections, try_to_break
 from kvlab.course.chapters import Chapter
 from kvlab.course.exercises import Exercise, exercise, exercises
 from kvlab.course.projects import handouts
@@ -31,8 +31,11 @@ def judge_scenario(chapter: Chapter, scenario: Scenario) -> Broken:
     for level in levels_of(chapter):
         has_its_own_goal = level.wins is not None or level.breaks != chapter.breaks
         if has_its_own_goal and _begins_like(level, scenario):
-            with suppress(ScriptError):  # it has other lines than moves, so the reader has typed it
+            try:
                 return replayed(level, scenario)
+            except ScriptError:  # it has other lines than moves, so the reader has typed it
+                if any(objections(chapter, scenario)):
+                    raise
     return try_to_break(chapter, scenario)
 
 

@@ -6,20 +6,17 @@ from itertools import chain, permutations, product
 
 import pytest
 
-from kvlab.course.chapters import chapters
-from kvlab.course.exercises import our_cases
 from kvlab.game.game import Game
-from kvlab.game.level import level_of
 from tests.advice import FOLDER
+from tests.game import ours
 
-EXERCISES = chapters() | our_cases()
 MOVES = tomllib.loads((FOLDER / "last_hints.toml").read_text(encoding="utf-8"))
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("name", EXERCISES)
+@pytest.mark.parametrize("name", ours.ALL)
 def test_last_hint_wins_word_for_word(name):
-    level, steps = level_of(EXERCISES[name]), MOVES[str(name)]
+    level, steps = ours.level(name), MOVES[name]
     assert level.hints[-1] == " ".join(steps)
     orders = [permutations(moves) if "any order" in words else [moves] for words, moves in steps.items()]
     for order in product(*orders):

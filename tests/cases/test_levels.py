@@ -11,7 +11,7 @@ from kvlab.game.game import Game
 from kvlab.game.level import level_of
 from kvlab.game.play import Play, solved
 from kvlab.game.variables import in_words, with_short_times
-from kvlab.game.wins import replay_on_the_starter
+from kvlab.game.wins import replayed
 from kvlab.script.parse import parse
 from tests.cases.repairs import RIGHT, repaired
 from tests.game.random_games import random_game
@@ -54,9 +54,7 @@ def test_no_random_game_wins_against_a_repair(case, seed, tmp_path):
 def test_random_games_show_what_is_true_and_their_files_get_the_same_verdict(case, seed):
     for count in range(4):
         game = random_game(level(case), f"{seed} {count}")
-        assert (
-            replay_on_the_starter(game.level, parse(game.scenario())).became is game.position.verdict.became
-        )
+        assert replayed(game.level, parse(game.scenario())).became is game.position.verdict.became
 
 
 @pytest.mark.long
@@ -146,7 +144,13 @@ def test_sentence_says_what_the_move_did(case, moves, said):
     ],
 )
 def test_cards_show_the_variables(case, moves, notes):
-    assert [card.notes for card in solved(level(case)).positions[moves].picture.servers] == notes
+    """The one that decides comes first."""
+    cards = solved(level(case)).positions[moves].picture.servers
+    first = [
+        [f"{one.label}: {one.words}"] if one and one.words else [] for one in (card.decides for card in cards)
+    ]
+    assert [(*decides, *card.notes) for decides, card in zip(first, cards, strict=True)] == notes
+    assert any(first)
 
 
 def test_roles_on_the_cards_are_what_the_code_computes():

@@ -5,13 +5,14 @@ import shutil
 import pytest
 
 from kvlab.course import workspace
-from kvlab.course.exercises import exercise, exercises
+from kvlab.course.exercises import exercise
 from kvlab.errors import UserError
 from kvlab.game import proofreading
 from kvlab.game.level import level_of
 from kvlab.game.play import Play, solved
 from tests.cases.seats import LEVEL, SOLUTION, STARTER, WITH_LEVEL, kvlab, put, teachers
 from tests.cases.seats import mine as mine
+from tests.game import ours
 
 FOUL = LEVEL.replace('"linearizable"', '"linearizable", forbids = ["restart"]') + 'may.kill.nodes = ["n3"]'
 
@@ -106,9 +107,10 @@ def test_handout_without_the_cures_file_only_tells_of_the_cure():
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("key", [key for key, of in exercises().items() if of.has_level])
+@pytest.mark.parametrize("key", [name for name in ours.ALL if not ours.level(name).may.look])
 def test_each_move_of_our_levels_works(key):
-    level = level_of(exercise(key))
+    """The trees have a thousand moves, which differ only in a number."""
+    level = ours.level(key)
     offered = {move.line for position in solved(level).positions for move in position.moves}
     assert proofreading.try_each_move(level) >= len(offered)
 

@@ -96,7 +96,7 @@ def test_run_judges_the_win_of_a_teachers_case():
 
 def test_run_names_the_promise_that_a_chapters_win_breaks_and_keeps_its_exit_code():
     result = kvlab(f"run {put('a.scenario', win(5))} --world sim")
-    assert (result.exit_code, "breaks linearizable" in said(result)) == (0, True)
+    assert (result.exit_code, "breaks read-your-writes" in said(result)) == (0, True)
 
 
 @pytest.mark.parametrize(

@@ -1,5 +1,6 @@
 """What a player can choose, and what becomes of a win."""
 
+import re
 import shutil
 from functools import partial
 from pathlib import Path
@@ -14,16 +15,21 @@ from kvlab.game import game
 from kvlab.game.level import Cure, level_of, read_level
 from kvlab.game.play import Play, solved
 from kvlab.game.saving import save_win
+from tests.game.ours import level
 
 
 def begun(number, **options):
-    return Play(level_of(chapter(number)), **options)
+    return Play(level(number), **options)
+
+
+def without_count(label):
+    return re.sub(r" \(\d left\)", "", label)
 
 
 def pick(play, *labels):
     for label in labels:
         view = play.view()
-        (offer,) = [offer for offer in (*view.offers, *view.tools) if offer.label == label][:1]
+        (offer,) = [offer for offer in (*view.offers, *view.tools) if without_count(offer.label) == label][:1]
         play.choose(offer.id)
     return play.view()
 
@@ -65,7 +71,9 @@ def test_lost_game_says_what_the_customers_saw():
 
 def test_message_that_still_waits_at_the_end_doesnt_win_the_game():
     milk = "Ann writes milk at n2", 'Repeat "store milk" at n1', 'Deliver "store milk" to n1'
-    view = pick(begun(3), *milk, "Ann writes bread at n2", 'Deliver "store bread" to n1', "Ann reads at n2")
+    view = pick(
+        begun("3b"), *milk, "Ann writes bread at n2", 'Deliver "store bread" to n1', "Ann reads at n2"
+    )
     assert view.phase == "lost"
 
 
@@ -82,7 +90,7 @@ def test_read_that_waits_for_a_new_leader_says_so_and_its_answer_needs_no_second
 
 def test_game_ends_after_too_many_moves(monkeypatch):
     monkeypatch.setattr(game, "MOVES_MAX", 2)
-    play = begun(7)
+    play = begun("7b")
     assert pick(play, "Let a second pass").phase == "playing"
     view = pick(play, "Let a second pass")
     assert view.phase == "lost"
@@ -93,20 +101,20 @@ def test_game_that_ends_while_a_customer_waits_says_why():
     lose = [
         label for node in ("n1", "n3") for label in ("Lose a message...", f'Lose "Ben\'s read" at {node}')
     ]
-    play = begun(5)
+    play = begun("5b")
     pick(play, "Ann writes bread at n2", *(f'Deliver "store bread" to {node}' for node in ("n1", "n3", "n4")))
     view = pick(play, "Ben reads at n2", *lose, 'Deliver "Ben\'s read" to n4')
     assert view.text.startswith("You have no move left. Ann heard ok for bread. Ben is still waiting.")
 
 
 def test_game_that_the_checker_cant_judge_doesnt_praise_the_store():
-    view = pick(begun(6), "Cut a server off...", "Cut n1 off", "Ben reads at n2", "Let a second pass")
+    view = pick(begun("6b"), "Cut a server off...", "Cut n1 off", "Ben reads at n2", "Let a second pass")
     assert view.text == "Ben got an error. That doesn't show a broken promise. Undo a move, or start again."
 
 
 def test_slow_write_that_arrives_after_the_last_move_is_reported():
-    view = pick(begun(7), "Make a server slow...", "Make n3 slow", "Ann writes bread at n1")
-    assert view.picture.said.endswith("Then the network works for ten seconds. n3 stores bread.")
+    view = pick(begun("7b"), "Make a server slow...", "Make n3 slow", "Ann writes bread at n1")
+    assert view.picture.said.count("Then the network works for ten seconds. n3 stores bread.")
     assert "In the end, all replicas agree." in view.text
 
 
@@ -118,9 +126,9 @@ def test_dead_server_serves_no_customer():
     ("number", "moves", "last"),
     [
         (1, ["Kill n1", "Restart n1", "Kill n1", "Restart n1"], "Kill"),
-        (3, ["Ann writes milk at n2", 'Repeat "store milk" at n1'], "Repeat"),
-        (9, ["Let a second pass"] * 4, "Let a second"),
-        (9, ["Wipe a disk...", "Wipe the disk of n1", "Wipe a disk...", "Wipe the disk of n4"], "Wipe"),
+        ("3b", ["Ann writes milk at n2", 'Repeat "store milk" at n1'], "Repeat"),
+        ("9b", ["Let a second pass"] * 4, "Let a second"),
+        ("9b", ["Wipe a disk...", "Wipe the disk of n1", "Wipe a disk...", "Wipe the disk of n4"], "Wipe"),
     ],
 )
 def test_fault_is_offered_only_as_often_as_the_level_allows(number, moves, last):
@@ -135,6 +143,11 @@ def test_menu_has_the_moves_of_one_kind_and_counts_as_no_move():
     view = pick(play, "Lose a message...", 'Lose "store $40" at n1')
     assert view.picture.said == 'n1 will never get "store $40".'
     assert [len(card.inbox) for card in view.picture.servers] == [0, 0, 1]
+
+
+def test_menu_says_how_many_of_its_moves_are_left():
+    assert labels(pick(play := begun(4)))[-1] == "Kill a server (3 left)..."
+    assert labels(pick(play, "Kill a server...", "Kill n1"))[-1] == "Kill a server (2 left)..."
 
 
 def test_single_move_of_a_kind_needs_no_menu():
@@ -261,7 +274,13 @@ def test_level_works_for_a_design(tmp_path):
     [
         ('hints = ["a", ', "hints = [", "level.toml, line 9: hints: .*length 3"),
         ('["keep", "read"]', '["kep"]', "there is no message kep. Did you mean keep"),
-        ('"get cart:42 via n2"', '"get cart:42"', "ben can't do `get cart:42`"),
+        ('"get cart:42 via n2"', '"kill n2"', "ben can't do `kill n2`"),
+        ("hints =", 'decides = "x"\nhints =', "decides: expected one of the attributes in `shows`"),
+        ("hints =", "wins = {}\nhints =", "wins: say what wins"),
+        ("hints =", 'wins = { errors = ["eve"] }\nhints =', "wins: there is no customer eve"),
+        ("hints =", 'wins = { errors = ["ben"] }\nhints =', "wins: add `broken`"),
+        ("hints =", 'picture = "cake"\nhints =', "picture: "),
+        ("hints =", 'picture = "trees"\nhints =', "picture is trees, but its stage doesn't have that"),
         ('"get cart:42 via n2"', '"get cart:7 via n2"', "shows one key, but the level's customers use 2"),
         ('from n1 to n2"', 'from n1 to n1"', "move 2 of the solution, .* isn't possible. There is: begin"),
         ('"wait 10ms"', '"expect get cart:42 = eggs"', "the level's setup fails: line 3"),

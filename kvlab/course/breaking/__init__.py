@@ -80,7 +80,8 @@ def report_lines(of: Exercise, tried: Broken, columns: int = WIDTH_MAX) -> Itera
     yield from _inside_lines(tried, columns)
     if of.has_level:
         yield "", ""
-        game = f"kvlab break {of.key} --play"
+        is_the_second = isinstance(of, Chapter) and of.has_second_level and promise == of.breaks.guarantee
+        game = f"kvlab break {of.key} --play{' --second' if is_the_second else ''}"
         yield from colored(with_command("To play it as a game, with hints:", game, columns))
 
 
