@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from msgspec.structs import replace
 
 from kvlab.check.history import Operation
@@ -17,21 +19,21 @@ def with_the_broken_promise(picture: Picture, board: Board, verdict: Broken) -> 
     """Return the last picture of a game. If the promise has held, that's this one."""
     if verdict.became is not Became.BROKEN:
         return picture
-    if (wins := board.level.wins) is not None:
-        wronged = wins.errors or tuple(wins.reads)  # next to an error, a read is the one that must work
-        broken = f"{verdict.sentence}."
-    elif (read := _wrong_read(verdict)) is not None:
-        earlier = _contradicted(verdict, read)
-        reader = _customer_with(board, read, earlier)
-        wronged, broken = (
-            (reader,),
-            _contradiction(earlier, read, reader) if earlier else f"{verdict.sentence}.",
-        )
-    else:
-        wronged, broken = (), _disagreement(picture) or f"{verdict.sentence}."
+    wronged, broken = _who_and_what(picture, board, verdict)
     names = {name.capitalize() for name in wronged}
     customers = tuple(_blamed(one) if one.name in names else one for one in picture.customers)
-    return replace(picture, customers=customers, broken=broken)
+    return replace(picture, customers=customers, broken=broken or f"{verdict.sentence}.")
+
+
+def _who_and_what(picture: Picture, board: Board, verdict: Broken) -> tuple[Sequence[str], str]:
+    """Return the customers with a wrong answer, and the contradiction. "": only the verdict can tell it."""
+    if (wins := board.level.wins) is not None:
+        return wins.errors or list(wins.reads), ""  # next to an error, a read is the one that must work
+    if (read := _wrong_read(verdict)) is None:
+        return [], _disagreement(picture)
+    earlier = _contradicted(verdict, read)
+    reader = _customer_with(board, read, earlier)
+    return [reader], _contradiction(earlier, read, reader) if earlier else ""
 
 
 def _wrong_read(verdict: Broken) -> Operation | None:

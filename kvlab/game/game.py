@@ -116,14 +116,8 @@ class Game:
         stopped = "" if decided else _why_it_stops(made, moves)
         if decided or stopped:
             moves, verdict = [], proof or board.finish()
-            if self.level.is_judged_at_rest:
-                said = f"{said} {told_at_rest(board, board.look())}"
-                picture, seen = picture_of(board, said, before), True
-            elif board.is_hidden:
-                board.is_hidden = False
-                picture = picture_of(board, said, None)
-            seen = seen or _is_what_a_customer_read(board, verdict)
-            picture = with_the_broken_promise(picture, board, verdict)
+            picture = with_the_broken_promise(_last_picture(board, picture, before), board, verdict)
+            seen = seen or self.level.is_judged_at_rest or _is_what_a_customer_read(board, verdict)
         else:
             self._board = board
         self.made = made
@@ -155,6 +149,16 @@ class Game:
         if self._board is not None:
             self._board.close()
             self._board = None
+
+
+def _last_picture(board: Board, picture: Picture, before: Picture) -> Picture:
+    """Return what the checker has seen at rest, or what the cards have hidden."""
+    if board.level.is_judged_at_rest:
+        return picture_of(board, f"{picture.said} {told_at_rest(board, board.look())}", before)
+    if board.is_hidden:
+        board.is_hidden = False
+        return picture_of(board, picture.said, None)
+    return picture
 
 
 def _why_it_stops(made: Sequence[Move], possible: Sequence[Move]) -> str:

@@ -6,10 +6,10 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from kvlab.copies import Siblings
 from kvlab.core.clocks import node_of
-from kvlab.design.packing import text_of
 from kvlab.errors import listed
-from kvlab.facts.message_words import entry_shown, shown, values_shown
+from kvlab.facts.message_words import shown, values_shown
 from kvlab.game.board import Board
+from kvlab.game.changes import on_the_cards, together
 from kvlab.game.moves import SLOW_S, Kind, Move, words_on
 from kvlab.game.variables import with_short_times
 from kvlab.trace import events as e
@@ -35,11 +35,6 @@ OPENINGS: dict[Kind, str] = {
     "look": "You ask the trees what is below {node}.",
 }
 STARTS = ("restart", "wipe")
-BELIEFS = {
-    "suspect": "suspect{s} {peer}",
-    "failed": "mark{s} {peer} as failed",
-    "alive": "hear{s} {peer} again",
-}
 
 
 def told(board: Board, move: Move, happened: Sequence[e.AnyEvent], ended: Iterable[TracedOperation]) -> str:
@@ -47,50 +42,34 @@ def told(board: Board, move: Move, happened: Sequence[e.AnyEvent], ended: Iterab
     opening, endings = _opening(board, move, happened), [ending(operation) for operation in ended]
     started = move.about if move.kind in STARTS else ""
     causes = [*_errors(happened), *_passed_on(happened), *_pruned(board, happened)]
-    changes = _on_the_cards(board, happened, started, move.about if move.kind == "elect" else "")
+    changes = on_the_cards(board, happened, started, move.about if move.kind == "elect" else "")
     extras = [
         *_seen_in_the_trees(board, move),
         *_confirmed(move, happened),
         *_why_a_read_waits(board, move),
         *_messages(board, happened),
     ]
-    effects = [*causes, *changes, *extras]
-    if move.kind == "wait" and not effects and not endings:
+    has_effects = bool(causes or changes or extras)
+    if move.kind == "wait" and not has_effects and not endings:
         now = f" It's now T+{board.attempt.world.at_ms():.0f}." if board.design else ""
         return f"A second passes, and nothing happens to the data.{now}"
-    if move.message is not None and not (opening or effects):
+    if move.message is not None and not (opening or has_effects):
         opening = f'{move.about} gets "{words_on(move.message, board)}", and changes nothing.'
-    while (
-        len(effects) > len(causes) + len(changes)
-        and len(" ".join([opening, *effects, *endings])) > LENGTH_MAX
-    ):
-        effects.pop()
-    return " ".join([opening, *effects, *endings]).strip()
+    always = [opening, *causes, *changes]
+    while extras and len(" ".join([*always, *extras, *endings])) > LENGTH_MAX:
+        extras.pop()
+    return " ".join([*always, *extras, *endings]).strip()
 
 
 def told_at_rest(board: Board, happened: Sequence[e.AnyEvent]) -> str:
     """Say what became of the data while the checker waited for the last messages."""
-    return " ".join([AT_REST, *_on_the_cards(board, happened)])
+    return " ".join([AT_REST, *on_the_cards(board, happened)])
 
 
 def told_of_leftovers(board: Board, happened: Sequence[e.AnyEvent]) -> str:
     """Say what became of the data when the harmless messages arrived by themselves. Usually, that's ""."""
-    changes = _on_the_cards(board, happened)
+    changes = on_the_cards(board, happened)
     return " ".join([LEFTOVERS, *changes]) if changes else ""
-
-
-def _on_the_cards(
-    board: Board, happened: Sequence[e.AnyEvent], started: str = "", elected: str = ""
-) -> list[str]:
-    """Say what has changed on the cards. The move itself says what it did to `started` and `elected`."""
-    told = [
-        *_data(board, _without_loading(happened, started) if board.design else happened),
-        *_variables(board, started),
-        *_roles(board, told_already=started or elected),
-        *_beliefs(happened),
-    ]
-    board.remember_cards()  # what follows in the same move must not tell them again
-    return told
 
 
 def ending(operation: TracedOperation) -> str:
@@ -145,82 +124,9 @@ def _reply(request: e.Sent, reply: e.Sent | None) -> str:
     return ""
 
 
-def _together(doings: Iterable[tuple[str, str]]) -> Iterator[str]:
-    """Make one sentence for all servers that did the same. `{s}` in the words is the ending of the verb."""
-    nodes: dict[str, set[str]] = {}
-    for node, words in doings:
-        nodes.setdefault(words, set()).add(node)
-    for words, names in nodes.items():
-        yield f"{listed(sorted(names))} {words.replace('{s}', 's' if len(names) == 1 else '', 1)}."
-
-
-def _without_loading(happened: Sequence[e.AnyEvent], started: str) -> list[e.AnyEvent]:
-    """Leave out what a design stores at its start, before it has heard anything: that comes from its disk."""
-    news, is_loading = [], True
-    for event in happened:
-        if isinstance(event, e.Delivered) and event.node == started:
-            is_loading = False
-        if not (is_loading and event.node == started):
-            news.append(event)
-    return news
-
-
-def _source(board: Board, stored: e.Stored, happened: Sequence[e.AnyEvent]) -> str:
-    """Say which servers of a design have sent this value without a customer, and past the inbox."""
-    if stored.op or not board.design:
-        return ""
-    earlier = happened[: happened.index(stored)]
-    arrived = [board.attempt.sent(event.msg) for event in earlier if isinstance(event, e.Delivered)]
-    unasked = [sent for sent in arrived if sent.to == stored.node and sent.kind not in board.level.inbox]
-    senders = sorted({sent.node for sent in unasked if repr(text_of(stored.value)) in sent.shown})
-    if not senders:
-        return ""
-    return f", which {listed(senders)} {'has' if len(senders) == 1 else 'have'} sent"
-
-
-def _data(board: Board, happened: Sequence[e.AnyEvent]) -> Iterator[str]:
-    doings = []
-    for event in () if board.is_hidden else happened:
-        match event:
-            case e.Repaired() if not board.has_cards:
-                doings.append(
-                    (event.peer, f"get{{s}} the newer {shown(event.key)}, because the trees differ")
-                )
-            case e.Stored() if event.key == board.key and board.attempt.world.stage.elections:
-                doings.append((event.node, f"store{{s}} {shown(event.value)}"))
-            case e.Stored() if event.key == board.key:
-                values = values_shown((event.value, *event.siblings))
-                by_a_read = any(
-                    op.op == event.op and op.kind == "get" for op in board.model.operations.values()
-                )
-                reason = ", because the read passes that on" if by_a_read else _source(board, event, happened)
-                doings.append((event.node, f"store{{s}} {values}{reason}"))
-            case e.Removed() if event.key == board.key:
-                doings.append((event.node, "drop{s} the key"))
-            case e.Hinted(what="kept"):
-                doings.append((event.node, f"keep{{s}} {values_shown(event.values)} for {event.owner}"))
-            case e.Hinted(values=()):
-                doings.append((event.node, f"drop{{s}} the hint for {event.owner}"))
-            case e.Logged() if event.entry.write is not None:
-                doings.append((event.node, f"log{{s}} {entry_shown(event.entry)}"))
-            case e.LogCut():
-                doings.append((event.node, "erase{s} the end of the log"))
-    return _together(doings)
-
-
-def _variables(board: Board, started: str) -> Iterator[str]:
-    """Say which variables on the cards have changed, but not at the server that has just `started`."""
-    nodes: dict[tuple[str, str], list[str]] = {}
-    for (node, label), words in board.variables().items():
-        if node != started and board.variables_before.get((node, label), words) != words:
-            nodes.setdefault((label, words), []).append(node)
-    for (label, words), names in nodes.items():
-        yield f'At {listed(names)}, "{label}" is now {words or "empty"}.'
-
-
 def _errors(happened: Sequence[e.AnyEvent]) -> Iterator[str]:
     faults = (event for event in happened if isinstance(event, e.NodeFault))
-    return _together((fault.node, f"raise{{s}} an error in line {fault.line}") for fault in faults)
+    return together((fault.node, f"raise{{s}} an error in line {fault.line}") for fault in faults)
 
 
 def _confirmed(move: Move, happened: Sequence[e.AnyEvent]) -> Iterator[str]:
@@ -254,19 +160,6 @@ def _pruned(board: Board, happened: Sequence[e.AnyEvent]) -> Iterator[str]:
             yield f"The new clock forgets {listed(gone)}, because it's full."
 
 
-def _roles(board: Board, told_already: str) -> Iterator[str]:
-    doings = []
-    for name, node in board.model.nodes.items():
-        if (node.role, node.term) == board.roles_before.get(name) or node.state != "up":
-            continue
-        if node.role == "leader":
-            doings.append((name, f"lead{{s}} term {node.term}"))
-        elif node.role is not None and name != told_already:
-            doing = "ask{s} for votes" if node.role == "candidate" else "follow{s}"
-            doings.append((name, f"{doing} in term {node.term}"))
-    return _together(doings)
-
-
 def _seen_in_the_trees(board: Board, move: Move) -> Iterator[str]:
     """Count the pairs that differ. To find them is the player's part."""
     if move.kind != "look":
@@ -279,18 +172,6 @@ def _seen_in_the_trees(board: Board, move: Move) -> Iterator[str]:
         yield f"That's one bucket, and it has {listed([branch.key for branch in row])}."
     else:
         yield f"Of these {len(row)} pairs, {differing} differ{'s' if differing == 1 else ''}."
-
-
-def _beliefs(happened: Sequence[e.AnyEvent]) -> Iterator[str]:
-    """Say how servers have changed their minds."""
-    last = {(event.node, event.peer): event.belief for event in happened if isinstance(event, e.Believed)}
-    peers: dict[tuple[str, str], list[str]] = {}
-    for (node, peer), belief in sorted(last.items()):
-        if belief in BELIEFS:
-            peers.setdefault((node, belief), []).append(peer)
-    return _together(
-        (node, BELIEFS[belief].replace("{peer}", listed(names))) for (node, belief), names in peers.items()
-    )
 
 
 def _messages(board: Board, happened: Sequence[e.AnyEvent]) -> Iterator[str]:
