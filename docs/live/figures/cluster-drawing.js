@@ -2,15 +2,17 @@
 // One SVG unit is one CSS pixel at every width, so text keeps its size on a phone.
 
 import { bars } from "./gossip.js";
-import { colorOf, face, ICONS, SLIP, textWidth } from "./shapes.js";
+import { cable, chip, hintNote, serverCard, TOP } from "./server-drawing.js";
+import { colorOf, ICONS, SLIP, textWidth } from "./shapes.js";
 import { escapeHtml } from "../text.js";
+
+export { cable };
 
 const MONEY = `<rect x="1" y="3.5" width="14" height="10" rx="2" fill="var(--kv-milk)"/><path d="M1 7h14" fill="none"/>`;
 
 const BOX = `<rect x="3" y="3.5" width="10" height="10" rx="2" fill="var(--kv-milk)"/>`; // a value of the fuzzer, such as a47
 
 const ROW = 22; // the height of a product in a card
-const TOP = -18; // a card's top, and the lower edge of its header, from the middle of its header
 const NOTE = 54; // the height of a note
 const SHEET = 50; // the height of a cart that shows its time or its clock
 const BETWEEN = 10; // the room between two carts in a message
@@ -148,19 +150,10 @@ export function server(name, now, figure, plan, before = now) {
     else inside += `<g class="${known.includes(item) ? "" : "kv-fresh"}">${row(item, x + 12, line)}</g>`;
     line += or ? 0.4 * ROW : ROW;
   }
-  const notes = now.notes
-    .map(
-      (note, i) =>
-        `<g class="kv-note" transform="translate(0 ${TOP + h - 3 + i * NOTE}) rotate(-2)"><g>` +
-        `<path d="M${x + 5} 0h${w - 10}v40l-10 10h${20 - w}z"/><path class="kv-fold" d="M${-x - 5} 40h-10v10z"/>` +
-        `<text x="${x + 14}" y="19" class="kv-bold">for ${escapeHtml(note.for)}</text>${icons(itemsIn(note.value), x + 13, 26)}</g></g>`,
-    )
-    .join("");
+  const notes = now.notes.map((one, i) => hintNote(one.for, w, TOP + h - 3 + i * NOTE, icons(itemsIn(one.value), x + 13, 26)));
   return (
-    `<g class="kv-body"><rect class="kv-frame" x="${x - 5}" y="${TOP - 5}" width="${w + 10}" height="${h + 10}" rx="15"/>` +
-    `<rect class="kv-card" x="${x}" y="${TOP}" width="${w}" height="${h}" rx="10"/>` +
-    `${face(x + 6, -12, now.up)}<text x="${x + 55}" y="5.5" class="kv-name">${escapeHtml(name)}</text>` +
-    `<circle class="kv-dot" cx="${-x - 13}" r="5" fill="${colorOf(name)}"/>${inside}</g>${notes}${spill(now, { w, h, left: plan.servers[name].x - w / 2 > (plan.wide ? 170 : 34), size: w > 150 ? 2.4 : 1.4 })}`
+    serverCard(name, now.up, w, h, inside) +
+    `${notes.join("")}${spill(now, { w, h, left: plan.servers[name].x - w / 2 > (plan.wide ? 170 : 34), size: w > 150 ? 2.4 : 1.4 })}`
   );
 }
 
@@ -168,11 +161,7 @@ export function server(name, now, figure, plan, before = now) {
 function sheet(items, version, w, [x, y], kind) {
   const counts = version.split(" ").map((one) => one.split(":")),
     step = Math.min(44, (w - 6) / counts.length),
-    chips = counts.map(
-      ([node, count], i) =>
-        `<g class="kv-chip" transform="translate(${4 + i * step} 4)"><rect width="${step - 3}" height="17" rx="5" stroke="${colorOf(node)}"/>` +
-        `<text x="${(step - 3) / 2}" y="13">${node} <tspan>${count}</tspan></text></g>`,
-    ),
+    chips = counts.map(([node, count], i) => chip(node, count, 4 + i * step, 4, step - 3)),
     top = /^\d/.test(version) ? time(version, 5, 17) : chips.join("");
   return (
     `<g class="${kind}"><g transform="translate(${x - w / 2} ${y}) rotate(${x / 2})">` +
@@ -211,21 +200,6 @@ export function serverLabel(name, now, figure) {
   const lacks = now.lacks.length ? `, lacks ${now.lacks.join(", ")}` : "",
     clock = now.clock_h ? ", its clock is an hour slow" : "";
   return `${name}, up, ${now.label ? `${now.label}, ` : ""}${figure.beliefs ? thinks : stores}${lacks}${notes}${clock}. Press Enter to kill it.`;
-}
-
-/** Draw the cable between two servers, whole or cut. */
-export function cable(a, b, cut) {
-  const part = (from, to) =>
-    `M${a.x + (b.x - a.x) * from} ${a.y + (b.y - a.y) * from}L${a.x + (b.x - a.x) * to} ${a.y + (b.y - a.y) * to}`;
-  const x = (a.x + b.x) / 2,
-    y = (a.y + b.y) / 2;
-  return (
-    `<path class="kv-reach" d="${part(0, 1)}"/>` +
-    (cut
-      ? `<path class="kv-wire kv-cut" d="${part(0, 0.44)}${part(0.56, 1)}"/>` +
-        `<path class="kv-snip" d="M${x - 5} ${y - 5}l10 10m0-10l-10 10"/>`
-      : `<path class="kv-wire" d="${part(0, 1)}"/>`)
-  );
 }
 
 /** Draw the thread from a note to the server that should get it. */

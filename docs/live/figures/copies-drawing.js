@@ -1,6 +1,6 @@
 // Draws the ring of chapter 4 with Ann's cart at the top, the next tokens to click, and the servers below.
 import { arc, colorOf, icon, onCircle, press, svg } from "./shapes.js";
-import { band } from "./tokens-drawing.js";
+import { band, disc, lead } from "./tokens-drawing.js";
 
 /** Return the moment before the first click. `copies` are indexes of tokens. */
 export const start = () => ({ copies: [], down: [], rule: false });
@@ -24,9 +24,9 @@ export function picture(first, now, width, role) {
       copy = now.copies.indexOf(i) + 1;
     const label = copy ? `${node}: copy ${copy} is at this token` : `${node}: token ${i + 1} after the cart`;
     return (
-      `<path class="kv-lead" d="M${onCircle(x, y, r - 13, turn)}L${onCircle(x, y, r + 13, turn)}L${bx} ${by}"/>` +
+      lead(x, y, r, turn, [bx, by]) +
       `<g ${press(`token ${i}`, label, copy ? "kv-copy" : "")} transform="translate(${bx} ${by})">` +
-      `<circle r="${copy ? 22 : 18}" class="kv-card" style="stroke:${colorOf(node)}"/>` +
+      disc(node, copy ? 22 : 18) +
       `<text y="5" text-anchor="middle" class="kv-name">${node}</text>` +
       `${copy && now.down.includes(node) ? `<path class="kv-snip" d="M-15 -15l30 30m0-30l-30 30"/>` : ""}</g>`
     );

@@ -1,5 +1,6 @@
 // Draws the gossip of a cluster: a dot for each message, and how lately each server has heard of each other one.
 import { colorOf, onItsWay } from "./shapes.js";
+import { escapeHtml } from "../text.js";
 
 export const GOSSIP_PACE = 1.8; // ms on the screen for each ms in the cluster, where gossip is shown
 const FLIGHT_MS = 330; // how long a dot flies, in the cluster's time. The real message takes 2 ms
@@ -35,18 +36,24 @@ export function level(gossip, t, end, node, peer) {
 
 export const BAR = 24; // the height of a full bar
 
-/** Draw one bar for each other server, inside a card that's `w` wide. */
-export function bars(node, names, failed, w) {
+/**
+ * Draw one bar for each other server, inside a card that's `w` wide. The bars are empty, unless `readings` has
+ * something for that server: how `full` its bar is, from 0 to 1, and SVG to put `over` it, from the middle of its top.
+ */
+export function bars(node, names, failed, w, readings = {}) {
   const peers = names.filter((name) => name !== node),
     step = (w - 18) / peers.length;
   return peers
     .map((peer, i) => {
-      const out = failed.includes(peer);
+      const out = failed.includes(peer),
+        reading = readings[peer],
+        size = reading ? `y="${BAR * (1 - reading.full)}" height="${BAR * reading.full}"` : 'height="0"',
+        over = reading ? `<g transform="translate(${step / 2} 0)">${reading.over}</g>` : "";
       return (
         `<g class="kv-peer${out ? " kv-out" : ""}" transform="translate(${9 - w / 2 + i * step} 25)">` +
         `<rect class="kv-trough" x="2" width="${step - 4}" height="${BAR}" rx="3"/>` +
-        `<rect class="kv-level" data-peer="${peer}" x="2" width="${step - 4}" height="0" rx="3" fill="${colorOf(peer)}"${out ? ' opacity=".25"' : ""}/>` +
-        `${out ? `<path class="kv-snip" d="M${step / 2 - 5} 7l10 10m0-10l-10 10"/>` : ""}<text x="${step / 2}" y="39">${peer}</text></g>`
+        `<rect class="kv-level" data-peer="${escapeHtml(peer)}" x="2" width="${step - 4}" ${size} rx="3" fill="${colorOf(peer)}"${out ? ' opacity=".25"' : ""}/>` +
+        `${out ? `<path class="kv-snip" d="M${step / 2 - 5} 7l10 10m0-10l-10 10"/>` : ""}<text x="${step / 2}" y="39">${escapeHtml(peer)}</text>${over}</g>`
       );
     })
     .join("");

@@ -19,9 +19,13 @@ export const end = (first, now) => first.ends[KINDS.map((kind) => placed(first, 
 const phone = (x, y) =>
   `<rect class="kv-phone" x="${x}" y="${y}" width="18" height="30" rx="4"/><rect class="kv-screen" x="${x + 3}" y="${y + 4}" width="12" height="20" rx="1"/>`;
 
-const sticker = (kind, x, y, w) =>
+/** Draw the sticker of a write ("bread") or of a read ("phone"), 40 pixels high. `middle` is that of its picture. */
+export const sticker = (kind, x, y, w, middle = x + w / 2) =>
   `<rect class="kv-paper kv-${kind}" x="${x}" y="${y}" width="${w}" height="40" rx="${kind === "phone" ? 20 : 6}"/>` +
-  (kind === "phone" ? phone(x + w / 2 - 9, y + 5) : icon("bread", x + w / 2 - 15, y + 4, 1.9));
+  (kind === "phone" ? phone(middle - 9, y + 5) : icon("bread", middle - 15, y + 4, 1.9));
+
+/** Draw the empty place for a sticker. */
+export const place = (kind, x, y, w) => `<rect class="kv-place" x="${x}" y="${y}" width="${w}" height="40" rx="${kind === "phone" ? 20 : 6}"/>`;
 
 /** Draw Ann's phone with her cart, and a line to it from each replica that answers. */
 function answer(first, now, width, top, middleOf) {
@@ -53,9 +57,7 @@ export function picture(first, now, width, role) {
   const replicas = first.replicas.map((node, n) => {
     const x = left + n * (card + gap),
       has = KINDS.filter((kind) => on(node, kind) >= 0);
-    const places = KINDS.map((kind, k) =>
-      on(node, kind) < 0 ? `<rect class="kv-place" x="${x + inset}" y="${44 + k * 48}" width="${w}" height="40" rx="${k ? 20 : 6}"/>` : "",
-    );
+    const places = KINDS.map((kind, k) => (on(node, kind) < 0 ? place(kind, x + inset, 44 + k * 48, w) : ""));
     const stickers = KINDS.map((kind, k) => (on(node, kind) < 0 ? "" : draw(on(node, kind), x + inset, 44 + k * 48, `on ${node}`)));
     return (
       `<g ${press(`replica ${node}`, `${node} ${has.length === 2 ? "both" : has.join() || "no sticker"}. Put a sticker here`, has.length === 2 ? "kv-both" : "")}>` +

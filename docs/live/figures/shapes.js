@@ -155,7 +155,7 @@ export const svg = (width, height, label, inside, role = "group") =>
   `aria-label="${label}">${inside}</svg>`;
 
 /** Return a server's color. Keys that it stores have this color too. */
-export const colorOf = (node) => `var(--kv-${node.slice(1)})`;
+export const colorOf = (node) => `var(--kv-${escapeHtml(node.slice(1))})`;
 
 /** Return a point on a circle. Turns count from 0 at the top, clockwise, to 1. */
 export const onCircle = (x, y, r, turn) =>

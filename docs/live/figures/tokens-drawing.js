@@ -1,9 +1,9 @@
 // Draws a ring whose stretches are colored by owner, one key's walk to the next token, and each server's share as a bar.
 import { arc, colorOf, onCircle, svg } from "./shapes.js";
 
-const BAND = 26; // width of the ring's band
+export const BAND = 26; // width of the ring's band
 const AROUND = 22; // room outside the band, for the 0 and the walk
-const MARKED = 24; // the most tokens that all get a mark
+export const MARKED = 24; // the most tokens that all get a mark
 const ARROW = 0.018; // the shortest walk that has room for an arrow, in turns
 
 /** Return each server's stretches as [from, to, server]. A stretch belongs to the token at its end. */
@@ -45,18 +45,28 @@ function mark(x, y, r, turn) {
   return `<circle class="kv-ring-token" cx="${cx}" cy="${cy}" r="6"/>`;
 }
 
+/** Draw the line from a token's place on the band to its label. */
+export const lead = (x, y, r, turn, [labelX, labelY]) =>
+  `<path class="kv-lead" d="M${onCircle(x, y, r - BAND / 2, turn)}L${onCircle(x, y, r + BAND / 2, turn)}L${labelX} ${labelY}"/>`;
+
+/** Draw the disc behind a token's label, around the origin. */
+export const disc = (node, r) => `<circle r="${r}" class="kv-card" style="stroke:${colorOf(node)}"/>`;
+
+/** Draw the diamond that stands for a key. */
+export const diamond = (x, y) => `<path class="kv-pin" d="M${x} ${y - 8}l8 8l-8 8l-8 -8z"/>`;
+
+/** Draw an arrow along a circle, clockwise from one turn to another, if there's room for it. */
+export function arrow(x, y, r, from, to) {
+  const [tx, ty] = onCircle(x, y, r, to),
+    head = `<path class="kv-pin" transform="translate(${tx} ${ty}) rotate(${(360 * to).toFixed(1)})" d="M2 0l-12 -7v14z"/>`;
+  return to - from > ARROW ? `<path class="kv-walk" d="${arc(x, y, r, from, to - 0.008)}"/>${head}` : "";
+}
+
 /** Draw the key outside the band, and an arrow from there to the next token. */
 function walk(x, y, r, { key, from, to }) {
   const lane = r + BAND / 2 + 11,
-    [kx, ky] = onCircle(x, y, lane, from),
-    [tx, ty] = onCircle(x, y, lane, to),
-    head = `<path class="kv-pin" transform="translate(${tx} ${ty}) rotate(${(360 * to).toFixed(1)})" d="M2 0l-12 -7v14z"/>`,
-    way = `<path class="kv-walk" d="${arc(x, y, lane, from, to - 0.008)}"/>${head}`;
-  return (
-    `${to - from > ARROW ? way : ""}${mark(x, y, r, to)}` +
-    `<path class="kv-pin" d="M${kx} ${ky - 8}l8 8l-8 8l-8 -8z"/>` +
-    `<text x="${kx + 10}" y="${ky + 20}" class="kv-name">${key}</text>`
-  );
+    [kx, ky] = onCircle(x, y, lane, from);
+  return `${arrow(x, y, lane, from, to)}${mark(x, y, r, to)}${diamond(kx, ky)}<text x="${kx + 10}" y="${ky + 20}" class="kv-name">${key}</text>`;
 }
 
 export function picture(ring, width, role) {

@@ -1,15 +1,16 @@
 // Draws the hashes of two Merkle trees, one level below the other, as far as the reader has gone down.
 import { press, svg } from "./shapes.js";
+import { escapeHtml } from "../text.js";
 
-const HIGH = 48,
-  GAP = 26, // a card, and the room between two levels
+export const HIGH = 48; // a card
+const GAP = 26, // the room between two levels
   BAR = 60; // what was compared, above the trees
 
 /** Return the moment before the first click. `depth` is how many levels the reader has opened. */
 export const start = () => ({ way: "equal", depth: 0 });
 
 /** Return the position of each card of a level, in as many rows as fit. */
-function cards(count, width) {
+export function cards(count, width) {
   if (count === 1) return [{ x: width / 2 - 60, y: 0, w: 120 }];
   const columns = width >= 560 ? 16 : 8,
     step = width / columns;
@@ -19,6 +20,21 @@ function cards(count, width) {
     w: step - 3,
   }));
 }
+
+/** Draw a card with its `lines`, one above the other. */
+export function hashCard(lines, x, y, w, high = HIGH) {
+  const first = y + high / 2 + 14 - 9 * lines.length,
+    texts = lines.map((line, i) => `<text x="${x + w / 2}" y="${first + 18 * i}" text-anchor="middle">${escapeHtml(line)}</text>`);
+  return `<rect class="kv-card" x="${x + 1}" y="${y + 1}" width="${w - 2}" height="${high - 2}" rx="6"/>${texts.join(" ")}`;
+}
+
+/** Draw the shape that widens from the lower edge of an opened card to the cards below it. */
+export const funnel = (above, left, right, top) =>
+  `<path class="kv-funnel" d="M${above.x} ${above.y}H${above.x + above.w}L${right} ${top - 2}H${left}z"/>`;
+
+/** Draw a level that isn't open yet. */
+export const closedLevel = (text, y, width, high, kind = "kv-unseen") =>
+  `<g class="${kind}"><rect x="1" y="${y}" width="${width - 2}" height="${high}" rx="6"/><text x="${width / 2}" y="${y + high / 2 + 5}" text-anchor="middle">${text}</text></g>`;
 
 /** Draw how much the replicas have compared, to scale: all keys are the whole width. */
 function compare({ keys }, count, width) {
@@ -36,10 +52,7 @@ function unseen({ below, fanout }, { depth, way }, width, top) {
     kind = way === "wiped" && depth ? "kv-unseen kv-all-differ" : "kv-unseen";
   return below
     .slice(depth)
-    .map((text, i) => {
-      const y = top + i * (high + GAP);
-      return `<g class="${kind}"><rect x="1" y="${y}" width="${width - 2}" height="${high}" rx="6"/><text x="${width / 2}" y="${y + high / 2 + 5}" text-anchor="middle">${text}</text></g>`;
-    })
+    .map((text, i) => closedLevel(text, top + i * (high + GAP), width, high, kind))
     .join("");
 }
 
@@ -50,10 +63,7 @@ export function picture(first, now, width, role) {
     above = null;
   const funnels = []; // shapes from an opened card to the cards below it. All cards cover them
   const widen = (left, right) => {
-    if (above)
-      funnels.push(
-        `<path class="kv-funnel" d="M${above.x} ${above.y}H${above.x + above.w}L${right} ${top - 2}H${left}z"/>`,
-      );
+    if (above) funnels.push(funnel(above, left, right, top));
   };
   const parts = levels.slice(0, now.depth + 1).map((hashes, level) => {
     const places = cards(hashes.length, width),
@@ -63,14 +73,11 @@ export function picture(first, now, width, role) {
     widen(0, width);
     const drawn = hashes.map(([one, other], i) => {
       const { x, y: down, w } = places[i],
-        middle = x + w / 2,
         differ = one !== other;
       const names = hashes.length === 1 ? ["n1 ", "n2 "] : ["", ""];
       return (
         `<g ${press(`${level} ${i}`, `${names[0]}${one} ${names[1]}${other}: hash ${i + 1} of ${hashes.length}, ${differ ? "different" : "equal"}`, differ ? "kv-differs" : "kv-same", differ)}>` +
-        `<rect class="kv-card" x="${x + 1}" y="${y + down + 1}" width="${w - 2}" height="${HIGH - 2}" rx="6"/>` +
-        `<text x="${middle}" y="${y + down + 20}" text-anchor="middle">${names[0]}${one}</text> ` +
-        `<text x="${middle}" y="${y + down + 38}" text-anchor="middle">${names[1]}${other}</text></g>`
+        `${hashCard([names[0] + one, names[1] + other], x, y + down, w)}</g>`
       );
     });
     top += high + GAP;
