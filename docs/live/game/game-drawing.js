@@ -1,118 +1,47 @@
-// Draws the picture of the game: a row for each server with its inbox, and the customers (see kvlab/game/view.py).
-// Whatever Python says goes in as text. Only our own shapes are markup.
-import { face, icon, ICONS } from "../figures/shapes.js";
+// Draws the board of the game (see kvlab/game/view.py): the sketch of the chapter's idea, the servers and the customers.
+import { icon, ICONS } from "../figures/shapes.js";
+import { drawCustomers } from "./customers.js";
+import { button, element, shape, spoken, update } from "./elements.js";
+import { drawServers } from "./servers.js";
+import { drawClocks } from "./sketch-clocks.js";
+import { drawHeartbeats } from "./sketch-heartbeats.js";
+import { drawHints } from "./sketch-hints.js";
+import { drawOverlap } from "./sketch-overlap.js";
+import { drawRing } from "./sketch-ring.js";
+import { drawTrees } from "./sketch-trees.js";
 
-const PRODUCT = new RegExp(`\\b(${Object.keys(ICONS).join("|")})\\b`);
-const COLORS = 8; // --kv-1 to --kv-8
+export { button, element, shape, update };
+
 const MOTION = { duration: 360 };
-const ERRANDS = {
-  later: ["", "later"],
-  waiting: ["…", "waits for the answer"],
-  ok: ["✓", "done"],
-  "no ok": ["✗", "got no ok"],
-};
 
-/** Make an element. Its children are elements or texts. Those that are "" are left out. */
-export function element(tag, kind, ...children) {
-  const made = document.createElement(tag);
-  if (kind) made.className = kind;
-  made.append(...children.filter(Boolean));
-  return made;
-}
-
-/** Give an element these children. Those that it has already stay: laying out their text again takes most of a move's time. */
-export function update(place, ...children) {
-  const old = [...place.childNodes];
-  for (const [at, child] of children.entries()) {
-    const made = typeof child === "string" ? new Text(child) : child, there = old[at];
-    if (!there) place.append(made);
-    else if (made.tagName === "DIV" && made.cloneNode().isEqualNode(there.cloneNode())) update(there, ...made.childNodes);
-    else if (!made.isEqualNode(there)) there.replaceWith(made);
-  }
-  for (const gone of old.slice(children.length)) gone.remove();
-}
-
-const shapes = new Map(); // each one is parsed once
-
-/** Make an element of one of our shapes. Screen readers skip it. */
-export function shape(width, height, inside) {
-  const markup = `<svg viewBox="0 0 ${width} ${height}" aria-hidden="true">${inside}</svg>`;
-  if (!shapes.has(markup)) shapes.set(markup, Object.assign(element("span"), { innerHTML: markup }).firstChild);
-  return shapes.get(markup).cloneNode(true);
-}
-
-/** Make words that only a screen reader says. */
-export const spoken = (text) => element("span", "kv-spoken", text);
-
-/** Make a button that chooses this offer. */
-export function button({ id, enabled }, kind, ...children) {
-  const made = element("button", kind, ...children);
-  made.type = "button";
-  made.dataset.offer = id;
-  if (!enabled) made.setAttribute("aria-disabled", "true");
-  return made;
-}
-
-/** Return a text in parts, with a small picture after each product. */
-const illustrated = (text) =>
-  text.split(PRODUCT).map((part) => (Object.hasOwn(ICONS, part) ? element("span", "kv-product", part, shape(16, 16, icon(part, 0, 0))) : part));
-
-function drawErrand({ text, state }) {
-  const [sign, words] = ERRANDS[state], mark = element("b", "", sign);
-  mark.setAttribute("aria-hidden", "true");
-  const errand = element("span", "kv-errand", sign && mark, text, spoken(`: ${words}. `));
-  errand.dataset.state = state;
-  return errand;
-}
-
-function drawCustomer({ name, errands }) {
-  const row = element("div", "kv-customer", element("b", "kv-person", name), element("span", "kv-errands", ...errands.map(drawErrand)));
-  row.dataset.owner = name;
-  return row;
-}
-
-function drawCard({ name, up, role, values, notes, trouble, changed }) {
-  const stored = values.length ? values.map((value) => element("span", "", ...illustrated(value), " ")) : [element("i", "", "nothing")];
-  const card = element(
-    "div",
-    "kv-machine",
-    element("span", "kv-machine-name", shape(42, 24, face(0, 0, up)), element("b", "", name), " ", role && element("small", "", role)),
-    element("span", "kv-values", spoken(" has "), ...stored, " ", trouble && element("span", "kv-trouble", trouble)),
-  );
-  card.classList.toggle("kv-is-down", !up);
-  card.classList.toggle("kv-is-changed", changed);
-  return [card, notes.length > 0 && element("div", "kv-notes", ...notes.map((note) => element("span", "", note, " ")))];
-}
-
-/** Draw a message. If there's an `offer` for it, it's a button. */
-function drawMessage({ sender, text, count, new: fresh }, offer) {
-  const parts = [element("small", "", `from ${sender}`), " ", element("span", "", ...illustrated(text)), count > 1 && element("b", "kv-times", `×${count}`)];
-  const message = offer ? button(offer, "kv-mail", ...parts) : element("span", "kv-mail", ...parts);
-  if (offer) {
-    message.title = offer.label;
-    message.setAttribute("aria-label", `${offer.label} (from ${sender}: ${text}${count > 1 ? `, ${count} times` : ""})`);
-  }
-  if (fresh) message.dataset.from = sender;
-  return message;
-}
-
-function drawServer(server, place, offers) {
-  const offerFor = ({ offer }) => offers.find(({ id }) => id === offer);
-  const inbox = element("div", "kv-inbox", ...server.inbox.map((message) => drawMessage(message, offerFor(message))));
-  const [card, notes] = drawCard(server);
-  const row = element("div", "kv-server-row", card, element("div", "kv-beside", notes, server.inbox.length > 0 && inbox));
-  row.setAttribute("role", "group");
-  row.setAttribute("aria-label", `Server ${server.name}`);
-  row.dataset.server = server.name;
-  row.style.setProperty("--kv-color", `var(--kv-${(place % COLORS) + 1})`);
-  return row;
-}
+/** Each takes a sketch, the servers' cards and the offers. It returns the elements of the sketch and of the servers. */
+const SKETCHES = { ring: drawRing, overlap: drawOverlap, clocks: drawClocks, heartbeats: drawHeartbeats, hints: drawHints, trees: drawTrees };
 
 /** Return the elements of a picture. */
-export const drawPicture = ({ customers, servers }, offers) => [
-  element("div", "kv-server-rows", ...servers.map((server, place) => drawServer(server, place, offers))),
-  element("div", "kv-customers", ...customers.map(drawCustomer)),
-];
+export function drawPicture({ sketch, servers, customers, broken }, offers) {
+  const draw = SKETCHES[sketch?.kind];
+  const parts = draw ? [spoken(sketch.in_words.join(" ")), ...draw(sketch, servers, offers)] : drawServers(servers, offers);
+  const board = element("div", "kv-board", ...parts);
+  if (draw) board.dataset.sketch = sketch.kind;
+  return [board, drawCustomers(customers, broken)];
+}
+
+/**
+ * Return the list of moves, with a cue on what to tap in the picture. Cables and hashes are too many for the list.
+ * Messages are in it where there's room, because they get a key there.
+ */
+export function drawOffers({ offers, picture: { servers, sketch } }, knowsMessages) {
+  const among = (parts = []) => offers.filter(({ id }) => parts.some(({ offer }) => offer === id));
+  const messages = among(servers.flatMap(({ inbox }) => inbox)), cables = among(sketch?.cables), hashes = among(sketch?.rows?.flat());
+  const listed = offers.filter((offer) => !cables.includes(offer) && !hashes.includes(offer));
+  const needsCue = messages.length > 0 && (!knowsMessages || messages.length === offers.length);
+  return [
+    ...listed.map((offer) => button(offer, messages.includes(offer) ? "kv-offer kv-in-picture" : "kv-offer", offer.label)),
+    needsCue && element("p", "kv-cue", "Tap a message to deliver it."),
+    cables.length > 0 && element("p", "kv-cue kv-only-way", "Tap the scissors on a cable to cut it."),
+    hashes.length > 0 && element("p", "kv-cue kv-only-way", "Tap a pair of hashes to look below it."),
+  ].filter(Boolean);
+}
 
 /** Let a message come from its sender. Only its shadow flies: the button is in its place at once, for a quick thumb. */
 function fly({ message, from, to }) {
@@ -126,7 +55,7 @@ function fly({ message, from, to }) {
 export function animate(picture) {
   const rows = [...picture.querySelectorAll("[data-server]")];
   const flights = [...picture.querySelectorAll("[data-from]")].map((message) => {
-    const sender = rows.find((row) => row.dataset.server === message.dataset.from)?.firstChild ?? message;
+    const sender = rows.find((row) => row.dataset.server === message.dataset.from)?.querySelector(".kv-machine") ?? message;
     return { message, from: sender.getBoundingClientRect(), to: message.getBoundingClientRect() };
   });
   flights.forEach(fly); // after all are measured: each change would make the browser lay out the page again

@@ -1,0 +1,72 @@
+// Draws the servers of the game side by side: a card for each, and below it the messages that wait in its inbox.
+import { colorOf, face } from "../figures/shapes.js";
+import { button, element, illustrated, shape, spoken } from "./elements.js";
+
+/** Draw the variable that decides a case. */
+const drawDecider = ({ label, words }) =>
+  element("span", "kv-decides", element("small", "", label), " ", words ? element("b", "", ...illustrated(words)) : element("i", "", "empty"), " ");
+
+function drawValues({ values, empty }) {
+  const stored = values.length ? values.map((value) => element("span", "", ...illustrated(value), " ")) : [element("i", "", empty, " ")];
+  return element("span", "kv-values", spoken(values.length ? " has " : " "), ...stored);
+}
+
+function drawCard(card, extra) {
+  const { name, up, role, values, notes, trouble, changed, hidden, decides } = card;
+  const showsValues = !hidden && (values.length > 0 || (up && !isBystander(card)));
+  const made = element(
+    "div",
+    "kv-machine",
+    element("span", "kv-machine-name", shape(42, 24, face(0, 0, up)), element("b", "", name), " ", role && element("small", "", role), " "),
+    trouble && element("span", "kv-trouble", trouble, " "),
+    decides && drawDecider(decides),
+    showsValues && drawValues(card),
+    notes.length > 0 && element("span", "kv-notes", ...notes.map((note) => element("span", "", note, " "))),
+    extra,
+  );
+  made.classList.toggle("kv-is-down", !up);
+  made.classList.toggle("kv-is-changed", changed);
+  return made;
+}
+
+/** Draw a message. If there's an `offer` for it, it's a button. Its name begins with what it shows, for those who speak to their browser. */
+function drawMessage({ sender, text, count, new: fresh }, offer) {
+  const parts = [element("small", "", `from ${sender}`), " ", element("span", "", ...illustrated(text)), count > 1 && element("b", "kv-times", `×${count}`)];
+  const message = offer ? button(offer, "kv-mail", ...parts, spoken(`. ${offer.label}`)) : element("span", "kv-mail", ...parts);
+  if (offer) message.title = offer.label;
+  if (fresh) message.dataset.from = sender;
+  return message;
+}
+
+function drawServer(card, offers, extra) {
+  const messages = card.inbox.map((message) => drawMessage(message, offers.find(({ id }) => id === message.offer)));
+  const server = element("div", "kv-server-row", drawCard(card, extra), messages.length > 0 && element("div", "kv-inbox", ...messages));
+  server.setAttribute("role", "group");
+  server.setAttribute("aria-label", `Server ${card.name}`);
+  server.dataset.server = card.name;
+  server.style.setProperty("--kv-color", colorOf(card.name));
+  return server;
+}
+
+/** Return whether a server has nothing to show but its name. */
+const isBystander = ({ role, values, notes, inbox }) => role === "no replica" && values.length + notes.length + inbox.length === 0;
+
+/** Draw these servers side by side. `extraOf` returns what a sketch adds to a card. */
+export function drawRow(cards, offers, extraOf = () => null) {
+  const row = element("div", "kv-rack", ...cards.map((card) => drawServer(card, offers, extraOf(card))));
+  row.dataset.count = cards.length;
+  return row;
+}
+
+/** Draw these servers in a frame, with a title. */
+export const drawGroup = (title, cards, offers, extraOf) =>
+  element("div", "kv-group", element("p", "kv-caption", title), drawRow(cards, offers, extraOf));
+
+/** Return the elements of all servers. Those that have nothing to show are small, and stand above the others. */
+export function drawServers(cards, offers, extraOf) {
+  const bystanders = cards.filter(isBystander), others = cards.filter((card) => !isBystander(card));
+  return [
+    bystanders.length > 0 && element("div", "kv-bystanders", ...bystanders.map((card) => drawServer(card, offers))),
+    others.length > 0 && drawRow(others, offers, extraOf),
+  ];
+}
