@@ -3,7 +3,7 @@
 import { CASES } from "../chapters.js";
 import { shared } from "../engine/engine.js";
 import { drawCode, markLines } from "./game-code.js";
-import { animate, button, celebrate, drawPicture, element, update } from "./game-drawing.js";
+import { animate, button, celebrate, drawOffers, drawPicture, element, update } from "./game-drawing.js";
 import { ROOT, stopOf, stopsOf, way } from "../path.js";
 import { megabytes } from "../text.js";
 import { nextLink, skipLink, whenever } from "../ways.js";
@@ -205,12 +205,8 @@ class Game extends HTMLElement {
   }
 
   showOffers(view) {
-    const { offers, tools, picture } = view;
-    const inPicture = new Set(picture.servers.flatMap(({ inbox }) => inbox.map(({ offer }) => offer)));
-    const buttons = offers.map((offer) => button(offer, inPicture.has(offer.id) ? "kv-offer kv-in-picture" : "kv-offer", offer.label));
-    const messages = offers.filter(({ id }) => inPicture.has(id)).length, needsCue = !this.knowsMessages || messages === offers.length;
-    const cue = messages && needsCue ? [element("p", "kv-cue", "Tap a message in an inbox to deliver it.")] : [];
-    update(this.$(".kv-offers"), ...buttons, ...cue, ...this.waysOn(view));
+    const { tools } = view;
+    update(this.$(".kv-offers"), ...drawOffers(view, this.knowsMessages), ...this.waysOn(view));
     for (const [at, { label, enabled }] of tools.entries()) {
       const tool = this.$(".kv-tools").children[at];
       update(tool, label);
