@@ -124,11 +124,14 @@ def test_cache_is_the_largest_thing_on_its_card_and_empty_the_smallest(phone: Pa
 
 def test_whatever_python_says_in_a_sketch_stays_text(phone: Page) -> None:
     def marked(value: Any) -> Any:
-        if isinstance(value, dict):
-            return {name: one if name in ("kind", "state") else marked(one) for name, one in value.items()}
         if isinstance(value, list):
             return [marked(one) for one in value]
-        return f'{value}"><a class="markup">' if isinstance(value, str) and value else value
+        if not isinstance(value, dict):
+            return f'{value}"><a class="markup">' if isinstance(value, str) and value else value
+        made = {name: one if name in ("kind", "state") else marked(one) for name, one in value.items()}
+        if "zones" in value:  # its keys are servers
+            made["zones"] = {marked(node): marked(zone) for node, zone in value["zones"].items()}
+        return made
 
     for number in SKETCHED:
         for view in views(number)[1], views(number)[-1]:
