@@ -63,7 +63,7 @@ def test_only_the_token_between_the_carts_wins_the_ring():
 
 def test_ben_cant_read_before_the_kill_to_keep_his_cart():
     game = after("3", "begin get cart:27 via n1 as ben")
-    assert [move.label for move in game.position.moves] == ["Ann reads cart:42 at n1"]
+    assert [move.label for move in game.position.moves] == ["Ann reads at n1"]
 
 
 def test_no_server_joins_or_restarts_after_the_kill():
