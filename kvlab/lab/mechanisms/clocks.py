@@ -8,7 +8,7 @@ from itertools import pairwise
 from kvlab.copies import Actor
 from kvlab.core.clocks import node_of
 from kvlab.errors import listed
-from kvlab.facts.versions import Clocked, actors_of, count_text, leads, side_by_side, sign
+from kvlab.facts.versions import Clocked, Versions, actors_of, count_text, leads, side_by_side, sign
 from kvlab.lab.drawing import font
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.spans import Line, Span, length
@@ -32,7 +32,7 @@ def draw(canvas: Canvas, scene: Scene) -> None:
     versions = side_by_side(scene.versions)
     if not versions:
         center_lines(canvas, room, [(0, [Span(f"No server has a version of {printable(scene.key, 20)}.")])])
-    elif canvas.theme.blocks and (lines := _table(versions, scene, room)):
+    elif canvas.theme.blocks and (lines := large_table(scene.versions, room)):
         center_lines(canvas, room, ((0, line) for line in lines))
     else:
         center_lines(canvas, room, clocks.small(scene.versions, room.width, explained=True))
@@ -54,9 +54,10 @@ def _what_happened(canvas: Canvas, scene: Scene) -> None:
     center(canvas, Box(0, 0, canvas.width, 1), 0, line)
 
 
-def _table(versions: Sequence[Clocked], scene: Scene, room: Box) -> list[Line]:
+def large_table(found: Versions, room: Box) -> list[Line]:
     """Return all rows, or none if the counts can't be large. If it's tight, the values are small."""
-    stay, actors = scene.versions.stay, actors_of(versions)
+    versions = side_by_side(found)
+    stay, actors = found.stay, actors_of(versions)
     spare = room.width - NAME_COLUMNS - SIGN_COLUMNS * (len(versions) - 1)
     width = min(VERSION_COLUMNS_MAX, spare // len(versions))
     counts = [_counts(versions, stay, actor, width) for actor in actors]
@@ -69,7 +70,7 @@ def _table(versions: Sequence[Clocked], scene: Scene, room: Box) -> list[Line]:
     lines = [*_rows([], values, [], width), *(line for rows in counts for line in rows)]
     if len(versions) > 1:
         lines += _rows([], [[clocks.fate(version, stay)] for version in versions], [], width)
-    verdict, color, why = clocks.colored_verdict(scene.versions)
+    verdict, color, why = clocks.colored_verdict(found)
     said = [Span(f" {verdict} ", BACKGROUND, color, True)] if verdict else []
     return [*lines, [*said, Span(first_that_fits(room.width - length(said), f" {why}"), TEXT)]]
 

@@ -14,13 +14,14 @@ from kvlab.lab.drawing import font
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.spans import Line, Span
 from kvlab.lab.drawing.text import fit, printable
-from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, GOOD, TEXT, node_color
-from kvlab.lab.mechanisms import quorum_rule
+from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, TEXT, node_color
+from kvlab.lab.mechanisms import quorum_marks, quorum_rule
 from kvlab.lab.mechanisms.faults import faults_of
+from kvlab.lab.mechanisms.quorum_marks import Side
 from kvlab.lab.picture import phones
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.picture.shapes import (
-    PHONE,
+    HEAVY,
     ROUND,
     Box,
     center,
@@ -36,16 +37,13 @@ from kvlab.messages import NodeId
 
 LABEL_COLUMNS, COLUMN_MIN, COLUMN_MAX = (18, 24), 7, 24
 LABEL_ROWS = 3
-HEAVY = "━┃┏┓┗┛"
 
 
 class Row(NamedTuple):
-    """How to draw the write, or the read."""
+    """Where to draw the write, or the read."""
 
     y: int
-    title: str
-    did: str
-    color: str
+    side: Side
     group: Group | None
 
 
@@ -78,8 +76,9 @@ def draw(canvas: Canvas, scene: Scene, *, large: bool = False) -> None:
 
 
 def _table(canvas: Canvas, box: Box, scene: Scene, overlap: Overlap, heights: Heights) -> None:
-    written = Row(box.y + heights.write, f"Write, W = {overlap.quorums.w}", "confirmed", GOOD, overlap.write)
-    read = Row(box.y + heights.read, f"Read, R = {overlap.quorums.r}", "answered", PHONE, overlap.read)
+    writing, reading = quorum_marks.sides(overlap.quorums)
+    written = Row(box.y + heights.write, writing, overlap.write)
+    read = Row(box.y + heights.read, reading, overlap.read)
     servers = sorted((one for one in scene.servers if one.name in overlap.replicas), key=_number)
     labels = min(max(LABEL_COLUMNS[0], box.width // 4), LABEL_COLUMNS[1])
     width = min(COLUMN_MAX, (box.width - labels - 1) // len(overlap.replicas))
@@ -108,7 +107,7 @@ def _number(server: Server) -> int:
 
 def _label(row: Row, width: int) -> Iterator[Line]:
     """Yield the name of a row, and what its client asked and heard."""
-    yield [Span(row.title, row.color, bold=True)]
+    yield row.side.label
     if row.group is None:
         yield [Span("none yet")]
         return
@@ -158,11 +157,11 @@ def _cell(row: Row, node: NodeId, width: int) -> Iterator[Line]:
     if group is None:
         return
     if node in group.counted:
-        yield [Span(first_that_fits(width, f"✓ {row.did}", "✓").center(width), BACKGROUND, row.color, True)]
+        yield quorum_marks.counted(row.side, width)
         if group.op.kind == "get":
             yield _values(group.values[node], width)
     elif node in group.late:
-        yield [Span(first_that_fits(width, f"{row.did} late", "too late", "late"))]
+        yield [Span(first_that_fits(width, f"{row.side.did} late", "too late", "late"))]
     elif group.op.outcome:
         yield [Span(first_that_fits(width, "✗ no answer", "✗"), BAD)]
     else:
@@ -172,8 +171,8 @@ def _cell(row: Row, node: NodeId, width: int) -> Iterator[Line]:
 def _listed(rows: tuple[Row, Row], overlap: Overlap) -> Iterator[Line]:
     """Yield the same in words, for more replicas than there is room for."""
     for row in rows:
-        yield [Span(row.title, row.color, bold=True)]
+        yield row.side.label
         counted = row.group.counted if row.group else ()
-        yield [Span(f"{row.did}: {' '.join(counted) or 'none'}", TEXT)]
+        yield [Span(f"{row.side.did}: {' '.join(counted) or 'none'}", TEXT)]
     if overlap.both is not None:
-        yield [Span(f"in both: {' '.join(overlap.both) or 'none'}", ACCENT, bold=True)]
+        yield quorum_marks.all_in_both(overlap.both)

@@ -22,15 +22,15 @@ KEYS = (
     Span("R", ACCENT, bold=True),
     Span(" (with Shift) set them."),
 )
+QUESTION = Span("Is R + W > N?  ", TEXT, bold=True)
 BACK = (Span("  o", ACCENT, bold=True), Span(" shows all servers."))
 
 
 def lines(config: ClusterConfig, quorums: Quorums, canvas: Canvas, rows: int, *, large: bool) -> list[Line]:
     """Return as many of the lines as fit into these rows. `large`: the sum in large letters comes first."""
     color, now = GOOD if quorums.must_overlap else BAD, consistency_of(config, quorums)
-    answer = f" {'Yes' if quorums.must_overlap else 'No'}: {_compared(quorums)} "
     ranked: list[Ranked] = [
-        (0, [Span("Is R + W > N?  ", TEXT, bold=True), Span(answer, BACKGROUND, color, True)]),
+        (0, [QUESTION, answer(quorums)]),
         (1 if large else 0, [Span(_why(quorums, canvas.width), TEXT)]),
         (4, []),
         *((1 if name == now else 2, _meaning(name, current=name == now)) for name in MEANINGS),
@@ -44,6 +44,11 @@ def lines(config: ClusterConfig, quorums: Quorums, canvas: Canvas, rows: int, *,
         least = max(rank for rank, _ in ranked)
         ranked = [one for one in ranked if one[0] < least]
     return [line for _, line in ranked]
+
+
+def answer(quorums: Quorums) -> Span:
+    word, color = ("Yes", GOOD) if quorums.must_overlap else ("No", BAD)
+    return Span(f" {word}: {_compared(quorums)} ", BACKGROUND, color, True)
 
 
 def _compared(quorums: Quorums) -> str:

@@ -6,41 +6,26 @@ The circle is on the left. ring_panel.py writes what it means on the right.
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from math import tau
-from typing import TypeAlias
 
 from kvlab.facts.ring import Arc, Moves, place_of, token_before, tokens_of
 from kvlab.lab.drawing.canvas import Canvas
-from kvlab.lab.drawing.spans import Line, Span, length
+from kvlab.lab.drawing.spans import Span
 from kvlab.lab.drawing.text import counted, printable
-from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, TEXT, faded, node_color
-from kvlab.lab.mechanisms import ring_panel
+from kvlab.lab.drawing.theme import ACCENT, TEXT, node_color
+from kvlab.lab.mechanisms import ring_marks, ring_panel
+from kvlab.lab.mechanisms.ring_marks import FOLLOWED, LANES, NAMED_MAX, TOKEN, Token
 from kvlab.lab.mechanisms.ring_walk import Walking, walking
-from kvlab.lab.picture import circle
 from kvlab.lab.picture.circle import WHOLE, Circle
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.picture.shapes import Box, Labels, write
-from kvlab.messages import NodeId, RingSpec
+from kvlab.messages import RingSpec
 
 MARGIN = 5
 """Columns on each side of the circle, for the names of the tokens."""
 PANEL_SHARE = 0.45
 """The least part of the width that the words get."""
 PANEL_MAX = 50
-NAMED_MAX = 16
-"""With more tokens than this, only those have a name that the picture is about."""
-NUDGES = 8
-"""How many columns clockwise a token may move to find room. So the tokens keep their order."""
-LANES = (1.5, 3.5, 5.5)
-"""The circles of marks, in columns inside the arcs."""
-ARROW_MIN = 3
-"""Columns of a way that has room for an arrow."""
-ARROWS = "→↓←↑"
-"""Clockwise at the top, on the right, at the bottom, and on the left."""
-TOKEN, KEY, FOLLOWED = "●", Span("•", TEXT), Span("◆", ACCENT, bold=True)
-
-Token: TypeAlias = tuple[float, NodeId]
-"""Its place, and its server."""
+KEY = Span("•", TEXT)
 
 
 def draw(canvas: Canvas, scene: Scene) -> None:
@@ -89,13 +74,13 @@ def _walk(canvas: Canvas, around: Box, scene: Scene, walk: Walking) -> None:
     _tokens(labels, ring, scene, _named(scene.ring, passed), chosen)
     if walk.landed:
         labels.write([(*ring.within(walk.way.start, LANES[0]), [FOLLOWED])])
-        _arrows(labels, ring, walk.so_far)
+        ring_marks.arrows(labels, ring, walk.so_far)
         name = printable(walk.key, around.width // 3)
-        _inside(labels, ring, walk.way.start, [Span(f" {name} ", ACCENT, bold=True)])
+        ring_marks.inside(labels, ring, walk.way.start, [Span(f" {name} ", ACCENT, bold=True)])
     others = _stored(scene, but=walk.key)
     words = [[Span(TOKEN, TEXT, bold=True), Span(" a token", TEXT)], [KEY, Span(" a key", TEXT)]]
     key_is_high = ring.at(walk.way.start, 0)[1] < around.y + around.height // 2
-    _middle(labels, ring, words if others else words[:1], lower=2 if key_is_high else -2)
+    ring_marks.middle(labels, ring, words if others else words[:1], lower=2 if key_is_high else -2)
     _keys(labels, ring, others, LANES[1:])
 
 
@@ -104,7 +89,9 @@ def _shares(canvas: Canvas, around: Box, scene: Scene) -> None:
     labels = _band(canvas, ring, scene, spec, WHOLE)
     _tokens(labels, ring, scene, _named(spec, []), [])
     per = "per server" if all(member.weight == 1 for member in spec.members) else "per weight"
-    _middle(labels, ring, [[Span(counted(spec.vnodes, "token"), TEXT, bold=True)], [Span(per, TEXT)]])
+    ring_marks.middle(
+        labels, ring, [[Span(counted(spec.vnodes, "token"), TEXT, bold=True)], [Span(per, TEXT)]]
+    )
 
 
 def _before_a_change(canvas: Canvas, around: Box, scene: Scene) -> None:
@@ -112,7 +99,7 @@ def _before_a_change(canvas: Canvas, around: Box, scene: Scene) -> None:
     labels = _band(canvas, ring, scene, scene.ring, WHOLE)
     _tokens(labels, ring, scene, _named(scene.ring, []), [])
     if stored := _stored(scene):
-        _middle(labels, ring, [[KEY, Span(" a key", TEXT)]])
+        ring_marks.middle(labels, ring, [[KEY, Span(" a key", TEXT)]])
         _keys(labels, ring, stored, LANES)
 
 
@@ -126,7 +113,9 @@ def _moves(canvas: Canvas, around: Box, scene: Scene, moves: Moves) -> None:
     staying = [key for key in moves.keys if key not in moved]
     go = "1 key moves" if len(moved) == 1 else f"{len(moved)} keys move"
     stay = "1 key stays" if len(staying) == 1 else f"{len(staying)} keys stay"
-    _middle(labels, ring, [[FOLLOWED, Span(f" {go}", ACCENT, bold=True)], [KEY, Span(f" {stay}", TEXT)]])
+    ring_marks.middle(
+        labels, ring, [[FOLLOWED, Span(f" {go}", ACCENT, bold=True)], [KEY, Span(f" {stay}", TEXT)]]
+    )
     marks = [(place_of(move.key), FOLLOWED) for move in moves.moved]
     _keys(labels, ring, [*marks, *((place_of(key), KEY) for key in staying)], LANES)
 
@@ -135,11 +124,7 @@ def _moves(canvas: Canvas, around: Box, scene: Scene, moves: Moves) -> None:
 
 
 def _band(canvas: Canvas, ring: Circle, scene: Scene, spec: RingSpec, lit: tuple[Arc, ...]) -> Labels:
-    """Draw the arcs and their 0. Return the writer of all other marks, so none covers another."""
-    circle.draw(canvas, ring, spec, frozenset(scene.in_state("down")), lit)
-    labels = Labels(canvas, [])
-    labels.write([(ring.box.middle, ring.box.y - 1, [Span(circle.ZERO, TEXT)])])
-    return labels
+    return ring_marks.band(canvas, ring, spec, frozenset(scene.in_state("down")), lit)
 
 
 def _named(spec: RingSpec, important: list[Token]) -> list[Token]:
@@ -154,58 +139,7 @@ def _tokens(
     """Mark each token on the ring, and write its server's name outside."""
     dead = scene.in_state("down")
     for place, node in tokens:
-        name, color = (f"{node}✗", BAD) if node in dead else (node, node_color(node))
-        places = [place + nudge * _column(ring) for nudge in range(NUDGES)]
-        mark = Span(TOKEN, TEXT, faded(color), bold=True)
-        labels.write((*ring.at(there, ring.band / 2), [mark]) for there in places)
-        if (place, node) in chosen:
-            label = Span(f" {name} ", BACKGROUND, color, bold=True)
-        else:
-            label = Span(f" {name} ", color, bold=True)
-        labels.write([*_along_the_row(ring, place, [label]), *(_outside(ring, at, [label]) for at in places)])
-
-
-def _along_the_row(ring: Circle, place: float, line: Line) -> list[tuple[int, int, Line]]:
-    """Return the spots for a name above or below the ring, the nearest first. They lead away from the 0."""
-    x, y, _ = _outside(ring, place, line)
-    if ring.box.y <= y < ring.box.below:
-        return []
-    step = 1 if y < ring.box.y and place < 0.5 else -1
-    return [(x + step * nudge, y, line) for nudge in range(NUDGES)]
-
-
-def _outside(ring: Circle, place: float, line: Line) -> tuple[int, int, Line]:
-    """Return where to write about the token at this place: in its row, or else above or below the ring."""
-    box, (x, y) = ring.box, ring.at(place, ring.band / 2)
-    arcs = [column for column in range(box.x, box.right) if ring.has_arc((column, y))]
-    edge = arcs[-1] if x >= box.middle else arcs[0]
-    if y in (box.y, box.below - 1) or abs(edge - x) > 2 * ring.band:  # there, the ring runs along the row
-        return x - length(line) // 2, box.y - 1 if y < box.y + box.height // 2 else box.below, line
-    return edge + 1 if x >= box.middle else edge - length(line), y, line
-
-
-def _inside(labels: Labels, ring: Circle, place: float, line: Line) -> None:
-    """Write next to a mark of the first lane, toward the middle."""
-    box, (x, y) = ring.box, ring.within(place, LANES[0])
-    inward = y - 1 if y >= box.y + box.height // 2 else y + 1
-    beside = x - length(line) if x >= box.middle else x + 1
-    if abs(x - box.middle) < box.width // 4:  # at the top or the bottom, the arrows are beside it
-        labels.write([((x + box.middle - length(line)) // 2, inward, line)])
-    else:
-        labels.write([(beside, y, line), (beside, inward, line)])
-
-
-def _arrows(labels: Labels, ring: Circle, way: Arc) -> None:
-    """Draw an arrow in each row of the way, or in every other column. The shortest way gets one too."""
-    last_x, last_y = ring.within(way.start, LANES[0])
-    steps = max(ARROW_MIN, int(way.length / _column(ring))) if way.length else 0
-    for step in range(1, steps + 1):
-        place = way.start + step * _column(ring)
-        x, y = ring.within(place, LANES[0])
-        if y != last_y or abs(x - last_x) > 1:
-            arrow = ARROWS[round(place * len(ARROWS)) % len(ARROWS)]
-            labels.write([(x, y, [Span(arrow, ACCENT, bold=True)])])
-            last_x, last_y = x, y
+        ring_marks.token(labels, ring, (place, node), dead=node in dead, chosen=(place, node) in chosen)
 
 
 def _stored(scene: Scene, but: bytes | None = None) -> list[tuple[float, Span]]:
@@ -229,16 +163,3 @@ def _keys(labels: Labels, ring: Circle, marks: Iterable[tuple[float, Span]], lan
         if (cell := next((cell for cell in cells if cell not in taken), None)) is not None:
             taken.add(cell)
             write(labels.canvas, *cell, [mark])
-
-
-def _middle(labels: Labels, ring: Circle, lines: Sequence[Line], lower: int = 0) -> None:
-    """Write inside the ring, so many rows below its middle."""
-    box, widest = ring.box, max(map(length, lines))
-    if widest <= box.width - 2 * (ring.band + LANES[0]):
-        for y, line in enumerate(lines, start=box.y + lower + (box.height - len(lines)) // 2):
-            labels.write([(box.middle - widest // 2, y, line)])
-
-
-def _column(ring: Circle) -> float:
-    """Return the share of a turn that is one column long."""
-    return 2 / (tau * ring.box.width)

@@ -47,11 +47,16 @@ def two_trees(comparison: TreeComparison | None, width: int, level_rows: int, *,
         owner = Span("a replica", TEXT)
         if comparison is not None:
             owner = Span(comparison.nodes[side], node_color(comparison.nodes[side]), bold=True)
-        title = centered(half, Span("top hash of ", TEXT), owner)
-        shown = _large(text, half, color) if large else [centered(half, Span(text, color, bold=True))]
-        trees.append([title, *shown, *_outline(half, owner.fg, level_rows)])
+        trees.append(whole_tree(owner, Span(text, color, bold=True), half, level_rows, large=large))
     lines = [*_side_by_side(2 * half, *trees), [Span(_verdict(top, 2 * half), color, bold=True)]]
     return [[Span(" " * (width // 2 - half)), *line] for line in lines]
+
+
+def whole_tree(owner: Span, top: Span, width: int, level_rows: int, *, large: bool) -> list[Line]:
+    """Draw one node's top hash, and the shape of the tree below it."""
+    title = centered(width, Span("top hash of ", TEXT), owner)
+    shown = _large(top.text, width, top.fg) if large else [centered(width, top)]
+    return [title, *shown, *_outline(width, owner.fg, level_rows)]
 
 
 def _outline(width: int, color: str, level_rows: int) -> list[Line]:

@@ -106,15 +106,15 @@ def level_rows(
         return [placed([count, *_marks(grid, level)])]
     stem = _stem(grid, above)
     title = grid.left, Span(f"level {level.number}", TEXT, bold=True)
-    branches = placed([title, *_branches(grid, level, stem)])
+    fork = placed([title, *branches(grid, stem, level.sent)])
     if detail is Detail.BRANCHES:
-        return [branches, placed([count, *_marks(grid, level)])]
+        return [fork, placed([count, *_marks(grid, level)])]
     words = (f"{level.sent} hashes", f"{level.sent} sent", str(level.sent)), differed
     hashes = [_hashes(grid, level, side, nodes[side], words[side]) for side in (0, 1)]
     longer = [placed([] if stem is None else [(stem, Span("│", BAD))])] * STEM_ROWS
     return [
         *(longer if detail is Detail.ROOMY else ()),
-        branches,
+        fork,
         *hashes,
         placed([*_zeros(grid, level), *_marks(grid, level)]),
     ]
@@ -127,16 +127,16 @@ def _stem(grid: Grid, above: Level) -> int | None:
     return grid.top if above.number == 0 else grid.middle(above.followed)
 
 
-def _branches(grid: Grid, level: Level, stem: int | None) -> Iterator[Placed]:
+def branches(grid: Grid, stem: int | None, sent: int = FANOUT, color: str = BAD) -> Iterator[Placed]:
     """Yield the lines to the buckets. If the level has more of them, say so."""
     first, last = grid.middle(0), grid.middle(FANOUT - 1)
     bar = "┌" + "┬".join(["─" * (grid.pitch - 1)] * (FANOUT - 1)) + "┐"
     pieces: list[Placed] = []
     if stem is not None:
         joint = {"┌": "├", "┐": "┤", "┬": "┼", "─": "┴"}[bar[stem - first]]
-        pieces.append((stem, Span(joint, BAD, bold=True)))
-    if level.sent > FANOUT:
-        text = f" drawn: {FANOUT} of {level.sent:,} "
+        pieces.append((stem, Span(joint, color, bold=True)))
+    if sent > FANOUT:
+        text = f" drawn: {FANOUT} of {sent:,} "
         stem_is_left = stem is None or stem <= grid.top
         pieces.append(
             (last - grid.pitch - len(text) if stem_is_left else first + grid.pitch, Span(text, TEXT))
@@ -160,9 +160,13 @@ def _hashes(grid: Grid, level: Level, side: int, node: NodeId, words: Iterable[s
 
 def _hash(bucket: Bucket, side: int, digits: int) -> Span:
     text = bucket.hashes[side][:digits] or "?" * digits
-    if bucket.differs:
+    return hash_mark(text, differs=bool(bucket.differs), has_keys=bool(bucket.keys))
+
+
+def hash_mark(text: str, *, differs: bool, has_keys: bool) -> Span:
+    if differs:
         return Span(text, BACKGROUND, BAD, True)
-    return Span(text, TEXT if bucket.keys else DIM)
+    return Span(text, TEXT if has_keys else DIM)
 
 
 def _zeros(grid: Grid, level: Level) -> Iterator[Placed]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable, Sequence
 from typing import NamedTuple
 
 from kvlab.copies import Version
@@ -24,7 +24,6 @@ from kvlab.lab.picture.shapes import (
     time_of_day,
     write,
 )
-from kvlab.messages import NodeId
 from kvlab.stage import Stage
 
 DAY_MS = 86_400_000
@@ -98,25 +97,33 @@ def rumor(canvas: Canvas, box: Box, scene: Scene) -> None:
 
 def stand_ins(canvas: Canvas, box: Box, scene: Scene) -> None:
     """Draw the servers in the order of the ring, from the key on. That order picks the stand-in."""
-    servers = {one.name: one for one in scene.servers}
     others = stand_ins_of(scene.ring, scene.key, scene.replicas)
-
-    def chips(names: Iterable[NodeId]) -> Iterable[Span]:
-        for name in names:
-            one = servers.get(name)
-            if one is None or one.state == "down":
-                yield Span(f" {name}✗", BAD)
-            elif any(note.key == scene.key for note in one.hints):
-                yield Span(f" {name} ", BACKGROUND, NOTE, True)
-            else:
-                yield Span(f" {name} ", node_color(name), bold=True)
-
+    living = [one.name for one in scene.servers if one.state != "down"]
+    keepers = [one.name for one in scene.servers if any(note.key == scene.key for note in one.hints)]
     top = box.y + (box.height - 3) // 2
-    canvas.put(box.x, top, "In the order of the ring:", DIM)
-    write(canvas, box.x, top + 1, [Span("replicas  ", TEXT), *chips(scene.replicas[:6])])
-    write(canvas, box.x, top + 2, [Span("stand-ins ", TEXT), *chips(others[:5])])
+    for y, line in enumerate(ring_order(scene.replicas, others, living, keepers), start=top):
+        write(canvas, box.x, y, line)
     if box.height > 3 and any(one.hints for one in scene.servers):
         write(canvas, box.x, top + 3, [Span("hint", BACKGROUND, NOTE), Span(": a copy to deliver later")])
+
+
+def ring_order(
+    replicas: Sequence[str], others: Sequence[str], living: Collection[str], keepers: Collection[str]
+) -> list[Line]:
+    """Return a title, the replicas and the stand-ins. The `keepers` have a hint."""
+
+    def chip(name: str) -> Span:
+        if name not in living:
+            return Span(f" {name}✗", BAD)
+        if name in keepers:
+            return Span(f" {name} ", BACKGROUND, NOTE, True)
+        return Span(f" {name} ", node_color(name), bold=True)
+
+    return [
+        [Span("In the order of the ring:", DIM)],
+        [Span("replicas  ", TEXT), *map(chip, replicas[:6])],
+        [Span("stand-ins ", TEXT), *map(chip, others[:5])],
+    ]
 
 
 def comparing(canvas: Canvas, box: Box, scene: Scene) -> None:

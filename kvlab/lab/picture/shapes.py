@@ -21,7 +21,7 @@ FOODS = {b"milk": "#cfe8ff", b"bread": "#f0b072", b"eggs": "#d9c2ff", b"butter":
 TINTS = (*FOODS.values(), "#ffc2d4", "#d5e8a0")
 ITEMS_MAX = 4
 """A value with more commas than this is no cart."""
-ROUND, DASHED = "─│╭╮╰╯", "╌╎┌┐└┘"
+ROUND, DASHED, HEAVY = "─│╭╮╰╯", "╌╎┌┐└┘", "━┃┏┓┗┛"
 
 
 class Box(NamedTuple):
@@ -80,10 +80,16 @@ def center(canvas: Canvas, box: Box, y: int, line: Line, click: str = "") -> Non
 
 def center_lines(canvas: Canvas, box: Box, ranked: Iterable[Ranked], click: str = "") -> None:
     """Draw the lines that fit into the box, in its middle."""
-    fitting = [one for one in ranked if length(one[1]) <= box.width]
-    kept = sorted(sorted(range(len(fitting)), key=lambda i: fitting[i][0])[: box.height])
-    for y, i in enumerate(kept, start=box.y + (box.height - len(kept)) // 2):
-        center(canvas, box, y, fitting[i][1], click)
+    kept = most_important(ranked, box.width, box.height)
+    for y, line in enumerate(kept, start=box.y + (box.height - len(kept)) // 2):
+        center(canvas, box, y, line, click)
+
+
+def most_important(ranked: Iterable[Ranked], width: int, rows: int) -> list[Line]:
+    """Return the lines that fit, in their order."""
+    fitting = [one for one in ranked if length(one[1]) <= width]
+    kept = sorted(sorted(range(len(fitting)), key=lambda i: fitting[i][0])[:rows])
+    return [fitting[i][1] for i in kept]
 
 
 def first_that_fits(width: int, *texts: str) -> str:

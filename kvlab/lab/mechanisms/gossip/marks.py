@@ -16,6 +16,14 @@ from kvlab.messages import NodeId, Row
 from kvlab.trace.model import State
 
 COLORS = {"alive": GOOD, "suspect": ACCENT, "failed": BAD, "left": DIM}
+SENTENCES = {
+    "alive": "{} is alive",
+    "suspect": "suspects {}",
+    "failed": "{} has failed",
+    "left": "{} has left",
+}
+WORDS = {"alive": ["alive"], "suspect": ["suspect", "susp."], "failed": ["failed", "fail"], "left": ["left"]}
+"""The wordings of each belief, the longest first."""
 TENTH_MS = 100
 LONG_MS = 100_000
 """From this age on, tenths of a second don't fit."""
@@ -64,8 +72,13 @@ def bar(opinion: Opinion, config: ClusterConfig, cells: int) -> Line:
     """Return the age as a bar. Phi has no fixed limits, so there's nothing to fill."""
     if opinion.row is None or config.detector == "phi":
         return []
-    full = min(cells, cells * opinion.row.age_ms // config.fail_ms)
-    return [Span("█" * full, COLORS[opinion.belief]), Span("░" * (cells - full), DIM)]
+    return age_bar(opinion.row.age_ms, opinion.belief, config.fail_ms, cells)
+
+
+def age_bar(age_ms: int, belief: str, fail_ms: int, cells: int) -> Line:
+    """Return a bar that is full at the age `fail_ms`."""
+    full = min(cells, cells * age_ms // fail_ms)
+    return [Span("█" * full, COLORS[belief]), Span("░" * (cells - full), DIM)]
 
 
 def scale(config: ClusterConfig, cells: int) -> Line:
@@ -93,12 +106,7 @@ def accusers(opinion: Opinion) -> Span:
 
 def verdict(opinion: Opinion, about: NodeId, config: ClusterConfig, width: int) -> Span:
     """Return what the server concludes. If its bar is full and that isn't enough, say what is missing."""
-    choices = {
-        "alive": [f"{about} is alive", "alive"],
-        "suspect": [f"suspects {about}", "suspect", "susp."],
-        "failed": [f"{about} has failed", "failed", "fail"],
-        "left": [f"{about} has left", "left"],
-    }[opinion.belief]
+    choices = [SENTENCES[opinion.belief].format(about), *WORDS[opinion.belief]]
     if opinion.failed_at_ms is not None:
         at = seconds(opinion.failed_at_ms)
         choices[:0] = [
@@ -109,10 +117,14 @@ def verdict(opinion: Opinion, about: NodeId, config: ClusterConfig, width: int) 
     overdue = config.detector != "phi" and opinion.row is not None and opinion.row.age_ms >= config.fail_ms
     if opinion.belief == "suspect" and overdue and opinion.missing:
         choices[:0] = [f"waits for {' '.join(opinion.missing)}", f"waits for {len(opinion.missing)}"]
-    text = first_that_fits(width, *choices).center(width)
-    if opinion.belief == "alive":
+    return believed(first_that_fits(width, *choices).center(width), opinion.belief)
+
+
+def believed(text: str, belief: str) -> Span:
+    """Return a text in the style of this belief. A doubt stands out."""
+    if belief == "alive":
         return Span(text, GOOD, bold=True)
-    return Span(text, BACKGROUND, COLORS[opinion.belief], True)
+    return Span(text, BACKGROUND, COLORS[belief], True)
 
 
 def rule(config: ClusterConfig, width: int) -> Line:

@@ -1,0 +1,38 @@
+"""The marks in the picture of the quorums: which replica counts for the write, and for the read."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from kvlab.facts.overlap import Quorums
+from kvlab.lab.drawing.spans import Line, Span
+from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, GOOD
+from kvlab.lab.picture.shapes import PHONE, first_that_fits
+
+
+class Side(NamedTuple):
+    """The words and the color of the write, or of the read."""
+
+    title: str
+    did: str
+    color: str
+
+    @property
+    def label(self) -> Line:
+        return [Span(self.title, self.color, bold=True)]
+
+
+def sides(quorums: Quorums) -> tuple[Side, Side]:
+    """Return the write and the read."""
+    return Side(f"Write, W = {quorums.w}", "confirmed", GOOD), Side(
+        f"Read, R = {quorums.r}", "answered", PHONE
+    )
+
+
+def counted(side: Side, width: int) -> Line:
+    return [Span(first_that_fits(width, f"✓ {side.did}", "✓").center(width), BACKGROUND, side.color, True)]
+
+
+def all_in_both(both: Sequence[str]) -> Line:
+    return [Span(f"in both: {' '.join(both) or 'none'}", ACCENT, bold=True)]
