@@ -16,6 +16,7 @@ from bench.lab import AT_REST, Terminal, key_to_paint
 from kvlab.course.chapters import Chapter, chapters
 from kvlab.game.level import level_of
 from kvlab.game.play import Play
+from kvlab.lab.game.room import OFFER_KEYS
 
 ROUNDS = 3
 AT_MOST = 2
@@ -56,16 +57,16 @@ def _in_the_lab() -> list[float]:
 
 
 def _keys(of: Chapter) -> list[str]:
-    """Return the digits for each move of the solution. A move in a menu takes two."""
+    """Return the keys for each move of the solution. A move in a menu takes two."""
     play, keys = Play(level_of(of)), []
     for line in play.level.solution:
-        move, digits = play.game.find(line), ""
+        move, typed = play.game.find(line), ""
         assert move is not None, line
         for wanted in (f"menu {move.kind}", move.line):
             if wanted in (ids := [offer.id for offer in play.view().offers]):
-                digits += str(ids.index(wanted) + 1)
+                typed += OFFER_KEYS[ids.index(wanted)]
                 play.choose(wanted)
-        keys.append(digits)
+        keys.append(typed)
     play.close()
     return keys
 
@@ -76,17 +77,17 @@ def _play(number: int, keys: list[str], took_ms: dict[str, list[float]]) -> None
     game.wait_for("Undo", game.started)
     game.watch(0.5)
 
-    def press(digits: str) -> float:
-        for key in digits:
+    def press(typed: str) -> float:
+        for key in typed:
             pressed = time.perf_counter()
             game.press(key)
             took_s = game.last_output(pressed)
         return 1000 * took_s
 
-    for digits in keys:
-        took_ms["move"].append(press(digits))
+    for typed in keys:
+        took_ms["move"].append(press(typed))
         took_ms["undo"].append(press("u"))
-        took_ms["move"].append(press(digits))
+        took_ms["move"].append(press(typed))
     game.press("q")
     game.wait_for(f"You won level {number}.", game.started)
     game.close()

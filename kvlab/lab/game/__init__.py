@@ -3,9 +3,13 @@
 screen.py    keys and the mouse, in the book and in `kvlab break N --play`
 plain.py     the same as a numbered list
 levels.py    which level is open, where a win goes, and the way to the next level
-compose.py   one screen: it chooses the largest picture that cuts nothing
-board.py     the servers with their inboxes, and the customers
+compose.py   one screen: its header, its body and its footer
+body.py      it shares the rows between the words and the board
+board.py     the customers, the servers, the chapter's picture, and the sentence below them
+sketches/    each chapter's picture
+servers.py   where the cards stand. cards.py, inboxes.py and customers.py draw those parts
 panel.py     the goal, the verdict, the hint and the offers
 listing.py   the code of a design, with the lines that have just run
-lines.py     what those three are made of
+room.py      the size, the theme and the keys that each part gets
+lines.py     what all parts are made of
 """

@@ -70,3 +70,21 @@ def beside(left: Sequence[Line], right: Sequence[Line], column: int) -> list[Lin
 
 def blank(rows: int) -> list[Line]:
     return [[] for _ in range(rows)]
+
+
+def centered(line: Sequence[Span], width: int) -> Line:
+    """Move a line into the middle of this width."""
+    return [Span(" " * ((width - length(line)) // 2)), *line]
+
+
+def in_columns(blocks: Iterable[Sequence[Line]], pitch: int) -> list[Line]:
+    """Put blocks next to each other. Each begins so many columns after the one before."""
+    nothing: Line = []
+    rows = zip_longest(*blocks, fillvalue=nothing)
+    return [[*(span for line in row[:-1] for span in padded(line, pitch)), *row[-1]] for row in rows]
+
+
+def in_the_middle(lines: list[Line], height: int) -> list[Line]:
+    """Put empty rows above and below these lines, up to this height."""
+    above = max(0, height - len(lines)) // 2
+    return [*blank(above), *lines, *blank(height - len(lines) - above)]

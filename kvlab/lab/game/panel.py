@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from kvlab.game.view import Offer, View
+from kvlab.game.view import Offer, Picture, View
 from kvlab.lab.drawing import font
 from kvlab.lab.drawing.spans import Span, length
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DEAD, GOOD, MARK, TEXT
-from kvlab.lab.game.lines import Line, band, beside, broken, padded, paragraph, widest, with_foods
+from kvlab.lab.game.lines import Line, band, beside, broken, flowed, padded, paragraph, widest, with_foods
+from kvlab.lab.game.room import Room
 from kvlab.lab.picture.shapes import NOTE, PHONE
 
 BANNERS = {"playing": ACCENT, "won": GOOD, "lost": BAD, "solution": PHONE, "cure": PHONE}
@@ -34,9 +35,9 @@ def rule(view: View, width: int) -> list[Line]:
     return band(paragraph(view.rule, width), width)
 
 
-def said(view: View, width: int) -> list[Line]:
+def said(picture: Picture, width: int) -> list[Line]:
     """Return the sentence on what has just happened."""
-    return band((with_foods(line, bold=True) for line in broken(view.picture.said, width)), width)
+    return band((with_foods(line, bold=True) for line in broken(picture.said, width)), width)
 
 
 def verdict(view: View, width: int) -> list[Line]:
@@ -51,12 +52,18 @@ def verdict(view: View, width: int) -> list[Line]:
     ]
 
 
-def offers(offered: Sequence[Offer], chosen: str, width: int, *, packed: bool = False) -> list[Line]:
-    """Return the numbered offers below each other. `packed`: in columns, with as few rows as possible."""
-    items = [_offer(number, offer, chosen, width) for number, offer in enumerate(offered, start=1)]
+def offers(offered: Sequence[Offer], room: Room, *, packed: bool = False) -> list[Line]:
+    """Return the offers with their keys, below each other. `packed`: in as few rows as possible."""
+    width = room.width
+    items = [_offer(room.keys.get(offer.id, " "), offer, room.chosen, width) for offer in offered]
     one_column = [line for item in items for line in item]
     if not packed:
         return one_column
+    return min(_in_columns(items, width) or one_column, flowed(one_column, width, gap=0), key=len)
+
+
+def _in_columns(items: Sequence[list[Line]], width: int) -> list[Line]:
+    """Return the offers in as many columns as fit, or [] if that's only one."""
     for count in range(1, len(items)):
         lines: list[Line] = []
         for first in range(0, len(items), count):
@@ -64,10 +71,10 @@ def offers(offered: Sequence[Offer], chosen: str, width: int, *, packed: bool = 
             lines = beside(lines, column, widest(lines))
         if widest(lines) <= width:
             return lines
-    return one_column
+    return []
 
 
-def _offer(number: int, offer: Offer, chosen: str, width: int) -> list[Line]:
+def _offer(number: str, offer: Offer, chosen: str, width: int) -> list[Line]:
     is_chosen = offer.id == chosen
     fg, bg = TEXT if offer.enabled else DEAD, MARK if is_chosen else BACKGROUND
     key = [

@@ -13,6 +13,7 @@ from textual.timer import Timer
 from kvlab.lab.drawing.theme import BACKGROUND, Theme
 from kvlab.lab.game.compose import CODE, LEAVE, Drawn, Focus, compose
 from kvlab.lab.game.levels import EXITS, NEXT_LEVEL, SKIP, TOOL_KEYS, Levels
+from kvlab.lab.game.room import keys_of
 from kvlab.lab.terminal_app import TerminalApp
 from kvlab.lab.widgets import LabCanvas
 
@@ -22,7 +23,7 @@ SCROLLS = {"pageup": -10, "pagedown": 10}
 WHEEL_LINES = 3
 KEYS = {key: tool for tool, key in TOOL_KEYS.items()}
 KEYS |= {"backspace": "undo", "question_mark": "hint", "n": NEXT_LEVEL, "c": CODE, "S": SKIP}
-"""The id that each key chooses, besides the digits."""
+"""The id that each key chooses, besides the keys of the offers."""
 PREPARE_AFTER_S = 0.04
 """Seconds from a choice to the work that an undo has put off. Any sooner, and it delays the picture."""
 CLOSE_MENU = "close"
@@ -130,6 +131,7 @@ class GameScreen(Screen[str]):
         event.stop()
         event.prevent_default()
         key, offers, typed = event.key, self._view.offers, event.character or ""
+        by_key = {its_key: offer for offer, its_key in keys_of(offers).items()}
         if key == "q":
             self.app.exit()
         elif key in SCROLLS and self._view.code is not None:
@@ -142,6 +144,8 @@ class GameScreen(Screen[str]):
             self._choose(CLOSE_MENU)
         elif key == "escape" and self._in_book:
             self._leave()
+        elif key in by_key and not (key == "c" and self._view.code is not None):
+            self._choose(by_key[key])
         elif key in KEYS:
             self._choose(KEYS[key])
         elif key in STEPS and offers:
@@ -152,8 +156,6 @@ class GameScreen(Screen[str]):
             self._ask_for_a_move()
         elif key in ("enter", "ctrl+j", "space") and offers:
             self._choose(offers[self._at].id)
-        elif key.isdecimal() and 1 <= int(key) <= len(offers):
-            self._choose(offers[int(key) - 1].id)
         elif typed.isalpha() and not typed.isascii():
             self.say(NOT_LATIN)
         else:

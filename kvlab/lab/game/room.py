@@ -1,0 +1,38 @@
+"""Room: what each part of the board has to know to draw itself."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from typing import NamedTuple
+
+from kvlab.game.view import Offer
+from kvlab.lab.drawing.theme import Theme
+from kvlab.lab.game.lines import Line, widest
+
+OFFER_KEYS = "123456789abcdefg0"
+"""The keys of the offers, in their order. The letters stop before h, which shows a hint."""
+
+
+def keys_of(offers: Sequence[Offer]) -> dict[str, str]:
+    """Return the key of each offer, by its id. An offer beyond the last key has none."""
+    return {offer.id: key for offer, key in zip(offers, OFFER_KEYS, strict=False)}
+
+
+class Room(NamedTuple):
+    width: int
+    height: int
+    theme: Theme
+    keys: Mapping[str, str]  # by the id of the offer
+    chosen: str  # the id that Enter would choose
+
+    def sized(self, width: int, height: int) -> Room:
+        return self._replace(width=width, height=height)
+
+    def lower(self, rows: int) -> Room:
+        """Return what is left if something else takes these rows."""
+        return self._replace(height=self.height - rows)
+
+    def first_fit(self, drawings: Iterable[list[Line]]) -> list[Line]:
+        """Return the first of these drawings that fits, or []. An empty one doesn't count."""
+        fitting = (lines for lines in drawings if 0 < len(lines) <= self.height)
+        return next((lines for lines in fitting if widest(lines) <= self.width), [])
