@@ -8,29 +8,42 @@ from kvlab.cli.play import NOT_SAVED
 from kvlab.course.exercises import exercise
 from kvlab.game.level import level_of
 from kvlab.game.play import Play
-from kvlab.lab.game.levels import NEXT_LEVEL, REPAIR, Levels
+from kvlab.lab.game.levels import EXITS, NEXT_LEVEL, SECOND_LEVEL, Levels
+from kvlab.lab.game.room import OFFER_KEYS
 
 
 @cache
-def solution(number):
-    """Return the id and the digit of each choice that wins this level, with the menus on the way."""
+def solution(number, second=False):
+    """Return the id and the key of each choice that wins this level, with the menus on the way."""
     steps = []
-    with closing(Play(level_of(exercise(number)))) as play:
+    with closing(Play(level_of(exercise(number), second=second))) as play:
         for line in play.level.solution:
             move = play.game.find(line)
             for wanted in (f"menu {move.kind}", move.line):
                 if wanted in (ids := [offer.id for offer in play.view().offers]):
-                    steps.append((wanted, str(ids.index(wanted) + 1)))
+                    steps.append((wanted, OFFER_KEYS[ids.index(wanted)]))
                     play.choose(wanted)
     return steps
 
 
-def digits(number):
-    return [digit for _, digit in solution(number)]
+def digits(number, second=False):
+    return [digit for _, digit in solution(number, second)]
 
 
-def opened(number):
-    return closing(Levels(exercise(number), lambda *_: NOT_SAVED))  # the longest thing to say about a win
+def opened(number, second=False):
+    """Return the level. NOT_SAVED is the longest thing to say about a win."""
+    return closing(Levels(exercise(number), lambda *_: NOT_SAVED, second=second))
+
+
+@cache
+def solved_views(number, second=False):
+    """Return the view at the start, and after each choice of the solution."""
+    with opened(number, second) as levels:
+        views = [levels.view()]
+        for offer, _ in solution(number, second):
+            levels.choose(offer)
+            views.append(levels.view())
+    return views
 
 
 def _to_the_last_step(levels):
@@ -40,16 +53,17 @@ def _to_the_last_step(levels):
         yield (view := levels.view())
 
 
-def guided_views(number):
+def guided_views(number, second=False):
     """Yield each view of the solution without a hint and with each one, of its cure, and of watching it."""
-    with opened(number) as levels:
+    with opened(number, second) as levels:
         for hints in range(4):
             yield levels.view()
-            for offer, _ in solution(number):
+            for offer, _ in solution(number, second):
                 levels.choose(offer)
                 yield levels.view()
-            levels.choose("cure")
-            yield from _to_the_last_step(levels)
+            if not hints:  # a cure never shows one
+                levels.choose("cure")
+                yield from _to_the_last_step(levels)
             levels.choose("again")
             if hints:
                 levels.choose("hint")  # the one that the win has closed comes first
@@ -57,11 +71,11 @@ def guided_views(number):
         yield from _to_the_last_step(levels)
 
 
-def random_views(number, seed, choices=40):
+def random_views(number, seed, choices=40, second=False):
     """Yield the views of a player who chooses blindly, and now and then asks for a hint."""
     random = Random(seed)
-    with opened(number) as levels:
+    with opened(number, second) as levels:
         for _ in range(choices):
             yield (view := levels.view())
-            offers = [offer.id for offer in view.offers if offer.id not in (NEXT_LEVEL, REPAIR)]
+            offers = [offer.id for offer in view.offers if offer.id not in (NEXT_LEVEL, SECOND_LEVEL, *EXITS)]
             levels.choose("hint" if random.random() < 0.08 else random.choice(offers))

@@ -25,9 +25,9 @@ def _own_home(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
 
-def game(number, test):
+def game(number, test, *, second=False):
     async def run():
-        with opened(number) as levels:
+        with opened(number, second) as levels:
             app = GameApp(levels, Theme())
             async with app.run_test(size=(80, 24)) as pilot:
                 await shows(pilot, app, f"Chapter {number}, step 2 of ", "moves 0")
@@ -98,12 +98,12 @@ def test_the_tools_have_keys_and_a_wrong_key_only_says_so():
             ("r", "moves 0"),
             (["1", "escape"], "That key does nothing"),
             ("5", "Back"),
-            (["escape"], "Lose a message..."),
+            (["escape"], "Lose a message (3 left)..."),
         ]:
             await pilot.press(*keys)
             await shows(pilot, app, seen)
 
-    game(5, play)
+    game(5, play, second=True)
 
 
 def test_a_click_on_an_offer_a_letter_or_a_tool_chooses_it():
@@ -111,9 +111,9 @@ def test_a_click_on_an_offer_a_letter_or_a_tool_chooses_it():
         await click_on(pilot, app, "Ann writes bread")
         await shows(pilot, app, "moves 1")
         await click_on(pilot, app, "from n2", hover=True)
-        await shows(pilot, app, '▶ 4  Deliver "store bread" to n4')
+        await shows(pilot, app, '▶ 2  Deliver "store bread" to n1')
         await click_on(pilot, app, "from n2")
-        await shows(pilot, app, "n4 stores bread", "moves 2")
+        await shows(pilot, app, "n1 stores bread", "moves 2")
         await click_on(pilot, app, "Goal")
         await click_on(pilot, app, "Undo")
         await shows(pilot, app, "moves 1")
@@ -122,7 +122,23 @@ def test_a_click_on_an_offer_a_letter_or_a_tool_chooses_it():
         await click_on(pilot, app, "Quit")
         assert app.return_code == 0
 
-    game(5, play)
+    game(5, play, second=True)
+
+
+@pytest.mark.long
+def test_a_hash_is_chosen_by_a_letter_by_the_arrows_or_by_a_click():
+    async def play(pilot, app):
+        await pilot.press("1", "left", "left")
+        await shows(pilot, app, "▶g ", "▶ g  Look below hash 16", " 0  Let a second pass")
+        await pilot.press("c")
+        await shows(pilot, app, "what is below hash 12", "moves 2")
+        await pilot.press("right", "enter")
+        await shows(pilot, app, "what is below hash 2", "moves 3")
+        branch = next(one for one in app.screen.levels.view().picture.sketch.rows[-1] if one.offer)
+        await click_on(pilot, app, branch.hashes[0])
+        await shows(pilot, app, "its keys", "moves 4")
+
+    game(9, play)
 
 
 def test_only_the_left_button_makes_a_move():
@@ -135,7 +151,7 @@ def test_only_the_left_button_makes_a_move():
             await pilot.pause()
             assert app.screen.levels.view().moves == moves
 
-    game(5, play)
+    game(5, play, second=True)
 
 
 def test_a_double_click_does_not_choose_what_its_first_click_has_put_there():
@@ -155,7 +171,7 @@ def test_the_game_follows_the_size_of_its_window():
         await pilot.resize_terminal(120, 40)
         await shows(pilot, app, "█", "n4 replica")
 
-    game(5, play)
+    game(5, play, second=True)
 
 
 @pytest.mark.processes
