@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import lru_cache
 from typing import NamedTuple, TypeAlias
 
 from rich.cells import cell_len
@@ -22,5 +23,9 @@ class Span(NamedTuple):
 Line: TypeAlias = Sequence[Span]
 
 
+_cells = lru_cache(maxsize=4096)(cell_len)
+"""A layout measures the same texts again and again."""
+
+
 def length(line: Line) -> int:
-    return sum(cell_len(span.text) for span in line)
+    return sum([_cells(span.text) for span in line])

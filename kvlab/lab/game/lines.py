@@ -24,9 +24,10 @@ def widest(lines: Iterable[Line]) -> int:
     return max(map(length, lines), default=0)
 
 
-def padded(line: Line, width: int, bg: str = BACKGROUND, offer: str = "") -> Line:
+def padded(line: Line, width: int, bg: str = BACKGROUND) -> Line:
     """Fill a line with spaces up to this width."""
-    return [*line, Span(" " * (width - length(line)), TEXT, bg, offer=offer)]
+    missing = width - length(line)
+    return [*line, Span(" " * missing, TEXT, bg)] if missing > 0 else list(line)
 
 
 def band(lines: Iterable[Line], width: int) -> list[Line]:

@@ -40,7 +40,8 @@ class Circle(NamedTuple):
 
     def has_arc(self, cell: Point) -> bool:
         x, y = cell[0] - self.box.x, cell[1] - self.box.y
-        return self.is_on_band(x, 2 * y) or self.is_on_band(x, 2 * y + 1)
+        pixels = _pixels(self.box.width)
+        return (x, 2 * y) in pixels or (x, 2 * y + 1) in pixels
 
     def is_on_band(self, x: int, half_row: int) -> bool:
         """Return whether this half cell, counted from the corner of the box, belongs to an arc."""
@@ -73,7 +74,7 @@ def _arcs(
         return full if is_lit(place) and owner not in dead else faded(full)
 
     if theme.blocks:
-        pixels = {at: color(place) for at, place in _pixels(circle).items()}
+        pixels = {at: color(place) for at, place in _pixels(across).items()}
         for x, row in {(x, y // 2) for x, y in pixels}:
             upper, lower = pixels.get((x, 2 * row), ""), pixels.get((x, 2 * row + 1), "")
             half = ("▀", upper, lower or BACKGROUND) if upper else ("▄", lower, BACKGROUND)
@@ -89,9 +90,10 @@ def _arcs(
     return canvas
 
 
-def _pixels(circle: Circle) -> dict[Point, float]:
-    """Return the place of each half cell of the ring."""
-    across, middle = range(circle.box.width), circle.box.width / 2 - 0.5
+@lru_cache(maxsize=8)
+def _pixels(width: int) -> dict[Point, float]:
+    """Return the place of each half cell of a ring that is so many columns wide."""
+    circle, across, middle = Circle(Box(0, 0, width, width // 2)), range(width), width / 2 - 0.5
     return {
         (x, y): atan2(x - middle, middle - y) / tau % 1
         for x in across
