@@ -99,7 +99,7 @@ def _texts_of(card, sketch, drawn):
 
 def _check_offers(view, drawn):
     """An offer in a tree has its hashes in the place of its label."""
-    sketch, keys = view.picture.sketch, keys_of(view.offers)
+    sketch, keys = view.picture.sketch, keys_of(view)
     in_tree = {one.offer: one.hashes for one in sketch.rows[-1]} if isinstance(sketch, Trees) else {}
     for offer in view.offers:
         wanted = words(keys[offer.id], offer.label)

@@ -106,7 +106,7 @@ def test_the_servers_stay_in_their_places_from_move_to_move(level):
 
 def test_a_letter_stands_below_its_server_with_the_key_of_its_offer():
     view = solved_views(5)[3]
-    drawn, keys = draw(view), keys_of(view.offers)
+    drawn, keys = draw(view), keys_of(view)
     rows = drawn.canvas.text()
     for card in view.picture.servers:
         for letter in card.inbox:
@@ -125,6 +125,12 @@ def test_the_cache_is_large_and_the_word_empty_never_is():
         drawn = draw(view, size)
         assert (is_large("milk", drawn), is_large("empty", drawn)) == (True, False)
         assert "▲ cache" in "".join(drawn.canvas.text())
+
+
+def test_in_a_case_no_offer_has_the_key_of_the_code():
+    offers = tuple(Offer(str(n), "Let a second pass") for n in range(13))
+    keys = [keys_of(replace(solved_views(key)[0], offers=offers)) for key in (2, "stale-cache")]
+    assert ["".join(one.values()) for one in keys] == ["123456789abcd", "123456789abde"]
 
 
 def test_a_value_is_not_larger_than_what_decides():

@@ -7,7 +7,7 @@ import pytest
 
 from kvlab.lab.drawing.theme import BAD, Theme
 from kvlab.lab.game.room import keys_of
-from tests.lab.game_layout import SMALLEST, clickable, draw, is_large
+from tests.lab.game_layout import SMALLEST, clickable, draw, guided, is_large
 from tests.lab.playing import solved_views
 
 PLAIN = Theme(color=False)
@@ -44,10 +44,11 @@ def around_the_ring(view, size, pattern):
     return [text for _, text in sorted(marks)]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("size", SIZES)
 @pytest.mark.parametrize("number", [3, 4])
 def test_tokens_and_carts_stand_in_the_order_of_the_ring(number, size):
-    for view in solved_views(number)[:-1]:
+    for view in (view for view in guided(number) if view.phase == "playing"):  # a hint makes it smaller
         ring = view.picture.sketch
         names, marks = [], [(cart.place, "◆") for cart in ring.carts]
         for place, node in ring.tokens:
@@ -145,7 +146,7 @@ def test_each_cell_has_the_age_the_belief_and_the_cable_of_its_two_servers():
 @pytest.mark.parametrize("theme", [PLAIN, Theme(color=False, ascii=True)])
 def test_a_click_on_a_cable_cuts_the_one_between_its_two_servers(theme):
     view = solved_views(7)[0]
-    drawn, rows, keys = draw(view, theme=theme), board_of(view, theme=theme), keys_of(view.offers)
+    drawn, rows, keys = draw(view, theme=theme), board_of(view, theme=theme), keys_of(view)
     graph = [row[:25] if 4 <= y < 18 else "" for y, row in enumerate(rows)]
     spots = {name: (x, y) for x, y, name in find(graph, r"n\d")}
     labels = find(graph, r"(?<!n)\d|[✗X]")
@@ -177,7 +178,7 @@ def test_only_the_pairs_that_you_have_opened_are_marked():
 @pytest.mark.long
 def test_each_offer_has_its_key_below_its_hashes_and_only_the_chosen_one_a_line():
     view = solved_views(9)[1]
-    branches, keys = view.picture.sketch.rows[-1], keys_of(view.offers)
+    branches, keys = view.picture.sketch.rows[-1], keys_of(view)
     drawn = draw(view, theme=PLAIN, chosen=branches[11].offer)
     rows = drawn.canvas.text()
     [y] = [y for y, row in enumerate(rows) if "look below" in row]

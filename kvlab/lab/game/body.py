@@ -38,7 +38,7 @@ class Body:
     """All between the header and the footer."""
 
     def __init__(self, view: View, chosen: str, size: Size, theme: Theme) -> None:
-        self._view, self._room = view, Room(*size, theme, keys_of(view.offers), chosen)
+        self._view, self._room = view, Room(*size, theme, keys_of(view), chosen)
         self._verdict = panel.verdict(view, size[0])
         self._packed = panel.offers(self._listed_offers(), self._room, packed=True)
 

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
-from kvlab.game.view import Offer
+from kvlab.game.view import View
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.game.lines import Line, widest
 
@@ -13,9 +13,10 @@ OFFER_KEYS = "123456789abcdefg0"
 """The keys of the offers, in their order. The letters stop before h, which shows a hint."""
 
 
-def keys_of(offers: Sequence[Offer]) -> dict[str, str]:
-    """Return the key of each offer, by its id. An offer beyond the last key has none."""
-    return {offer.id: key for offer, key in zip(offers, OFFER_KEYS, strict=False)}
+def keys_of(view: View) -> dict[str, str]:
+    """Return the key of each offer, by its id. In a case, c shows the code. A later offer may have no key."""
+    keys = OFFER_KEYS if view.code is None else OFFER_KEYS.replace("c", "")
+    return {offer.id: key for offer, key in zip(view.offers, keys, strict=False)}
 
 
 class Room(NamedTuple):

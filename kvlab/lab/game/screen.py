@@ -131,7 +131,7 @@ class GameScreen(Screen[str]):
         event.stop()
         event.prevent_default()
         key, offers, typed = event.key, self._view.offers, event.character or ""
-        by_key = {its_key: offer for offer, its_key in keys_of(offers).items()}
+        by_key = {its_key: offer for offer, its_key in keys_of(self._view).items()}
         if key == "q":
             self.app.exit()
         elif key in SCROLLS and self._view.code is not None:
@@ -144,7 +144,7 @@ class GameScreen(Screen[str]):
             self._choose(CLOSE_MENU)
         elif key == "escape" and self._in_book:
             self._leave()
-        elif key in by_key and not (key == "c" and self._view.code is not None):
+        elif key in by_key:
             self._choose(by_key[key])
         elif key in KEYS:
             self._choose(KEYS[key])
