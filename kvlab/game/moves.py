@@ -53,7 +53,9 @@ def moves_on(board: Board, made: Sequence[Move]) -> list[Move]:
         moves += _with_messages(board, "repeat")
     if used["wait"] < may.wait:
         moves.append(Move("wait", "Let a second pass", ("wait 1s",)))
-    if may.later or not used["errand"]:
+    if not may.later and not used["errand"]:  # what has to come first stands first
+        moves = [*_faults(board, used), *moves]
+    elif may.later:
         moves += _faults(board, used)
     if may.repair:
         moves += _repairs(board)
@@ -95,12 +97,10 @@ def errands_on(board: Board) -> Iterator[Move]:
 def _looks(board: Board) -> Iterator[Move]:
     if not board.level.may.look:
         return
-    *above, last = board.forest().rows(may_look=True)
-    for number, branch in enumerate(last, start=1):
+    for branch in board.forest().rows(may_look=True)[-1]:
         if branch.offer:
-            name = f"hash {number}" if above else "the top"
             hashes = " and ".join(one or "none" for one in branch.hashes)
-            yield Move("look", f"Look below {name}: {hashes}", (branch.offer,), name)
+            yield Move("look", f"Look below {hashes}", (branch.offer,), hashes)
 
 
 def _with_messages(board: Board, kind: Kind) -> Iterator[Move]:

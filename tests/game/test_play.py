@@ -146,8 +146,8 @@ def test_menu_has_the_moves_of_one_kind_and_counts_as_no_move():
 
 
 def test_menu_says_how_many_of_its_moves_are_left():
-    assert labels(pick(play := begun(4)))[-1] == "Kill a server (3 left)..."
-    assert labels(pick(play, "Kill a server...", "Kill n1"))[-1] == "Kill a server (2 left)..."
+    assert labels(pick(play := begun(4)))[0] == "Kill a server (3 left)..."
+    assert labels(pick(play, "Kill a server...", "Kill n1"))[0] == "Kill a server (2 left)..."
 
 
 def test_single_move_of_a_kind_needs_no_menu():

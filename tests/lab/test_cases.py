@@ -58,7 +58,7 @@ def test_code_stands_below_a_narrow_picture_and_next_to_a_wide_one():
 
 
 def test_card_with_a_cache_says_that_it_is_the_store_that_is_empty():
-    assert "empty store  cache: milk" in "".join(draw(guided("stale-cache")[5]).canvas.text())
+    assert "▲ cache  empty store" in "".join(draw(guided("stale-cache")[5]).canvas.text())
 
 
 def test_before_the_first_move_a_low_window_begins_at_put_and_a_high_one_at_the_top():

@@ -129,11 +129,11 @@ def test_a_click_on_an_offer_a_letter_or_a_tool_chooses_it():
 def test_a_hash_is_chosen_by_a_letter_by_the_arrows_or_by_a_click():
     async def play(pilot, app):
         await pilot.press("1", "left", "left")
-        await shows(pilot, app, "▶g ", "▶ g  Look below hash 16", " 0  Let a second pass")
+        await shows(pilot, app, "▶g ", "▶ g  Look below db7", " 0  Let a second pass")
         await pilot.press("c")
-        await shows(pilot, app, "what is below hash 12", "moves 2")
+        await shows(pilot, app, "what is below dc7", "moves 2")
         await pilot.press("right", "enter")
-        await shows(pilot, app, "what is below hash 2", "moves 3")
+        await shows(pilot, app, "everything below it is equal too", "moves 3")
         branch = next(one for one in app.screen.levels.view().picture.sketch.rows[-1] if one.offer)
         await click_on(pilot, app, branch.hashes[0])
         await shows(pilot, app, "its keys", "moves 4")

@@ -181,13 +181,13 @@ def test_each_offer_has_its_key_below_its_hashes_and_only_the_chosen_one_a_line(
     branches, keys = view.picture.sketch.rows[-1], keys_of(view)
     drawn = draw(view, theme=PLAIN, chosen=branches[11].offer)
     rows = drawn.canvas.text()
-    [y] = [y for y, row in enumerate(rows) if "look below" in row]
+    [y] = [y for y, row in enumerate(rows) if row.strip().startswith("look below")]
     for branch in branches:
         x = rows[y].rindex(keys[branch.offer]) - 1
         assert (rows[y - 2][x : x + 3], rows[y - 1][x : x + 3]) == branch.hashes
         assert {drawn.offer_at(x, row) for row in (y - 2, y - 1, y)} == {branch.offer}
     assert "▶c" in rows[y]
-    assert ["Look below hash 12" in row for row in rows if "Look below" in row] == [True]
+    assert ["Look below dc7" in row for row in rows if "Look below" in row] == [True]
 
 
 @pytest.mark.long
