@@ -75,7 +75,9 @@ def _data(board: Board, happened: Sequence[e.AnyEvent]) -> Iterator[str]:
             case e.Stored() if event.key == board.key and board.attempt.world.stage.elections:
                 doings.append((event.node, f"store{{s}} {shown(event.value)}"))
             case e.Stored() if event.key == board.key:
-                values = values_shown((event.value, *event.siblings))
+                values = values_shown((event.value, *event.siblings)) + (
+                    " as siblings" if event.siblings else ""
+                )
                 by_a_read = any(
                     op.op == event.op and op.kind == "get" for op in board.model.operations.values()
                 )

@@ -53,7 +53,7 @@ def _ring(board: Board) -> sketches.Ring:
     marks += [(place, f"{node} (if you add it)") for place, node in spare]
     marks += [(cart.place, f"{cart.owner}'s cart") for cart in carts]
     words = [f"Clockwise from 0, the ring has: {', '.join(mark for _, mark in sorted(marks))}."]
-    words += [f"{cart.owner}'s cart belongs to {listed(cart.replicas)}." for cart in carts if cart.replicas]
+    words += [cart.story for cart in carts if cart.story]
     dead = tuple(name for name, node in model.nodes.items() if node.state == "down")
     return sketches.Ring(
         in_words=tuple(words), spec=spec, tokens=tokens, spare=spare, zones=zones, dead=dead, carts=carts
@@ -71,7 +71,11 @@ def _carts(board: Board) -> Iterator[sketches.Cart]:
         walk = tuple(Token(round(stop.place, PLACE_DIGITS), stop.node) for stop in stops)
         replicas = tuple(stop.node for stop in stops if stop.copy)
         place = round(place_of(key), PLACE_DIGITS)
-        yield sketches.Cart(shown(key), customer.capitalize(), place, walk, replicas)
+        owner = customer.capitalize()
+        story = f"{owner}'s cart belongs to {listed(replicas)}." if replicas else ""
+        if skipped := list(dict.fromkeys(stop.node for stop in stops if stop.skipped == "zone")):
+            story += f" The walk skips {listed(skipped)}, because a data center gets only one copy."
+        yield sketches.Cart(shown(key), owner, place, walk, replicas, story)
 
 
 # -- quorums -------------------------------------------------------------------------------------

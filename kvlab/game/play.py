@@ -14,7 +14,7 @@ from kvlab.game.cure import with_cure
 from kvlab.game.game import Game
 from kvlab.game.level import Level
 from kvlab.game.moves import Kind, Move, times_left
-from kvlab.game.sketches import Heartbeats, Trees
+from kvlab.game.sketches import Heartbeats, Ring, Trees
 from kvlab.game.view import Code, Offer, Phase, Picture, View
 from kvlab.script.parse import ScriptError
 
@@ -147,6 +147,8 @@ class Play:
                 told.append(
                     f"{customer.name} hasn't heard ok yet, and until then, a read may find the old value."
                 )
+        if self.level.hidden and isinstance(ring := position.picture.sketch, Ring):
+            told += [cart.story for cart in ring.carts]
         if self.level.wins is not None:
             told.append(f"{position.verdict.sentence[0].upper()}{position.verdict.sentence[1:]}.")
         elif position.verdict.became is not Became.HELD:

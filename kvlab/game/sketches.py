@@ -33,6 +33,8 @@ class Cart(msgspec.Struct, frozen=True):
     walk: tuple[Token, ...] = ()
     """The tokens from it to its last replica. () while that's for the player to find out."""
     replicas: tuple[str, ...] = ()
+    story: str = ""
+    """The walk in words."""
 
 
 class Ring(Sketch, frozen=True, kw_only=True):

@@ -172,6 +172,8 @@ def _seen_in_the_trees(board: Board, move: Move) -> Iterator[str]:
         yield f"That's one bucket, and it has {listed([branch.key for branch in row])}."
     else:
         yield f"Of these {len(row)} pairs, {differing} differ{'s' if differing == 1 else ''}."
+        if not all(any(branch.hashes) for branch in row):
+            yield "Where there is no hash, there are no carts."
 
 
 def _messages(board: Board, happened: Sequence[e.AnyEvent]) -> Iterator[str]:

@@ -81,7 +81,15 @@ def test_game_that_loses_both_carts_says_what_the_goal_lacks():
         play.choose(offer)
     view = play.view()
     assert (view.phase, view.picture.broken) == ("lost", "")
-    assert view.text.startswith("Ann got an error. Ben got an error. For the goal, Ben must read bread.")
+    assert (
+        "Ann's cart belongs to n1. Ben's cart belongs to n1. For the goal, Ben must read bread." in view.text
+    )
+
+
+def test_game_that_misses_a_copy_says_how_the_walk_went():
+    play = Play(level("4"))
+    play.choose("begin get cart:42 via n1 as ann")
+    assert "n3, n4 and n2. The walk skips n1, because a data center gets only one copy." in play.view().text
 
 
 @pytest.mark.long
