@@ -1,6 +1,6 @@
 // Makes the book work without a network. It stores all pages when a reader first visits, and uses them only when the
 // network doesn't answer: online, you never see a stale page. The engine's packed files aren't listed.
-// live/engine/python.js stores them when a page needs them.
+// live/engine/download.js stores them when a page needs them.
 
 /** Each file of the site, with a digest of its content. `make site` fills this in, so a new build is a new worker. */
 const FILES = {};
@@ -25,18 +25,34 @@ async function withShared(act) {
   }
 }
 
+/** Return whether an answer is the file with this digest. A network's sign-in page also comes with "200 OK". */
+async function isRight(response, digest) {
+  const hash = new Uint8Array(await crypto.subtle.digest("SHA-256", await response.arrayBuffer()));
+  return [...hash].map((byte) => byte.toString(16).padStart(2, "0")).join("").startsWith(digest);
+}
+
+/** Store the file from `url` as `name`, unless the cache has the right one. Throws if a wrong one arrives. */
+async function keep(cache, name, url, digest) {
+  await navigator.locks?.request("kvlab-python", () => {}); // waits while a page loads Python, which the reader waits for
+  const there = await cache.match(name);
+  if (there && (await isRight(there, digest))) return;
+  await cache.delete(name); // an earlier version of the site kept any answer
+  for (const httpCache of ["no-cache", "reload"]) { // the browser's own cache may have a wrong answer too
+    const response = await fetch(url, { cache: httpCache });
+    if (!response.ok) throw new Error(`${url}: the server answered ${response.status}`);
+    if (await isRight(response.clone(), digest)) return cache.put(name, response);
+  }
+  throw new Error(`${url}: a wrong file arrived`);
+}
+
 /** Download what has changed since the last build. If one file fails, the browser keeps the old worker, and tries later. */
 async function download() {
   await withShared(async (request, cache, now) => (await caches.open(now)).put(request, await cache.match(request)));
   const cache = await caches.open(KEPT);
-  const there = new Set((await cache.keys()).map(({ url }) => url));
-  const missing = Object.keys(FILES).filter((file) => !there.has(stored(file)));
+  const waiting = Object.keys(FILES);
   const next = async () => {
-    for (let file = missing.pop(); file !== undefined; file = missing.pop()) {
-      await navigator.locks?.request("kvlab-python", () => {}); // waits while a page loads Python, which the reader waits for
-      const response = await fetch(new URL(file.replace(/index\.html$/, ""), root), { cache: "no-cache" });
-      if (!response.ok) throw new Error(`${file}: the server answered ${response.status}`);
-      await cache.put(stored(file), response);
+    for (let file = waiting.pop(); file !== undefined; file = waiting.pop()) {
+      await keep(cache, stored(file), new URL(file.replace(/index\.html$/, ""), root), FILES[file]);
     }
   };
   await Promise.all([next(), next(), next(), next()]); // more at a time would delay what the reader clicks
@@ -46,8 +62,8 @@ async function download() {
   const engine = await caches.open(ENGINE);
   const { files } = await (await cache.match(stored("live/engine.json"))).json();
   for (const { name } of Object.values(files)) {
-    const url = new URL(`live/${name}`, root);
-    if (!(await engine.match(url))) await engine.add(url);
+    const url = new URL(`live/${name}`, root), [, digest] = name.match(/-(\w+)\.bin$/);
+    await keep(engine, url, url, digest);
   }
 }
 

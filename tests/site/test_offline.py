@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import re
 import shutil
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -21,6 +22,18 @@ FORGOTTEN = """async (digest) => {
     const cache = await caches.open("kvlab-book /");
     const stored = async () => (await cache.keys()).some(({ url }) => url.endsWith(digest));
     while (await stored()) await new Promise(requestAnimationFrame);
+}"""
+INSTALL = """async () => {
+    const registration = await navigator.serviceWorker.register("/service-worker.js");
+    const worker = registration.installing;
+    while (worker.state === "installing") await new Promise((changed) => (worker.onstatechange = changed));
+    return worker.state !== "redundant";
+}"""
+"""Return whether the browser has stored the book."""
+
+KEPT = """async () => {
+    const cache = await caches.open("kvlab-book /");
+    return Promise.all((await cache.matchAll()).map((response) => response.text()));
 }"""
 
 
@@ -88,3 +101,27 @@ def test_a_new_build_is_read_at_once_and_replaces_the_old_one(
         context.set_offline(True)
         page.goto("glossary/")
         expect(page.locator("h1")).to_have_attribute("title", "new")
+
+
+@pytest.fixture
+def small_book(browser: Browser, tmp_path: Path) -> Iterator[Page]:
+    """The open page of a book in `tmp_path` that has no other page, and isn't stored yet."""
+    (tmp_path / "index.html").write_text("The book", encoding="utf-8")
+    shutil.copy(ROOT / "docs" / "service-worker.js", tmp_path)
+    list_files(tmp_path)
+    with serving(tmp_path) as address, browser.new_context(base_url=address) as context:
+        page = context.new_page()
+        page.goto("?open")  # under another name, or the browser's own cache would have the page
+        yield page
+
+
+def test_a_sign_in_page_is_not_stored_as_a_page_of_the_book(small_book: Page, tmp_path: Path) -> None:
+    (tmp_path / "index.html").write_text("Sign in first", encoding="utf-8")
+    assert not small_book.evaluate(INSTALL)
+    assert small_book.evaluate(KEPT) == []
+
+    (tmp_path / "index.html").write_text("The book", encoding="utf-8")
+    keep = "async (url) => (await caches.open('kvlab-book /')).put(url, new Response('Sign in first'))"
+    small_book.evaluate(keep, f"/index.html?{digests(tmp_path)['index.html']}")  # as earlier versions did
+    assert small_book.evaluate(INSTALL)
+    assert small_book.evaluate(KEPT) == ["The book"]
