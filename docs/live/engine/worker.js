@@ -1,5 +1,7 @@
 // Runs Python and the store for the figures of a page. The first message says whose code to run: kvlab's, or the
 // reader's. A later one may change that. Reports how much has arrived, then answers requests in order.
+import { lastLine, loadPython } from "./python.js";
+
 const waiting = [];
 let answer = (request) => waiting.push(request), code, change;
 const begun = new Promise((resolve) => (change = resolve));
@@ -10,7 +12,6 @@ self.onmessage = ({ data }) => {
   change();
 };
 
-const { lastLine, loadPython } = await import("./python.js");
 try {
   await begun;
   const python = await loadPython([code ? "source" : "store"], (state) => self.postMessage(state));

@@ -1,9 +1,10 @@
 // Runs the checks of the exercises. If the reader's code hangs it, the page ends it and starts another one.
+import { lastLine, loadPython } from "../engine/python.js";
+
 const waiting = [];
 let answer = (request) => waiting.push(request);
 self.onmessage = ({ data }) => answer(data); // before the first await, or early requests get lost
 
-const { lastLine, loadPython } = await import("../engine/python.js");
 const plain = (value) => value.toJs?.({ dict_converter: Object.fromEntries }) ?? value;
 try {
   const env = { HOME: "/tmp", PYTEST_DISABLE_PLUGIN_AUTOLOAD: "1" };

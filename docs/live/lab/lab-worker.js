@@ -1,4 +1,6 @@
 // Runs the lab. It draws on the page's terminal, and gets its keys from there.
+import { lastLine, loadPython } from "../engine/python.js";
+
 let terminal = null;
 self.onmessage = ({ data }) => {
   if (data.open) open(data.open);
@@ -7,7 +9,6 @@ self.onmessage = ({ data }) => {
 };
 
 async function open({ stage, size, pieces }) {
-  const { lastLine, loadPython } = await import("../engine/python.js");
   try {
     const env = { COLORTERM: "truecolor", HOME: "/tmp", LANG: "C.UTF-8", TERM: "xterm-256color" };
     env.TEXTUAL_DRIVER = "kvlab.web.terminal:PageDriver";

@@ -1,0 +1,68 @@
+"""On a bad network, Python says why it didn't load, and loads once the network is good."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from pathlib import Path
+from typing import BinaryIO
+
+import pytest
+from playwright.sync_api import Browser, BrowserContext, Error, Page, expect
+
+from kvlab.web.publish.serve import Files
+from tests.site.visit import NO_SEARCH, ask
+
+IS_KEPT = "async (url) => Boolean(await caches.match(url))"
+KEEP = """async ([url, size]) => {
+    const cache = await caches.open("kvlab-engine /");
+    await cache.put(url, new Response(new Uint8Array(size)));
+}"""
+
+
+@pytest.fixture
+def context(browser: Browser, address: str) -> Iterator[BrowserContext]:
+    """A visit in which the browser may log errors: it does so for each broken download."""
+    with browser.new_context(base_url=address, service_workers="block") as context:
+        context.add_init_script(NO_SEARCH)
+        yield context
+
+
+def send_half_of_the_program(handler: Files, source: BinaryIO, to: BinaryIO) -> None:
+    data = source.read()
+    handler.close_connection = ".wasm" in handler.path
+    to.write(data[: len(data) // 2] if handler.close_connection else data)
+
+
+def test_a_broken_or_wrong_download_is_reported_and_never_used_again(
+    page: Page, site: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    store = json.loads((site / "live" / "engine.json").read_text(encoding="utf-8"))["files"]["store.zip"]
+    url = f"/live/{store['name']}"
+    page.goto("glossary/")
+    for part in (url, "/live/engine.json"):
+        page.context.route(f"**{part}", lambda route: route.fulfill(body="<p>Sign in first.</p>"))
+        with pytest.raises(Error, match="a wrong file arrived"):
+            ask(page, "home", "begin")
+        page.context.unroute_all()
+    assert not page.evaluate(IS_KEPT, url)
+
+    page.evaluate("caches.delete('kvlab-engine /')")
+    with monkeypatch.context() as patch:
+        patch.setattr(Files, "copyfile", send_half_of_the_program)
+        page.context.route("**/*.bin", lambda route: route.continue_())  # turns off the browser's own cache
+        with pytest.raises(Error, match="the connection broke"):
+            ask(page, "home", "begin")
+
+    page.evaluate(KEEP, [url, store["size"]])  # as an earlier version of the site did with a wrong answer
+    assert ask(page, "home", "begin")
+    assert page.evaluate(IS_KEPT, url)
+
+
+def test_a_download_that_stalls_is_reported(page: Page) -> None:
+    page.clock.install()
+    page.context.route("**/*.bin", lambda _: None)  # it never arrives
+    with page.expect_worker(lambda worker: "lab-worker" in worker.url):
+        page.goto("try/")
+    page.clock.run_for(30_000)
+    expect(page.locator("kv-lab .kv-said")).to_contain_text("nothing arrived for 30 seconds")
