@@ -96,10 +96,17 @@ async function answer(request) {
   return (await find(request)) || network;
 }
 
+/** Look into the engine's cache first. A worker can't do that itself while an import blocks it (live/engine/download.js). */
+async function keptOrFetched(request) {
+  return (await caches.match(request, { cacheName: ENGINE })) ?? fetch(request);
+}
+
 self.addEventListener("install", (event) => event.waitUntil(download().then(() => self.skipWaiting())));
 self.addEventListener("activate", (event) => event.waitUntil(forgetOldFiles().then(() => self.clients.claim())));
 self.addEventListener("fetch", (event) => {
   const { method, url } = event.request;
   const isPacked = url.endsWith(".bin"); // a part of the engine
-  if (method === "GET" && url.startsWith(root.href) && !isPacked) event.respondWith(answer(event.request));
+  if (method !== "GET" || !url.startsWith(root.href)) return;
+  if (!isPacked) event.respondWith(answer(event.request));
+  else if (url.includes("/python-whole.zip-")) event.respondWith(keptOrFetched(event.request));
 });

@@ -32,6 +32,16 @@ REPLACE = """async () => {
     return Promise.race([answer.catch((error) => error.message), waits]);
 }"""
 
+IMPORTS = """import { loadPython } from "./python.js";
+const python = await loadPython(["store"], () => {});
+postMessage(python.runPython("import colorsys; 'é'.encode('cp850').hex()"));"""
+"""A worker that imports what no figure does: a module, and a part of a package that it has."""
+
+RUN_IMPORTS = """async () => {
+    const { startWorker } = await import("/live/engine/start-worker.js");
+    return new Promise((hear, fail) => startWorker("imports.js", hear, fail));
+}"""
+
 
 @pytest.fixture(scope="module")
 def engine_page(browser: Browser, address: str) -> Iterator[Page]:
@@ -66,7 +76,7 @@ def test_the_engine_says_how_far_it_has_loaded(page: Page) -> None:
     assert list(dict.fromkeys(states)) == ["idle", "loading", "starting", "ready"]
     loaded = [loading["loaded"] for loading in seen]
     assert loaded == sorted(loaded)
-    assert loaded[-1] == seen[-1]["total"] < 9_000_000
+    assert loaded[-1] == seen[-1]["total"] < 6_500_000
 
 
 def test_an_engine_that_did_not_load_says_why_and_can_be_tried_again(browser: Browser, address: str) -> None:
@@ -80,6 +90,18 @@ def test_an_engine_that_did_not_load_says_why_and_can_be_tried_again(browser: Br
         assert page.evaluate(WATCH)[-1]["error"] == "it needs a browser from 2023 or newer"
         context.unroute_all()
         assert page.evaluate(WATCH)[-1]["state"] == "ready"
+
+
+def test_a_module_that_the_build_left_out_is_downloaded_and_logged(browser: Browser, address: str) -> None:
+    with browser.new_context(base_url=address, service_workers="block") as context:
+        context.route(
+            "**/imports.js", lambda route: route.fulfill(body=IMPORTS, content_type="text/javascript")
+        )
+        page = context.new_page()
+        page.goto("glossary/")
+        with context.expect_console_message(lambda line: "lacks colorsys" in line.text) as logged:
+            assert page.evaluate(RUN_IMPORTS) == "82"
+        assert logged.value.type == "error"  # which fails any other test
 
 
 def test_a_figure_that_waits_for_old_code_hears_that_the_code_has_changed(page: Page) -> None:

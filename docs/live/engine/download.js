@@ -3,6 +3,7 @@
 export const live = new URL("../", import.meta.url);
 const KEPT = `kvlab-engine ${new URL("../", live).pathname}`; // a cache. Another book on this host has its own
 
+const BLOCKED_MAX_MS = 120_000; // the longest that a download may block a worker
 const BROKE = "the connection broke";
 const WRONG = "a wrong file arrived, maybe the sign-in page of your network";
 
@@ -68,6 +69,20 @@ export async function getFile({ name, size }, count) {
     return bytes;
   }
   throw new Error(WRONG);
+}
+
+/** Return one of these files, still packed. This blocks the worker, because Python's `import` can't await. */
+export function downloadNow({ name, size }) {
+  const request = new XMLHttpRequest();
+  request.open("GET", new URL(name, live), false);
+  Object.assign(request, { responseType: "arraybuffer", timeout: BLOCKED_MAX_MS });
+  try {
+    request.send();
+  } catch (cause) {
+    throw new Error(BROKE, { cause });
+  }
+  if (request.response?.byteLength !== size) throw new Error(WRONG);
+  return request.response;
 }
 
 /** Remove all files from the cache but these. */

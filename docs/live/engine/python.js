@@ -1,5 +1,5 @@
 // Loads Python, with the parts of kvlab that a worker needs.
-import { getFile, keepOnly, listOfFiles, live } from "./download.js";
+import { downloadNow, getFile, keepOnly, listOfFiles, live } from "./download.js";
 
 const REPORT_MS = 100; // the least time between two reports of progress
 
@@ -34,10 +34,17 @@ async function getAll(files, report) {
   return all;
 }
 
+/** Return the whole standard library, still packed, for an import that the site's build didn't foresee. */
+function wholeLibrary(files, missing) {
+  console.error(`The small library lacks ${missing}: see kvlab/web/publish/small_library.py`);
+  return downloadNow(files["python-whole.zip"]);
+}
+
 /** Load Python, and let the offline copy wait meanwhile: both share one line (see ../../service-worker.js). */
 export function loadPython(...wanted) {
   const loading = load(...wanted);
-  navigator.locks?.request("kvlab-python", { mode: "shared" }, () => loading).catch(() => {}); // who called gets the error
+  const answered = () => loading.then(() => new Promise((resolve) => setTimeout(resolve))); // the requests that waited
+  navigator.locks?.request("kvlab-python", { mode: "shared" }, answered).catch(() => {}); // who called gets the error
   return loading;
 }
 
@@ -48,7 +55,9 @@ export function loadPython(...wanted) {
 async function load(names, report, options = {}) {
   const { files, lock, version } = await listOfFiles();
   if (version !== self.name) throw new Error("this site has changed"); // the page is older than this worker
-  const wanted = ["pyodide.mjs", "pyodide.asm.mjs", "pyodide.asm.wasm", "python.zip", ...names.map((name) => `${name}.zip`)];
+  const runsReadersCode = names.includes("source"); // which may import any standard module
+  const standard = runsReadersCode ? "python-whole.zip" : "python.zip";
+  const wanted = ["pyodide.mjs", "pyodide.asm.mjs", "pyodide.asm.wasm", standard, ...names.map((name) => `${name}.zip`)];
   // Pyodide gets only whole files. If a download breaks in its hands, it logs a warning and waits forever.
   const [loader, glue, wasm, library, ...parts] = await getAll(wanted.map((name) => files[name]), report);
   const [{ loadPyodide }, { default: createPyodideModule }] = await Promise.all([imported(loader), imported(glue)]);
@@ -71,7 +80,8 @@ async function load(names, report, options = {}) {
   self.fetch = fetchAnything;
   for (const part of parts) python.unpackArchive(part, "zip", { extractDir: "/kvlab" });
   python.runPython("import sys; sys.path.insert(0, '/kvlab')");
-  if (names.includes("source")) python.pyimport("kvlab.web.no_keyboard").install(); // only that part runs the reader's code
+  if (runsReadersCode) python.pyimport("kvlab.web.no_keyboard").install();
+  else python.pyimport("kvlab.web.whole_library").install((missing) => wholeLibrary(files, missing));
   await keepOnly(Object.values(files));
   return python;
 }
