@@ -47,6 +47,8 @@ async function keep(cache, name, url, digest) {
 
 /** Download what has changed since the last build. If one file fails, the browser keeps the old worker, and tries later. */
 async function download() {
+  // The browser updates a worker by itself, also if the reader has begun to save data since live/offline.js registered it.
+  if (navigator.connection?.saveData) throw new Error("the reader saves data, so the offline copy isn't renewed");
   await withShared(async (request, cache, now) => (await caches.open(now)).put(request, await cache.match(request)));
   const cache = await caches.open(KEPT);
   const waiting = Object.keys(FILES);

@@ -23,6 +23,7 @@ FORGOTTEN = """async (digest) => {
     const stored = async () => (await cache.keys()).some(({ url }) => url.endsWith(digest));
     while (await stored()) await new Promise(requestAnimationFrame);
 }"""
+SAVES_DATA = "Object.defineProperty(navigator, 'connection', { value: { saveData: true } })"
 INSTALL = """async () => {
     const registration = await navigator.serviceWorker.register("/service-worker.js");
     const worker = registration.installing;
@@ -125,3 +126,10 @@ def test_a_sign_in_page_is_not_stored_as_a_page_of_the_book(small_book: Page, tm
     small_book.evaluate(keep, f"/index.html?{digests(tmp_path)['index.html']}")  # as earlier versions did
     assert small_book.evaluate(INSTALL)
     assert small_book.evaluate(KEPT) == ["The book"]
+
+
+def test_a_reader_who_saves_data_gets_no_new_copy(small_book: Page, tmp_path: Path) -> None:
+    worker = tmp_path / "service-worker.js"
+    worker.write_text(f"{SAVES_DATA};\n{worker.read_text(encoding='utf-8')}", encoding="utf-8")
+    assert not small_book.evaluate(INSTALL)
+    assert small_book.evaluate(KEPT) == []
