@@ -1,4 +1,4 @@
-"""On a bad network, Python says why it didn't load, and loads once the network is good."""
+"""A page says why its Python didn't load, and ends a Python that it no longer needs."""
 
 from __future__ import annotations
 
@@ -13,6 +13,7 @@ from playwright.sync_api import Browser, BrowserContext, Error, Page, expect
 from kvlab.web.publish.serve import Files
 from tests.site.visit import NO_SEARCH, ask
 
+SEND = "(type) => dispatchEvent(new PageTransitionEvent(type, { persisted: true }))"
 IS_KEPT = "async (url) => Boolean(await caches.match(url))"
 KEEP = """async ([url, size]) => {
     const cache = await caches.open("kvlab-engine /");
@@ -66,3 +67,14 @@ def test_a_download_that_stalls_is_reported(page: Page) -> None:
         page.goto("try/")
     page.clock.run_for(30_000)
     expect(page.locator("kv-lab .kv-said")).to_contain_text("nothing arrived for 30 seconds")
+
+
+def test_a_page_that_waits_for_the_back_button_ends_its_python_and_begins_again(page: Page) -> None:
+    page.context.route("**/*.bin", lambda _: None)  # the worker needn't get far
+    with page.expect_worker(lambda worker: "engine/worker" in worker.url) as started:
+        page.goto("game/")
+    # Playwright turns off the browser's back/forward cache, so we send its events.
+    with started.value.expect_event("close", timeout=20_000):  # a stalled download would end it later
+        page.evaluate(SEND, "pagehide")
+    with page.expect_event("load"):
+        page.evaluate(SEND, "pageshow")

@@ -5,6 +5,17 @@ const VERSION = "";
 
 const PATIENCE_S = 30; // how long a worker may wait for the next byte of a download
 
+/** The `terminate` of each worker that runs. */
+const running = new Set();
+
+// A browser keeps the last pages for its Back button, with their workers: about 130 MB for each Python. So end them.
+// What the page shows belongs to a Python that is gone, so load it again if the reader comes back.
+addEventListener("pagehide", ({ persisted }) => {
+  if (!persisted || !running.size) return;
+  for (const terminate of running) terminate();
+  addEventListener("pageshow", () => location.reload(), { once: true });
+});
+
 /**
  * Start a script in a worker. `hear` gets what it posts, and `fail` the reason if it can't load Python.
  * Return its `postMessage` and `terminate`.
@@ -17,6 +28,7 @@ export function startWorker(script, hear, fail) {
   function terminate() {
     clearInterval(downloading);
     worker.terminate();
+    running.delete(terminate);
   }
 
   /** End the worker first, or its other downloads would go on to report progress. */
@@ -40,5 +52,6 @@ export function startWorker(script, hear, fail) {
     clearInterval(downloading);
     failed(event.message || "its script didn't arrive, or the browser couldn't start it");
   };
+  running.add(terminate);
   return { postMessage: (message) => worker.postMessage(message), terminate };
 }
