@@ -13,15 +13,20 @@ import time
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from statistics import median
+from typing import TYPE_CHECKING
 
 import click
 
-from bench.figure import Figure, Ratio, divided
+from bench.figure import Figure, Invariant, Ratio, divided
 from bench.ports import missing_tools
+from bench.slow_line import Line, serving_over
 from kvlab.course import pieces
-from kvlab.game.level import level_of
 from kvlab.web.publish.pack import FOR_FIGURES
 from kvlab.web.publish.serve import serving
+from tests.web.playing import way_to_win
+
+if TYPE_CHECKING:
+    from playwright.sync_api import Browser, Worker
 
 SITE = Path(__file__).parents[1] / "site"
 ROUNDS = 3
@@ -34,7 +39,8 @@ SECONDS_TO_ANSWER = """async () => {
 }"""
 
 LEVEL = 5
-"""Its solution needs no menu, so each press is a move."""
+
+SLOW_LINE_BITS_PER_S = 5e6
 
 MOMENTS = 8
 """A click waits for the next frame. So we click at this many moments, spread over the time between two."""
@@ -74,6 +80,25 @@ MS_TO_SHOW_A_CHOICE = f"""([offer, moment]) => {{
     return ({TIMED})(press, game, () => game.view !== before, moment);
 }}"""
 
+PLAY_AT_ONCE = """(offers) => {
+    const seen = async (find) => {
+        while (!find()) await new Promise(requestAnimationFrame);
+        await new Promise((resolve) => setTimeout(resolve)); // the frame is painted
+        return performance.now() / 1000;
+    };
+    const part = (selector) => document.querySelector(`kv-game ${selector}`);
+    self.secondsToShow = (async () => {
+        const board = await seen(() => part(".kv-offer"));
+        for (const offer of offers) {
+            const button = () => part(`[data-offer="${offer}"]`);
+            await seen(button);
+            button().dispatchEvent(new MouseEvent("click", { bubbles: true }));
+        }
+        return [board, await seen(() => Number.parseInt(part(".kv-score").textContent) > 0)];
+    })();
+}"""
+"""Choose these offers as soon as they show. Note the seconds until the board, and until the move's result."""
+
 SECONDS_TO_CHECK = """async (text) => {
     const { checker } = document.querySelector("kv-exercise"), began = performance.now();
     const { passed } = await checker.ask("check", { chapter: 3, text });
@@ -82,13 +107,66 @@ SECONDS_TO_CHECK = """async (text) => {
 }"""
 
 
+def is_move(offer: str) -> bool:
+    return not offer.startswith("menu ")
+
+
+def seconds_to_first_move(browser: Browser) -> tuple[float, float]:
+    """Return when a new reader on a slow line sees the board, and when the result of a move."""
+    way = way_to_win(LEVEL)
+    offers = way[: list(map(is_move, way)).index(True) + 1]
+    with serving_over(Line(SLOW_LINE_BITS_PER_S), SITE) as address, browser.new_context() as reader:
+        reader.add_init_script(f"({PLAY_AT_ONCE})({json.dumps(offers)})")
+        page = reader.new_page()
+        page.goto(f"{address}game/?level={LEVEL}")
+        board, result = page.evaluate("secondsToShow")
+    return board, result
+
+
+def megabytes_to_answer(browser: Browser) -> float:
+    """Return all that a new reader on a slow line downloads until the database has answered."""
+    line = Line(SLOW_LINE_BITS_PER_S)
+    with serving_over(line, SITE) as address, browser.new_context() as reader:
+        page = reader.new_page()
+        page.goto(f"{address}game/?level={LEVEL}")
+        page.evaluate(SECONDS_TO_ANSWER)
+        return line.carried / 1e6
+
+
+def starts_of_python(browser: Browser, address: str) -> int:
+    """Return how often Python starts while a reader opens the first three levels, one after the other."""
+    workers: list[Worker] = []
+    with browser.new_context(base_url=address) as reader:
+        page = reader.new_page()
+        page.on("worker", workers.append)
+        page.goto("game/")
+        for at in range(3):
+            page.locator(".kv-levels a").nth(at).click()
+            page.wait_for_function("document.querySelector('kv-game')?.ready")
+    return sum("/live/" in worker.url for worker in workers)  # the theme has one for its search
+
+
+def first_visit(browser: Browser, address: str) -> Iterator[Figure]:
+    """Measure the game for a reader with an empty cache."""
+    boards, results = zip(*(seconds_to_first_move(browser) for _ in range(ROUNDS)), strict=True)
+    megabytes = [megabytes_to_answer(browser) for _ in range(ROUNDS)]
+    starts = starts_of_python(browser, address)
+    yield Figure("slow line: the first picture of the board", boards, "s")
+    yield Figure("slow line: the first move shows its result", results, "s")
+    yield Ratio(
+        "slow line: the first move's result / the first picture", divided(results, boards), at_most=1.5
+    )
+    yield Invariant("slow line: download until the database itself answers", megabytes, "MB", at_most=7)
+    yield Invariant("starts of Python for three levels in a row", [starts], "starts", at_most=1)
+
+
 def measure() -> Iterator[Figure]:
     engine = SITE / "live" / "engine.json"
     if not engine.exists():
         click.echo("  left out: there is no site (`make site` builds it)", err=True)
         return
     try:
-        from playwright.sync_api import Browser, Response, sync_playwright
+        from playwright.sync_api import Response, sync_playwright
     except ImportError:
         click.echo("  left out: Playwright isn't installed (`make test-site` does that)", err=True)
         return
@@ -125,8 +203,8 @@ def measure() -> Iterator[Figure]:
             return median(float(page.evaluate(MS_TO_SHOW_A_CLICK, at / MOMENTS)) for at in range(MOMENTS))
 
     def ms_to_show_the_game(browser: Browser, address: str) -> tuple[float, float]:
-        """Return how long a move of a level's solution takes until its picture, and how long an undo."""
-        solution = level_of(pieces.chapter(LEVEL)).solution
+        """Return how long a choice on the way to a win takes until its picture, and how long an undo."""
+        way = way_to_win(LEVEL)
         with browser.new_context(base_url=address) as reader:
             page = reader.new_page()
             page.goto(f"game/?level={LEVEL}", wait_until="networkidle")
@@ -136,7 +214,7 @@ def measure() -> Iterator[Figure]:
                 moments = [[offer, at / len(offers)] for at, offer in enumerate(offers)]
                 return median(float(page.evaluate(MS_TO_SHOW_A_CHOICE, moment)) for moment in moments)
 
-            return choose(solution), choose(["undo"] * len(solution))
+            return choose(way), choose(["undo"] * sum(map(is_move, way)))
 
     def seconds_to_practice(browser: Browser, address: str) -> tuple[float, float, float]:
         """Return how long the exercises, the checks of chapter 3 and the lab take on a second visit."""
@@ -168,6 +246,7 @@ def measure() -> Iterator[Figure]:
             for _ in range(ROUNDS)
         ]
         practice = [seconds_to_practice(browser, address) for _ in range(ROUNDS)]
+        new_reader = list(first_visit(browser, address))
         browser.close()
     packed = sum(len(gzip.compress(body)) for body in home) / 1000
     yield Figure("home page without the engine, with gzip", [packed], "kB")
@@ -179,6 +258,7 @@ def measure() -> Iterator[Figure]:
     for what, runs in ("a move in the game", moves), ("an undo in the game", undos):
         yield Figure(f"{what} shows", runs, "ms")
         yield Ratio(f"{what} / a click on a server", divided(runs, clicks), at_most=2)
+    yield from new_reader
     exercises, checks, lab = zip(*practice, strict=True)
     yield Figure("the exercises are ready, on the next visit", exercises, "s")
     yield Figure("the checks of chapter 3 answer", checks, "s")
