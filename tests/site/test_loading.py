@@ -78,3 +78,14 @@ def test_a_page_that_waits_for_the_back_button_ends_its_python_and_begins_again(
         page.evaluate(SEND, "pagehide")
     with page.expect_event("load"):
         page.evaluate(SEND, "pageshow")
+
+
+def test_the_exercises_come_back_with_a_new_python_and_the_same_editor(page: Page) -> None:
+    page.context.route("**/*.bin", lambda _: None)
+    with page.expect_worker(lambda worker: "exercise-worker" in worker.url):
+        page.goto("exercises/?chapter=1")
+    page.evaluate("self.isSamePage = true")
+    page.evaluate(SEND, "pagehide")
+    with page.expect_worker(lambda worker: "exercise-worker" in worker.url):
+        page.evaluate(SEND, "pageshow")
+    assert page.evaluate("self.isSamePage")

@@ -30,7 +30,9 @@ export class Engine {
     if (this.worker) return;
     this.report({ state: "loading", loaded: 0, error: "" });
     const hear = (data) => (data.state ? this.report(data) : this.answer(data));
-    this.worker = startWorker("worker.js", hear, (error) => this.fail(error));
+    // A new Python doesn't know what the figures show, so the page begins again. That would disturb a reader's editor.
+    const restart = this.code ? null : () => location.reload();
+    this.worker = startWorker("worker.js", hear, (error) => this.fail(error), restart);
     this.worker.postMessage({ code: this.code });
   }
 

@@ -5,22 +5,14 @@ const VERSION = "";
 
 const PATIENCE_S = 30; // how long a worker may wait for the next byte of a download
 
-/** The `terminate` of each worker that runs. */
-const running = new Set();
-
-// A browser keeps the last pages for its Back button, with their workers: about 130 MB for each Python. So end them.
-// What the page shows belongs to a Python that is gone, so load it again if the reader comes back.
-addEventListener("pagehide", ({ persisted }) => {
-  if (!persisted || !running.size) return;
-  for (const terminate of running) terminate();
-  addEventListener("pageshow", () => location.reload(), { once: true });
-});
-
 /**
  * Start a script in a worker. `hear` gets what it posts, and `fail` the reason if it can't load Python.
  * Return its `postMessage` and `terminate`.
+ *
+ * A browser keeps the last pages for its Back button, with their workers, and each Python takes many megabytes. With
+ * `restart`, the worker ends when the reader leaves the page, and that function is called if they come back.
  */
-export function startWorker(script, hear, fail) {
+export function startWorker(script, hear, fail, restart = null) {
   const worker = new Worker(new URL(script, import.meta.url), { type: "module", name: VERSION });
   let waited = 0; // in seconds. One long timer would also count the time that a laptop sleeps
   const downloading = setInterval(() => ++waited < PATIENCE_S || giveUp(`nothing arrived for ${PATIENCE_S} seconds`), 1000);
@@ -28,7 +20,13 @@ export function startWorker(script, hear, fail) {
   function terminate() {
     clearInterval(downloading);
     worker.terminate();
-    running.delete(terminate);
+    removeEventListener("pagehide", leave);
+  }
+
+  function leave({ persisted }) {
+    if (!persisted) return;
+    terminate();
+    addEventListener("pageshow", restart, { once: true });
   }
 
   /** End the worker first, or its other downloads would go on to report progress. */
@@ -52,6 +50,6 @@ export function startWorker(script, hear, fail) {
     clearInterval(downloading);
     failed(event.message || "its script didn't arrive, or the browser couldn't start it");
   };
-  running.add(terminate);
+  if (restart) addEventListener("pagehide", leave);
   return { postMessage: (message) => worker.postMessage(message), terminate };
 }

@@ -19,7 +19,8 @@ export class Checker {
 
   start() {
     this.ready = false;
-    this.worker = startWorker("../exercises/exercise-worker.js", (data) => this.receive(data), (error) => this.fail(error));
+    const restart = () => this.stop("Python stopped when you left this page.");
+    this.worker = startWorker("../exercises/exercise-worker.js", (data) => this.receive(data), (error) => this.fail(error), restart);
   }
 
   receive({ id, result, error, ...news }) {

@@ -55,7 +55,7 @@ class Lab extends HTMLElement {
     this.worker?.terminate();
     this.terminal.reset();
     const fail = (error) => this.say(`The lab ended: ${error}. Reload the page to try again.`);
-    this.worker = startWorker("../lab/lab-worker.js", (data) => this.hear(data), fail);
+    this.worker = startWorker("../lab/lab-worker.js", (data) => this.hear(data), fail, () => location.reload());
     const { cols, rows } = this.terminal;
     this.worker.postMessage({ open: { stage: this.stage, pieces: code?.pieces ?? {}, size: [cols, rows] } });
     this.terminal.focus();
