@@ -155,3 +155,14 @@ def test_read_from_before_the_ok_isnt_called_wrong():
     for line in (ben, f"begin {lines[1]} as ann", "kill n1", "restart n1", ann):
         game.make(game.find(line))
     assert [one.errands[-1].state for one in game.position.picture.customers] == ["ok", "wrong"]
+
+
+def test_heartbeats_in_words_have_each_age_and_the_cut_cables():
+    words = sketch("7", 3).in_words
+    assert words[3] == "The age of n4's last heartbeat: 1.0 s at n1, 1.0 s at n2, 1.0 s at n3, 1.0 s at n5."
+    assert words[-1] == "Cut cables: n1-n4, n2-n4, n3-n4, n3-n5, n4-n5."
+
+
+def test_two_carts_on_one_server_are_called_siblings():
+    said = after("6", *level("6").solution[:6]).position.picture.said
+    assert said == "n1 stores milk and bread,eggs,milk as siblings."

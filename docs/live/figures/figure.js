@@ -126,8 +126,8 @@ export class Figure extends HTMLElement {
     line.style.setProperty("--kv-part", total ? loaded / total : 0);
     line.classList.toggle("kv-busy", state === "loading" || state === "starting");
     line.textContent = {
-      idle: "This was recorded. The database itself loads when you use the figure (9 MB, once).",
-      loading: `Loading the database, and a Python to run it: ${megabytes(loaded)} of ${total ? megabytes(total) : "9"} MB`,
+      idle: "This was recorded. The database itself loads when you use the figure (6 MB, once).",
+      loading: `Loading the database, and a Python to run it: ${megabytes(loaded)} of ${total ? megabytes(total) : "6"} MB`,
       starting: "Starting the database …",
       ready: this.engine === shared ? this.constructor.live : `Your own code runs in the picture. ${whose(this.engine.code)}`,
       failed: `The database didn't load: ${error}. You see a recording. Reload the page to try again.`,
