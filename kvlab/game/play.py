@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from copy import copy
 from functools import partial
 from typing import NamedTuple
 
@@ -81,6 +82,19 @@ class Play:
 
     def close(self) -> None:
         self.game.close()
+
+    def watch(self, shared: Game) -> None:
+        """Show another player's game step by step. Its moves never become this player's."""
+        ending = ("That breaks it.", self.level.why) if shared.position.won else ("It ends here.", "")
+        pictures = [position.picture for position in shared.positions]
+        self._watch(Show("solution", "A shared game", pictures, *ending))
+
+    def fork(self) -> Play:
+        """Return a play that goes on from here, and leaves this one as it is."""
+        self.close()  # two games can't share a cluster
+        other, game = copy(self), copy(self.game)
+        other.game, game.made, game.positions = game, list(game.made), list(game.positions)
+        return other
 
     # -- what the player sees --------------------------------------------------------------------
 
