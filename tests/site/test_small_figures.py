@@ -124,3 +124,11 @@ def test_a_lecturer_shows_the_question_first_and_then_each_step(quiet_page: Page
         says(figure.locator("kv-keys"), sentence)
     quiet_page.keyboard.press("Escape")
     expect(figure.get_by_role("button", name="Present")).to_be_focused()
+
+
+def test_phone_shows_the_trees_question_button_and_top_hash_together(quiet_page: Page) -> None:
+    trees = open_figure(quiet_page, "09_merkle", "trees")
+    trees.get_by_role("button", name="Change one key").click()
+    trees.locator("kv-trees").evaluate("trees => trees.scrollIntoView()")
+    for shown in ".kv-task", ".kv-main", ".kv-said", ".kv-differs":
+        expect(trees.locator(shown).first).to_be_in_viewport(ratio=0.95)

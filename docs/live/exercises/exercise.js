@@ -16,6 +16,7 @@ import "./workspace.js";
 const live = new URL("../", import.meta.url);
 const PARTS = { write: "Build", predict: "Guess", break: "Type an attack", measure: "Measure" };
 const FURTHER = "break"; // this part and those after it are no step of the path
+const SIDE_BY_SIDE = matchMedia("(min-width: 1100px)"); // as in exercises.css
 
 /** A case goes by the number of its chapter. */
 const shortName = (key) => (CASES.includes(key) ? CASES.indexOf(key) + 1 : key);
@@ -129,6 +130,15 @@ class Exercise extends HTMLElement {
     this.$(".kv-split > div").prepend(this.$(".kv-heading"));
     this.$(".kv-split > div > .kv-controls").append(this.$(".kv-hint"), this.$(".kv-over"));
     this.$(".kv-split").classList.add("kv-fitted");
+    if (!this.isCase) return;
+    SIDE_BY_SIDE.addEventListener("change", () => this.placeTask());
+    this.placeTask();
+  }
+
+  /** If a case's task has no room next to the code, it stands above the code. */
+  placeTask() {
+    if (SIDE_BY_SIDE.matches) this.$(".kv-result-side").prepend(this.$(".kv-brief"));
+    else this.$(".kv-heading").after(this.$(".kv-brief"));
   }
 
   /**
