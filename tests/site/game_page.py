@@ -2,15 +2,16 @@
 
 import json
 
-from playwright.sync_api import Locator, Page
+from playwright.sync_api import Locator, Page, ViewportSize
 
 from tests.site.exercise_page import PATIENCE_MS
 
-PHONE = {"width": 390, "height": 844}
+PHONE: ViewportSize = {"width": 390, "height": 844}
 IDLE = "() => { const game = document.querySelector('kv-game'); return game?.ready && !game.busy }"
 
 
 def wait(page: Page) -> None:
+    """Wait until Python has opened the level, and has answered."""
     page.wait_for_function(IDLE, timeout=PATIENCE_MS)
 
 
@@ -21,4 +22,4 @@ def offer(page: Page, name: str) -> Locator:
 def choose(page: Page, *offers: str) -> None:
     for name in offers:
         offer(page, name).click(force=True)
-        wait(page)
+        page.wait_for_function("!document.querySelector('kv-game').busy", timeout=PATIENCE_MS)

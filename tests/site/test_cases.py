@@ -8,6 +8,7 @@ from kvlab.course.exercises import our_cases
 from tests.cases.repairs import RIGHT, repaired
 from tests.lab.playing import solution
 from tests.site.exercise_page import PATIENCE_MS, button, says, write
+from tests.site.game_page import PHONE
 
 
 def win(page, case):
@@ -67,6 +68,26 @@ def test_marked_line_is_in_view_of_its_listing_and_the_page_does_not_scroll_side
     assert listing["y"] <= line["y"] < line["y"] + line["height"] <= listing["y"] + listing["height"]
     assert (listing["x"] >= scene["x"] + scene["width"] - 8) == (width == 1280)
     assert page.evaluate("document.documentElement.scrollWidth") <= width
+
+
+@pytest.mark.usefixtures("without_python")
+def test_phone_shows_the_line_that_ran_together_with_the_goal(page):
+    page.set_viewport_size(PHONE)
+    page.goto("chapters/cases/zombie/story/")
+    page.locator(".kv-offers [data-offer^=begin]").first.click()
+    page.locator("kv-game").evaluate("game => game.scrollIntoView()")
+    for shown in ".kv-goal", ".kv-is-last i", ".kv-tools":
+        expect(page.locator(shown)).to_be_in_viewport(ratio=0.95)
+
+
+@pytest.mark.usefixtures("without_python")
+def test_phone_shows_the_task_of_a_repair_above_its_code(page):
+    page.set_viewport_size(PHONE)
+    page.goto("exercises/?chapter=zombie")
+    task, editor = page.locator(".kv-brief"), page.locator(".kv-editor")
+    expect(task.locator("p").first).to_be_in_viewport()
+    assert task.bounding_box()["y"] < editor.bounding_box()["y"]
+    assert min(link.bounding_box()["width"] for link in page.locator(".kv-projects a").all()) >= 24
 
 
 def test_giving_up_asks_first_and_then_tells_what_the_engineers_did(page):

@@ -68,7 +68,8 @@ def test_a_thumb_wins_a_level_without_scrolling_and_the_tools_stay_in_place(numb
         choose(phone, name)
         assert phone.locator(".kv-tools button").evaluate_all(BOXES) == tools
     expect(phone.locator(".kv-banner")).to_contain_text("You broke it")
-    expect(phone.locator(".kv-way-on")).to_be_in_viewport(ratio=0.95)
+    for shown in phone.locator(".kv-way-on, .kv-extra, .kv-customer:last-child").all():
+        expect(shown).to_be_in_viewport(ratio=0.95)
     expect(phone.locator(".kv-levels .kv-is-won")).to_contain_text([f"{number}. "])
     assert phone.evaluate("document.documentElement.scrollWidth") <= PHONE["width"]
 
@@ -219,7 +220,8 @@ def test_a_game_that_did_not_load_says_what_to_do_and_shows_its_progress(
         context.unroute_all()
         button(page, "Try again").click()
         expect(line.locator("progress")).to_be_visible()
-        choose(page, way_to_win(1)[0])  # it waits for Python
+        choose(page, way_to_win(1)[0])
+        wait(page)
         expect(page.locator(".kv-score")).to_contain_text("1 move ")
         expect(line).to_be_empty()
 

@@ -14,7 +14,7 @@ from kvlab.course.path import Step, Stop, path, way
 from kvlab.course.workspace import done_in
 from kvlab.lab.path.reader import Reader
 from tests.site.exercise_page import PATIENCE_MS, button, downloaded, says, write
-from tests.site.game_page import PHONE, choose, wait
+from tests.site.game_page import PHONE, choose
 from tests.web.playing import way_to_win
 
 NOTE = "async (line) => (await import('/live/work.js')).note(...line)"
@@ -89,8 +89,6 @@ def test_reader_does_the_steps_of_chapter_1_and_goes_on_in_a_terminal(phone, tmp
     page.locator(".kv-path .kv-skip").click()
     is_at(page, game)
     page.locator("kv-game").scroll_into_view_if_needed()
-    page.evaluate("document.querySelector('kv-game').begin()")
-    wait(page)
     choose(page, *way_to_win(1))
     follow(page, f"Next: {build.name}")
     is_at(page, build)

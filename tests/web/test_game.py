@@ -8,6 +8,7 @@ import pytest
 
 from kvlab.course import pieces
 from kvlab.errors import UserError
+from kvlab.game.level import level_of
 from kvlab.web import engine
 from kvlab.web.exercises import Exercises
 from kvlab.web.exercises import about as about_exercise
@@ -57,3 +58,46 @@ def test_a_choice_needs_an_open_level():
     game.close()
     with pytest.raises(UserError, match="no level is open"):
         game.choose("undo")
+
+
+def moves_to_win(number):
+    return list(level_of(pieces.chapter(number)).solution)
+
+
+def test_own_game_goes_on_from_its_moves_and_can_be_won():
+    *before, last = moves_to_win(2)
+    assert ask("open", number=2, moves=before)["moves"] == before
+    assert ask("choose", offer=last)["win"]
+
+
+def test_python_catches_up_with_the_choices_that_it_has_missed():
+    first, second, *_ = moves_to_win(2)
+    turn = ask("open", number=2, moves=[first], choices=[second, "hint", "undo"])
+    assert (turn["moves"], turn["view"]["hint"][:5]) == ([first], "Tip 1")
+
+
+def test_shared_win_is_watched_step_by_step_and_is_never_the_players():
+    moves = moves_to_win(2)
+    turns = [ask("open", number=2, moves=moves, shared=True)]
+    turns += [ask("choose", offer=offer) for offer in [*["next"] * len(moves), "undo", moves[-1], "next"]]
+    assert turns[0]["view"]["banner"] == f"A shared game: step 0 of {len(moves)}"
+    assert turns[-1]["view"]["banner"] == "That breaks it."
+    turns += [ask("choose", offer=offer) for offer in ["undo", "resume", moves[-1]]]
+    assert turns[-1]["view"]["phase"] == "playing"
+    assert not any(turn["win"] or turn["moves"] for turn in turns)
+
+
+@pytest.mark.parametrize("shared", [False, True])
+@pytest.mark.parametrize(
+    ("more", "why"),
+    [
+        (["restart n1 empty"], "the level doesn't offer its move 2"),
+        (["undo"], "the level doesn't offer its move 2"),
+        (["wait 1s"] * 100_000, "it has 100001 moves, and a game ends after 60"),
+    ],
+)
+def test_link_with_other_moves_than_the_levels_is_refused_and_the_level_begins(more, why, shared):
+    start = ask("open", number=2)
+    turn = ask("open", number=2, moves=[moves_to_win(2)[0], *more], shared=shared)
+    assert why in turn["refusal"]
+    assert turn | {"refusal": ""} == start

@@ -2,10 +2,14 @@
 // and passes the id of the player's choice back.
 import { CASES } from "../chapters.js";
 import { shared } from "../engine/engine.js";
+import { addressOf, gameInAddress, keepInAddress, storyOf, withMoves } from "./game-address.js";
 import { drawCode, markLines } from "./game-code.js";
 import { animate, button, celebrate, drawOffers, drawPicture, element, update } from "./game-drawing.js";
+import { listen, TOOL_KEYS } from "./game-input.js";
+import { showFailure, showProgress } from "./game-loading.js";
+import { shareButton } from "./game-share.js";
 import { ROOT, stopOf, stopsOf, way } from "../path.js";
-import { megabytes } from "../text.js";
+import { Session } from "./session.js";
 import { nextLink, skipLink, whenever } from "../ways.js";
 import { storeWin } from "./wins.js";
 import { downloadWork } from "../exercises/workspace.js";
@@ -13,13 +17,8 @@ import { downloadWork } from "../exercises/workspace.js";
 const THINKING_MS = 150; // after this long without a choice, Python prepares the next one
 const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
 
-/** Return the address of a level, or of all levels. */
-export const addressOf = (number) => new URL(`../../game/${number ? `?level=${number}` : ""}`, import.meta.url).href;
-
-export const storyOf = (name) => new URL(`../../chapters/cases/${name}/story/`, import.meta.url).href;
-
 /**
- * Return the "levels" or the "cases", each with its `number` or name, and its `first` view. If they don't load, say so in
+ * Return the "levels" or the "cases", as `about` in kvlab/web/game.py describes each. If they don't load, say so in
  * `place`, and return none.
  */
 export async function loadLevels(place, which = "levels") {
@@ -36,6 +35,8 @@ export function link(address, kind, ...children) {
 /** Return what the picture shows, without what you can tap in it. */
 const stateOf = ({ picture }) => JSON.stringify(picture.servers, (field, value) => (field === "offer" ? undefined : value));
 
+const drawTool = (tool) => Object.assign(button(tool, "kv-tool"), { ariaKeyShortcuts: TOOL_KEYS[tool.id] });
+
 class Game extends HTMLElement {
   connectedCallback() {
     if (this.$) return;
@@ -49,6 +50,7 @@ class Game extends HTMLElement {
       <div class="kv-game-hand">
         <div class="kv-outcome" role="group" aria-label="How it went" tabindex="0" hidden></div>
         <p class="kv-game-hint" tabindex="0" hidden></p>
+        <p class="kv-game-notice" role="status"></p>
         <div class="kv-game-load" role="status"></div>
         <div class="kv-offers" role="group" aria-label="Your moves"></div>
         <div class="kv-tools"></div></div>
@@ -56,15 +58,23 @@ class Game extends HTMLElement {
       <div class="kv-spoken kv-news" aria-live="polite" aria-atomic="true"></div></section>
       <p class="kv-game-links"></p>`;
     whenever(() => this.offerToSkip());
-    this.addEventListener("click", ({ target }) => this.press(target.closest("[data-offer]")));
-    this.addEventListener("keydown", (event) => this.type(event));
+    listen(this, (pressed) => this.press(pressed));
     shared.watch(() => this.showLoading());
   }
 
-  /** Show a level's first view. `next` is the level after it, if there is one. */
-  open(level, next) {
-    Object.assign(this, { level, next, view: null, begun: null, ready: false, busy: false, error: "", stored: {} });
-    this.$(".kv-tools").replaceChildren(...level.first.tools.map((tool) => button(tool, "kv-tool")));
+  /** Whether Python has opened the level. */
+  get ready() {
+    return Boolean(this.session?.ready);
+  }
+
+  /** Show one of these `levels`, with the moves that the page's address has. */
+  open(level, levels) {
+    const start = gameInAddress();
+    this.session?.close();
+    this.session = new Session(level, start, () => this.showLoading());
+    Object.assign(this, { level, levels, inAddress: start, view: null, busy: false, stored: {} });
+    this.$(".kv-tools").replaceChildren(...level.first.tools.map(drawTool));
+    this.$(".kv-game-notice").replaceChildren();
     const { code, title } = level.first;
     this.stop = stopOf(`${level.number} break`);
     const lesson = new URL(stopsOf(this.stop.chapter).find(({ step }) => step === this.stop.step).address, ROOT);
@@ -74,74 +84,79 @@ class Game extends HTMLElement {
     this.$(".kv-game-code").hidden = !code;
     if (code) drawCode(this.$(".kv-game-code"), code);
     this.show(level.first);
-    this.showLoading();
+    this.setResuming(start.moves.length > 0);
+    if (this.isResuming) this.resume();
   }
 
   /** Write the links below the game. */
   offerToSkip() {
     if (!this.stop) return;
-    const isOwnPage = this.closest("[data-levels]"), ownPage = addressOf(this.level.number);
+    const isOwnPage = this.closest("[data-levels]"), ownPage = addressOf(this.level.name);
     const links = [skipLink(way(this.stop)), !isOwnPage && !this.level.first.code && link(ownPage, "", "This level on its own page"), link(addressOf(), "", "All levels")];
     this.$(".kv-game-links").replaceChildren(...links.filter(Boolean).flatMap((one) => [" · ", one]).slice(1));
   }
 
-  /** Load Python, and begin the level there. After an error, begin again. */
-  async begin() {
-    const { level } = this;
-    this.error = "";
-    this.begun ??= this.ask("open", { number: level.number });
-    this.showLoading();
-    const turn = await this.begun;
-    if (level !== this.level) return false;
-    this.ready = Boolean(turn);
-    this.showLoading();
-    return this.ready;
+  /** Load what the game needs. If the reader saves data, Python waits for the first choice that isn't recorded. */
+  async load() {
+    const { session } = this;
+    await session.preload();
+    if (!navigator.connection?.saveData) session.begin();
   }
 
-  /** Return Python's answer, or null after an error, or if another level is open by now. */
-  async ask(method, details) {
-    const { level } = this;
-    try {
-      const answer = await shared.ask("game", method, details);
-      return level === this.level ? answer : null;
-    } catch (error) {
-      if (level !== this.level) return null;
-      Object.assign(this, { error: error.message, begun: null, ready: false });
-      this.showLoading();
-      return null;
-    }
+  /** Show the game that the address has. */
+  async resume() {
+    const { session } = this, turn = await session.resume();
+    if (!turn || session !== this.session) return;
+    this.setResuming(false);
+    this.take(turn);
+  }
+
+  /** Until the moves in the address are made, the offers on the screen aren't those of the game. */
+  setResuming(isResuming) {
+    this.isResuming = this.busy = isResuming;
+    this.$(".kv-game").classList.toggle("kv-is-resuming", isResuming);
+    this.showLoading();
+  }
+
+  /** Put the game into the page's address. */
+  remember() {
+    if (!this.hidden) keepInAddress(this.inAddress);
   }
 
   // -- choosing ----------------------------------------------------------------------------------
 
-  type(event) {
-    if (!/^[1-9]$/.test(event.key) || event.ctrlKey || event.metaKey || event.altKey || event.repeat) return;
-    this.press(this.querySelectorAll(".kv-offers [data-offer]")[event.key - 1]);
-  }
-
   /** Choose the offer of this button. A choice is about the view that the player saw, so only one waits at a time. */
   async press(pressed) {
     if (!pressed || pressed.hasAttribute("aria-disabled") || this.busy) return;
-    if (this.error) return this.retry();
-    const { level } = this;
+    const { session } = this;
     this.busy = true;
     this.knowsMessages ||= pressed.matches(".kv-mail");
     clearTimeout(this.thinking);
     pressed.classList.add("kv-is-chosen");
-    const turn = (this.ready || (await this.begin())) && (await this.ask("choose", { offer: pressed.dataset.offer }));
+    const turn = await session.choose(pressed.dataset.offer);
     pressed.classList.remove("kv-is-chosen");
-    if (level === this.level) this.busy = false;
+    if (session !== this.session) return;
+    this.busy = false;
     if (!turn) return;
-    if (turn.win) this.stored = storeWin(level, turn.win);
-    this.show(turn.view);
-    if (turn.win) this.won();
-    this.thinking = setTimeout(() => this.ready && this.ask("prepare"), THINKING_MS);
+    this.take(turn);
+    this.thinking = setTimeout(() => session.prepare(), THINKING_MS);
+  }
+
+  take({ view, moves, win, refusal }) {
+    const watchesLink = this.inAddress.isShared && view.phase === "solution"; // a reload plays the link again
+    if (!watchesLink) this.inAddress = { moves, isShared: false };
+    this.remember();
+    if (win) this.stored = storeWin(this.level, win);
+    update(this.$(".kv-game-notice"), ...(refusal ? [refusal] : []));
+    this.showLoading();
+    this.show(view);
+    if (win) this.won();
   }
 
   retry() {
     this.$(".kv-goal").focus({ preventScroll: true }); // the button that says "Try again" goes away
-    this.show(this.level.first);
-    this.begin();
+    if (this.isResuming) this.resume();
+    else this.session.begin();
   }
 
   won() {
@@ -183,7 +198,13 @@ class Game extends HTMLElement {
     picture.style.setProperty("--kv-servers", view.picture.servers.length);
     if (!before) return scene.scrollTo(0, 0);
     scene.scrollTop = Math.max(scene.scrollTop, picture.offsetTop); // on a low screen, the rule gives way to the picture
+    if (view.text) this.showCustomers(scene);
     if (stateOf(view) !== stateOf(before) && !reducedMotion.matches) animate(picture);
+  }
+
+  /** The words at the end of a game take room from the picture. They are about the customers, so those stay in view. */
+  showCustomers(scene) {
+    scene.scrollTop += Math.max(0, this.$(".kv-customers").getBoundingClientRect().bottom + 4 - scene.getBoundingClientRect().bottom);
   }
 
   /** Return what became of the win. Only the page knows whether the browser has stored it. */
@@ -219,17 +240,28 @@ class Game extends HTMLElement {
   waysOn(view) {
     const sawCure = view.phase === "cure" && view.text; // only its last step has a text
     if (view.phase !== "won" && !sawCure) return [];
-    const ways = this.wayOn(view);
+    const ways = [...this.wayOn(view), ...(view.phase === "won" ? [this.share()] : [])];
     if (!this.stored.trouble) return ways;
     const download = Object.assign(element("button", "kv-offer", "Download my work"), { type: "button", onclick: downloadWork });
     return [...ways, download];
   }
 
   wayOn({ code }) {
-    const kind = "kv-offer kv-way-on";
-    if (code) return [link(new URL(`exercises/?chapter=${this.level.number}`, ROOT), kind, "Now repair it →")];
-    const nextLevel = this.next && this.closest("[data-levels]") ? [link(addressOf(this.next.number), "kv-offer", "Next level")] : [];
-    return [nextLink(this.stop, way(this.stop).following, kind), ...nextLevel];
+    const kind = "kv-offer kv-way-on", { number, second } = this.level;
+    if (code) return [link(new URL(`exercises/?chapter=${number}`, ROOT), kind, "Now repair it →")];
+    const harder = !second && this.levels.find((other) => other.number === number && other.second);
+    const next = this.closest("[data-levels]") && this.levels.find((other) => other.number > number && !other.second);
+    return [
+      nextLink(this.stop, way(this.stop).following, kind),
+      harder && link(addressOf(harder.name), "kv-offer kv-extra", "A harder level"),
+      next && link(addressOf(next.name), "kv-offer kv-extra", "Next level"),
+    ].filter(Boolean);
+  }
+
+  /** A friend gets the game's own page, also if this game stands in a lesson. A case has only its story. */
+  share() {
+    const { name, first } = this.level, page = first.code ? storyOf(name) : addressOf(name);
+    return shareButton(withMoves(page, this.inAddress.moves), this.$(".kv-game-notice"));
   }
 
   /** Tell a screen reader what is new. */
@@ -241,47 +273,44 @@ class Game extends HTMLElement {
 
   /** The focused button is gone. Go to the same offer, or else to the first one of its kind. */
   refocus(gone) {
-    const shown = [...this.querySelectorAll("button.kv-mail, .kv-offer")].filter((choice) => choice.offsetParent);
+    const shown = [...this.querySelectorAll(".kv-game-picture [data-offer], .kv-offer")].filter((choice) => choice.getClientRects().length);
     const alike = shown.filter((choice) => choice.classList[0] === gone.classList[0]);
     const same = alike.find((choice) => choice.dataset.offer === gone.dataset.offer);
     (same ?? alike[0] ?? shown[0] ?? this.$(".kv-tool")).focus({ preventScroll: true });
   }
 
-  /** Show how far Python has loaded, or what to do if it didn't. */
   showLoading() {
-    const line = this.$(".kv-game-load"), { state, loaded, total, error } = shared.loading;
-    line.classList.toggle("kv-has-failed", Boolean(this.error));
-    if (this.error) {
-      const why = state === "failed" ? `The game didn't load: ${error}. Check your connection, or reload the page.` : `The game has stopped: ${this.error}.`;
-      const again = Object.assign(element("button", "kv-tool", "Try again"), { type: "button", onclick: () => this.retry() });
-      return line.replaceChildren(element("span", "", why), again);
-    }
-    if (this.ready || !this.begun) return line.replaceChildren();
-    const bar = Object.assign(element("progress"), { max: total || 1, value: loaded });
-    const amount = element("span", "", state === "loading" && total > 0 && `${megabytes(loaded)} of ${megabytes(total)} MB`, bar);
-    amount.setAttribute("aria-hidden", "true"); // or a screen reader would read out each number
-    const words = state === "loading" ? "Loading, once: " : "Starting the database … ";
-    if (line.firstChild?.textContent === words) line.lastChild.replaceWith(amount);
-    else line.replaceChildren(words, amount);
+    const line = this.$(".kv-game-load"), { error, isLoading } = this.session ?? {};
+    line.classList.toggle("kv-has-failed", Boolean(error));
+    if (error) showFailure(line, error, () => this.retry());
+    else if (isLoading) showProgress(line, this.waiting());
+    else line.replaceChildren();
+  }
+
+  /** Return what can't go on without Python, or "". */
+  waiting() {
+    if (this.isResuming) return this.inAddress.isShared ? "This shared game" : "Your game";
+    return this.busy ? "Your move" : "";
   }
 }
 customElements.define("kv-game", Game);
 
-/** Put a level into its lesson or story. Python loads when the reader comes near, or with the first move if they save data. */
+/** Put a level into its lesson or story. It loads when the reader comes near. */
 export async function playIn(place) {
   const isCase = CASES.includes(place.dataset.game), levels = await loadLevels(place, isCase ? "cases" : "levels");
-  const at = levels.findIndex(({ number }) => String(number) === place.dataset.game);
-  if (at < 0) return;
+  const level = levels.find(({ name }) => name === place.dataset.game);
+  if (!level) return;
   const game = element("kv-game");
   document.body.classList.toggle("kv-case", isCase);
   place.replaceChildren(game);
-  game.open(levels[at], levels[at + 1]);
-  if (navigator.connection?.saveData) return;
+  game.open(level, levels);
+  addEventListener("popstate", () => game.remember()); // a link to a heading makes a new entry in the history
+  if (game.inAddress.isShared) game.scrollIntoView();
   const near = new IntersectionObserver(
     (seen) => {
       if (!seen.some(({ isIntersecting }) => isIntersecting)) return;
       near.disconnect();
-      game.begin();
+      game.load();
     },
     { rootMargin: "300px" },
   );

@@ -4,7 +4,8 @@ import { ABOUT } from "../chapters.js";
 import { DAYS } from "../figures/days.js";
 import { shared } from "../engine/engine.js";
 import { element, shape } from "./game-drawing.js";
-import { addressOf, link, loadLevels, storyOf } from "./game.js";
+import { addressOf, storyOf } from "./game-address.js";
+import { link, loadLevels } from "./game.js";
 import { isWon } from "./wins.js";
 import { isDone } from "../work.js";
 import { downloadWork } from "../exercises/workspace.js";
@@ -14,7 +15,7 @@ const loadingCases = loadLevels(element("div"), "cases"), levels = await loadLev
 const caseList = element("nav", "kv-cases");
 const game = element("kv-game"), tally = element("p", "kv-tally"), list = element("nav", "kv-levels");
 const asked = () => new URLSearchParams(location.search).get("level");
-const current = () => levels.find(({ number }) => String(number) === asked());
+const current = () => levels.find(({ name }) => name === asked());
 
 function drawLevel(level) {
   const { number, first } = level, picture = shape(80, 64, DAYS[number - 1] ?? "");
@@ -47,10 +48,11 @@ function follow() {
   showLevels();
   game.hidden = !level;
   document.body.classList.toggle("kv-level-open", Boolean(level));
-  document.title = level ? `Level ${level.number}: ${level.first.title} - ${title}` : title;
-  if (!level || level === game.level) return;
-  game.open(level, levels[levels.indexOf(level) + 1]);
-  if (!navigator.connection?.saveData) game.begin();
+  document.title = level ? `Level ${level.name}: ${level.first.title} - ${title}` : title;
+  if (!level) return;
+  if (level === game.level) return game.remember();
+  game.open(level, levels);
+  game.load();
 }
 
 /** Go to the top of the page. On a low screen, go on until the whole level is in view. */
@@ -63,7 +65,7 @@ function go(event) {
   const address = event.target.closest("a")?.href;
   if (!address?.startsWith(addressOf()) || event.ctrlKey || event.metaKey || event.shiftKey) return;
   event.preventDefault();
-  if (address !== location.href) history.pushState(null, "", address);
+  if (address !== addressOf(asked())) history.pushState(null, "", address);
   follow();
   scrollToGame();
   (game.hidden ? list.firstChild : game.querySelector(".kv-goal")).focus({ preventScroll: true });
@@ -84,5 +86,5 @@ if (levels.length) {
   addEventListener("popstate", follow);
   follow();
   if (!game.hidden) scrollToGame();
-  if (!navigator.connection?.saveData) shared.start(); // while the reader chooses
+  if (game.hidden && !navigator.connection?.saveData) shared.start(); // while the reader chooses
 }

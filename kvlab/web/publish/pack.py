@@ -33,9 +33,8 @@ from pathlib import Path
 
 from kvlab.course import pieces
 from kvlab.course.exercises import exercises as every_exercise
-from kvlab.course.exercises import our_cases
-from kvlab.web import exercises, game
-from kvlab.web.publish import small_library
+from kvlab.web import exercises
+from kvlab.web.publish import openings, small_library
 from kvlab.web.publish.in_pyodide import run_in_pyodide
 from kvlab.web.publish.offline import PACKED
 
@@ -308,8 +307,9 @@ def pack(site: Path) -> int:
     for number in every_exercise():  # the editor shows them before Python is there
         text = json.dumps(exercises.about(number))
         (live / "exercises" / f"{number}.json").write_text(text, encoding="utf-8")
-    (live / "levels.json").write_text(json.dumps(game.levels()), encoding="utf-8")  # the same for the game
-    (live / "cases.json").write_text(json.dumps(list(map(game.about, our_cases()))), encoding="utf-8")
+    store = files_of("store").values()  # all that a level runs
+    recorder = Path(openings.__file__).read_bytes()
+    shutil.copytree(cached("levels", [recorder, *store], openings.write_levels), live, dirs_exist_ok=True)
     starts = live / "engine" / "start-worker.js"
     text = starts.read_text(encoding="utf-8")
     starts.write_text(text.replace('VERSION = ""', f'VERSION = "{version}"'), encoding="utf-8")
