@@ -42,14 +42,20 @@ class Game:
         self._play: Play | None = None
 
     def open(
-        self, number: Key, moves: Sequence[str] = (), shared: bool = False, choices: Sequence[str] = ()
+        self,
+        number: Key,
+        *,
+        second: bool = False,
+        moves: Sequence[str] = (),
+        shared: bool = False,
+        choices: Sequence[str] = (),
     ) -> Turn:
-        """Leave the open level, and begin that of this chapter or case.
+        """Leave the open level, and begin the first or `second` one of this chapter, or that of a case.
 
         `moves` come from the page's address. If they are `shared`, the player only watches them.
         `choices` are the offers that the player has chosen since, before Python was there.
         """
-        play = new_play(number)
+        play = new_play(number, second=second)
         self.close()
         self._play, refusal = play, ""
         try:
@@ -85,8 +91,8 @@ class Game:
         return self._play
 
 
-def new_play(number: Key) -> Play:
-    return Play(level_of(exercise(number)), on_win=lambda scenario: SAVED)
+def new_play(number: Key, *, second: bool = False) -> Play:
+    return Play(level_of(exercise(number), second=second), on_win=lambda scenario: SAVED)
 
 
 def turn_of(play: Play) -> Turn:
@@ -113,21 +119,23 @@ def _make(game: rules.Game, lines: Sequence[str]) -> None:
 
 
 def levels() -> list[dict[str, Any]]:
-    """Return `about` each chapter that has a level."""
-    return [about(number) for number, of in chapters().items() if of.has_level]
+    """Return `about` each first level, and then each second one."""
+    firsts = [about(number) for number, of in chapters().items() if of.has_level]
+    return firsts + [about(number, second=True) for number, of in chapters().items() if of.has_second_level]
 
 
-def about(number: Key) -> dict[str, Any]:
+def about(number: Key, *, second: bool = False) -> dict[str, Any]:
     """Return what a page shows of a level before Python is there, and where a win belongs.
 
     `make site` writes it to a file (publish/openings.py).
     """
     of, game = exercise(number), Game()
-    first = game.open(number).view
+    first = game.open(number, second=second).view
     game.close()
     return {
         "number": number,
-        "name": str(number),
+        "second": second,
+        "name": f"{number}b" if second else str(number),
         "first": msgspec.to_builtins(first),
         "place": {"file": of.piece, "folder": Path(of.place).name},
         "starter": of.file("break.scenario").read_text(encoding="utf-8") if isinstance(of, Chapter) else "",

@@ -43,8 +43,8 @@ def phone(running: Page) -> Page:
     return running
 
 
-def open_level(page: Page, number: int) -> None:
-    page.locator(".kv-levels a").nth(number - 1).click()
+def open_level(page: Page, name: int | str) -> None:
+    page.locator(f".kv-levels a[href$='={name}']").click()
     wait(page)
     choose(page, "again")
 
@@ -103,8 +103,8 @@ def test_a_keyboard_wins_and_goes_on_and_each_move_is_read_aloud(phone: Page) ->
 
 def test_no_phase_shuts_anybody_out(phone: Page, axe: Path) -> None:
     phone.add_script_tag(path=axe)
-    open_level(phone, 5)
-    way = way_to_win(5)
+    open_level(phone, "5b")
+    way = way_to_win(5, second=True)
     for offers, phase in ([*way[:3], "hint"], "playing"), (way[3:], "won"), (["cure", "next"], "cure"):
         choose(phone, *offers)
         expect(phone.locator(".kv-game")).to_have_attribute("data-phase", phase)
@@ -118,7 +118,7 @@ def test_no_phase_shuts_anybody_out(phone: Page, axe: Path) -> None:
 def test_a_message_can_be_tapped_in_its_inbox_while_it_still_flies(
     phone: Page, request: pytest.FixtureRequest
 ) -> None:
-    open_level(phone, 5)
+    open_level(phone, "5b")
     phone.emulate_media(reduced_motion="no-preference")
     request.addfinalizer(lambda: phone.emulate_media(reduced_motion="reduce"))
     flights, rows = phone.evaluate("""async () => {
@@ -135,8 +135,8 @@ def test_a_message_can_be_tapped_in_its_inbox_while_it_still_flies(
 
 
 def test_whatever_python_says_stays_text(phone: Page) -> None:
-    open_level(phone, 5)
-    choose(phone, *way_to_win(5)[:3], "hint")
+    open_level(phone, "5b")
+    choose(phone, *way_to_win(5, second=True)[:3], "hint")
     phone.evaluate("""() => {
         const game = document.querySelector("kv-game"), kept = ["phase", "state", "id", "offer"];
         const isWords = (field, value) => typeof value === "string" && !kept.includes(field);
@@ -173,6 +173,26 @@ def test_a_win_keeps_all_released_work_and_counts_in_a_terminal(
         exercise.goto("exercises/?chapter=3#break")
         button(exercise, "Bring my scenario back").click()
         expect(exercise.get_by_label("Your scenario", exact=True)).to_have_value(ring["scenario"])
+
+
+def test_a_first_level_leads_to_its_second_one_and_either_win_counts_for_the_chapter(
+    phone: Page, tmp_path: Path
+) -> None:
+    open_level(phone, 5)
+    choose(phone, *way_to_win(5))
+    won = phone.locator(".kv-levels .kv-is-won b")
+    expect(won).to_contain_text(["5. "])
+    expect(phone.locator(".kv-offers a")).to_contain_text(["Next: Build", "A harder level", "Next level"])
+    phone.evaluate("localStorage.clear()")
+    phone.get_by_role("link", name="A harder level").click()
+    assert phone.url.endswith("game/?level=5b")
+    choose(phone, *way_to_win(5, second=True))
+    expect(won).to_contain_text(["5. ", "5b. "])
+    expect(phone.locator(".kv-tally")).to_have_text("You have won 1 of 10.")
+    assert stored(phone, "kvlab-progress") == "5 break break.scenario"
+    mine = unpack(downloaded(phone).path(), tmp_path / "kv")
+    saved = (mine.chapter_folder(pieces.chapter(5)) / "break.scenario").read_text(encoding="utf-8")
+    assert level_of(pieces.chapter(5), second=True).goal in saved
 
 
 def test_a_tab_that_has_not_seen_a_win_does_not_erase_it(phone: Page) -> None:
@@ -229,7 +249,7 @@ def test_a_game_that_did_not_load_says_what_to_do_and_shows_its_progress(
 def test_an_address_without_a_level_offers_those_that_exist(quiet_page: Page) -> None:
     quiet_page.goto("game/?level=<b>11")
     expect(quiet_page.locator(".kv-tally")).to_contain_text('There is no level "<b>11"')
-    expect(quiet_page.locator(".kv-levels a")).to_have_count(len(pieces.chapters()))
+    expect(quiet_page.locator("[aria-label=Levels] a")).to_have_count(len(pieces.chapters()))
 
 
 def test_each_lesson_has_its_level_and_names_the_command_for_readers_without_javascript(site: Path) -> None:

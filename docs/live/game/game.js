@@ -78,7 +78,7 @@ class Game extends HTMLElement {
     const { code, title } = level.first;
     this.stop = stopOf(`${level.number} break`);
     const lesson = new URL(stopsOf(this.stop.chapter).find(({ step }) => step === this.stop.step).address, ROOT);
-    this.$(".kv-level").replaceChildren(link(lesson, "", this.stop.title), element("span", "kv-level-title", ` · ${title}`));
+    this.$(".kv-level").replaceChildren(link(lesson, "", this.stop.title), element("span", "kv-level-title", ` · ${level.second ? "Second level: " : ""}${title}`));
     this.offerToSkip();
     this.$(".kv-game").classList.toggle("kv-has-code", Boolean(code));
     this.$(".kv-game-code").hidden = !code;

@@ -6,22 +6,24 @@ import { shared } from "../engine/engine.js";
 import { element, shape } from "./game-drawing.js";
 import { addressOf, storyOf } from "./game-address.js";
 import { link, loadLevels } from "./game.js";
-import { isWon } from "./wins.js";
+import { isSecondWon, isWon } from "./wins.js";
 import { isDone } from "../work.js";
 import { downloadWork } from "../exercises/workspace.js";
 
 const place = document.querySelector("[data-levels]"), title = document.title;
 const loadingCases = loadLevels(element("div"), "cases"), levels = await loadLevels(place), cases = await loadingCases;
-const caseList = element("nav", "kv-cases");
+const firsts = levels.filter(({ second }) => !second), seconds = levels.filter(({ second }) => second);
+const secondList = element("nav", "kv-levels"), caseList = element("nav", "kv-cases");
 const game = element("kv-game"), tally = element("p", "kv-tally"), list = element("nav", "kv-levels");
 const asked = () => new URLSearchParams(location.search).get("level");
 const current = () => levels.find(({ name }) => name === asked());
 
 function drawLevel(level) {
-  const { number, first } = level, picture = shape(80, 64, DAYS[number - 1] ?? "");
+  const { number, name, second, first } = level, picture = shape(80, 64, DAYS[number - 1] ?? "");
   picture.classList.add("kv-stage");
-  const state = element("small", "", isWon(number) ? `✓ Won · par ${first.par}` : `par ${first.par}`);
-  const card = link(addressOf(number), isWon(number) ? "kv-is-won" : "", picture, element("span", "", element("b", "", `${number}. ${first.title}`), " ", first.goal, " ", state));
+  const won = second ? isSecondWon(number) : isWon(number);
+  const state = element("small", "", [won && "✓ Won", second && "optional", `par ${first.par}`].filter(Boolean).join(" · "));
+  const card = link(addressOf(name), won ? "kv-is-won" : "", picture, element("span", "", element("b", "", `${name}. ${first.title}`), " ", first.goal, " ", state));
   if (level === current()) card.setAttribute("aria-current", "page");
   return card;
 }
@@ -33,13 +35,20 @@ function drawCase({ number: name, first }, at) {
   return link(storyOf(name), isDone(name, "build") ? "kv-is-won" : "", element("span", "", element("b", "", first.title), " ", first.goal, " ", state));
 }
 
+/** Draw these levels into a list. The card that had the focus keeps it. */
+function fill(place, shown) {
+  const focused = [...place.children].indexOf(document.activeElement);
+  place.replaceChildren(...shown.map(drawLevel));
+  place.children[focused]?.focus({ preventScroll: true });
+}
+
 function showLevels() {
   caseList.replaceChildren(...cases.map(drawCase));
-  const won = levels.filter(({ number }) => isWon(number)).length, focused = [...list.children].indexOf(document.activeElement);
+  const won = firsts.filter(({ number }) => isWon(number)).length;
   const unknown = asked() !== null && !current() ? `There is no level "${asked()}". Choose one of these. ` : "";
-  tally.textContent = `${unknown}You have won ${won} of ${levels.length}.`;
-  list.replaceChildren(...levels.map(drawLevel));
-  list.children[focused]?.focus({ preventScroll: true });
+  tally.textContent = `${unknown}You have won ${won} of ${firsts.length}.`;
+  fill(list, firsts);
+  fill(secondList, seconds);
 }
 
 /** Show what the address asks for. */
@@ -77,9 +86,11 @@ if (levels.length) {
   download.addEventListener("click", () => said.replaceChildren(downloadWork()));
   document.body.classList.add("kv-all-levels");
   list.setAttribute("aria-label", "Levels");
+  secondList.setAttribute("aria-label", "Second levels");
+  const aboutSeconds = element("p", "kv-about-list", "Want more? These second levels are harder, and optional.");
   caseList.setAttribute("aria-label", "Cases");
-  const aboutCases = element("p", "kv-about-cases", cases.length ? "Each case is about a real system's bug. You cause it at Plum, and then you repair it." : "The cases didn't load. Reload the page to try again.");
-  place.replaceChildren(game, tally, list, aboutCases, caseList, element("div", "kv-controls", download, said));
+  const aboutCases = element("p", "kv-about-list", cases.length ? "Each case is about a real system's bug. You cause it at Plum, and then you repair it." : "The cases didn't load. Reload the page to try again.");
+  place.replaceChildren(game, tally, list, aboutSeconds, secondList, aboutCases, caseList, element("div", "kv-controls", download, said));
   place.addEventListener("click", go);
   game.addEventListener("won", showLevels);
   for (const event of ["storage", "pageshow"]) addEventListener(event, showLevels);

@@ -29,9 +29,9 @@ export class Session {
 
   /** Load Python, and bring it to where the player is. Return that turn, or null after an error. */
   begin() {
-    const { level, start, choices } = this;
+    const { number, second } = this.level, { moves, isShared } = this.start;
     this.error = "";
-    this.opened ??= this.ask("open", { number: level.number, moves: start.moves, shared: start.isShared, choices }).then((turn) => {
+    this.opened ??= this.ask("open", { number, second, moves, shared: isShared, choices: this.choices }).then((turn) => {
       this.ready = Boolean(turn);
       this.changed();
       return turn;

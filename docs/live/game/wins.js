@@ -7,16 +7,18 @@ const BACKUP = 'The scenario before it is on the page Build, under "Bring my sce
 /** The scenarios that this page has won with, by chapter. */
 const wonHere = new Map();
 
+/** Return whether a chapter's step Break is done, by either level or by a typed scenario. */
 export const isWon = (chapter) => isDone(chapter, "break");
+export const isSecondWon = (chapter) => Boolean(kept(chapter).hasWonSecond);
 const count = (chapter) => note(chapter, "break", "break.scenario");
 
 /** Store the win of a level. Return `trouble` if that didn't work, and `backup` if it has replaced a scenario: sentences. */
-export function storeWin({ number, place, starter }, scenario) {
+export function storeWin({ number, second, place, starter }, scenario) {
   const isTyped = Boolean(starter), before = kept(number).scenario; // a case has only won scenarios, so none needs a copy
   if (!isTyped) keep(number, { scenario, ...place });
   else if (!replace(number, { scenario, ...place }, "you won the game", starter)) return { trouble: NO_BACKUP };
   wonHere.set(number, scenario);
-  const stored = [keep(number, {}), count(number)].every(Boolean);
+  const stored = [keep(number, second ? { hasWonSecond: true } : {}), count(number)].every(Boolean);
   if (!stored) return { trouble: NOT_SAVED };
   return isTyped && before && ![starter, scenario].includes(before) ? { backup: BACKUP } : {};
 }

@@ -88,5 +88,5 @@ def write_levels(to: Path) -> None:
     for name, levels in ("levels", game.levels()), ("cases", list(map(game.about, our_cases()))):
         (to / f"{name}.json").write_text(json.dumps(levels), encoding="utf-8")
         for level in levels:
-            opening = record(game.new_play(level["number"]))
+            opening = record(game.new_play(level["number"], second=level["second"]))
             (to / "openings" / f"{level['name']}.json").write_bytes(opening)

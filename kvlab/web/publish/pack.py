@@ -215,7 +215,7 @@ def files_of(name: str) -> dict[str, bytes]:
             for path in re.findall(r"kvlab run (chapters/\S+\.scenario)", lesson.read_text(encoding="utf-8")):
                 beside.append(ROOT / path)
         beside += ROOT.glob("docs/designs/*.py")
-        beside += [*chapters.glob("*/chapter.toml"), *chapters.glob("*/level.toml")]  # for the game
+        beside += [*chapters.glob("*/chapter.toml"), *chapters.glob("*/*level.toml")]  # for the game
         beside += [*chapters.glob("projects/*.toml"), *chapters.glob("cases/*/*.toml")]
         beside += chapters.glob("cases/*/*.py")
     if name == "source":  # the reader's code must fit these
