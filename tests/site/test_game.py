@@ -68,7 +68,7 @@ def test_a_thumb_wins_a_level_without_scrolling_and_the_tools_stay_in_place(numb
         choose(phone, name)
         assert phone.locator(".kv-tools button").evaluate_all(BOXES) == tools
     expect(phone.locator(".kv-banner")).to_contain_text("You broke it")
-    for shown in phone.locator(".kv-way-on, .kv-extra, .kv-customer:last-child").all():
+    for shown in phone.locator(".kv-way-on, .kv-extra, .kv-customers > :last-child").all():
         expect(shown).to_be_in_viewport(ratio=0.95)
     expect(phone.locator(".kv-levels .kv-is-won")).to_contain_text([f"{number}. "])
     assert phone.evaluate("document.documentElement.scrollWidth") <= PHONE["width"]
