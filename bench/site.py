@@ -38,6 +38,9 @@ SECONDS_TO_ANSWER = """async () => {
     return (performance.now() - began) / 1000;
 }"""
 
+BOOK_IS_STORED = "navigator.serviceWorker.ready.then(() => {})"
+"""On a first visit, the offline copy is stored after Python has loaded. That takes a core for a while."""
+
 LEVEL = 5
 
 SLOW_LINE_BITS_PER_S = 5e6
@@ -200,6 +203,7 @@ def measure() -> Iterator[Figure]:
             page = reader.new_page()
             page.goto("chapters/08_sloppy/lesson/", wait_until="networkidle")
             page.evaluate(SECONDS_TO_ANSWER)
+            page.evaluate(BOOK_IS_STORED)
             return median(float(page.evaluate(MS_TO_SHOW_A_CLICK, at / MOMENTS)) for at in range(MOMENTS))
 
     def ms_to_show_the_game(browser: Browser, address: str) -> tuple[float, float]:
@@ -209,6 +213,7 @@ def measure() -> Iterator[Figure]:
             page = reader.new_page()
             page.goto(f"game/?level={LEVEL}", wait_until="networkidle")
             page.wait_for_function("document.querySelector('kv-game').ready")
+            page.evaluate(BOOK_IS_STORED)
 
             def choose(offers: Sequence[str]) -> float:
                 moments = [[offer, at / len(offers)] for at, offer in enumerate(offers)]

@@ -32,9 +32,9 @@ export function drawing(width, height, inside, kind = "kv-stage") {
 const shapes = new Map(); // each one is parsed once
 
 /** Make an element of a small drawing that comes again and again. */
-export function shape(width, height, inside) {
-  const key = `${width} ${height} ${inside}`;
-  if (!shapes.has(key)) shapes.set(key, drawing(width, height, inside, ""));
+export function shape(width, height, inside, kind = "") {
+  const key = `${width} ${height} ${kind} ${inside}`;
+  if (!shapes.has(key)) shapes.set(key, drawing(width, height, inside, kind));
   return shapes.get(key).cloneNode(true);
 }
 

@@ -195,7 +195,6 @@ class Game extends HTMLElement {
   showPicture(view, before) {
     const picture = this.$(".kv-game-picture"), scene = this.$(".kv-scene");
     update(picture, ...drawPicture(view.picture, view.offers));
-    picture.style.setProperty("--kv-servers", view.picture.servers.length);
     if (!before) return scene.scrollTo(0, 0);
     scene.scrollTop = Math.max(scene.scrollTop, picture.offsetTop); // on a low screen, the rule gives way to the picture
     if (view.text) this.showCustomers(scene);

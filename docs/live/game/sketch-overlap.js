@@ -1,6 +1,6 @@
 // Draws the overlap of chapter 5 on the game's board: a replica gets a sticker when it counts for the write, and one for the read.
 import { place, sticker } from "../figures/overlap-drawing.js";
-import { drawing, element } from "./elements.js";
+import { element, shape } from "./elements.js";
 import { drawServers } from "./servers.js";
 
 const WIDTH = 132;
@@ -10,7 +10,7 @@ function drawSticker(kind, word, isThere) {
   const inside = isThere
     ? `${sticker(kind, 1, 1, WIDTH - 2, 22)}<text x="41" y="27" class="kv-on-${kind}">${word}</text>`
     : `${place(kind, 1, 1, WIDTH - 2)}<text x="${WIDTH / 2}" y="27" text-anchor="middle" class="kv-muted">${word}?</text>`;
-  return drawing(WIDTH, 42, inside);
+  return shape(WIDTH, 42, inside, "kv-stage");
 }
 
 const drawNumber = (kind, number, words) => element("span", `kv-number ${kind}`, element("b", "", number), " ", words, " ");
