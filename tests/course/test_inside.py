@@ -115,7 +115,7 @@ def test_the_report_fits_and_names_the_game(columns):
     lines = [line for line, _ in report_lines(pieces.chapter(5), failed, columns)]
     assert max(map(len, lines)) <= columns
     assert "When it ended: n1 had bread. n3 and n4 had milk." in " ".join(" ".join(lines).split())
-    assert lines[-1].endswith(" kvlab break 5 --play")
+    assert lines[-1].endswith(" kvlab break 5 --play --second")
 
 
 @pytest.mark.parametrize("stage", [2, 3, 4, 5, 6, 7, 8, 9, 10])

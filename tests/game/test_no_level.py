@@ -48,4 +48,4 @@ def test_break_offers_no_game(more, code):
 
 
 def test_site_lists_only_the_levels_that_exist():
-    assert [level["number"] for level in game.levels()] == [1, *range(3, 10)]
+    assert [level["number"] for level in game.levels() if not level["second"]] == [1, *range(3, 10)]
