@@ -49,7 +49,7 @@ class Wish(NamedTuple):
         if isinstance(command, Put):
             return f"writes {shown(command.value)}{f' to {key}' if with_key else ''}"
         if command.key == FOUND:
-            return "reads the cart that you find"
+            return "reads the found cart"
         return f"reads {key}" if with_key else "reads"
 
 

@@ -59,7 +59,7 @@ export function drawHeartbeats(sketch, cards, offers) {
   const scissors = sketch.cables.map((one) => drawScissors(one, plan, offers));
   return [
     fitted(plan, cards.length ? "kv-small-net" : "kv-large-net", [...cables, ...servers].join(""), scissors),
-    element("p", "kv-caption", "Age of the last heartbeat, in seconds. ? suspected, ✕ failed"),
+    element("p", "kv-caption", "Age of the last heartbeat, in seconds. On a bar: ? suspected, ✕ failed"),
     ...drawServers(cards, offers),
   ];
 }
