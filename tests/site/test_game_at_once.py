@@ -16,7 +16,7 @@ from tests.site.exercise_page import PATIENCE_MS, button
 from tests.site.game_page import PHONE, choose, offer, wait
 from tests.site.pages import CHECK
 from tests.web.playing import way_to_win
-from tests.web.test_openings import choices_in
+from tests.web.recorded import choices_in
 
 LEVEL = 2
 SOLUTION = list(level_of(pieces.chapter(LEVEL)).solution)

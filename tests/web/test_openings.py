@@ -10,26 +10,9 @@ import pytest
 
 from kvlab.web.game import Game, new_play
 from kvlab.web.publish.openings import record
+from tests.web.recorded import choices_in
 
 pytestmark = pytest.mark.long
-
-
-def value_at(parts, place):
-    part = parts[place]
-    if isinstance(part, dict):
-        return {name: value_at(parts, inner) for name, inner in part.items()}
-    return [value_at(parts, inner) for inner in part] if isinstance(part, list) else part
-
-
-def choices_in(opening):
-    """Yield each recorded choice, as the offers from the start up to it, with the turn that it leads to."""
-    parts, after = opening["parts"], opening["after"]
-    ways = {next(iter(after)): []}
-    for before, choices in after.items():
-        for offer, place in choices.items():
-            way = [*ways[before], parts[int(offer)]]
-            ways.setdefault(str(place), way)
-            yield way, value_at(parts, place)
 
 
 @pytest.mark.parametrize("number", [2, "stale-cache"])
