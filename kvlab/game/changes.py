@@ -65,8 +65,10 @@ def _source(board: Board, stored: e.Stored, happened: Sequence[e.AnyEvent]) -> s
 
 
 def _data(board: Board, happened: Sequence[e.AnyEvent]) -> Iterator[str]:
+    if board.is_hidden:
+        return iter(())
     doings = []
-    for event in () if board.is_hidden else happened:
+    for event in happened:
         match event:
             case e.Repaired() if not board.has_cards:
                 doings.append(

@@ -30,7 +30,9 @@ class Forest:
 
     def __init__(self, world: SimWorld, key: Key, lines: Sequence[str], only: Sequence[str]) -> None:
         self.trees: dict[str, MerkleTree] = {}
-        for name in [name for name in world.up() if name in only or not only]:
+        for name in world.up():
+            if only and name not in only:
+                continue
             node = world.host(name).node
             if not hasattr(node, "anti_entropy"):
                 raise UserError("the level is about trees, but only stage 9 has them")

@@ -79,14 +79,13 @@ def won_in(scenario: Scenario, folder: Path) -> tuple[Exercise, Level, Broken] |
     with suppress(UserError):  # a level that can't be read has no wins, and a win has no other moves
         handout = handouts.project_file(folder.resolve())
         for of in [exercise(str(handout))] if handout else exercises().values():
-            for level in levels_of(of) if scenario.cluster.stage in (of.key, of.piece) else ():
+            if scenario.cluster.stage not in (of.key, of.piece):
+                continue
+            for level in levels_of(of):
                 if _begins_like(level, scenario):
                     position, left = _played(level, scenario)
-                    return (
-                        (of, level, position.verdict)
-                        if position.verdict and position.won and not left
-                        else None
-                    )
+                    if position.verdict is not None and position.won and not left:
+                        return of, level, position.verdict
     return None
 
 
