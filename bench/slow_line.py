@@ -7,14 +7,13 @@ from __future__ import annotations
 
 import gzip
 import time
-from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager
 from functools import cache, partial
 from pathlib import Path
-from threading import Lock, Thread
+from threading import Lock
 from typing import Any
 
-from kvlab.web.publish.serve import Files, SiteServer
+from kvlab.web.publish.serve import Files, SiteServer, running
 
 TEXT = (".css", ".html", ".js", ".json", ".mjs", ".svg")
 """The files that a web host compresses."""
@@ -70,14 +69,6 @@ class SlowFiles(Files):
             self.wfile.write(piece)
 
 
-@contextmanager
-def serving_over(line: Line, site: Path) -> Iterator[str]:
+def serving_over(line: Line, site: Path) -> AbstractContextManager[str]:
     """Serve a folder on a free port, and yield its address."""
-    with SiteServer(("127.0.0.1", 0), partial(SlowFiles, line=line, directory=str(site))) as server:
-        thread = Thread(target=server.serve_forever)
-        thread.start()
-        try:
-            yield f"http://127.0.0.1:{server.server_port}/"
-        finally:
-            server.shutdown()
-            thread.join()
+    return running(SiteServer(("127.0.0.1", 0), partial(SlowFiles, line=line, directory=str(site))))

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import AbstractContextManager, contextmanager, suppress
 from functools import partial
 from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
@@ -40,10 +40,15 @@ def bind(site: Path, port: int) -> SiteServer:
     return SiteServer(("127.0.0.1", port), partial(Files, directory=str(site)))
 
 
-@contextmanager
-def serving(site: Path) -> Iterator[str]:
+def serving(site: Path) -> AbstractContextManager[str]:
     """Serve a folder on a free port, and yield its address."""
-    with bind(site, 0) as server:
+    return running(bind(site, 0))
+
+
+@contextmanager
+def running(server: SiteServer) -> Iterator[str]:
+    """Let a server answer in a thread, and yield its address."""
+    with server:
         thread = Thread(target=server.serve_forever)
         thread.start()
         try:
