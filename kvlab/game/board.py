@@ -52,6 +52,7 @@ class Board:
         """For each customer and each of their errands, the ways that the player can choose from."""
         self.keys = _keys_of(self.errands, may_differ=level.hidden)
         """Those that the customers use."""
+        _check_the_board(level, self.keys)
         self.is_the_cure = bool(cluster)
         self.is_hidden = level.hidden and not self.is_the_cure
         """Whether the cards still hide what they store."""
@@ -238,3 +239,15 @@ def _keys_of(errands: dict[str, list[list[Wish]]], *, may_differ: bool) -> list[
     if not may_differ and any(len(choices) != len(keys) for choices in every):
         raise UserError(f"the picture shows one key, but the level's customers use {len(keys)}")
     return keys or [FOUND]
+
+
+def _check_the_board(level: Level, keys: Sequence[Key]) -> None:
+    """Refuse a level whose player couldn't see what they need. Raises UserError."""
+    if level.may.look and level.picture != "trees":
+        raise UserError('the level has `look`, so it needs picture = "trees"')
+    if level.customers and FOUND in keys and not level.may.look:
+        raise UserError("a customer reads the key ?, which the player can only find with `look` in [may]")
+    if not level.customers and level.picture != "heartbeats":
+        raise UserError('a level without customers has no cards, so it needs picture = "heartbeats"')
+    if level.hidden and level.picture != "ring":
+        raise UserError('the level is `hidden`, so it needs picture = "ring"')

@@ -12,7 +12,7 @@ from kvlab.errors import UserError
 from kvlab.facts.message_words import shown
 from kvlab.script.commands import Delete, Get, Put
 from kvlab.script.noderef import NodeName
-from kvlab.script.parse import parse_line
+from kvlab.script.parse import ScriptError, parse_line
 
 Request = Put | Get | Delete
 
@@ -68,7 +68,14 @@ def errands_of(customer: str, lines: Sequence[str | Sequence[str]]) -> list[list
 
 
 def _wish(customer: str, line: str) -> Wish:
-    command = parse_line(as_command(line))
+    try:
+        command = parse_line(as_command(line))
+    except ScriptError:
+        if line.startswith(("add ", "take ")):
+            raise UserError(
+                f"{customer} can't do `{line}`. Write `add ITEM to KEY` or `take ITEM from KEY`"
+            ) from None
+        raise
     if not isinstance(command, Request) or not isinstance(command.via, NodeName | None):
         raise UserError(f"{customer} can't do `{line}`. Write a put, get or del: `get cart:42 via n1`")
     items = change.groupdict("") if (change := CHANGE.fullmatch(line)) else {"added": "", "taken": ""}

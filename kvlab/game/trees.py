@@ -10,7 +10,7 @@ from typing import cast
 
 from kvlab.copies import Key
 from kvlab.core.merkle import EMPTY, Digest, MerkleTree
-from kvlab.errors import UserError
+from kvlab.errors import UserError, listed
 from kvlab.facts.message_words import shown
 from kvlab.facts.trees import DEPTH, FANOUT
 from kvlab.game.sketches import Branch
@@ -29,6 +29,8 @@ class Forest:
     """
 
     def __init__(self, world: SimWorld, key: Key, lines: Sequence[str], only: Sequence[str]) -> None:
+        if unknown := [name for name in only if name not in world.nodes]:
+            raise UserError(f"the level's `look` names {listed(unknown)}, but there is no such server")
         self.trees: dict[str, MerkleTree] = {}
         for name in world.up():
             if only and name not in only:

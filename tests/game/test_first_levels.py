@@ -7,7 +7,10 @@ from random import Random
 import pytest
 
 from kvlab.course.breaking import Became
+from kvlab.course.chapters import chapter
+from kvlab.errors import UserError
 from kvlab.game.game import Game
+from kvlab.game.level import read_level
 from kvlab.game.play import Play
 from tests.game.ours import ALL, FIRST, after, level
 from tests.helpers.sweeping import each_seed
@@ -169,3 +172,21 @@ def test_trees_lead_to_the_old_cart_only_through_the_pairs_that_differ():
     )
     assert all(len(set(branch.hashes)) == 1 for row in game.position.picture.sketch.rows for branch in row)
     assert with_the_reads(game).position.verdict.became is Became.ASTRAY
+
+
+@pytest.mark.parametrize(
+    ("number", "right", "wrong", "error"),
+    [
+        (9, '["n1", "n2"]', '["n1", "n7"]', "`look` names n7"),
+        (9, 'picture = "trees"', "", 'needs picture = "trees"'),
+        (9, 'look = ["n1", "n2"]', "", "only find with `look`"),
+        (7, '"heartbeats"', '"ring"', 'needs picture = "heartbeats"'),
+        (3, 'picture = "ring"', "", 'needs picture = "ring"'),
+        (6, "take butter from", "take butter out of", "`take ITEM from KEY`"),
+    ],
+)
+def test_copy_of_a_level_that_cant_be_played_is_refused(tmp_path, number, right, wrong, error):
+    text = chapter(number).file("level.toml").read_text(encoding="utf-8").replace("10000/s", "100/s")
+    (tmp_path / "level.toml").write_text(text.replace(right, wrong), encoding="utf-8")
+    with pytest.raises(UserError, match=error):
+        Game(read_level(tmp_path / "level.toml", chapter(number).breaks))
