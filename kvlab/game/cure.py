@@ -17,6 +17,7 @@ from kvlab.game.blame import with_the_broken_promise
 from kvlab.game.board import Board, Role
 from kvlab.game.code import code_of
 from kvlab.game.game import Game, Position, ended_since, running_errands, sent_names
+from kvlab.game.level import Cure
 from kvlab.game.moves import BY_HAND, Move, errands_on
 from kvlab.game.picture import picture_of
 from kvlab.game.telling import ending, told, told_at_rest
@@ -36,9 +37,9 @@ class Replay(msgspec.Struct, frozen=True):
     """What the cure's servers run. None: a stage."""
 
 
-def with_cure(game: Game) -> Replay:
-    """Play the game's moves on the cluster of its level's cure. Raises UserError."""
-    level = game.level
+def with_cure(game: Game, cure: Cure | None = None) -> Replay:
+    """Play the game's moves on the cluster of this cure, or of its level's. Raises UserError."""
+    level = game.level if cure is None else msgspec.structs.replace(game.level, cure=cure)
     board = Board(level, level.cure.cluster)
     wishes = [wish for errands in board.errands.values() for wish in chain(*errands)]
     needed = {str(wish.command.via) for wish in wishes if wish.command.via}

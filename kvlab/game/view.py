@@ -8,8 +8,8 @@ import msgspec
 
 from kvlab.game.sketches import AnySketch
 
-Phase: TypeAlias = Literal["playing", "won", "lost", "solution", "cure"]
-"""In the last two, the player only watches."""
+Phase: TypeAlias = Literal["playing", "won", "lost", "solution", "cure", "defending", "searching"]
+"""In a solution and in a cure, the player only watches. In the last two, the view has a `defense`."""
 WordKind: TypeAlias = Literal["plain", "keyword", "name", "comment"]
 
 
@@ -117,6 +117,46 @@ class Offer(msgspec.Struct, frozen=True):
     enabled: bool = True
 
 
+class Dial(msgspec.Struct, frozen=True):
+    """One setting that the defender chooses."""
+
+    name: str
+    options: tuple[Offer, ...]
+    """Each one's id sets it. A numbered list has only one offer for a dial, which turns it to the next."""
+    chosen: int
+    means: str = ""
+    """What it decides, in a few words."""
+
+
+class Mark(msgspec.Struct, frozen=True):
+    """What became of one wish under some settings."""
+
+    state: Literal["broken", "held", "open"]
+    """held: kvlab has tried all moves. open: it has stopped before that."""
+    words: str
+
+
+class Tried(msgspec.Struct, frozen=True):
+    """A row of the defender's table."""
+
+    settings: str
+    marks: tuple[Mark, ...]
+    """One for each wish."""
+    price: tuple[str, ...]
+    """One for each of the table's `prices`."""
+    is_chosen: bool = False
+
+
+class Defending(msgspec.Struct, frozen=True, kw_only=True):
+    """The defender's desk. The view's goal says what the boss wants."""
+
+    wishes: tuple[str, ...]
+    prices: tuple[str, ...]
+    """The heads of the table's last columns."""
+    dials: tuple[Dial, ...]
+    table: tuple[Tried, ...]
+
+
 class View(msgspec.Struct, frozen=True, kw_only=True):
     """One screen."""
 
@@ -130,6 +170,8 @@ class View(msgspec.Struct, frozen=True, kw_only=True):
     par: int
     code: Code | None = None
     """None: the servers run a stage."""
+    defense: Defending | None = None
+    """It stands in for the picture's servers and customers."""
     banner: str = ""
     """A headline: the verdict, or what the player is watching."""
     text: str = ""
