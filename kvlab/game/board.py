@@ -9,6 +9,9 @@ from itertools import chain
 from pathlib import Path
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
+from kvlab.config import OwnCode
 from kvlab.copies import Key
 from kvlab.course.breaking.attempt import Attempt, Became, Broken
 from kvlab.design.packing import text_of
@@ -24,6 +27,7 @@ from kvlab.script.commands import Deliver, Get, LoseOne, Repeat
 from kvlab.script.noderef import NodeName
 from kvlab.script.parse import Line, parse_line
 from kvlab.script.rehearsal import rehearsed
+from kvlab.script.run import config_of
 from kvlab.trace import events
 from kvlab.trace.model import Model
 from kvlab.trace.operation import TracedOperation
@@ -44,9 +48,14 @@ class Role(NamedTuple):
 
 
 class Board:
-    """Starts the level's cluster, or another one, and runs the level's setup. Raises UserError."""
+    """Starts the level's cluster, or another one, and runs the level's setup. Raises UserError.
 
-    def __init__(self, level: Level, cluster: str = "") -> None:
+    `pieces` are the reader's, and run in each server. An `opening` replaces all lines before the first move.
+    """
+
+    def __init__(
+        self, level: Level, cluster: str = "", *, pieces: OwnCode | None = None, opening: Sequence[str] = ()
+    ) -> None:
         self.level = level
         self.errands = {name: errands_of(name, lines) for name, lines in level.customers.items()}
         """For each customer and each of their errands, the ways that the player can choose from."""
@@ -56,10 +65,12 @@ class Board:
         self.is_the_cure = bool(cluster)
         self.is_hidden = level.hidden and not self.is_the_cure
         """Whether the cards still hide what they store."""
-        self.lines = level.opening(cluster)
+        self.lines = list(opening) or level.opening(cluster)
         """The scenario so far."""
         scenario = rehearsed("\n".join(self.lines), level.title, folder=Path(level.folder))
-        self.attempt = Attempt(level.breaks, scenario)
+        self.attempt = Attempt(level.breaks, scenario, replace(config_of(scenario), own_code=pieces))
+        self.error = ""
+        """The first one that the code of a server has raised, with its file and line."""
         self.model = Model(self.attempt.world.config)
         self.begun: dict[str, list[TracedOperation]] = {name: [] for name in level.customers}
         self.roles: dict[str, Role] = {}
@@ -171,6 +182,7 @@ class Board:
 
     def _new_events(self) -> list[events.AnyEvent]:
         happened, self._seen = self.attempt.events[self._seen :], len(self.attempt.events)
+        self.error = self.error or next((one.error for one in happened if type(one) is events.NodeFault), "")
         return happened
 
     # -- messages --------------------------------------------------------------------------------

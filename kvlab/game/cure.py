@@ -35,6 +35,8 @@ class Replay(msgspec.Struct, frozen=True):
     verdict: Broken
     code: Code | None
     """What the cure's servers run. None: a stage."""
+    skipped: int = 0
+    """How many moves of the attack weren't possible."""
 
 
 def with_cure(game: Game, cure: Cure | None = None) -> Replay:
@@ -47,9 +49,12 @@ def with_cure(game: Game, cure: Cure | None = None) -> Replay:
         board.close()
         raise UserError(f"the customers use {listed(missing)}, which the cure's cluster doesn't have")
     pictures = [picture_of(board, f"The same start, now with {level.cure.name}.", None)]
+    skipped = 0
     for move, position in zip(game.made, game.positions[1:], strict=True):
         board.begin_move(move.message)
         said, happened = _again(board, move, position, game.position.roles)
+        if not happened:
+            skipped += 1
         pictures.append(picture_of(board, said, pictures[-1], sent_names(happened)))
     if running := running_errands(board):
         board.attempt.world.network.end_inboxes()
@@ -67,7 +72,8 @@ def with_cure(game: Game, cure: Cure | None = None) -> Replay:
         if isinstance(event, NodeFault):  # a crash would stop each attack
             raise UserError(event.error)
     design = level.cure_file
-    return Replay(tuple(pictures), verdict, code_of(design, design.name) if design and board.design else None)
+    code = code_of(design, design.name) if design and board.design else None
+    return Replay(tuple(pictures), verdict, code, skipped)
 
 
 def _again(

@@ -11,6 +11,7 @@ from pathlib import Path
 
 import msgspec
 
+from kvlab.config import OwnCode
 from kvlab.course.breaking import Became, Broken
 from kvlab.errors import NotInThisStage, UserError
 from kvlab.game.blame import with_the_broken_promise
@@ -48,6 +49,8 @@ class Position(msgspec.Struct, frozen=True, kw_only=True):
     """The message of the last move, if it had one, and the harmless ones that arrived after it."""
     roles: frozenset[Role] = frozenset()
     """Of all messages that have come to an inbox so far."""
+    error: str = ""
+    """The first one that the code of a server has raised so far."""
 
     @property
     def won(self) -> bool:
@@ -55,14 +58,15 @@ class Position(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Game:
-    """Raises UserError if the level has a mistake."""
+    """Raises UserError if the level has a mistake. `pieces` are the reader's, and run in each server."""
 
-    def __init__(self, level: Level) -> None:
-        self.level = level
+    def __init__(self, level: Level, pieces: OwnCode | None = None) -> None:
+        self.level, self._pieces = level, pieces
         self.made: list[Move] = []
-        self._board: Board | None = Board(level)  # None: it has to be played again
+        self._board: Board | None = Board(level, pieces=pieces)  # None: it has to be played again
         picture, moves = picture_of(self._board, FIRST_WORDS, None), tuple(moves_on(self._board, []))
-        self.positions = [Position(picture=picture, moves=moves, lines=tuple(self._board.lines))]
+        lines, error = tuple(self._board.lines), self._board.error
+        self.positions = [Position(picture=picture, moves=moves, lines=lines, error=error)]
         design = Path(self._board.design)
         self.code = code_of(design, level.piece or design.name) if self._board.design else None
 
@@ -125,6 +129,7 @@ class Game:
             Position(
                 picture=picture, moves=tuple(moves), lines=tuple(board.lines), verdict=verdict, seen=seen,
                 handled=tuple(board.roles[sent.msg] for sent in handled), roles=roles, stopped=stopped,
+                error=board.error,
             )
         )  # fmt: skip
 
@@ -140,7 +145,7 @@ class Game:
     def board(self) -> Board:
         """Return the cluster in the present position."""
         if self._board is None:
-            board = Board(self.level)
+            board = Board(self.level, pieces=self._pieces)
             board.run(self.position.lines[len(board.lines) :])
             self._board = board
         return self._board

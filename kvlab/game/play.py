@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from kvlab.config import OwnCode
 from kvlab.course.breaking import Became
 from kvlab.errors import KvlabError, UserError
 from kvlab.game.cure import with_cure
@@ -47,9 +48,14 @@ class Show(NamedTuple):
 class Play:
     """`on_win` gets the scenario of each win, and returns a sentence on what became of it."""
 
-    def __init__(self, level: Level, on_win: Callable[[str], str] = lambda scenario: "") -> None:
+    mistaken = "the level has a mistake"
+    """Why a choice can raise an error."""
+
+    def __init__(
+        self, level: Level, on_win: Callable[[str], str] = lambda scenario: "", pieces: OwnCode | None = None
+    ) -> None:
         self.level, self._on_win = level, on_win
-        self.game = Game(level)
+        self.game = Game(level, pieces)
         self.has_won = False
         """At any time, also if the player has gone back since."""
         self.hints_seen = 0
@@ -72,8 +78,22 @@ class Play:
         self._mistake = ""
         try:
             do()
-        except UserError as error:
-            self._mistake = f"Nothing has changed, because the level has a mistake: {reason_of(error)}."
+        except KvlabError as error:
+            self._mistake = f"Nothing has changed, because {self.mistaken}: {reason_of(error)}."
+
+    def moves(self) -> list[str]:
+        """Return the `line` of each move that the player has made."""
+        return [move.line for move in self.game.made]
+
+    def follow(self, lines: Sequence[str]) -> None:
+        """Start again, and make these moves, up to the first one that isn't possible."""
+        self._start_again()
+        for line in lines:
+            if (move := self.game.find(line)) is None:
+                return
+            self._try(partial(self._make, move))
+            if self._mistake:
+                return
 
     def prepare(self) -> None:
         """Do the work that an undo has put off, so the next move is quick."""
@@ -285,7 +305,7 @@ class Play:
         self._show, self._place, self._menu, self._hint_is_open = show, 0, None, False
 
 
-def reason_of(error: UserError) -> str:
+def reason_of(error: KvlabError) -> str:
     """Return why a move has failed, without the number of its line in a scenario that no one has seen."""
     return error.problems[0].message if isinstance(error, ScriptError) else str(error)
 

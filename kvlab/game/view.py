@@ -8,8 +8,11 @@ import msgspec
 
 from kvlab.game.sketches import AnySketch
 
-Phase: TypeAlias = Literal["playing", "won", "lost", "solution", "cure", "defending", "searching"]
-"""In a solution and in a cure, the player only watches. In the last two, the view has a `defense`."""
+Phase: TypeAlias = Literal[
+    "playing", "won", "lost", "solution", "cure", "replay", "failed", "defending", "searching"
+]  # fmt: skip
+"""In a solution, a cure and a replay, the player only watches. failed: their own code has just failed.
+In the last two, the view has a `defense`."""
 WordKind: TypeAlias = Literal["plain", "keyword", "name", "comment"]
 
 
@@ -81,6 +84,8 @@ class Code(msgspec.Struct, frozen=True):
 
     file: str
     lines: tuple[tuple[Word, ...], ...]
+    yours: tuple[int, ...] = ()
+    """In a repair: the lines that differ from the starter, counted from 1."""
 
 
 class Ran(msgspec.Struct, frozen=True):
@@ -168,6 +173,9 @@ class View(msgspec.Struct, frozen=True, kw_only=True):
     picture: Picture
     moves: int
     par: int
+    """0: this isn't a game, and `moves` counts the steps that the player has watched."""
+    whose: str = ""
+    """Whose code the servers run, to follow "Code:". "": only ours can run here."""
     code: Code | None = None
     """None: the servers run a stage."""
     defense: Defending | None = None
@@ -178,9 +186,11 @@ class View(msgspec.Struct, frozen=True, kw_only=True):
     """What belongs below the banner: why it worked, why not, or what the cure is."""
     saved: str = ""
     """After a win: what became of it."""
+    notice: str = ""
+    """What the player must know about their own code, such as why it can't run."""
     hint: str = ""
     """The hint that the player has asked for, with its number."""
     offers: tuple[Offer, ...] = ()
     """The moves, or the ways to go on. To be numbered from 1."""
     tools: tuple[Offer, ...] = ()
-    """Always these three, with the ids "undo", "again" and "hint". Their labels change."""
+    """Those with the ids "undo" and "again". A game adds "hint", and a case "mine". Their labels change."""

@@ -19,7 +19,7 @@ from kvlab.course.exercises import Exercise, exercise, exercises
 from kvlab.course.projects import handouts
 from kvlab.errors import UserError
 from kvlab.game import aims
-from kvlab.game.game import Game, Position
+from kvlab.game.game import Game
 from kvlab.game.level import Level, levels_of
 from kvlab.game.moves import Move
 from kvlab.script.commands import Command, StartCluster
@@ -41,9 +41,15 @@ def judge_scenario(chapter: Chapter, scenario: Scenario) -> Broken:
 
 def replayed(level: Level, scenario: Scenario) -> Broken:
     """Make a scenario's moves in a level. A file that it names never runs. Raises UserError."""
-    position, _ = _played(level, scenario)
-    verdict = position.verdict or Broken(Became.UNDECIDED, "it ends before the game is over")
+    verdict = game_in(level, scenario).position.verdict or Broken(
+        Became.UNDECIDED, "it ends before the game is over"
+    )
     return replace(verdict, promise=aims.PROMISE if level.wins else level.breaks.guarantee)
+
+
+def game_in(level: Level, scenario: Scenario) -> Game:
+    """Return the game that a scenario's moves make. Raises ScriptError."""
+    return _played(level, scenario)[0]
 
 
 def _begins_like(level: Level, scenario: Scenario) -> bool:
@@ -51,8 +57,8 @@ def _begins_like(level: Level, scenario: Scenario) -> bool:
     return opening == tuple(line.command for line in scenario.lines[: len(opening)])
 
 
-def _played(level: Level, scenario: Scenario) -> tuple[Position, list[Line]]:
-    """Return where the moves lead, and the lines after the game's end. Raises ScriptError."""
+def _played(level: Level, scenario: Scenario) -> tuple[Game, list[Line]]:
+    """Return the game of these moves, and the lines after its end. Raises ScriptError."""
     opening = _opening(level)
     for line, command in zip(scenario.lines, opening, strict=False):
         if line.command != command:
@@ -68,7 +74,7 @@ def _played(level: Level, scenario: Scenario) -> tuple[Position, list[Line]]:
             for text in game.position.lines[before:]:  # the move, and the harmless messages after it
                 if left and left[0].command == parse_line(text):
                     del left[0]
-    return game.position, left
+    return game, left
 
 
 def won_in(scenario: Scenario, folder: Path) -> tuple[Exercise, Level, Broken] | None:
@@ -83,7 +89,8 @@ def won_in(scenario: Scenario, folder: Path) -> tuple[Exercise, Level, Broken] |
                 continue
             for level in levels_of(of):
                 if _begins_like(level, scenario):
-                    position, left = _played(level, scenario)
+                    game, left = _played(level, scenario)
+                    position = game.position
                     if position.verdict is not None and position.won and not left:
                         return of, level, position.verdict
     return None

@@ -13,6 +13,7 @@ from kvlab.lab.game.room import Room
 from kvlab.lab.picture.shapes import NOTE, PHONE
 
 BANNERS = {"playing": ACCENT, "won": GOOD, "lost": BAD, "solution": PHONE, "cure": PHONE}
+BANNERS |= {"replay": PHONE, "failed": BAD}
 WON = "You broke it!"
 NUMBER_COLUMNS = 5
 """Columns before the label of an offer: the arrow, the number and a space."""
@@ -48,6 +49,7 @@ def verdict(view: View, width: int) -> list[Line]:
         *(padded(line, width, color) for line in banner),
         *paragraph(view.text, width),
         *paragraph(view.saved, width, GOOD),
+        *paragraph(view.notice, width, NOTE),
         *paragraph(view.hint, width, NOTE),
     ]
 

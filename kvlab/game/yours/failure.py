@@ -1,0 +1,114 @@
+"""Failure: the run of a failed check, as a film on the board of its case.
+
+The run happens twice. The first time finds the key and the answers that contradict each other. The second
+time takes a picture whenever something happens to that key. Neither changes a line or its timing.
+"""
+
+from __future__ import annotations
+
+from contextlib import closing
+from typing import NamedTuple
+
+from kvlab.check.history import Operation
+from kvlab.copies import Key
+from kvlab.course.verdict import Check, CheckOutcome, Failure
+from kvlab.errors import UserError
+from kvlab.facts.message_words import shown
+from kvlab.game.view import Offer, View
+from kvlab.game.yours.camera import Camera
+from kvlab.game.yours.film import RESUME, Ending, Film
+from kvlab.game.yours.narrating import Customers
+from kvlab.game.yours.repair import Repair
+from kvlab.game.yours.run_board import RunBoard
+from kvlab.script.commands import Check as CheckLine
+from kvlab.script.commands import Expect, StartCluster, WaitUntil
+from kvlab.script.guarantees import copies
+from kvlab.script.parse import Scenario, parse
+from kvlab.script.run import Report, run_scenario
+from kvlab.why.contradiction import Contradiction, contradiction_in
+from kvlab.world.sim import SimWorld
+
+ANOTHER_WAY = Ending(
+    "This time, the run went another way.",
+    "Have you changed your file since the check? Or does your code loop over a set? Check it again.",
+    has_failed=False,
+)
+
+
+def can_be_played(check: Check | None) -> bool:
+    """Return whether this check has a run to watch. An error or an endless loop only has a line to fix."""
+    if check is None or check.failure is None:
+        return False
+    return check.outcome is CheckOutcome.FAILED and bool(check.failure.scenario)
+
+
+def film_of_failure(check: Check, repair: Repair) -> Film:
+    """Run the check's scenario on this file, whichever one it names. Raises KvlabError."""
+    failure = check.failure
+    if failure is None or not can_be_played(check):
+        raise UserError("This check has no run to watch")
+    level, scenario = repair.level(), parse(failure.scenario, "the check")
+    cluster = StartCluster(str(repair.file), scenario.cluster.given)
+    run = _first_run(cluster, scenario)
+    names = {} if failure.explanation is None else failure.explanation.clients
+    customers = Customers([one for one in run.report.history if one.key == run.about.key], names)
+    with closing(RunBoard(level, cluster, run.about.key)) as board:
+        camera = Camera(board, customers, run.about)
+        camera.film(scenario)
+        ending = ANOTHER_WAY
+        if run.report.failure is not None or not _ends_with_a_test(scenario):
+            camera.mark(_contradiction_in_words(failure))
+            ending = Ending("Your code fails this check.", f"The check expected {failure.expected}.", True)
+    frame = View(
+        title=level.title,
+        goal=check.rule,
+        rule=f"The cards show {shown(run.about.key)}. The times are those of the check's text.",
+        phase="replay",
+        picture=camera.pictures[0],
+        moves=0,
+        par=0,
+        code=repair.code(),
+        whose=f"your {level.piece}",
+        banner="The check that fails",
+        offers=(Offer(RESUME, "Go to the game"),),
+    )
+    return Film(frame, camera.pictures, ending)
+
+
+def _ends_with_a_test(scenario: Scenario) -> bool:
+    """Without one, no line fails. The check has measured something, such as how long a customer waits."""
+    return isinstance(scenario.commands[-1], Expect | WaitUntil | CheckLine)
+
+
+def _contradiction_in_words(failure: Failure) -> str:
+    got = failure.got.partition("\n")[0].rstrip(".")
+    if failure.explanation is None or not _ends_with_a_test(parse(failure.scenario)):
+        return f"{got}."
+    return failure.explanation.headline
+
+
+class _Run(NamedTuple):
+    report: Report
+    about: Contradiction
+
+
+def _first_run(cluster: StartCluster, scenario: Scenario) -> _Run:
+    world = SimWorld(cluster.config())
+
+    async def run() -> tuple[Report, list[Key]]:
+        async with world:
+            report = await run_scenario(scenario, world)
+            every = await copies(world)
+        running = {key: {tuple(one) for one in at.values() if one is not None} for key, at in every.items()}
+        return report, [key for key, values in running.items() if len(values) > 1]
+
+    report, disputed = world.run(run())
+    keys = [*disputed, *(one.key for one in reversed(report.history)), b"cart:42"]
+    about = contradiction_in(scenario, report, keys[0])
+    if report.failure is None and about.wrong is not None and not _is_the_last_line(about.wrong, scenario):
+        about = Contradiction(about.key)
+    return _Run(report, about)
+
+
+def _is_the_last_line(operation: Operation, scenario: Scenario) -> bool:
+    return getattr(scenario.commands[-1], "key", None) == operation.key

@@ -1,0 +1,40 @@
+"""OwnPlay: a level whose servers run your code. A win against that isn't saved."""
+
+from __future__ import annotations
+
+from msgspec.structs import replace
+
+from kvlab.config import OwnCode
+from kvlab.course.pieces import named_parts
+from kvlab.game.level import Level
+from kvlab.game.play import Play
+from kvlab.game.view import View
+
+NOT_SAVED = "This win isn't saved, because it's against your own code."
+ON_THE_BOARD = ("playing", "won", "lost")
+"""The phases that show the player's own game. A solution, a cure and a defense run our code."""
+
+
+class OwnPlay(Play):
+    """With `pieces`, they replace parts of a chapter's stage. Without, the level's cluster names your file.
+
+    Raises KvlabError if the servers can't start.
+    """
+
+    mistaken = "your code has a mistake"
+
+    def __init__(self, level: Level, pieces: OwnCode | None = None) -> None:
+        super().__init__(level, lambda _: NOT_SAVED, pieces)
+        self._whose = "your repair"
+        if pieces is not None:
+            parts = named_parts(pieces)
+            self._whose = f"your {', '.join(parts)}" if parts else "kvlab's, as you haven't written any"
+
+    def view(self) -> View:
+        view, error = super().view(), self.game.position.error
+        if view.phase not in ON_THE_BOARD:
+            return replace(view, whose="kvlab's")
+        view = replace(view, whose=self._whose)
+        if error and view.phase == "lost":  # a crash stops each attack, so it hasn't kept a promise
+            return replace(view, phase="failed", banner="Your code has an error.", text=error)
+        return replace(view, notice=f"Your code has an error: {error}") if error else view
