@@ -3,7 +3,8 @@
 An endless loop, or a call that waits (`time.sleep`), stops everything else in its thread. So a signal
 interrupts it, tick by tick. If the same call into the reader's file is still running some ticks later, the
 guard ends it at that line. Only the main thread gets signals, so for another one, a second thread ticks. A
-browser has neither. There, the guard looks at the clock whenever the reader's file jumps or calls.
+browser has neither. There, the guard looks at the clock whenever the reader's file jumps or calls. And it
+may run on an old phone, so its ticks are as much longer as the machine is slower.
 
 Deviation: a loop inside one call of Python's own, such as `"x" in itertools.count()`, never lets a tick in.
 """
@@ -32,6 +33,19 @@ much. If the process hardly computed at all, it was waiting, and the tick counts
 OWN_WORK = {"kvlab.design.saving", "kvlab.design.rows", "kvlab.design.packing"}
 """Where kvlab works on a node's data. One call takes as long as it must: its ticks don't count. A tick that
 finds a new call counts as PART_MIN, so a loop of such calls still ends."""
+PROBE_TURNS = 100_000
+PROBE_S = 0.005
+"""How long a laptop's browser takes for an empty loop of that many turns."""
+SLOWNESS_MAX = 100
+"""A browser may freeze a hidden page in the middle of that loop. The next tick must still come."""
+
+
+def slowness() -> float:
+    """Return how many times slower than a laptop this machine computes right now. At least 1."""
+    began_s = time.process_time()
+    for _ in range(PROBE_TURNS):
+        pass
+    return min(max((time.process_time() - began_s) / PROBE_S, 1), SLOWNESS_MAX)
 
 
 def never_returns(path: str, line: int) -> PieceFailed:
@@ -131,7 +145,7 @@ class Guard:
             if code.co_filename not in self._files:
                 return _monitoring.DISABLE
             if time.perf_counter() >= self._due_s:
-                self._due_s = time.perf_counter() + self._tick_s
+                self._due_s = self._tick_s * slowness() + time.perf_counter()
                 self._tick(0, sys._getframe(1))
             return None
 

@@ -72,6 +72,14 @@ def test_guard_ends_a_loop_after_its_ticks_and_then_gives_the_tool_back(browser)
     assert (browser.monitoring.tool, browser.monitoring.wanted) == (None, 0)
 
 
+@pytest.mark.parametrize(("slower", "longer"), [(10, 10), (10**6, guard.SLOWNESS_MAX)])
+def test_a_slower_machine_gives_a_call_as_much_more_time(browser, monkeypatch, slower, longer):
+    monkeypatch.setattr(time, "process_time", count(0, slower * guard.PROBE_S).__next__)
+    with pytest.raises(PieceFailed, match="this never returns"), browser.guard("mine.py"):
+        browser.loop(turns := iter(range(10_000)))
+    assert next(turns) >= 2 * (guard.TICKS_MAX - 1) * longer
+
+
 def test_a_file_that_one_guard_has_ignored_is_watched_by_the_next(browser):
     with browser.guard("other.py"):
         browser.loop(range(100))

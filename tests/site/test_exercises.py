@@ -82,7 +82,7 @@ def test_a_page_whose_python_hangs_can_stop_it_and_check_again(ring: Page) -> No
     expect(why(ring)).to_contain_text("The solution of chapter 3")
 
 
-def test_python_that_does_not_answer_is_stopped_and_your_code_stays(page: Page) -> None:
+def test_python_that_takes_long_works_on_until_you_stop_it_and_your_code_stays(page: Page) -> None:
     page.clock.install()
     open_exercise(page, 1)
     write(page, "x = 10 ** 10 ** 10")
@@ -90,7 +90,9 @@ def test_python_that_does_not_answer_is_stopped_and_your_code_stays(page: Page) 
     page.clock.fast_forward(3_600_000)  # the laptop sleeps
     says(page, "Checking")
     page.clock.run_for(60_000)
-    says(page, "Python didn't answer for 60 seconds")
+    says(page, "Python is still working")
+    page.clock.run_for(120_000)
+    button(page, "Stop").click()
     says(page, "You can try again")
     assert written(page) == "x = 10 ** 10 ** 10"
 

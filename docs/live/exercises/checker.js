@@ -1,7 +1,10 @@
 // Python for the exercises, seen from the page. It runs in a worker of its own, because the reader's code may hang it.
 import { startWorker } from "../engine/start-worker.js";
 
-const LIMIT_S = 60; // how long a check may take without an answer. Its own guard ends a loop after seconds
+const QUIET_S = 60; // how long Python may work without news, before the page says so
+const STILL_WORKING =
+  `Python is still working, with no news for ${QUIET_S} seconds. A slow device can need that long, ` +
+  "and so can a line such as 10 ** 10 ** 10. You can wait, or press Stop.";
 
 /** Python in a worker. It can be ended at any time, and then starts again. */
 export class Checker {
@@ -36,19 +39,24 @@ export class Checker {
     this.watch();
   }
 
-  /** End Python if it doesn't answer for too long. A timer that waits for a second misses the time that a laptop sleeps. */
+  /**
+   * Say so if Python doesn't answer for long. A clock can't tell a slow phone from code that hangs, so only the reader
+   * ends it. A timer that waits for a second misses the time that a laptop sleeps.
+   */
   watch() {
     clearInterval(this.timer);
     if (!this.ready || !this.requests.size) return;
-    const why = `Python didn't answer for ${LIMIT_S} seconds, so we stopped it. Maybe one line asks for far too much, such as 10 ** 10 ** 10.`;
     let waited = 0;
-    this.timer = setInterval(() => ++waited < LIMIT_S || this.stop(why), 1000);
+    this.timer = setInterval(() => {
+      if (++waited === QUIET_S) for (const { say } of this.requests.values()) say?.(STILL_WORKING);
+    }, 1000);
   }
 
-  ask(method, details) {
+  /** Return the result of a method of `Exercises`. If it takes long, `say` gets a sentence about that. */
+  ask(method, details, say) {
     if (!this.worker) this.start(); // it has failed before
     return new Promise((resolve, reject) => {
-      this.requests.set(++this.count, { resolve, reject });
+      this.requests.set(++this.count, { resolve, reject, say });
       this.worker.postMessage({ id: this.count, method, ...details });
       this.watch();
     });

@@ -278,11 +278,8 @@ class Exercise extends HTMLElement {
     const room = this.isProject ? this.$(".kv-room") : null;
     room?.replaceChildren();
     try {
-      const { passed, said, line, lines, checks, hints, film } = await this.checker.ask("check", {
-        chapter: this.chapter,
-        text: this.checked,
-        columns: columnsOf(this.$(".kv-explained")),
-      });
+      const asked = { chapter: this.chapter, text: this.checked, columns: columnsOf(this.$(".kv-explained")) };
+      const { passed, said, line, lines, checks, hints, film } = await this.checker.ask("check", asked, (text) => this.say(text));
       this.list(checks);
       this.fitHints(hints);
       if (film) room.append(screen(JSON.parse(film)));

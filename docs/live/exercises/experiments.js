@@ -39,7 +39,7 @@ class Part extends HTMLElement {
     this.explain([]);
     this.say("Running …");
     try {
-      const result = await this.exercise.checker.ask(method, { chapter: this.exercise.chapter, ...details });
+      const result = await this.exercise.checker.ask(method, { chapter: this.exercise.chapter, ...details }, (text) => this.say(text));
       this.say("");
       return result;
     } catch (error) {
