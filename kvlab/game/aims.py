@@ -21,6 +21,13 @@ def verdict_on(wins: Wins, model: Model, begun: Begun, *, is_over: bool) -> Brok
     wronged = next(_living_but_failed(model), None) if wins.marked_as_failed else None
     if wins.marked_as_failed and wronged is None:
         return Broken(Became.HELD, "no living server is marked as failed")
+    if wins.unnoticed_s:
+        wronged = next(_dead_but_unnoticed(model, wins.unnoticed_s), None)
+        if wronged is None:
+            return Broken(Became.HELD, f"no death has stayed unnoticed for {wins.unnoticed_s} seconds")
+    for customer in wins.refused:
+        if all(errand.outcome in ("", "ok") for errand in begun[customer]):
+            return Broken(Became.ASTRAY, f"for the goal, {customer.capitalize()} must get no ok")
     for customer in (*wins.reads, *wins.errors):
         wanted = wins.reads.get(customer)
         if not is_over or not _ends_with(begun[customer], wanted):
@@ -46,3 +53,13 @@ def _living_but_failed(model: Model) -> Iterator[str]:
     for name in sorted(markers, key=lambda name: -len(markers[name])):
         if markers[name]:
             yield f"{name} is alive, but {markers[name][0]} has marked it as failed"
+
+
+def _dead_but_unnoticed(model: Model, seconds: int) -> Iterator[str]:
+    """Yield sentences."""
+    living = [node for node in model.nodes.values() if node.state == "up"]
+    for name, node in model.nodes.items():
+        if node.gone_ms is not None and round(model.at_ms - node.gone_ms) >= 1000 * seconds:
+            for other in living:
+                if other.beliefs.get(name) != "failed":
+                    yield f"{name} died {seconds} seconds ago, but {other.node} hasn't marked it as failed"

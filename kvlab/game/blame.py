@@ -28,7 +28,8 @@ def with_the_broken_promise(picture: Picture, board: Board, verdict: Broken) -> 
 def _who_and_what(picture: Picture, board: Board, verdict: Broken) -> tuple[Sequence[str], str]:
     """Return the customers with a wrong answer, and the contradiction. "": only the verdict can tell it."""
     if (wins := board.level.wins) is not None:
-        return wins.errors or list(wins.reads), ""  # next to an error, a read is the one that must work
+        # Next to an error, a read is the one that must work.
+        return wins.errors or wins.refused or list(wins.reads), ""
     if (read := _wrong_read(verdict)) is None:
         return [], _disagreement(picture)
     earlier = _contradicted(verdict, read)

@@ -6,6 +6,7 @@ which the servers run its starter. docs/own-level.md explains the file.
 
 from __future__ import annotations
 
+import math
 import re
 from collections.abc import Sequence
 from functools import partial
@@ -31,10 +32,15 @@ from kvlab.script.parse import ScriptError, parse_line
 from kvlab.script.rehearsal import nodes_of
 from kvlab.text.quoting import quoted
 
-FORMAT = 2
-"""A file may name it: `format = 2`. One that doesn't has the first, which only lacks some settings."""
+FORMAT = 3
+"""A file may name it: `format = 3`. One that doesn't has the first, which only lacks some settings."""
+
+COMBINATIONS_MAX = 36
+"""Of a defense's dials. A teacher's check tries them all."""
 
 Idea: TypeAlias = Literal["ring", "overlap", "clocks", "heartbeats", "hints", "trees"]
+Price: TypeAlias = Literal["copies", "messages", "waiting", "background", "noticing"]
+Customers: TypeAlias = dict[str, tuple[str | tuple[str, ...], ...]]
 
 
 class Allowed(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -75,6 +81,10 @@ class Wins(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """What the last errand of each of these customers must read."""
     errors: tuple[str, ...] = ()
     """The customers whose last errand, a read, must get an error."""
+    refused: tuple[str, ...] = ()
+    """The customers who must get no ok for one of their errands."""
+    unnoticed_s: int = 0
+    """A server must have been dead for so long, and a living one hasn't marked it as failed."""
     broken: str = ""
     """What the store had promised, and what has happened then."""
     marked_as_failed: bool = False
@@ -93,6 +103,49 @@ class Cure(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """The whole cluster with the cure. "": there is none."""
 
 
+class Dial(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """Something that the defender chooses."""
+
+    name: str
+    options: dict[str, str]
+    """What the player reads, and the settings that it stands for."""
+    means: str = ""
+
+
+class BossWish(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=True):
+    """Something that must never happen: a small level, which kvlab plays. None: as in the level itself."""
+
+    text: str
+    harm: str
+    """What an attack leads to, in a word or two."""
+    setup: tuple[str, ...] | None = None
+    inbox: tuple[str, ...] | None = None
+    customers: Customers | None = None
+    may: May | None = None
+    breaks: Break | None = None
+    wins: Wins | None = None
+
+
+class Round(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """One boss."""
+
+    goal: str
+    text: str
+    """What the player reads when kvlab finds no attack. It must fit all settings that get there."""
+    wants: tuple[str, ...] = ()
+    """The `text` of some wishes. (): all of them."""
+
+
+class Defense(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """What the player chooses after a win, and what kvlab attacks then (defense/)."""
+
+    rule: str
+    dials: tuple[Dial, ...]
+    wishes: tuple[BossWish, ...]
+    rounds: tuple[Round, ...]
+    prices: tuple[Price, ...] = ("copies", "messages", "waiting")
+
+
 class Level(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=True):
     title: str
     goal: str
@@ -109,7 +162,7 @@ class Level(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=Tru
     """The types of messages that wait for the player. All others arrive at once."""
     harmless: tuple[str, ...] = ()
     """Those of them that arrive by themselves when their customer has an answer."""
-    customers: dict[str, tuple[str | tuple[str, ...], ...]] = {}
+    customers: Customers = {}
     """Each one's errands, in order (errands.py). A list is a choice.
 
     The cards show one key. If all errands offer several, the first errand chooses one for the game."""
@@ -132,6 +185,8 @@ class Level(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=Tru
     why: str
     """Why a win works. It must fit every way to win."""
     cure: Cure = Cure("")
+    defense: Defense | None = None
+    """If it's there, it takes the place of the cure."""
     breaks: Break
     """The promise and the rules. If a chapter's level leaves this out, it has those of its chapter.
 
@@ -154,6 +209,16 @@ class Level(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=Tru
     def opening(self, cluster: str = "") -> list[str]:
         """Return the lines of a game before its first move, on the level's cluster or on this one."""
         return [f"cluster {cluster or self.cluster}", *self.setup, f"inbox {' '.join(self.inbox) or 'none'}"]
+
+    def of_wish(self, wish: BossWish) -> Level:
+        """Return the level that kvlab must win to break this wish. Its moves are its only rules."""
+        level = replace(self, defense=None, cure=Cure(""))
+        for setting in ("setup", "inbox", "customers", "may", "wins"):
+            if (own := getattr(wish, setting)) is not None:
+                level = replace(level, **{setting: own})
+        if wish.breaks is not None:
+            level = replace(level, breaks=wish.breaks, wins=wish.wins)
+        return replace(level, breaks=Break(level.breaks.guarantee, by_reading=level.breaks.by_reading))
 
     @property
     def cure_file(self) -> Path | None:
@@ -292,15 +357,44 @@ def _checked(level: Level) -> Level:
         raise Mistake(("customers",), "a level needs a customer. Add the table [customers]")
     if level.cure.cluster:
         _command(f"cluster {level.cure.cluster}", "cure")
+    if level.defense is not None:
+        _check_defense(level.defense, level)
     return replace(level, title=" ".join(level.title.split()))
 
 
+def _check_defense(defense: Defense, level: Level) -> None:
+    for setting in ("dials", "wishes", "rounds"):
+        if not getattr(defense, setting):
+            raise Mistake(("defense", setting), f"expected at least one [[defense.{setting}]]")
+    if len({dial.name for dial in defense.dials}) < len(defense.dials):
+        raise Mistake(("defense", "dials"), "two of them have the same name")
+    if math.prod(len(dial.options) for dial in defense.dials) > COMBINATIONS_MAX:
+        raise Mistake(("defense", "dials"), f"expected at most {COMBINATIONS_MAX} combinations of options")
+    for dial in defense.dials:
+        if len(dial.options) < 2:
+            raise Mistake(("defense", "dials"), f"{dial.name} needs two options or more")
+        for settings in dial.options.values():
+            _command(f"cluster {'' if 'stage=' in settings else 'stage=1 '}{settings}", "options")
+    for wish in defense.wishes:
+        if wish.breaks is not None and wish.breaks.guarantee not in GUARANTEES:
+            raise Mistake(("defense", "guarantee"), f"expected one of {', '.join(GUARANTEES)}")
+        try:
+            _checked(level.of_wish(wish))
+        except Mistake as mistake:
+            raise Mistake(("defense", "wishes"), f'in "{wish.text}", {mistake.what}') from None
+    texts = [wish.text for wish in defense.wishes]
+    for wanted in chain.from_iterable(boss.wants for boss in defense.rounds):
+        if wanted not in texts:
+            raise Mistake(("defense", "wants"), f'no wish has the text "{wanted}"')
+
+
 def _check_wins(wins: Wins, level: Level) -> None:
-    named = [*wins.reads, *wins.errors]
+    named = [*wins.reads, *wins.errors, *wins.refused]
     for name in named:
         if name not in level.customers:
             raise Mistake(("wins",), f"there is no customer {name}")
-    if not named and not wins.marked_as_failed:
-        raise Mistake(("wins",), "say what wins: reads, errors or marked_as_failed")
-    if not wins.broken and not wins.marked_as_failed:
+    is_about_servers = wins.marked_as_failed or wins.unnoticed_s > 0
+    if not named and not is_about_servers:
+        raise Mistake(("wins",), "say what wins: reads, errors, refused, marked_as_failed or unnoticed_s")
+    if not wins.broken and not is_about_servers:
         raise Mistake(("wins",), "add `broken`: a sentence on the promise that a win breaks")

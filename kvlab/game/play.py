@@ -1,11 +1,10 @@
-"""Play: one level on a screen, with its menus, hints, solution and cure. It doesn't know what draws it."""
+"""Play: one level on a screen, with its menus, hints, solution and defense. It doesn't know what draws it."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from copy import copy
 from functools import partial
-from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -13,11 +12,14 @@ from kvlab.config import OwnCode
 from kvlab.course.breaking import Became
 from kvlab.errors import KvlabError, UserError
 from kvlab.game.cure import with_cure
+from kvlab.game.defense.choice import Choice
+from kvlab.game.defense.desk import Desk
 from kvlab.game.game import Game
 from kvlab.game.level import Level
 from kvlab.game.moves import Kind, Move, times_left
+from kvlab.game.show import Show
 from kvlab.game.sketches import Heartbeats, Ring, Trees
-from kvlab.game.view import Code, Offer, Phase, Picture, View
+from kvlab.game.view import Offer, Picture, View
 from kvlab.script.parse import ScriptError
 
 MENUS: dict[Kind, str] = {
@@ -31,18 +33,8 @@ MENUS: dict[Kind, str] = {
 }
 """Several moves of one of these kinds are one offer, which leads to them."""
 
-Choices = dict[Offer, Callable[[], None]]
-
-
-class Show(NamedTuple):
-    """Pictures to watch one after the other, and the words above the last one."""
-
-    phase: Phase
-    banner: str
-    pictures: Sequence[Picture]
-    last_banner: str
-    last_text: str
-    code: Code | None = None  # of a cure
+Choices = dict[Offer, Callable[[], Show | None]]
+"""What each offer does. It may return something to watch."""
 
 
 class Play:
@@ -65,19 +57,29 @@ class Play:
         self._mistake = ""  # of the level, if the last choice has met one
         self._show: Show | None = None
         self._place = 0  # in the show
+        self._desk = Desk(level) if _can_defend(level) else None
+        self._defends = False
 
     def choose(self, offer: str) -> None:
         """Do what the offer with this id says. Ignore an id that isn't offered now: a second click."""
-        for choice, do in (self._offers() | self._tools()).items():
+        for choice, do in (self._offers() | self._tools() | self._dials()).items():
             if choice.id == offer and choice.enabled:
                 self._try(do)
                 return
 
-    def _try(self, do: Callable[[], None]) -> None:
+    def work(self) -> None:
+        """Let kvlab search for a moment. Call this again and again, while the phase is "searching"."""
+        if (desk := self._open_desk()) is not None:
+            self._try(desk.work)
+            if self._mistake:
+                desk.close()
+
+    def _try(self, do: Callable[[], Show | None]) -> None:
         """A mistake in a teacher's level must not end a student's game."""
         self._mistake = ""
         try:
-            do()
+            if (show := do()) is not None:
+                self._watch(show)
         except KvlabError as error:
             self._mistake = f"Nothing has changed, because {self.mistaken}: {reason_of(error)}."
 
@@ -102,6 +104,8 @@ class Play:
 
     def close(self) -> None:
         self.game.close()
+        if self._desk is not None:
+            self._desk.close()
 
     def watch(self, shared: Game) -> None:
         """Show another player's game step by step. Its moves never become this player's."""
@@ -114,6 +118,7 @@ class Play:
         self.close()  # two games can't share a cluster
         other, game = copy(self), copy(self.game)
         other.game, game.made, game.positions = game, list(game.made), list(game.positions)
+        other._desk = copy(self._desk)
         return other
 
     # -- what the player sees --------------------------------------------------------------------
@@ -134,6 +139,8 @@ class Play:
         )
         if self._show is not None:
             view = self._watching(view, self._show)
+        elif (desk := self._open_desk()) is not None:
+            view = desk.view(view)
         elif game.position.won:
             view = replace(view, phase="won", banner=self._praise(), text=self._why(), saved=self._saved)
         elif game.position.verdict is not None:
@@ -141,9 +148,15 @@ class Play:
         if self._hint_is_open:
             hint = f"Tip {self.hints_seen} of {len(level.hints)}: {level.hints[self.hints_seen - 1]}"
             view = replace(view, hint=hint)
-        if self._mistake:
+        if self._mistake and view.defense is not None:
+            view = replace(view, text=self._mistake)
+        elif self._mistake:
             view = replace(view, picture=replace(view.picture, said=self._mistake))
         return replace(view, picture=_clickable(view.picture, {offer.id for offer in offers}))
+
+    def _open_desk(self) -> Desk | None:
+        """Return the desk, if it's on the screen."""
+        return self._desk if self._defends and self._show is None else None
 
     def _watching(self, view: View, show: Show) -> View:
         steps = len(show.pictures) - 1
@@ -151,7 +164,7 @@ class Play:
         if show.phase == "solution":
             view = replace(view, moves=self._place)
         else:
-            view = replace(view, rule=self.level.cure.rule, code=show.code)
+            view = replace(view, goal=show.goal or view.goal, rule=show.rule, code=show.code)
         if self._place < steps:
             return replace(view, banner=f"{show.banner}: step {self._place} of {steps}")
         return replace(view, banner=show.last_banner, text=show.last_text)
@@ -166,7 +179,8 @@ class Play:
         position, cure = self.game.position, self.level.cure
         assert position.verdict is not None
         proof = "" if position.seen else f"A later read shows it: {position.verdict.sentence}."
-        return " ".join(filter(None, [proof, self.level.why, "" if self.level.can_run_cure else cure.text]))
+        has_more = self._desk is not None or self.level.can_run_cure
+        return " ".join(filter(None, [proof, self.level.why, "" if has_more else cure.text]))
 
     def _why_not(self) -> str:
         position = self.game.position
@@ -199,6 +213,8 @@ class Play:
         position = self.game.position
         if self._show is not None:
             return self._offers_in(self._show)
+        if (desk := self._open_desk()) is not None:
+            return desk.offers(self.game)
         if position.verdict is None:
             return self._moves(position.moves)
         if not position.won:
@@ -207,12 +223,14 @@ class Play:
                 Offer("back", "Undo a move"): self._undo,
             }
         offers: Choices = {}
-        if self.level.can_run_cure:
+        if self._desk is not None:
+            offers[Offer("cure", "Now defend it against kvlab")] = self._defend
+        elif self.level.can_run_cure:
             offers[Offer("cure", f"Try your attack on the cure: {self.level.cure.name}")] = self._watch_cure
         return offers | {Offer("retry", "Play again"): self._start_again}
 
     def _offers_in(self, show: Show) -> Choices:
-        leave = Offer("resume", "Back to your game")
+        leave = show.leave
         if self._place < len(show.pictures) - 1:
             return {Offer("next", "Next step"): self._step, leave: self._leave}
         if show.phase == "solution":
@@ -234,6 +252,10 @@ class Play:
             else:
                 offers[Offer(move.line, move.label)] = partial(self._make, move)
         return offers
+
+    def _dials(self) -> Choices:
+        desk = self._open_desk()
+        return {} if desk is None else desk.options()
 
     def _tools(self) -> Choices:
         watching, begun = self._show is not None, bool(self.game.made)
@@ -271,12 +293,24 @@ class Play:
             self._place -= 1
         elif self._show is not None or self._menu is not None:
             self._leave()
+        elif self._defends:
+            self._leave_the_desk()
         else:
             self.game.go_back_to(len(self.game.made) - 1)
 
     def _start_again(self) -> None:
         self._leave()
+        self._leave_the_desk()
         self.game.go_back_to(0)
+
+    def _defend(self) -> None:
+        self._defends = True
+
+    def _leave_the_desk(self) -> None:
+        """Its table stays for the next win."""
+        self._defends = False
+        if self._desk is not None:
+            self._desk.close()
 
     def _leave(self) -> None:
         self._show = self._menu = None
@@ -299,10 +333,16 @@ class Play:
             banner, text = f"Your attack also works with {cure.name}.", f"{replay.verdict.sentence}."
         else:
             banner, text = f"With {cure.name}, your attack fails.", cure.text
-        self._watch(Show("cure", f"Your attack on {cure.name}", replay.pictures, banner, text, replay.code))
+        title = f"Your attack on {cure.name}"
+        self._watch(Show("cure", title, replay.pictures, banner, text, replay.code, rule=cure.rule))
 
     def _watch(self, show: Show) -> None:
-        self._show, self._place, self._menu, self._hint_is_open = show, 0, None, False
+        self._show, self._menu, self._hint_is_open = show, None, False
+        self._place = len(show.pictures) - 1 if show.begins_at_the_end else 0
+
+
+def _can_defend(level: Level) -> bool:
+    return level.defense is not None and all(choice.can_run for choice in Choice.each(level))
 
 
 def reason_of(error: KvlabError) -> str:

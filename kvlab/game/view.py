@@ -160,6 +160,8 @@ class Defending(msgspec.Struct, frozen=True, kw_only=True):
     """The heads of the table's last columns."""
     dials: tuple[Dial, ...]
     table: tuple[Tried, ...]
+    is_done: bool = False
+    """The last boss is content. The offers lack their first one then: a screen puts its way on there."""
 
 
 class View(msgspec.Struct, frozen=True, kw_only=True):

@@ -6,7 +6,7 @@ from kvlab.game.cure import with_cure
 from kvlab.game.play import solved
 from tests.advice import assert_quoted, claims_in, each_run
 from tests.chapters.claims import assert_passes
-from tests.game.ours import OF_CHAPTERS, level
+from tests.game.ours import OF_CHAPTERS, cure_of, level
 from tests.helpers.sweeping import each_seed
 
 CURES = claims_in("cures.toml")
@@ -15,16 +15,17 @@ CURES = claims_in("cures.toml")
 @pytest.mark.parametrize("name", OF_CHAPTERS)
 def test_each_word_of_a_cure_has_a_run(name):
     claims = CURES[name]
-    assert_quoted(level(name).cure.text, claims)
+    assert_quoted(cure_of(name).text, claims)
     assert all(claim.run or claim.test for claim in claims)
 
 
 @each_run(CURES)
 @each_seed(10)
 def test_cure_does_what_it_says(name, claim, seed):
-    given = f"{level(name).cure.cluster} {claim.settings}"
+    given = f"{cure_of(name).cluster} {claim.settings}"
     settings = {setting.partition("=")[0]: setting for setting in given.split()}
-    assert_passes(f"cluster {' '.join(settings.values())}\n{claim.run}", seed)
+    kept = [setting for setting in settings.values() if not setting.endswith("=")]  # `name=` drops one
+    assert_passes(f"cluster {' '.join(kept)}\n{claim.run}", seed)
 
 
 def test_clock_without_a_limit_keeps_the_name_of_a_server_that_has_dropped_the_key():

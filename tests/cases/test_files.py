@@ -7,12 +7,14 @@ import pytest
 from kvlab.course.chapters import Break
 from kvlab.errors import UserError
 from kvlab.game.game import MOVES_MAX
-from kvlab.game.level import Allowed, Cure, Level, May, Wins, level_of
+from kvlab.game.level import Allowed, BossWish, Cure, Defense, Dial, Level, May, Round, Wins, level_of
 from kvlab.game.play import Play
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.game.compose import Focus, compose
 from tests.cases.seats import LEVEL, STARTER, WITH_LEVEL, kvlab, teachers
 from tests.cases.seats import mine as mine
+
+TABLES = (Level, May, Allowed, Cure, Break, Wins, Defense, Dial, BossWish, Round)
 
 
 def test_files_that_name_no_format_have_the_first():
@@ -25,7 +27,7 @@ def test_files_that_name_no_format_have_the_first():
 @pytest.mark.long
 @pytest.mark.parametrize("file", ["project", "level"])
 @pytest.mark.parametrize(
-    ("number", "why"), [("9", "from a newer kvlab"), ("0", "expected [12]"), ('"1"', "expected [12]")]
+    ("number", "why"), [("9", "from a newer kvlab"), ("0", "expected [1-3]"), ('"1"', "expected [1-3]")]
 )
 def test_another_format_is_named_before_the_settings_that_we_dont_know(file, number, why):
     texts = {"project": WITH_LEVEL, "level": LEVEL}
@@ -48,9 +50,7 @@ def test_control_character_in_a_file_is_shown_as_text():
 
 def test_manual_explains_each_setting_of_a_level_and_the_limit_of_moves():
     page = (Path(__file__).parents[2] / "docs" / "own-level.md").read_text(encoding="utf-8")
-    settings = {
-        name for table in (Level, May, Allowed, Cure, Break, Wins) for name in table.__struct_fields__
-    }
+    settings = {name for table in TABLES for name in table.__struct_fields__}
     missing = {name for name in settings if f"`{name}`" not in page and f"`[{name}]`" not in page}
     assert missing == {"folder", "piece"}  # kvlab fills them in
     assert f"{MOVES_MAX} moves" in page

@@ -4,13 +4,28 @@ from functools import cache
 
 from kvlab.course.chapters import chapters
 from kvlab.course.exercises import exercise, our_cases
+from kvlab.game.defense.choice import Choice
 from kvlab.game.game import Game
-from kvlab.game.level import level_of
+from kvlab.game.level import Cure, level_of
 
 FIRST = [str(number) for number in chapters()]
 SECOND = [f"{number}b" for number, of in chapters().items() if of.has_second_level]
 OF_CHAPTERS = [*FIRST, *SECOND]
 ALL = [*OF_CHAPTERS, *our_cases()]
+
+ANSWERS = {
+    "1": [[("on",)]],
+    "2": [[("two (CP)",)], [("one (AP)",)]],
+    "3": [[("2",)]],
+    "4": [[("4", "one"), ("6", "one")]],
+    "5": [[("2", "2")]],
+    "6": [[("siblings",)]],
+    "7": [[("4 s", "200 ms"), ("4 s", "500 ms")]],
+    "8": [[("on", "2")]],
+    "9": [[("2",)]],
+    "10": [[("on",)]],
+}
+"""For each boss of a defense, all settings with which kvlab finds no attack."""
 
 
 def exercise_of(name):
@@ -20,6 +35,15 @@ def exercise_of(name):
 @cache
 def level(name):
     return level_of(exercise_of(name), second=name in SECOND)
+
+
+def cure_of(name):
+    """Return a level's cure, or the first answer to its defense in the place of one."""
+    if level(name).defense is None:
+        return level(name).cure
+    text = " ".join(boss.text for boss in level(name).defense.rounds)
+    answer = Choice(level(name), ANSWERS[name][0][0])
+    return Cure(text, answer.name, cluster=answer.cluster)
 
 
 def after(name, *lines):

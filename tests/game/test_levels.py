@@ -9,10 +9,11 @@ from kvlab.game.game import Game
 from kvlab.game.play import solved
 from kvlab.game.wins import judge_scenario
 from kvlab.script.rehearsal import rehearsed
-from tests.game.ours import OF_CHAPTERS, exercise_of, level
+from tests.game.ours import OF_CHAPTERS, cure_of, exercise_of, level
 from tests.game.random_games import random_game
 from tests.helpers.sweeping import each_seed
 
+CURED = [name for name in OF_CHAPTERS if name != "8"]  # that boss pays for an open shop with this attack
 each_level = pytest.mark.parametrize("number", OF_CHAPTERS)
 
 
@@ -30,9 +31,9 @@ def test_solution_wins_with_its_last_move_and_also_as_a_file(number):
 
 
 @pytest.mark.long
-@each_level
+@pytest.mark.parametrize("number", CURED)
 def test_with_the_cure_the_solution_no_longer_wins(number):
-    assert with_cure(solved(level(number))).verdict.became in (Became.HELD, Became.ASTRAY)
+    assert with_cure(solved(level(number)), cure_of(number)).verdict.became in (Became.HELD, Became.ASTRAY)
 
 
 @pytest.mark.long
@@ -52,7 +53,7 @@ def test_cure_ends_with_the_picture_that_was_judged():
 
 
 def test_messages_that_only_the_cure_sends_arrive_by_themselves():
-    said = with_cure(solved(level(2))).pictures[3].said
+    said = with_cure(solved(level(2)), cure_of("2")).pictures[3].said
     assert said == "Ben asks n3. n1 stores $40, because the read passes that on. Ben reads $40."
 
 
@@ -71,8 +72,8 @@ def test_five_random_games_get_the_same_verdict_as_their_files(number, seed):
     for count in range(1 if level(number).may.look else 5):  # its thousand carts are slow to load
         game = random_game(level(number), f"{number} {seed} {count}")
         assert as_typed(number, game).became is game.position.verdict.became, game.scenario()
-        if game.position.won:
-            assert with_cure(game).verdict.became is not Became.BROKEN, game.scenario()
+        if game.position.won and number in CURED:
+            assert with_cure(game, cure_of(number)).verdict.became is not Became.BROKEN, game.scenario()
 
 
 @pytest.mark.long

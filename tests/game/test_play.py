@@ -186,8 +186,13 @@ def test_hint_that_the_end_of_a_game_has_closed_comes_again():
     assert pick(play, "Start again", "Tip 1").hint.startswith("Tip 1 of 3")
 
 
+def cured(cure):
+    return Play(replace(level_of(chapter(1)), cure=cure, defense=None))
+
+
 def test_cure_plays_the_players_own_moves():
-    view = pick(play := begun(1), "Kill n1", "Restart n1", *WIN, "Try your attack on the cure: durable=on")
+    play = cured(Cure("A file survives.", "durable=on", "Now it has a file.", "stage=1 durable=on"))
+    view = pick(play, "Kill n1", "Restart n1", *WIN, "Try your attack on the cure: durable=on")
     assert (view.phase, view.banner) == ("cure", "Your attack on durable=on: step 0 of 6")
     assert view.rule == play.level.cure.rule != play.level.rule
     view = pick(play, *["Next step"] * 6)
@@ -197,13 +202,13 @@ def test_cure_plays_the_players_own_moves():
 
 
 def test_cure_that_doesnt_work_isnt_praised():
-    play = Play(replace(level_of(chapter(1)), cure=Cure("It helps.", "seed=2", cluster="stage=1 seed=2")))
+    play = cured(Cure("It helps.", "seed=2", cluster="stage=1 seed=2"))
     view = pick(play, *WIN, "Try your attack on the cure: seed=2", *["Next step"] * 4)
     assert view.banner == "Your attack also works with seed=2."
 
 
 def test_level_without_a_cure_says_so():
-    view = pick(Play(replace(level_of(chapter(1)), cure=Cure("This book has no cure."))), *WIN)
+    view = pick(cured(Cure("This book has no cure.")), *WIN)
     assert (view.text.endswith("This book has no cure."), labels(view)) == (True, ["Play again"])
 
 

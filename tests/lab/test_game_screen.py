@@ -55,12 +55,35 @@ def test_digits_win_a_level_and_n_goes_to_the_next():
     game(4, play)
 
 
-def test_from_the_cure_you_come_back_to_your_win():
+def test_undo_leads_from_the_defense_back_to_your_win():
     async def play(pilot, app):
         await pilot.press(*digits(1), "1")
-        await click_on(pilot, app, "Back to your game")
+        await shows(pilot, app, "Now you defend")
+        await pilot.press("u")
         await shows(pilot, app, "You broke it")
         assert app.return_code is None
+
+    game(1, play)
+
+
+def test_search_runs_by_itself_and_enter_leads_on_when_it_finds_nothing():
+    async def play(pilot, app):
+        await pilot.press(*digits(1), "enter", "2", "1", "2")
+        await shows(pilot, app, "kvlab found no attack")
+        await pilot.press("enter")
+        assert app.return_value == "go on"
+
+    game(1, play)
+
+
+def test_esc_stops_the_search(monkeypatch):
+    monkeypatch.setattr("kvlab.game.defense.trial.POSITIONS_PER_STEP", 0)  # so it never ends
+
+    async def play(pilot, app):
+        await pilot.press(*digits(1), "enter", "1", "2")
+        await shows(pilot, app, "0 positions so far")
+        await pilot.press("escape")
+        await shows(pilot, app, "You have stopped the search")
 
     game(1, play)
 

@@ -78,12 +78,15 @@ class RepairPlay:
             self._film.choose(offer)
         elif offer == MINE:
             self.show(yours=self._play is self.starter)
-        elif offer == ATTACK:
+        elif offer == ATTACK and view.defense is None:
             self.try_attack()
         elif self._play is not self.starter and self._is_outdated():
             self._try(self._reload)
         else:
             self._play.choose(offer)
+
+    def work(self) -> None:
+        self._play.work()
 
     def prepare(self) -> None:
         self._play.prepare()

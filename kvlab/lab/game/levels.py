@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import TypeAlias
 
 from msgspec.structs import replace
@@ -11,6 +11,7 @@ from kvlab.course.chapters import Chapter, chapters
 from kvlab.course.exercises import Exercise
 from kvlab.course.path import Noted, Stop, Way, stop_of, way
 from kvlab.course.verdict import Key
+from kvlab.game.defense.desk import DEFEND
 from kvlab.game.level import level_of
 from kvlab.game.play import Play
 from kvlab.game.view import Offer, View
@@ -22,7 +23,7 @@ NEXT_LEVEL, SECOND_LEVEL = "next level", "second level"
 REPAIR, GO_ON, SKIP = EXITS = "repair", "go on", "skip"
 """The ids of the offers that the game itself doesn't have. The last three end it."""
 ONWARD = ("cure", "next")
-"""The offers that come before them. So after a win, Enter leads through the cure to the next step."""
+"""The offers that come before them. So after a win, Enter leads through the defense to the next step."""
 TOOL_KEYS = {"undo": "u", "again": "r", "hint": "h", SKIP: "s"}
 
 
@@ -75,11 +76,11 @@ class Levels:
         return found.beyond if offer == SKIP and self._can_go_on(self._play.view()) else found.following
 
     def _can_go_on(self, view: View) -> bool:
-        return (
-            isinstance(self.chapter, Chapter)
-            and self.chapter.key in self.won
-            and view.phase in ("won", "cure")
-        )
+        if not isinstance(self.chapter, Chapter) or self.chapter.key not in self.won:
+            return False
+        if view.defense is not None:
+            return view.defense.is_done
+        return view.phase in ("won", "cure") and all(offer.id != DEFEND for offer in view.offers)
 
     def view(self) -> View:
         """Return what to show now."""
@@ -96,11 +97,16 @@ class Levels:
             return view
         onward = [offer for offer in view.offers if offer.id in ONWARD]
         onward.append(Offer(GO_ON, f"Next: {found.on.name}" if found.on else "Leave the game"))
+        if view.defense is not None:  # the dials keep their numbers
+            return replace(view, offers=(*onward, *view.offers, *self._other_levels()))
+        others = (offer for offer in view.offers if offer.id not in ONWARD)
+        return replace(view, offers=(*onward, *self._other_levels(), *others))
+
+    def _other_levels(self) -> Iterator[Offer]:
         if self._has_harder_level():
-            onward.append(Offer(SECOND_LEVEL, "A harder level"))
+            yield Offer(SECOND_LEVEL, "A harder level")
         if self._following() is not None:
-            onward.append(Offer(NEXT_LEVEL, "Next level"))
-        return replace(view, offers=(*onward, *(offer for offer in view.offers if offer.id not in ONWARD)))
+            yield Offer(NEXT_LEVEL, "Next level")
 
     def choose(self, offer: str) -> None:
         """Do what the offer with this id says. One that isn't offered does nothing."""
@@ -119,6 +125,10 @@ class Levels:
         if wins and not isinstance(self.chapter, Chapter):
             wins.append(f"To repair {self.chapter.piece}, type `kvlab watch {self.chapter.key}`.")
         return "\n".join(wins) or f"You haven't won {level_name(self.chapter.key)} this time."
+
+    def work(self) -> None:
+        """Let kvlab search for a moment."""
+        self._play.work()
 
     def prepare(self) -> None:
         """Use a moment in which the player only looks."""

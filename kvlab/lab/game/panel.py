@@ -13,7 +13,7 @@ from kvlab.lab.game.room import Room
 from kvlab.lab.picture.shapes import NOTE, PHONE
 
 BANNERS = {"playing": ACCENT, "won": GOOD, "lost": BAD, "solution": PHONE, "cure": PHONE}
-BANNERS |= {"replay": PHONE, "failed": BAD}
+BANNERS |= {"replay": PHONE, "failed": BAD, "defending": ACCENT, "searching": ACCENT}
 WON = "You broke it!"
 NUMBER_COLUMNS = 5
 """Columns before the label of an offer: the arrow, the number and a space."""

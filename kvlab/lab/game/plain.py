@@ -33,6 +33,8 @@ def play_plain(levels: Levels, typed: TextIO, out: TextIO) -> str:
                 if (offer := chosen(view, line)) in EXITS:
                     return offer
                 levels.choose(offer)
+                while levels.view().phase == "searching":
+                    levels.work()
             except UserError as error:
                 _say([str(error)], out)
                 continue

@@ -10,6 +10,8 @@ from textual.binding import Binding, BindingType
 from textual.screen import Screen
 from textual.timer import Timer
 
+from kvlab.game.defense.desk import STOP
+from kvlab.game.view import View
 from kvlab.lab.drawing.theme import BACKGROUND, Theme
 from kvlab.lab.game.compose import CODE, LEAVE, Drawn, Focus, compose
 from kvlab.lab.game.levels import EXITS, NEXT_LEVEL, SKIP, TOOL_KEYS, Levels
@@ -26,6 +28,7 @@ KEYS |= {"backspace": "undo", "question_mark": "hint", "n": NEXT_LEVEL, "c": COD
 """The id that each key chooses, besides the keys of the offers."""
 PREPARE_AFTER_S = 0.04
 """Seconds from a choice to the work that an undo has put off. Any sooner, and it delays the picture."""
+SEARCH_AFTER_S = 0.001
 CLOSE_MENU = "close"
 NO_KEY = "That key does nothing here. Press the number of a choice, or a key below."
 CHOOSE = (
@@ -82,6 +85,8 @@ class GameScreen(Screen[str]):
         """Do what this id stands for, or say why that doesn't work now."""
         view = self._view
         known = {other.id: other for other in (*view.offers, *view.tools)}
+        if view.defense is not None:
+            known |= {option.id: option for dial in view.defense.dials for option in dial.options}
         if offer == LEAVE:
             self._leave()
         elif offer == CODE and view.code is not None:
@@ -97,10 +102,25 @@ class GameScreen(Screen[str]):
             self.levels.choose(offer)
             self._waits = self._waits and offer in TOOL_KEYS
             self._view, self._code_top = self.levels.view(), None
-            if self._view.offers != view.offers:
-                self._at = 0
-            self.say("")
+            self._show_news(view)
             self._prepare_soon()
+
+    def _show_news(self, before: View) -> None:
+        """Draw a new view. A search goes on in small steps, so keys get their turn."""
+        now = self._view
+        has_turned_a_dial = before.phase == now.phase == "defending" and before.goal == now.goal
+        if now.offers != before.offers and not (has_turned_a_dial and self._at < len(now.offers)):
+            self._at = 0
+        self.say("")
+        if now.phase == "searching":
+            self.set_timer(SEARCH_AFTER_S, self._search)
+
+    def _search(self) -> None:
+        before = self._view
+        if before.phase == "searching":
+            self.levels.work()
+            self._view = self.levels.view()
+            self._show_news(before)
 
     def _ask_for_a_move(self) -> None:
         if self._notice == CHOOSE[1]:
@@ -142,6 +162,8 @@ class GameScreen(Screen[str]):
             self._choose(CODE)
         elif key == "escape" and any(offer.id == CLOSE_MENU for offer in offers):
             self._choose(CLOSE_MENU)
+        elif key == "escape" and self._view.phase == "searching":
+            self._choose(STOP)
         elif key == "escape" and self._in_book:
             self._leave()
         elif key in by_key:

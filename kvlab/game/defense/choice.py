@@ -1,0 +1,88 @@
+"""Choice: one option of each dial, and the cluster that they make."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from itertools import product
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from kvlab.game.level import BossWish, Defense, Dial, Level
+from kvlab.script.commands import StartCluster
+from kvlab.script.parse import parse_line
+from kvlab.text.quoting import quoted
+
+
+@dataclass(frozen=True)
+class Choice:
+    level: Level
+    options: tuple[str, ...]
+    """In the order of the dials."""
+
+    @classmethod
+    def first(cls, level: Level) -> Choice:
+        """Return the settings of the level itself. A dial that lacks them begins with its first option."""
+        start, options = _parsed(level.cluster), []
+        for dial in defense_of(level).dials:
+            same = (option for option, settings in dial.options.items() if _with(settings, start) == start)
+            options.append(next(same, next(iter(dial.options))))
+        return cls(level, tuple(options))
+
+    @classmethod
+    def each(cls, level: Level) -> Iterator[Choice]:
+        for options in product(*(dial.options for dial in defense_of(level).dials)):
+            yield cls(level, options)
+
+    def by_dial(self) -> list[tuple[Dial, str]]:
+        return list(zip(defense_of(self.level).dials, self.options, strict=True))
+
+    def turned(self, dial: Dial, option: str) -> Choice:
+        return Choice(self.level, tuple(option if one is dial else own for one, own in self.by_dial()))
+
+    @property
+    def name(self) -> str:
+        return ", ".join(f"{dial.name} = {option}" for dial, option in self.by_dial())
+
+    @property
+    def cluster(self) -> str:
+        """Return the settings as a level has them."""
+        return str(self._start()).removeprefix("cluster ")
+
+    @property
+    def can_run(self) -> bool:
+        """Return whether its design is there, if it has one. A handout doesn't have the teacher's repair."""
+        stage = self._start().stage
+        return not isinstance(stage, str) or Path(self.level.folder, stage).is_file()
+
+    def level_for(self, wish: BossWish) -> Level:
+        """Return the level in which kvlab attacks this wish."""
+        return replace(self.level.of_wish(wish), cluster=self.cluster, piece="")
+
+    def _start(self) -> StartCluster:
+        start, chosen = _parsed(self.level.cluster), [dial.options[option] for dial, option in self.by_dial()]
+        for settings in sorted(chosen, key=lambda settings: "stage=" not in settings):
+            start = _with(settings, start)
+        return start
+
+
+def defense_of(level: Level) -> Defense:
+    assert level.defense is not None
+    return level.defense
+
+
+def _with(settings: str, start: StartCluster) -> StartCluster:
+    """Put these settings in place of the cluster's. Another stage's number begins with none of them."""
+    if "stage=" not in settings:
+        settings = f"stage={quoted(str(start.stage))} {settings}"
+    own = _parsed(settings)
+    if isinstance(own.stage, int) and own.stage != start.stage:
+        return own
+    return StartCluster(own.stage, start.given | own.given)
+
+
+def _parsed(settings: str) -> StartCluster:
+    start = parse_line(f"cluster {settings}")
+    assert isinstance(start, StartCluster)
+    return start
