@@ -140,7 +140,11 @@ def test_sentence_says_what_the_move_did(case, moves, said):
         ("stale-cache", 5, [(), ("cache: milk",), ()]),
         ("moving-day", 3, [("arcs: n1:mine",), ("arcs: n2:leaving",), ("arcs: n3:mine",)]),
         ("dropped-write", 2, [("version: T+12 bread n1:1",), *[("version: T+2 milk n1:2",)] * 2]),
-        ("still-down", 3, [("generation: T+100", "alive: n2"), ("generation: T+100", "alive: n1"), ()]),
+        (
+            "still-down",
+            3,
+            [("generation: T+100", "alive: n2"), ("generation: T+100", "alive: n1"), ("its disk has milk",)],
+        ),
     ],
 )
 def test_cards_show_the_variables(case, moves, notes):

@@ -1,0 +1,101 @@
+"""A teacher's level with a defense."""
+
+from pathlib import Path
+
+import pytest
+
+from kvlab.errors import UserError
+from kvlab.game.level import level_of
+from kvlab.game.play import Play
+from kvlab.game.proofreading import proofread_level
+from tests.cases.seats import LEVEL, SOLUTION, WITH_LEVEL, teachers
+from tests.cases.seats import mine as mine
+from tests.game import ours
+
+DEFENSE = """
+[defense]
+rule = "It deletes here, or everywhere."
+
+[[defense.dials]]
+name = "delete"
+options = { here = "", everywhere = "stage=fixed.py" }
+
+[[defense.wishes]]
+text = "No ghost"
+harm = "ghost"
+
+[[defense.rounds]]
+goal = "The boss wants no ghost."
+text = "Well done."
+"""
+
+
+def with_defense(old="", new="", *, fixed=SOLUTION):
+    assert old in DEFENSE
+    of = teachers(WITH_LEVEL, level=LEVEL + DEFENSE.replace(old, new))
+    if fixed:
+        of.project.starter_file.with_name("fixed.py").write_text(fixed)
+    return of
+
+
+@pytest.mark.long
+def test_check_names_the_settings_that_content_the_boss():
+    said, is_fit = proofread_level(with_defense())
+    assert said.endswith("In round 1 of its defense, kvlab finds no attack with delete = everywhere.")
+    assert is_fit
+
+
+@pytest.mark.long
+def test_defense_that_no_one_can_win_fails_the_check():
+    said, is_fit = proofread_level(with_defense("stage=fixed.py", "timeout=1s"))
+    assert (said.endswith("kvlab finds an attack on all settings."), is_fit) == (True, False)
+
+
+@pytest.mark.long
+def test_check_says_where_the_search_stops(monkeypatch):
+    monkeypatch.setattr("kvlab.game.defense.trial.POSITIONS_MAX", 1)
+    assert 'With delete = here, it can\'t try all moves of "No ghost".' in proofread_level(with_defense())[0]
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("fixed", ["", SOLUTION.replace("self.store.pop(key, None)", "1 / 0")])
+def test_option_whose_file_is_missing_or_crashes_fails_the_check(fixed):
+    said, is_fit = proofread_level(with_defense(fixed=fixed))
+    assert ("its defense fails with delete = everywhere" in said, is_fit) == (True, False)
+
+
+@pytest.mark.parametrize(("fixed", "offers"), [(SOLUTION, ["cure", "retry"]), ("", ["retry"])])
+def test_student_only_defends_with_all_files(fixed, offers):
+    play = Play(level_of(with_defense(fixed=fixed)))
+    play.follow(play.level.solution)
+    assert [offer.id for offer in play.view().offers] == offers
+
+
+MANY = ", ".join(f'{number} = "seed={number}"' for number in range(37))
+DIAL = DEFENSE[DEFENSE.index("[[defense.dials]]") : DEFENSE.index("[[defense.wishes]]")]
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "why"),
+    [
+        ('here = "", ', "", "delete needs two options"),
+        ('here = ""', MANY, "at most 36 combinations"),
+        ('here = ""', 'here = "nodes=many"', "options: in `cluster"),
+        (DIAL, DIAL * 2, "the same name"),
+        (DIAL, "dials = []\n", "at least one"),
+        ('harm = "ghost"', "", "`harm` is missing"),
+        ('harm = "ghost"', 'harm = "x"\nmoy = {}', "Did you mean `may`"),
+        ('harm = "ghost"', 'harm = "x"\nbreaks = { guarantee = "fun" }', "guarantee: expected one of"),
+        ('harm = "ghost"', 'harm = "x"\nwins = { refused = ["cat"] }', 'in "No ghost", there is no customer cat'),
+        ('text = "Well', 'wants = ["Ghosts"]\ntext = "Well', 'no wish has the text "Ghosts"'),
+    ],
+)
+def test_mistake_in_a_defense_is_named_when_it_is_read(old, new, why):
+    with pytest.raises(UserError, match=rf"level.toml, line \d+: .*{why}"):
+        level_of(with_defense(old, new))
+
+
+def test_manual_quotes_the_defense_of_chapter_5():
+    page = (Path(__file__).parents[2] / "docs" / "own-level.md").read_text(encoding="utf-8")
+    quoted = page[page.index("[defense]\n") :].partition('"\n```')[0]
+    assert quoted in Path(ours.level("5").folder, "level.toml").read_text(encoding="utf-8")
