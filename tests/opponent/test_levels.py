@@ -98,7 +98,9 @@ def test_order_of_moves_at_different_servers_doesnt_matter():
     [
         pytest.param("zombie", [DELETE, WAIT], [WAIT, DELETE], id="the age of a tombstone"),
         pytest.param("2", [PUT, GET], [GET, PUT], id="the order of two requests"),
-        pytest.param("stale-cache", [READ, WRITE, FORGET, ANSWER], [READ, WRITE, ANSWER, FORGET], id="a race"),
+        pytest.param(
+            "stale-cache", [READ, WRITE, FORGET, ANSWER], [READ, WRITE, ANSWER, FORGET], id="a race"
+        ),
         pytest.param("2", [PUT, "lose Keep from n2 to n1"], [PUT, "lose Keep from n2 to n3"], id="a loss"),
     ],
 )
