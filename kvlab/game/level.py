@@ -20,7 +20,7 @@ from msgspec.structs import replace
 from kvlab.course.chapters import LEVEL, SECOND_LEVEL, Break, Chapter
 from kvlab.course.exercises import Exercise
 from kvlab.course.projects.project import Project
-from kvlab.course.projects.reading import Mistake, read_file
+from kvlab.course.projects.reading import Mistake, Place, read_file
 from kvlab.design.calling import words
 from kvlab.errors import UserError, listed
 from kvlab.game.errands import as_command
@@ -370,22 +370,31 @@ def _check_defense(defense: Defense, level: Level) -> None:
         raise Mistake(("defense", "dials"), "two of them have the same name")
     if math.prod(len(dial.options) for dial in defense.dials) > COMBINATIONS_MAX:
         raise Mistake(("defense", "dials"), f"expected at most {COMBINATIONS_MAX} combinations of options")
-    for dial in defense.dials:
-        if len(dial.options) < 2:
-            raise Mistake(("defense", "dials"), f"{dial.name} needs two options or more")
-        for settings in dial.options.values():
-            _command(f"cluster {'' if 'stage=' in settings else 'stage=1 '}{settings}", "options")
-    for wish in defense.wishes:
+    for index, dial in enumerate(defense.dials):
+        _check_options(dial, ("defense", "dials", index, "options"))
+    for index, wish in enumerate(defense.wishes):
+        place = ("defense", "wishes", index)
         if wish.breaks is not None and wish.breaks.guarantee not in GUARANTEES:
-            raise Mistake(("defense", "guarantee"), f"expected one of {', '.join(GUARANTEES)}")
+            raise Mistake((*place, "breaks"), f"expected a guarantee, one of {', '.join(GUARANTEES)}")
         try:
             _checked(level.of_wish(wish))
         except Mistake as mistake:
-            raise Mistake(("defense", "wishes"), f'in "{wish.text}", {mistake.what}') from None
+            raise Mistake((*place, *mistake.place), mistake.what) from None
     texts = [wish.text for wish in defense.wishes]
-    for wanted in chain.from_iterable(boss.wants for boss in defense.rounds):
-        if wanted not in texts:
-            raise Mistake(("defense", "wants"), f'no wish has the text "{wanted}"')
+    for index, boss in enumerate(defense.rounds):
+        for wanted in boss.wants:
+            if wanted not in texts:
+                raise Mistake(("defense", "rounds", index, "wants"), f'no wish has the text "{wanted}"')
+
+
+def _check_options(dial: Dial, place: Place) -> None:
+    if len(dial.options) < 2:
+        raise Mistake(place, f"{dial.name} needs two options or more")
+    for settings in dial.options.values():
+        try:
+            parse_line(f"cluster {settings}" if "stage=" in settings else f"cluster stage=1 {settings}")
+        except ScriptError as error:
+            raise Mistake(place, f"in `{settings}`, {error.problems[0].message}") from None
 
 
 def _check_wins(wins: Wins, level: Level) -> None:

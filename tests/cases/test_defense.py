@@ -80,13 +80,13 @@ DIAL = DEFENSE[DEFENSE.index("[[defense.dials]]") : DEFENSE.index("[[defense.wis
     [
         ('here = "", ', "", "delete needs two options"),
         ('here = ""', MANY, "at most 36 combinations"),
-        ('here = ""', 'here = "nodes=many"', "options: in `cluster"),
+        ('here = ""', 'here = "nodes=many"', "options: in `nodes=many`"),
         (DIAL, DIAL * 2, "the same name"),
         (DIAL, "dials = []\n", "at least one"),
         ('harm = "ghost"', "", "`harm` is missing"),
-        ('harm = "ghost"', 'harm = "x"\nmoy = {}', "Did you mean `may`"),
-        ('harm = "ghost"', 'harm = "x"\nbreaks = { guarantee = "fun" }', "guarantee: expected one of"),
-        ('harm = "ghost"', 'harm = "x"\nwins = { refused = ["cat"] }', 'in "No ghost", there is no customer cat'),
+        ('harm = "ghost"', 'harm = "x"\ninbx = []', "Did you mean `inbox`"),
+        ('harm = "ghost"', 'harm = "x"\nbreaks = { guarantee = "fun" }', "breaks: expected a guarantee"),
+        ('harm = "ghost"', 'harm = "x"\nwins = { refused = ["cat"] }', "wins: there is no customer cat"),
         ('text = "Well', 'wants = ["Ghosts"]\ntext = "Well', 'no wish has the text "Ghosts"'),
     ],
 )
@@ -99,3 +99,9 @@ def test_manual_quotes_the_defense_of_chapter_5():
     page = (Path(__file__).parents[2] / "docs" / "own-level.md").read_text(encoding="utf-8")
     quoted = page[page.index("[defense]\n") :].partition('"\n```')[0]
     assert quoted in Path(ours.level("5").folder, "level.toml").read_text(encoding="utf-8")
+
+
+def test_mistake_in_a_wish_is_named_with_its_own_line():
+    line = (LEVEL + DEFENSE).splitlines().index('harm = "ghost"') + 1
+    with pytest.raises(UserError, match=f"line {line}: harn"):
+        level_of(with_defense("harm", "harn"))

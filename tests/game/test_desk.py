@@ -57,7 +57,10 @@ def test_own_attack_runs_first_and_then_kvlab_plays_the_shortest_that_it_finds()
     play.work()  # not while the player watches
     assert to_the_end(play).banner == "With W = 2, R = 1, your attack fails."
     play.choose("defend")
-    assert (play.view().text, labels(play.view())) == ('"No old cart": 0 positions so far.', ["Stop the search"])
+    assert (play.view().text, labels(play.view())) == (
+        '"No old cart": 0 positions so far.',
+        ["Stop the search"],
+    )
     while play.view().phase == "searching":
         play.work()
     assert play.view().banner == "kvlab's attack on W = 2, R = 1: step 0 of 3"
@@ -73,7 +76,9 @@ def test_table_fills_in_the_order_of_the_dials_until_kvlab_finds_no_attack():
     assert view.banner == 'With W = 3, R = 3, kvlab breaks "Open with one dead".'
     assert (view.defense.is_done, labels(view)[0]) == (False, "Let kvlab attack again")
     view = tried(play, "W = 2", "R = 2")
-    assert [(row.settings, [mark.words for mark in row.marks], row.is_chosen) for row in view.defense.table] == [
+    assert [
+        (row.settings, [mark.words for mark in row.marks], row.is_chosen) for row in view.defense.table
+    ] == [
         ("W = 2, R = 2", ["no attack", "no attack"], True),
         ("W = 3, R = 3", ["no attack", "no ok in 2 moves"], False),
     ]

@@ -116,6 +116,10 @@ def _check_words(value: object, kind: inspect.Type, place: Place) -> None:
         case inspect.VarTupleType(item_type=item_type), list(items):
             for index, item in enumerate(items):
                 _check_words(item, item_type, (*place, index))
+        case inspect.UnionType(types=types), dict() | list():
+            for one in types:
+                if isinstance(one, inspect.StructType | inspect.VarTupleType):
+                    _check_words(value, one, place)
         case inspect.EnumType(cls=words), _ if value not in list(words):
             raise Mistake(place, f"expected one of {', '.join(map(str, words))}, not {value!r}")
         case inspect.LiteralType(values=values), _ if value not in values:
@@ -134,6 +138,8 @@ def _line(text: str, place: Place) -> int:
     starts = 0
     found: re.Match[str] | None = None
     match place:
+        case [str(outer), str(inner), int(index), *rest] if f"[[{outer}.{inner}]]" in text:
+            return _line(text, (f"{outer}.{inner}", index, *rest))
         case [str(table), int(index), *rest]:
             headings = list(re.finditer(rf"^[ \t]*\[\[ *{re.escape(table)} *\]\]", text, re.MULTILINE))
             if index < len(headings):
