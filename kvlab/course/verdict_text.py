@@ -236,7 +236,7 @@ def failure_lines(
     project's failure."""
     found = check.failure
     assert found is not None
-    yield from (rule := colored(wrapped(check.rule, columns=columns), "bold"))
+    yield from (rule := _headline(check.rule, found, columns))
     if check.outcome is CheckOutcome.TO_DO:
         place = f" ({found.place})" if found.line else ""
         yield from colored(wrapped(f"{found.got}{place}. Start here.", "  ", columns=columns), "yellow")
@@ -249,6 +249,17 @@ def failure_lines(
     else:
         yield from _details(found, columns, paste)
     yield from end
+
+
+def _headline(rule: str, found: Failure, columns: int) -> list[Line]:
+    """A rule about reads also needs its writes. So if a request gets no ok, name that one first."""
+    if found.explanation is None or not found.explanation.refused:
+        return colored(wrapped(rule, columns=columns), "bold")
+    refused = f"{found.explanation.refused} got no ok, and this check needs one."
+    return [
+        *colored(wrapped(refused, columns=columns), "bold"),
+        *colored(wrapped(rule, "The check: ", columns=columns)),
+    ]
 
 
 def _of_a_design(found: Failure, columns: int, rows: int) -> list[Line]:

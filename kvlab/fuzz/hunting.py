@@ -32,11 +32,13 @@ def hunt(
     work: float = WORK,
     elsewhere: Callable[[Callable[[Path], str]], bool] | None = None,
     apart: Callable[[], AbstractContextManager[object]] = nullcontext,
+    starter: str = "",
 ) -> Iterator[Judged]:
     """Yield the runs, up to the first that fails or meets a bug of ours. A failure is small, with events.
 
     `work` limits the shrinking. With 0, a failure stays as it is, and gets no explanation.
     Where there are processes, `elsewhere` is `passes_elsewhere`. `apart` is a context for the shrinking.
+    `starter` is the text that a repair has begun as.
     """
     with closing(runs):  # so no worker goes on while we shrink
         for run in runs:
@@ -50,14 +52,14 @@ def hunt(
         with apart():
             run = shrink(run, make_world, work=work)
             if work and of_a_design and run.repeats:
-                run = _explained(run, make_world)
+                run = _explained(run, make_world, starter)
         if elsewhere and of_a_design and run.kind is Kind.VIOLATED and run.repeats:
             with suppress(OSError):  # it needs a file. On a full disk, the run has still failed twice here
                 run = replace(run, repeats=not elsewhere(run.plan.text))
     yield run
 
 
-def _explained(small: Judged, make_world: MakeWorld) -> Judged:
+def _explained(small: Judged, make_world: MakeWorld, starter: str) -> Judged:
     """Return a design's failure with plain names, and with its steps or the reason why it has none."""
     if small.stuck:
         return replace(small, no_steps=ENDLESS)
@@ -69,5 +71,5 @@ def _explained(small: Judged, make_world: MakeWorld) -> Judged:
         reported = Reported(crashed=True)
     else:
         reported = Reported(False, small.history, small.sentence)
-    why = explain(small.plan.scenario(), small.plan.config(), reported=reported)
+    why = explain(small.plan.scenario(), small.plan.config(), reported=reported, starter=starter)
     return replace(small, no_steps=why) if isinstance(why, NoSteps) else replace(small, why=why)

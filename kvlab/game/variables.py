@@ -9,8 +9,8 @@ from typing import cast
 from kvlab.design.node_host import AsStage
 from kvlab.errors import UserError
 from kvlab.text.cells import without_controls
-from kvlab.why.words import TIME_OF_DAY_WITHIN_MS
-from kvlab.world.sim import START_MS, SimWorld
+from kvlab.why.times import time_of_day
+from kvlab.world.sim import SimWorld
 
 Variables = dict[tuple[str, str], str]
 """By the node, and what the level calls the variable."""
@@ -48,9 +48,4 @@ def in_words(value: object) -> str:
 
 def with_short_times(text: str) -> str:
     """Write each time of day as the ms since the start, T+80, as an explanation does."""
-
-    def short(number: re.Match[str]) -> str:
-        since_ms = float(number[0]) - START_MS
-        return f"T{since_ms:+.0f}" if abs(since_ms) < TIME_OF_DAY_WITHIN_MS else number[0]
-
-    return re.sub(r"\b\d{13}(\.\d+)?\b", short, text)
+    return re.sub(r"\b\d{13}(\.\d+)?\b", lambda number: time_of_day(float(number[0])) or number[0], text)

@@ -13,12 +13,14 @@
     contradiction.py  the operations that can't all be right
     causes.py         what an answer depends on
     presence.py       whether a node has the value: yes, no, or we can't tell
+    source.py         what a repair adds to its starter
     faults.py         each fault, with its end and the messages that it has hit
     findings.py       all of this in one object, for the rules
 3. Tell it.
     rules/            what to tell. Start at rules/table.py
     statement.py      what a rule yields
     words.py          steps, operations and values as words
+    times.py          moments and durations as words
     people.py         what to call the clients
     page.py           the statements that fit, between headline.py and ending.py
     explanation.py    the result, and how it's printed

@@ -22,6 +22,8 @@ class Contradiction(NamedTuple):
     wrong: Operation | None = None
     missed: Operation | None = None
     """The operation whose value the wrong one should have found."""
+    needs_an_ok: bool = False
+    """The line that fails has asked for the wrong operation's ok."""
 
 
 def contradiction_in(scenario: Scenario, report: Report, disputed_key: bytes) -> Contradiction:
@@ -39,7 +41,8 @@ def contradiction_in(scenario: Scenario, report: Report, disputed_key: bytes) ->
     proof = report.failure.witness if report.failure and report.failure.wrong else ()
     others = [op for op in dict.fromkeys([*map(as_it_ended, proof), missed]) if op and op != wrong]
     ops = sorted(others, key=lambda op: op.start_ms)
-    return Contradiction(key, (*ops, wrong) if wrong else tuple(ops), wrong, missed)
+    needs_an_ok = _condition(scenario, report) == ResultIs("=", "ok")
+    return Contradiction(key, (*ops, wrong) if wrong else tuple(ops), wrong, missed, needs_an_ok)
 
 
 def wrong_operation(scenario: Scenario, report: Report) -> Operation | None:

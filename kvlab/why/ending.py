@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from kvlab.why.findings import Findings
 from kvlab.why.presence import Presence
-from kvlab.why.steps import LABEL, LOG
+from kvlab.why.steps import LABEL, LOG, Variable
 from kvlab.why.values import MISSING, UNSEEN, contains
 from kvlab.why.words import name_of, short
 
 NOTHING, UNKNOWN = "-", "?"
+OWN_ROWS_MAX = 3
+"""How many rows show variables that only this design has."""
 
 
 def ending_of(findings: Findings) -> tuple[tuple[str, ...], ...]:
@@ -28,8 +30,18 @@ def ending_of(findings: Findings) -> tuple[tuple[str, ...], ...]:
         cells = []
     if len(set(cells)) > 1:
         rows.append((name_of(LOG), *cells))
+    for variable in _of_the_reader(findings):
+        rows.append((name_of(variable), *(_cell(own.get(variable, MISSING)) for own in state.values())))
     heading = ("At the end", *(f"{node} (dead)" if node in down else node for node in state))
     return (heading, *rows) if rows else ()
+
+
+def _of_the_reader(findings: Findings) -> list[Variable]:
+    """Return the attribute with the wrong answer, and then what a repair adds, the causes first."""
+    added = [change for change in reversed(findings.changes) if findings.added.has(change.variable)]
+    added.sort(key=lambda change: not findings.is_cause(change))
+    changes = [findings.kept, *added] if findings.kept else added
+    return [*dict.fromkeys(change.variable for change in changes)][:OWN_ROWS_MAX]
 
 
 def _cell(value: object) -> str:

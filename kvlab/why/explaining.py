@@ -25,17 +25,19 @@ def explain(
     *,
     reported: Reported | None = None,
     passed: bool = False,
+    starter: str = "",
 ) -> Explanation | NoSteps | None:
     """Return the steps, or why there are none. Return None unless a `kvlab.Node` starts and fails.
 
     If you have `reported` a failure, you get the steps of that one, or none.
     With `passed`, explain the last operation even if no line fails.
+    With the text of a `starter`, also show the variables that the design adds to it.
     """
     try:
         replay = replay_of(scenario, config, reported=reported, passed=passed)
         if not isinstance(replay, Replay):
             return replay
-        why = page_of(Findings(replay))
+        why = page_of(Findings(replay, starter))
     except Exception as error:
         return NoSteps.after(error)
     return why if why.moments else NONE_FOUND

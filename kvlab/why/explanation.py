@@ -4,17 +4,19 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
+from itertools import pairwise
 
 import msgspec
 
 from kvlab.text.cells import beginning, columns_of, filled, padded, writable
 from kvlab.usercode.files import described
+from kvlab.why.times import in_a_column
 
 COLUMNS, ROWS = 80, 34
 """The size of an explanation. With the lines around it, a failure fits into 40 rows."""
 
 _TIME, _GAP, _CUT = 8, "  ", "..."
-"""The columns in front of a sentence, what separates two cells of the table, and what ends a cut one."""
+"""The fewest columns in front of a sentence, what separates two cells of a table, and what ends a cut one."""
 _SPACE = re.compile(r"(?<![Ll]ine) | (?!\d)|[\n\r\t]")
 """Where a line may break: anywhere but inside "line 12"."""
 
@@ -72,6 +74,8 @@ class Explanation(msgspec.Struct, frozen=True):
     legend: str = ""
     others: str = ""
     """The faults that no moment tells, in one sentence."""
+    refused: str = ""
+    """If the run fails only because a request gets no ok, which one that is: "Ann's write"."""
 
     def lines(self, columns: int = COLUMNS, rows: int = ROWS, encoding: str = "utf-8") -> list[str]:
         """Lay it out. Leave out the least important moments until it fits."""
@@ -86,11 +90,13 @@ class Explanation(msgspec.Struct, frozen=True):
         def wrapped(text: str, first: str, others: str) -> list[str]:
             return filled(_SPACE.split(writable(text, encoding)), columns, first, others)
 
-        margin = " " * _TIME
+        moments_ms = [0.0, *(moment.at_ms for moment in moments)]
+        times = [f"{in_a_column(ms, above_ms)}{_GAP}" for above_ms, ms in pairwise(moments_ms)]
+        margin = " " * max([_TIME, *map(len, times)])
         lines = [*wrapped(self.headline, "", ""), ""]
-        lines += wrapped(self.legend, f"ms{_GAP}".rjust(_TIME), margin)
-        for moment in moments:
-            lines += wrapped(moment.text, f"{moment.at_ms:.0f}{_GAP}".rjust(_TIME), margin + _GAP)
+        lines += wrapped(self.legend, f"ms{_GAP}".rjust(len(margin)), margin)
+        for moment, time in zip(moments, times, strict=True):
+            lines += wrapped(moment.text, time.rjust(len(margin)), margin + _GAP)
         lines += wrapped(self.others, margin, margin + _GAP)
         if self.ending:
             lines += [

@@ -15,12 +15,13 @@ from kvlab.errors import listed
 from kvlab.script import commands as c
 from kvlab.script.noderef import Others
 from kvlab.script.step import Step
+from kvlab.why import times
 from kvlab.why.steps import NodeStep, Transit
 from kvlab.why.values import contains
 from kvlab.why.words import LATE_MS, short
 
 AT_ONCE_MS = 5
-"""A restart within this time needs no sentence for its kill."""
+"""A restart within this time needs no sentence for its kill, unless a move of a game lies in between."""
 IN_FLIGHT_MS = 3
 """The longest that a message takes without a fault."""
 TIMES_MAX = 6
@@ -72,6 +73,10 @@ def fault_spans(
         (line for line in lines if not line.skipped and line.at_ms <= end_ms), key=lambda line: line.at_ms
     )
     network = _Traffic(transits)
+    for transit in transits:
+        if transit.lost and transit.lost.why == "by hand" and transit.lost.at_ms <= end_ms:
+            yield _one_is_lost(transit, value)
+    moves_ms = _moves_ms(lines)
 
     def what_they_share(fault: tuple[Step, float]) -> tuple[float, float, Harm | None, str]:
         line, until_ms = fault
@@ -83,21 +88,21 @@ def fault_spans(
         if harm is None:
             continue
         commands: list[Any] = [line.command for line, _ in faults]
-        until = f", until {until_ms:.0f} ms" if until_ms <= end_ms else ""
+        until = times.until(until_ms, ms) if until_ms <= end_ms else ""
         if harm in OF_A_NODE:
-            if until_ms > ms + AT_ONCE_MS:
+            if until_ms > ms + AT_ONCE_MS or bisect_left(moves_ms, ms) < bisect_left(moves_ms, until_ms):
                 yield from (_of_a_node(command, ms, harm, until) for command in commands)
             continue
         span_ms = ms, min(until_ms, end_ms)
         hit = network.hit_by(commands, harm, *span_ms)
         if len(hit) == 1 and hit[0].lost and harm is not Harm.PARTITION:
-            text = f"The message {_named(hit[0], value)} is lost."
-            yield FaultSpan(hit[0].sent.at_ms, "", Harm.ALL_LOST.plural, text, hit)
+            yield _one_is_lost(hit[0], value)
         elif hit:
             spares_some = harm is Harm.ALL_LOST and network.gets_past(commands, *span_ms)
             words = f"cuts {cut_off} off" if cut_off else harm.words
-            text = f"{_subject(commands, spares_some)} {words}{until}.{_hit_with_the_value(hit, value)}"
             begin_ms = hit[0].sent.at_ms if isinstance(commands[0], c.LoseMessage) else ms
+            text = f"{_subject(commands, spares_some)} {words}{until}."
+            text += _hit_with_the_value(hit, value, begin_ms)
             yield FaultSpan(begin_ms, "", harm.plural, text, hit, str(commands[0]))
 
 
@@ -106,16 +111,29 @@ def in_brief(faults: Iterable[FaultSpan]) -> str:
     by_kind: dict[str, dict[int, list[str]]] = defaultdict(dict)
     for fault in sorted(faults, key=lambda fault: fault.ms):
         by_kind[fault.plural].setdefault(round(fault.ms), []).append(fault.node)
-    parts = []
-    for plural, nodes_at in by_kind.items():
-        times = [f"{' '.join(nodes)} at {ms}".strip() for ms, nodes in nodes_at.items()]
-        if len(times) > TIMES_MAX:
-            times = [f"{len(times)} times from {min(nodes_at)} to {max(nodes_at)}"]
-        parts.append(f"{plural} ({', '.join(times)} ms)")
+    parts = [f"{plural} ({_where_and_when(nodes_at)})" for plural, nodes_at in by_kind.items()]
     return f"Other faults: {listed(parts)}." if parts else ""
 
 
+def _where_and_when(nodes_at: dict[int, list[str]]) -> str:
+    first_ms, last_ms = min(nodes_at), max(nodes_at)
+    is_counted = last_ms < times.COUNTED_UNTIL_MS
+    if len(nodes_at) > TIMES_MAX:
+        span = f"from {first_ms} to {last_ms} ms" if is_counted else f"within {times.spoken(last_ms)}"
+        return f"{len(nodes_at)} times {span}"
+    if is_counted:
+        return ", ".join(" ".join([*nodes, f"at {ms}"]).strip() for ms, nodes in nodes_at.items()) + " ms"
+    return ", ".join(
+        " ".join([*nodes, f"after {times.spoken(ms)}"]).strip() for ms, nodes in nodes_at.items()
+    )
+
+
 # -- what a line does, and for how long ------------------------------------------------------------
+
+
+def _moves_ms(lines: Sequence[Step]) -> list[float]:
+    """Return when lines begin a request or deliver a message. With `inbox`, they take next to no time."""
+    return [line.at_ms for line in lines if isinstance(line.command, c.Begin | c.Deliver)]
 
 
 def _harm_of(command: c.Command) -> Harm | None:
@@ -274,6 +292,11 @@ def _is_for(command: Any, transit: Transit) -> bool:
 # -- its words -------------------------------------------------------------------------------------
 
 
+def _one_is_lost(transit: Transit, value: str | None) -> FaultSpan:
+    text = f"The message {named(transit, value)} is lost."
+    return FaultSpan(transit.sent.at_ms, "", Harm.ALL_LOST.plural, text, [transit])
+
+
 def _of_a_node(command: Any, ms: float, harm: Harm, until: str) -> FaultSpan:
     text = f"{command.node or 'Each node'} {harm.words}{until}."
     return FaultSpan(ms, str(command.node or ""), harm.plural, text, line=str(command))
@@ -308,14 +331,16 @@ def _ways(links: Sequence[tuple[str, str]]) -> Iterator[str]:
             yield f"{source} {target}".strip()
 
 
-def _hit_with_the_value(hit: Sequence[Transit], value: str | None) -> str:
+def _hit_with_the_value(hit: Sequence[Transit], value: str | None, now_ms: float) -> str:
     for transit in hit:
         is_late = not transit.arrivals_ms or transit.arrivals_ms[-1] - transit.sent.at_ms >= LATE_MS
         if is_late and contains(transit.message.data, value):
-            return f" At {transit.sent.at_ms:.0f} ms, that hits {_named(transit, value)}."
+            when = times.at(transit.sent.at_ms, now_ms).capitalize()
+            return f" {when}, that hits {named(transit, value)}."
     return ""
 
 
-def _named(transit: Transit, value: str | None) -> str:
+def named(transit: Transit, value: str | None) -> str:
+    """Return "keep with 'milk' from n1 to n2"."""
     carries = f" with {short(value)}" if contains(transit.message.data, value) else ""
     return f"{transit.sent.kind}{carries} from {transit.sent.node} to {transit.sent.to}"

@@ -7,11 +7,14 @@ We walk back from the wrong answer through all that it has read and heard: its *
 from __future__ import annotations
 
 from collections.abc import Iterator
+from pathlib import Path
 from typing import Any, NamedTuple, TypeVar
 
 from kvlab.check.history import Operation
 from kvlab.design.packing import text_of
+from kvlab.script.commands import Inbox
 from kvlab.text.quoting import to_bytes
+from kvlab.text.textfile import read_text
 from kvlab.trace import events
 from kvlab.why.causes import causes_of, net_changes
 from kvlab.why.contradiction import Contradiction, contradiction_in, node_of, value_of
@@ -19,6 +22,7 @@ from kvlab.why.faults import fault_spans
 from kvlab.why.people import People
 from kvlab.why.presence import Presence, ValueSearch
 from kvlab.why.replaying import MARGIN_MS, Replay
+from kvlab.why.source import additions, has_data_elsewhere
 from kvlab.why.steps import (
     CLOCK,
     Assignment,
@@ -54,9 +58,16 @@ class Served(NamedTuple):
 class Findings:
     """All times end with the failure: the wrong answer, the crash, or else the end of the run."""
 
-    def __init__(self, replay: Replay) -> None:
+    def __init__(self, replay: Replay, starter: str = "") -> None:
+        """`starter` is the text that the design has begun as, if it's a repair."""
         self.record, self.report, self.crash_text = replay.record, replay.report, replay.crash
         self.nodes = [*self.record.watches]
+        design = read_text(Path(self.record.file))
+        self.added, self.has_data_elsewhere = additions(design, starter), has_data_elsewhere(design)
+        inboxes = [command for command in replay.scenario.commands if isinstance(command, Inbox)]
+        self.is_by_hand = bool(inboxes)
+        """The scenario stops the time, and says itself when a message arrives."""
+        self.inbox = {kind for inbox in inboxes for kind in inbox.messages}
 
         # The operations.
         self.crash = next(self.events(events.NodeFault), None)
@@ -70,6 +81,7 @@ class Findings:
         """The one whose answer can't be right. None after a crash, or if only the copies differ."""
         self.missed = contradiction.missed
         """The write that it had to find, if there is one."""
+        self.needs_an_ok = contradiction.needs_an_ok
         self.people = People(replay, self.ops)
 
         # The steps, and what they change.
@@ -106,6 +118,8 @@ class Findings:
             self.distance_of_step.setdefault(cause.step, distance)
             if isinstance(cause, Assignment):
                 self._distance_of_change.setdefault((cause.step, cause.variable), distance)
+        self.kept = self._kept()
+        """The change that has put the wrong answer into an attribute, if it comes from one."""
         end_ms = self.wrong.end_ms if self.wrong else self.record.until_ms
         self.faults = [*fault_spans(self.report.steps, [*self.record.transits.values()], end_ms, self.value)]
 
@@ -187,13 +201,29 @@ class Findings:
 
         An Operation doesn't have the name that its events have. So we find those by what it asked, and when.
         """
-        starts = {
-            started.op: order for order, started in self.events(events.OpStarted) if _is_start_of(op, started)
-        }
-        for order, ended in reversed([*self.events(events.OpEnded)]):
-            if ended.op in starts and _is_end_of(op, ended):
-                return Served(order, ended, self._steps_that_serve(ended, starts[ended.op], order))
-        return None
+        starts = [start for start in self.events(events.OpStarted) if _is_start_of(op, start[1])]
+        ends = [end for end in self.events(events.OpEnded) if _is_end_of(op, end[1])]
+        pairs = [
+            (abs(started.at_ms - op.start_ms) + abs(ended.at_ms - op.end_ms), start, end, ended)
+            for end, ended in reversed(ends)
+            for start, started in reversed(starts)
+            if started.op == ended.op and start <= end
+        ]
+        if not pairs:
+            return None
+        _, start, end, ended = min(pairs, key=lambda pair: pair[0])  # with `inbox`, several are very near
+        return Served(end, ended, self._steps_that_serve(ended, start, end))
+
+    def steps_of(self, op: Operation | None) -> list[NodeStep]:
+        served = op and self.served(op)
+        return served.steps if served else []
+
+    def has_the_answer(self, value: object) -> bool:
+        """Return whether what the wrong read has found is in this value. A cache may also have a None."""
+        if isinstance(value, dict) and self.place.key in value:
+            entry = value[self.place.key]
+            return entry is None if self.found is None else contains(entry, self.found)
+        return contains(value, self.found)
 
     def _steps_that_serve(self, ended: events.OpEnded, start: StepOrder, end: StepOrder) -> list[NodeStep]:
         for step in self.record.steps[start.step + 1 : end.step + 1]:
@@ -224,12 +254,25 @@ class Findings:
             order, fault = self.crash
             steps = [step for step in self.record.steps[: order.step + 1] if step.node == fault.node]
         else:
-            steps = self._steps_of(self.wrong)
+            steps = self.steps_of(self.wrong)
         return steps[-1] if steps else None
 
-    def _steps_of(self, op: Operation | None) -> list[NodeStep]:
-        served = op and self.served(op)
-        return served.steps if served else []
+    def _kept(self) -> Assignment | None:
+        if self.wrong is None or (self.wrong.kind, self.wrong.outcome) != ("get", "ok") or not self.last_step:
+            return None
+        read = [
+            cause
+            for cause, distance in causes_of([self.last_step.end()]).items()
+            if isinstance(cause, Assignment) and distance <= 1 and self.has_the_answer(cause.new)
+        ]
+        if not read or any(cause.variable.is_saved for cause in read):
+            return None
+        node, variable, index = read[0].step.node, read[0].variable, read[0].step.index
+        for change in reversed(self.changes):
+            is_there = (change.step.node, change.variable) == (node, variable) and change.step.index <= index
+            if is_there and not self.has_the_answer(change.old):
+                return None if change.step.is_start else change
+        return None
 
     def _may_have_it(self, change: Assignment) -> bool:
         """The same text under another key, or before its write, is another value."""
@@ -268,7 +311,7 @@ class Findings:
         else:  # what each node stores at the end
             stored = [change for change in self.changes if change.variable == self.place]
             failure = [*{change.step.node: change for change in stored}.values()]
-        ends = [step.end() for step in (*self._steps_of(self.missed)[-1:], *self.waiting)]
+        ends = [step.end() for step in (*self.steps_of(self.missed)[-1:], *self.waiting)]
         return [*failure, *self.drops, *ends]
 
 

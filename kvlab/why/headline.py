@@ -11,6 +11,8 @@ from kvlab.why.contradiction import value_of
 from kvlab.why.findings import Findings
 from kvlab.why.words import short, spelled
 
+REQUESTS = {"put": "write", "get": "read", "delete": "delete"}
+
 
 def headline_of(findings: Findings) -> str:
     """Return "Ann wrote 'milk' to k and heard ok. Later, Ben read nothing. That breaks linearizable."."""
@@ -23,6 +25,14 @@ def headline_of(findings: Findings) -> str:
     if findings.report.failure is not None:
         sentences.append(_verdict(findings, findings.report.failure))
     return " ".join(sentences)
+
+
+def refused_in(findings: Findings) -> str:
+    """Return "Ann's write" if the run fails because that gets no ok."""
+    op = findings.wrong
+    if op is None or op.outcome == "ok" or not findings.needs_an_ok:
+        return ""
+    return f"{findings.people.of(op)}'s {REQUESTS[op.verb]}"
 
 
 def _when(op: Operation, before: Operation, at: int) -> str:

@@ -89,6 +89,8 @@ class RecordedTasks(Tasks):
     def spawn(self, function: Callable[..., Any], args: Sequence[object]) -> None:
         super().spawn(function, args)
         record, cause = self.host.record, None
+        if record.step is not None:
+            record.step.spawns = True
         if record.step is not None and record.stack():
             cause = Effect(record.step, len(record.step.inputs), record.stack())
         self._spawned_by[getattr(function, "__name__", "")].append(cause)

@@ -12,7 +12,7 @@ from kvlab.why.ending import ending_of
 from kvlab.why.explanation import COLUMNS, ROWS, Explanation, KeyMoment
 from kvlab.why.faults import FaultSpan, in_brief
 from kvlab.why.findings import Findings
-from kvlab.why.headline import headline_of
+from kvlab.why.headline import headline_of, refused_in
 from kvlab.why.rules.table import offered
 from kvlab.why.statement import Statement
 from kvlab.why.steps import CLOCK, StepKind, StepPhase
@@ -30,6 +30,7 @@ def page_of(findings: Findings) -> Explanation:
     uses = f"{findings.people.who_uses_what()}. " if findings.ops else ""
     legend, clients = f"{uses}Lines are in {file}.", findings.people.by_node()
     frame = Explanation(headline_of(findings), file, (), ending_of(findings), clients, legend)
+    frame = replace(frame, refused=refused_in(findings))
     faults = [*findings.faults, *_faults_that_are_steps(findings)]
 
     def with_other_faults(statements: Sequence[Statement]) -> Explanation:
@@ -40,10 +41,12 @@ def page_of(findings: Findings) -> Explanation:
         if any(_tell_the_same(statement, other) for other in taken):
             continue
         tried = [*taken, statement]
-        moments = [_moment(group, tried) for group in _groups(tried)]
+        moments = [_moment(group, tried) for group in _groups(tried, findings)]
         if not taken or len(with_other_faults(tried).laid_out(moments, COLUMNS)) <= ROWS:
             taken = tried
-    moments = [_with_variables(_moment(group, taken), group[0], findings) for group in _groups(taken)]
+    moments = [
+        _with_variables(_moment(group, taken), group[0], findings) for group in _groups(taken, findings)
+    ]
     return replace(with_other_faults(taken), moments=tuple(moments))
 
 
@@ -58,11 +61,12 @@ def _place(statement: Statement) -> tuple[int, int, StepPhase, float]:
     return statement.order.step, round(statement.ms), statement.order.phase, statement.ms
 
 
-def _groups(statements: Sequence[Statement]) -> list[list[Statement]]:
+def _groups(statements: Sequence[Statement], findings: Findings) -> list[list[Statement]]:
     """Sort the statements by their place in the run. Those that can share a sentence come together."""
     groups: list[list[Statement]] = []
     for statement in sorted(statements, key=_place):
-        if group := next((group for group in groups if _does_the_same(statement, group[0])), None):
+        near = groups[-1:] if findings.is_by_hand else groups  # there, the times don't show the order
+        if group := next((group for group in near if _does_the_same(statement, group[0])), None):
             group.append(statement)
         else:
             groups.append([statement])

@@ -60,15 +60,18 @@ class People:
         """With `chance=named`, the history has no names. Then look for the operation's line."""
         if client := op.session.partition(" as ")[2]:
             return client
-        return next((self._name_in(line.command) for line in self._replay.report.steps if _ran(line, op)), "")
+        lines = [line for line in self._replay.report.steps if _ran(line, op)]
+        nearest = min(lines, key=lambda line: abs(line.at_ms - op.start_ms), default=None)
+        return "" if nearest is None else self._name_in(nearest.command)
 
 
 def _ran(line: Step, op: Operation) -> bool:
     """Return whether this line of the scenario has made this operation."""
-    command = line.command
+    command = line.command.command if isinstance(line.command, Begin) else line.command
     if not isinstance(command, Put | Get | Delete) or isinstance(command, Get) != (op.kind == "get"):
         return False
     if isinstance(command.via, NodeName) and str(command.via) != node_of(op):
         return False
-    is_same_time = abs(line.at_ms - op.start_ms) + abs(line.at_ms + line.took_ms - op.end_ms) < MARGIN_MS
+    end_ms = op.end_ms if isinstance(line.command, Begin) else line.at_ms + line.took_ms
+    is_same_time = abs(line.at_ms - op.start_ms) + abs(end_ms - op.end_ms) < MARGIN_MS
     return is_same_time and (command.key, getattr(command, "value", None)) == (op.key, op.value)

@@ -61,7 +61,6 @@ class Record:
         self.on_giving_up: Callable[[], object] = lambda: None
         self._running: list[tuple[NodeStep, list[int]]] = []  # each with its lines, the innermost last
         self._assignments: dict[str, dict[Variable, Assignment]] = defaultdict(dict)  # each node's latest
-        self._known_inputs: set[tuple[NodeStep, Assignment]] = set()
         self._lines = 0
         self._is_looking = False
 
@@ -128,8 +127,8 @@ class Record:
             return
         step.reads[variable] = stack
         change = self._assignments[step.node].get(variable)
-        if change is not None and (step, change) not in self._known_inputs:
-            self._known_inputs.add((step, change))
+        if change is not None and change not in step.first_read:
+            step.first_read[change] = stack
             step.inputs.append(change)
 
     def send(self, step: NodeStep, method: str, data: Any, question: CallMessage | None = None) -> int:

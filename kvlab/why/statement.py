@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from kvlab.why import times
 from kvlab.why.causes import is_timer
 from kvlab.why.faults import FaultSpan
 from kvlab.why.findings import Findings
@@ -41,11 +42,13 @@ def about_step(step: NodeStep, words: str, *stacks: Stack, changes: Sequence[Ass
 def about_changes(findings: Findings, changes: Sequence[Assignment]) -> Statement:
     """Tell some changes of one step: "n2 gets keep from n1 and sets store['k'] = 'milk' (line 8)."."""
     step = changes[0].step
-    changes = [change for change in findings.changes_of[step] if change in changes]  # in the order of lines
+    added = [change for change in findings.changes_of[step] if findings.added.has(change.variable)]
+    told = {*changes, *added[:CHANGES_MAX]}  # a page tells of each step only once
+    changes = [change for change in findings.changes_of[step] if change in told]  # in the order of lines
     words = f"{occasion(step, inputs_seen=changes[0].inputs_seen)}{deeds(changes, findings.value)}."
     for change in changes:
         if earlier := _stored_before(findings, change):
-            words += f" It had stored that before, at {earlier.ms:.0f} ms."
+            words += f" It had stored that before, {times.at(earlier.ms, step.ms)}."
     return about_step(step, words, *(change.stack for change in changes), changes=changes)
 
 

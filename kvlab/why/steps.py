@@ -75,12 +75,16 @@ class NodeStep:
     """The steps of the same call, before and after an await."""
     waits: bool = False
     """It has ended at an await."""
+    spawns: bool = False
     last_index: int = 0
     """A node's call to itself runs inside the caller's step. This is the last such step, or this one."""
     last_stack: Stack = ()
     inputs: list[Effect] = field(default_factory=list)
     """The changes that it has read and the answers that it has heard, in that order of time."""
     reads: dict[Variable, Stack] = field(default_factory=dict)
+    """The last lines that have read each variable."""
+    first_read: dict[Assignment, Stack] = field(default_factory=dict)
+    """The lines that have read each change among the inputs."""
     calls: list[EndedCall] = field(default_factory=list)
     changes: list[Assignment] = field(default_factory=list)
     sent: list[CallMessage] = field(default_factory=list)

@@ -9,8 +9,8 @@ from typing import Any
 
 from kvlab.errors import listed
 from kvlab.why.steps import LABEL, LOG, Assignment, CallMessage, NodeStep, Stack, Variable
+from kvlab.why.times import spoken, time_of_day
 from kvlab.why.values import MISSING, UNSEEN, Foreign, ObjectCopy, contains, smaller
-from kvlab.world.sim import START_MS
 
 LATE_MS = 50
 """Say how old a message is, if it's at least this old."""
@@ -23,8 +23,6 @@ TUPLE_PARTS_MIN = 4
 """A tuple is a record, so it keeps this many parts even if they have no room."""
 NUMBER_BITS_MAX = 1000
 """A longer int is no number to read, but a set of bits."""
-TIME_OF_DAY_WITHIN_MS = 1e6
-"""A number this near to the start of the run is a time of day."""
 ROUNDED_FROM, WHOLE_FROM = 1e7, 100
 """From the first size on, a number has three digits and an exponent. From the second, it has no fraction."""
 
@@ -97,8 +95,8 @@ def _number(number: float) -> str:
     """Write a time of day as ms from T, the start of the run. Round other long numbers."""
     if isinstance(number, int) and number.bit_length() > NUMBER_BITS_MAX:
         return "<int>"
-    if abs(number - START_MS) < TIME_OF_DAY_WITHIN_MS:
-        return f"T{number - START_MS:+.0f}"
+    if time := time_of_day(number):
+        return time
     if abs(number) >= ROUNDED_FROM or (isinstance(number, float) and abs(number) < WHOLE_FROM):
         return f"{number:.3g}".replace("+", "")
     return f"{number:.0f}"
@@ -122,7 +120,9 @@ def is_late(step: NodeStep) -> bool:
     return step.trigger is not None and step.earlier is None and step.ms - step.trigger.step.ms >= LATE_MS
 
 
-def occasion(step: NodeStep, *, with_arguments: bool = False, inputs_seen: int | None = None) -> str:
+def occasion(
+    step: NodeStep, *, with_arguments: bool = False, room: int = MORE_ROOM, inputs_seen: int | None = None
+) -> str:
     """Say what has begun this step: "gets keep from n1 and ". The sentence goes on with what the step does.
 
     A node's answer to itself comes in the middle of a step. So only the first `inputs_seen` inputs count.
@@ -133,11 +133,11 @@ def occasion(step: NodeStep, *, with_arguments: bool = False, inputs_seen: int |
         return f"hears {listed(nodes)} answer {heard[-1].method}, and "
     if step.earlier or not (message := step.trigger):
         return ""
-    call = message.method + (arguments(message.data, MORE_ROOM) if with_arguments else "")
+    call = message.method + (arguments(message.data, room) if with_arguments else "")
     if message.step.node == step.node:
         return f"runs {call} and "
     again = " again" if step.is_repeat else ""
-    age = f" (sent {step.ms - message.step.ms:.0f} ms ago)" if is_late(step) else ""
+    age = f" (sent {spoken(step.ms - message.step.ms)} ago)" if is_late(step) else ""
     return f"gets {call} from {message.step.node}{again}{age} and "
 
 

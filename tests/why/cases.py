@@ -30,6 +30,50 @@ AT_N1 = """
     def __init__(self):
         pass
 """
+CACHE = """
+    def __init__(self):
+        self.cache = {}
+        self.dirty = False
+    async def put(self, key, value):
+        await self.call("n1", self.keep, key, value)
+        await self.call("n2", self.forget, key)
+    async def get(self, key):
+        if key in self.cache: return self.cache[key]
+        self.dirty = False
+        value = await self.call("n1", self.read, key)
+        if not self.dirty:
+            self.cache[key] = value
+        return value
+    async def forget(self, key):
+        self.dirty = True
+        self.cache.pop(key, None)
+    async def keep(self, key, value):
+        self.store[key] = value
+    async def read(self, key):
+        return self.store.get(key)
+"""
+STARTER = "class Mine:\n    cache = {}"
+"""What the designs with a cache are repairs of. So `dirty` is new."""
+OVERTAKEN = (
+    "inbox read_ok; begin get k via n2 as ben; begin put k bread via n1 as ann; begin get k via n2 as cleo; "
+    "deliver read_ok from n1 to n2; begin get k via n2 as ben; check linearizable"
+)
+RETRIES = """
+    async def put(self, key, value):
+        for _ in range(2):
+            try:
+                return await self.call("n1", self.keep, key, value)
+            except kvlab.Unknown:
+                continue
+            except kvlab.Failed:
+                raise kvlab.Failed("no")
+    async def keep(self, key, value):
+        if key in self.store:
+            raise kvlab.Failed("taken")
+        self.store[key] = value
+    async def get(self, key):
+        return self.store.get(key)
+"""
 MEMORY = """
     def __init__(self):
         self.count, self.due, self.carts, self.unused = 0, 0.5, {}, 0
@@ -484,6 +528,36 @@ CASES = {
         AT_N1,
         "hold keep from n2 copies as h; put k milk via n2; put k eggs via n1; wait 100ms; release h; "
         "wait 1ms; get k via n1; check linearizable",
+    ),
+    "a second read clears the flag of a cache": (CACHE, f"put k milk via n1; {OVERTAKEN}"),
+    "a cache keeps that a key is missing": (CACHE, OVERTAKEN),
+    "a message finds nothing to forget": (
+        CACHE.replace("        self.dirty = True\n", ""),
+        f"put k milk via n1; {OVERTAKEN}",
+    ),
+    "a retry comes back with an error": (
+        RETRIES,
+        "hold all from n1 to n2 for 10ms lost as h; put k milk via n2; get k via n1; check failed-is-failed",
+    ),
+    "a message stays in its inbox": (
+        COPIES,
+        "inbox keep; begin put k milk via n1 as ann; deliver keep from n1 to n2; "
+        "begin get k via n3 as ben; check linearizable",
+    ),
+    "a message is lost by hand": (
+        COPIES,
+        "inbox keep; begin put k milk via n1 as ann; deliver keep from n1 to n2; lose keep from n1 to n3; "
+        "begin get k via n3 as ben; check linearizable",
+    ),
+    "a node is dead for one move": (
+        COPIES,
+        "inbox none; kill n3; begin put k milk via n1 as ann; restart n3; begin get k via n3 as ben; "
+        "check linearizable",
+    ),
+    "a day passes": (
+        AT_N1,
+        "put k milk via n2; hold keep from n2 as h; put k eggs via n2; pause n3; wait 1440m; resume n3; "
+        "put k bread via n1; release h; wait 2s; expect get k via n1 = bread",
     ),
     "three nodes do the same": (
         AT_N1,

@@ -196,9 +196,14 @@ def fits(text, value):
         return value is ABSENT
     if re.fullmatch(r"['\"].*\.\.\.", text):
         return repr(value).startswith(text[:-3])
+    text = re.sub(r"T([+-]\d+)(d|h|min)([+-]\d+)", _in_ms, text)
     text = re.sub(r"('\w{32})\.\.\.", r"\1...'", text)
     text = re.sub(r"<(\w+)>", r"\1", re.sub(r"\{\.\.\., (?=[^{}]*?: )", "{...: ..., ", text))
     return _fits(ast.parse(text, mode="eval").body, value)
+
+
+def _in_ms(time):
+    return f"T{int(time[1]) * {'d': 86_400_000, 'h': 3_600_000, 'min': 60_000}[time[2]] + int(time[3]):+}"
 
 
 def _fits(said, value):

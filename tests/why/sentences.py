@@ -16,7 +16,10 @@ from tests.why.evidence import ABSENT, LOG, SHOWS, Evidence, events_of, fits, ha
 NODES = r"n\d+(?:(?:, | and | or )n\d+)*"
 VARIABLE = r"self\.\w+|disk\.log|(?:store|disk)\[.*?\]"
 LINE = r" \(line (\d+)(?:, from line (\d+))?\)"
-UNTIL = r"(?:, until (\d+) ms)?"
+SPAN = r"(?:[\d.]+ (?:ms|seconds|minutes|hours|days)|an? (?:second|minute|hour|day))"
+WHEN = rf"(?i:at \d+ ms|at once|{SPAN} later|{SPAN} earlier)"
+UNTIL = rf"(, until \d+ ms| for a moment| for {SPAN})?"
+UNIT_MS = {"ms": 1, "second": 1000, "minute": 60_000, "hour": 3_600_000, "day": 86_400_000}
 MESSAGE = r"(\w+)(?: with (.+?))? from (n\d+) to (n\d+)"
 IN_FLIGHT_MS = 3
 
@@ -67,6 +70,18 @@ def objection(check):
 
 def parts(pattern, text):
     return need(re.fullmatch(pattern, text), f"unknown form: {text}").groups()
+
+
+def span_of(text):
+    """Return the least and the most ms that a rounded duration can stand for."""
+    count, unit = text.lower().split()
+    count, unit_ms = 1 if count in ("a", "an") else float(count), UNIT_MS.get(unit) or UNIT_MS[unit[:-1]]
+    slack = 0.51 if unit == "ms" or count >= 10 else 0.051
+    return (count - slack) * unit_ms, (count + slack) * unit_ms
+
+
+def is_within(ms, span):
+    return span[0] <= ms <= span[1]
 
 
 def nodes_in(text):
@@ -196,6 +211,8 @@ class Whole:
 
     def legend(self):
         uses, file = parts(r"(?:(.*?)\. )?Lines are in (\S+)\.", self.explanation.legend)
+        script = "\n".join(one.line for one in self.run.of(events.ScriptLine))
+        given = {name.title() for name in re.findall(r" as (\w+)", script)}
         for use in re.split(r"(?:, | and )(?=[A-Z])", uses) if uses else ():
             client, nodes = parts(rf"(\w+) uses ({NODES})", use)
             for node in nodes_in(nodes):
@@ -204,7 +221,12 @@ class Whole:
                     for op in self.run.report.history
                     if via(op) == node
                 }
-                is_ours = self.explanation.clients[node] == client and names <= {""}
+                names |= {name.title() for name in re.findall(rf"via {node} as (\w+)", script)}
+                is_ours = (
+                    "" in names
+                    and client not in given
+                    and (given or self.explanation.clients[node] == client)
+                )
                 need(is_ours or client in names, "that client uses another node")
         need(file == Path(self.run.file).name, "the file is another one")
 
@@ -252,7 +274,9 @@ class Whole:
             last = [one for one in lives if one.at_ms <= ms and one not in later][-1]
             need(bool(down) != isinstance(last, events.NodeStarting), f"{node} is {last}")
             for row in rows:
-                value = ABSENT if down and row[0] == "shows" else value_in(held[node], row[0])
+                value = (
+                    ABSENT if down and row[0].startswith(("shows", "self.")) else value_in(held[node], row[0])
+                )
                 if row[at] == "?":
                     true = True
                 elif match := re.fullmatch(r"(has|no) ('.*')", row[at]):
@@ -312,6 +336,15 @@ class Claims:
             method(self, *match.groups())
             text = text[match.end() :].lstrip()
 
+    def _when(self, text):
+        """Return the first and the last time that these words can stand for."""
+        if text == " for a moment":
+            return self.ms, self.ms + 1
+        if counted := re.search(r"(?:[Aa]t|until) (\d+ ms)", text):
+            return span_of(counted[1])
+        least, most = span_of("0 ms" if text.lower() == "at once" else re.search(SPAN, text.lower())[0])
+        return (self.ms - most, self.ms - least) if "earlier" in text else (self.ms + least, self.ms + most)
+
     def _is_now(self, ran):
         return ran.node == self.node and near(ran.ms, self.ms)
 
@@ -329,7 +362,9 @@ class Claims:
 
     # -- what starts a step ------------------------------------------------------------------------
 
-    @form(r"(?:runs|gets) (\w+)(\(.*?\))?(?: from (n\d+)( again)?(?: \(sent (\d+) ms ago\))?)? and (?=[a-z])")
+    @form(
+        rf"(?:runs|gets) (\w+)(\(.*?\))?(?: from (n\d+)( again)?(?: \(sent ({SPAN}) ago\))?)? and (?=[a-z])"
+    )
     def message(self, method, data, sender, again, age):
         calls = [one for one in self.run.called if one.node == self.node and one.functions[0] == method]
         calls = need([one for one in calls if one.ms < self.ms + 0.006], "that method isn't called")
@@ -341,7 +376,7 @@ class Claims:
         if sender:
             come = [one.msg for one in self.run.of(events.Delivered, self.node, self.ms)]
             sent = [one for one in map(self.run.sent.get, come) if (one.node, one.kind) == (sender, method)]
-            sent = [one for one in sent if not age or abs(self.ms - one.at_ms - int(age)) <= 0.51]
+            sent = [one for one in sent if not age or is_within(self.ms - one.at_ms, span_of(age))]
             self.question = need(sent, "no such message arrives")
             copies = [sum(ms < self.ms + 0.006 for ms in self.run.arrivals[one.msg]) for one in sent]
             need(not again or max(copies) > 1, "it arrives for the first time")
@@ -374,7 +409,7 @@ class Claims:
 
     # -- what a step does --------------------------------------------------------------------------
 
-    @form(rf"((?:sets|changes|deletes|adds|drops|shows|no longer shows) .*?){LINE}(?:, then |\.)")
+    @form(rf"((?:sets|changes(?! nothing)|deletes|adds|drops|shows|no longer shows) .*?){LINE}(?:, then |\.)")
     def changes(self, text, line, caller):
         ours = [one for one in self.writes if self.method in (None, *one.ran.functions)]
         firsts = []
@@ -425,19 +460,26 @@ class Claims:
     def lacks(self, value):
         need(not saves(self.write.held, ast.literal_eval(value), hides), "it has")
 
-    @form(r"It had stored that before, at (\d+) ms\.")
-    def stored_before(self, ms):
+    @form(rf"It had stored that before, ({WHEN})\.")
+    def stored_before(self, when):
         stored = self.run.of(events.Stored, self.node)
         now = {(one.key, one.value) for one in stored if near(one.at_ms, self.ms)}
-        then = [one for one in stored if abs(one.at_ms - int(ms)) <= 0.51 and (one.key, one.value) in now]
+        then = [
+            one for one in stored if is_within(one.at_ms, self._when(when)) and (one.key, one.value) in now
+        ]
         need(then, "it hadn't")
+
+    @form(r"changes nothing\.")
+    def changes_nothing(self):
+        changed = [one.name for one in self.writes if self.method in one.ran.functions]
+        need(not changed, f"it changes {changed}")
 
     @form(r"saves nothing\.")
     def saves_nothing(self):
         saved = [one for one in self.writes if is_saved(one.name) and self.method in one.ran.functions]
         need(not saved, f"it changes {[one.name for one in saved]}")
 
-    @form(rf"It finds (the larger )?(.*?) in ({VARIABLE})(?:{LINE})?\.")
+    @form(rf"(?:First, it|Next, it|It) finds (the larger )?(.*?) in ({VARIABLE})(?:{LINE})?\.")
     def finds(self, larger, text, name, line, caller):
         values = [value_in(held, name) for held in self._held_now()]
         value = need([one for one in values if fits(text, one)], f"it has {values[:1]}")[0]
@@ -559,6 +601,22 @@ class Claims:
         silent = {one.to for one in calls if during[0] < one.at_ms < during[1] and one.msg not in answered}
         need(set(nodes_in(nodes)) - {self.node} <= silent, f"only {silent} give none")
 
+    @form(rf"(\w+) got the error (\w+)(?:\(.*?\))? from (n\d+){LINE}\.")
+    def got_an_error(self, method, kind, node, line, caller):
+        during = self.op.start_ms - 0.006, self.ms + 0.006
+        raised = [
+            one for one in self.run.raised if is_within(one.ms, during) and type(one.data).__name__ == kind
+        ]
+        need(
+            any(one.node == node and method in one.functions for one in raised), f"{node} doesn't raise that"
+        )
+        ran = [one for one in self.run.ran if is_within(one.ms, during) and is_at(one, line, caller)]
+        need(ran and "self." in self.run.source[int(line) - 1], f"line {line} makes no call")
+
+    @form(rf"(It|n\d+) looked in (self\.\w+){LINE}\.")
+    def looked_in_an_attribute(self, who, name, line, caller):
+        self._ran(self.node if who == "It" else who, line, caller, self.op.start_ms, self.ms, name)
+
     @form(rf"(It|n\d+) got (.*? from {NODES}){LINE}\.")
     def got(self, who, text, line, caller):
         node, said = self.node if who == "It" else who, {}
@@ -580,7 +638,7 @@ class Claims:
         """The first of these events comes at `until`. Without that, none comes before the last moment."""
         end_ms = min((one.at_ms for one in ends), default=math.inf)
         need(
-            abs(end_ms - int(until)) <= 0.51 if until else end_ms >= self.whole.last_ms,
+            is_within(end_ms, self._when(until)) if until else end_ms >= self.whole.last_ms,
             f"it ends at {end_ms}",
         )
         self.until_ms = end_ms
@@ -628,13 +686,15 @@ class Claims:
             not line or any(is_at(one.ran, line, caller) for one in writes), f"line {line} doesn't change it"
         )
 
-    @form(rf"now has a clock that is (\d+) ms (ahead|behind)\. It reads it at (\d+) ms{LINE}\.")
-    def clock(self, skew, how, ms, line, caller):
+    @form(rf"now has a clock that is ({SPAN}) (ahead|behind)\. It reads it ({WHEN}){LINE}\.")
+    def clock(self, skew, how, when, line, caller):
+        first_ms, last_ms = self._when(when)
         skews = self.run.of(events.ClockSkewed, self.node)
         need(self.run.of(events.ClockSkewed, self.node, self.ms), "its clock doesn't change")
-        last = [one for one in skews if one.at_ms <= int(ms) + 0.5][-1]
-        need(last.skew_ms == int(skew) * (1 if how == "ahead" else -1), f"then it's {last.skew_ms} ms off")
-        self._ran(self.node, line, caller, int(ms) - 0.5, int(ms) + 0.5, "now|time")
+        last = [one for one in skews if one.at_ms <= last_ms][-1]
+        off_ms = last.skew_ms if how == "ahead" else -last.skew_ms
+        need(is_within(off_ms, span_of(skew)), f"then it's {last.skew_ms} ms off")
+        self._ran(self.node, line, caller, first_ms, last_ms, "now|time")
 
     # -- faults of the network ---------------------------------------------------------------------
 
@@ -653,13 +713,22 @@ class Claims:
         self.hit = [one for one in sent if self.run.drops[one.msg] and not self.run.arrivals[one.msg]]
         self.hits(None, *message)
 
+    @form(rf"The message {MESSAGE} waits in its inbox from here on\.")
+    def one_waits(self, *message):
+        def has_left(one):
+            ends = [*self.run.arrivals[one.msg], *(drop.at_ms for drop in self.run.drops[one.msg])]
+            return any(ms <= self.whole.last_ms for ms in ends)
+
+        self.hit = [one for one in self.run.of(events.Sent, None, self.ms) if not has_left(one)]
+        self.hits(None, *message)
+
     @form(
         r"(Some m|M)essages(?: \((.*?)\))?(.*?) "
         rf"(are lost|can get lost|are held back|can be late|can arrive twice){UNTIL}\."
     )
     def messages(self, some, kinds, ways, how, until):
         run, pairs = self.run, self._pairs(ways)
-        end_ms = int(until) if until else self.whole.last_ms
+        end_ms = self._end_of_the_fault(until) if until else self.whole.last_ms
         sent = [one for one in run.sent.values() if (one.node, one.to) in pairs and one.at_ms <= end_ms + 0.5]
         sent = [one for one in sent if not kinds or one.kind in kinds.split(", ")]
 
@@ -676,12 +745,13 @@ class Claims:
             during = [one for one in sent if one.at_ms > self.ms]
             come = [one for one in during if any(ms < end_ms - 0.51 for ms in run.arrivals[one.msg])]
             need(not come, f"this one arrives: {come[:1]}")
-        if until:
-            lasting = re.findall(r" for (\d+)(m?s)", " ".join(self._script(self.ms)))
-            ends = [self.ms + int(count) * (1 if unit == "ms" else 1000) for count, unit in lasting]
-            words = {line.split()[0] for line in self._script(end_ms, 0.51)}
-            ended = words & {"heal", "release", "slow", "lose", "cut", "duplicate"}
-            need(ended or any(abs(ms - end_ms) <= 0.51 for ms in ends), "nothing ends it then")
+
+    def _end_of_the_fault(self, until):
+        lasting = re.findall(r" for (\d+)(m?s)", " ".join(self._script(self.ms)))
+        ends = [self.ms + int(count) * (1 if unit == "ms" else 1000) for count, unit in lasting]
+        is_end = is_line("heal", "release", "slow", "lose", "cut", "duplicate")
+        ends += [one.at_ms for one in self.run.events if is_end(one)]
+        return need([ms for ms in ends if is_within(ms, self._when(until))], "nothing ends it then")[0]
 
     def _pairs(self, ways):
         everyone, pairs = [*self.run.world.nodes], set()
@@ -694,11 +764,12 @@ class Claims:
                 pairs |= {*product([sender] if sender else everyone, nodes_in(to) if to else everyone)}
         return pairs
 
-    @form(rf"At (\d+) ms, that hits {MESSAGE}\.")
-    def hits(self, ms, kind, value, sender, to):
+    @form(rf"({WHEN}), that hits {MESSAGE}\.")
+    def hits(self, when, kind, value, sender, to):
         hit = [one for one in self.hit if (one.kind, one.node, one.to) == (kind, sender, to)]
         hit = need(
-            [one for one in hit if not ms or abs(one.at_ms - int(ms)) <= 0.51], "no such message is hit"
+            [one for one in hit if not when or is_within(one.at_ms, self._when(when))],
+            "no such message is hit",
         )
         is_cut = any("..." in one.shown or len(one.shown) == events.PREVIEW for one in hit)
         need(not value or is_cut or any(value in one.shown for one in hit), "it has no such value")

@@ -6,7 +6,7 @@ from kvlab.script.rehearsal import rehearsed
 from kvlab.why.explaining import explain, replay_of
 from kvlab.why.findings import Findings
 from kvlab.why.rules.table import RULES
-from tests.why.cases import CASES
+from tests.why.cases import CASES, STARTER
 from tests.why.pinning import assert_pinned
 from tests.why.sentences import falsehoods
 
@@ -19,11 +19,15 @@ def small_run(case, folder):
     return rehearsed(text, folder=folder)
 
 
+def starter_of(case):
+    return STARTER if "self.cache" in CASES[case][0] else ""
+
+
 @pytest.mark.long
 @pytest.mark.parametrize("case", CASES)
 def test_small_run_gets_its_explanation_and_that_is_true(case, tmp_path):
     scenario = small_run(case, tmp_path)
-    why = explain(scenario)
+    why = explain(scenario, starter=starter_of(case))
     assert_pinned(case.replace("'", "").replace(" ", "_"), why)
     assert falsehoods(scenario, why) == []
 
@@ -32,7 +36,7 @@ def test_small_run_gets_its_explanation_and_that_is_true(case, tmp_path):
 def test_each_rule_says_its_example_in_one_of_the_small_runs(tmp_path):
     said = {rule: [] for rule in RULES}
     for case in CASES:
-        findings = Findings(replay_of(small_run(case, tmp_path)))
+        findings = Findings(replay_of(small_run(case, tmp_path)), starter_of(case))
         for rule in RULES:
             said[rule] += [statement.text for statement in rule.tell(findings)]
     examples = {rule: " ".join(rule.tell.__doc__.rpartition("\n\n")[2].split()) for rule in RULES}

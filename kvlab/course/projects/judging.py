@@ -183,9 +183,9 @@ def _explained(visit: Visit, complaint: Complaint, commands: Sequence[Command]) 
         raised = complaint.outcome is CheckOutcome.RAISED
         must_fail = raised or isinstance(commands[-1], Expect | CheckLine)
         with visit.afterwards():
-            why = explain(
-                scenario, visit.config, reported=Reported(raised) if must_fail else None, passed=is_slow
-            )
+            reported = Reported(raised) if must_fail else None
+            starter = visit.project.starter_text if visit.project.starter else ""
+            why = explain(scenario, visit.config, reported=reported, passed=is_slow, starter=starter)
     if isinstance(why, NoSteps):
         visit.note(why)
         return None

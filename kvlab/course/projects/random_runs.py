@@ -35,7 +35,8 @@ def random_runs(visit: Visit, rung: Rung, *, shrinks: bool) -> None:
         bad = next((run for run in runs if run.failed or run.kind is Kind.OURS or METER.error), None)
     if bad is not None:
         work = WORK / 2 if shrinks and METER.error is None else 0  # an endless loop's line says it all
-        (small,) = hunt((run for run in [bad]), work=work, apart=visit.afterwards)
+        starter = visit.project.starter_text if visit.project.starter else ""
+        (small,) = hunt((run for run in [bad]), work=work, apart=visit.afterwards, starter=starter)
         raise _complaint(visit.project, small)
 
 

@@ -17,6 +17,7 @@ from kvlab.lab.sentences.words import safe
 from kvlab.lab.tabs.lines import column, heading
 from kvlab.lab.tabs.view import Caption, View
 from kvlab.trace import events as e
+from kvlab.why import times
 from kvlab.why.explanation import Explanation
 
 PICTURE_ROWS_MIN = 14
@@ -91,7 +92,8 @@ class Walk:
 
     @property
     def time(self) -> str:
-        return f"{self._moment.at_ms:.0f} ms"
+        ms = self._moment.at_ms
+        return f"{ms:.0f} ms" if ms < times.COUNTED_UNTIL_MS else f"after {times.spoken(ms)}"
 
     @property
     def caption(self) -> Caption:

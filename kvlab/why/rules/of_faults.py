@@ -8,6 +8,7 @@ from collections.abc import Iterator
 
 from kvlab.script.commands import Restart
 from kvlab.trace import events
+from kvlab.why import times
 from kvlab.why.causes import is_timer
 from kvlab.why.faults import FaultSpan
 from kvlab.why.findings import Findings
@@ -93,7 +94,7 @@ def _with_which_disk(findings: Findings, start: NodeStep) -> str:
 def wrong_clocks(findings: Findings) -> Iterator[Statement]:
     """Tell where a clock goes wrong, if a cause of the failure has read it.
 
-    n1 now has a clock that is 5000 ms ahead. It reads it at 9 ms (line 4).
+    n1 now has a clock that is 5 seconds ahead. It reads it at 9 ms (line 4).
     """
     readers: dict[Assignment, list[NodeStep]] = defaultdict(list)
     for step in findings.steps:
@@ -105,7 +106,8 @@ def wrong_clocks(findings: Findings) -> Iterator[Statement]:
         if skew.step in findings.distance_of_step:
             reader = min(readers[skew], key=findings.distance_of_step.__getitem__)
             stack, how = reader.reads[CLOCK], "ahead" if skew.new > 0 else "behind"
-            words = f"now has a clock that is {abs(skew.new)} ms {how}. It reads it at {reader.ms:.0f} ms"
+            words = f"now has a clock that is {times.spoken(abs(skew.new))} {how}."
+            words += f" It reads it {times.at(reader.ms, skew.step.ms)}"
             yield about_step(skew.step, f"{words}{where(stack)}.", stack)
 
 

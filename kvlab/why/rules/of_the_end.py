@@ -13,7 +13,7 @@ from kvlab.why.contradiction import node_of, value_of
 from kvlab.why.findings import Findings, Served
 from kvlab.why.presence import Presence
 from kvlab.why.statement import Statement, about_step
-from kvlab.why.steps import NodeStep, Stack, StepOrder, StepPhase
+from kvlab.why.steps import NodeStep, StepOrder, StepPhase
 from kvlab.why.words import answers, cited, name_of, occasion, short, spelled, where
 
 PRINT_ROOM = 70
@@ -21,7 +21,7 @@ PRINT_ROOM = 70
 VARIABLES_MAX = 2
 """How many variables of a waiting line a sentence names."""
 
-Grounds = tuple[str, Stack]
+Grounds = tuple[str, Sequence[int]]
 """Sentences on what an answer rests on, and the lines that they cite."""
 NO_GROUNDS: Grounds = "", ()
 
@@ -54,13 +54,14 @@ def answers_to_clients(findings: Findings) -> Iterator[Statement]:
 
 
 def errors_of_calls(findings: Findings) -> Iterator[Statement]:
-    """Tell the error that the wrong operation's last call has brought back, or a call with the value.
+    """Tell the errors that the last calls of the headline's operations bring back, or a call with the value.
 
     n3 gets keep from n1 and raises Failed('full') (line 9).
     """
     errors = []
-    if served := findings.wrong and findings.served(findings.wrong):
-        errors += [error for step in _after_last_calls(served) for error in step.calls[-1].errors]
+    for op in reversed(findings.ops):
+        if served := findings.served(op):
+            errors += [error for step in _after_last_calls(served) for error in step.calls[-1].errors]
     saved = findings.saved(findings.end)
     for message in findings.record.messages:
         is_to_the_value = (
@@ -122,9 +123,9 @@ def about_answer(findings: Findings, op: Operation) -> Statement | None:
     else:
         what = f"write of {short(text_of(op.value))}" if op.value else op.kind.replace("get", "read")
         words = f"tells {client} that the {what} {_outcome(op)}{where(raised_at)}"
-    grounds, stack = _grounds(findings, op, served, order) if step else NO_GROUNDS
+    grounds, lines = _grounds(findings, op, served, order) if step else NO_GROUNDS
     text = f"{node_of(op)} {words}.{grounds}"
-    return Statement(op.end_ms, order, node_of(op), text, [*raised_at, *cited(stack)], step)
+    return Statement(op.end_ms, order, node_of(op), text, [*raised_at, *lines], step)
 
 
 def _outcome(op: Operation) -> str:
@@ -136,12 +137,14 @@ def _outcome(op: Operation) -> str:
 def _grounds(findings: Findings, op: Operation, served: Served, order: StepOrder) -> Grounds:
     steps = _work_for(served)
     if op.outcome != "ok":
-        return _who_was_silent(steps)
+        return _what_went_wrong(steps)
     if op is findings.missed and value_of(op):
-        waited, stack = _who_was_waited_for(steps)
-        return _where_it_is_saved(findings, op, order) + waited, stack
+        waited, lines = _who_was_waited_for(steps)
+        return _where_it_is_saved(findings, op, order) + waited, lines
     if op.kind in ("put", "delete"):
         return NO_GROUNDS
+    if op is findings.wrong and (grounds := _where_it_was_kept(findings, steps, node_of(op))):
+        return grounds
     return _who_was_asked(steps, node_of(op)) or _who_looked(findings, steps, node_of(op)) or NO_GROUNDS
 
 
@@ -169,12 +172,27 @@ def _after_last_calls(served: Served) -> Iterator[NodeStep]:
             ]
 
 
-def _who_was_silent(steps: Sequence[NodeStep]) -> Grounds:
-    calls = [call for step in steps for call in step.calls if call.silent]
-    if not calls:
-        return NO_GROUNDS
-    question, silent = calls[-1].question, listed(calls[-1].silent, "or")
-    return f" {question.method} got no answer from {silent}{where(question.stack)}.", question.stack
+def _what_went_wrong(steps: Sequence[NodeStep]) -> Grounds:
+    """Tell the last call that has got no answer, and the last with an error, in the order of their ends."""
+    calls = [call for step in steps for call in step.calls]
+    last = [call for call in calls if call.silent][-1:] + [call for call in calls if call.errors][-1:]
+    text, lines = "", list[int]()
+    for question, _, errors, silent in (call for call in calls if call in last):
+        got = [f"no answer from {listed(silent, 'or')}"] if silent else []
+        got += [f"the error {short(error.data)} from {error.step.node}" for error in errors[-1:]]
+        text += "".join(f" {question.method} got {one}{where(question.stack)}." for one in got)
+        lines += cited(question.stack)
+    return text, lines
+
+
+def _where_it_was_kept(findings: Findings, steps: Sequence[NodeStep], node: str) -> Grounds | None:
+    if (kept := findings.kept) is None:
+        return None
+    for step in reversed(steps):
+        if step.node == kept.step.node and step is not kept.step and (stack := step.reads.get(kept.variable)):
+            who = "It" if step.node == node else step.node
+            return f" {who} looked in {name_of(kept.variable)}{where(stack)}.", cited(stack)
+    return None
 
 
 def _where_it_is_saved(findings: Findings, write: Operation, order: StepOrder) -> str:
@@ -192,7 +210,7 @@ def _who_was_waited_for(steps: Sequence[NodeStep]) -> Grounds:
         for call in step.calls:
             if len(call.used) > 1:
                 nodes, stack = sorted(answer.step.node for answer in call.used), call.question.stack
-                return f" {step.node} has waited for {listed(nodes)}{where(stack)}.", stack
+                return f" {step.node} has waited for {listed(nodes)}{where(stack)}.", cited(stack)
     return NO_GROUNDS
 
 
@@ -201,7 +219,7 @@ def _who_was_asked(steps: Sequence[NodeStep], node: str) -> Grounds | None:
         for call in step.calls:
             if len(call.used) > 1 and any(answer.data is not None for answer in call.used):
                 who, stack = "It" if step.node == node else step.node, call.question.stack
-                return f" {who} got {answers(call.used)}{where(stack)}.", stack
+                return f" {who} got {answers(call.used)}{where(stack)}.", cited(stack)
     return None
 
 
@@ -209,5 +227,5 @@ def _who_looked(findings: Findings, steps: Sequence[NodeStep], node: str) -> Gro
     for step in reversed(steps):
         if stack := step.reads.get(findings.place):
             looked = "It looked in its own" if step.node == node else f"{step.node} looked in its"
-            return f" {looked} store{where(stack)}.", stack
+            return f" {looked} store{where(stack)}.", cited(stack)
     return None

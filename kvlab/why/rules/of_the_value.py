@@ -145,7 +145,7 @@ def missing_exchange(findings: Findings) -> Iterator[Statement]:
 
     n3 gets no message from n1 or n2 from here on.
     """
-    for gap in _gaps(findings):
+    for gap in gaps_of(findings):
         if not gap.arrived:
             words = f"gets no message from {listed(gap.holders, 'or')} from here on"
         elif _all_lack_the_value(findings, gap.arrived):
@@ -163,7 +163,7 @@ def idle_background(findings: Findings) -> Iterator[Statement]:
 
     n1 waits in run from here on (line 11).
     """
-    gap = next((gap for gap in _gaps(findings) if not gap.arrived), None)
+    gap = next((gap for gap in gaps_of(findings) if not gap.arrived), None)
     if gap is None:
         return
     in_the_background = (step for step in findings.steps if step.kind is StepKind.BACKGROUND)
@@ -177,7 +177,7 @@ def idle_background(findings: Findings) -> Iterator[Statement]:
             yield about_step(step, f"returns from run{where(step.last_stack)}.", step.last_stack)
 
 
-class _Gap(NamedTuple):
+class Gap(NamedTuple):
     """A node that lacks the missed write, and what it has got from the `holders` since the write's ok."""
 
     node: str
@@ -187,7 +187,7 @@ class _Gap(NamedTuple):
     was_sent_anything: bool
 
 
-def _gaps(findings: Findings) -> list[_Gap]:
+def gaps_of(findings: Findings) -> list[Gap]:
     """Return the gaps that matter: that of the node with the wrong read, or without such a read, all."""
     missed, wrong = findings.missed, findings.wrong
     write = findings.served(missed) if missed and missed.is_write else None
@@ -202,7 +202,7 @@ def _gaps(findings: Findings) -> list[_Gap]:
     return [gap for gap in gaps if gap.node == node_of(wrong) and not gap.was_sent_anything]
 
 
-def _gaps_after(write: Served, findings: Findings) -> Iterator[_Gap]:
+def _gaps_after(write: Served, findings: Findings) -> Iterator[Gap]:
     """Yield a gap for each running node that has never had the missed value, if another node has it."""
     value, since_ms = value_of(findings.missed), write.ended.at_ms
     state, down = findings.state(findings.end), findings.down(findings.end)
@@ -214,7 +214,7 @@ def _gaps_after(write: Served, findings: Findings) -> Iterator[_Gap]:
         transits = findings.record.transits.values()
         theirs = [transit for transit in transits if transit.sent.to == node and transit.sent.node in holders]
         arrived = [transit for transit in theirs if max(transit.arrivals_ms, default=-1) >= since_ms]
-        yield _Gap(node, holders, write, arrived, any(transit.sent.at_ms >= since_ms for transit in theirs))
+        yield Gap(node, holders, write, arrived, any(transit.sent.at_ms >= since_ms for transit in theirs))
 
 
 def _all_lack_the_value(findings: Findings, transits: list[Transit]) -> bool:

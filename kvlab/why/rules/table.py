@@ -22,7 +22,7 @@ from itertools import islice
 from typing import NamedTuple
 
 from kvlab.why.findings import Findings
-from kvlab.why.rules import of_causes, of_faults, of_the_end, of_the_value
+from kvlab.why.rules import of_attributes, of_causes, of_faults, of_no_effect, of_the_end, of_the_value
 from kvlab.why.statement import Statement
 
 
@@ -41,9 +41,14 @@ RULES = (
     Rule(of_the_end.prints, 3, 2),
     Rule(of_the_end.stuck_methods, 2, 0),
     Rule(of_faults.rot, 2, 0),
+    Rule(of_attributes.kept_answer, 2, 0),
+    Rule(of_attributes.guards, 3, 1),
     Rule(of_the_value.drops, 2, 2),
     Rule(of_the_value.turned_away, 1, 2),
     Rule(of_the_value.arrivals, 2, 2),
+    Rule(of_attributes.added, 2, 2),
+    Rule(of_no_effect.idle_messages, 1, 1),
+    Rule(of_no_effect.still_in_an_inbox, 1, 1),
     Rule(of_the_value.other_writes, 1, 1),
     Rule(of_the_value.missing_exchange, 1, 1),
     Rule(of_faults.restarts, 1, 2),
