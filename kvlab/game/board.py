@@ -21,7 +21,7 @@ from kvlab.game.code import LineWatch
 from kvlab.game.errands import FOUND, Wish, errands_of
 from kvlab.game.level import Level
 from kvlab.game.trees import Forest
-from kvlab.game.variables import Variables, variables_in
+from kvlab.game.variables import Inspector, Variables
 from kvlab.messages import OpId
 from kvlab.script.commands import Deliver, Get, LoseOne, Repeat
 from kvlab.script.noderef import NodeName
@@ -89,7 +89,8 @@ class Board:
         stage = self.attempt.world.stage
         self.design = stage.file if stage.calls else ""
         """The file that the servers run. "": they run a stage."""
-        self.line_watch = LineWatch(self.design)
+        self.inspector = Inspector(level, self.design, self.attempt.world)
+        self.line_watch = LineWatch(self.design, [level.decides, *self.inspector.added.attributes])
         self.remember_cards()
 
     def close(self) -> None:
@@ -132,7 +133,7 @@ class Board:
         return Forest(self.attempt.world, self.key, self.lines, self.level.may.look)
 
     def variables(self) -> Variables:
-        return variables_in(self.attempt.world, self.level.shows if self.design else {}, text_of(self.key))
+        return self.inspector.variables(text_of(self.key))
 
     def begin_move(self, message: events.Sent | None) -> None:
         """Note how things are now, so the picture can show what the next lines do."""
@@ -141,7 +142,7 @@ class Board:
 
     def remember_cards(self) -> None:
         """Note what the cards show that no event compares, so a sentence can tell what has changed."""
-        self.variables_before = self.variables()
+        self.variables_before, self.data_before = self.variables(), self.inspector.all_data()
         self.roles_before = {name: (node.role, node.term) for name, node in self.model.nodes.items()}
 
     def run(self, texts: Sequence[str]) -> list[events.AnyEvent]:

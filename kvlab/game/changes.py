@@ -1,4 +1,4 @@
-"""Changes: a sentence for everything that a move has changed on a card."""
+"""Changes: a sentence for everything that a move has changed on a card, or has failed to change."""
 
 from __future__ import annotations
 
@@ -9,6 +9,9 @@ from kvlab.errors import listed
 from kvlab.facts.message_words import entry_shown, shown, values_shown
 from kvlab.game.board import Board
 from kvlab.trace import events as e
+
+RAISED = "_no"
+"""The end of the type of a design's answer that is an exception."""
 
 BELIEFS = {
     "suspect": "suspect{s} {peer}",
@@ -24,6 +27,8 @@ def on_the_cards(
     told = [
         *_data(board, _without_loading(happened, started) if board.design else happened),
         *_variables(board, started),
+        *_errors_of_calls(board, happened),
+        *_without_effect(board, happened),
         *_roles(board, told_already=started or elected),
         *_beliefs(happened),
     ]
@@ -102,10 +107,47 @@ def _variables(board: Board, started: str) -> Iterator[str]:
     """Say which variables on the cards have changed, but not at the server that has just `started`."""
     nodes: dict[tuple[str, str], list[str]] = {}
     for (node, label), words in board.variables().items():
-        if node != started and board.variables_before.get((node, label), words) != words:
+        usual = words if label in board.level.shows.values() else ""  # a repair's own may be new
+        if node != started and board.variables_before.get((node, label), usual) != words:
             nodes.setdefault((label, words), []).append(node)
     for (label, words), names in nodes.items():
         yield f'At {listed(names)}, "{label}" is now {words or "empty"}.'
+
+
+def _errors_of_calls(board: Board, happened: Sequence[e.AnyEvent]) -> Iterator[str]:
+    """Say which calls for a customer come back with an exception."""
+    errors = [reply for reply in _replies(board, happened) if reply.kind.endswith(RAISED)]
+    return together(
+        (error.node, f"answer{{s}} {board.attempt.sent(error.answers).kind} with the error {error.shown}")
+        for error in errors
+    )
+
+
+def _without_effect(board: Board, happened: Sequence[e.AnyEvent]) -> Iterator[str]:
+    """Say where a write's message has run to its end, and left the node as it was."""
+    arrived = {event.msg for event in happened if isinstance(event, e.Delivered)}
+    asking = {event.node for event in happened if isinstance(event, e.Sent) and not event.answers}
+    writes = {op.op for op in board.model.operations.values() if op.kind != "get"}
+    replies = [one for one in _replies(board, happened) if one.answers in arrived and one.op in writes]
+    data, doings = board.inspector.all_data() if replies else {}, []
+    for reply in replies:
+        is_unchanged = reply.node in data and data[reply.node] == board.data_before.get(reply.node)
+        if reply.shown or reply.node in asking or not is_unchanged:
+            continue
+        if reply.answers in board.roles:  # the move has named the message
+            yield f"At {reply.node}, no variable changes."
+        else:
+            doings.append(
+                (reply.node, f"run{{s}} {board.attempt.sent(reply.answers).kind}, but no variable changes")
+            )
+    yield from together(doings)
+
+
+def _replies(board: Board, happened: Sequence[e.AnyEvent]) -> list[e.Sent]:
+    """Return what the methods of a design have answered for a customer, or to a message of the inbox."""
+    sent = [event for event in happened if isinstance(event, e.Sent)] if board.design else []
+    replies = [one for one in sent if one.answers and one.kind != "Refused"]
+    return [one for one in replies if one.op in board.model.operations or one.answers in board.roles]
 
 
 def _roles(board: Board, told_already: str) -> Iterator[str]:

@@ -7,7 +7,7 @@ import io
 import keyword
 import sys
 import tokenize
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from types import FrameType
@@ -17,6 +17,8 @@ from kvlab.design.node import Node
 from kvlab.game.view import Code, Ran, Word, WordKind
 from kvlab.text.cells import without_controls
 from kvlab.text.textfile import read_text
+from kvlab.why.values import copied
+from kvlab.why.watching import GIVEN
 
 
 def code_of(file: Path, name: str) -> Code:
@@ -54,12 +56,14 @@ def _words(line: str, kinds: list[WordKind]) -> tuple[Word, ...]:
 class LineWatch:
     """Notes the lines that the nodes of a design run.
 
-    The one to point at is the last that has changed a store. If none has, it's the last one of the node
-    that got the player's message, or else the last one of all.
+    The one to point at is the last that has changed a store, or else one of the `attributes`, the first
+    of which counts most. If none has, it's the last one of the node that got the player's message, or else
+    the last one of all.
     """
 
-    def __init__(self, file: str) -> None:
+    def __init__(self, file: str, attributes: Sequence[str] = ()) -> None:
         self._file = file
+        self._names = ["store", *(name for name in attributes if name and name not in GIVEN)]
         self.begin()
 
     def begin(self, receiver: str = "") -> None:
@@ -67,14 +71,15 @@ class LineWatch:
         self._receiver = receiver
         self._lines: set[int] = set()
         self._last: tuple[str, int] | None = None  # a node and a line
-        self._change: tuple[str, int] | None = None
+        self._changes: dict[str, tuple[str, int] | None] = {}  # the last line that has changed each name
         self._received: tuple[str, int] | None = None
         self._node: Node | None = None  # whose line runs now
-        self._before: dict[str, str] = {}  # what its store had before that line
+        self._before: dict[str, object] = {}  # what it had under each name before that line
 
     def ran(self) -> Ran | None:
         """Return what has run since `begin`, if anything has."""
-        pointed = self._change or self._received or self._last
+        change = next((self._changes[name] for name in self._names if name in self._changes), None)
+        pointed = change or self._received or self._last
         return None if pointed is None else Ran(tuple(sorted(self._lines)), *pointed)
 
     @contextmanager
@@ -94,15 +99,22 @@ class LineWatch:
         return self._on_line(frame, event, None) if frame.f_code.co_filename == self._file else None
 
     def _on_line(self, frame: FrameType, event: str, _: object) -> Any:
-        if self._node is not None and self._node.store != self._before:
-            self._change = self._last
+        for name, value in self._values().items():
+            if value != self._before[name]:
+                self._changes[name] = self._last
         if isinstance(node := frame.f_locals.get("self"), Node):
             self._node = node
         if self._node is not None:  # the file's top level, which each start runs again, has none
-            self._before = dict(self._node.store)
+            self._before = self._values()
             if event in ("call", "line") and frame.f_lineno:
                 self._note(self._node.me, frame.f_lineno)
         return self._on_line
+
+    def _values(self) -> dict[str, object]:
+        if self._node is None:
+            return {}
+        own = vars(self._node)
+        return {name: copied(own.get(name)) for name in self._names[1:]} | {"store": dict(self._node.store)}
 
     def _note(self, node: str, line: int) -> None:
         self._lines.add(line)

@@ -196,6 +196,8 @@ class Level(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=Tru
     folder: str = ""
     piece: str = ""
     """In a case: the player's own copy of the design. A saved win names that."""
+    starter: str = ""
+    """In a case: the text of the starter. The cards also show what another design adds to it."""
 
     @property
     def par(self) -> int:
@@ -277,6 +279,7 @@ def _on_the_starter(project: Project, level: Level) -> Level:
     _check_messages(level, project.starter_text)
     cure = _on_the_same_servers(level.cure, starter, given)
     cluster = _written(starter, given)
+    level = replace(level, starter=project.starter_text)
     return _checked(replace(level, cluster=cluster, cure=cure, folder=str(folder), piece=project.piece))
 
 

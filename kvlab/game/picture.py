@@ -56,9 +56,9 @@ def _card(board: Board, server: Server) -> Card:
     if board.level.hidden:
         return _with_carts(board, card)
     card = replace(card, values=tuple(map(shown, server.values)), notes=tuple(_notes(board, server)))
-    if card.up and board.design and board.level.decides:
-        label = board.level.shows[board.level.decides]
-        card = replace(card, decides=Variable(label, board.variables()[server.name, label]))
+    label = board.level.shows.get(board.level.decides, "")
+    if label and (words := board.variables().get((server.name, label))) is not None:
+        card = replace(card, decides=Variable(label, words))
     has_more = card.up and (card.notes or card.decides)
     return replace(card, empty="empty store") if board.design and has_more else card
 

@@ -3,20 +3,25 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
+from textwrap import shorten
 
 from kvlab.copies import Siblings
 from kvlab.core.clocks import node_of
 from kvlab.errors import listed
 from kvlab.facts.message_words import shown, values_shown
 from kvlab.game.board import Board
-from kvlab.game.changes import on_the_cards, together
+from kvlab.game.changes import RAISED, on_the_cards, together
 from kvlab.game.moves import SLOW_S, Kind, Move, words_on
 from kvlab.game.variables import with_short_times
+from kvlab.text.cells import without_controls
 from kvlab.trace import events as e
 from kvlab.trace.operation import TracedOperation
 
 LENGTH_MAX = 150
 """Characters. If there is more to say, parts go that no card shows, the least important first."""
+
+REASON_MAX = 80
+"""Characters for the text of an error."""
 
 AT_REST = "Then the network works for ten seconds."
 LEFTOVERS = "Then the other messages of that request arrive."
@@ -39,7 +44,8 @@ STARTS = ("restart", "wipe")
 
 def told(board: Board, move: Move, happened: Sequence[e.AnyEvent], ended: Iterable[TracedOperation]) -> str:
     """`ended` are the errands that have got their answer by this move."""
-    opening, endings = _opening(board, move, happened), [ending(operation) for operation in ended]
+    opening = _opening(board, move, happened)
+    endings = [ending(operation) + _reason(board, operation) for operation in ended]
     started = move.about if move.kind in STARTS else ""
     causes = [*_errors(happened), *_passed_on(happened), *_pruned(board, happened)]
     changes = on_the_cards(board, happened, started, move.about if move.kind == "elect" else "")
@@ -80,6 +86,14 @@ def ending(operation: TracedOperation) -> str:
     return f"{who} {'hears' if operation.outcome == 'ok' else 'gets no'} ok for {write_in_words(operation)}."
 
 
+def _reason(board: Board, operation: TracedOperation) -> str:
+    """Quote the error of a design. That of a stage only repeats what the cards show."""
+    if not board.design or operation.outcome == "ok" or not operation.text:
+        return ""
+    text = shorten(without_controls(operation.text), REASON_MAX, placeholder="...")
+    return f' The error says "{text}".'
+
+
 def write_in_words(operation: TracedOperation) -> str:
     return "the delete" if operation.kind == "delete" else shown(operation.value or b"")
 
@@ -98,7 +112,7 @@ def _opening(board: Board, move: Move, happened: Sequence[e.AnyEvent]) -> str:
     if move.kind == "repeat":
         return f'Now {move.about} has "{words}" twice in its inbox.'
     reply = _reply(move.message, _reply_to(move.message, happened))
-    # A design may change what no card shows, so we never say that it changes nothing.
+    # A design may change what no card shows. Only changes.py can tell that it hasn't.
     return f'{move.about} gets "{words}".' if board.design and not reply else reply
 
 
@@ -119,7 +133,7 @@ def _reply(request: e.Sent, reply: e.Sent | None) -> str:
             return f"{reply.node} refuses it, because it knows a later term."
         case e.Sent(kind="Appended"):
             return f"{reply.node} lacks the entries before it, and asks {reply.to} for them."
-        case e.Sent(shown=result) if result not in ("", "None"):
+        case e.Sent(shown=result) if result not in ("", "None") and not reply.kind.endswith(RAISED):
             return f"{reply.node} answers {with_short_times(result)}."
     return ""
 

@@ -216,7 +216,7 @@ def test_wrong_clock_and_the_line_that_turns_the_write_away_are_told(explained):
 """
     lines = "skew n2 -5s; put k milk via n1; put k eggs via n2; get k via n1; check linearizable"
     told = "\n".join(texts(explained(methods, lines)))
-    assert "n2 now has a clock that is 5000 ms behind. It reads it at 0 ms (line 4)." in told
+    assert "n2 now has a clock that is 5 seconds behind. It reads it at 0 ms (line 4)." in told
     assert "'eggs') from n2 and saves nothing. It finds the larger (T+0, 0) in disk['k'] (line 8)." in told
 
 
