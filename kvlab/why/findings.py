@@ -119,7 +119,7 @@ class Findings:
             if isinstance(cause, Assignment):
                 self._distance_of_change.setdefault((cause.step, cause.variable), distance)
         self.kept = self._kept()
-        """The change that has put the wrong answer into an attribute, if it comes from one."""
+        """The change that has put the wrong answer into an attribute, before the read began."""
         end_ms = self.wrong.end_ms if self.wrong else self.record.until_ms
         self.faults = [*fault_spans(self.report.steps, [*self.record.transits.values()], end_ms, self.value)]
 
@@ -271,7 +271,8 @@ class Findings:
         for change in reversed(self.changes):
             is_there = (change.step.node, change.variable) == (node, variable) and change.step.index <= index
             if is_there and not self.has_the_answer(change.old):
-                return None if change.step.is_start else change
+                is_older = change.step.index < self.steps_of(self.wrong)[0].index
+                return change if is_older and not change.step.is_start else None
         return None
 
     def _may_have_it(self, change: Assignment) -> bool:
