@@ -8,6 +8,7 @@ body.py      it shares the rows between the words and the board
 board.py     the customers, the servers, the chapter's picture, and the sentence below them
 sketches/    each chapter's picture
 servers.py   where the cards stand. cards.py, inboxes.py and customers.py draw those parts
+desk.py      in place of the body, while you defend: the dials. tried.py draws its table
 panel.py     the goal, the verdict, the hint and the offers
 listing.py   the code of a design, with the lines that have just run
 room.py      the size, the theme and the keys that each part gets

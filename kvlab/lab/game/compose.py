@@ -4,16 +4,18 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from kvlab.game.defense.desk import STOP
 from kvlab.game.view import Code, View
 from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.spans import Span, length
 from kvlab.lab.drawing.text import fit
 from kvlab.lab.drawing.theme import ACCENT, BAD, BAR, DEAD, DIM, TEXT, Theme
 from kvlab.lab.game.body import Body
+from kvlab.lab.game.desk import desk
 from kvlab.lab.game.levels import NEXT_LEVEL, TOOL_KEYS
 from kvlab.lab.game.lines import Line, beside, blank, flowed
 from kvlab.lab.game.listing import columns_for, listing
-from kvlab.lab.game.room import OFFER_KEYS
+from kvlab.lab.game.room import OFFER_KEYS, Room, keys_of
 
 LEAVE = "leave the game"
 """What a click on the last key of the footer chooses."""
@@ -57,7 +59,9 @@ def compose(view: View, size: Size, theme: Theme, focus: Focus) -> Drawn:
     left = max(0, (columns - width) // 2)
     footer = _footer(view, focus, width, theme)
     room = width, height - 1 - len(footer)
-    if view.code is None:
+    if view.defense is not None:
+        body = desk(view, view.defense, Room(*room, theme, keys_of(view), focus.chosen))
+    elif view.code is None:
         body = Body(view, focus.chosen, room, theme).lines()
     else:
         body, top = _with_code(view, view.code, focus, room, theme)
@@ -101,6 +105,8 @@ def _write(drawn: Drawn, x: int, y: int, line: Line) -> None:
 def _header(view: View, focus: Focus, width: int) -> Line:
     if focus.notice:
         return [Span(fit(focus.notice, width), BAD, bold=True)]
+    if view.defense is not None:  # you make no moves here
+        return [Span(fit(view.title, width), bold=True)]
     count = [
         Span("moves ", DIM),
         Span(str(view.moves), TEXT, bold=True),
@@ -121,7 +127,10 @@ def _footer(view: View, focus: Focus, width: int, theme: Theme) -> list[Line]:
         return flowed([scroll, _key("c", "Back to the game", CODE)], width)
     if view.code is not None:
         keys.append(_key("c", "All code", CODE))
-    keys.append(_key(*focus.leave, LEAVE))
+    if view.phase == "searching":
+        keys.append(_key("Esc", "Stop", STOP))
+    if view.phase != "searching" or focus.leave[0] != "Esc":
+        keys.append(_key(*focus.leave, LEAVE))
     arrows = _key("Enter" if theme.ascii else "↑↓ Enter", "Choose", focus.chosen)
     if not focus.chosen and view.offers:
         arrows = _key(f"1-{OFFER_KEYS[: len(view.offers)][-1]}", "Choose", "")

@@ -43,7 +43,7 @@ def said(picture: Picture, width: int) -> list[Line]:
 
 def verdict(view: View, width: int) -> list[Line]:
     """Return the banner with its text, and the hint. While you play without a hint, that's nothing."""
-    color = BANNERS[view.phase]
+    color = GOOD if view.defense is not None and view.defense.is_done else BANNERS[view.phase]
     banner = [[Span(f" {line}", BACKGROUND, color, True)] for line in broken(view.banner, width - 2)]
     return [
         *(padded(line, width, color) for line in banner),

@@ -2,17 +2,24 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+import signal
+import threading
+import time
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager
 from typing import TextIO
 
-from kvlab.errors import UserError
-from kvlab.game.view import Card, Code, Customer, Message, Picture, View
+from kvlab.errors import UserError, listed
+from kvlab.game.defense.desk import STOP
+from kvlab.game.view import Card, Code, Customer, Defending, Message, Picture, View
 from kvlab.lab.drawing.text import printable
 from kvlab.lab.game.levels import EXITS, TOOL_KEYS, Levels
 from kvlab.text.wrapping import width, wrapped
 
 QUIT, AGAIN = ("q", "quit"), ("", "?")
 CODE = ("c", "code")
+PROGRESS_EVERY_S = 5
+"""Seconds between two lines about a search. A screen reader reads each of them aloud."""
 STATES = {"later": " (later)", "waiting": " (waiting)", "ok": "", "no ok": " (no ok)", "wrong": " (wrong)"}
 
 
@@ -33,8 +40,7 @@ def play_plain(levels: Levels, typed: TextIO, out: TextIO) -> str:
                 if (offer := chosen(view, line)) in EXITS:
                     return offer
                 levels.choose(offer)
-                while levels.view().phase == "searching":
-                    levels.work()
+                _search(levels, out)
             except UserError as error:
                 _say([str(error)], out)
                 continue
@@ -45,6 +51,40 @@ def play_plain(levels: Levels, typed: TextIO, out: TextIO) -> str:
     except KeyboardInterrupt:  # like q, so a win keeps its exit code
         _say([""], out)
     return ""
+
+
+def _search(levels: Levels, out: TextIO) -> None:
+    """Let kvlab finish its search, if it has begun one. Ctrl-C stops only that."""
+    view = levels.view()
+    if view.phase != "searching":
+        return
+    _say(["", f"{view.banner} Ctrl-C stops the search."], out)
+    told_s = time.monotonic()
+    with _interrupts() as is_interrupted:
+        while view.phase == "searching":
+            out.flush()
+            if is_interrupted():
+                levels.choose(STOP)
+            else:
+                levels.work()
+            view = levels.view()
+            if view.phase == "searching" and time.monotonic() - told_s >= PROGRESS_EVERY_S:
+                told_s = time.monotonic()
+                _say([view.text], out)
+
+
+@contextmanager
+def _interrupts() -> Iterator[Callable[[], bool]]:
+    """Only note a Ctrl-C. As an exception, it could end a simulated server in the middle of a step."""
+    noted: list[int] = []
+    if threading.current_thread() is not threading.main_thread():  # only that one gets signals
+        yield lambda: False
+        return
+    before = signal.signal(signal.SIGINT, lambda number, _: noted.append(number))
+    try:
+        yield lambda: bool(noted)
+    finally:
+        signal.signal(signal.SIGINT, before)
 
 
 def _say(lines: Iterable[str], out: TextIO) -> None:
@@ -93,7 +133,11 @@ def described(view: View, before: View | None = None) -> Iterator[str]:
     if before is None or before.title != view.title:
         before = None
         yield from (view.title, f"Goal: {view.goal}", view.rule, "")
-    if before is None or (before.picture, before.moves) != (view.picture, view.moves):
+    elif (before.goal, before.rule) != (view.goal, view.rule):
+        yield from (f"Goal: {view.goal}", view.rule) if before.rule != view.rule else [f"Goal: {view.goal}"]
+    if view.defense is not None:
+        yield from _desk(view.defense, None if before is None else before.defense)
+    elif before is None or before.defense or (before.picture, before.moves) != (view.picture, view.moves):
         if view.picture.said:
             yield view.picture.said
         if view.code is not None and (ran := view.picture.ran) is not None:
@@ -105,10 +149,27 @@ def described(view: View, before: View | None = None) -> Iterator[str]:
         yield view.text
     yield from filter(None, (view.saved, view.hint))
     count = f"Moves: {view.moves}, par: {view.par}."
-    yield f"{count} Goal: {view.goal}" if before is not None and view.phase == "playing" else count
+    if view.defense is None:
+        yield f"{count} Goal: {view.goal}" if before is not None and view.phase == "playing" else count
     for number, offer in enumerate(view.offers, start=1):
         yield f"  {number}. {offer.label}{'' if offer.enabled else ' (not now)'}"
     yield _how(view)
+
+
+def _desk(defense: Defending, before: Defending | None) -> Iterator[str]:
+    """Yield the table as sentences, and the dials. After you have turned a dial, you know the table."""
+    if defense.table and (before is None or len(before.table) != len(defense.table)):
+        yield "You have tried:"
+        for tried in defense.table:
+            marks = [f"{wish}: {mark.words}." for wish, mark in zip(defense.wishes, tried.marks, strict=True)]
+            prices = [f"{head}: {price}" for head, price in zip(defense.prices, tried.price, strict=True)]
+            cost = f" The price: {', '.join(prices)}." if prices else ""
+            yield f"  {tried.settings}. {' '.join(marks)}{cost}"
+    yield "Your settings:"
+    for dial in defense.dials:
+        choices = listed((option.label for option in dial.options), "or")
+        about = f" ({dial.means}). It can be {choices}" if dial.means else f". It can be {choices}"
+        yield f"  {dial.name} = {dial.options[dial.chosen].label}{about if before is None else ''}."
 
 
 def _board(picture: Picture) -> Iterator[str]:
