@@ -53,6 +53,7 @@ TRIALS: dict[Trial, Callable[[Visit, Rung], None]] = {
     Trial.TAKEOVER: midway.takeover,
     Trial.SECOND_FAULT: midway.second_fault,
     Trial.LATE_COPY: midway.late_copy,
+    Trial.OLD_VALUE: midway.old_value,
     Trial.SAME_VALUES: rude.same_values,
     Trial.SAME_PAYMENTS: rude.same_payments,
     Trial.LONG_OUTAGE: rude.long_outage,

@@ -66,6 +66,31 @@ def _overtaken_retry(shop: Shop, kind: str, ranked: Nodes) -> None:
     shop.do(Check(LINEAR))
 
 
+def old_value(visit: Visit, _: Rung) -> None:
+    """One replica misses a write. Then its old value is written again, and reaches only a second replica.
+
+    These two have the same value now, under different versions. A third one has the value in between.
+    """
+    _ranked, kinds = _rehearse(visit)
+    for kind in kinds:
+        with visit.shop() as shop:
+            shop.insist(Put(KEY, FIRST, visit.nodes[0]))
+            shop.wait(visit.project.answer_ms)
+            behind, ahead, third, *_rest = dict.fromkeys([*shop.keepers(KEY), *visit.nodes])
+            shop.situation = (
+                f"{behind} has missed a write, and the next write's `{kind}` reached only {ahead}"
+            )
+            shop.cut([behind])
+            shop.insist(Put(KEY, SECOND, ahead))
+            shop.wait(visit.project.answer_ms)
+            for node in visit.nodes:
+                if node != ahead:
+                    shop.do(Hold(kind, receiver=node, lost=True, name="half"))
+            shop.do(Put(KEY, FIRST, ahead), Release("half"))
+            _read_apart(shop, [third], ahead)
+            _read_apart(shop, [ahead], third)
+
+
 def late_copy(visit: Visit, _: Rung) -> None:
     """All messages of a change arrive once more, when the key has its earlier value again."""
     (busiest, *_others, quietest), _kinds = _rehearse(visit)

@@ -62,6 +62,7 @@ class Trial(StrEnum):
     TAKEOVER = "takeover"
     SECOND_FAULT = "second-fault"
     LATE_COPY = "late-copy"
+    OLD_VALUE = "old-value"
     SAME_VALUES = "same-values"
     SAME_PAYMENTS = "same-payments"
     LONG_OUTAGE = "long-outage"
@@ -94,7 +95,9 @@ OPEN_ONLY = (Trial.ALONE, Trial.BAD_NETWORK, Trial.SURVIVORS, Trial.WRITE_IN_REP
 """No store with a majority can pass them."""
 SWITCHES = {Trial.PAYS: "cas", Trial.SAME_PAYMENTS: "cas"} | dict.fromkeys(OPEN_ONLY, "always_open")
 TAKE_AWAY = (Trial.AWAY, Trial.RETURNS, Trial.LAST_COPY)
-LINEAR_ONLY = (Trial.HALF_WRITE, Trial.CUT_OFF, Trial.TAKEOVER, Trial.SECOND_FAULT, Trial.LATE_COPY)
+LINEAR_ONLY = (
+    Trial.HALF_WRITE, Trial.CUT_OFF, Trial.TAKEOVER, Trial.SECOND_FAULT, Trial.LATE_COPY, Trial.OLD_VALUE,
+)  # fmt: skip
 
 FINE_PRINT = """
 **The fine print.** Write one `kvlab.Node` in `{piece}`. We run it on {nodes} servers, in the simulator.

@@ -22,6 +22,7 @@ SUBTLE = {
     "message_per_cart": ("always-open", "is_quiet_at_night"),
     "repair_in_background": ("too-big", "comes_back"),
     "version_used_twice": ("too-big", "comes_back"),
+    "compares_values": ("too-big", "comes_back"),
     "forgotten_promise": ("gift-card", "survives_a_cut"),
     "leader_reads_alone": ("gift-card", "survives_a_cut"),
     "longest_log_wins": ("gift-card", "survives_a_cut"),
