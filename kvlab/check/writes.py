@@ -37,13 +37,16 @@ def stale_reads(history: Sequence[Operation]) -> list[Operation]:
 
     Such a write isn't lost: the next read may find it. O(n³) per key.
     """
-    stale = []
-    for operations in by_key(history).values():
-        for read in operations:
-            found = read.kind == "get" and read.outcome is Outcome.OK
-            if found and _last_write_is_there(known_to(read, operations), read).verdict is Verdict.ILLEGAL:
-                stale.append(read)
-    return stale
+    return [
+        read for operations in by_key(history).values() for read in operations if is_stale(read, operations)
+    ]
+
+
+def is_stale(read: Operation, history: Sequence[Operation]) -> bool:
+    """Return whether this operation is one of the `stale_reads`."""
+    if read.kind != "get" or read.outcome is not Outcome.OK:
+        return False
+    return _last_write_is_there(known_to(read, history), read).verdict is Verdict.ILLEGAL
 
 
 def latest_acknowledged(operations: Sequence[Operation]) -> list[Operation]:

@@ -17,6 +17,7 @@ import msgspec
 from kvlab.course import breaking, measuring, packed, pieces, predict
 from kvlab.course.chapters import ExerciseHint, rule_and_likely
 from kvlab.course.exercises import ProjectExercise, exercise, exercises
+from kvlab.course.projects.counting import METER
 from kvlab.course.released import is_given
 from kvlab.course.runner import grader
 from kvlab.course.runner.hints import hints_for
@@ -87,11 +88,17 @@ class Exercises:
         return pieces.chapter(number).file("solution.py").read_text(encoding="utf-8")
 
     def check(
-        self, number: Key, text: str, report: Callable[[Any], object] = lambda _: None, columns: int = COLUMNS
+        self,
+        number: Key,
+        text: str,
+        report: Callable[[Any], object] = lambda _: None,
+        columns: int = COLUMNS,
+        pulse: Callable[[], object] = lambda: None,
     ) -> dict[str, Any]:
         """Run the chapter's checks on this text, and explain the first failure as `kvlab check` does.
 
-        `report` gets each check as soon as it's done, with the lines that explain its failure.
+        `report` gets each check as soon as it's done, with the lines that explain its failure. One of a
+        project's checks can take a slow phone minutes, so `pulse` is called while it makes progress.
         """
         chapter = exercise(number)
         path = self.folder / f"{chapter.module}.py"
@@ -101,7 +108,8 @@ class Exercises:
             report(_in_list(check) | {"lines": _why(check, columns)})
 
         if isinstance(chapter, ProjectExercise):
-            verdict = grade_project(chapter, path, whole=False, report=hear)
+            with METER.pulsing(pulse):
+                verdict = grade_project(chapter, path, whole=False, report=hear)
         else:
             verdict = grader.PieceRun(chapter, path, whole=False, report=hear).grade()
         found = verdict.problem or (verdict.first and verdict.first.failure)

@@ -332,7 +332,7 @@ FAILS_FIRST = {
         "sends its values to all": "survives_the_attack",
         "writes to all": "still_notices_a_death",
         "believes everything": "refuses_nonsense",
-        "also refuses old generations": "survives_any_age",
+        "also refuses old generations": "survives_the_attack",
         "keeps its generation": "survives_the_attack",
     },
     "two-owners": {
@@ -342,7 +342,7 @@ FAILS_FIRST = {
         "has no stand-in": "two_owners_are_enough",
     },
     "zombie": {
-        "has a longer grace": "survives_any_absence",
+        "has a longer grace": "survives_the_attack",
         "keeps tombstones forever": "still_frees_space",
         "only waits until all answer": "survives_the_attack",
         "repairs only young values": "survives_the_attack",

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from kvlab.course.projects.judging import TRIALS, run_checks
-from kvlab.course.projects.project import CASES, NUMBERS, Project, Rung, Trial, Written, find, projects
+from kvlab.course.projects.project import CASES, NUMBERS, Cast, Project, Rung, Trial, Written, find, projects
 from kvlab.errors import UserError
 from tests.projects.designs import design
 
@@ -45,7 +45,7 @@ def test_each_trial_is_in_a_project_and_in_the_manual() -> None:
     assert {trial for check in checks for trial in (check.trial, *check.also)} == {*Trial}
     assert {*TRIALS, Trial.RANDOM} == set(Trial)
     manual = (Path(__file__).parents[2] / "docs" / "own-project.md").read_text(encoding="utf-8")
-    names = [*Trial, *Written.__struct_fields__, *Rung.__struct_fields__]
+    names = [*Trial, *Written.__struct_fields__, *Rung.__struct_fields__, *Cast.__struct_fields__]
     assert [name for name in names if not re.search(rf"`(\[\[)?{name}(\]\])?`", manual)] == []
 
 

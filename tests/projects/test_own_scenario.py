@@ -15,7 +15,7 @@ from tests.projects.designs import design
 from tests.projects.grading import fails_again
 
 MANUAL = (Path(__file__).parents[2] / "docs" / "own-project.md").read_text(encoding="utf-8")
-(EXAMPLE,) = re.findall(r"```toml\n(.*?)```", MANUAL, re.DOTALL)
+EXAMPLE, _CAST = re.findall(r"```toml\n(.*?)```", MANUAL, re.DOTALL)
 TOP = 'title = "Mine"\npiece = "mine.py"\nletter = "Hello"\npromises = ["linearizable"]\n'
 
 

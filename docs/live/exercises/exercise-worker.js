@@ -11,7 +11,7 @@ try {
   const python = await loadPython(["source", "course"], (state) => self.postMessage(state), { env });
   const exercises = python.pyimport("kvlab.web.exercises").Exercises();
   const callbacks = {
-    check: { report: (check) => self.postMessage({ check: plain(check) }) },
+    check: { report: (check) => self.postMessage({ check: plain(check) }), pulse: () => self.postMessage({}) },
     measure: { tell: (told) => self.postMessage({ told }) },
   };
   const call = (method, { chapter, name, data, ...details }) => {

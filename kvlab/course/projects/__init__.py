@@ -9,6 +9,7 @@ judging.py      run a project's checks on a piece
 trials.py       the checks that follow a script: a restart, a death, a cut. midway.py has those that interrupt
 rude.py         those with values that repeat, many keys and long times
 own_scenario.py a teacher's scenario, and its mistakes. varying.py gives it other keys and values
+casts/          scenarios in which the opponent meddles with the design's messages
 budgets.py      the checks that measure: data, messages, time
 random_runs.py  the checks that the fuzzer makes
 shop.py         one run, with customers who notice a wrong answer

@@ -12,7 +12,7 @@ from kvlab.copies import Key
 from kvlab.course.projects.project import Rung
 from kvlab.course.projects.shop import CALM, Shop, Visit
 from kvlab.course.projects.trials import read_everywhere, restart_all, stocked
-from kvlab.script.commands import Put, Slow
+from kvlab.script.commands import Delete, Put, Slow
 from kvlab.script.noderef import NodeName
 
 CARTS = 400
@@ -21,6 +21,8 @@ CART_BYTES = 1500
 """The random bytes in each value. No packing makes it smaller than that."""
 TABLES = ("store", "own", "own log")
 """Where `store`, `disk` and `disk.log` are on a node's disk."""
+DELETED = range(11, 17)
+"""The numbers of the carts that customers delete."""
 IDLE_MS = 3000
 REQUESTS_EACH = 7
 """How many requests each server gets when we count messages or take the time."""
@@ -56,13 +58,35 @@ def _fullest(shop: Shop, carts: Mapping[Key, bytes]) -> tuple[float, NodeName]:
     """
     shares = []
     for node in shop.visit.nodes:
-        disk = shop.world.disks[shop.world.info(node.name).node]
-        rows = b"".join(key + row for table in TABLES for key, row in disk.kept(table).items())
+        rows = _on_disk(shop, node)
         copies = [count for value in carts.values() if (count := rows.count(value))]
         other_bytes = len(rows) - sum(copies) * len(urlsafe_b64encode(bytes(CART_BYTES)))
         hidden = max(0, other_bytes - CARTS * shop.project.notes_bytes) / CART_BYTES
         shares.append((min(100, 100 * (len(copies) + hidden) / CARTS), node))
     return max(shares, key=lambda pair: pair[0])
+
+
+def _on_disk(shop: Shop, node: NodeName) -> bytes:
+    disk = shop.world.disks[shop.world.info(node.name).node]
+    return b"".join(key + row for table in TABLES for key, row in disk.kept(table).items())
+
+
+def frees(visit: Visit, _: Rung) -> None:
+    """Deleted keys leave the disks. A note about one or two of them, such as the last one, may stay."""
+    keys, free_s = [b"cart:%d" % number for number in DELETED], visit.project.free_s
+    with visit.shop() as shop:
+        for key, node in zip(keys, cycle(visit.nodes)):
+            shop.write(key, node)
+            shop.do(Delete(key, node))
+        shop.wait(1000 * free_s)
+        for node in visit.nodes:
+            left = [key for key in keys if key in _on_disk(shop, node)]
+            if len(left) > len(keys) // 2:
+                got = (
+                    f"{free_s} s after customers deleted {len(keys)} carts, the disk of {node} still has "
+                    f"something about {len(left)} of them, such as {left[0].decode()}"
+                )
+                raise shop.complaint("no deleted key in `self.store` or `self.disk`", got)
 
 
 def idle(visit: Visit, _: Rung) -> None:

@@ -9,7 +9,7 @@ Deviation: one long call into Python itself, such as sum(range(10**12)), is one 
 from __future__ import annotations
 
 import ast
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from functools import lru_cache
 from pathlib import Path
@@ -26,12 +26,17 @@ from kvlab.usercode.files import PieceFailed, execute
 
 _STEP, _WAIT = "__kvlab_step__", "__kvlab_wait__"
 
+PULSE_WAITS = 500
+"""The awaits and messages between two pulses."""
+
 
 class Meter:
     """The steps that the running check has left."""
 
     def __init__(self) -> None:
         self.begin("", 0)
+        self._waits = 0
+        self._pulse: Callable[[], object] = lambda: None
 
     def begin(self, file: str, steps: int) -> None:
         self._file, self._steps, self.left = file, steps, steps
@@ -39,6 +44,24 @@ class Meter:
         self._ends_at = steps - self._stretch
         self.error: PieceFailed | None = None
         """Names the line at which the steps ran out. The reader's code may have caught it."""
+
+    def renew(self) -> None:
+        """Give the next part of a check all steps again, unless they have run out."""
+        if self.error is None:
+            self.begin(self._file, self._steps)
+
+    @property
+    def is_half_used(self) -> bool:
+        return self.left < self._steps // 2
+
+    @contextmanager
+    def pulsing(self, pulse: Callable[[], object]) -> Iterator[None]:
+        """Call `pulse` again and again while the checks make progress. So a slow machine isn't given up."""
+        before, self._pulse = self._pulse, pulse
+        try:
+            yield
+        finally:
+            self._pulse = before
 
     @contextmanager
     def apart(self) -> Iterator[None]:
@@ -66,6 +89,9 @@ class Meter:
     def wait(self) -> bool:
         """Count an `await` or a message."""
         self.left -= WAIT_STEPS
+        self._waits += 1
+        if self._waits % PULSE_WAITS == 0:
+            self._pulse()
         if self.error is None:
             self._ends_at = max(0, self.left - self._stretch)
         return True

@@ -17,6 +17,7 @@ from msgspec.structs import replace
 from kvlab.config import ClusterConfig
 from kvlab.config_check import checked
 from kvlab.course.projects import budgets, midway, rude, trials
+from kvlab.course.projects.casts.table import attack
 from kvlab.course.projects.counting import METER, run_counted
 from kvlab.course.projects.project import Project, Rung, Trial
 from kvlab.course.projects.random_runs import random_runs
@@ -60,11 +61,15 @@ TRIALS: dict[Trial, Callable[[Visit, Rung], None]] = {
     Trial.ONE_RESTART: rude.one_restart,
     Trial.WRITE_IN_REPAIR: rude.write_in_repair,
     Trial.DATA: budgets.data,
+    Trial.FREES: budgets.frees,
     Trial.IDLE: budgets.idle,
     Trial.MESSAGES: budgets.messages,
     Trial.TIME: budgets.time,
 }
 """What each trial does. Only `RANDOM` is missing: it plays many runs, and not one."""
+
+FIXED_SEED = 1
+"""The chance of the network and the fuzzer, in a project with casts. So no luck decides about a repair."""
 
 TRAIL_MAX = 14
 """The most lines of a run that a failure shows. Its scenario has all."""
@@ -83,7 +88,7 @@ def run_checks(
             raise UserError(f"{project.name} has no check {name}. It has {', '.join(project.check_names)}")
     config = cluster_of(project, piece, seed)
     rungs = [rung for rung in project.checks if only is None or rung.name in only]
-    return (_checked(Visit(project, config), rung, piece, shrinks) for rung in rungs)
+    return (_checked(Visit(project, config, seed), rung, piece, shrinks) for rung in rungs)
 
 
 def cluster_of(project: Project, piece: Path, seed: int) -> ClusterConfig:
@@ -105,7 +110,7 @@ def cluster_of(project: Project, piece: Path, seed: int) -> ClusterConfig:
     features = tuple(feature for feature in stage.features if is_asked.get(feature, True))
     stage = replace(stage, features=features, promises=(), host="project")
     given = {"nodes": project.nodes, "timeout_ms": project.timeout_ms, "chance": "named"}
-    return checked(StartCluster(stage, given).config(seed))
+    return checked(StartCluster(stage, given).config(FIXED_SEED if project.casts else seed))
 
 
 def _checked(visit: Visit, rung: Rung, piece: Path, shrinks: bool) -> Check:
@@ -128,6 +133,7 @@ def _complaint(visit: Visit, rung: Rung, shrinks: bool) -> Complaint | None:
             if trial is not Trial.RANDOM:
                 TRIALS[trial](visit, rung)
                 visit.require_service()
+        attack(visit, rung)
         if rung.trial is Trial.RANDOM:  # last, because a script's failure is the same with each seed
             random_runs(visit, rung, shrinks=shrinks)
     except Complaint as complaint:
@@ -148,7 +154,7 @@ def _failure(visit: Visit, complaint: Complaint, piece: Path, explains: bool) ->
     noticed = " ".join(complaint.got.partition("\n")[0].split())
     scenario = [lines[0], str(Say(f"Watch for this: {noticed}")), *lines[1:]]
     why = complaint.why
-    if len(lines) > TRAIL_MAX and complaint.config is not None and not explains:
+    if len(lines) > TRAIL_MAX and complaint.is_random and not explains:
         # The mistake can be anywhere in a random run that wasn't shortened, so its end says nothing.
         why += f". It has {len(lines)} lines. If you run only this check, kvlab shortens and explains it"
         lines = []
@@ -178,7 +184,8 @@ def _explained(visit: Visit, complaint: Complaint, commands: Sequence[Command]) 
         return None
     why = complaint.explanation
     if complaint.replays and commands:
-        every = enumerate((StartCluster.of(visit.config), *commands), 1)
+        config = complaint.config or visit.config
+        every = enumerate((StartCluster.of(config), *commands), 1)
         scenario = Scenario("check", tuple(Line(number, str(one), one) for number, one in every))
         is_slow = complaint.key is not None and isinstance(commands[-1], Put | Get)
         raised = complaint.outcome is CheckOutcome.RAISED
@@ -186,7 +193,7 @@ def _explained(visit: Visit, complaint: Complaint, commands: Sequence[Command]) 
         with visit.afterwards():
             reported = Reported(raised) if must_fail else None
             starter = visit.project.starter_text if visit.project.starter else ""
-            why = explain(scenario, visit.config, reported=reported, passed=is_slow, starter=starter)
+            why = explain(scenario, config, reported=reported, passed=is_slow, starter=starter)
     if isinstance(why, NoSteps):
         visit.note(why)
         return None

@@ -26,12 +26,25 @@ def parsed(text: str, nodes: int) -> Scenario:
 
 def problem_in(text: str, nodes: int, *, cas: bool, varies: bool = False) -> tuple[int, str] | None:
     """Return the number of the first wrong line, or 0 for the whole text, and what is wrong."""
+    if problem := wrong_line(text, nodes, cas=cas):
+        return problem
+    scenario = parsed(text, nodes)
+    if not any(isinstance(command, c.Expect | c.WaitUntil | c.Check) for command in scenario.commands):
+        return 0, "every design would pass. Add a line that begins with `expect`, `wait until` or `check`"
+    if varies and (found := obstacle(scenario)):
+        why = f"{found[1]}, so this can't run with other keys and values"
+        return found[0] - 1, f"{why}. Change the line, or add `vary = false` to this check"
+    return None
+
+
+def wrong_line(text: str, nodes: int, *, cas: bool, in_a_cast: bool = False) -> tuple[int, str] | None:
+    """Return the number of the first line that can't run on every design, and why."""
     features = ("replicated", "fixed_members", "deletes", *(("conditions",) if cas else ()))
     design = Stage(name="Shop", path="Shop", file="shop.py", features=features, settings={"durable": True})
     rehearsal = Rehearsal.of(c.StartCluster(design, {"nodes": nodes}))
     try:
         scenario = parsed(text, nodes)
-        faults = tuple(_rehearsed(line, rehearsal) for line in scenario.lines[1:])
+        faults = tuple(_rehearsed(line, rehearsal, in_a_cast) for line in scenario.lines[1:])
         world = SimWorld(scenario.cluster.config())  # it notices the restart of a server that is running
         world.run(world.start())
         try:
@@ -42,21 +55,20 @@ def problem_in(text: str, nodes: int, *, cas: bool, varies: bool = False) -> tup
         first = error.problems[0]
         ours = "leave out `cluster`. The project's servers run the student's design, and no other code"
         return first.number - 1, ours if first.line.split()[0] == c.StartCluster.called else first.message
-    if not any(isinstance(command, c.Expect | c.WaitUntil | c.Check) for command in scenario.commands):
-        return 0, "every design would pass. Add a line that begins with `expect`, `wait until` or `check`"
-    if varies and (found := obstacle(scenario)):
-        why = f"{found[1]}, so this can't run with other keys and values"
-        return found[0] - 1, f"{why}. Change the line, or add `vary = false` to this check"
     return None
 
 
-def _rehearsed(line: Line, rehearsal: Rehearsal) -> Line:
+def _rehearsed(line: Line, rehearsal: Rehearsal, in_a_cast: bool) -> Line:
     """Return the line if it's a fault, or else one that does nothing in its place. Raises ScriptError."""
     command = line.command.command if isinstance(line.command, c.At | c.Then) else line.command
     try:
         if isinstance(command, _NOT_FOR_ALL) or (isinstance(command, c.Hold) and command.message != "all"):
             raise UserError("not every design has that method, message or copy. You can use `hold all`")
-        if isinstance(command, c.Begin):
+        if in_a_cast and isinstance(line.command, c.At | c.Then | c.Load):
+            raise UserError(
+                "a cast has no `at`, `then` or `load`. Let requests overlap with `begin` and `wait`"
+            )
+        if isinstance(command, c.Begin) and not in_a_cast:
             raise UserError("a project's scenario has no `begin`. Write `at 0ms` in its place")
         if not all(isinstance(node, NodeName) for node in nodes_of(command)):
             raise UserError("each design has its own leader and replicas. Name a server, such as n1")

@@ -71,6 +71,7 @@ class Trial(StrEnum):
     SCENARIO = "scenario"
     RANDOM = "random"
     DATA = "data"
+    FREES = "frees"
     IDLE = "idle"
     MESSAGES = "messages"
     TIME = "time"
@@ -98,6 +99,9 @@ TAKE_AWAY = (Trial.AWAY, Trial.RETURNS, Trial.LAST_COPY)
 LINEAR_ONLY = (
     Trial.HALF_WRITE, Trial.CUT_OFF, Trial.TAKEOVER, Trial.SECOND_FAULT, Trial.LATE_COPY, Trial.OLD_VALUE,
 )  # fmt: skip
+
+MOVES = (Fault.DELAY, Fault.LOSS, Fault.DUPLICATION, Fault.RESTART)
+"""The faults that the opponent can add to a cast."""
 
 FINE_PRINT = """
 **The fine print.** Write one `kvlab.Node` in `{piece}`. We run it on {nodes} servers, in the simulator.
@@ -157,6 +161,25 @@ class Rung(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """The scenario also runs with other keys and values. None: it does if the project has a starter."""
 
 
+class Cast(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """A few customers in a short scenario, in which the opponent plays against the design."""
+
+    check: str
+    """The name of the check that it's a part of."""
+    about: Text
+    """What happens, as a failure tells it."""
+    scenario: Text
+    setup: str = ""
+    """Lines before the opponent may move."""
+    ending: str = ""
+    """Lines after the last reads."""
+    faults: tuple[Fault, ...] = ()
+    games: Annotated[int, Meta(ge=1, le=1000)] = 30
+    """The most games that the opponent plays in each turn."""
+    turns: tuple[str, ...] = ()
+    """Servers that take each other's places in turn."""
+
+
 class Written(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=True):
     """All that a project's file can say."""
 
@@ -165,6 +188,7 @@ class Written(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=T
     letter: Text
     promises: tuple[Promise, ...]
     checks: Annotated[tuple[Rung, ...], Meta(min_length=1, max_length=100)]
+    casts: Annotated[tuple[Cast, ...], Meta(max_length=100)] = ()
     needs_line: str = ""
     """What the shop needs, as a list of projects says it."""
     chapters: tuple[int, ...] = ()
@@ -187,6 +211,7 @@ class Written(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=T
     loss_percent: Annotated[int, Meta(ge=0, le=100)] = 30
     skew_s: Annotated[int, Meta(ge=1, le=3600)] = 60
     hop_ms: Ms = 20
+    free_s: Annotated[int, Meta(ge=1, le=600)] = 60
     notes_bytes: Count = 200
     data_percent: Percent | None = None
     idle_messages: Count | None = None
@@ -198,8 +223,11 @@ class Written(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=T
     @property
     def deletes(self) -> bool:
         """Return whether the node must have `delete`."""
-        deleting = re.compile(r"^[ \t]*(at +\S+ +|then +)?del\s", re.MULTILINE)
-        return BACK in self.promises or any(deleting.search(check.scenario) for check in self.checks)
+        deleting = re.compile(r"^[ \t]*(at +\S+ +|then +|begin +)?del\s", re.MULTILINE)
+        texts = [check.scenario for check in self.checks]
+        texts += [text for cast in self.casts for text in (cast.setup, cast.scenario, cast.ending)]
+        frees = any(Trial.FREES in (check.trial, *check.also) for check in self.checks)
+        return BACK in self.promises or frees or any(map(deleting.search, texts))
 
     def varies(self, check: Rung) -> bool:
         """Return whether this check has a scenario that also runs with other keys and values."""
@@ -262,6 +290,10 @@ def _project(written: Written, path: Path, *, is_ours: bool) -> Project:
         _check_rung(written, index)
         if check.scenario and not is_ours:  # it needs the simulator, and most commands read all our cases
             _check_scenario(written, index)
+    for index in range(len(written.casts)):
+        _check_cast(written, index)
+        if not is_ours:
+            _check_lines_of_cast(written, index)
     fields = msgspec.structs.asdict(written)
     numbers = {name: f"{of:,}" for name, of in fields.items() if type(of) is int}
 
@@ -357,3 +389,24 @@ def _check_scenario(written: Written, index: int) -> None:
     check = written.checks[index]
     if problem := problem_in(check.scenario, written.nodes, cas=written.cas, varies=written.varies(check)):
         raise Mistake(("checks", index, "scenario"), problem[1], inner_line=problem[0])
+
+
+def _check_cast(written: Written, index: int) -> None:
+    cast = written.casts[index]
+    names = [check.name for check in written.checks]
+    nodes = [f"n{number}" for number in range(1, written.nodes + 1)]
+    if cast.check not in names:
+        raise Mistake(("casts", index, "check"), f"expected the name of a check: {', '.join(names)}")
+    if set(cast.faults) - set(MOVES):
+        what = f"the opponent takes some of these faults: {', '.join(MOVES)}. Write others as lines"
+        raise Mistake(("casts", index, "faults"), what)
+    if set(cast.turns) - set(nodes) or len(set(cast.turns)) < len(cast.turns):
+        raise Mistake(("casts", index, "turns"), f"expected some of {', '.join(nodes)}, each at most once")
+
+
+def _check_lines_of_cast(written: Written, index: int) -> None:
+    from kvlab.course.projects.casts.lines import problem_in  # a list of projects needs no simulator
+
+    if problem := problem_in(written.casts[index], written.nodes, cas=written.cas):
+        part, line, what = problem
+        raise Mistake(("casts", index, part), what, inner_line=line)

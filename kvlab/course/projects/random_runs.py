@@ -68,4 +68,5 @@ def _complaint(project: Project, run: Judged) -> Complaint:
         run.why or run.no_steps,
         False,
     )
+    complaint.is_random = True
     return complaint

@@ -56,7 +56,8 @@ class Complaint(Exception):
         self.key: Key | None = None
         """The only key that the failure is about."""
         self.config: ClusterConfig | None = None
-        """The run's cluster, if the fuzzer has chosen another one."""
+        """The run's cluster, if the fuzzer or the opponent has chosen another one."""
+        self.is_random = False
         self.printed: tuple[str, ...] = ()
         self.replays = True
         """Whether to run `lines` again, to explain them."""
@@ -85,10 +86,11 @@ class TimedRequests(msgspec.Struct):
 class Visit:
     """All runs of one check."""
 
-    def __init__(self, project: Project, config: ClusterConfig) -> None:
+    def __init__(self, project: Project, config: ClusterConfig, seed: int | None = None) -> None:
+        """`seed` chooses keys and values. None: the cluster's seed does."""
         self.project, self.config = project, config
         self.nodes = [NodeName(member.node) for member in config.members()]
-        self.random = Random(f"project/{config.seed}")
+        self.random = Random(f"project/{config.seed if seed is None else seed}")
         self.calm, self.troubled = TimedRequests(), TimedRequests()
         self.unexplained = ""
         """Why the failure has no explanation, to go behind another sentence."""
@@ -146,7 +148,7 @@ class Shop:
         self.situation = CALM
         self.lines: list[Command] = []
         self.answer_ms: float = self.project.answer_ms
-        self._session = ScriptSession(self.world)
+        self.session = ScriptSession(self.world)
         self._faults: list[events.NodeFault] = []
         self._printed: deque[str] = deque(maxlen=PRINTED_MAX)
         # By key, each server's last write that the others may not know yet. Under None is what all know.
@@ -181,7 +183,7 @@ class Shop:
     def do(self, *commands: Command) -> None:
         for command in commands:
             self.lines.append(command)
-            self.last_step = self.world.run(self._session.do(command))
+            self.last_step = self.world.run(self.session.do(command))
             self.judge(None if isinstance(command, Expect) else self.last_step.failure)
 
     def overlap(self, *timeline: At) -> None:
@@ -189,7 +191,7 @@ class Shop:
         commands = [*timeline, Wait(1)]  # so the next `at` line begins a new timeline
         self.lines += commands
         lines = tuple(Line(number, str(command), command) for number, command in enumerate(commands, 2))
-        report = self.world.run(run_scenario(Scenario("check", lines), self.world, session=self._session))
+        report = self.world.run(run_scenario(Scenario("check", lines), self.world, session=self.session))
         self.judge(report.failure)
 
     def judge(self, failure: StepFailure | None) -> None:
@@ -225,8 +227,8 @@ class Shop:
     def ask(self, command: Put | Get) -> Result:
         """Make a request that may fail."""
         self.do(command)
-        assert isinstance(self._session.last, Result)
-        return self._session.last
+        assert isinstance(self.session.last, Result)
+        return self.session.last
 
     # -- customers -------------------------------------------------------------------------------
 
@@ -326,20 +328,20 @@ class Shop:
             self.wait(LOOK_MS)
         if (complaint := self._disagreement()) is not None:
             raise complaint
-        self._latest = {key: {None: self._stored(key)[0][1]} for key in self._latest}
+        self._latest = {key: {None: self.stored(key)[0][1]} for key in self._latest}
 
-    def _stored(self, key: Key) -> list[tuple[NodeName, Value]]:
+    def stored(self, key: Key) -> list[tuple[NodeName, Value]]:
         """Return what each running server has in its `store`."""
         copies = {node: self.world.host(node).node.store.peek(key, 0) for node in self.world.up()}
         return [(NodeName(node), () if copy is None else copy.values) for node, copy in copies.items()]
 
     def keepers(self, key: Key) -> list[NodeName]:
         """Return the running servers that have this key in their `store`."""
-        return [node for node, value in self._stored(key) if value]
+        return [node for node, value in self.stored(key) if value]
 
     def _disagreement(self) -> Complaint | None:
         for key in self._latest:
-            stored, right = self._stored(key), self.right(key)
+            stored, right = self.stored(key), self.right(key)
             wanted = next((value for _, value in stored if value in right), right[0])
             for node, value in stored:
                 if value != wanted:

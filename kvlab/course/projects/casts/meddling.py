@@ -1,0 +1,130 @@
+"""The opponent's moves. Each is about a message that it has seen, and becomes a line or two of a scenario.
+
+Invariant: a move changes nothing before its message arrives. So that message comes again in the new game.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Collection, Iterator, Sequence
+from itertools import count, filterfalse, pairwise
+from math import ceil
+from typing import NamedTuple
+
+from kvlab.check.claims import IN_FLIGHT_MS_MAX
+from kvlab.promises import Fault
+from kvlab.script.commands import Command, Hold, Kill, Release, Restart, Wait
+from kvlab.script.noderef import NodeName
+
+
+class Message(NamedTuple):
+    kind: str
+    sender: str
+    receiver: str
+
+    def __str__(self) -> str:
+        return f"`{self.kind}` from {self.sender} to {self.receiver}"
+
+
+class Arrival(NamedTuple):
+    """A message came during this line of the scenario, so many whole ms after the line had begun."""
+
+    line: int
+    after_ms: int
+    message: Message
+
+
+class Move(NamedTuple):
+    """A fault hits the messages like this one that arrive between `from_ms` and `to_ms` of its line."""
+
+    arrival: Arrival
+    fault: Fault
+    from_ms: int
+    to_ms: int
+    until: int = 0
+    """The line before which a late message arrives, or a copy."""
+
+    def __str__(self) -> str:
+        message = self.arrival.message
+        if self.fault is Fault.RESTART:
+            return f"{message.receiver} restarts after {message}"
+        what = {Fault.DELAY: "comes late", Fault.LOSS: "gets lost", Fault.DUPLICATION: "comes again later"}
+        return f"{message} {what[self.fault]}"
+
+
+class Seen(NamedTuple):
+    """What the opponent has seen of a game."""
+
+    arrivals: list[Arrival]
+    began_ms: list[float]
+    """When each line of the scenario began. One more says when the last one ended."""
+
+
+def moves_in(scenario: Sequence[Command], seen: Seen, faults: Collection[Fault]) -> Iterator[Move]:
+    """Yield all moves with these faults. Of equal messages in a line, they hit the first, second or all."""
+    alike: dict[tuple[int, Message], list[Arrival]] = defaultdict(list)
+    for arrival in seen.arrivals:
+        alike[arrival.line, arrival.message].append(arrival)
+    for (line, _message), (first, *later) in alike.items():
+        yield from _moves_on(first, 0, seen, faults)
+        if not later:
+            continue
+        second = later[0]
+        if isinstance(scenario[line], Wait) and second.after_ms > first.after_ms:  # a hold can begin in it
+            yield from _moves_on(second, second.after_ms, seen, faults)
+        if Fault.LOSS in faults:
+            yield Move(second, Fault.LOSS, 0, ceil(seen.began_ms[line + 1] - seen.began_ms[line]))
+
+
+def _moves_on(arrival: Arrival, from_ms: int, seen: Seen, faults: Collection[Fault]) -> Iterator[Move]:
+    for fault in faults:
+        move = Move(arrival, fault, from_ms, arrival.after_ms + 1)
+        if fault in (Fault.DELAY, Fault.DUPLICATION):
+            yield from (move._replace(until=line) for line in _later_lines(arrival, seen.began_ms))
+        else:
+            yield move
+
+
+def _later_lines(arrival: Arrival, began_ms: Sequence[float]) -> Iterator[int]:
+    """Yield the lines before which a held message may arrive: one for each later moment."""
+    limit_ms = began_ms[arrival.line] + arrival.after_ms + IN_FLIGHT_MS_MAX
+    for line, (before_ms, at_ms) in enumerate(pairwise(began_ms), 1):
+        if line > arrival.line and before_ms < at_ms <= limit_ms:
+            yield line
+
+
+def with_moves(scenario: Sequence[Command], moves: Sequence[Move]) -> list[list[Command]]:
+    """Return what each line of the scenario becomes. One more list has what follows the last line."""
+    taken = {command.name for command in scenario if isinstance(command, Hold)}
+    names = filterfalse(taken.__contains__, (f"late{number}" for number in count(1)))
+    added: dict[int, list[tuple[int, Command]]] = defaultdict(list)  # by line, each with its ms in that line
+    for move in moves:
+        line, _after_ms, (kind, sender, receiver) = move.arrival
+        to = NodeName(receiver)
+        if move.fault is Fault.RESTART:
+            line, at_ms = (line, move.to_ms) if isinstance(scenario[line], Wait) else (line + 1, 0)
+            added[line] += [(at_ms, Kill(to)), (at_ms, Restart(to))]
+            continue
+        is_lost, copies = move.fault is Fault.LOSS, move.fault is Fault.DUPLICATION
+        name = None if is_lost else next(names)
+        for_ms = move.to_ms - move.from_ms
+        hold = Hold(kind, NodeName(sender), to, ms=for_ms, lost=is_lost, copies=copies, name=name)
+        added[line].append((move.from_ms, hold))
+        if name is not None:
+            added[move.until].append((0, Release(name)))
+    lines = [_around(command, added[line]) for line, command in enumerate(scenario)]
+    return [*lines, [command for _ms, command in added[len(scenario)]]]
+
+
+def _around(command: Command, added: Sequence[tuple[int, Command]]) -> list[Command]:
+    """Put the added lines before the command, or into it if it's a `wait`."""
+    if not isinstance(command, Wait):
+        return [*(line for _ms, line in added), command]
+    lines: list[Command] = []
+    waited_ms = 0
+    for at_ms, line in sorted(added, key=lambda pair: pair[0]):
+        if at_ms > waited_ms:
+            lines.append(Wait(at_ms - waited_ms))
+            waited_ms = at_ms
+        lines.append(line)
+    return [*lines, Wait(command.ms - waited_ms)] if command.ms > waited_ms else lines

@@ -1,0 +1,109 @@
+"""The games that the opponent tries in a cast: no move, each single move, and then what follows from those.
+
+A check has time for a few hundred games, and two moves make thousands. So after a first move, the opponent
+only goes after the messages that this move has caused, such as a retry.
+
+Invariant: games and steps are counted, and chance is fixed. So no seed and no machine changes the outcome.
+"""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Hashable, Sequence
+from itertools import zip_longest
+from random import Random
+
+from msgspec.structs import replace
+
+from kvlab.course.projects.casts.lines import Lines, in_turns
+from kvlab.course.projects.casts.meddling import Arrival, Move, Seen, moves_in
+from kvlab.course.projects.casts.playing import play
+from kvlab.course.projects.casts.shortening import shortened
+from kvlab.course.projects.counting import METER
+from kvlab.course.projects.project import Cast, Rung
+from kvlab.course.projects.shop import Complaint, Visit
+from kvlab.opponent.search import Search
+
+MOVES_MAX = 3
+
+
+class CastTable:
+    """A `Table` for the search. The moves only change the scenario, and `is_won` plays it."""
+
+    def __init__(self, visit: Visit, cast: Cast, lines: Lines, *, only_follows_up: bool = True) -> None:
+        """Without `only_follows_up`, any later message can be the next move. That's for a long search."""
+        self._visit, self._cast, self._lines, self._only_follows_up = visit, cast, lines, only_follows_up
+        self._made: tuple[Move, ...] = ()
+        self._seen: dict[tuple[Move, ...], Seen] = {}
+        self.complaint: Complaint | None = None
+
+    def start(self) -> None:
+        self._made = ()
+
+    def make(self, move: Move) -> None:
+        self._made += (move,)
+
+    def key(self) -> Hashable:
+        return self._made
+
+    def is_won(self) -> bool:
+        try:
+            with self._visit.shop() as shop:
+                shop.situation = ". Then ".join([self._cast.about, *map(str, self._made)])
+                self._seen[self._made] = play(shop, self._lines, self._made)
+        except Complaint as complaint:
+            self.complaint = complaint
+            return True
+        return False
+
+    def moves(self) -> Sequence[Move]:
+        seen = self._seen[self._made]
+        moves = list(moves_in(self._lines.scenario, seen, self._cast.faults))
+        if self._made:
+            moves = [move for move in moves if move.arrival > self._made[-1].arrival]
+        if self._made and self._only_follows_up:
+            caused = _beyond(seen.arrivals, self._seen[self._made[:-1]].arrivals)
+            moves = [move for move in moves if move.arrival in caused]
+        return _mixed(moves)
+
+
+def _beyond(arrivals: Sequence[Arrival], before: Sequence[Arrival]) -> set[Arrival]:
+    """Return the messages that the game before didn't have. One that only comes later doesn't count."""
+    left = Counter(arrival.message for arrival in before)
+    more = set()
+    for arrival in arrivals:
+        left[arrival.message] -= 1
+        if left[arrival.message] < 0:
+            more.add(arrival)
+    return more
+
+
+def _mixed(moves: Sequence[Move]) -> list[Move]:
+    """Let the faults and the types of message take turns. Otherwise, heartbeats might use up all games."""
+    groups: dict[Hashable, list[Move]] = defaultdict(list)
+    for move in Random(0).sample(moves, len(moves)):
+        groups[move.fault, move.arrival.message.kind].append(move)
+    return [move for turn in zip_longest(*groups.values()) for move in turn if move is not None]
+
+
+def attack(visit: Visit, rung: Rung) -> None:
+    """Play the casts of this check. Raises Complaint."""
+    # With `chance=named`, the name after `as` would be that of one request, and not a customer.
+    theirs = Visit(visit.project, replace(visit.config, chance="stream"))
+    for cast in visit.project.casts:
+        if cast.check == rung.name:
+            for lines in in_turns(cast, visit.project.nodes):
+                _attack_with(theirs, cast, lines)
+
+
+def _attack_with(visit: Visit, cast: Cast, lines: Lines) -> None:
+    table = CastTable(visit, cast, lines)
+    search = Search(table, MOVES_MAX, merges=False)
+    METER.renew()
+    while not search.is_done and search.tried < cast.games:
+        search.try_one()
+        if table.complaint is not None:
+            raise shortened(visit, table.complaint)
+        if METER.is_half_used:  # it's our idea to play so often, so that must not end a busy design
+            break
+    METER.renew()
