@@ -47,6 +47,11 @@ def _short(name: str) -> str:
     is_flag=True,
     help="Debug: stop in your code, at breakpoint() or at the failure.",
 )
+@click.option(
+    "--play", is_flag=True, help="For a case: watch the first failure on the board, or else your attack."
+)
+@click.option("--plain", is_flag=True, help="With --play: print a numbered list, and read from stdin.")
+@click.option("--ascii", "ascii_only", is_flag=True, help="With --play: draw with ASCII characters only.")
 @click.option("--json", "as_json", is_flag=True, help="Print the verdict as a JSON object.")
 @click.option("--junit", type=FILE, help="Write a JUnit XML file.")
 @click.option("--gradescope", type=FILE, help="Write Gradescope's results.json.")
@@ -57,6 +62,9 @@ def check_command(
     only: tuple[str, ...],
     whole: bool,
     debugged: bool,
+    play: bool,
+    plain: bool,
+    ascii_only: bool,
     as_json: bool,
     junit: Path | None,
     gradescope: Path | None,
@@ -69,8 +77,14 @@ def check_command(
 
     Exit code: 0 if everything passes, 1 if not, 2 if there is nothing to check or a file can't be written.
     """
+    if (plain or ascii_only) and not play:
+        raise click.UsageError(f"{'--plain' if plain else '--ascii'} is for the board. Add --play")
+    if play and as_json:
+        raise click.UsageError("--json is for a program. To watch with a program, use --plain")
     try:
         mine, of, path = _to_check(chapter, piece)
+        if play and not has_a_board(of):
+            raise UserError(f"only a case's check plays on a board, and this is {of.label}. Leave out --play")
         version = "" if mine is None else mine.version(of)
         reported = any((as_json, junit, gradescope))
         only = tuple(checks_named(of, only))
@@ -107,9 +121,30 @@ def check_command(
         _offer_failure(mine, of, verdict, quiet=as_json)
     for why in unsaved:
         say(f"kvlab check: {why}", err=True)
+    if play:
+        from kvlab.cli.play import play_verdict  # a check doesn't wait for the game's imports
+
+        play_verdict(of, mine, verdict, plain=plain, ascii_only=ascii_only)
+    elif not as_json and (way := way_to_the_board(of, verdict)):
+        chosen = [word for name in only for word in ("--only", name)]
+        chosen += [] if seed == 1 else ["--seed", str(seed)]
+        click.echo(with_command(way, " ".join([again, *chosen, "--play"])))
     if unsaved:
         sys.exit(2)
     sys.exit(0 if verdict.passed and is_fit else 1)
+
+
+def has_a_board(of: Exercise) -> bool:
+    return isinstance(of, ProjectExercise) and of.has_level
+
+
+def way_to_the_board(of: Exercise, verdict: PieceVerdict) -> str:
+    """Return the words before the command with --play. "": it would show nothing."""
+    if not has_a_board(of):
+        return ""
+    if verdict.passed:
+        return "Try your attack on your repair:"
+    return "To watch it on the board:" if verdict.first is not None and verdict.first.has_a_run else ""
 
 
 def _to_check(chapter: str | None, piece: Path | None) -> tuple[workspace.Workspace | None, Exercise, Path]:
@@ -149,7 +184,8 @@ def _offer_failure(
     if mine is not None or (isinstance(of, ProjectExercise) and not quiet):
         run = saved_failure(of, verdict, mine.folder if mine else Path())
         if run and not quiet:
-            click.echo(with_command("To watch the first failure:", run))
+            verb = "run" if way_to_the_board(of, verdict) else "watch"
+            click.echo(with_command(f"To {verb} the first failure:", run))
 
 
 def saved_failure(of: Exercise, verdict: PieceVerdict, folder: Path) -> str:

@@ -118,11 +118,21 @@ def _choices(answers: str | None, asked: Sequence[Question]) -> list[int] | None
 @click.argument("file", type=click.Path(path_type=Path), required=False)
 @click.option("--play", is_flag=True, help="Play it as a game, in which you are the network.")
 @click.option("--second", is_flag=True, help="With --play: open the chapter's second level, which is harder.")
+@click.option("--mine", "with_mine", is_flag=True, help="With --play: run your pieces, or your repair.")
+@click.option("--piece", type=FILE, help="With --play: run only this file of yours.")
 @click.option("--plain", is_flag=True, help="With --play: print a numbered list, and read from stdin.")
 @click.option("--ascii", "ascii_only", is_flag=True, help="With --play: draw with ASCII characters only.")
 @click.option("--json", "as_json", is_flag=True, help="Print the verdict as a JSON object.")
 def break_command(
-    chapter: str, file: Path | None, play: bool, second: bool, plain: bool, ascii_only: bool, as_json: bool
+    chapter: str,
+    file: Path | None,
+    play: bool,
+    second: bool,
+    with_mine: bool,
+    piece: Path | None,
+    plain: bool,
+    ascii_only: bool,
+    as_json: bool,
 ) -> None:
     """Break a promise of stage CHAPTER: in a game with --play, or with the scenario in FILE.
 
@@ -130,20 +140,31 @@ def break_command(
     broken, 1 if not, 2 if FILE has a mistake.
 
     CHAPTER may be a case, such as stale-cache. Then the servers run its starter, and FILE may have only the
-    moves of its game.
+    moves of its game. In that game, m switches to your repair. Only a win against our code is saved.
     """
     if play and file is not None:
         raise click.UsageError(f"--play takes no FILE. Leave out {file} to play, or --play to try that file")
     if play and as_json:
         raise click.UsageError("--json is for a scenario. To play with a program, use --plain")
-    for flag, is_given in (("--second", second), ("--plain", plain), ("--ascii", ascii_only)):
+    flags = {
+        "--second": second,
+        "--mine": with_mine,
+        "--piece": piece,
+        "--plain": plain,
+        "--ascii": ascii_only,
+    }
+    for flag, is_given in flags.items():
         if is_given and not play:
             raise click.UsageError(f"{flag} is for the game. Add --play")
     mine = _mine()
     if play:
-        from kvlab.cli.play import play_level  # other commands don't wait for the game's imports
+        from kvlab.cli.play import play_level, play_with_yours  # other commands don't wait for these
 
-        has_won = play_level(_to_break(chapter), mine, second=second, plain=plain, ascii_only=ascii_only)
+        of = _to_break(chapter)
+        if with_mine or piece is not None:
+            has_won = play_with_yours(of, mine, piece, second=second, plain=plain, ascii_only=ascii_only)
+        else:
+            has_won = play_level(of, mine, second=second, plain=plain, ascii_only=ascii_only)
         sys.exit(0 if has_won else 1)
     try:
         of = _to_break(chapter)

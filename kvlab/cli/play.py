@@ -6,14 +6,24 @@ import contextlib
 import io
 import os
 import sys
+from functools import partial
+from pathlib import Path
 
+from kvlab.cli.options import mine_of
 from kvlab.cli.path.way import way_lines
 from kvlab.cli.say import say, show_lines
+from kvlab.course import workspace
+from kvlab.course.chapters import Chapter
 from kvlab.course.exercises import Exercise
 from kvlab.course.path import Step
+from kvlab.course.verdict import PieceVerdict
 from kvlab.course.workspace import Workspace
+from kvlab.errors import UserError
+from kvlab.game.yours.failure import can_be_played
+from kvlab.game.yours.repair_play import RepairPlay
 from kvlab.lab.game.levels import SKIP, Levels
 from kvlab.lab.game.plain import play_plain
+from kvlab.lab.game.yours import Begin, Yours
 from kvlab.lab.path.reader import Reader
 from kvlab.text.wrapping import width
 
@@ -24,12 +34,22 @@ NOT_SAVED = (
 
 
 def play_level(
-    of: Exercise, mine: Workspace | None, *, plain: bool, ascii_only: bool, second: bool = False
+    of: Exercise,
+    mine: Workspace | None,
+    *,
+    plain: bool,
+    ascii_only: bool,
+    second: bool = False,
+    yours: Yours | None = None,
+    begin: Begin | None = None,
+    has_come_to_watch: bool = False,
 ) -> bool:
     """Play until you quit. Returns whether you have won."""
-    you = Reader(mine)
-    levels = Levels(of, you.save_win if mine else lambda *_: NOT_SAVED, lambda: you.noted, second=second)
-    with contextlib.closing(levels):
+    you, yours = Reader(mine), yours or Yours.of_case(of, mine)
+    save = you.save_win if mine else lambda *_: NOT_SAVED
+    with contextlib.closing(Levels(of, save, lambda: you.noted, second=second, yours=yours)) as levels:
+        if begin is not None:
+            levels.begin(begin)
         if plain or not _has_screen():
             if isinstance(sys.stdin, io.TextIOWrapper):
                 sys.stdin.reconfigure(errors="replace")  # a stray byte is a wrong choice like any other
@@ -41,12 +61,44 @@ def play_level(
             way = you.way(stop)
             if mine is not None:
                 you.go_to(stop)
-    say(levels.result())
+    has_won = bool(levels.won) or levels.has_beaten_yours()
+    if has_won or not has_come_to_watch:
+        say(levels.result())
     if way is not None and (
         offer == SKIP or way.here.step is not Step.REPAIR
     ):  # a case goes on with its repair
         show_lines(list(way_lines(way, width())))
-    return bool(levels.won)
+    return has_won
+
+
+def play_with_yours(
+    of: Exercise, mine: Workspace | None, piece: Path | None, *, plain: bool, ascii_only: bool, second: bool
+) -> bool:
+    """Play on this file, or else on those of your folder. Returns whether you have won. Raises UserError."""
+    if isinstance(of, Chapter):
+        yours = Yours(pieces=mine_of(of.number, piece is None, piece))
+    else:
+        if piece is None:
+            piece = (mine or workspace.find()).piece(of)
+        elif not piece.is_file():
+            raise UserError(f"there is no file {piece}")
+        yours = Yours.of_case(of, mine, piece)
+    begin = partial(RepairPlay.show, yours=True)
+    return play_level(of, mine, plain=plain, ascii_only=ascii_only, second=second, yours=yours, begin=begin)
+
+
+def play_verdict(
+    of: Exercise, mine: Workspace | None, verdict: PieceVerdict, *, plain: bool, ascii_only: bool
+) -> None:
+    """Show a case's first failure on its board. If all checks pass, show your attack on your repair."""
+    begin: Begin = RepairPlay.try_attack
+    if verdict.first is not None and can_be_played(verdict.first):
+        begin = partial(RepairPlay.watch_failure, check=verdict.first)
+    elif not verdict.passed:
+        say("This failure has no run to watch. Fix it, and try again.")
+        return
+    yours = Yours.of_case(of, mine, Path(verdict.piece))
+    play_level(of, mine, plain=plain, ascii_only=ascii_only, yours=yours, begin=begin, has_come_to_watch=True)
 
 
 def _has_screen() -> bool:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import shlex
 import shutil
 import sys
 import time
@@ -14,7 +15,7 @@ import msgspec
 from msgspec.structs import replace
 
 from kvlab.cli import keyboard
-from kvlab.cli.check import saved_failure, showing_progress
+from kvlab.cli.check import saved_failure, showing_progress, way_to_the_board
 from kvlab.cli.course import hint_command, solution_command
 from kvlab.cli.path.way import way_lines
 from kvlab.cli.say import no_piece, say, show_lines
@@ -59,6 +60,8 @@ class Progress(msgspec.Struct, frozen=True):
     def keys(self) -> Mapping[str, str]:
         """Return the keys that work now, and what they do."""
         keys = {"enter": "check again", **(keys_of(self.way) if self.way else {})}
+        if way_to_the_board(self.chapter, self.verdict):
+            keys["p"] = "play it"
         if self.verdict.passed:
             if not self.is_project:
                 keys["s"] = "our solution"
@@ -104,7 +107,10 @@ class Progress(msgspec.Struct, frozen=True):
         again = f"kvlab check {self.chapter.key}"
         yield from verdict_lines(self.verdict, again, whole=whole, folded=folded, columns=columns, rows=rows)
         yield "", ""
-        if self.replay:
+        if way := way_to_the_board(self.chapter, self.verdict):
+            play = f"kvlab check {shlex.quote(str(self.chapter.found_by))} --play"
+            yield from (*colored(with_command(way, play, columns), "bold"), ("", ""))
+        elif self.replay:
             yield from (*colored(with_command("To watch it:", self.replay, columns), "bold"), ("", ""))
         if self.verdict.passed:
             yield from next_steps(self.chapter)
@@ -223,6 +229,11 @@ def _watch(watcher: PieceWatcher) -> Stop | None:
             continue
         elif key in ("n", "S") and now.way is not None:
             return now.way.on if key == "n" else now.way.skip
+        elif key == "p":
+            from kvlab.cli.play import play_verdict  # a check doesn't wait for the game's imports
+
+            play_verdict(watcher.chapter, watcher.workspace, now.verdict, plain=False, ascii_only=False)
+            _show(now, watcher.piece)
         elif key in ("\n", "a"):
             now = _checked(watcher, whole=key == "a")
         else:
@@ -247,7 +258,11 @@ def _checked(watcher: PieceWatcher, *, whole: bool = False) -> Progress | None:
         now = Progress(of, verdict, way, replay=replay, is_starter=is_starter and bool(of.project.starter))
     else:
         now = Progress(of, verdict, way, mine.built())
+    _show(now, watcher.piece, whole=whole)
+    return now
+
+
+def _show(now: Progress, piece: Path, *, whole: bool = False) -> None:
     click.clear()
     rows = shutil.get_terminal_size().lines if sys.stdout.isatty() else None
-    show_lines(now.screen(watcher.piece, whole=whole, columns=width(), rows=rows))
-    return now
+    show_lines(now.screen(piece, whole=whole, columns=width(), rows=rows))

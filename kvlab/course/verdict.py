@@ -99,6 +99,13 @@ class Check(msgspec.Struct, frozen=True):
         return self.outcome is CheckOutcome.PASSED
 
     @property
+    def has_a_run(self) -> bool:
+        """Return whether it has failed in a run that you can watch. An error only has a line to fix."""
+        return (
+            self.outcome is CheckOutcome.FAILED and self.failure is not None and bool(self.failure.scenario)
+        )
+
+    @property
     def found_mistake(self) -> bool:
         return self.outcome not in (CheckOutcome.PASSED, CheckOutcome.TO_DO)
 

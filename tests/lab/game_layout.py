@@ -70,11 +70,12 @@ def check_whole(view, size, theme=None):
     screen = "\n".join(rows)
     assert TOO_SMALL not in screen, screen
     assert picture.sketch is None or re.search(SIGNS_OF[type(picture.sketch)], screen), screen
-    prose = [view.title, view.banner, view.text, view.saved, view.hint]
+    title = view.title.split(": ", 1)[-1] if view.whose else view.title
+    prose = [title, view.whose, view.banner, view.text, view.saved, view.notice, view.hint]
     prose += [] if drawn.canvas.theme.blocks and size != SMALLEST else [view.goal]
-    if not (view.banner or view.hint):
+    if not (view.banner or view.hint or view.notice):
         prose.append(view.rule)
-    texts = [*prose, picture.said, picture.broken, f"moves {view.moves} par {view.par}"]
+    texts = [*prose, picture.said, picture.broken, f"moves {view.moves} par {view.par}" if view.par else ""]
     for card in picture.servers:
         texts += _texts_of(card, picture.sketch, drawn)
     for customer in picture.customers:

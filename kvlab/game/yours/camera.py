@@ -32,6 +32,7 @@ class Camera:
         self._looked_at = 0  # operations of the history
         self._waiting: set[str] = set()  # the messages in the inboxes of the last picture
         self._untold: list[e.AnyEvent] = []  # since the last picture
+        self._last: Picture | None = None  # as the board has made it
         self._quiet = 0
         self._clock = "0 ms"
         self.pictures: list[Picture] = []
@@ -121,9 +122,8 @@ class Camera:
         if clock != self._clock:
             said, self._clock = f"At {clock}: {said}", clock
         waiting = {sent.msg for sent in board.waiting()}
-        picture = picture_of(
-            board, said, self.pictures[-1] if self.pictures else None, waiting - self._waiting
-        )
+        picture = self._last = picture_of(board, said, self._last, waiting - self._waiting)
         customers = self._customers.listed(self._ended, self._running, self._about.ops)
-        self.pictures.append(replace(picture, customers=customers, ran=ran))
+        servers = tuple(map(board.with_trouble, picture.servers))
+        self.pictures.append(replace(picture, servers=servers, customers=customers, ran=ran))
         self._waiting = waiting

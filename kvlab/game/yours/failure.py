@@ -9,9 +9,8 @@ from __future__ import annotations
 from contextlib import closing
 from typing import NamedTuple
 
-from kvlab.check.history import Operation
 from kvlab.copies import Key
-from kvlab.course.verdict import Check, CheckOutcome, Failure
+from kvlab.course.verdict import Check, Failure
 from kvlab.errors import UserError
 from kvlab.facts.message_words import shown
 from kvlab.game.view import Offer, View
@@ -37,9 +36,7 @@ ANOTHER_WAY = Ending(
 
 def can_be_played(check: Check | None) -> bool:
     """Return whether this check has a run to watch. An error or an endless loop only has a line to fix."""
-    if check is None or check.failure is None:
-        return False
-    return check.outcome is CheckOutcome.FAILED and bool(check.failure.scenario)
+    return check is not None and check.has_a_run
 
 
 def film_of_failure(check: Check, repair: Repair) -> Film:
@@ -49,7 +46,7 @@ def film_of_failure(check: Check, repair: Repair) -> Film:
         raise UserError("This check has no run to watch")
     level, scenario = repair.level(), parse(failure.scenario, "the check")
     cluster = StartCluster(str(repair.file), scenario.cluster.given)
-    run = _first_run(cluster, scenario)
+    run = _first_run(cluster, scenario, is_explained=failure.explanation is not None)
     names = {} if failure.explanation is None else failure.explanation.clients
     customers = Customers([one for one in run.report.history if one.key == run.about.key], names)
     with closing(RunBoard(level, cluster, run.about.key)) as board:
@@ -83,7 +80,7 @@ def _ends_with_a_test(scenario: Scenario) -> bool:
 def _contradiction_in_words(failure: Failure) -> str:
     got = failure.got.partition("\n")[0].rstrip(".")
     if failure.explanation is None or not _ends_with_a_test(parse(failure.scenario)):
-        return f"{got}."
+        return f"{got[:1].upper()}{got[1:]}."
     return failure.explanation.headline
 
 
@@ -92,7 +89,7 @@ class _Run(NamedTuple):
     about: Contradiction
 
 
-def _first_run(cluster: StartCluster, scenario: Scenario) -> _Run:
+def _first_run(cluster: StartCluster, scenario: Scenario, *, is_explained: bool) -> _Run:
     world = SimWorld(cluster.config())
 
     async def run() -> tuple[Report, list[Key]]:
@@ -105,10 +102,6 @@ def _first_run(cluster: StartCluster, scenario: Scenario) -> _Run:
     report, disputed = world.run(run())
     keys = [*disputed, *(one.key for one in reversed(report.history)), b"cart:42"]
     about = contradiction_in(scenario, report, keys[0])
-    if report.failure is None and about.wrong is not None and not _is_the_last_line(about.wrong, scenario):
+    if report.failure is None and not is_explained:  # the check has measured the servers, and no answer
         about = Contradiction(about.key)
     return _Run(report, about)
-
-
-def _is_the_last_line(operation: Operation, scenario: Scenario) -> bool:
-    return getattr(scenario.commands[-1], "key", None) == operation.key

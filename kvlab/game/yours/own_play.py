@@ -30,6 +30,10 @@ class OwnPlay(Play):
             parts = named_parts(pieces)
             self._whose = f"your {', '.join(parts)}" if parts else "kvlab's, as you haven't written any"
 
+    @property
+    def has_beaten_yours(self) -> bool:
+        return self.has_won
+
     def view(self) -> View:
         view, error = super().view(), self.game.position.error
         if view.phase not in ON_THE_BOARD:

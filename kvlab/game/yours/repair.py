@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ast
 import difflib
 import shutil
 import tempfile
@@ -24,6 +25,7 @@ from kvlab.game.view import Code
 from kvlab.script.commands import StartCluster
 from kvlab.script.parse import parse_line
 from kvlab.text.textfile import read_text
+from kvlab.usercode.files import statements
 
 RULE = "The servers run your {piece}. A + marks each line that differs from the starter."
 WHY = "Your repair doesn't stop this attack. Undo some moves, and watch which of your lines run."
@@ -68,6 +70,8 @@ class Repair:
         cluster = str(StartCluster(str(self.file), _cluster_of(case).given)).removeprefix("cluster ")
         harmless = tuple(kind for kind in case.harmless if kind in inbox)
         level = replace(case, cluster=cluster, inbox=inbox, harmless=harmless, cure=Cure(""), why=WHY)
+        if _outside_the_classes(self.text) != _outside_the_classes(read_text(starter_of(case))):
+            level = replace(level, roles={})  # they follow from constants, such as which server has a slot
         lacking = _lacking(level)
         shows = {attribute: label for attribute, label in case.shows.items() if attribute not in lacking}
         told = [RULE.format(piece=case.piece), told_of_messages]
@@ -95,6 +99,10 @@ def _cluster_of(level: Level) -> StartCluster:
     cluster = parse_line(level.opening()[0])
     assert isinstance(cluster, StartCluster)
     return cluster
+
+
+def _outside_the_classes(text: str) -> list[str]:
+    return [ast.dump(one) for one in statements(text) if isinstance(one, ast.Assign | ast.FunctionDef)]
 
 
 def _lacking(level: Level) -> Sequence[str]:

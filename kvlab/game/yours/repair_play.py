@@ -22,6 +22,7 @@ from kvlab.text.textfile import read_text
 MINE, ATTACK = "mine", "attack"
 """The ids of the tool that switches, and of the offer after a win."""
 TRY_ATTACK = "Try your attack on your repair"
+STARTER = "the starter"
 
 
 class RepairPlay:
@@ -41,6 +42,8 @@ class RepairPlay:
         self._carried: Sequence[str] | None = None  # the moves of `_play` right after the last switch
         self._film: Film | None = None
         self._notice = ""
+        self.has_beaten_yours = False
+        """Whether a game on your repair was won, at any time."""
 
     def has_repair(self) -> bool:
         """Return whether your file is there, and differs from the starter."""
@@ -59,7 +62,7 @@ class RepairPlay:
             # The tips and the solution are about the starter.
             tools = (replace(tool, enabled=False) if tool.id == "hint" else tool for tool in view.tools)
             return replace(view, code=self._yours[0].code(), tools=(*tools, Offer(MINE, "Starter")))
-        view = replace(view, whose="the starter", tools=(*view.tools, Offer(MINE, "My code")))
+        view = replace(view, whose=STARTER, tools=(*view.tools, Offer(MINE, "My code")))
         if view.phase == "cure":
             return replace(view, whose="the cure")
         if view.phase == "won" and self.has_repair():
@@ -73,7 +76,7 @@ class RepairPlay:
             return
         self._notice = ""
         if self._film is not None and offer == RESUME:
-            self._film = None
+            self.end_film()
         elif self._film is not None:
             self._film.choose(offer)
         elif offer == MINE:
@@ -84,6 +87,7 @@ class RepairPlay:
             self._try(self._reload)
         else:
             self._play.choose(offer)
+        self.has_beaten_yours |= self._yours is not None and self._yours[1].has_won
 
     def work(self) -> None:
         self._play.work()
@@ -97,6 +101,10 @@ class RepairPlay:
             self._yours[1].close()
 
     # -- what a page or a command can begin with -------------------------------------------------
+
+    def end_film(self) -> None:
+        """Show the game as you have left it."""
+        self._film, self._notice = None, ""
 
     def show(self, *, yours: bool) -> None:
         """Let the servers run your repair, or the starter, and make the moves so far again."""

@@ -9,6 +9,9 @@ from kvlab.course.chapters import Break
 from kvlab.design.packing import text_of
 from kvlab.game.board import Board, ByHand
 from kvlab.game.level import Level
+from kvlab.game.variables import Variables
+from kvlab.game.view import Card
+from kvlab.messages import NodeId
 from kvlab.script.commands import Get, StartCluster
 from kvlab.trace.events import Sent
 
@@ -22,6 +25,19 @@ class RunBoard(Board):
         level = replace(level, customers=customers, inbox=(), breaks=Break(level.breaks.guarantee))
         super().__init__(level, opening=[str(cluster)])
         self.errands, self.begun = {}, {}
+
+    def variables(self) -> Variables:
+        """A level can't pause a server, but a scenario can. Then it keeps what it had."""
+        paused = [name for name, node in self.model.nodes.items() if node.state == "paused"]
+        before = self.variables_before if paused else {}
+        return {place: words for place, words in before.items() if place[0] in paused} | super().variables()
+
+    def with_trouble(self, card: Card) -> Card:
+        """Add the faults that no level has: a pause, and a cut with several servers on each side."""
+        _, *smaller = sorted(self.model.groups, key=len, reverse=True) or [()]
+        if self.model.nodes[NodeId(card.name)].state == "paused":
+            return replace(card, trouble="paused")
+        return replace(card, trouble="cut off") if any(card.name in side for side in smaller) else card
 
     def is_about_the_key(self, sent: Sent) -> bool:
         if (operation := self.model.operations.get(sent.op)) is not None:

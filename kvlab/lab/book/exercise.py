@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 
 from msgspec.structs import replace
 from rich.text import Text
@@ -56,15 +56,14 @@ def _lines(lines: Iterable[Line]) -> Verbatim:
     return Verbatim([Text.assemble(line) for line in safe])
 
 
-def _failing_scenario(verdict: PieceVerdict) -> str:
-    """Return the scenario of the first failure, or "" if there is nothing to watch.
+def _has_a_run(check: Check | None) -> bool:
+    """Return whether this check has failed in a scenario that you can watch.
 
     Code that never returned would hang the lab too. An error in a node has no trail, only a line to fix.
     """
-    first = verdict.first
-    if first is None or first.failure is None or first.outcome is not CheckOutcome.FAILED:
-        return ""
-    return first.failure.scenario if first.failure.kind is TrailKind.SCENARIO and first.failure.trail else ""
+    if check is None or check.failure is None or check.outcome is not CheckOutcome.FAILED:
+        return False
+    return check.failure.kind is TrailKind.SCENARIO and bool(check.failure.trail and check.failure.scenario)
 
 
 def _calls(verdict: PieceVerdict) -> Sequence[str]:
@@ -165,9 +164,7 @@ class ExercisePage(BookPage):
         elif verdict.first is not None:
             if part := last_part_that_works(verdict):
                 yield said(f"{part.title}: done. To watch it in the servers, press r.", "green")
-            if _failing_scenario(verdict):
-                watch = CallPage(self._watch_failure, label="watch")
-                yield Button("Watch it go wrong", watch, "The servers run this check with your code.")
+            yield from self._watch_button()
             yield _lines(failure_lines(verdict.first, "", verdict.seed, columns, paste_line(verdict.chapter)))
             if _calls(verdict):
                 yield Button("Copy these lines", CallPage(self._copy), "They work in python, in any folder.")
@@ -184,6 +181,11 @@ class ExercisePage(BookPage):
         if (here := self._desk.here_in_code()) is not None:
             buttons.append(ways.skip_button(replace(self._desk.reader.way(here), is_done=False)))
         yield Group(buttons, tight=True)
+
+    def _watch_button(self) -> Iterator[Block]:
+        if self._verdict is not None and _has_a_run(self._verdict.first):
+            watch = CallPage(self._watch_failure, label="watch")
+            yield Button("Watch it go wrong", watch, "The servers run this check with your code.")
 
     def _passed(self, path: str) -> Iterator[Block]:
         yield said(f"It works! Is it homework? Then hand in {path}")
@@ -252,13 +254,19 @@ class ExercisePage(BookPage):
     def _watch_failure(self) -> None:
         self._desk.run(self._show_failure())
 
-    async def _show_failure(self) -> None:
-        verdict = self._verdict
-        if self._checking or verdict is None:
+    def _check_to_watch(self, has_a_run: Callable[[Check], bool]) -> Check:
+        """Return the first one that fails. Raises UserError."""
+        if self._checking or self._verdict is None:
             raise UserError("Your file is being checked. Try again in a moment")
-        if not (text := _failing_scenario(verdict)):
+        if (check := self._verdict.first) is None or not has_a_run(check):
             raise UserError("There is no run that goes wrong, so there is nothing to watch")
-        run, sentence = await self._simulate(text, verdict)
+        return check
+
+    async def _show_failure(self) -> None:
+        failure = self._check_to_watch(_has_a_run).failure
+        assert failure is not None
+        assert self._verdict is not None
+        run, sentence = await self._simulate(failure.scenario, self._verdict)
         # The number of the line that fails would mean nothing.
         await self._desk.runs.show(run._replace(failure=""), "the check", sentence)
 

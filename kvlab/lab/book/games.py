@@ -11,6 +11,7 @@ from kvlab.lab.book.links import BookLink, GoOn, OpenPage
 
 if TYPE_CHECKING:
     from kvlab.lab.game.levels import Levels
+    from kvlab.lab.game.yours import Begin
 
 
 class Games:
@@ -20,17 +21,21 @@ class Games:
         self._desk, self._follow = desk, follow
         self._levels: Levels | None = None  # what you played last
 
-    def open(self, of: Exercise) -> None:
+    def open(self, of: Exercise, begin: Begin | None = None) -> None:
         """Show this level, as you left it if you have played no other since."""
-        from kvlab.lab.game.levels import Levels  # a lesson doesn't wait for the game's imports
+        from kvlab.game.yours.repair_play import RepairPlay  # a lesson doesn't wait for the game's imports
+        from kvlab.lab.game.levels import Levels
         from kvlab.lab.game.screen import GameScreen
+        from kvlab.lab.game.yours import Yours
 
         desk = self._desk
         if isinstance(desk.app.screen, GameScreen):  # a second Enter was on its way
             return
-        if self._levels is None or self._levels.chapter != of:
+        yours = Yours.of_case(of, desk.workspace)
+        if self._levels is None or (self._levels.chapter, self._levels.yours) != (of, yours):
             self.close()
-            self._levels = Levels(of, desk.reader.save_win, lambda: desk.reader.noted)
+            self._levels = Levels(of, desk.reader.save_win, lambda: desk.reader.noted, yours=yours)
+        self._levels.begin(begin or RepairPlay.end_film)
         desk.app.push_screen(GameScreen(self._levels, desk.look, in_book=True), self._come_back)
 
     def _come_back(self, offer: str | None) -> None:

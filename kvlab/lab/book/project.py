@@ -39,12 +39,16 @@ class ProjectPage(ExercisePage):
 
     def _passed(self, path: str) -> Iterator[Block]:
         yield said(f"It works! Is it homework? Then hand in {path}")
+        yield from self._first_when_passed()
         yield from markdown.blocks_of(self._project.after, self._project.path.parent)
         if (here := self._desk.here_in_code()) is not None:
             way = replace(self._desk.reader.way(here), is_done=True)
             yield said(way.sentence, "bold")
             yield Group(ways.after_step(way), tight=True)
         yield Button("Run the servers with my code", CallPage(self._run_mine), optional=here is not None)
+
+    def _first_when_passed(self) -> Iterator[Block]:
+        return iter(())
 
     def _others(self) -> Iterator[Block]:
         verdict = self._verdict

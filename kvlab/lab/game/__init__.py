@@ -3,6 +3,7 @@
 screen.py    keys and the mouse, in the book and in `kvlab break N --play`
 plain.py     the same as a numbered list
 levels.py    which level is open, where a win goes, and the way to the next level
+yours.py     which of your files it can run
 compose.py   one screen: its header, its body and its footer
 body.py      it shares the rows between the words and the board
 board.py     the customers, the servers, the chapter's picture, and the sentence below them

@@ -113,8 +113,13 @@ def _header(view: View, focus: Focus, width: int) -> Line:
         Span("  par ", DIM),
         Span(str(view.par), TEXT),
     ]
+    count = count if view.par else []
+    if view.whose:
+        count = [Span(fit(f" Code: {view.whose} ", width // 2), ACCENT, bold=True), Span(" "), *count]
     room = width - length(count)
-    return beside([[Span(fit(view.title, room - 2), bold=True)]], [count], room)[0]
+    is_tight = bool(view.whose) and len(view.title) > room - 2
+    title = view.title.split(": ", 1)[-1] if is_tight else view.title  # without its place in the book
+    return beside([[Span(fit(title, room - 2), bold=True)]], [count], room)[0]
 
 
 def _footer(view: View, focus: Focus, width: int, theme: Theme) -> list[Line]:

@@ -13,8 +13,11 @@ from kvlab.course.path import Noted, Stop, Way, stop_of, way
 from kvlab.course.verdict import Key
 from kvlab.game.defense.desk import DEFEND
 from kvlab.game.level import level_of
-from kvlab.game.play import Play
 from kvlab.game.view import Offer, View
+from kvlab.game.yours.film import NEXT
+from kvlab.game.yours.own_play import OwnPlay
+from kvlab.game.yours.repair_play import ATTACK, MINE, STARTER, RepairPlay
+from kvlab.lab.game.yours import Begin, Yours
 
 Save: TypeAlias = Callable[[Exercise, str], str]
 """Takes the scenario of a win, and says what became of it."""
@@ -24,7 +27,7 @@ REPAIR, GO_ON, SKIP = EXITS = "repair", "go on", "skip"
 """The ids of the offers that the game itself doesn't have. The last three end it."""
 ONWARD = ("cure", "next")
 """The offers that come before them. So after a win, Enter leads through the defense to the next step."""
-TOOL_KEYS = {"undo": "u", "again": "r", "hint": "h", SKIP: "s"}
+TOOL_KEYS = {"undo": "u", "again": "r", "hint": "h", MINE: "m", SKIP: "s"}
 
 
 def level_name(key: Key) -> str:
@@ -35,16 +38,34 @@ class Levels:
     """Plays the level of a chapter, and after a win those that follow. Or plays that of a case."""
 
     def __init__(
-        self, first: Exercise, save: Save, noted: Callable[[], Noted] = dict, *, second: bool = False
+        self,
+        first: Exercise,
+        save: Save,
+        noted: Callable[[], Noted] = dict,
+        *,
+        second: bool = False,
+        yours: Yours | None = None,
     ) -> None:
         """`noted` returns the reader's progress."""
-        self._save, self._noted = save, noted
+        self._save, self._noted, self.yours = save, noted, yours or Yours()
         self.won: dict[Key, str] = {}  # by exercise: what became of the last win
         self._open(first, second=second)
 
     def _open(self, of: Exercise, *, second: bool = False) -> None:
         self.chapter, self._is_second = of, second
-        self._play = Play(level_of(of, second=second), on_win=self._note_win)
+        self._play = self.yours.play(level_of(of, second=second), self._note_win)
+
+    def begin(self, begin: Begin) -> None:
+        """Let a case's game show something of your file first. Without one, this does nothing."""
+        if isinstance(self._play, RepairPlay):
+            begin(self._play)
+
+    def _has_repair(self) -> bool:
+        return isinstance(self._play, RepairPlay) and self._play.has_repair()
+
+    def has_beaten_yours(self) -> bool:
+        """Return whether you have won against your own code. Such a win isn't among `won`."""
+        return isinstance(self._play, OwnPlay | RepairPlay) and self._play.has_beaten_yours
 
     def _has_harder_level(self) -> bool:
         return isinstance(self.chapter, Chapter) and self.chapter.has_second_level and not self._is_second
@@ -91,8 +112,7 @@ class Levels:
             skip = Offer(SKIP, "Skip")
             view = replace(view, title=f"{found.here.title} - {view.title}", tools=(*view.tools, skip))
         if not isinstance(self.chapter, Chapter):
-            repair = [Offer(REPAIR, "Now repair it")] if view.phase == "won" else []
-            return replace(view, offers=(*repair, *view.offers))
+            return self._of_a_case(view)
         if found is None or not self._can_go_on(view):
             return view
         onward = [offer for offer in view.offers if offer.id in ONWARD]
@@ -108,6 +128,18 @@ class Levels:
         if self._following() is not None:
             yield Offer(NEXT_LEVEL, "Next level")
 
+    def _of_a_case(self, view: View) -> View:
+        """Add the way to your file, once a game is won or a film has ended."""
+        if self.yours.repair is None:
+            view = replace(view, whose="the cure" if view.phase == "cure" else STARTER)
+        if view.phase not in ("won", "replay", "failed") or any(offer.id == NEXT for offer in view.offers):
+            return view
+        repair = Offer(REPAIR, "Back to your code" if self._has_repair() else "Now repair it")
+        attack = [offer for offer in view.offers if offer.id == ATTACK]
+        return replace(
+            view, offers=(*attack, repair, *(offer for offer in view.offers if offer.id != ATTACK))
+        )
+
     def choose(self, offer: str) -> None:
         """Do what the offer with this id says. One that isn't offered does nothing."""
         if offer == SECOND_LEVEL and self._has_harder_level():
@@ -122,8 +154,11 @@ class Levels:
     def result(self) -> str:
         """Say what you have won, for the time after the game."""
         wins = [f"You won {level_name(key)}. {saved}" for key, saved in self.won.items()]
+        if self.has_beaten_yours():
+            wins.append(f"You won {level_name(self.chapter.key)} against your own code. That isn't saved.")
         if wins and not isinstance(self.chapter, Chapter):
-            wins.append(f"To repair {self.chapter.piece}, type `kvlab watch {self.chapter.key}`.")
+            verb = "check" if self._has_repair() else "repair"
+            wins.append(f"To {verb} {self.chapter.piece}, type `kvlab watch {self.chapter.key}`.")
         return "\n".join(wins) or f"You haven't won {level_name(self.chapter.key)} this time."
 
     def work(self) -> None:

@@ -12,7 +12,7 @@ from kvlab.lab.game.lines import Line, band, padded
 
 COLORS: dict[WordKind, str] = {"plain": TEXT, "keyword": PALETTE[0], "name": GOOD, "comment": DIM}
 GUTTER = 5
-"""Columns before the code: a mark, the line's number, and a space."""
+"""Columns before the code: a mark, the line's number, and a space or a + for a line of yours."""
 COLUMNS_MAX = 88
 
 
@@ -51,7 +51,8 @@ def _line(code: Code, ran: Ran | None, number: int, width: int) -> Line:
     bg, mark = BACKGROUND, "┃" if has_run else " "
     if is_last:
         bg, mark = MARK, "▶"
-    line = [Span(mark, ACCENT, bg, True), Span(f"{number:>3} ", ACCENT if has_run else DIM, bg)]
+    line = [Span(mark, ACCENT, bg, True), Span(f"{number:>3}", ACCENT if has_run else DIM, bg)]
+    line.append(Span("+" if number in code.yours else " ", GOOD, bg, True))
     for word in code.lines[number - 1]:
         text = "".join(letter if letter.isprintable() else "?" for letter in word.text)
         if (room := width - length(line)) > 0:

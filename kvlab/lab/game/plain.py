@@ -34,7 +34,8 @@ def play_plain(levels: Levels, typed: TextIO, out: TextIO) -> str:
                 continue
             if line.lower() in CODE and view.code is not None:
                 for number in range(1, len(view.code.lines) + 1):  # as they are: an indent means something
-                    print(f"{number:>3} {_text_of(view.code, number)}".rstrip(), file=out)
+                    mark = "+" if number in view.code.yours else " "
+                    print(f"{number:>3}{mark}{_text_of(view.code, number)}".rstrip(), file=out)
                 continue
             try:
                 if (offer := chosen(view, line)) in EXITS:
@@ -147,9 +148,11 @@ def described(view: View, before: View | None = None) -> Iterator[str]:
         yield view.banner
     if view.text and (before is None or before.text != view.text):
         yield view.text
-    yield from filter(None, (view.saved, view.hint))
+    yield from filter(None, (view.saved, view.notice, view.hint))
     count = f"Moves: {view.moves}, par: {view.par}."
-    if view.defense is None:
+    if view.whose:
+        yield f"Code: {view.whose}."
+    if view.par and view.defense is None:
         yield f"{count} Goal: {view.goal}" if before is not None and view.phase == "playing" else count
     for number, offer in enumerate(view.offers, start=1):
         yield f"  {number}. {offer.label}{'' if offer.enabled else ' (not now)'}"
