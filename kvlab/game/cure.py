@@ -53,6 +53,9 @@ def with_cure(game: Game, cure: Cure | None = None) -> Replay:
     for move, position in zip(game.made, game.positions[1:], strict=True):
         board.begin_move(move.message)
         said, happened = _again(board, move, position, game.position.roles)
+        if board.error:  # before an endless loop takes its seconds again
+            board.close()
+            raise UserError(board.error)
         if not happened:
             skipped += 1
         pictures.append(picture_of(board, said, pictures[-1], sent_names(happened)))

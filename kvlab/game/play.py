@@ -94,7 +94,7 @@ class Play:
             if (move := self.game.find(line)) is None:
                 return
             self._try(partial(self._make, move))
-            if self._mistake:
+            if self._mistake or self.game.position.error:
                 return
 
     def prepare(self) -> None:

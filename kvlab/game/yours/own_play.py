@@ -6,9 +6,10 @@ from msgspec.structs import replace
 
 from kvlab.config import OwnCode
 from kvlab.course.pieces import named_parts
+from kvlab.errors import UserError
 from kvlab.game.level import Level
-from kvlab.game.play import Play
-from kvlab.game.view import View
+from kvlab.game.play import Choices, Play
+from kvlab.game.view import Offer, View
 
 NOT_SAVED = "This win isn't saved, because it's against your own code."
 ON_THE_BOARD = ("playing", "won", "lost")
@@ -25,6 +26,9 @@ class OwnPlay(Play):
 
     def __init__(self, level: Level, pieces: OwnCode | None = None) -> None:
         super().__init__(level, lambda _: NOT_SAVED, pieces)
+        if error := self.game.position.error:
+            self.close()
+            raise UserError(error)
         self._whose = "your repair"
         if pieces is not None:
             parts = named_parts(pieces)
@@ -39,6 +43,15 @@ class OwnPlay(Play):
         if view.phase not in ON_THE_BOARD:
             return replace(view, whose="kvlab's")
         view = replace(view, whose=self._whose)
-        if error and view.phase == "lost":  # a crash stops each attack, so it hasn't kept a promise
-            return replace(view, phase="failed", banner="Your code has an error.", text=error)
-        return replace(view, notice=f"Your code has an error: {error}") if error else view
+        if error:
+            return replace(view, phase="failed", banner="Your code has an error.", text=error, saved="")
+        return view
+
+    def _offers(self) -> Choices:
+        """An error ends the game. It would stop each attack, and an endless loop takes seconds each time."""
+        if self.game.position.error and self._show is None:
+            return {
+                Offer("back", "Undo a move"): self._undo,
+                Offer("retry", "Start again"): self._start_again,
+            }
+        return super()._offers()

@@ -15,6 +15,7 @@ from typing import cast
 from msgspec.structs import replace
 
 from kvlab import stages
+from kvlab.design.calling import words
 from kvlab.design.declaring import declared
 from kvlab.design.node_host import AsStage
 from kvlab.errors import UserError, listed
@@ -29,6 +30,8 @@ from kvlab.usercode.files import statements
 
 RULE = "The servers run your {piece}. A + marks each line that differs from the starter."
 WHY = "Your repair doesn't stop this attack. Undo some moves, and watch which of your lines run."
+NO_MESSAGES = ("put", "get", "delete", "cas", "run")
+"""The methods that kvlab calls."""
 
 
 def text_in(piece: Path) -> str:
@@ -36,7 +39,7 @@ def text_in(piece: Path) -> str:
     try:
         return read_text(piece)
     except OSError as error:
-        raise UserError(f"can't read {piece.name}: {error.strerror}") from None
+        raise UserError(f"kvlab can't read {piece.name}: {error.strerror}.") from None
 
 
 def starter_of(level: Level) -> Path:
@@ -70,8 +73,8 @@ class Repair:
         cluster = str(StartCluster(str(self.file), _cluster_of(case).given)).removeprefix("cluster ")
         harmless = tuple(kind for kind in case.harmless if kind in inbox)
         level = replace(case, cluster=cluster, inbox=inbox, harmless=harmless, cure=Cure(""), why=WHY)
-        if _outside_the_classes(self.text) != _outside_the_classes(read_text(starter_of(case))):
-            level = replace(level, roles={})  # they follow from constants, such as which server has a slot
+        if not _set_up_in(read_text(starter_of(case))) <= _set_up_in(self.text):
+            level = replace(level, roles={})  # they may be wrong now, such as the slots of each server
         lacking = _lacking(level)
         shows = {attribute: label for attribute, label in case.shows.items() if attribute not in lacking}
         told = [RULE.format(piece=case.piece), told_of_messages]
@@ -87,7 +90,7 @@ class Repair:
         """
         inbox, starter = self.case.inbox, stages.find(declared(starter_of(self.case))).messages
         kept = tuple(kind for kind in inbox if kind in messages)
-        new = [kind for kind in messages if kind not in starter]
+        new = [kind for kind in messages if kind not in starter and kind not in words(NO_MESSAGES)]
         methods = listed(kind for kind in new if f"{kind}_ok" in new)
         if kept == inbox:
             return inbox, f"Messages for {methods} arrive at once." if inbox and new else ""
@@ -101,13 +104,26 @@ def _cluster_of(level: Level) -> StartCluster:
     return cluster
 
 
-def _outside_the_classes(text: str) -> list[str]:
-    return [ast.dump(one) for one in statements(text) if isinstance(one, ast.Assign | ast.FunctionDef)]
+def _set_up_in(text: str) -> set[str]:
+    """Return what gives a server its role: the constants, and the statements of `__init__`."""
+    found: list[ast.stmt] = []
+    for statement in statements(text):
+        if isinstance(statement, ast.Assign):
+            found.append(statement)
+        for part in ast.walk(statement):
+            if isinstance(part, ast.FunctionDef) and part.name == "__init__":
+                found += part.body
+    return set(map(ast.dump, found))
 
 
 def _lacking(level: Level) -> Sequence[str]:
-    """Return the attributes that the level shows, and that a server doesn't have at the start."""
+    """Return the attributes that the level shows, and that a server doesn't have at the start.
+
+    Raises UserError if a server has an error by then.
+    """
     with closing(Board(replace(level, shows={}))) as board:
+        if board.error:
+            raise UserError(board.error)
         world = board.attempt.world
         nodes = [cast("AsStage", world.host(name).node).yours for name in world.up()]
-        return [name for name in level.shows if not all(hasattr(node, name) for node in nodes)]
+        return [name for name in level.shows if not all(name in dir(node) for node in nodes)]

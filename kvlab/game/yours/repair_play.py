@@ -129,11 +129,12 @@ class RepairPlay:
             do()
         except KvlabError as error:
             self._play = self.starter
-            self._notice = f"{reason_of(error).rstrip('.')}. So the servers run the starter."
+            reason = reason_of(error).partition("\n")[0]
+            self._notice = f"The servers run the starter. {reason}"
 
     def _repair(self) -> Repair:
         if (text := text_in(self._piece)) == self._starter_text:
-            raise UserError(f"You haven't changed {self._piece.name} yet")
+            raise UserError(f"You haven't changed {self._piece.name} yet.")
         return Repair(self.starter.level, text)
 
     def _is_outdated(self) -> bool:
