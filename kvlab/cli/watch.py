@@ -61,7 +61,7 @@ class Progress(msgspec.Struct, frozen=True):
         """Return the keys that work now, and what they do."""
         keys = {"enter": "check again", **(keys_of(self.way) if self.way else {})}
         if way_to_the_board(self.chapter, self.verdict):
-            keys["p"] = "play it"
+            keys["p"] = "play"
         if self.verdict.passed:
             if not self.is_project:
                 keys["s"] = "our solution"
@@ -196,7 +196,9 @@ def _without_code(you: Reader, stop: Stop) -> Stop | None:
 
 
 def _keys_line(keys: Mapping[str, str]) -> Line:
-    return "   ".join(f"{key}: {what}" for key, what in keys.items()), "bright_black"
+    parts = [f"{key}: {what}" for key, what in keys.items()]
+    gap = "   " if len("   ".join(parts)) < width() else "  "
+    return gap.join(parts), "bright_black"
 
 
 def _watch(watcher: PieceWatcher) -> Stop | None:

@@ -1,6 +1,7 @@
 """A case in a terminal: its code next to the game, and the way through it in the book."""
 
 import asyncio
+from contextlib import closing
 from pathlib import Path
 
 import pytest
@@ -10,12 +11,16 @@ from kvlab.course.exercises import our_cases
 from kvlab.lab import state
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.game.compose import CODE
+from kvlab.lab.game.levels import Levels
 from kvlab.lab.game.screen import GameApp
+from kvlab.lab.game.yours import Yours
 from tests.cases.repairs import RIGHT, repaired
 from tests.helpers.sweeping import each_seed
 from tests.lab.game_layout import SMALLEST, busiest, check_whole, clickable, draw, guided
 from tests.lab.pilot import click_on, lab, shows, sim, text
 from tests.lab.playing import digits, opened, random_views
+
+PUT = "def put(self, key, value):  # mine"
 
 
 @pytest.fixture(autouse=True)
@@ -96,6 +101,21 @@ def test_c_shows_all_code_and_no_key_makes_a_move_there():
     asyncio.run(play())
 
 
+@pytest.mark.long
+def test_screen_says_whose_code_runs_and_marks_your_lines():
+    piece = Path("stale_cache.py").resolve()
+    piece.write_text(our_cases()["stale-cache"].starter_text.replace("def put(self, key, value):", PUT))
+    with closing(Levels(our_cases()["stale-cache"], lambda *_: "", yours=Yours(repair=piece))) as levels:
+        screens = []
+        for offer in ("", "mine", "mine"):
+            levels.choose(offer)
+            check_whole(levels.view(), SMALLEST)
+            screens.append(draw(levels.view()).canvas.text())
+    assert ["Code: the starter" in rows[0] for rows in screens] == [True, False, True]
+    assert "Code: your repair" in screens[1][0]
+    assert [f"20+    async {PUT}" in "".join(rows) for rows in screens] == [False, True, False]
+
+
 @pytest.mark.processes
 def test_book_leads_from_the_lesson_through_the_game_and_the_repair_back_to_the_chapter(monkeypatch):
     mine = workspace.begin(Path("kv").resolve())
@@ -117,8 +137,19 @@ def test_book_leads_from_the_lesson_through_the_game_and_the_repair_back_to_the_
         await pilot.press(*digits(case.key), "enter")
         await shows(pilot, app, "check 2 of 5")
         assert "engineers" not in text(app)
+        await click_on(pilot, app, "Watch it on the board")
+        await shows(pilot, app, "The check that fails: step 0", "Code: your stale_cache.py")
+        await pilot.press("2")
+        await shows(pilot, app, "Your code fails this check.", "wrong: read milk")
+        await pilot.press("enter")
+        await shows(pilot, app, "check 2 of 5")
         mine.piece(case).write_text(repaired(case.key, RIGHT[case.key]["counts the forgets"]))
         await shows(pilot, app, "What the real engineers did")
+        await click_on(pilot, app, "Try your attack on your repair")
+        await shows(pilot, app, "Your attack on your repair: step 0")
+        await pilot.press("2", "2", "m")
+        await shows(pilot, app, "Code: your repair", "m Starter")
+        await pilot.press("escape")
         await click_on(pilot, app, "Read how the chapter ends")
         await shows(pilot, app, "Your store is fast.")
         assert {(case.key, "break"), (case.key, "build")} <= set(mine.done())

@@ -6,6 +6,8 @@ from collections.abc import Callable
 from copy import copy
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from kvlab.course.breaking import Became
 from kvlab.errors import UserError
 from kvlab.game.cure import Replay, with_cure
@@ -46,12 +48,13 @@ def film_of_attack(attack: Attack, repair: Repair) -> Film:
     level, game = repair.level(), copy(attack.game)
     game.level = level
     replay = with_cure(game, Cure("", name="your repair", cluster=level.cluster))
+    first = replace(replay.pictures[0], said=f"{attack.remark} {replay.pictures[0].said}".strip())
     frame = View(
         title=level.title,
         goal=level.goal,
-        rule=f"{attack.remark} {level.rule}".strip(),
+        rule=level.rule,
         phase="replay",
-        picture=replay.pictures[0],
+        picture=first,
         moves=0,
         par=0,
         code=repair.code(),
@@ -59,7 +62,7 @@ def film_of_attack(attack: Attack, repair: Repair) -> Film:
         banner=f"{attack.name} on your repair",
         offers=(Offer(RESUME, "Go to the game"),),
     )
-    return Film(frame, replay.pictures, _ending(attack.name, replay))
+    return Film(frame, [first, *replay.pictures[1:]], _ending(attack.name, replay))
 
 
 def _ending(name: str, replay: Replay) -> Ending:

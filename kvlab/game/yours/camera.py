@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from msgspec.structs import replace
 
 from kvlab.check.history import Operation
+from kvlab.facts.message_words import shown
 from kvlab.game.changes import on_the_cards
 from kvlab.game.moves import words_on
 from kvlab.game.picture import picture_of
@@ -39,7 +40,7 @@ class Camera:
 
     def film(self, scenario: Scenario) -> None:
         board, world = self._board, self._board.attempt.world
-        self._take(["All servers start."])
+        self._take([f"All servers start. The cards show {shown(board.key)}."])
         run = run_scenario(scenario, world, watch=self._after_line, session=board.attempt.session)
         with world.watchdog, board.line_watch.watching():
             task = world.submit(lambda _: run)

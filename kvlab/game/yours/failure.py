@@ -59,7 +59,7 @@ def film_of_failure(check: Check, repair: Repair) -> Film:
     frame = View(
         title=level.title,
         goal=check.rule,
-        rule=f"The cards show {shown(run.about.key)}. The times are those of the check's text.",
+        rule=f"This is the run of the check {check.name}, as far as it concerns {shown(run.about.key)}.",
         phase="replay",
         picture=camera.pictures[0],
         moves=0,

@@ -109,8 +109,8 @@ class Levels:
         if found is None:
             view = replace(view, title=f"Case: {view.title}")
         else:
-            skip = Offer(SKIP, "Skip")
-            view = replace(view, title=f"{found.here.title} - {view.title}", tools=(*view.tools, skip))
+            skip = [Offer(SKIP, "Skip")] if view.par else []  # a film is no step of the path
+            view = replace(view, title=f"{found.here.title} - {view.title}", tools=(*view.tools, *skip))
         if not isinstance(self.chapter, Chapter):
             return self._of_a_case(view)
         if found is None or not self._can_go_on(view):

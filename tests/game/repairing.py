@@ -1,0 +1,53 @@
+"""A case's game with a file of the reader's, and ways to play it."""
+
+import pytest
+
+from kvlab.course.exercises import our_cases
+from kvlab.game.level import level_of
+from kvlab.game.play import Play
+from kvlab.game.yours.repair_play import RepairPlay
+from tests.cases.repairs import repaired
+
+
+class Table:
+    """The reader's file, their game, and the wins that it has saved."""
+
+    def __init__(self, folder, case, edits, saved_win):
+        self.of, self.wins = our_cases()[case], []
+        self.level, self.piece = level_of(self.of), folder / self.of.piece
+        self.save(edits)
+        starter = Play(self.level, lambda scenario: self.wins.append(scenario) or "Saved.")
+        self.play = RepairPlay(starter, self.piece, lambda: saved_win)
+
+    def save(self, edits):
+        self.piece.write_text(repaired(self.of.key, edits))
+
+    def choose(self, *offers):
+        for offer in offers:
+            self.play.choose(offer)
+        return self.play.view()
+
+    def film(self):
+        """Return the view of each step, from this one on."""
+        views = [self.play.view()]
+        while views[-1].offers[0].id == "next":
+            views.append(self.choose("next"))
+        return views
+
+
+@pytest.fixture
+def table(tmp_path):
+    tables = []
+
+    def opened(edits=(), case="stale-cache", saved_win=""):
+        tables.append(Table(tmp_path, case, edits, saved_win))
+        return tables[-1]
+
+    yield opened
+    for one in tables:
+        one.play.close()
+
+
+def wrong_errands(view):
+    customers = view.picture.customers
+    return [(one.name, errand.text) for one in customers for errand in one.errands if errand.state == "wrong"]

@@ -1,0 +1,119 @@
+"""A case's failed check on its board."""
+
+import pytest
+
+from kvlab.course.exercises import our_cases
+from kvlab.course.projects.judging import run_checks
+from kvlab.course.verdict import Check, CheckOutcome, Failure
+from tests.cases.repairs import RIGHT, WRONG
+from tests.game.repairing import table as table
+from tests.game.repairing import wrong_errands
+from tests.helpers.sweeping import FIRST, each_seed
+
+pytestmark = pytest.mark.long
+
+LATE_ANSWER = """put cart:42 milk via n1
+hold all from n1 to n2 for 10ms as late
+at 0ms get cart:42 via n2
+at 20ms put cart:42 bread via n3
+at 190ms release late
+expect get cart:42 via n2 = bread
+"""
+BY_HAND = """put cart:42 milk via n1
+inbox read_ok
+begin get cart:42 via n2 as ben
+begin put cart:42 bread via n1 as ann
+deliver read_ok from n1 to n2
+begin get cart:42 via n2 as ben
+check linearizable
+"""
+
+
+def watched(game, lines):
+    failure = Failure(expected="bread", got="milk", scenario=f"cluster stage=elsewhere.py nodes=3\n{lines}")
+    game.play.watch_failure(Check("late", "No cache stays old.", CheckOutcome.FAILED, failure=failure))
+    return game.film()
+
+
+def first_failure(game, seed=1):
+    return next(check for check in run_checks(game.of.project, game.piece, seed) if not check.passed)
+
+
+def test_real_check_has_the_names_of_its_text_and_ends_as_a_failure(table):
+    game = table()
+    game.play.watch_failure(check := first_failure(game))
+    *_, last = game.film()
+    names = check.failure.explanation.clients
+    assert (last.phase, last.picture.broken) == ("failed", check.failure.explanation.headline)
+    assert wrong_errands(last) == [(names["n2"], "read milk at n2")]
+    errands = {one.name: [errand.text for errand in one.errands] for one in last.picture.customers}
+    assert errands[names["n3"]] == ["heard ok for bread at n3"]
+
+
+def test_held_message_waits_on_the_board_until_its_line_stores_the_old_value(table):
+    views = watched(table(), LATE_ANSWER)
+    inboxes = [[message.text for message in view.picture.servers[1].inbox] for view in views]
+    last = max(place for place, inbox in enumerate(inboxes) if inbox == ["returns 'milk'"])
+    assert views[last].picture.servers[0].values == ("bread",)
+    assert views[last].picture.servers[1].decides.words == ""
+    stored = next(view.picture for view in views[last:] if view.picture.servers[1].decides.words == "milk")
+    assert (stored.ran.node, 29 in stored.ran.lines, stored.servers[1].inbox) == ("n2", True, ())
+    assert [bool(wrong_errands(view)) for view in views] == [False] * (len(views) - 1) + [True]
+
+
+def test_lines_of_an_opponent_play_with_their_own_names(table):
+    views = watched(table(), BY_HAND)
+    assert any(view.picture.servers[1].inbox for view in views)
+    assert (views[-1].phase, wrong_errands(views[-1])) == ("failed", [("Ben", "read milk at n2")])
+    assert [one.name for one in views[-1].picture.customers] == ["Cleo", "Ann", "Ben"]
+
+
+def test_each_fault_is_a_step_and_shows_on_its_card(table):
+    faults = "pause n2\nresume n2\nskew n1 -5s\npartition n3 | others\nheal\nduplicate n1 0%\n"
+    views = watched(table(), faults + LATE_ANSWER)[1:7]
+    assert [view.picture.said for view in views] == [
+        "n2 is paused.",
+        "n2 goes on.",
+        "The clock of n1 is now 5s slow.",
+        "The network is cut: n3 | others.",
+        "The network works again.",
+        "The check does this: duplicate n1 0%.",
+    ]
+    troubles = [[card.trouble for card in view.picture.servers] for view in views]
+    assert (troubles[0], troubles[3]) == (["", "paused", ""], ["", "", "cut off"])
+
+
+def test_cards_show_the_key_on_which_the_replicas_differ(table):
+    lines = "put cart:1 eggs via n1\nat 0ms put cart:7 milk via n1\nat 0ms put cart:7 bread via n2\n"
+    *_, last = watched(table(case="never-agree"), f"{lines}put cart:9 eggs via n1\ncheck convergence\n")
+    assert {card.values for card in last.picture.servers} == {("milk",), ("bread",)}
+    assert (last.phase, wrong_errands(last)) == ("failed", [])
+    assert "eggs" not in str(last.picture.customers)
+
+
+def test_check_that_measures_the_servers_blames_no_customer(table):
+    *_, last = watched(table(), "put cart:42 milk via n1\n")
+    assert (last.phase, last.picture.broken, wrong_errands(last)) == ("failed", "Milk.", [])
+
+
+def test_run_that_passes_this_time_marks_nothing(table):
+    *_, last = watched(table(RIGHT["stale-cache"]["counts the forgets"]), LATE_ANSWER)
+    assert (last.banner, last.picture.broken) == ("This time, the run went another way.", "")
+
+
+def test_endless_loop_is_not_run_again(table):
+    game = table()
+    failure = Failure(scenario=f"cluster stage=stale_cache.py\n{LATE_ANSWER}")
+    game.play.watch_failure(Check("late", "", CheckOutcome.ENDLESS, failure=failure))
+    assert "no run to watch" in game.choose().notice
+
+
+@pytest.mark.parametrize("case", our_cases() if FIRST else ["two-disks"])
+@each_seed(1)
+def test_each_wrong_repair_ends_as_a_failure(table, case, seed):
+    for name, edits in list(WRONG[case].items())[: None if FIRST else 1]:
+        game = table(edits, case)
+        if (check := first_failure(game, seed)).has_a_run:
+            game.play.watch_failure(check)
+            view = game.choose("last")
+            assert (view.phase, bool(view.picture.broken)) == ("failed", True), (name, view.notice)
