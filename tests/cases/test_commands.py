@@ -58,7 +58,7 @@ def test_update_adds_the_cases_to_an_older_workspace_and_reset_brings_the_starte
 
 def test_win_is_saved_and_noted_and_runs_on_your_own_file(mine):
     mine.piece(CACHE).write_text(REPAIR)  # the game begins with the starter
-    result = kvlab("break stale-cache --play --plain", "\n".join([*digits("stale-cache"), "1", "1", ""]))
+    result = kvlab("break stale-cache --play --plain", "\n".join([*digits("stale-cache"), "2", ""]))
     assert result.exit_code == 0
     assert "n2 has just run line 27: return self.cache[key]" in result.output
     assert result.output.endswith("To check stale_cache.py, type `kvlab watch stale-cache`.\n")

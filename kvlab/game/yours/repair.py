@@ -72,7 +72,8 @@ class Repair:
         inbox, told_of_messages = self._inbox(messages)
         cluster = str(StartCluster(str(self.file), _cluster_of(case).given)).removeprefix("cluster ")
         harmless = tuple(kind for kind in case.harmless if kind in inbox)
-        level = replace(case, cluster=cluster, inbox=inbox, harmless=harmless, cure=Cure(""), why=WHY)
+        level = replace(case, cluster=cluster, inbox=inbox, harmless=harmless, why=WHY)
+        level = replace(level, cure=Cure(""), defense=None)  # those are about the starter
         if not _set_up_in(read_text(starter_of(case))) <= _set_up_in(self.text):
             level = replace(level, roles={})  # they may be wrong now, such as the slots of each server
         lacking = _lacking(level)

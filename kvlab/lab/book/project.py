@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from functools import partial
 from itertools import takewhile
 
 from msgspec.structs import replace
@@ -13,6 +14,8 @@ from kvlab.course.verdict_text import MEASURED
 from kvlab.course.workspace import Workspace
 from kvlab.design.declaring import declared
 from kvlab.errors import UserError
+from kvlab.game.yours.failure import can_be_played
+from kvlab.game.yours.repair_play import TRY_ATTACK, RepairPlay
 from kvlab.lab.book import markdown, ways
 from kvlab.lab.book.blocks import Block, Button, Group, said
 from kvlab.lab.book.desk import Desk
@@ -20,6 +23,7 @@ from kvlab.lab.book.exercise import NEEDS_A_CLUSTER, ExercisePage
 from kvlab.lab.book.links import CallPage
 from kvlab.lab.book.runs import Simulated, simulate
 from kvlab.lab.defaults import default_config
+from kvlab.lab.game.yours import Begin
 from kvlab.script.commands import Say, StartCluster, Wait
 from kvlab.script.rehearsal import rehearsed
 
@@ -78,3 +82,29 @@ class ProjectPage(ExercisePage):
         intro = " ".join(line.command.text for line in start if isinstance(line.command, Say))
         run = await simulate(scenario, start, scenario.lines[len(start) :] or start[-1:], intro=intro)
         return run, f"{failure.got[:1].upper()}{failure.got[1:]}."
+
+
+class CasePage(ProjectPage):
+    """A failed check plays on the board of the case's game, which `open_game` shows. So does your attack."""
+
+    def __init__(
+        self, desk: Desk, mine: Workspace, of: ProjectExercise, open_game: Callable[[Begin], None]
+    ) -> None:
+        super().__init__(desk, mine, of)
+        self._open_game = open_game
+
+    def _first_when_passed(self) -> Iterator[Block]:
+        yield Button(TRY_ATTACK, CallPage(self._try_attack, label="watch"), optional=self._has_run)
+
+    def _try_attack(self) -> None:
+        self._has_run, self.viewport.chosen = True, None  # so Enter leads on afterward
+        self._open_game(RepairPlay.try_attack)
+
+    def _watch_button(self) -> Iterator[Block]:
+        if self._verdict is not None and can_be_played(self._verdict.first):
+            watch = CallPage(self._watch_failure, label="watch")
+            yield Button("Watch it on the board", watch, "Step by step, with your code.")
+
+    def _watch_failure(self) -> None:
+        check = self._check_to_watch(can_be_played)
+        self._open_game(partial(RepairPlay.watch_failure, check=check))
