@@ -105,15 +105,14 @@ def _write(drawn: Drawn, x: int, y: int, line: Line) -> None:
 def _header(view: View, focus: Focus, width: int) -> Line:
     if focus.notice:
         return [Span(fit(focus.notice, width), BAD, bold=True)]
-    if view.defense is not None:  # you make no moves here
-        return [Span(fit(view.title, width), bold=True)]
     count = [
         Span("moves ", DIM),
         Span(str(view.moves), TEXT, bold=True),
         Span("  par ", DIM),
         Span(str(view.par), TEXT),
     ]
-    count = count if view.par else []
+    if view.defense is not None or not view.par:  # you make no moves here
+        count = []
     if view.whose:
         count = [Span(fit(f" Code: {view.whose} ", width // 2), ACCENT, bold=True), Span(" "), *count]
     room = width - length(count)
