@@ -50,11 +50,13 @@ def measure() -> Iterator[Figure]:
             yield Figure(f"game: {what} to picture, {name}", ours_ms, "ms")
     yield Figure("game: the slowest move", [max(took_ms["move"]) for took_ms in rounds], "ms")
     move_ms = [median(took_ms["move"]) for took_ms in rounds]
-    for name, of_all in (("median", median), ("slowest", max)):
-        answer_ms = [of_all(took_ms["answer"]) for took_ms in rounds]
-        yield Ratio(
-            f"game: answer to a choice / move, {name}", divided(answer_ms, move_ms), at_most=ANSWER_AT_MOST
-        )
+    answers_ms = {
+        "median": [median(took_ms["answer"]) for took_ms in rounds],
+        "slowest": [max(took_ms["answer"]) for took_ms in rounds],
+    }
+    for name, answer_ms in answers_ms.items():
+        ratios = divided(answer_ms, move_ms)
+        yield Ratio(f"game: answer to a choice / move, {name}", ratios, at_most=ANSWER_AT_MOST)
         yield Figure(f"game: answer to a choice, {name}", answer_ms, "ms")
 
 
