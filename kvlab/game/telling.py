@@ -45,7 +45,7 @@ STARTS = ("restart", "wipe")
 def told(board: Board, move: Move, happened: Sequence[e.AnyEvent], ended: Iterable[TracedOperation]) -> str:
     """`ended` are the errands that have got their answer by this move."""
     opening = _opening(board, move, happened)
-    endings = [ending(operation) + _reason(board, operation) for operation in ended]
+    endings = [ending(operation) + _reason(board, operation, happened) for operation in ended]
     started = move.about if move.kind in STARTS else ""
     causes = [*_errors(happened), *_passed_on(happened), *_pruned(board, happened)]
     changes = on_the_cards(board, happened, started, move.about if move.kind == "elect" else "")
@@ -86,9 +86,14 @@ def ending(operation: TracedOperation) -> str:
     return f"{who} {'hears' if operation.outcome == 'ok' else 'gets no'} ok for {write_in_words(operation)}."
 
 
-def _reason(board: Board, operation: TracedOperation) -> str:
-    """Quote the error of a design. That of a stage only repeats what the cards show."""
+def _reason(board: Board, operation: TracedOperation, happened: Sequence[e.AnyEvent]) -> str:
+    """Quote the error of a design, unless a call has just brought one back: that has its own sentence."""
     if not board.design or operation.outcome == "ok" or not operation.text:
+        return ""
+    if any(
+        isinstance(sent, e.Sent) and sent.op == operation.op and sent.kind.endswith(RAISED)
+        for sent in happened
+    ):
         return ""
     text = shorten(without_controls(operation.text), REASON_MAX, placeholder="...")
     return f' The error says "{text}".'

@@ -268,11 +268,12 @@ class Findings:
         if not read or any(cause.variable.is_saved for cause in read):
             return None
         node, variable, index = read[0].step.node, read[0].variable, read[0].step.index
+        if index >= self.steps_of(self.wrong)[0].index:
+            return None  # the attribute may only hand a result to the method that waits for it
         for change in reversed(self.changes):
             is_there = (change.step.node, change.variable) == (node, variable) and change.step.index <= index
             if is_there and not self.has_the_answer(change.old):
-                is_older = change.step.index < self.steps_of(self.wrong)[0].index
-                return change if is_older and not change.step.is_start else None
+                return None if change.step.is_start else change
         return None
 
     def _may_have_it(self, change: Assignment) -> bool:

@@ -118,7 +118,11 @@ def test_no_line_is_marked_at_the_start_or_after_a_kill_and_a_restart_marks_only
 @pytest.mark.parametrize(
     ("case", "moves", "said"),
     [
-        ("stale-cache", 3, "n2 gets \"forget('cart:42')\". A message waits at n3."),
+        (
+            "stale-cache",
+            3,
+            "n2 gets \"forget('cart:42')\". At n2, no variable changes. A message waits at n3.",
+        ),
         ("stale-cache", 5, 'n2 gets "returns \'milk\'". At n2, "cache" is now milk. Ben reads milk.'),
         ("two-disks", 1, "Ann writes milk to cart:8 at n3. n1 and n2 store milk. Ann hears ok for milk."),
         ("dropped-write", 1, "n1 starts again, with an empty disk."),
@@ -181,7 +185,8 @@ def test_read_that_is_refused_is_told_as_an_error():
     game = solved(level("all-gone"))
     game.go_back_to(2)
     game.make(game.find("begin get cart:42 via n3 as ben"))
-    assert game.position.picture.said == "Ben asks n3. Ben gets an error."
+    error = "n1 answers everything with the error Failed('the primary is still starting')."
+    assert game.position.picture.said == f"Ben asks n3. {error} Ben gets an error."
     assert game.position.picture.customers[1].errands[0].text == "got an error"
 
 

@@ -101,7 +101,13 @@ def test_the_board_tells_the_error_that_a_call_brings_back(tmp_path):
     ]
     said = pictures(tmp_path, "stale-cache", edits, moves=3)[0][3].said
     assert "n2 answers forget with the error Failed('busy')." in said
-    assert 'Ann gets no ok for bread. The error says "' in said
+    assert said.endswith("Ann gets no ok for bread.")
+
+
+def test_the_board_quotes_an_error_that_no_call_explains(tmp_path):
+    edits = [("        value = await", "        raise kvlab.Failed('not today')\n        value = await")]
+    said = pictures(tmp_path, "stale-cache", edits, moves=1)[0][1].said
+    assert said.endswith('Ben gets an error. The error says "not today".')
 
 
 def failure(folder, case, edits):
