@@ -150,6 +150,8 @@ class Tried(msgspec.Struct, frozen=True):
     price: tuple[str, ...]
     """One for each of the table's `prices`."""
     is_chosen: bool = False
+    options: tuple[str, ...] = ()
+    """The settings again, for a table with a column for each dial."""
 
 
 class Defending(msgspec.Struct, frozen=True, kw_only=True):

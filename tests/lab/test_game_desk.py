@@ -20,15 +20,11 @@ WISHES = ("No old cart", "The shop is open with one server dead")
 
 
 def a_view(rows, chosen=0, dials=2):
-    table = [
-        Tried(
-            f"W = {at // 3 + 1}, R = {at % 3 + 1}",
-            (MARKS[at % 3], MARKS[1]),
-            ("3", "12", f"{at}.5 ms"),
-            at == chosen,
-        )
-        for at in range(rows)
-    ]
+    table = []
+    for at in range(rows):
+        w, r = str(at // 3 + 1), str(at % 3 + 1)
+        marks, price = (MARKS[at % 3], MARKS[1]), ("3", "12", f"{at}.5 ms")
+        table.append(Tried(f"W = {w}, R = {r}", marks, price, at == chosen, (w, r, "3")[:dials]))
     options = {name: tuple(Offer(f"set {name} = {one}", one) for one in "123") for name in "WRN"[:dials]}
     defense = Defending(
         wishes=WISHES,
@@ -73,15 +69,15 @@ def test_the_desk_shows_all_rows_and_no_moves(size, dials, rows):
     assert [f"{at}.5 ms" in screen for at in range(rows)] == [True] * rows
     assert "par 5" not in screen
     assert "An old sentence" not in screen
-    assert ("Nothing yet" in screen) is (rows == 0)
+    assert ("Nothing tried yet" in screen) is (rows == 0)
 
 
 def test_without_color_and_unicode_each_mark_and_each_choice_has_its_sign():
     lines = [" ".join(line.split()) for line in text(a_view(3, chosen=1), (120, 40), ascii=True).splitlines()]
     assert "W o 1 * 2 o 3 replicas take part" in lines
-    assert "W = 1, R = 1 X old cart in 5 moves + no attack 3 12 0.5 ms" in lines
-    assert "> W = 1, R = 2 + no attack + no attack 3 12 1.5 ms" in lines
-    assert "W = 1, R = 3 ? none found yet + no attack 3 12 2.5 ms" in lines
+    assert "1 1 X old cart in 5 moves + no attack 3 12 0.5 ms" in lines
+    assert "> 1 2 + no attack + no attack 3 12 1.5 ms" in lines
+    assert "1 3 ? none found yet + no attack 3 12 2.5 ms" in lines
 
 
 @pytest.mark.parametrize("chosen", [0, 13, 26])
@@ -89,7 +85,7 @@ def test_a_long_table_keeps_the_chosen_row_and_counts_the_others(chosen):
     lines = text(a_view(27, chosen)).splitlines()
     shown = [at for at in range(27) if any(f" {at}.5 ms" in line for line in lines)]
     (counts,) = [line for line in lines if " more " in line]
-    assert any(line.startswith(" ▶ W") and f" {chosen}.5 ms" in line for line in lines)
+    assert any(line.startswith(" ▶ ") and f" {chosen}.5 ms" in line for line in lines)
     assert (f"{shown[0]} more above" in counts) is (shown[0] > 0)
     assert (f"{26 - shown[-1]} more below" in counts) is (shown[-1] < 26)
 

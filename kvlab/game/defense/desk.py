@@ -84,7 +84,8 @@ class Desk:
         for choice in Choice.each(self._choice.level):  # in this order, a pattern is easy to see
             if (row := self._table.get(choice.options)) is not None:
                 marks = tuple(finding.mark for finding in row.findings)
-                table.append(Tried(choice.name, marks, row.price, choice.options == self._choice.options))
+                is_chosen = choice.options == self._choice.options
+                table.append(Tried(choice.name, marks, row.price, is_chosen, choice.options))
         return Defending(
             wishes=tuple(wish.text for wish in self._defense.wishes),
             prices=tuple(PRICES[price][0] for price in self._defense.prices),

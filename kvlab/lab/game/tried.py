@@ -15,8 +15,7 @@ from kvlab.lab.game.lines import Line, broken, padded
 
 MARKS = {"broken": ("✗", BAD, "broken"), "held": ("✓", GOOD, "no attack"), "open": ("?", ACCENT, "none yet")}
 """For each state: its sign, its color, and its words in a narrow table."""
-SETTINGS = "You tried"
-EMPTY = "Nothing yet. Each attack by kvlab adds a row."
+EMPTY = "Nothing tried yet. Each attack by kvlab adds a row."
 POINTER = "▶ "
 """What stands before the row of the settings that you have chosen now."""
 
@@ -81,7 +80,10 @@ def _columns(defense: Defending, *, wraps: bool, is_brief: bool) -> list[Column]
         return Column(head, cells, max([least, *(cell_len(cell.text) for cell in cells)]), is_a_price)
 
     rows = defense.table
-    columns = [column(SETTINGS, [Span(tried.settings, TEXT) for tried in rows])]
+    columns = [
+        column(dial.name, [Span(tried.options[at], TEXT) for tried in rows])
+        for at, dial in enumerate(defense.dials)
+    ]
     for at, wish in enumerate(defense.wishes):
         columns.append(column(wish, [_mark(tried.marks[at], is_brief=is_brief) for tried in rows]))
     for at, price in enumerate(defense.prices):
