@@ -29,8 +29,9 @@ check linearizable
 """
 
 
-def watched(game, lines):
-    failure = Failure(expected="bread", got="milk", scenario=f"cluster stage=elsewhere.py nodes=3\n{lines}")
+def watched(game, lines, got="milk"):
+    cluster = "cluster stage=elsewhere.py nodes=3 chance=named"
+    failure = Failure(expected="bread", got=got, scenario=f"{cluster}\n{lines}")
     game.play.watch_failure(Check("late", "No cache stays old.", CheckOutcome.FAILED, failure=failure))
     return game.film()
 
@@ -65,7 +66,7 @@ def test_lines_of_an_opponent_play_with_their_own_names(table):
     views = watched(table(), BY_HAND)
     assert any(view.picture.servers[1].inbox for view in views)
     assert (views[-1].phase, wrong_errands(views[-1])) == ("failed", [("Ben", "read milk at n2")])
-    assert [one.name for one in views[-1].picture.customers] == ["Cleo", "Ann", "Ben"]
+    assert [one.name for one in views[-1].picture.customers] == ["Cleo", "Ben", "Ann"]
 
 
 def test_each_fault_is_a_step_and_shows_on_its_card(table):
@@ -92,8 +93,9 @@ def test_cards_show_the_key_on_which_the_replicas_differ(table):
 
 
 def test_check_that_measures_the_servers_blames_no_customer(table):
-    *_, last = watched(table(), "put cart:42 milk via n1\n")
-    assert (last.phase, last.picture.broken, wrong_errands(last)) == ("failed", "Milk.", [])
+    *_, last = watched(table(), "put cart:11 eggs via n1\nput cart:1 milk via n1\n", "n1 still has cart:11.")
+    assert (last.phase, last.picture.broken, wrong_errands(last)) == ("failed", "n1 still has cart:11.", [])
+    assert last.picture.servers[0].values == ("eggs",)
 
 
 def test_run_that_passes_this_time_marks_nothing(table):

@@ -68,6 +68,7 @@ def test_repair_may_lack_what_the_cards_show(table):
     game.piece.write_text(game.of.starter_text.replace("self.cache", "self.known"))
     view = game.choose("mine", READ)
     assert (view.whose, view.moves, view.picture.servers[1].decides) == ("your repair", 1, None)
+    assert view.rule.endswith("It starts without self.cache.")
 
 
 @pytest.mark.parametrize(

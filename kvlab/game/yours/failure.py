@@ -6,6 +6,7 @@ time takes a picture whenever something happens to that key. Neither changes a l
 
 from __future__ import annotations
 
+import re
 from contextlib import closing
 from typing import NamedTuple
 
@@ -25,6 +26,9 @@ from kvlab.script.guarantees import copies
 from kvlab.script.parse import Scenario, parse
 from kvlab.script.run import Report, run_scenario
 from kvlab.why.contradiction import Contradiction, contradiction_in
+from kvlab.why.people import People
+from kvlab.why.record import Record
+from kvlab.why.replaying import Replay
 from kvlab.world.sim import SimWorld
 
 ANOTHER_WAY = Ending(
@@ -46,9 +50,11 @@ def film_of_failure(check: Check, repair: Repair) -> Film:
         raise UserError("This check has no run to watch")
     level, scenario = repair.level(), parse(failure.scenario, "the check")
     cluster = StartCluster(str(repair.file), scenario.cluster.given)
-    run = _first_run(cluster, scenario, is_explained=failure.explanation is not None)
-    names = {} if failure.explanation is None else failure.explanation.clients
-    customers = Customers([one for one in run.report.history if one.key == run.about.key], names)
+    run = _first_run(cluster, scenario, failure)
+    replay = Replay(scenario, cluster.config(), run.report, "", Record(str(repair.file), until_ms=0))
+    customers = Customers(
+        [one for one in run.report.history if one.key == run.about.key], People(replay, run.about.ops)
+    )
     with closing(RunBoard(level, cluster, run.about.key)) as board:
         camera = Camera(board, customers, run.about)
         camera.film(scenario)
@@ -80,7 +86,7 @@ def _ends_with_a_test(scenario: Scenario) -> bool:
 def _contradiction_in_words(failure: Failure) -> str:
     got = failure.got.partition("\n")[0].rstrip(".")
     if failure.explanation is None or not _ends_with_a_test(parse(failure.scenario)):
-        return f"{got[:1].upper()}{got[1:]}."
+        return f"{got}."
     return failure.explanation.headline
 
 
@@ -89,7 +95,7 @@ class _Run(NamedTuple):
     about: Contradiction
 
 
-def _first_run(cluster: StartCluster, scenario: Scenario, *, is_explained: bool) -> _Run:
+def _first_run(cluster: StartCluster, scenario: Scenario, failure: Failure) -> _Run:
     world = SimWorld(cluster.config())
 
     async def run() -> tuple[Report, list[Key]]:
@@ -100,8 +106,13 @@ def _first_run(cluster: StartCluster, scenario: Scenario, *, is_explained: bool)
         return report, [key for key, values in running.items() if len(values) > 1]
 
     report, disputed = world.run(run())
-    keys = [*disputed, *(one.key for one in reversed(report.history)), b"cart:42"]
+    used = [one.key for one in reversed(report.history)]
+    named = set(re.findall(r"[\w:-]*\w", failure.got))
+    # A failing line or a wrong answer usually has a key. If not, the reader looks for the one in the text.
+    keys = [*(key for key in used if shown(key) in named), *disputed, *used, b"cart:42"]
     about = contradiction_in(scenario, report, keys[0])
-    if report.failure is None and not is_explained:  # the check has measured the servers, and no answer
+    if (
+        report.failure is None and failure.explanation is None
+    ):  # the check has measured the servers, and no answer
         about = Contradiction(about.key)
     return _Run(report, about)

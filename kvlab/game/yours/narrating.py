@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 
 from kvlab.check.history import Operation
 from kvlab.facts.message_words import shown, values_shown
@@ -11,7 +11,7 @@ from kvlab.game.view import Customer, Errand
 from kvlab.script import commands as c
 from kvlab.script.reader import duration
 from kvlab.why.contradiction import node_of
-from kvlab.why.people import OUR_NAMES
+from kvlab.why.people import People
 from kvlab.world.sim.holds import ALL
 
 ERRANDS_SHOWN = 2
@@ -56,15 +56,13 @@ def told_of_line(command: c.Command) -> str:
 def _told_of_hold(hold: c.Hold) -> str:
     which = ["some" if hold.percent is not None else "", "" if hold.message == ALL else hold.message]
     way = [f"from {hold.sender}" if hold.sender else "", f"to {hold.receiver}" if hold.receiver else ""]
-    does = "holds back"
+    does, end = "catches", ", to deliver them later."
     if hold.lost:
-        does = "loses"
+        does, end = "loses", "."
     elif hold.copies:
-        does = "keeps copies of"
-    elif hold.late:
-        does = "delays"
+        does, end = "copies", ", to deliver them again."
     when = "From now on" if hold.ms is None else f"For {duration(hold.ms)}"
-    return " ".join(filter(None, [f"{when}, the network", does, *which, "messages", *way])) + "."
+    return " ".join(filter(None, [f"{when}, the network", does, *which, "messages", *way])) + end
 
 
 def is_same(one: Operation, other: Operation) -> bool:
@@ -77,20 +75,15 @@ def _request(operation: Operation) -> tuple[object, ...]:
 
 
 class Customers:
-    """The customers of one key, with the names that the check's text has for each server's customer."""
+    """The customers of one key. `people` names them, as it does for the check's text."""
 
-    def __init__(self, history: Sequence[Operation], by_node: Mapping[str, str]) -> None:
+    def __init__(self, history: Sequence[Operation], people: People) -> None:
         """`history`: all that they will do."""
-        taken = {*by_node.values(), *(one.client for one in history)}
-        free = [name for name in OUR_NAMES if name not in taken]
-        unnamed = dict.fromkeys(node_of(one) for one in history if node_of(one) not in by_node)
-        self._by_node = {**dict(zip(unnamed, free, strict=False)), **by_node}
-        self._names = list(dict.fromkeys(map(self.name_of, history)))
+        self._people = people
+        self._names = {_request(one): people.of(one) for one in sorted(history, key=lambda one: one.start_ms)}
 
     def name_of(self, operation: Operation) -> str:
-        if operation.session != node_of(operation):  # its line has a name
-            return operation.client
-        return self._by_node.get(node_of(operation), "A customer")
+        return self._names.get(_request(operation)) or self._people.of(operation)
 
     def told_of_start(self, operation: Operation) -> str:
         doing = f"asks {node_of(operation)}" if operation.kind == "get" else _doing(operation)
@@ -108,7 +101,7 @@ class Customers:
         wrong: Operation | None = None,
     ) -> tuple[Customer, ...]:
         """Return each one's last errands, and those of the `proof`."""
-        errands: dict[str, list[tuple[Operation, Errand]]] = {name: [] for name in self._names}
+        errands: dict[str, list[tuple[Operation, Errand]]] = {name: [] for name in self._names.values()}
         for one in ended:
             errand = Errand(f"{_done(one)} at {node_of(one)}", "ok" if one.outcome == "ok" else "no ok")
             if wrong is not None and is_same(one, wrong):

@@ -76,13 +76,10 @@ class Repair:
         level = replace(level, cure=Cure(""), defense=None)  # those are about the starter
         if not _set_up_in(read_text(starter_of(case))) <= _set_up_in(self.text):
             level = replace(level, roles={})  # they may be wrong now, such as the slots of each server
-        lacking = _lacking(level)
-        shows = {attribute: label for attribute, label in case.shows.items() if attribute not in lacking}
         told = [RULE.format(piece=case.piece), told_of_messages]
-        if lacking:
+        if lacking := _lacking(level):
             told.append(f"It starts without {listed((f'self.{name}' for name in lacking), 'or')}.")
-        decides = case.decides if case.decides in shows else ""
-        return replace(level, shows=shows, decides=decides, rule=" ".join(filter(None, told)))
+        return replace(level, rule=" ".join(filter(None, told)))
 
     def _inbox(self, messages: Collection[str]) -> tuple[tuple[str, ...], str]:
         """Return the messages that wait for the player, and a sentence if they aren't the starter's.
@@ -122,7 +119,7 @@ def _lacking(level: Level) -> Sequence[str]:
 
     Raises UserError if a server has an error by then.
     """
-    with closing(Board(replace(level, shows={}))) as board:
+    with closing(Board(level)) as board:
         if board.error:
             raise UserError(board.error)
         world = board.attempt.world
