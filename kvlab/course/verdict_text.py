@@ -255,7 +255,7 @@ def _headline(rule: str, found: Failure, columns: int) -> list[Line]:
     """A rule about reads also needs its writes. So if a request gets no ok, name that one first."""
     if found.explanation is None or not found.explanation.refused:
         return colored(wrapped(rule, columns=columns), "bold")
-    refused = f"{found.explanation.refused} got no ok, and this check needs one."
+    refused = f"{found.explanation.refused}, and this check needs one."
     return [
         *colored(wrapped(refused, columns=columns), "bold"),
         *colored(wrapped(rule, "The check: ", columns=columns)),

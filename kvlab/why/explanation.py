@@ -75,7 +75,7 @@ class Explanation(msgspec.Struct, frozen=True):
     others: str = ""
     """The faults that no moment tells, in one sentence."""
     refused: str = ""
-    """If the run fails only because a request gets no ok, which one that is: "Ann's write"."""
+    """Such as "Ann's write got no ok", if the run fails only because of that."""
 
     def lines(self, columns: int = COLUMNS, rows: int = ROWS, encoding: str = "utf-8") -> list[str]:
         """Lay it out. Leave out the least important moments until it fits."""

@@ -214,6 +214,14 @@ class Findings:
         _, start, end, ended = min(pairs, key=lambda pair: pair[0])  # with `inbox`, several are very near
         return Served(end, ended, self._steps_that_serve(ended, start, end))
 
+    def begun_for(self, op: Operation) -> list[NodeStep]:
+        """Return the steps of an operation's method, even if that hasn't ended."""
+        starts = [start for start in self.events(events.OpStarted) if _is_start_of(op, start[1])]
+        if not starts:
+            return []
+        order, started = min(starts, key=lambda start: abs(start[1].at_ms - op.start_ms))
+        return self._steps_that_serve(started, order, self.end)
+
     def steps_of(self, op: Operation | None) -> list[NodeStep]:
         served = op and self.served(op)
         return served.steps if served else []
@@ -225,10 +233,12 @@ class Findings:
             return entry is None if self.found is None else contains(entry, self.found)
         return contains(value, self.found)
 
-    def _steps_that_serve(self, ended: events.OpEnded, start: StepOrder, end: StepOrder) -> list[NodeStep]:
+    def _steps_that_serve(
+        self, op: events.OpStarted | events.OpEnded, start: StepOrder, end: StepOrder
+    ) -> list[NodeStep]:
         for step in self.record.steps[start.step + 1 : end.step + 1]:
             is_first = step.kind is StepKind.CALLED and not step.trigger and not step.earlier
-            if is_first and (step.node, step.op) == (ended.node, ended.op):
+            if is_first and (step.node, step.op) == (op.node, op.op):
                 return [*step.with_later()]
         return []
 

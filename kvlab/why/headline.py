@@ -11,7 +11,7 @@ from kvlab.why.contradiction import value_of
 from kvlab.why.findings import Findings
 from kvlab.why.words import short, spelled
 
-REQUESTS = {"put": "write", "get": "read", "delete": "delete"}
+REFUSALS = {"put": "write got no ok", "get": "read got no result", "delete": "delete got no ok"}
 
 
 def headline_of(findings: Findings) -> str:
@@ -28,11 +28,11 @@ def headline_of(findings: Findings) -> str:
 
 
 def refused_in(findings: Findings) -> str:
-    """Return "Ann's write" if the run fails because that gets no ok."""
+    """Return "Ann's write got no ok", if that's why the run fails."""
     op = findings.wrong
     if op is None or op.outcome == "ok" or not findings.needs_an_ok:
         return ""
-    return f"{findings.people.of(op)}'s {REQUESTS[op.verb]}"
+    return f"{findings.people.of(op)}'s {REFUSALS[op.verb]}"
 
 
 def _when(op: Operation, before: Operation, at: int) -> str:

@@ -178,6 +178,7 @@ def _deed(change: Assignment, value: str | None) -> str:
     if new is MISSING:
         return f"deletes {name}, which was {short(old)}"
     old_matters = smaller(new, old) or new is None or change.variable.place == "store"
+    old_matters |= change.variable.place == "self" and contains(old, value) and not contains(new, value)
     if old is not MISSING and old_matters and short(old) != short(new):
         return f"changes {name} from {short(old)} to {short(new)}"
     return f"sets {name} = {short(new, MORE_ROOM)}"

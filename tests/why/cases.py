@@ -554,6 +554,17 @@ CASES = {
         "inbox none; kill n3; begin put k milk via n1 as ann; restart n3; begin get k via n3 as ben; "
         "check linearizable",
     ),
+    "a client gives up while a call waits": (
+        AT_N1,
+        "kill n1; put k milk via n2 within 100ms; expect result = ok",
+    ),
+    "a late message replaces a newer value in a cache": (
+        CACHE.replace("forget, key)", "forget, key, value)")
+        .replace("forget(self, key)", "forget(self, key, value)")
+        .replace("self.cache.pop(key, None)", "self.cache[key] = value"),
+        "inbox forget; begin put k milk via n3 as zoe; begin put k bread via n1 as ann; "
+        "deliver forget from n1 to n2; deliver forget from n3 to n2; expect get k via n2 = bread",
+    ),
     "a day passes": (
         AT_N1,
         "put k milk via n2; hold keep from n2 as h; put k eggs via n2; pause n3; wait 1440m; resume n3; "

@@ -577,6 +577,12 @@ class Claims:
     def is_silent(self, client):
         need(not self._operation(client, lambda op: op.outcome != "ok"), "it does")
 
+    @form(rf"It still waits for (n\d+) to answer (\w+){LINE}\.")
+    def waits_for(self, node, method, line, caller):
+        if node != self.node:
+            self.got_no_answer(method, node, line, caller)
+        self._ran(self.node, line, caller, self.op.start_ms, self.ms, "await")
+
     @form(rf"It's saved (at least )?on (no node|{NODES})\.")
     def saved_on(self, at_least, nodes):
         value = text_of(self.op.value or self.op.found[0])

@@ -49,8 +49,9 @@ def answers_to_clients(findings: Findings) -> Iterator[Statement]:
         if statement := about_answer(findings, op):
             yield statement
         elif op is findings.wrong and op.outcome != "ok":
-            text = f"{node_of(op)} doesn't answer {findings.people.of(op)}."
-            yield Statement(op.end_ms, StepOrder(len(findings.steps)), node_of(op), text)
+            waits, lines = _whom_it_waits_for(findings, op)
+            text = f"{node_of(op)} doesn't answer {findings.people.of(op)}.{waits}"
+            yield Statement(op.end_ms, StepOrder(len(findings.steps)), node_of(op), text, lines)
 
 
 def errors_of_calls(findings: Findings) -> Iterator[Statement]:
@@ -183,6 +184,17 @@ def _what_went_wrong(steps: Sequence[NodeStep]) -> Grounds:
         text += "".join(f" {question.method} got {one}{where(question.stack)}." for one in got)
         lines += cited(question.stack)
     return text, lines
+
+
+def _whom_it_waits_for(findings: Findings, op: Operation) -> Grounds:
+    """Only a call that the method's last step has made for one node is certainly what it waits for."""
+    for step in findings.begun_for(op)[-1:]:
+        for call in step.sent[-1:]:
+            is_awaited = step.waits and call.stack == step.last_stack and findings.is_alive(step)
+            if is_awaited and len(call.asked) == 1 and not call.answers and not call.refused_by:
+                words = f" It still waits for {call.asked[0]} to answer {call.method}{where(call.stack)}."
+                return words, cited(call.stack)
+    return NO_GROUNDS
 
 
 def _where_it_was_kept(findings: Findings, steps: Sequence[NodeStep], node: str) -> Grounds | None:
