@@ -59,6 +59,8 @@ def test_held_message_waits_on_the_board_until_its_line_stores_the_old_value(tab
     assert views[last].picture.servers[1].decides.words == ""
     stored = next(view.picture for view in views[last:] if view.picture.servers[1].decides.words == "milk")
     assert (stored.ran.node, 29 in stored.ran.lines, stored.servers[1].inbox) == ("n2", True, ())
+    step = [view.picture for view in views].index(stored)
+    assert views[-1].text.endswith(f"n2 has had milk since step {step}.")
     assert [bool(wrong_errands(view)) for view in views] == [False] * (len(views) - 1) + [True]
 
 

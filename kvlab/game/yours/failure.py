@@ -7,14 +7,16 @@ time takes a picture whenever something happens to that key. Neither changes a l
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 from contextlib import closing
 from typing import NamedTuple
 
+from kvlab.check.history import Operation
 from kvlab.copies import Key
 from kvlab.course.verdict import Check, Failure
 from kvlab.errors import UserError
 from kvlab.facts.message_words import shown
-from kvlab.game.view import Offer, View
+from kvlab.game.view import Offer, Picture, View
 from kvlab.game.yours.camera import Camera
 from kvlab.game.yours.film import RESUME, Ending, Film
 from kvlab.game.yours.narrating import Customers
@@ -25,7 +27,7 @@ from kvlab.script.commands import Expect, StartCluster, WaitUntil
 from kvlab.script.guarantees import copies
 from kvlab.script.parse import Scenario, parse
 from kvlab.script.run import Report, run_scenario
-from kvlab.why.contradiction import Contradiction, contradiction_in
+from kvlab.why.contradiction import Contradiction, contradiction_in, node_of
 from kvlab.why.people import People
 from kvlab.why.record import Record
 from kvlab.why.replaying import Replay
@@ -61,7 +63,8 @@ def film_of_failure(check: Check, repair: Repair) -> Film:
         ending = ANOTHER_WAY
         if run.report.failure is not None or not _ends_with_a_test(scenario):
             camera.mark(_contradiction_in_words(failure))
-            ending = Ending("Your code fails this check.", f"The check expected {failure.expected}.", True)
+            text = f"The check expected {failure.expected}. {_origin(run.about.wrong, camera.pictures)}"
+            ending = Ending("Your code fails this check.", text.strip(), has_failed=True)
     frame = View(
         title=level.title,
         goal=check.rule,
@@ -76,6 +79,19 @@ def film_of_failure(check: Check, repair: Repair) -> Film:
         offers=(Offer(RESUME, "Go to the game"),),
     )
     return Film(frame, camera.pictures, ending)
+
+
+def _origin(wrong: Operation | None, pictures: Sequence[Picture]) -> str:
+    """Say since which step the server has had its wrong answer. "": its card doesn't show that."""
+    if wrong is None or wrong.kind != "get" or not wrong.found:
+        return ""
+    node, value, since = node_of(wrong), shown(wrong.found[0]), len(pictures)
+    for picture in reversed(pictures):
+        card = next(card for card in picture.servers if card.name == node)
+        if value not in card.values and (card.decides is None or card.decides.words != value):
+            break
+        since -= 1
+    return f"{node} has had {value} since step {since}." if since < len(pictures) else ""
 
 
 def _ends_with_a_test(scenario: Scenario) -> bool:
@@ -114,5 +130,5 @@ def _first_run(cluster: StartCluster, scenario: Scenario, failure: Failure) -> _
     if (
         report.failure is None and failure.explanation is None
     ):  # the check has measured the servers, and no answer
-        about = Contradiction(about.key)
+        about = Contradiction(keys[0])
     return _Run(report, about)

@@ -10,7 +10,7 @@ from kvlab.lab.drawing.spans import Span
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, GOOD, TEXT
 from kvlab.lab.game.lines import Line, beside, broken, flowed, paragraph, with_foods
 
-COLORS = ("#ffc2d4", "#d5e8a0")
+COLORS = ("#ffc2d4", "#d5e8a0", "#c9d6ff", "#ffe0a8")
 SIGNS = {
     "later": ("○", DIM),
     "waiting": ("●", ACCENT),
