@@ -1,12 +1,13 @@
 """The opponent's moves. Each is about a message that it has seen, and becomes a line or two of a scenario.
 
-Invariant: a move changes nothing before its message arrives. So that message comes again in the new game.
+Up to its first fault, a new game is the same as the one before it. So the message comes again.
 """
 
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Sequence
+from enum import Enum, auto
 from itertools import count, filterfalse, pairwise
 from math import ceil
 from typing import NamedTuple
@@ -34,6 +35,14 @@ class Arrival(NamedTuple):
     message: Message
 
 
+class Reach(Enum):
+    """Which messages of a line a fault hits."""
+
+    ONE = auto()
+    CABLE = auto()  # all of this type between these two servers
+    SENDER = auto()  # all of this type that this server sends
+
+
 class Move(NamedTuple):
     """A fault hits the messages like this one that arrive between `from_ms` and `to_ms` of its line."""
 
@@ -43,11 +52,16 @@ class Move(NamedTuple):
     to_ms: int
     until: int = 0
     """The line before which a late message arrives, or a copy."""
+    reach: Reach = Reach.ONE
 
     def __str__(self) -> str:
         message = self.arrival.message
         if self.fault is Fault.RESTART:
             return f"{message.receiver} restarts after {message}"
+        if self.reach is Reach.SENDER:
+            return f"each `{message.kind}` from {message.sender} gets lost for a while"
+        if self.reach is Reach.CABLE:
+            return f"each {message} gets lost for a while"
         what = {Fault.DELAY: "comes late", Fault.LOSS: "gets lost", Fault.DUPLICATION: "comes again later"}
         return f"{message} {what[self.fault]}"
 
@@ -62,18 +76,33 @@ class Seen(NamedTuple):
 
 def moves_in(scenario: Sequence[Command], seen: Seen, faults: Collection[Fault]) -> Iterator[Move]:
     """Yield all moves with these faults. Of equal messages in a line, they hit the first, second or all."""
-    alike: dict[tuple[int, Message], list[Arrival]] = defaultdict(list)
-    for arrival in seen.arrivals:
-        alike[arrival.line, arrival.message].append(arrival)
-    for (line, _message), (first, *later) in alike.items():
+    for first, *later in _alike(seen.arrivals, lambda message: message):
         yield from _moves_on(first, 0, seen, faults)
         if not later:
             continue
         second = later[0]
-        if isinstance(scenario[line], Wait) and second.after_ms > first.after_ms:  # a hold can begin in it
+        if (
+            isinstance(scenario[first.line], Wait) and second.after_ms > first.after_ms
+        ):  # a hold can begin in it
             yield from _moves_on(second, second.after_ms, seen, faults)
         if Fault.LOSS in faults:
-            yield Move(second, Fault.LOSS, 0, ceil(seen.began_ms[line + 1] - seen.began_ms[line]))
+            yield _losing_all(second, seen, Reach.CABLE)
+    for sent in _alike(seen.arrivals, lambda message: (message.kind, message.sender)):
+        if Fault.LOSS in faults and len({arrival.message.receiver for arrival in sent}) > 1:
+            yield _losing_all(sent[0], seen, Reach.SENDER)
+
+
+def _alike(arrivals: Sequence[Arrival], key: Callable[[Message], Hashable]) -> Iterable[list[Arrival]]:
+    """Group the messages of each line."""
+    groups: dict[Hashable, list[Arrival]] = defaultdict(list)
+    for arrival in arrivals:
+        groups[arrival.line, key(arrival.message)].append(arrival)
+    return groups.values()
+
+
+def _losing_all(arrival: Arrival, seen: Seen, reach: Reach) -> Move:
+    line_ms = seen.began_ms[arrival.line + 1] - seen.began_ms[arrival.line]
+    return Move(arrival, Fault.LOSS, 0, max(1, ceil(line_ms)), reach=reach)
 
 
 def _moves_on(arrival: Arrival, from_ms: int, seen: Seen, faults: Collection[Fault]) -> Iterator[Move]:
@@ -108,7 +137,8 @@ def with_moves(scenario: Sequence[Command], moves: Sequence[Move]) -> list[list[
         is_lost, copies = move.fault is Fault.LOSS, move.fault is Fault.DUPLICATION
         name = None if is_lost else next(names)
         for_ms = move.to_ms - move.from_ms
-        hold = Hold(kind, NodeName(sender), to, ms=for_ms, lost=is_lost, copies=copies, name=name)
+        only_to = None if move.reach is Reach.SENDER else to
+        hold = Hold(kind, NodeName(sender), only_to, ms=for_ms, lost=is_lost, copies=copies, name=name)
         added[line].append((move.from_ms, hold))
         if name is not None:
             added[move.until].append((0, Release(name)))

@@ -8,9 +8,10 @@ Invariant: games and steps are counted, and chance is fixed. So no seed and no m
 
 from __future__ import annotations
 
-from collections import Counter, defaultdict
-from collections.abc import Hashable, Sequence
-from itertools import zip_longest
+import ast
+from collections import Counter
+from collections.abc import Collection, Hashable, Sequence
+from functools import cache
 from random import Random
 
 from msgspec.structs import replace
@@ -22,15 +23,18 @@ from kvlab.course.projects.casts.shortening import shortened
 from kvlab.course.projects.counting import METER
 from kvlab.course.projects.project import Cast, Rung
 from kvlab.course.projects.shop import Complaint, Visit
+from kvlab.design.calling import words
 from kvlab.opponent.search import Search
 
 MOVES_MAX = 3
+TURNS_OF_A_NEW_KIND = 3
+"""How many moves on a type of message that the starter lacks come before one on each of the others."""
 
 
 class CastTable:
     """A `Table` for the search. The moves only change the scenario, and `is_won` plays it."""
 
-    def __init__(self, visit: Visit, cast: Cast, lines: Lines, *, only_follows_up: bool = True) -> None:
+    def __init__(self, visit: Visit, cast: Cast, lines: Lines, only_follows_up: bool) -> None:
         """Without `only_follows_up`, any later message can be the next move. That's for a long search."""
         self._visit, self._cast, self._lines, self._only_follows_up = visit, cast, lines, only_follows_up
         self._made: tuple[Move, ...] = ()
@@ -64,7 +68,7 @@ class CastTable:
         if self._made and self._only_follows_up:
             caused = _beyond(seen.arrivals, self._seen[self._made[:-1]].arrivals)
             moves = [move for move in moves if move.arrival in caused]
-        return _mixed(moves)
+        return _mixed(moves, _kinds_in(self._visit.project.starter_text))
 
 
 def _beyond(arrivals: Sequence[Arrival], before: Sequence[Arrival]) -> set[Arrival]:
@@ -78,29 +82,44 @@ def _beyond(arrivals: Sequence[Arrival], before: Sequence[Arrival]) -> set[Arriv
     return more
 
 
-def _mixed(moves: Sequence[Move]) -> list[Move]:
-    """Let the faults and the types of message take turns. Otherwise, heartbeats might use up all games."""
-    groups: dict[Hashable, list[Move]] = defaultdict(list)
-    for move in Random(0).sample(moves, len(moves)):
-        groups[move.fault, move.arrival.message.kind].append(move)
-    return [move for turn in zip_longest(*groups.values()) for move in turn if move is not None]
+def _mixed(moves: Sequence[Move], starters_kinds: Collection[str]) -> list[Move]:
+    """Let the faults and the types of message take turns. Otherwise, heartbeats might use up all games.
+
+    The messages that a repair has added get more turns. And the latest message comes first, because it has
+    missed the most.
+    """
+    end = max((move.until for move in moves), default=0)
+    turns: Counter[Hashable] = Counter()
+    place = {}
+    for move in sorted(Random(0).sample(moves, len(moves)), key=lambda move: move.until != end):
+        kind = move.arrival.message.kind
+        group = move.fault, move.reach, kind
+        turns[group] += TURNS_OF_A_NEW_KIND if kind in starters_kinds else 1
+        place[move] = turns[group]
+    return sorted(place, key=place.__getitem__)
 
 
-def attack(visit: Visit, rung: Rung) -> None:
+@cache
+def _kinds_in(starter_text: str) -> Collection[str]:
+    """Return the types of message that this design can have."""
+    tree = ast.parse(starter_text)
+    return words(node.name for node in ast.walk(tree) if isinstance(node, ast.AsyncFunctionDef)).keys()
+
+
+def attack(visit: Visit, rung: Rung, *, only_follows_up: bool = True) -> None:
     """Play the casts of this check. Raises Complaint."""
     # With `chance=named`, the name after `as` would be that of one request, and not a customer.
     theirs = Visit(visit.project, replace(visit.config, chance="stream"))
     for cast in visit.project.casts:
         if cast.check == rung.name:
             for lines in in_turns(cast, visit.project.nodes):
-                _attack_with(theirs, cast, lines)
+                _play_games(theirs, CastTable(theirs, cast, lines, only_follows_up), cast.games)
 
 
-def _attack_with(visit: Visit, cast: Cast, lines: Lines) -> None:
-    table = CastTable(visit, cast, lines)
+def _play_games(visit: Visit, table: CastTable, games: int) -> None:
     search = Search(table, MOVES_MAX, merges=False)
     METER.renew()
-    while not search.is_done and search.tried < cast.games:
+    while not search.is_done and search.tried < games:
         search.try_one()
         if table.complaint is not None:
             raise shortened(visit, table.complaint)

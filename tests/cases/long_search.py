@@ -1,0 +1,32 @@
+"""A search for a repair's mistake that takes several times as long as its checks, with other chance."""
+
+from msgspec.structs import replace
+
+from kvlab.course.projects.casts.table import attack
+from kvlab.course.projects.counting import METER
+from kvlab.course.projects.judging import cluster_of
+from kvlab.course.projects.project import MOVES, Trial
+from kvlab.course.projects.random_runs import random_runs
+from kvlab.course.projects.shop import Complaint, Visit
+
+MORE_GAMES, MORE_SEEDS = 4, 2
+
+
+def mistake_in(project, piece, seed):
+    """Return the complaint, or None. The opponent tries any pair of moves, and the fuzzer other seeds."""
+    (search,) = [rung for rung in project.checks if rung.trial is Trial.RANDOM]
+    search = replace(search, seeds=MORE_SEEDS * search.seeds)
+    faults = tuple(fault for fault in search.faults if fault in MOVES)
+    casts = [
+        replace(cast, check=search.name, games=MORE_GAMES * cast.games, faults=faults if cast.faults else ())
+        for cast in project.casts
+    ]
+    longer = replace(project, casts=tuple(casts), checks=(search,))
+    visit = Visit(longer, replace(cluster_of(project, piece, seed), seed=seed + 1))
+    try:
+        attack(visit, search, only_follows_up=False)
+        METER.renew()
+        random_runs(visit, search, shrinks=False)
+    except Complaint as complaint:
+        return complaint
+    return None
