@@ -1,6 +1,7 @@
 // Draws the board of the game (see kvlab/game/view.py): the sketch of the chapter's idea, the servers and the customers.
 import { icon, ICONS } from "../figures/shapes.js";
 import { drawCustomers } from "./customers.js";
+import { isTurn } from "./defense.js";
 import { button, element, shape, spoken, update } from "./elements.js";
 import { drawServers } from "./servers.js";
 import { drawClocks } from "./sketch-clocks.js";
@@ -35,8 +36,15 @@ export function drawOffers({ offers, picture: { servers, sketch } }, knowsMessag
   const messages = among(servers.flatMap(({ inbox }) => inbox)), cables = among(sketch?.cables), hashes = among(sketch?.rows?.flat());
   const listed = offers.filter((offer) => !cables.includes(offer) && !hashes.includes(offer));
   const needsCue = messages.length > 0 && (!knowsMessages || messages.length === offers.length);
+  const draw = (offer, at) => {
+    const made = button(offer, "kv-offer", offer.label);
+    made.classList.toggle("kv-in-picture", messages.includes(offer));
+    made.classList.toggle("kv-turn", isTurn(offer));
+    made.dataset.key = at + 1;
+    return made;
+  };
   return [
-    ...listed.map((offer) => button(offer, messages.includes(offer) ? "kv-offer kv-in-picture" : "kv-offer", offer.label)),
+    ...listed.map(draw),
     needsCue && element("p", "kv-cue", "Tap a message to deliver it."),
     cables.length > 0 && element("p", "kv-cue kv-only-way", "Tap the scissors on a cable to cut it."),
     hashes.length > 0 && element("p", "kv-cue kv-only-way", "Tap a pair of hashes to look below it."),

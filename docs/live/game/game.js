@@ -2,6 +2,7 @@
 // and passes the id of the player's choice back.
 import { CASES } from "../chapters.js";
 import { shared } from "../engine/engine.js";
+import { drawDials, drawTable, settingsOf } from "./defense.js";
 import { addressOf, gameInAddress, keepInAddress, storyOf, withMoves } from "./game-address.js";
 import { drawCode, markLines } from "./game-code.js";
 import { animate, button, celebrate, drawOffers, drawPicture, element, update } from "./game-drawing.js";
@@ -9,7 +10,7 @@ import { listen, TOOL_KEYS } from "./game-input.js";
 import { showFailure, showProgress } from "./game-loading.js";
 import { shareButton } from "./game-share.js";
 import { ROOT, stopOf, stopsOf, way } from "../path.js";
-import { Session } from "./session.js";
+import { Session, WORK } from "./session.js";
 import { nextLink, skipLink, whenever } from "../ways.js";
 import { storeWin } from "./wins.js";
 import { downloadWork } from "../exercises/workspace.js";
@@ -44,7 +45,7 @@ class Game extends HTMLElement {
     this.innerHTML = `<section class="kv-game" aria-label="The game">
       <div class="kv-game-head"><p class="kv-level"></p><p class="kv-score"></p><p class="kv-goal" tabindex="-1"></p></div>
       <div class="kv-game-board">
-        <div class="kv-scene" role="group" aria-label="The servers and the customers" tabindex="0">
+        <div class="kv-scene" role="group" tabindex="0">
           <p class="kv-game-rule"></p><div class="kv-game-picture"></div></div>
         <p class="kv-sentence"></p></div>
       <div class="kv-game-hand">
@@ -54,6 +55,7 @@ class Game extends HTMLElement {
         <div class="kv-game-load" role="status"></div>
         <div class="kv-offers" role="group" aria-label="Your moves"></div>
         <div class="kv-tools"></div></div>
+      <div class="kv-game-table" role="group" aria-label="What you have tried" tabindex="0" hidden></div>
       <div class="kv-game-code" hidden></div>
       <div class="kv-spoken kv-news" aria-live="polite" aria-atomic="true"></div></section>
       <p class="kv-game-links"></p>`;
@@ -151,11 +153,19 @@ class Game extends HTMLElement {
     this.showLoading();
     this.show(view);
     if (win) this.won();
+    if (view.phase === "searching") this.search();
+  }
+
+  /** Let kvlab search for a moment more. The player can choose meanwhile, and then the answer to that choice counts. */
+  async search() {
+    const { session, view } = this, turn = await session.choose(WORK);
+    if (turn && session === this.session && view === this.view && !this.busy) this.take(turn);
   }
 
   retry() {
     this.$(".kv-goal").focus({ preventScroll: true }); // the button that says "Try again" goes away
     if (this.isResuming) this.resume();
+    else if (this.view.phase === "searching") this.search();
     else this.session.begin();
   }
 
@@ -181,7 +191,8 @@ class Game extends HTMLElement {
     this.showOutcome(view);
     this.showOffers(view);
     if (before) this.announce(view, before);
-    this.showPicture(view, before);
+    this.showDesk(view);
+    if (!view.defense) this.showPicture(view, before);
     if (view.code) markLines(this.$(".kv-game-code"), view.code, view.picture.ran);
     if (focused && !focused.isConnected) this.refocus(focused);
   }
@@ -190,6 +201,15 @@ class Game extends HTMLElement {
   keepRoomForOffers(view, before) {
     const place = this.$(".kv-offers"), goesOn = view.phase === "playing" && before?.phase === "playing";
     place.style.setProperty("--kv-most", `${goesOn ? place.offsetHeight : 0}px`);
+  }
+
+  showDesk({ defense, offers }) {
+    this.$(".kv-game").classList.toggle("kv-at-desk", Boolean(defense));
+    this.$(".kv-scene").setAttribute("aria-label", defense ? "Your settings" : "The servers and the customers");
+    this.$(".kv-game-table").hidden = !defense;
+    if (!defense) return;
+    update(this.$(".kv-game-picture"), drawDials(defense, offers));
+    update(this.$(".kv-game-table"), drawTable(defense));
   }
 
   showPicture(view, before) {
@@ -238,7 +258,7 @@ class Game extends HTMLElement {
   /** Return what the page itself offers after a win. */
   waysOn(view) {
     const sawCure = view.phase === "cure" && view.text; // only its last step has a text
-    if (view.phase !== "won" && !sawCure) return [];
+    if (!["won", "defending"].includes(view.phase) && !sawCure) return [];
     const ways = [...this.wayOn(view), ...(view.phase === "won" ? [this.share()] : [])];
     if (!this.stored.trouble) return ways;
     const download = Object.assign(element("button", "kv-offer", "Download my work"), { type: "button", onclick: downloadWork });
@@ -265,8 +285,10 @@ class Game extends HTMLElement {
 
   /** Tell a screen reader what is new. */
   announce(view, before) {
-    const parts = (shown) => [shown.picture.said, shown.banner, shown.text, this.saved(shown), shown.hint];
-    const old = view.moves === before.moves ? parts(before) : [];
+    if (view.phase === "searching" && before.phase === "searching") return; // or it would read out each number
+    const dials = ({ defense }) => (defense ? settingsOf(defense) : []);
+    const parts = (shown) => [shown.goal, ...dials(shown), shown.picture.said, shown.banner, shown.text, this.saved(shown), shown.hint];
+    const old = view.moves === before.moves ? parts(before) : [before.goal];
     this.$(".kv-news").replaceChildren(parts(view).filter((part) => part && !old.includes(part)).join(" "));
   }
 

@@ -3,6 +3,9 @@
 import { shared } from "../engine/engine.js";
 import { loadOpening, turnAfter } from "./opening.js";
 
+/** The choice that lets kvlab's search go on for a moment, as in kvlab/web/game.py. */
+export const WORK = "work";
+
 export class Session {
   /** Whether Python has opened the level. */
   ready = false;

@@ -1,0 +1,51 @@
+// Draws the defender's desk (`Defending` in kvlab/game/view.py): the dials, and the table of what the player has tried.
+import { button, element, spoken } from "./elements.js";
+
+/** The sign of each state of a wish, so that the table reads without its colors. */
+const SIGNS = { broken: "✗", held: "✓", open: "?" };
+
+/** Return whether an offer turns a dial to its next option. The dial stands for it, and shows its key. */
+export const isTurn = ({ id }) => id.startsWith("turn ");
+
+function drawDial({ name, options, chosen, means }, key) {
+  const buttons = options.map((option, at) => {
+    const made = button(option, "kv-option", option.label);
+    made.setAttribute("aria-pressed", at === chosen);
+    return made;
+  });
+  const title = element("p", "kv-dial-name", element("b", "", name), " ", means && element("small", "", means));
+  if (key) title.dataset.key = key;
+  const dial = element("div", "kv-dial", title, element("div", "kv-options", ...buttons));
+  dial.setAttribute("role", "group");
+  dial.setAttribute("aria-label", name);
+  return dial;
+}
+
+export function drawDials({ dials }, offers) {
+  const keys = offers.filter(isTurn).map((turn) => offers.indexOf(turn) + 1);
+  return element("div", "kv-dials", ...dials.map((dial, at) => drawDial(dial, keys[at])));
+}
+
+/** Return how the dials stand, for a screen reader. */
+export const settingsOf = ({ dials }) => dials.map(({ name, options, chosen }) => `${name}: ${options[chosen].label}.`);
+
+const head = (scope, kind, ...children) => Object.assign(element("th", kind, ...children), { scope });
+
+function drawMark({ state, words }) {
+  const sign = element("b", "", SIGNS[state]), cell = element("td", "kv-wish", sign, " ", words);
+  sign.setAttribute("aria-hidden", "true");
+  cell.dataset.state = state;
+  return cell;
+}
+
+function drawRow({ settings, marks, price, is_chosen }) {
+  const name = head("row", "", settings, is_chosen && spoken(" (your settings now)"));
+  return element("tr", is_chosen ? "kv-is-now" : "", name, ...marks.map(drawMark), ...price.map((amount) => element("td", "kv-price", amount)));
+}
+
+export function drawTable({ wishes, prices, table }) {
+  const heads = [head("col", "", "You tried"), ...wishes.map((wish) => head("col", "kv-wish", wish)), ...prices.map((price) => head("col", "kv-price", price))];
+  const nothing = Object.assign(element("td", "kv-no-rows", "Nothing yet. Each attack adds a row."), { colSpan: heads.length });
+  const rows = table.length ? table.map(drawRow) : [element("tr", "", nothing)];
+  return element("table", "kv-tried", element("thead", "", element("tr", "", ...heads)), element("tbody", "", ...rows));
+}
