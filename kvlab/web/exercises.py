@@ -115,7 +115,12 @@ class Exercises:
         found = verdict.problem or (verdict.first and verdict.first.failure)
         lines, film = _explained(verdict, columns), {}
         try:
-            film = _film(verdict.first, self.folder) if isinstance(chapter, ProjectExercise) else {}
+            if isinstance(chapter, ProjectExercise):
+                film = (
+                    _for_the_board(verdict.first)
+                    if chapter.project.level
+                    else _film(verdict.first, self.folder)
+                )
         except Exception as error:  # the verdict is certain, also without its film
             lines.append((f"No film: kvlab couldn't play this run again ({described(error)}).", ""))
         return {
@@ -216,6 +221,13 @@ class Exercises:
             "progress": [f"{number} {what} {note}".rstrip() for (number, what), note in done.items()],
             "chapters": found,
         }
+
+
+def _for_the_board(check: Check | None) -> dict[str, Any]:
+    """Return a case's failed check for the game's board (case_play.py), if it has a run to watch."""
+    from kvlab.game.yours.failure import can_be_played  # checking a piece doesn't wait for the game's imports
+
+    return {"failure": msgspec.json.encode(check).decode()} if can_be_played(check) else {}
 
 
 def _film(check: Check | None, folder: Path) -> dict[str, Any]:

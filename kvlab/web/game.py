@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from contextlib import closing
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import msgspec
 from msgspec.structs import replace
@@ -19,6 +19,9 @@ from kvlab.game.level import level_of
 from kvlab.game.play import Play
 from kvlab.game.view import View
 
+if TYPE_CHECKING:
+    from kvlab.web.case_play import CasePlay
+
 SAVED = "Your win is saved in this browser."
 """What becomes of a win. If the browser can't store it, the page says that instead."""
 
@@ -28,18 +31,20 @@ class Turn(msgspec.Struct, frozen=True):
 
     view: View
     moves: tuple[str, ...]
-    """The `line` of each move that the player has made. The page keeps them in its address."""
+    """The `line` of each move that the player has made against our code. The address has them."""
     win: str = ""
     """The scenario to store, if this choice has won the level."""
     refusal: str = ""
     """Why the game in the page's address didn't open."""
+    is_on_repair: bool = False
+    """The view shows a game against the player's own code, so `moves` aren't its moves."""
 
 
 class Game:
     """The level that a page has open."""
 
     def __init__(self) -> None:
-        self._play: Play | None = None
+        self._play: Play | CasePlay | None = None
 
     def open(
         self,
@@ -49,32 +54,39 @@ class Game:
         moves: Sequence[str] = (),
         shared: bool = False,
         choices: Sequence[str] = (),
+        repair: str | None = None,
+        saved_win: str = "",
+        attack: bool = False,
+        failure: str = "",
     ) -> Turn:
         """Leave the open level, and begin the first or `second` one of this chapter, or that of a case.
 
         `moves` come from the page's address. If they are `shared`, the player only watches them.
         `choices` are the offers that the player has chosen since, before Python was there.
+
+        A case also gets the `repair` and the `saved_win` that the browser has stored. The repair runs when
+        the player chooses that, or at once, in the film of an `attack` or of a check's `failure`.
         """
-        play = new_play(number, second=second)
+        ours = new_play(number, second=second)
         self.close()
-        self._play, refusal = play, ""
-        try:
-            if shared:
-                with closing(rules.Game(play.level)) as other:
-                    _make(other, moves)
-                play.watch(other)
-            else:
-                _make(play.game, moves)
-        except UserError as error:
-            play.game.go_back_to(0)
-            refusal = f"The game in this link didn't open: {error}. You can play the level from its start."
+        refusal = _follow_address(ours, moves, shared=shared)
+        self._play = play = on_a_page(ours, saved_win)
+        if not isinstance(play, Play) and repair is not None:
+            play.edit(repair)
+            if attack:
+                play.try_attack()
+            elif failure:
+                play.watch_check(failure)
         for offer in choices:
-            play.choose(offer)
+            _choose(play, offer)
         return replace(turn_of(play), refusal=refusal)
 
-    def choose(self, offer: str) -> Turn:
-        """Choose the offer with this id."""
-        return turn_after(self._opened(), offer)
+    def choose(self, offer: str, repair: str | None = None) -> Turn:
+        """Choose the offer with this id. A case's `repair` may have changed in another tab."""
+        play = self._opened()
+        if not isinstance(play, Play) and repair is not None:
+            play.edit(repair)
+        return turn_after(play, offer)
 
     def prepare(self) -> None:
         """Do what an undo has put off, while the player thinks."""
@@ -85,7 +97,7 @@ class Game:
             self._play.close()
             self._play = None
 
-    def _opened(self) -> Play:
+    def _opened(self) -> Play | CasePlay:
         if self._play is None:
             raise UserError("no level is open")
         return self._play
@@ -95,16 +107,51 @@ def new_play(number: Key, *, second: bool = False) -> Play:
     return Play(level_of(exercise(number), second=second), on_win=lambda scenario: SAVED)
 
 
-def turn_of(play: Play) -> Turn:
-    return Turn(play.view(), tuple(move.line for move in play.game.made))
+def on_a_page(play: Play, saved_win: str = "") -> Play | CasePlay:
+    """Return a chapter's play as it is, and a case's with the switch to your repair."""
+    if not play.level.piece:
+        return play
+    from kvlab.web.case_play import CasePlay  # only now: a chapter's level shouldn't wait for its imports
+
+    return CasePlay(play, saved_win)
 
 
-def turn_after(play: Play, offer: str) -> Turn:
+def turn_of(play: Play | CasePlay) -> Turn:
+    is_on_repair = not isinstance(play, Play) and play.is_on_repair
+    return Turn(play.view(), tuple(_ours(play).moves()), is_on_repair=is_on_repair)
+
+
+def turn_after(play: Play | CasePlay, offer: str) -> Turn:
     """Choose the offer with this id, and return what the page gets for it."""
-    had_won = play.game.position.won
+    before = _ours(play).game.position
+    _choose(play, offer)
+    game = _ours(play).game
+    wins = game.position.won and game.position is not before
+    return replace(turn_of(play), win=game.scenario() if wins else "")
+
+
+def _ours(play: Play | CasePlay) -> Play:
+    """Return the play against our code. Only its moves go into an address, and only its wins count."""
+    return play if isinstance(play, Play) else play.starter
+
+
+def _choose(play: Play | CasePlay, offer: str) -> None:
     play.choose(offer)
-    wins = play.game.position.won and not had_won
-    return replace(turn_of(play), win=play.game.scenario() if wins else "")
+
+
+def _follow_address(play: Play, moves: Sequence[str], *, shared: bool) -> str:
+    """Make or show the moves of an address. Return why that didn't work, or ""."""
+    try:
+        if shared:
+            with closing(rules.Game(play.level)) as other:
+                _make(other, moves)
+            play.watch(other)
+        else:
+            _make(play.game, moves)
+    except UserError as error:
+        play.game.go_back_to(0)
+        return f"The game in this link didn't open: {error}. You can play the level from its start."
+    return ""
 
 
 def _make(game: rules.Game, lines: Sequence[str]) -> None:

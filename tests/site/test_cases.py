@@ -8,15 +8,56 @@ from kvlab.course.exercises import our_cases
 from tests.cases.repairs import RIGHT, repaired
 from tests.lab.playing import solution
 from tests.site.exercise_page import PATIENCE_MS, button, says, write
-from tests.site.game_page import PHONE
+from tests.site.game_page import PHONE, choose, offer
 
 
 def win(page, case):
-    for offer, _ in solution(case):
-        chosen = page.locator(f'.kv-offers [data-offer="{offer}"]')
+    for name, _ in solution(case):
+        chosen = page.locator(f'.kv-offers [data-offer="{name}"]')
         chosen.first.dispatch_event("click")
         expect(page.locator(".kv-is-chosen")).to_have_count(0, timeout=PATIENCE_MS)
     expect(page.locator(".kv-banner")).to_contain_text("You broke it")
+
+
+def watch_to_the_end(page, film, ending):
+    button(page, film).click()
+    expect(page.locator(".kv-banner")).to_contain_text("step 0 of", timeout=PATIENCE_MS)
+    page.keyboard.press("2")
+    expect(page.locator(".kv-banner")).to_contain_text(ending)
+    page.keyboard.press("Escape")
+    expect(page.locator("kv-game")).to_be_hidden()
+
+
+def test_one_key_puts_your_repair_on_the_board_and_one_that_hangs_can_be_stopped(page):
+    case, entry = our_cases()["stale-cache"], "kvlab-exercise-stale-cache"
+    whose, first = page.locator(".kv-whose"), solution(case.key)[0][0]
+
+    def store(text):
+        page.evaluate("([entry, text]) => localStorage[entry] = JSON.stringify({ text })", [entry, text])
+
+    page.goto("glossary/")
+    store(case.starter_text + "# mine\n")
+    page.clock.install()
+    page.goto(f"chapters/cases/{case.key}/story/")
+    choose(page, first)
+    expect(whose).to_have_text("Code: the starter")
+    page.keyboard.press("m")
+    expect(whose).to_have_text("Code: your repair", timeout=PATIENCE_MS)
+    expect(page.locator(".kv-code-line", has=page.locator(".kv-plus", has_text="+"))).to_contain_text(
+        "# mine"
+    )
+    choose(page, "again")
+    win(page, case.key)
+    expect(page.locator(".kv-outcome")).to_contain_text("This win isn't saved")
+    expect(button(page, "Share your win")).to_be_hidden()
+    assert "scenario" not in page.evaluate("entry => localStorage[entry]", entry)
+
+    store(case.starter_text + "x = 10 ** 10 ** 10\n")
+    offer(page, "again").click()
+    page.clock.run_for(5_000)
+    button(page, "Stop").click()
+    expect(whose).to_have_text("Code: the starter")
+    expect(page.locator(".kv-game-notice")).to_contain_text("You stopped it")
 
 
 def test_reader_goes_from_the_lesson_to_a_repair_and_downloads_it(page, tmp_path):
@@ -33,9 +74,12 @@ def test_reader_goes_from_the_lesson_to_a_repair_and_downloads_it(page, tmp_path
     button(page, "Check").click()
     says(page, "Check 2 of")
     expect(page.locator(".kv-after")).to_be_hidden()
+    watch_to_the_end(page, "Watch it go wrong", "Your code fails this check")
     write(page, repair)
     button(page, "Check").click()
     says(page, "All 5 checks pass")
+    watch_to_the_end(page, "Try your attack on your repair", "With your repair, your attack fails")
+    assert page.url.endswith("?chapter=stale-cache")
     expect(page.locator(".kv-after a")).to_have_attribute(
         "href", "https://github.com/redis/lettuce/pull/3897"
     )

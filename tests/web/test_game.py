@@ -7,6 +7,7 @@ import json
 import pytest
 
 from kvlab.course import pieces
+from kvlab.course.exercises import exercise
 from kvlab.errors import UserError
 from kvlab.game.level import level_of
 from kvlab.web import engine
@@ -101,3 +102,20 @@ def test_link_with_other_moves_than_the_levels_is_refused_and_the_level_begins(m
     turn = ask("open", number=2, moves=[moves_to_win(2)[0], *more], shared=shared)
     assert why in turn["refusal"]
     assert turn | {"refusal": ""} == start
+
+
+def test_a_repair_runs_only_when_the_player_chooses_it_and_never_for_a_link():
+    moves = level_of(exercise("stale-cache")).solution
+    opened = ask("open", number="stale-cache", moves=moves, shared=True, repair="1 / 0")["view"]
+    assert (opened["whose"], opened["notice"]) == ("the starter", "")
+    assert "ZeroDivisionError" in ask("choose", offer="mine")["view"]["notice"]
+
+
+def test_a_win_against_a_repair_is_stored_only_once_it_also_beats_the_starter():
+    case = exercise("stale-cache")
+    ask("open", number=case.key, repair=case.starter_text + "# mine\n", choices=["mine"])
+    *_, last = [ask("choose", offer=line) for line in level_of(case).solution]
+    assert (last["view"]["phase"], last["win"], last["moves"], last["is_on_repair"]) == ("won", "", [], True)
+    back = ask("choose", offer="mine")
+    assert "stage=stale_cache.py" in back["win"]
+    assert (back["moves"], back["is_on_repair"]) == (list(level_of(case).solution), False)

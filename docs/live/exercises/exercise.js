@@ -279,10 +279,11 @@ class Exercise extends HTMLElement {
     room?.replaceChildren();
     try {
       const asked = { chapter: this.chapter, text: this.checked, columns: columnsOf(this.$(".kv-explained")) };
-      const { passed, said, line, lines, checks, hints, film } = await this.checker.ask("check", asked, (text) => this.say(text));
+      const { passed, said, line, lines, checks, hints, film, failure } = await this.checker.ask("check", asked, (text) => this.say(text));
       this.list(checks);
       this.fitHints(hints);
       if (film) room.append(screen(JSON.parse(film)));
+      if (failure) room.append(this.boardButton("Watch it go wrong", () => asked.text, { failure }));
       this.explain(lines);
       if (line) mark(this.editor, line, lines.map(([text]) => text).join("\n").trim());
       this.say(`${said[0].toUpperCase()}${said.slice(1)}.`);
@@ -310,6 +311,18 @@ class Exercise extends HTMLElement {
     if (!this.isCase) return;
     this.$(".kv-solve").style.display = "none";
     this.showAfter();
+    this.$(".kv-after").prepend(this.boardButton("Try your attack on your repair", () => this.editor.getValue(), { attack: true }));
+  }
+
+  /** Return a button that runs a `text` of this case on the game's board. */
+  boardButton(label, text, begins) {
+    const onclick = async () => {
+      if (this.checking || !this.checker) return;
+      const { Board } = await import("./board.js");
+      this.board ??= new Board(this.checker, this.chapter);
+      this.board.show(text(), begins, this.$(".kv-room"));
+    };
+    return Object.assign(document.createElement("button"), { type: "button", className: "kv-reset kv-to-board", textContent: label, onclick });
   }
 
   /** Show what the real engineers did. */

@@ -7,9 +7,9 @@ const SIGNS = { broken: "✗", held: "✓", open: "?" };
 /** Return whether an offer turns a dial to its next option. The dial stands for it, and shows its key. */
 export const isTurn = ({ id }) => id.startsWith("turn ");
 
-function drawDial({ name, options, chosen, means }, key) {
+function drawDial({ name, options, chosen, means }, key, canTurn) {
   const buttons = options.map((option, at) => {
-    const made = button(option, "kv-option", option.label);
+    const made = button({ ...option, enabled: option.enabled && canTurn }, "kv-option", option.label);
     made.setAttribute("aria-pressed", at === chosen);
     return made;
   });
@@ -21,9 +21,9 @@ function drawDial({ name, options, chosen, means }, key) {
   return dial;
 }
 
-export function drawDials({ dials }, offers) {
+export function drawDials({ dials }, offers, canTurn) {
   const keys = offers.filter(isTurn).map((turn) => offers.indexOf(turn) + 1);
-  return element("div", "kv-dials", ...dials.map((dial, at) => drawDial(dial, keys[at])));
+  return element("div", "kv-dials", ...dials.map((dial, at) => drawDial(dial, keys[at], canTurn)));
 }
 
 /** Return how the dials stand, for a screen reader. */

@@ -41,6 +41,8 @@ export function shape(width, height, inside, kind = "") {
 /** Make words that only a screen reader says. */
 export const spoken = (text) => element("span", "kv-spoken", text);
 
+export const link = (address, kind, ...children) => Object.assign(element("a", kind, ...children), { href: address });
+
 /** Make a button that chooses this offer. */
 export function button({ id, enabled }, kind, ...children) {
   const made = element("button", kind, ...children);

@@ -1,7 +1,7 @@
 // Turns taps, clicks and keys into presses on the game's offers. An offer is any element with `data-offer`.
 
 /** The key of each tool, as in a terminal. */
-export const TOOL_KEYS = { undo: "u", again: "r", hint: "h" };
+export const TOOL_KEYS = { undo: "u", again: "r", hint: "h", mine: "m" };
 const PAGE_KEYS = ["n", "p", ".", ","]; // with these, the site's theme turns to another page
 const DOUBLE_TAP_MS = 400, DOUBLE_TAP_PX = 30;
 
@@ -44,7 +44,8 @@ function ignoreSecondTaps(game) {
 
 /** Return whether keys are meant for the game: it has the focus, or the reader looks at it and types nowhere else. */
 function hasKeys(game, focused) {
-  if (focused.closest("input:not([type=radio], [type=checkbox]), textarea, select, dialog, .kv-figure, .md-search")) return false;
+  const elsewhere = focused.closest("input:not([type=radio], [type=checkbox]), textarea, select, dialog, .kv-figure, .md-search");
+  if (elsewhere && !elsewhere.contains(game)) return false;
   const { top, bottom, height } = game.getBoundingClientRect(), seen = Math.min(bottom, innerHeight) - Math.max(top, 0);
   return game.contains(focused) || seen > Math.min(height, innerHeight) / 2;
 }

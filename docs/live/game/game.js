@@ -1,19 +1,20 @@
 // <kv-game>: one level of the game. Python has all its rules (kvlab/web/game.py). This shows each view that it gets,
 // and passes the id of the player's choice back.
 import { CASES } from "../chapters.js";
-import { shared } from "../engine/engine.js";
 import { drawDials, drawTable, settingsOf } from "./defense.js";
-import { addressOf, gameInAddress, keepInAddress, storyOf, withMoves } from "./game-address.js";
-import { drawCode, markLines } from "./game-code.js";
+import { link } from "./elements.js";
+import { gameInAddress, keepInAddress } from "./game-address.js";
+import { showCode } from "./game-code.js";
 import { animate, button, celebrate, drawOffers, drawPicture, element, update } from "./game-drawing.js";
 import { listen, TOOL_KEYS } from "./game-input.js";
-import { showFailure, showProgress } from "./game-loading.js";
-import { shareButton } from "./game-share.js";
-import { ROOT, stopOf, stopsOf, way } from "../path.js";
+import { showFailure, showProgress, showWaiting } from "./game-loading.js";
+import { linksBelow, waysOn } from "./game-ways.js";
+import { ROOT, stopOf, stopsOf } from "../path.js";
+import { storedRepair } from "./repair.js";
 import { Session, WORK } from "./session.js";
-import { nextLink, skipLink, whenever } from "../ways.js";
+import { whenever } from "../ways.js";
 import { storeWin } from "./wins.js";
-import { downloadWork } from "../exercises/workspace.js";
+import { watch } from "../work.js";
 
 const THINKING_MS = 150; // after this long without a choice, Python prepares the next one
 const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
@@ -29,21 +30,20 @@ export async function loadLevels(place, which = "levels") {
   return [];
 }
 
-export function link(address, kind, ...children) {
-  return Object.assign(element("a", kind, ...children), { href: address });
-}
-
 /** Return what the picture shows, without what you can tap in it. */
 const stateOf = ({ picture }) => JSON.stringify(picture.servers, (field, value) => (field === "offer" ? undefined : value));
 
 const drawTool = (tool) => Object.assign(button(tool, "kv-tool"), { ariaKeyShortcuts: TOOL_KEYS[tool.id] });
 
 class Game extends HTMLElement {
+  /** Whether it stands above a case's editor. That page has its own address, and its own ways on. */
+  isAtEditor = false;
+
   connectedCallback() {
     if (this.$) return;
     this.$ = (what) => this.querySelector(what);
     this.innerHTML = `<section class="kv-game" aria-label="The game">
-      <div class="kv-game-head"><p class="kv-level"></p><p class="kv-score"></p><p class="kv-goal" tabindex="-1"></p></div>
+      <div class="kv-game-head"><p class="kv-level"></p><p class="kv-score"></p><p class="kv-whose"></p><p class="kv-goal" tabindex="-1"></p></div>
       <div class="kv-game-board">
         <div class="kv-scene" role="group" tabindex="0">
           <p class="kv-game-rule"></p><div class="kv-game-picture"></div></div>
@@ -59,9 +59,8 @@ class Game extends HTMLElement {
       <div class="kv-game-code" hidden></div>
       <div class="kv-spoken kv-news" aria-live="polite" aria-atomic="true"></div></section>
       <p class="kv-game-links"></p>`;
-    whenever(() => this.offerToSkip());
+    whenever(() => this.showLinks());
     listen(this, (pressed) => this.press(pressed));
-    shared.watch(() => this.showLoading());
   }
 
   /** Whether Python has opened the level. */
@@ -69,33 +68,40 @@ class Game extends HTMLElement {
     return Boolean(this.session?.ready);
   }
 
-  /** Show one of these `levels`, with the moves that the page's address has. */
-  open(level, levels) {
-    const start = gameInAddress();
-    this.session?.close();
-    this.session = new Session(level, start, () => this.showLoading());
-    Object.assign(this, { level, levels, inAddress: start, view: null, busy: false, stored: {} });
-    this.$(".kv-tools").replaceChildren(...level.first.tools.map(drawTool));
-    this.$(".kv-game-notice").replaceChildren();
-    const { code, title } = level.first;
-    this.stop = stopOf(`${level.number} break`);
+  /** Show one of these `levels`, with the moves that the page's address has. `repair` is that of a Session. */
+  open(level, levels, repair = storedRepair(level)) {
+    Object.assign(this, { level, levels, stop: stopOf(`${level.number} break`), stored: {} });
     const lesson = new URL(stopsOf(this.stop.chapter).find(({ step }) => step === this.stop.step).address, ROOT);
-    this.$(".kv-level").replaceChildren(link(lesson, "", this.stop.title), element("span", "kv-level-title", ` · ${level.second ? "Second level: " : ""}${title}`));
-    this.offerToSkip();
-    this.$(".kv-game").classList.toggle("kv-has-code", Boolean(code));
-    this.$(".kv-game-code").hidden = !code;
-    if (code) drawCode(this.$(".kv-game-code"), code);
-    this.show(level.first);
-    this.setResuming(start.moves.length > 0);
-    if (this.isResuming) this.resume();
+    this.$(".kv-level").replaceChildren(link(lesson, "", this.stop.title), element("span", "kv-level-title", ` · ${level.second ? "Second level: " : ""}${level.first.title}`));
+    this.showLinks();
+    this.begin(this.isAtEditor ? { moves: [], isShared: false } : gameInAddress(), repair);
   }
 
-  /** Write the links below the game. */
-  offerToSkip() {
-    if (!this.stop) return;
-    const isOwnPage = this.closest("[data-levels]"), ownPage = addressOf(this.level.name);
-    const links = [skipLink(way(this.stop)), !isOwnPage && !this.level.first.code && link(ownPage, "", "This level on its own page"), link(addressOf(), "", "All levels")];
-    this.$(".kv-game-links").replaceChildren(...links.filter(Boolean).flatMap((one) => [" · ", one]).slice(1));
+  /** Begin a session at `start`. Its first turn comes with this `remark`. */
+  begin(start, repair, remark = "") {
+    this.leave();
+    this.session = new Session(this.level, start, () => this.showLoading(), repair);
+    Object.assign(this, { inAddress: start, view: null });
+    this.$(".kv-game-notice").replaceChildren(remark);
+    this.show(this.level.first);
+    this.setResuming(start.moves.length > 0 || Boolean(repair?.begins));
+    if (this.isResuming) this.resume(remark);
+  }
+
+  /** End the session. */
+  leave() {
+    this.session?.close();
+  }
+
+  /** End a repair that doesn't answer, and go back to the game against the starter. */
+  stopRepair() {
+    this.$(".kv-goal").focus({ preventScroll: true }); // the button that says "Stop" goes away
+    this.begin(this.inAddress, { ...this.session.repair, begins: null }, "You stopped it. So the servers run the starter.");
+    this.load();
+  }
+
+  showLinks() {
+    if (this.stop && !this.isAtEditor) this.$(".kv-game-links").replaceChildren(...linksBelow(this));
   }
 
   /** Load what the game needs. If the reader saves data, Python waits for the first choice that isn't recorded. */
@@ -106,11 +112,11 @@ class Game extends HTMLElement {
   }
 
   /** Show the game that the address has. */
-  async resume() {
+  async resume(remark = "") {
     const { session } = this, turn = await session.resume();
     if (!turn || session !== this.session) return;
     this.setResuming(false);
-    this.take(turn);
+    this.take({ ...turn, refusal: turn.refusal || remark });
   }
 
   /** Until the moves in the address are made, the offers on the screen aren't those of the game. */
@@ -122,7 +128,7 @@ class Game extends HTMLElement {
 
   /** Put the game into the page's address. */
   remember() {
-    if (!this.hidden) keepInAddress(this.inAddress);
+    if (!this.hidden && !this.isAtEditor) keepInAddress(this.inAddress);
   }
 
   // -- choosing ----------------------------------------------------------------------------------
@@ -144,12 +150,13 @@ class Game extends HTMLElement {
     this.thinking = setTimeout(() => session.prepare(), THINKING_MS);
   }
 
-  take({ view, moves, win, refusal }) {
+  take({ view, moves, win, refusal, is_on_repair }) {
     const watchesLink = this.inAddress.isShared && view.phase === "solution"; // a reload plays the link again
     if (!watchesLink) this.inAddress = { moves, isShared: false };
     this.remember();
+    this.isOnRepair = is_on_repair;
     if (win) this.stored = storeWin(this.level, win);
-    update(this.$(".kv-game-notice"), ...(refusal ? [refusal] : []));
+    update(this.$(".kv-game-notice"), ...[refusal || view.notice].filter(Boolean));
     this.showLoading();
     this.show(view);
     if (win) this.won();
@@ -182,6 +189,8 @@ class Game extends HTMLElement {
     this.keepRoomForOffers(view, before);
     this.$(".kv-game").dataset.phase = view.phase;
     update(this.$(".kv-score"), element("b", "", `${view.moves} ${view.moves === 1 ? "move" : "moves"}`), ` · par ${view.par}`);
+    this.$(".kv-score").hidden = !view.par; // a film has none
+    update(this.$(".kv-whose"), ...(view.whose ? ["Code: ", element("b", "", view.whose)] : []));
     update(this.$(".kv-goal"), view.goal);
     update(this.$(".kv-game-rule"), view.rule);
     update(this.$(".kv-sentence"), view.picture.said);
@@ -193,7 +202,8 @@ class Game extends HTMLElement {
     if (before) this.announce(view, before);
     this.showDesk(view);
     if (!view.defense) this.showPicture(view, before);
-    if (view.code) markLines(this.$(".kv-game-code"), view.code, view.picture.ran);
+    this.$(".kv-game").classList.toggle("kv-has-code", Boolean(view.code));
+    showCode(this.$(".kv-game-code"), view, before);
     if (focused && !focused.isConnected) this.refocus(focused);
   }
 
@@ -203,12 +213,12 @@ class Game extends HTMLElement {
     place.style.setProperty("--kv-most", `${goesOn ? place.offsetHeight : 0}px`);
   }
 
-  showDesk({ defense, offers }) {
+  showDesk({ defense, offers, phase }) {
     this.$(".kv-game").classList.toggle("kv-at-desk", Boolean(defense));
     this.$(".kv-scene").setAttribute("aria-label", defense ? "Your settings" : "The servers and the customers");
     this.$(".kv-game-table").hidden = !defense;
     if (!defense) return;
-    update(this.$(".kv-game-picture"), drawDials(defense, offers));
+    update(this.$(".kv-game-picture"), drawDials(defense, offers, phase === "defending"));
     update(this.$(".kv-game-table"), drawTable(defense));
   }
 
@@ -245,50 +255,23 @@ class Game extends HTMLElement {
   }
 
   showOffers(view) {
-    const { tools } = view;
-    update(this.$(".kv-offers"), ...drawOffers(view, this.knowsMessages), ...this.waysOn(view));
+    const { tools } = view, place = this.$(".kv-tools"), shown = [...place.children].map(({ dataset }) => dataset.offer);
+    update(this.$(".kv-offers"), ...drawOffers(view, this.knowsMessages), ...waysOn(this));
+    if (String(shown) !== String(tools.map(({ id }) => id))) place.replaceChildren(...tools.map(drawTool));
     for (const [at, { label, enabled }] of tools.entries()) {
-      const tool = this.$(".kv-tools").children[at];
+      const tool = place.children[at];
       update(tool, label);
       if (enabled) tool.removeAttribute("aria-disabled");
       else tool.setAttribute("aria-disabled", "true");
     }
   }
 
-  /** Return what the page itself offers after a win. */
-  waysOn(view) {
-    const sawCure = view.phase === "cure" && view.text; // only its last step has a text
-    if (!["won", "defending"].includes(view.phase) && !sawCure) return [];
-    const ways = [...this.wayOn(view), ...(view.phase === "won" ? [this.share()] : [])];
-    if (!this.stored.trouble) return ways;
-    const download = Object.assign(element("button", "kv-offer", "Download my work"), { type: "button", onclick: downloadWork });
-    return [...ways, download];
-  }
-
-  wayOn({ code }) {
-    const kind = "kv-offer kv-way-on", { number, second } = this.level;
-    if (code) return [link(new URL(`exercises/?chapter=${number}`, ROOT), kind, "Now repair it →")];
-    const harder = !second && this.levels.find((other) => other.number === number && other.second);
-    const next = this.closest("[data-levels]") && this.levels.find((other) => other.number > number && !other.second);
-    return [
-      nextLink(this.stop, way(this.stop).following, kind),
-      harder && link(addressOf(harder.name), "kv-offer kv-extra", "A harder level"),
-      next && link(addressOf(next.name), "kv-offer kv-extra", "Next level"),
-    ].filter(Boolean);
-  }
-
-  /** A friend gets the game's own page, also if this game stands in a lesson. A case has only its story. */
-  share() {
-    const { name, first } = this.level, page = first.code ? storyOf(name) : addressOf(name);
-    return shareButton(withMoves(page, this.inAddress.moves), this.$(".kv-game-notice"));
-  }
-
   /** Tell a screen reader what is new. */
   announce(view, before) {
     if (view.phase === "searching" && before.phase === "searching") return; // or it would read out each number
     const dials = ({ defense }) => (defense ? settingsOf(defense) : []);
-    const parts = (shown) => [shown.goal, ...dials(shown), shown.picture.said, shown.banner, shown.text, this.saved(shown), shown.hint];
-    const old = view.moves === before.moves ? parts(before) : [before.goal];
+    const parts = (shown) => [shown.goal, shown.whose && `Code: ${shown.whose}.`, ...dials(shown), shown.picture.said, shown.banner, shown.text, this.saved(shown), shown.hint];
+    const old = view.moves === before.moves ? parts(before) : parts(before).slice(0, 2);
     this.$(".kv-news").replaceChildren(parts(view).filter((part) => part && !old.includes(part)).join(" "));
   }
 
@@ -301,10 +284,12 @@ class Game extends HTMLElement {
   }
 
   showLoading() {
-    const line = this.$(".kv-game-load"), { error, isLoading } = this.session ?? {};
+    const line = this.$(".kv-game-load"), { error, isLoading, isSlow, engine } = this.session;
     line.classList.toggle("kv-has-failed", Boolean(error));
-    if (error) showFailure(line, error, () => this.retry());
-    else if (isLoading) showProgress(line, this.waiting());
+    line.classList.toggle("kv-is-slow", isSlow);
+    if (error) showFailure(line, engine, error, () => this.retry());
+    else if (isSlow) showWaiting(line, () => this.stopRepair());
+    else if (isLoading) showProgress(line, engine, this.waiting());
     else line.replaceChildren();
   }
 
@@ -326,6 +311,9 @@ export async function playIn(place) {
   place.replaceChildren(game);
   game.open(level, levels);
   addEventListener("popstate", () => game.remember()); // a link to a heading makes a new entry in the history
+  watch(level.number, () => {
+    if (storedRepair(level) && !game.session.hasRepair) game.open(level, levels); // the reader has begun one meanwhile
+  });
   if (game.inAddress.isShared) game.scrollIntoView();
   const near = new IntersectionObserver(
     (seen) => {

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 from collections import deque
+from contextlib import closing
 from pathlib import Path
 from typing import Any
 
@@ -59,7 +60,7 @@ def record(start: Play, budget: int = BUDGET) -> bytes:
 
     def reach(place: int, play: Play) -> None:
         opening.after[place] = {}
-        view = play.view()
+        view = play.view()  # without a case's switch to your repair: that waits for Python
         for offer in (*view.tools, *view.offers):
             is_free = offer.id in WAYS_BACK or offer.id.startswith("menu ")  # it makes no move
             if offer.enabled:
@@ -67,13 +68,14 @@ def record(start: Play, budget: int = BUDGET) -> bytes:
 
     def follow(before: int, play: Play, offer: str) -> None:
         play = play.fork()
-        place = opening.add(msgspec.to_builtins(game.turn_after(play, offer)))
-        play.close()
+        with closing(game.on_a_page(play)) as shown:
+            place = opening.add(msgspec.to_builtins(game.turn_after(shown, offer)))
         opening.after[before][opening.add(offer)] = place
         if place not in opening.after:
             reach(place, play)
 
-    reach(opening.add(msgspec.to_builtins(game.turn_of(start))), start)
+    with closing(game.on_a_page(start)) as shown:
+        reach(opening.add(msgspec.to_builtins(game.turn_of(shown))), start)
     tried = 0
     while at_once or (later and tried < CHOICES_MAX and len(opening.encode()) < budget):
         if not at_once:
