@@ -21,12 +21,15 @@ from bench.figure import Figure, Invariant, Ratio, divided
 from bench.ports import missing_tools
 from bench.slow_line import Line, serving_over
 from kvlab.course import pieces
+from kvlab.game.defense.choice import Choice
+from kvlab.game.defense.desk import ATTACK, DEFEND
+from kvlab.game.level import level_of
 from kvlab.web.publish.pack import FOR_FIGURES
 from kvlab.web.publish.serve import serving
 from tests.web.playing import way_to_win
 
 if TYPE_CHECKING:
-    from playwright.sync_api import Browser, Worker
+    from playwright.sync_api import Browser, Page, Worker
 
 SITE = Path(__file__).parents[1] / "site"
 ROUNDS = 3
@@ -82,6 +85,13 @@ MS_TO_SHOW_A_CHOICE = f"""([offer, moment]) => {{
     const press = () => game.querySelector(`[data-offer="${{offer}}"]`).click();
     return ({TIMED})(press, game, () => game.view !== before, moment);
 }}"""
+
+MS_TO_ANSWER = f"""() => {{
+    const game = document.querySelector("kv-game"), before = game.view;
+    const press = () => game.querySelector('[data-offer="{DEFEND}"]').click();
+    return ({TIMED})(press, game, () => game.view !== before && game.view.phase !== "searching", 0);
+}}"""
+"""Let kvlab search, and return how long it takes until its attack shows, or that it has found none."""
 
 PLAY_AT_ONCE = """(offers) => {
     const seen = async (find) => {
@@ -161,6 +171,34 @@ def first_visit(browser: Browser, address: str) -> Iterator[Figure]:
     )
     yield Invariant("slow line: download until the database itself answers", megabytes, "MB", at_most=7)
     yield Invariant("starts of Python for three levels in a row", [starts], "starts", at_most=1)
+
+
+def ms_to_answer(page: Page, number: int) -> list[float]:
+    """Win this level, and return how long kvlab's answer takes for each choice of its defense."""
+
+    def choose(*offers: str) -> None:
+        for offer in offers:
+            page.locator(f'kv-game [data-offer="{offer}"]').first.dispatch_event("click")
+            page.wait_for_function("!document.querySelector('kv-game').busy")
+
+    page.locator(f".kv-levels a[href$='={number}']").click()
+    page.wait_for_function("document.querySelector('kv-game').ready")
+    choose(*way_to_win(number), "cure")
+    took_ms = []
+    for choice in Choice.each(level_of(pieces.chapter(number))):
+        choose(*(f"set {dial.name} = {option}" for dial, option in choice.by_dial()), ATTACK)
+        took_ms.append(float(page.evaluate(MS_TO_ANSWER)))
+        if page.locator(f'[data-offer="{DEFEND}"]').count():  # it has found an attack
+            choose(DEFEND)
+    return took_ms
+
+
+def ms_to_all_answers(browser: Browser, address: str) -> list[float]:
+    with browser.new_context(base_url=address) as reader:
+        page = reader.new_page()
+        page.goto("game/", wait_until="networkidle")
+        page.evaluate(BOOK_IS_STORED)
+        return [ms for number in pieces.chapters() for ms in ms_to_answer(page, number)]
 
 
 def measure() -> Iterator[Figure]:
@@ -250,6 +288,7 @@ def measure() -> Iterator[Figure]:
             (ms_to_show_a_click(browser, address), *ms_to_show_the_game(browser, address))
             for _ in range(ROUNDS)
         ]
+        answers = [ms_to_all_answers(browser, address) for _ in range(ROUNDS)]
         practice = [seconds_to_practice(browser, address) for _ in range(ROUNDS)]
         new_reader = list(first_visit(browser, address))
         browser.close()
@@ -263,6 +302,10 @@ def measure() -> Iterator[Figure]:
     for what, runs in ("a move in the game", moves), ("an undo in the game", undos):
         yield Figure(f"{what} shows", runs, "ms")
         yield Ratio(f"{what} / a click on a server", divided(runs, clicks), at_most=2)
+    for name, of_all in ("median", median), ("slowest", max):
+        answer_ms = [of_all(took_ms) for took_ms in answers]
+        yield Figure(f"the answer to a choice shows, {name}", answer_ms, "ms")
+        yield Ratio(f"the answer to a choice / a move, {name}", divided(answer_ms, moves), at_most=100)
     yield from new_reader
     exercises, checks, lab = zip(*practice, strict=True)
     yield Figure("the exercises are ready, on the next visit", exercises, "s")

@@ -25,6 +25,10 @@ if TYPE_CHECKING:
 SAVED = "Your win is saved in this browser."
 """What becomes of a win. If the browser can't store it, the page says that instead."""
 
+WORK = "work"
+"""The choice that lets kvlab's search go on for a moment. Its work is counted, so the same choices lead to
+the same turn, also in a search."""
+
 
 class Turn(msgspec.Struct, frozen=True):
     """What the page gets for a choice."""
@@ -136,7 +140,10 @@ def _ours(play: Play | CasePlay) -> Play:
 
 
 def _choose(play: Play | CasePlay, offer: str) -> None:
-    play.choose(offer)
+    if offer == WORK:
+        _ours(play).work()
+    else:
+        play.choose(offer)
 
 
 def _follow_address(play: Play, moves: Sequence[str], *, shared: bool) -> str:

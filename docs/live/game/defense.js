@@ -38,13 +38,15 @@ function drawMark({ state, words }) {
   return cell;
 }
 
-function drawRow({ settings, marks, price, is_chosen }) {
-  const name = head("row", "", settings, is_chosen && spoken(" (your settings now)"));
-  return element("tr", is_chosen ? "kv-is-now" : "", name, ...marks.map(drawMark), ...price.map((amount) => element("td", "kv-price", amount)));
+function drawRow({ options, marks, price, is_chosen }) {
+  const names = options.map((option) => head("row", "kv-setting", option));
+  if (is_chosen) names.at(-1).append(spoken(" (your settings now)"));
+  return element("tr", is_chosen ? "kv-is-now" : "", ...names, ...marks.map(drawMark), ...price.map((amount) => element("td", "kv-price", amount)));
 }
 
-export function drawTable({ wishes, prices, table }) {
-  const heads = [head("col", "", "You tried"), ...wishes.map((wish) => head("col", "kv-wish", wish)), ...prices.map((price) => head("col", "kv-price", price))];
+export function drawTable({ dials, wishes, prices, table }) {
+  const columns = (kind, names) => names.map((name) => head("col", kind, name));
+  const heads = [...columns("kv-setting", dials.map(({ name }) => name)), ...columns("kv-wish", wishes), ...columns("kv-price", prices)];
   const nothing = Object.assign(element("td", "kv-no-rows", "Nothing yet. Each attack adds a row."), { colSpan: heads.length });
   const rows = table.length ? table.map(drawRow) : [element("tr", "", nothing)];
   return element("table", "kv-tried", element("thead", "", element("tr", "", ...heads)), element("tbody", "", ...rows));

@@ -61,6 +61,8 @@ def record(start: Play, budget: int = BUDGET) -> bytes:
     def reach(place: int, play: Play) -> None:
         opening.after[place] = {}
         view = play.view()  # without a case's switch to your repair: that waits for Python
+        if view.defense is not None:  # its search needs Python
+            return
         for offer in (*view.tools, *view.offers):
             is_free = offer.id in WAYS_BACK or offer.id.startswith("menu ")  # it makes no move
             if offer.enabled:
