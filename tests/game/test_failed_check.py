@@ -77,7 +77,7 @@ def test_each_fault_is_a_step_and_shows_on_its_card(table):
     assert [view.picture.said for view in views] == [
         "n2 is paused.",
         "n2 goes on.",
-        "The clock of n1 is now 5s slow.",
+        "The clock of n1 is now 5 seconds slow.",
         "The network is cut: n3 | others.",
         "The network works again.",
         "The check does this: duplicate n1 0%.",

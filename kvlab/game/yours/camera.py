@@ -19,6 +19,7 @@ from kvlab.script.parse import Scenario
 from kvlab.script.run import run_scenario
 from kvlab.script.step import Step
 from kvlab.trace import events as e
+from kvlab.why import times
 from kvlab.why.contradiction import Contradiction
 
 QUIET_MAX = 6
@@ -35,7 +36,7 @@ class Camera:
         self._untold: list[e.AnyEvent] = []  # since the last picture
         self._last: Picture | None = None  # as the board has made it
         self._quiet = 0
-        self._clock = "0 ms"
+        self._told_ms = 0
         self.pictures: list[Picture] = []
 
     def film(self, scenario: Scenario) -> None:
@@ -118,10 +119,10 @@ class Camera:
                 yield f'"{words_on(sent, board)}" from {sent.node} waits at {sent.to}.'
 
     def _take(self, sentences: Sequence[str], ran: Ran | None = None) -> None:
-        board, clock = self._board, f"{self._board.attempt.world.at_ms():.0f} ms"
+        board, ms = self._board, round(self._board.attempt.world.at_ms())
         said = " ".join(filter(None, sentences))
-        if clock != self._clock:
-            said, self._clock = f"At {clock}: {said}", clock
+        if ms != self._told_ms:
+            said, self._told_ms = f"{times.at(ms, self._told_ms).capitalize()}: {said}", ms
         waiting = {sent.msg for sent in board.waiting()}
         picture = self._last = picture_of(board, said, self._last, waiting - self._waiting)
         customers = self._customers.listed(self._ended, self._running, self._about.ops)

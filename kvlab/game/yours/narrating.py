@@ -9,9 +9,9 @@ from kvlab.facts.message_words import shown, values_shown
 from kvlab.game.telling import OPENINGS
 from kvlab.game.view import Customer, Errand
 from kvlab.script import commands as c
-from kvlab.script.reader import duration
 from kvlab.why.contradiction import node_of
 from kvlab.why.people import People
+from kvlab.why.times import spoken
 from kvlab.world.sim.holds import ALL
 
 ERRANDS_SHOWN = 2
@@ -40,7 +40,7 @@ def told_of_line(command: c.Command) -> str:
         case c.Resume(node):
             return f"{node} goes on."
         case c.Skew(node, by):
-            wrong = f"{duration(abs(by))} {'fast' if by > 0 else 'slow'}"
+            wrong = f"{spoken(abs(by))} {'fast' if by > 0 else 'slow'}"
             return f"The clock of {node} is now {wrong if by else 'right'}."
         case c.Partition() | c.Cut():
             return f"The network is cut: {str(command).partition(' ')[2]}."
@@ -61,7 +61,7 @@ def _told_of_hold(hold: c.Hold) -> str:
         does, end = "loses", "."
     elif hold.copies:
         does, end = "copies", ", to deliver them again."
-    when = "From now on" if hold.ms is None else f"For {duration(hold.ms)}"
+    when = "From now on" if hold.ms is None else f"For {spoken(hold.ms)}"
     return " ".join(filter(None, [f"{when}, the network", does, *which, "messages", *way])) + end
 
 
