@@ -113,6 +113,7 @@ def test_plain_words_have_the_table_but_not_after_each_turn_of_a_dial():
         *lines
     }
     assert not any("Moves" in line or "An old sentence" in line for line in lines)
+    assert not any("Moves" in line for line in described(attack))
     assert row not in described(view, view)
     assert row in described(view, a_view(0))
 

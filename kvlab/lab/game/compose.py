@@ -10,6 +10,7 @@ from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.spans import Span, length
 from kvlab.lab.drawing.text import fit
 from kvlab.lab.drawing.theme import ACCENT, BAD, BAR, DEAD, DIM, TEXT, Theme
+from kvlab.lab.game import panel
 from kvlab.lab.game.body import Body
 from kvlab.lab.game.desk import desk
 from kvlab.lab.game.levels import NEXT_LEVEL, TOOL_KEYS
@@ -111,7 +112,7 @@ def _header(view: View, focus: Focus, width: int) -> Line:
         Span("  par ", DIM),
         Span(str(view.par), TEXT),
     ]
-    if view.defense is not None or not view.par:  # you make no moves here
+    if not panel.counts_moves(view):
         count = []
     if view.whose:
         count = [Span(fit(f" Code: {view.whose} ", width // 2), ACCENT, bold=True), Span(" "), *count]

@@ -19,6 +19,11 @@ NUMBER_COLUMNS = 5
 """Columns before the label of an offer: the arrow, the number and a space."""
 
 
+def counts_moves(view: View) -> bool:
+    """Return whether moves and par are about what you see. In a defense, they are still those of your win."""
+    return bool(view.par) and view.defense is None and view.phase != "cure"
+
+
 def goal(view: View, width: int) -> list[Line]:
     label = Span("Goal: ", ACCENT)
     text = paragraph(view.goal, width - len(label.text), ACCENT, bold=True)

@@ -14,6 +14,7 @@ from kvlab.game.defense.desk import STOP
 from kvlab.game.view import Card, Code, Customer, Defending, Message, Picture, View
 from kvlab.lab.drawing.text import printable
 from kvlab.lab.game.levels import EXITS, TOOL_KEYS, Levels
+from kvlab.lab.game.panel import counts_moves
 from kvlab.text.wrapping import width, wrapped
 
 QUIT, AGAIN = ("q", "quit"), ("", "?")
@@ -152,7 +153,7 @@ def described(view: View, before: View | None = None) -> Iterator[str]:
     count = f"Moves: {view.moves}, par: {view.par}."
     if view.whose:
         yield f"Code: {view.whose}."
-    if view.par and view.defense is None:
+    if counts_moves(view):
         yield f"{count} Goal: {view.goal}" if before is not None and view.phase == "playing" else count
     for number, offer in enumerate(view.offers, start=1):
         yield f"  {number}. {offer.label}{'' if offer.enabled else ' (not now)'}"
