@@ -21,9 +21,12 @@ function drawDial({ name, options, chosen, means }, key, canTurn) {
   return dial;
 }
 
-export function drawDials({ dials }, offers, canTurn) {
-  const keys = offers.filter(isTurn).map((turn) => offers.indexOf(turn) + 1);
-  return element("div", "kv-dials", ...dials.map((dial, at) => drawDial(dial, keys[at], canTurn)));
+/** Return the key of a view's first offer. A content boss leaves nothing to attack, but each dial keeps its key. */
+export const firstKey = ({ defense }) => (defense?.is_done ? 2 : 1);
+
+export function drawDials(view) {
+  const { defense, offers, phase } = view, keys = offers.filter(isTurn).map((turn) => firstKey(view) + offers.indexOf(turn));
+  return element("div", "kv-dials", ...defense.dials.map((dial, at) => drawDial(dial, keys[at], phase === "defending")));
 }
 
 /** Return how the dials stand, for a screen reader. */

@@ -1,7 +1,7 @@
 // Draws the board of the game (see kvlab/game/view.py): the sketch of the chapter's idea, the servers and the customers.
 import { icon, ICONS } from "../figures/shapes.js";
 import { drawCustomers } from "./customers.js";
-import { isTurn } from "./defense.js";
+import { firstKey, isTurn } from "./defense.js";
 import { button, element, shape, spoken, update } from "./elements.js";
 import { drawServers } from "./servers.js";
 import { drawClocks } from "./sketch-clocks.js";
@@ -31,7 +31,8 @@ export function drawPicture({ sketch, servers, customers, broken }, offers) {
  * Return the list of moves, with a cue on what to tap in the picture. Cables and hashes are too many for the list.
  * Messages are in it where there's room, because they get a key there.
  */
-export function drawOffers({ offers, picture: { servers, sketch } }, knowsMessages) {
+export function drawOffers(view, knowsMessages) {
+  const { offers, picture: { servers, sketch } } = view;
   const among = (parts = []) => offers.filter(({ id }) => parts.some(({ offer }) => offer === id));
   const messages = among(servers.flatMap(({ inbox }) => inbox)), cables = among(sketch?.cables), hashes = among(sketch?.rows?.flat());
   const listed = offers.filter((offer) => !cables.includes(offer) && !hashes.includes(offer));
@@ -40,7 +41,7 @@ export function drawOffers({ offers, picture: { servers, sketch } }, knowsMessag
     const made = button(offer, "kv-offer", offer.label);
     made.classList.toggle("kv-in-picture", messages.includes(offer));
     made.classList.toggle("kv-turn", isTurn(offer));
-    made.dataset.key = at + 1;
+    made.dataset.key = firstKey(view) + at;
     return made;
   };
   return [

@@ -51,7 +51,7 @@ function hasKeys(game, focused) {
 }
 
 function offerFor({ key, target }, game) {
-  if (/^[1-9]$/.test(key)) return game.querySelectorAll(".kv-offers [data-offer]")[key - 1];
+  if (/^[1-9]$/.test(key)) return game.querySelector(`.kv-offers [data-key="${key}"]`);
   if (key === "Escape") return game.querySelector('[data-offer="close"], [data-offer="stop"]');
   if (key === "Enter" || key === " ") return target.closest("[data-offer]:not(button)"); // a button clicks itself
   const tool = Object.keys(TOOL_KEYS).find((id) => TOOL_KEYS[id] === key);

@@ -189,7 +189,7 @@ class Game extends HTMLElement {
     this.keepRoomForOffers(view, before);
     this.$(".kv-game").dataset.phase = view.phase;
     update(this.$(".kv-score"), element("b", "", `${view.moves} ${view.moves === 1 ? "move" : "moves"}`), ` · par ${view.par}`);
-    this.$(".kv-score").hidden = !view.par; // a film has none
+    this.$(".kv-score").hidden = !view.par || view.phase === "cure" || Boolean(view.defense); // those aren't the player's moves
     update(this.$(".kv-whose"), ...(view.whose ? ["Code: ", element("b", "", view.whose)] : []));
     update(this.$(".kv-goal"), view.goal);
     update(this.$(".kv-game-rule"), view.rule);
@@ -213,12 +213,13 @@ class Game extends HTMLElement {
     place.style.setProperty("--kv-most", `${goesOn ? place.offsetHeight : 0}px`);
   }
 
-  showDesk({ defense, offers, phase }) {
+  showDesk(view) {
+    const { defense } = view;
     this.$(".kv-game").classList.toggle("kv-at-desk", Boolean(defense));
     this.$(".kv-scene").setAttribute("aria-label", defense ? "Your settings" : "The servers and the customers");
     this.$(".kv-game-table").hidden = !defense;
     if (!defense) return;
-    update(this.$(".kv-game-picture"), drawDials(defense, offers, phase === "defending"));
+    update(this.$(".kv-game-picture"), drawDials(view));
     update(this.$(".kv-game-table"), drawTable(defense));
   }
 
@@ -269,8 +270,8 @@ class Game extends HTMLElement {
   /** Tell a screen reader what is new. */
   announce(view, before) {
     if (view.phase === "searching" && before.phase === "searching") return; // or it would read out each number
-    const dials = ({ defense }) => (defense ? settingsOf(defense) : []);
-    const parts = (shown) => [shown.goal, shown.whose && `Code: ${shown.whose}.`, ...dials(shown), shown.picture.said, shown.banner, shown.text, this.saved(shown), shown.hint];
+    const scene = ({ defense, picture }) => (defense ? settingsOf(defense) : [picture.said]);
+    const parts = (shown) => [shown.goal, shown.whose && `Code: ${shown.whose}.`, ...scene(shown), shown.banner, shown.text, this.saved(shown), shown.hint];
     const old = view.moves === before.moves ? parts(before) : parts(before).slice(0, 2);
     this.$(".kv-news").replaceChildren(parts(view).filter((part) => part && !old.includes(part)).join(" "));
   }
