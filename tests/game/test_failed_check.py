@@ -53,6 +53,7 @@ def test_real_check_has_the_names_of_its_text_and_ends_as_a_failure(table):
 
 def test_held_message_waits_on_the_board_until_its_line_stores_the_old_value(table):
     views = watched(table(), LATE_ANSWER)
+    assert views[1].picture.said == "Cleo writes milk at n1. n1 stores milk."
     inboxes = [[message.text for message in view.picture.servers[1].inbox] for view in views]
     last = max(place for place, inbox in enumerate(inboxes) if inbox == ["returns 'milk'"])
     assert views[last].picture.servers[0].values == ("bread",)
@@ -84,6 +85,11 @@ def test_each_fault_is_a_step_and_shows_on_its_card(table):
     ]
     troubles = [[card.trouble for card in view.picture.servers] for view in views]
     assert (troubles[0], troubles[3]) == (["", "paused", ""], ["", "", "cut off"])
+
+
+def test_fault_that_was_skipped_is_not_told(table):
+    views = watched(table(), f"at 0ms restart n2\nwait 1ms\n{LATE_ANSWER}")
+    assert (views[-1].phase, any("runs again" in view.picture.said for view in views)) == ("failed", False)
 
 
 def test_cards_show_the_key_on_which_the_replicas_differ(table):

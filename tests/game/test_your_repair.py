@@ -28,6 +28,7 @@ def test_one_key_runs_the_same_moves_on_your_file(table):
     assert [sum(bool(card.values) for card in view.picture.servers) for view in views] == [2, 3, 2]
     assert [view.code.yours for view in views] == [(), (25,), ()]
     assert 25 in views[1].picture.ran.lines
+    assert not game.play.has_beaten_yours
 
 
 def test_only_a_win_against_the_starter_is_saved(table):
