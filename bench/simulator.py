@@ -55,16 +55,16 @@ def measure() -> Iterator[Figure]:
 
 def against_release() -> Iterator[Figure]:
     with tempfile.TemporaryDirectory(prefix="kvlab-release-") as folder:
-        if problem := _unpack_release(Path(folder)):
+        if problem := unpack_release(Path(folder)):
             click.echo(f"Not measured: a design's runs, compared with release {RELEASE}. {problem}", err=True)
         else:
             yield from _compared(Path(folder))
 
 
-def _unpack_release(folder: Path) -> str:
-    """Put the release's kvlab into this folder. Return why that's impossible, or ""."""
+def unpack_release(folder: Path) -> str:
+    """Put the release's kvlab and chapters into this folder. Return why that's impossible, or ""."""
     archive = folder / "release.zip"
-    command = ["git", "-C", str(ROOT), "archive", f"--output={archive}", RELEASE, "kvlab"]
+    command = ["git", "-C", str(ROOT), "archive", f"--output={archive}", RELEASE, "kvlab", "chapters"]
     try:
         done = subprocess.run(command, capture_output=True, text=True, check=False)
     except FileNotFoundError:

@@ -73,7 +73,7 @@ def test_without_the_release_the_simulator_says_that_it_has_no_ratio(path, why, 
 
 @pytest.mark.parametrize(("took_s", "verdict"), [(0.9, "ok"), (1.0, "ok"), (1.1, "MISSED")])
 def test_the_simulator_misses_its_goal_if_it_is_slower_than_the_release(took_s, verdict, monkeypatch):
-    monkeypatch.setattr(simulator, "_unpack_release", lambda folder: "")
+    monkeypatch.setattr(simulator, "unpack_release", lambda folder: "")
     monkeypatch.setattr(simulator, "_replayer", nullcontext)
     monkeypatch.setattr(simulator, "_replay", lambda code, _: (took_s if code == simulator.ROOT else 1.0, ""))
     ratio, *_ = simulator.against_release()

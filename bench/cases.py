@@ -1,0 +1,57 @@
+"""How much processor time a case's checks take for a right repair, compared with the last release."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+import click
+
+from bench.figure import Figure, Ratio, divided
+from bench.simulator import RELEASE, ROOT, unpack_release
+from kvlab.course.projects.project import CASES
+from tests.cases.repairs import RIGHT, repaired
+
+ROUNDS = 3
+AT_MOST = 2
+
+TIMING = """
+import sys, time
+from pathlib import Path
+from kvlab.course.projects.judging import run_checks
+from kvlab.course.projects.project import find
+
+project, began = find(sys.argv[1]), time.process_time()
+assert all(check.passed for check in run_checks(project, Path(sys.argv[2]), int(sys.argv[3])))
+print(time.process_time() - began)
+"""
+"""It also runs with the kvlab of the release. So it may use only what that has."""
+
+
+def measure() -> Iterator[Figure]:
+    with TemporaryDirectory(prefix="kvlab-release-") as name:
+        folder = Path(name)
+        if problem := unpack_release(folder):
+            click.echo(
+                f"Not measured: the cases' checks, compared with release {RELEASE}. {problem}", err=True
+            )
+            return
+        for case in CASES:
+            piece = folder / "repair.py"
+            piece.write_text(repaired(case, next(iter(RIGHT[case].values()))), encoding="utf-8")
+            ours, theirs = [], []
+            for seed in range(1, ROUNDS + 1):  # in turns, so a busy moment slows down both
+                ours.append(_seconds(ROOT, case, piece, seed))
+                theirs.append(_seconds(folder, case, piece, seed))
+            yield Ratio(f"checks of {case}, this code / last release", divided(ours, theirs), at_most=AT_MOST)
+            yield Figure(f"checks of {case}", ours, "s")
+
+
+def _seconds(code: Path, case: str, piece: Path, seed: int) -> float:
+    command = [sys.executable, "-P", "-c", TIMING, case, str(piece), str(seed)]
+    env = os.environ | {"PYTHONPATH": str(code)}
+    return float(subprocess.run(command, stdout=subprocess.PIPE, text=True, env=env, check=True).stdout)
