@@ -191,6 +191,24 @@ WRONG = {
         ],
         "knows the key": [(FILL, filling_if('key != "cart:42"', "pass"))],
         "knows the value": [(FILL, filling_if('value != "milk"', "pass"))],
+        "fills the caches with each write": [
+            ("self.call(node, self.forget, key)", "self.call(node, self.forget, key, value)"),
+            (FILL, filling_if("key not in self.cache", "pass")),
+            (f"def forget(self, key):\n{FORGET}", "def forget(self, key, value):\n        self.cache[key] = value\n"),
+        ],
+        "reads once more after a forget": [
+            (NEW_CACHE, f"{NEW_CACHE}        self.forgets = 0\n"),
+            (FORGET, f"{FORGET}        self.forgets += 1\n"),
+            (
+                FILL,
+                """        before = self.forgets
+        value = await self.call(DATABASE, self.read, key)
+        if self.forgets != before:
+            value = await self.call(DATABASE, self.read, key)
+        self.cache[key] = value
+""",
+            ),
+        ],
     },
     "all-gone": {
         "copies ignore an empty primary": [("            self.store.clear()\n", "")],
@@ -215,6 +233,10 @@ WRONG = {
         ],
         "never cleans up": [("            self.clean_up()\n", "")],
         "cleans up less often": [("CLEANUP_MS = 900", "CLEANUP_MS = 20_000")],
+        "notes what is coming, even if it's mine": [
+            (RECEIVE, f'{RECEIVE}        self.disk[arc] = "coming"\n'),
+            (KEPT_STATES, '("mine", "leaving", "coming"):'),
+        ],
     },
     "two-disks": {
         "removes repeats too late": [(REPLICAS, "        return list(dict.fromkeys(clockwise[:N]))\n")],
@@ -249,6 +271,9 @@ WRONG = {
             (SIBLINGS, f"    async def versions(self, key):\n        return self.siblings(key)\n\n{SIBLINGS}"),
         ],
         "begins an epoch only without a copy": in_epochs("not name"),
+        "keeps a later timestamp": [
+            ("if descends(other, clock):", "if descends(other, clock) and timestamp >= version[0]:")
+        ],
         "goes by timestamps alone": [(COUNT, "        counts = {str(self.now()): 1}\n")],
     },
     "still-down": {
@@ -262,17 +287,28 @@ WRONG = {
         ],
         "believes everything": [(NONSENSE, "if False:")],
         "also refuses old generations": [(NONSENSE, "if abs(beat[0] - self.now()) > YEAR_MS:")],
+        "takes any other generation": [
+            (NONSENSE, "if False:"),
+            ("or beat > known:", "or beat[0] != known[0] or beat > known:"),
+        ],
         "keeps its generation": [(GENERATION, "        self.generation, count = 0, 0\n")],
     },
     "two-owners": {
         "repairs only reads": [(ASK, owners_only("method == self.read"))],
         "repairs only writes": [(ASK, owners_only("method == self.keep"))],
         "needs three answers": [("*args, need=2)", "*args, need=len(asked))")],
+        "counts the owners among the first two": [
+            (ASK, f'{ASK}        if len(set(answers) & set(owners)) < 2:\n            raise kvlab.Unknown("too few")\n')
+        ],
         "has no stand-in": [("self.each(asked,", "self.each(owners,")],
     },
     "zombie": {
         "has a longer grace": [("GRACE_MS = 2700", "GRACE_MS = 30_000")],
         "keeps tombstones forever": [(REAP, "                if False:\n")],
+        "hides its tombstones on the disk": [
+            ("del self.disk[key], self.store[key]", "del self.store[key]"),
+            ("{key: self.disk[key] for key in self.store}", "dict(self.disk)"),
+        ],
         "only waits until all answer": [
             (REAP, "                if value == TOMBSTONE and is_old and len(answers) == len(self.peers):\n")
         ],
@@ -296,6 +332,8 @@ FAILS_FIRST = {
         "waits before it forgets": "answers",
         "knows the key": "survives_the_attack",
         "knows the value": "survives_the_attack",
+        "fills the caches with each write": "survives_a_search",
+        "reads once more after a forget": "survives_a_search",
     },
     "all-gone": {
         "copies ignore an empty primary": "survives_the_attack",
@@ -307,6 +345,7 @@ FAILS_FIRST = {
         "remembers only in memory": "survives_a_restart",
         "never cleans up": "still_cleans_up",
         "cleans up less often": "survives_a_restart",
+        "notes what is coming, even if it's mine": "survives_a_search",
     },
     "two-disks": {
         "removes repeats too late": "survives_the_attack",
@@ -325,6 +364,7 @@ FAILS_FIRST = {
         "counts its starts on the disk": "survives_the_attack",
         "asks a majority first": "survives_an_old_copy",
         "begins an epoch only without a copy": "survives_an_old_copy",
+        "keeps a later timestamp": "still_uses_clocks",
         "goes by timestamps alone": "still_uses_clocks",
     },
     "still-down": {
@@ -333,17 +373,20 @@ FAILS_FIRST = {
         "writes to all": "still_notices_a_death",
         "believes everything": "refuses_nonsense",
         "also refuses old generations": "survives_the_attack",
+        "takes any other generation": "still_notices_a_death",
         "keeps its generation": "survives_the_attack",
     },
     "two-owners": {
         "repairs only reads": "survives_it_in_a_write",
         "repairs only writes": "survives_the_attack",
         "needs three answers": "survives_the_attack",
+        "counts the owners among the first two": "two_owners_are_enough",
         "has no stand-in": "two_owners_are_enough",
     },
     "zombie": {
         "has a longer grace": "survives_the_attack",
         "keeps tombstones forever": "still_frees_space",
+        "hides its tombstones on the disk": "still_frees_space",
         "only waits until all answer": "survives_the_attack",
         "repairs only young values": "survives_the_attack",
     },

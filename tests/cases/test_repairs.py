@@ -5,7 +5,8 @@ from msgspec.structs import replace
 
 from kvlab.course.exercises import our_cases
 from kvlab.course.grade.same_code import is_begun, is_small_repair
-from kvlab.course.projects.judging import run_checks
+from kvlab.course.projects.judging import cluster_of, run_checks
+from kvlab.course.projects.project import find
 from kvlab.course.verdict import CheckOutcome
 from tests.cases.repairs import FAILS_FIRST, RIGHT, WRONG, repaired
 from tests.helpers.sweeping import each_seed
@@ -49,6 +50,7 @@ def test_wrong_repair_fails_at_its_check_and_not_by_a_crash(case, name, seed, tm
     assert failed.outcome is CheckOutcome.FAILED
     if seed == 1:  # with other keys and values, an earlier check may notice it
         assert failed.name == FAILS_FIRST[case][name]
+    assert not failed.failure.why.startswith("a random run")
 
 
 @pytest.mark.long
@@ -84,3 +86,18 @@ def test_failure_after_a_day_of_waiting_is_explained(tmp_path):
     failure = first_failure("moving-day", edits, 1, tmp_path, shrinks=True).failure
     assert "wait 1440m" in failure.scenario
     assert any("deletes store['cart:42']" in moment.text for moment in failure.explanation.moments)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("case", CASES)
+def test_casts_pass_the_proofreading_that_a_teachers_copy_gets(case):
+    assert find(CASES[case].project.path).casts == CASES[case].project.casts != ()
+
+
+def test_seed_gives_a_case_no_other_network():
+    project = CASES["moving-day"].project
+    assert (
+        cluster_of(project, project.starter_file, 4711).seed
+        == cluster_of(project, project.starter_file, 1).seed
+    )
+    assert cluster_of(replace(project, casts=()), project.starter_file, 4711).seed == 4711
