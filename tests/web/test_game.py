@@ -13,7 +13,7 @@ from kvlab.game.level import level_of
 from kvlab.web import engine
 from kvlab.web.exercises import Exercises
 from kvlab.web.exercises import about as about_exercise
-from kvlab.web.game import SAVED, Game, about
+from kvlab.web.game import SAVED, WORK, Game, about
 from tests.web.playing import way_to_win
 
 
@@ -119,3 +119,19 @@ def test_a_win_against_a_repair_is_stored_only_once_it_also_beats_the_starter():
     back = ask("choose", offer="mine")
     assert "stage=stale_cache.py" in back["win"]
     assert (back["moves"], back["is_on_repair"]) == (list(level_of(case).solution), False)
+
+
+def test_a_new_python_catches_up_in_the_middle_of_a_search():
+    choices = [*way_to_win(5), "cure", "attack", "defend", WORK]
+    ask("open", number=5)
+    *_, before, after = [ask("choose", offer=offer) for offer in choices]
+    assert (after["view"]["phase"], after != before) == ("searching", True)
+    assert ask("open", number=5, choices=choices) == after
+
+
+def test_a_case_begins_with_the_film_of_its_failed_check_or_of_an_attack(tmp_path):
+    text = exercise("stale-cache").starter_text + "# mine\n"
+    failure = Exercises(tmp_path).check("stale-cache", text)["failure"]
+    for begins, banner in ({"failure": failure}, "The check that fails"), ({"attack": True}, "Our attack"):
+        assert banner in ask("open", number="stale-cache", repair=text, **begins)["view"]["banner"]
+        assert ask("choose", offer="last")["view"]["phase"] == "failed"

@@ -15,7 +15,7 @@ export class Board {
     Object.assign(this, { key, engine: engineOf(checker), game: Object.assign(element("kv-game"), { isAtEditor: true }) });
     const close = Object.assign(element("button", "kv-tool", "Back to the editor"), { type: "button", onclick: () => this.dialog.close() });
     this.dialog = Object.assign(element("dialog", "kv-game-dialog", close, this.game), { ariaLabel: "Your code on the board" });
-    this.dialog.addEventListener("close", () => this.game.leave());
+    this.dialog.addEventListener("close", () => this.dialog.open || this.game.leave()); // the event comes a moment later
     document.querySelector("article").append(this.dialog);
   }
 
