@@ -6,6 +6,7 @@ from functools import cache
 
 from kvlab.course.chapters import chapters
 from kvlab.game.sketches import Clocks, Heartbeats, Hints, Overlap, Ring, Trees
+from kvlab.game.view import Picture
 from kvlab.lab.drawing import font
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.game.body import TOO_SMALL
@@ -66,6 +67,8 @@ def is_large(text, drawn):
 def check_whole(view, size, theme=None):
     """Every word of the view is on the screen, with its sketch, and each offer has its key and its label."""
     drawn, picture = draw(view, size, theme), view.picture
+    if view.defense is not None:  # the desk stands in for the picture
+        picture = Picture((), (), "")
     rows = drawn.canvas.text()
     screen = "\n".join(rows)
     assert TOO_SMALL not in screen, screen
@@ -75,7 +78,9 @@ def check_whole(view, size, theme=None):
     prose += [] if drawn.canvas.theme.blocks and size != SMALLEST else [view.goal]
     if not (view.banner or view.hint or view.notice):
         prose.append(view.rule)
-    texts = [*prose, picture.said, picture.broken, f"moves {view.moves} par {view.par}" if view.par else ""]
+    has_moves = view.par and view.phase not in ("cure", "defending", "searching")
+    texts = [*prose, picture.said, picture.broken, f"moves {view.moves} par {view.par}" if has_moves else ""]
+    texts += [] if view.defense is None else _texts_on_the_desk(view.defense)
     for card in picture.servers:
         texts += _texts_of(card, picture.sketch, drawn)
     for customer in picture.customers:
@@ -85,6 +90,13 @@ def check_whole(view, size, theme=None):
         assert all(" ".join(text.split()) in " ".join(screen.split()) for text in prose), screen
     _check_offers(view, drawn)
     assert all(tool.label in rows[-1] and tool.label in clickable(drawn, tool.id) for tool in view.tools)
+
+
+def _texts_on_the_desk(defense):
+    texts = [*defense.wishes, *defense.prices]
+    for dial in defense.dials:
+        texts += [dial.name, dial.means, *(option.label for option in dial.options)]
+    return [*texts, *(price for tried in defense.table if tried.is_chosen for price in tried.price)]
 
 
 def _texts_of(card, sketch, drawn):
