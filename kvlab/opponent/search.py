@@ -10,7 +10,7 @@ It never looks at a clock. The caller counts the work, so each machine gets the 
 from __future__ import annotations
 
 import heapq
-from collections.abc import Hashable, Sequence
+from collections.abc import Callable, Hashable, Sequence
 from typing import Generic, Protocol, TypeVar
 
 Move = TypeVar("Move")
@@ -38,25 +38,33 @@ class Table(Protocol[Move]):
 class Search(Generic[Move]):
     """Call `try_one` until it `is_done`, or until you have no more work to give."""
 
-    def __init__(self, table: Table[Move], moves_max: int, *, merges: bool = True) -> None:
-        """No game has more than `moves_max` moves. Without `merges`, equal positions are tried again."""
+    def __init__(
+        self,
+        table: Table[Move],
+        moves_max: int,
+        *,
+        merges: bool = True,
+        rank: Callable[[Sequence[Move]], int] = len,
+    ) -> None:
+        """No game has more than `moves_max` moves. Without `merges`, equal positions are tried again.
+
+        Games of a low `rank` come first. That changes how soon it finds a win, but not how long that is in the end.
+        """
         self.shortest: tuple[Move, ...] | None = None
         """The shortest win so far."""
         self.tried = 0
         """Positions."""
-        self._table, self._moves_max, self._merges = table, moves_max, merges
+        self._table, self._moves_max, self._merges, self._rank = table, moves_max, merges, rank
         self._has_cut_a_game = False
         self._seen: set[Hashable] = set()
         self._next: tuple[Move, ...] | None = None  # the game on the table, with one more move
-        self._passed_by: list[tuple[int, int, tuple[Move, ...]]] = [(0, 0, ())]  # length, number, game
+        self._passed_by: list[tuple[int, int, tuple[Move, ...]]] = [(0, 0, ())]  # rank, number, game
         self._noted = 0  # games
 
     @property
     def is_done(self) -> bool:
         """Return whether no game is left that could be a shorter win."""
-        if self._next is not None:
-            return False
-        return not self._passed_by or not self._is_worth_trying(self._passed_by[0][0])
+        return self._next is None and not self._passed_by
 
     @property
     def has_tried_all(self) -> bool:
@@ -69,6 +77,7 @@ class Search(Generic[Move]):
         self.tried += 1
         if self._table.is_won():
             self.shortest = game
+            self._passed_by = sorted(entry for entry in self._passed_by if len(entry[2]) < len(game))
         elif self._is_worth_trying(len(game) + 1) and (moves := self._table.moves()):
             if len(game) == self._moves_max:
                 self._has_cut_a_game = True
@@ -103,4 +112,5 @@ class Search(Generic[Move]):
         self._next = (*game, moves[0])
         for move in moves[1:]:
             self._noted += 1
-            heapq.heappush(self._passed_by, (len(game) + 1, self._noted, (*game, move)))
+            longer = (*game, move)
+            heapq.heappush(self._passed_by, (self._rank(longer), self._noted, longer))

@@ -8,6 +8,7 @@ from kvlab.errors import UserError
 from kvlab.game.level import level_of
 from kvlab.game.play import Play
 from kvlab.game.proofreading import proofread_level
+from kvlab.game.yours.repair_play import RepairPlay
 from tests.cases.seats import LEVEL, SOLUTION, WITH_LEVEL, teachers
 from tests.cases.seats import mine as mine
 from tests.game import ours
@@ -105,3 +106,14 @@ def test_mistake_in_a_wish_is_named_with_its_own_line():
     line = (LEVEL + DEFENSE).splitlines().index('harm = "ghost"') + 1
     with pytest.raises(UserError, match=f"line {line}: harn"):
         level_of(with_defense("harm", "harn"))
+
+
+@pytest.mark.long
+def test_search_goes_on_in_a_game_that_also_has_the_students_file():
+    of = with_defense()
+    play = RepairPlay(Play(level_of(of)), of.project.starter_file)
+    for offer in (*play.starter.level.solution, "cure", "turn delete", "attack", "defend"):
+        play.choose(offer)
+    while play.view().phase == "searching":
+        play.work()
+    assert play.view().banner == "With delete = everywhere, kvlab found no attack."

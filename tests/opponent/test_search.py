@@ -41,9 +41,13 @@ def letters(word):
     return "".join(sorted(word))
 
 
-@given(st.sets(st.text("abc", min_size=1, max_size=4), min_size=1))
-def test_finds_a_shortest_win(wins):
-    found = "".join(finished(Spelling(wins)).shortest)
+def longest_first(game):
+    return -len(game)
+
+
+@given(st.sets(st.text("abc", min_size=1, max_size=4), min_size=1), st.sampled_from([len, longest_first]))
+def test_finds_a_shortest_win_in_any_order(wins, rank):
+    found = "".join(finished(Spelling(wins), rank=rank).shortest)
     assert found in wins
     assert len(found) == min(map(len, wins))
 
@@ -58,6 +62,11 @@ def test_without_a_win_it_visits_each_position_once_and_starts_once_for_each_gam
 def test_after_a_win_it_only_tries_shorter_games():
     finished(table := Spelling(["aaa"]))
     assert max(map(len, table.visited[table.visited.index("aaa") + 1 :])) == 2
+
+
+def test_games_of_a_high_rank_come_last():
+    finished(table := Spelling([], longest=2), rank=lambda game: game.count("b"))
+    assert table.visited[:7] == ["", "a", "aa", "c", "ca", "ac", "cc"]
 
 
 def test_equal_positions_are_continued_once_unless_it_merges_none():

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Hashable, Sequence
-from contextlib import closing
+from random import Random
 
 from kvlab.course.breaking import Became
 from kvlab.game.board import Board
@@ -14,6 +14,9 @@ from kvlab.game.moves import Move, moves_on
 from kvlab.opponent.sameness import key_of
 from kvlab.opponent.search import Search
 from kvlab.script.commands import Deliver
+
+LOSS_COUNTS_AS = 4
+"""More moves, in the order of the search."""
 
 
 class LevelTable:
@@ -25,6 +28,7 @@ class LevelTable:
         self._made: list[Move] = []
         self._setup = 0  # events
         self._is_proven = False
+        self._random, self._games = Random(1), 0
 
     @property
     def board(self) -> Board:
@@ -39,6 +43,7 @@ class LevelTable:
     def start(self) -> None:
         self.close()
         self._board, self._made, self._is_proven = Board(self._level), [], False
+        self._games += 1
         self._setup = len(self._board.attempt.events)
 
     def make(self, move: Move) -> None:
@@ -62,12 +67,15 @@ class LevelTable:
     def moves(self) -> Sequence[Move]:
         if self._board is None or self._board.is_decided() or len(self._made) == MOVES_MAX:
             return []
-        return sorted(moves_on(self._board, self._made), key=self._is_hopeless)
+        moves = moves_on(self._board, self._made)
+        if self._games > 1:  # the first takes the level's own order. If all did, they would end alike
+            self._random.shuffle(moves)
+        return sorted(moves, key=self._is_unlikely)
 
-    def _is_hopeless(self, move: Move) -> bool:
-        """Return whether it looks below two equal hashes. A tree has hundreds of such ways down."""
+    def _is_unlikely(self, move: Move) -> bool:
+        """Return whether it loses a message, or takes one of the hundreds of ways below two equal hashes."""
         if move.kind != "look":
-            return False
+            return move.kind == "lose"
         branches = self.board.forest().rows(may_look=True)[-1]
         return any(branch.offer == move.line and len(set(branch.hashes)) == 1 for branch in branches)
 
@@ -80,10 +88,10 @@ class LevelTable:
         return cluster, frozenset(used.items()), tuple(lines)
 
 
-def attack(level: Level, positions_max: int, *, merges: bool = True) -> Search[Move]:
-    """Search until it's done, or has tried so many positions. Raises UserError."""
-    with closing(LevelTable(level)) as table:
-        search = Search(table, MOVES_MAX, merges=merges)
-        while not search.is_done and search.tried < positions_max:
-            search.try_one()
-    return search
+def search_on(table: LevelTable) -> Search[Move]:
+    return Search(table, MOVES_MAX, rank=_rank)
+
+
+def _rank(game: Sequence[Move]) -> int:
+    """Put a game with a lost message back. To leave it in its inbox often does as much, and takes no move."""
+    return len(game) + LOSS_COUNTS_AS * sum(move.kind == "lose" for move in game)

@@ -8,12 +8,11 @@ from typing import NamedTuple
 
 from kvlab.errors import UserError
 from kvlab.game.defense.choice import Choice, defense_of
-from kvlab.game.defense.opponent import LevelTable
-from kvlab.game.game import MOVES_MAX, Game
+from kvlab.game.defense.opponent import LevelTable, search_on
+from kvlab.game.game import Game
 from kvlab.game.level import BossWish, Round
 from kvlab.game.moves import Move
 from kvlab.game.view import Mark
-from kvlab.opponent.search import Search
 
 POSITIONS_MAX = 1000
 """For one wish. That takes a few seconds."""
@@ -56,7 +55,7 @@ class Trial:
     def _begin(self) -> None:
         self.wish = self._wishes[len(self.findings)]
         self._table = LevelTable(self.choice.level_for(self.wish))
-        self.search = Search(self._table, MOVES_MAX)
+        self.search = search_on(self._table)
 
     @property
     def is_over(self) -> bool:
