@@ -33,6 +33,9 @@ def verdict_on(wins: Wins, model: Model, begun: Begun, *, is_over: bool) -> Brok
         if not is_over or not _ends_with(begun[customer], wanted):
             what = "get an error" if wanted is None else f"read {wanted}"
             return Broken(Became.ASTRAY, f"for the goal, {customer.capitalize()} must {what}")
+        for writer in wins.after_ok:
+            if not _has_heard_ok(begun[writer], before=begun[customer][-1]):
+                return Broken(Became.ASTRAY, f"for the goal, {writer.capitalize()} must hear ok first")
     return Broken(Became.BROKEN, wronged or wins.broken.rstrip("."))
 
 
@@ -41,6 +44,11 @@ def _ends_with(errands: Sequence[TracedOperation], wanted: str | None) -> bool:
     if not errands or errands[-1].kind != "get" or not errands[-1].outcome:
         return False
     return wanted == (values_shown(errands[-1].values) if errands[-1].outcome == "ok" else None)
+
+
+def _has_heard_ok(errands: Sequence[TracedOperation], before: TracedOperation) -> bool:
+    written = [errand for errand in errands if errand.kind != "get" and errand.outcome == "ok"]
+    return any(round(write.started_ms + write.took_ms, 3) <= before.started_ms for write in written)
 
 
 def _living_but_failed(model: Model) -> Iterator[str]:

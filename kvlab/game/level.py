@@ -81,6 +81,8 @@ class Wins(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """What the last errand of each of these customers must read."""
     errors: tuple[str, ...] = ()
     """The customers whose last errand, a read, must get an error."""
+    after_ok: tuple[str, ...] = ()
+    """The customers who must have heard ok for a write before those reads begin."""
     refused: tuple[str, ...] = ()
     """The customers who must get no ok for one of their errands."""
     unnoticed_s: int = 0
@@ -401,7 +403,7 @@ def _check_options(dial: Dial, place: Place) -> None:
 
 
 def _check_wins(wins: Wins, level: Level) -> None:
-    named = [*wins.reads, *wins.errors, *wins.refused]
+    named = [*wins.reads, *wins.errors, *wins.refused, *wins.after_ok]
     for name in named:
         if name not in level.customers:
             raise Mistake(("wins",), f"there is no customer {name}")

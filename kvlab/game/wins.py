@@ -32,11 +32,24 @@ def judge_scenario(chapter: Chapter, scenario: Scenario) -> Broken:
         has_its_own_goal = level.wins is not None or level.breaks != chapter.breaks
         if has_its_own_goal and _begins_like(level, scenario):
             try:
-                return replayed(level, scenario)
+                return _better_of_both(chapter, level, scenario)
             except ScriptError:  # it has other lines than moves, so the reader has typed it
                 if any(objections(chapter, scenario)):
                     raise
     return try_to_break(chapter, scenario)
+
+
+def _better_of_both(chapter: Chapter, level: Level, scenario: Scenario) -> Broken:
+    """Count a game that misses its level's goal, if it wins as a typed scenario.
+
+    Level 10 once had its chapter's promise as its goal, and a win from then still counts.
+    """
+    in_the_level = replayed(level, scenario)
+    if in_the_level.became is not Became.BROKEN and not any(objections(chapter, scenario)):
+        with suppress(UserError):  # it breaks one of the chapter's rules while it runs
+            if (as_typed := try_to_break(chapter, scenario)).became is Became.BROKEN:
+                return as_typed
+    return in_the_level
 
 
 def replayed(level: Level, scenario: Scenario) -> Broken:

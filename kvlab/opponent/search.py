@@ -48,7 +48,7 @@ class Search(Generic[Move]):
     ) -> None:
         """No game has more than `moves_max` moves. Without `merges`, equal positions are tried again.
 
-        Games of a low `rank` come first. That changes how soon it finds a win, but not how long that is in the end.
+        Games of a low `rank` come first. That only changes how soon it finds the shortest win.
         """
         self.shortest: tuple[Move, ...] | None = None
         """The shortest win so far."""

@@ -3,12 +3,15 @@
 import pytest
 
 from kvlab.course import workspace
+from kvlab.course.breaking import Became
 from kvlab.course.chapters import chapter
 from kvlab.game.play import solved
+from kvlab.game.wins import judge_scenario
 from kvlab.lab.game.levels import SECOND_LEVEL, Levels
+from kvlab.script.rehearsal import rehearsed
 from kvlab.web.exercises import Exercises
 from tests.cases.seats import kvlab, put
-from tests.game.ours import after, level
+from tests.game.ours import after, exercise_of, level
 
 
 @pytest.fixture(autouse=True)
@@ -78,3 +81,25 @@ def test_plain_game_has_the_picture_in_words_and_hides_the_carts():
     said = " ".join(kvlab("break 4 --play").output.split())
     assert "n1 (z1). n2 (z2)." in said
     assert "The picture: Clockwise from 0, the ring has: n5 in z2," in said
+
+
+def test_win_of_level_10_without_bens_read_is_no_win_in_the_game_but_still_counts_as_a_file():
+    game = after(
+        "10",
+        "elect n2",
+        "begin put card:7 $40 via n1 as ann",
+        "deliver Append from n1 to n3",
+        "restart n1 empty",
+        "begin get card:7 via n3 as ben",
+        "deliver Append from n1 to n2",
+        "deliver AskVote from n2 to n3",
+    )
+    assert game.position.verdict.became is Became.ASTRAY
+    assert judge_scenario(exercise_of("10"), rehearsed(game.scenario())).became is Became.BROKEN
+
+
+def test_old_balance_is_no_win_before_ann_has_heard_ok():
+    game = after("10", level("10").solution[-1])
+    while game.position.verdict is None:
+        game.make(next(move for move in game.position.moves if move.kind == "deliver"))
+    assert game.position.verdict.sentence == "for the goal, Ann must hear ok first"
