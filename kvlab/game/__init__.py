@@ -1,6 +1,6 @@
 """The game: you are the network, and make a store break its promise, one move at a time.
 
-A level is data (level.py). Each move is a line of a scenario, so `kvlab break` can judge a game (game.py).
+A level is data (level/). Each move is a line of a scenario, so `kvlab break` can judge a game (game.py).
 The terminal and the site both draw the `View` of a `Play`, and know nothing else (play.py).
 After a win, the player defends, and kvlab attacks (defense/).
 The board has the picture of its chapter's idea (ideas.py), and marks the broken promise (blame.py).

@@ -1,0 +1,37 @@
+"""Level: a goal, a cluster, its customers, and what the player may do.
+
+A chapter has one in level.toml, and maybe a harder one in second_level.toml. A case names its own, in
+which the servers run its starter. docs/own-level.md explains the file.
+"""
+
+from kvlab.game.level.reading import level_of, levels_of, read_level
+from kvlab.game.level.tables import (
+    Allowed,
+    BossWish,
+    Cure,
+    Defense,
+    Dial,
+    Idea,
+    Level,
+    May,
+    Price,
+    Round,
+    Wins,
+)
+
+__all__ = [
+    "Allowed",
+    "BossWish",
+    "Cure",
+    "Defense",
+    "Dial",
+    "Idea",
+    "Level",
+    "May",
+    "Price",
+    "Round",
+    "Wins",
+    "level_of",
+    "levels_of",
+    "read_level",
+]
