@@ -52,5 +52,5 @@ def test_manual_explains_each_setting_of_a_level_and_the_limit_of_moves():
     page = (Path(__file__).parents[2] / "docs" / "own-level.md").read_text(encoding="utf-8")
     settings = {name for table in TABLES for name in table.__struct_fields__}
     missing = {name for name in settings if f"`{name}`" not in page and f"`[{name}]`" not in page}
-    assert missing == {"folder", "piece"}  # kvlab fills them in
+    assert missing == {"folder", "piece", "starter"}  # kvlab fills them in
     assert f"{MOVES_MAX} moves" in page
