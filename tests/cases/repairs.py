@@ -394,7 +394,7 @@ FAILS_FIRST = {
 """The first check that each wrong repair fails."""
 
 
-def repaired(case, edits):
+def repaired(case: str, edits: list[tuple[str, str]]) -> str:
     """Return the text of a case's starter after these edits."""
     text = our_cases()[case].starter_text
     for old, new in edits:

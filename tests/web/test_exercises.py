@@ -15,6 +15,7 @@ from kvlab.cli import main
 from kvlab.course import pieces, predict, workspace
 from kvlab.errors import UserError
 from kvlab.web.exercises import Exercises, about
+from tests.cases.repairs import WRONG, repaired
 from tests.projects.alone import ALONE
 
 
@@ -142,3 +143,12 @@ def test_film_of_a_project_ends_with_the_last_step_of_its_explanation(exercises:
     last = json.loads(found["film"])["scenes"][-1]["said"][-1]
     assert last["aloud"] == "I answer: nothing."
     assert last["text"] in " ".join(word for line, _ in found["lines"] for word in line.split())
+
+
+@pytest.mark.long
+def test_page_hears_a_pulse_during_a_long_check_of_a_case(exercises: Exercises) -> None:
+    heard: list[object] = []
+    text = repaired("two-owners", WRONG["two-owners"]["counts the owners among the first two"])
+    result = exercises.check("two-owners", text, report=heard.append, pulse=lambda: heard.append("pulse"))
+    assert not result["passed"]
+    assert "pulse" in heard
