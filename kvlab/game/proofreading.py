@@ -11,11 +11,9 @@ from kvlab.course.runner.grader_process import check_piece
 from kvlab.course.verdict import CheckOutcome
 from kvlab.errors import UserError, listed
 from kvlab.game.cure import with_cure
-from kvlab.game.defense.choice import Choice
-from kvlab.game.defense.price import price_of
-from kvlab.game.defense.trial import findings_on, is_content
+from kvlab.game.defense.proofreading import proofread_defense
 from kvlab.game.game import Game
-from kvlab.game.level import Cure, Level, level_of
+from kvlab.game.level import Level, level_of
 from kvlab.game.moves import Move
 from kvlab.game.play import reason_of, solved
 from kvlab.text.wrapping import short_path
@@ -54,7 +52,7 @@ def proofread_level(of: ProjectExercise) -> tuple[str, bool]:
             return f"The level's solution doesn't win. To see why, type `{play}`.", False
         beats_the_cure = _beats_the_cure(game)
         tried = try_each_move(level)
-        of_the_defense, can_be_won = proofread_defense(game)
+        of_the_defense, can_be_won = proofread_defense(game, of.project)
     except UserError as error:
         return f"The level doesn't work: {error}", False
     said = [f"The level's solution wins, with a par of {level.par}. All {tried} moves that were tried work."]
@@ -63,32 +61,6 @@ def proofread_level(of: ProjectExercise) -> tuple[str, bool]:
     if (file := level.cure_file) is not None and file != of.project.starter_file:
         said.append(f"A handout doesn't have {file.name}, so students only read the cure's text.")
     return " ".join([*said, *of_the_defense]), can_be_won
-
-
-def proofread_defense(won: Game) -> tuple[list[str], bool]:
-    """Try all settings. Return some sentences, and whether each boss can be content. Raises UserError."""
-    if won.level.defense is None:
-        return [], True
-    table = []
-    for choice in Choice.each(won.level):
-        try:
-            with_cure(won, Cure("", choice.name, cluster=choice.cluster))
-            table.append((choice.name, findings_on(choice)))
-            price_of(choice)
-        except UserError as error:
-            raise UserError(f"its defense fails with {choice.name}: {reason_of(error)}") from error
-    said, can_be_won = [], True
-    for number, boss in enumerate(won.level.defense.rounds, start=1):
-        if answers := [name for name, findings in table if is_content(boss, findings)]:
-            said.append(f"In round {number} of its defense, kvlab finds no attack with {'; '.join(answers)}.")
-        else:
-            said.append(f"In round {number} of its defense, kvlab finds an attack on all settings.")
-            can_be_won = False
-    for name, findings in table:
-        for finding in findings:
-            if not finding.is_done:
-                said.append(f'With {name}, it can\'t try all moves of "{finding.wish.text}".')
-    return said, can_be_won
 
 
 def try_each_move(level: Level) -> int:

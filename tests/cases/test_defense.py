@@ -42,20 +42,30 @@ def with_defense(old="", new="", *, fixed=SOLUTION):
 @pytest.mark.long
 def test_check_names_the_settings_that_content_the_boss():
     said, is_fit = proofread_level(with_defense())
-    assert said.endswith("In round 1 of its defense, kvlab finds no attack with delete = everywhere.")
+    assert said.endswith(
+        "In round 1 of its defense, kvlab finds no attack with delete = everywhere. "
+        "Copy fixed.py into the handout's seats.files, or students get no defense."
+    )
     assert is_fit
 
 
 @pytest.mark.long
 def test_defense_that_no_one_can_win_fails_the_check():
     said, is_fit = proofread_level(with_defense("stage=fixed.py", "timeout=1s"))
-    assert (said.endswith("kvlab finds an attack on all settings."), is_fit) == (True, False)
+    assert 'can\'t be won. With delete = here, kvlab breaks "No ghost". With delete = everywhere' in said
+    assert not is_fit
+
+
+@pytest.mark.long
+def test_check_warns_of_a_wish_that_nothing_breaks():
+    harmless = 'harm = "x"\nwins = { refused = ["ann"], broken = "No ok." }'
+    assert 'No setting breaks "No ghost".' in proofread_level(with_defense('harm = "ghost"', harmless))[0]
 
 
 @pytest.mark.long
 def test_check_says_where_the_search_stops(monkeypatch):
     monkeypatch.setattr("kvlab.game.defense.trial.POSITIONS_MAX", 1)
-    assert 'With delete = here, it can\'t try all moves of "No ghost".' in proofread_level(with_defense())[0]
+    assert 'can\'t try all moves of "No ghost" with delete = here; d' in proofread_level(with_defense())[0]
 
 
 @pytest.mark.long
@@ -82,6 +92,7 @@ DIAL = DEFENSE[DEFENSE.index("[[defense.dials]]") : DEFENSE.index("[[defense.wis
         ('here = "", ', "", "delete needs two options"),
         ('here = ""', MANY, "at most 36 combinations"),
         ('here = ""', 'here = "nodes=many"', "options: in `nodes=many`"),
+        ("stage=fixed.py", "fixed.py", "write `stage=fixed.py`"),
         (DIAL, DIAL * 2, "the same name"),
         (DIAL, "dials = []\n", "at least one"),
         ('harm = "ghost"', "", "`harm` is missing"),
@@ -116,4 +127,5 @@ def test_search_goes_on_in_a_game_that_also_has_the_students_file():
         play.choose(offer)
     while play.view().phase == "searching":
         play.work()
-    assert play.view().banner == "With delete = everywhere, kvlab found no attack."
+    assert play.view().banner == "With delete = everywhere, kvlab found no attack. Your boss is happy."
+    assert play.view().whose == "the design that you chose"

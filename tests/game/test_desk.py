@@ -82,7 +82,10 @@ def test_table_fills_in_the_order_of_the_dials_until_kvlab_finds_no_attack():
         ("W = 2, R = 2", ["no attack", "no attack"], True),
         ("W = 3, R = 3", ["no attack", "no ok in 2 moves"], False),
     ]
-    assert (view.defense.is_done, view.banner) == (True, "With W = 2, R = 2, kvlab found no attack.")
+    assert (view.defense.is_done, view.banner) == (
+        True,
+        "With W = 2, R = 2, kvlab found no attack. Your boss is happy.",
+    )
     assert view.text.startswith("It tried all moves that it has here: 40 positions. 2 + 2 is more than 3")
     play.choose("turn W")
     assert not play.view().defense.is_done

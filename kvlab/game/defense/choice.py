@@ -51,10 +51,15 @@ class Choice:
         return str(self._start()).removeprefix("cluster ")
 
     @property
-    def can_run(self) -> bool:
-        """Return whether its design is there, if it has one. A handout doesn't have the teacher's repair."""
+    def design(self) -> Path | None:
+        """Return the file that the servers run. None: they run a stage."""
         stage = self._start().stage
-        return not isinstance(stage, str) or Path(self.level.folder, stage).is_file()
+        return Path(self.level.folder, stage) if isinstance(stage, str) else None
+
+    @property
+    def can_run(self) -> bool:
+        """Return whether its design is there, if it has one. A handout only has the starter."""
+        return self.design is None or self.design.is_file()
 
     def level_for(self, wish: BossWish) -> Level:
         """Return the level in which kvlab attacks this wish."""

@@ -109,7 +109,7 @@ class Desk:
             wishes = " and ".join(f'"{finding.wish.text}"' for finding in broken)
             return f"With {name}, kvlab breaks {wishes}.", "Change your settings, and let it try again."
         return (
-            f"With {name}, kvlab found no attack.",
+            f"With {name}, kvlab found no attack. Your boss is happy.",
             f"{_effort(wanted)} {self._boss.text}",
         )
 

@@ -13,6 +13,7 @@ from kvlab.course.chapters import Break
 from kvlab.game.board import Board
 from kvlab.game.defense.choice import Choice, defense_of
 from kvlab.game.level import Price
+from kvlab.script.commands import Get, Put
 from kvlab.text.quoting import quoted
 from kvlab.trace import events as e
 
@@ -33,8 +34,9 @@ class GoodDay:
 
     def __init__(self, board: Board) -> None:
         self.board = board
-        key, via = quoted(board.key if board.has_cards else KEY), _first_server(board)
-        visit = [f"put {key} bread via {via} as ann", f"get {key} via {via} as ann", "wait 10ms"]
+        key = quoted(board.key if board.has_cards else KEY)
+        writes_at, reads_at = _first_server(board, Put), _first_server(board, Get)
+        visit = [f"put {key} bread via {writes_at} as ann", f"get {key} via {reads_at} as ann", "wait 10ms"]
         self.visits = board.run(visit * VISITS)
 
     def copies(self) -> str:
@@ -68,10 +70,11 @@ class GoodDay:
         return f"over {NOTICING_S_MAX} s"
 
 
-def _first_server(board: Board) -> str:
-    """Return the first one that the level's customers ask."""
-    wishes = chain.from_iterable(chain(*board.errands.values()))
-    return next((str(wish.command.via) for wish in wishes if wish.command.via), "n1")
+def _first_server(board: Board, request: type[Put | Get]) -> str:
+    """Return the first one that the level's customers ask for this, or else for anything."""
+    commands = [wish.command for errand in chain(*board.errands.values()) for wish in errand]
+    fitting = [command for command in commands if isinstance(command, request)]
+    return next((str(command.via) for command in (*fitting, *commands) if command.via), "n1")
 
 
 PRICES: dict[Price, tuple[str, Callable[[GoodDay], str]]] = {

@@ -82,6 +82,8 @@ def _check_options(dial: Dial, place: Place) -> None:
     if len(dial.options) < 2:
         raise Mistake(place, f"{dial.name} needs two options or more")
     for settings in dial.options.values():
+        if settings.endswith(".py") and "stage=" not in settings:
+            raise Mistake(place, f"to run a file, write `stage={settings}`")
         try:
             parse_line(f"cluster {settings}" if "stage=" in settings else f"cluster stage=1 {settings}")
         except ScriptError as error:
@@ -92,7 +94,9 @@ def _check_wins(wins: Wins, level: Level) -> None:
     named = [*wins.reads, *wins.errors, *wins.refused, *wins.after_ok]
     for name in named:
         if name not in level.customers:
-            raise Mistake(("wins",), f"there is no customer {name}")
+            raise Mistake(
+                ("wins",), f"there is no customer {name}. It has: {listed(level.customers) or 'none'}"
+            )
     is_about_servers = wins.marked_as_failed or wins.unnoticed_s > 0
     if not named and not is_about_servers:
         raise Mistake(("wins",), "say what wins: reads, errors, refused, marked_as_failed or unnoticed_s")

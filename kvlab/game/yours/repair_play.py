@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from kvlab.course.verdict import Check
 from kvlab.errors import KvlabError, UserError
+from kvlab.game.defense.desk import DEFEND
 from kvlab.game.play import Play, reason_of
 from kvlab.game.view import Offer, View
 from kvlab.game.yours.attack import Attack, film_of_attack, saved_attack
@@ -23,6 +24,13 @@ MINE, ATTACK = "mine", "attack"
 """The ids of the tool that switches, and of the offer after a win."""
 TRY_ATTACK = "Try your attack on your repair"
 STARTER = "the starter"
+
+
+def which_of_ours(view: View) -> str:
+    """Say whose code runs in a case's game, if it isn't the player's."""
+    if view.defense is not None or any(offer.id == DEFEND for offer in view.offers):
+        return "the design that you chose"
+    return "the cure" if view.phase == "cure" else STARTER
 
 
 class RepairPlay:
@@ -62,9 +70,7 @@ class RepairPlay:
             # The tips and the solution are about the starter.
             tools = (replace(tool, enabled=False) if tool.id == "hint" else tool for tool in view.tools)
             return replace(view, code=self._yours[0].code(), tools=(*tools, Offer(MINE, "Starter")))
-        view = replace(view, whose=STARTER, tools=(*view.tools, Offer(MINE, "My code")))
-        if view.phase == "cure":
-            return replace(view, whose="the cure")
+        view = replace(view, whose=which_of_ours(view), tools=(*view.tools, Offer(MINE, "My code")))
         if view.phase == "won" and self.has_repair():
             return replace(view, offers=(Offer(ATTACK, TRY_ATTACK), *view.offers))
         return view

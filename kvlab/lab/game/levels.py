@@ -16,7 +16,7 @@ from kvlab.game.level import level_of
 from kvlab.game.view import Offer, View
 from kvlab.game.yours.film import NEXT
 from kvlab.game.yours.own_play import OwnPlay
-from kvlab.game.yours.repair_play import ATTACK, MINE, STARTER, RepairPlay
+from kvlab.game.yours.repair_play import ATTACK, MINE, RepairPlay, which_of_ours
 from kvlab.lab.game.yours import Begin, Yours
 
 Save: TypeAlias = Callable[[Exercise, str], str]
@@ -131,7 +131,7 @@ class Levels:
     def _of_a_case(self, view: View) -> View:
         """Add the way to your file, once a game is won or a film has ended."""
         if self.yours.repair is None:
-            view = replace(view, whose="the cure" if view.phase == "cure" else STARTER)
+            view = replace(view, whose=which_of_ours(view))
         if view.phase not in ("won", "replay", "failed") or any(offer.id == NEXT for offer in view.offers):
             return view
         repair = Offer(REPAIR, "Back to your code" if self._has_repair() else "Now repair it")

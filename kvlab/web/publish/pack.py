@@ -61,7 +61,7 @@ LEFT_OUT = (
 ONLY_TO_WORK = (
     *("cluster.py", "course/adapters/", "course/grade/", "course/runner/", "lab/", "scorecard.py"),
     *("web/cluster/explained.py", "web/exercises.py", "web/own.py", "web/terminal.py", "web/workbench.py"),
-    *("web/no_keyboard.py", "game/proofreading.py"),
+    *("web/no_keyboard.py", "game/proofreading.py", "game/defense/proofreading.py"),
 )
 """Parts that neither a figure nor the game imports, only the pages that run the reader's code."""
 
