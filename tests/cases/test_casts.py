@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
+from kvlab.course.projects.casts import table
 from kvlab.course.projects.counting import METER
 from kvlab.course.projects.judging import run_checks
 from kvlab.course.projects.project import find
@@ -132,6 +133,20 @@ def test_only_a_named_fault_is_used(folder, fault, read, line):
 
 def test_opponent_stops_after_its_games(folder):
     assert checked(folder, project(folder, ('["loss"]', '["loss"]\ngames = 1')), HOPES).passed
+
+
+def test_move_that_causes_no_new_message_gets_no_second_one(folder, monkeypatch):
+    games, play = [], table.play
+    monkeypatch.setattr(
+        table, "play", lambda shop, lines, moves: games.append(moves) or play(shop, lines, moves)
+    )
+    assert checked(folder, project(folder)).passed
+    assert {len(moves) for moves in games} == {0, 1}
+
+
+def test_dead_server_is_not_restarted(folder):
+    of = project(folder, ('"loss"', '"restart"'), ("put cart:42 bread", "kill n3\nput cart:42 bread"))
+    assert checked(folder, of).passed
 
 
 def test_servers_take_turns(folder):
