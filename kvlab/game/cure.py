@@ -6,7 +6,8 @@ attack says nothing about the others, so they arrive at once.
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections import Counter
+from collections.abc import Collection, Sequence
 from itertools import chain
 
 import msgspec
@@ -31,7 +32,7 @@ DELIVERIES_MAX = 100
 
 class Replay(msgspec.Struct, frozen=True):
     pictures: tuple[Picture, ...]
-    """The start, and then one for each move."""
+    """The start, one for each move, and what follows them."""
     verdict: Broken
     code: Code | None
     """What the cure's servers run. None: a stage."""
@@ -61,10 +62,10 @@ def with_cure(game: Game, cure: Cure | None = None) -> Replay:
         pictures.append(picture_of(board, said, pictures[-1], sent_names(happened)))
     if running := running_errands(board):
         board.attempt.world.network.end_inboxes()
-        while board.attempt.session.is_waiting:  # each client gives up in the end
-            board.run(["wait 50ms"])
+        _until_all_have_an_answer(board)
         said = " ".join(["The attack is over, and all waiting messages arrive.", *map(ending, running)])
         pictures.append(picture_of(board, said, pictures[-1]))
+    pictures += _late_errands(board, game.made, pictures[-1])
     verdict = board.finish()
     if level.is_judged_at_rest:
         said = told_at_rest(board, board.look())
@@ -77,6 +78,29 @@ def with_cure(game: Game, cure: Cure | None = None) -> Replay:
     design = level.cure_file
     code = code_of(design, design.name) if design and board.design else None
     return Replay(tuple(pictures), verdict, code, skipped)
+
+
+def _late_errands(board: Board, made: Sequence[Move], before: Picture) -> list[Picture]:
+    """Let the customers do those errands of the attack that they were too busy for."""
+    pictures, count = [before], Counter[str]()
+    for move in (move for move in made if move.kind == "errand"):
+        count[move.about] += 1
+        same = next((one for one in errands_on(board) if one.label == move.label), None)
+        if same is None or len(board.begun[move.about]) >= count[move.about]:
+            continue
+        board.attempt.world.network.end_inboxes()
+        board.begin_move(None)
+        happened = board.run(same.lines) + _until_all_have_an_answer(board)
+        said = told(board, same, happened, ended_since(board, [], same))
+        pictures.append(picture_of(board, said, pictures[-1]))
+    return pictures[1:]
+
+
+def _until_all_have_an_answer(board: Board) -> list[AnyEvent]:
+    happened: list[AnyEvent] = []
+    while board.attempt.session.is_waiting:  # each client gives up in the end
+        happened += board.run(["wait 50ms"])
+    return happened
 
 
 def _again(
