@@ -145,6 +145,8 @@ def _heartbeats(board: Board) -> sketches.Heartbeats:
             if age_ms is not None:
                 heard.append(f"{age_ms // 100 / 10} s at {opinion.name}")
         words.append(f"The age of {about}'s last heartbeat: {', '.join(heard)}.")
+    if dead := tuple(name for name, node in model.nodes.items() if node.state == "down"):
+        words.append(f"Dead: {listed(dead)}.")
     cut = cut_cables(model)
     cables = tuple(
         sketches.Cable(ends, frozenset(ends) in cut, snip_line(*ends))
@@ -159,6 +161,7 @@ def _heartbeats(board: Board) -> sketches.Heartbeats:
         cables=cables,
         suspect_ms=model.config.suspect_ms,
         fail_ms=model.config.fail_ms,
+        dead=dead,
     )
 
 

@@ -115,6 +115,7 @@ class Heartbeats(Sketch, frozen=True, kw_only=True):
     cables: tuple[Cable, ...]
     suspect_ms: int
     fail_ms: int
+    dead: tuple[str, ...] = ()
 
 
 # -- hints ---------------------------------------------------------------------------------------

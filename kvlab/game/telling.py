@@ -57,6 +57,8 @@ def told(board: Board, move: Move, happened: Sequence[e.AnyEvent], ended: Iterab
     ]
     has_effects = bool(causes or changes or extras)
     if move.kind == "wait" and not has_effects and not endings:
+        if not board.level.customers:
+            return "A second passes, and no server changes its mind."
         now = f" It's now T+{board.attempt.world.at_ms():.0f}." if board.design else ""
         return f"A second passes, and nothing happens to the data.{now}"
     if move.message is not None and not (opening or has_effects):

@@ -53,7 +53,7 @@ function drawScissors({ ends, offer: id }, plan, offers) {
 }
 
 export function drawHeartbeats(sketch, cards, offers) {
-  const plan = planOf(sketch.nodes), isUp = (node) => cards.find(({ name }) => name === node)?.up ?? true;
+  const plan = planOf(sketch.nodes), isUp = (node) => !sketch.dead.includes(node);
   const cables = sketch.cables.map((one) => drawCable(one, plan));
   const servers = sketch.nodes.map((node) => drawServer(node, sketch, plan.places[node], isUp(node)));
   const scissors = sketch.cables.map((one) => drawScissors(one, plan, offers));

@@ -96,6 +96,9 @@ def _legend(sketch: Heartbeats, *, tall: bool) -> Line:
 
 def _row(sketch: Heartbeats, node: str, pitch: int, *, tall: bool) -> list[Line]:
     """Return what one server knows of each other one. A cross says that their cable is cut."""
+    if node in sketch.dead:
+        dead = centered([cables.CUT, Span(f" {node} is dead", BAD, bold=True)], pitch * len(sketch.nodes))
+        return beside([[_name(node)]], [dead], NAME_COLUMNS)
     beats = {beat.about: beat for beat in sketch.beats if beat.node == node}
     cut = [set(cable.ends) for cable in sketch.cables if cable.cut]
     cells = []
