@@ -112,11 +112,20 @@ class Customers:
                 (one, Errand(f"{_doing(one)}: waits", "waiting"))
             )
         customers = []
-        for name, all_of_them in errands.items():
+        for name, own in errands.items():
+            all_of_them = _numbered(own) if len(own) > ERRANDS_SHOWN else own
             earlier, last = all_of_them[:-ERRANDS_SHOWN], all_of_them[-ERRANDS_SHOWN:]
             needed = [errand for one, errand in earlier if any(is_same(one, other) for other in proof)]
             customers.append(Customer(name, (*needed, *(errand for _, errand in last))))
         return tuple(customers)
+
+
+def _numbered(errands: Sequence[tuple[Operation, Errand]]) -> list[tuple[Operation, Errand]]:
+    """Give each one its number, so that a gap shows."""
+    return [
+        (operation, Errand(f"{errand.text} (no. {number})", errand.state))
+        for number, (operation, errand) in enumerate(errands, start=1)
+    ]
 
 
 def _doing(operation: Operation) -> str:
