@@ -82,6 +82,8 @@ def test_esc_stops_the_search(monkeypatch):
     async def play(pilot, app):
         await pilot.press(*digits(1), "enter", "1", "2")
         await shows(pilot, app, "0 positions so far")
+        await pilot.press("1", "enter")
+        await shows(pilot, app, "0 positions so far")
         await pilot.press("escape")
         await shows(pilot, app, "You have stopped the search")
 

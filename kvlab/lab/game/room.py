@@ -15,6 +15,8 @@ OFFER_KEYS = "123456789abcdefg0"
 
 def keys_of(view: View) -> dict[str, str]:
     """Return the key of each offer, by its id. In a case, c shows the code. A later offer may have no key."""
+    if view.phase == "searching":  # only Esc stops that
+        return {}
     keys = OFFER_KEYS if view.code is None else OFFER_KEYS.replace("c", "")
     return {offer.id: key for offer, key in zip(view.offers, keys, strict=False)}
 

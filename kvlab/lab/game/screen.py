@@ -162,8 +162,9 @@ class GameScreen(Screen[str]):
             self._choose(CODE)
         elif key == "escape" and any(offer.id == CLOSE_MENU for offer in offers):
             self._choose(CLOSE_MENU)
-        elif key == "escape" and self._view.phase == "searching":
-            self._choose(STOP)
+        elif self._view.phase == "searching":  # the key that began it must not end it, if you press it twice
+            if key == "escape":
+                self._choose(STOP)
         elif key == "escape" and self._in_book:
             self._leave()
         elif key in by_key:
