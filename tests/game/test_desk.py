@@ -4,6 +4,8 @@ import pytest
 from msgspec.structs import replace
 
 from kvlab.game.play import Play
+from kvlab.lab.drawing.theme import Theme
+from kvlab.lab.game.compose import Focus, compose
 from tests.game.ours import level
 
 
@@ -80,7 +82,7 @@ def test_table_fills_in_the_order_of_the_dials_until_kvlab_finds_no_attack():
         (row.settings, [mark.words for mark in row.marks], row.is_chosen) for row in view.defense.table
     ] == [
         ("W = 2, R = 2", ["no attack", "no attack"], True),
-        ("W = 3, R = 3", ["no attack", "no ok in 2 moves"], False),
+        ("W = 3, R = 3", ["no attack", "error"], False),
     ]
     assert (view.defense.is_done, view.banner) == (
         True,
@@ -102,6 +104,7 @@ def test_each_boss_counts_only_their_own_wish():
     play = defending("2")
     view = searched(play, "write = two (CP)")
     assert (view.phase, view.defense.is_done, labels(view)[0]) == ("defending", False, "Meet your next boss")
+    assert view.banner == 'kvlab found no attack on "No old balance". That\'s all that this boss wants.'
     assert [mark.state for mark in view.defense.table[0].marks] == ["held", "broken"]
     play.choose("next boss")
     assert "shop" in play.view().goal
@@ -148,3 +151,21 @@ def test_mistake_in_a_wish_ends_the_search_but_not_the_game():
     assert view.phase == "defending"
     assert view.text.startswith("Nothing has changed, because the level has a mistake")
     assert "n7" in view.text
+
+
+def test_customer_who_was_still_waiting_reads_in_the_end():
+    play = defending("5")
+    play.choose("set W = 2")
+    play.choose("attack")
+    picture = to_the_end(play).picture
+    assert (picture.said, bool(picture.sketch.both)) == ("Ann asks n2. Ann reads bread.", True)
+
+
+def test_board_of_gossip_shows_which_server_is_dead():
+    searched(play := defending("7"), "limit = 10 s")
+    view = to_the_end(play)
+    assert (view.picture.sketch.dead, view.picture.said) == (
+        ("n4",),
+        "A second passes, and no server changes its mind.",
+    )
+    assert "n4 is dead" in "".join(compose(view, (80, 24), Theme(), Focus()).canvas.text())

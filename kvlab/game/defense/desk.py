@@ -9,6 +9,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from kvlab.course.breaking import Became
+from kvlab.errors import listed
 from kvlab.game import view as shown
 from kvlab.game.cure import with_cure
 from kvlab.game.defense.choice import Choice, defense_of
@@ -42,6 +43,7 @@ class Desk:
         self._round = 0
         self._trial: Trial | None = None
         self._notice = ""
+        self._has_attacked = False
 
     @property
     def is_searching(self) -> bool:
@@ -106,12 +108,14 @@ class Desk:
             )
         wanted = wanted_by(self._boss, row.findings)
         if broken := [finding for finding in wanted if finding.attack is not None]:
-            wishes = " and ".join(f'"{finding.wish.text}"' for finding in broken)
-            return f"With {name}, kvlab breaks {wishes}.", "Change your settings, and let it try again."
-        return (
-            f"With {name}, kvlab found no attack. Your boss is happy.",
-            f"{_effort(wanted)} {self._boss.text}",
-        )
+            return (
+                f"With {name}, kvlab breaks {_named(broken)}.",
+                "Change your settings, and let it try again.",
+            )
+        text = f"{_effort(wanted)} {self._boss.text}"
+        if len(wanted) < len(row.findings):
+            return f"kvlab found no attack on {_named(wanted)}. That's all that this boss wants.", text
+        return f"With {name}, kvlab found no attack. Your boss is happy.", text
 
     # -- what the player can choose --------------------------------------------------------------
 
@@ -153,6 +157,7 @@ class Desk:
         name = self._choice.name
         replay = with_cure(won, Cure("", name, cluster=self._choice.cluster))
         works = replay.verdict.became is Became.BROKEN
+        is_known, self._has_attacked = self._has_attacked, True
         self._trial, self._notice = Trial(self._choice), ""
         return Show(
             "cure",
@@ -162,7 +167,7 @@ class Desk:
             code=replay.code,
             rule=self._defense.rule,
             leave=Offer(DEFEND, "Let kvlab look for another attack"),
-            begins_at_the_end=bool(self._table),
+            begins_at_the_end=is_known,
         )
 
     def work(self) -> Show | None:
@@ -206,6 +211,10 @@ class Desk:
 
 def _option(dial: Dial, option: str) -> Offer:
     return Offer(f"set {dial.name} = {option}", option)
+
+
+def _named(findings: Sequence[Finding]) -> str:
+    return listed(f'"{finding.wish.text}"' for finding in findings)
 
 
 def _effort(findings: Sequence[Finding]) -> str:

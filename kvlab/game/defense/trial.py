@@ -39,7 +39,7 @@ class Finding(NamedTuple):
     @property
     def mark(self) -> Mark:
         if self.attack is not None:
-            return Mark("broken", f"{self.wish.harm} in {self.length}")
+            return Mark("broken", self.wish.harm)
         return Mark("held", "no attack") if self.is_done else Mark("open", "none found yet")
 
 
