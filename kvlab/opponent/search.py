@@ -55,7 +55,6 @@ class Search(Generic[Move]):
         self.tried = 0
         """Positions."""
         self._table, self._moves_max, self._merges, self._rank = table, moves_max, merges, rank
-        self._has_cut_a_game = False
         self._seen: set[Hashable] = set()
         self._next: tuple[Move, ...] | None = None  # the game on the table, with one more move
         self._passed_by: list[tuple[int, int, tuple[Move, ...]]] = [(0, 0, ())]  # rank, number, game
@@ -66,11 +65,6 @@ class Search(Generic[Move]):
         """Return whether no game is left that could be a shorter win."""
         return self._next is None and not self._passed_by
 
-    @property
-    def has_tried_all(self) -> bool:
-        """Return whether it's done, and `moves_max` hasn't ended any game."""
-        return self.is_done and not self._has_cut_a_game
-
     def try_one(self) -> None:
         """Go to one more position."""
         game = self._go_on()
@@ -78,11 +72,12 @@ class Search(Generic[Move]):
         if self._table.is_won():
             self.shortest = game
             self._passed_by = sorted(entry for entry in self._passed_by if len(entry[2]) < len(game))
-        elif self._is_worth_trying(len(game) + 1) and (moves := self._table.moves()):
-            if len(game) == self._moves_max:
-                self._has_cut_a_game = True
-            elif self._is_new(len(game)):
-                self._note(game, moves)
+        elif (
+            self._is_worth_trying(len(game) + 1)
+            and (moves := self._table.moves())
+            and self._is_new(len(game))
+        ):
+            self._note(game, moves)
 
     def _go_on(self) -> tuple[Move, ...]:
         """Put the next game on the table, and return it."""
@@ -97,7 +92,7 @@ class Search(Generic[Move]):
         return game
 
     def _is_worth_trying(self, length: int) -> bool:
-        return self.shortest is None or length < len(self.shortest)
+        return length <= self._moves_max if self.shortest is None else length < len(self.shortest)
 
     def _is_new(self, length: int) -> bool:
         """A shorter way to a known position is new, because a win behind it is shorter too."""

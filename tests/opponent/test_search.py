@@ -54,7 +54,7 @@ def test_finds_a_shortest_win_in_any_order(wins, rank):
 
 def test_without_a_win_it_visits_each_position_once_and_starts_once_for_each_game():
     search = finished(table := Spelling([]))
-    assert (search.shortest, search.has_tried_all) == (None, True)
+    assert search.shortest is None
     assert search.tried == len(set(table.visited)) == 1 + 3 + 9 + 27 + 81
     assert table.starts == 81
 
@@ -80,10 +80,6 @@ def test_shorter_way_to_a_known_position_is_continued():
     assert finished(table).shortest == ("b", "c")
 
 
-def test_search_that_has_stopped_or_cut_a_game_hasnt_tried_all():
-    stopped = Search(Spelling([]), 9)
-    stopped.try_one()
-    cut = finished(Spelling(["aaaa"]), moves_max=3)
-    assert (stopped.is_done, stopped.has_tried_all) == (False, False)
-    assert (cut.shortest, cut.has_tried_all) == (None, False)
-    assert finished(Spelling([]), moves_max=4).has_tried_all
+def test_no_game_is_longer_than_its_limit():
+    assert finished(Spelling(["cccc"]), moves_max=3).shortest is None
+    assert finished(Spelling(["cccc"]), moves_max=4).shortest == ("c",) * 4
