@@ -16,13 +16,14 @@ from msgspec import Meta
 
 from kvlab.course.chapters import ExerciseHint
 from kvlab.course.projects import starters
-from kvlab.course.projects.reading import Mistake, read_file
+from kvlab.course.projects.casts.cast import Cast
+from kvlab.course.projects.reading import Mistake, Text, read_file
 from kvlab.errors import UserError, listed
 from kvlab.promises import BACK, LINEAR, SAME, Fault
 from kvlab.script.demos import chapters_folder
 
-FORMAT = 1
-"""A file may name it: `format = 1`. One that doesn't has the first."""
+FORMAT = 2
+"""A file may name it: `format = 2`. One that doesn't has the first, which lacks casts and two trials."""
 
 OURS = ("always-open", "too-big", "gift-card")
 CASES = (
@@ -31,7 +32,6 @@ CASES = (
 )  # fmt: skip
 """One for each chapter, from the first on."""
 
-Text = Annotated[str, Meta(min_length=1)]
 Ms = Annotated[int, Meta(ge=1, le=10_000)]
 Seconds = Annotated[int, Meta(ge=0, le=30)]
 Percent = Annotated[int, Meta(ge=1, le=100)]
@@ -159,25 +159,6 @@ class Rung(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     scenario: str = ""
     vary: bool | None = None
     """The scenario also runs with other keys and values. None: it does if the project has a starter."""
-
-
-class Cast(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A few customers in a short scenario, in which the opponent plays against the design."""
-
-    check: str
-    """The name of the check that it's a part of."""
-    about: Text
-    """What happens, as a failure tells it."""
-    scenario: Text
-    setup: str = ""
-    """Lines before the opponent may move."""
-    ending: str = ""
-    """Lines after the last reads."""
-    faults: tuple[Fault, ...] = ()
-    games: Annotated[int, Meta(ge=1, le=1000)] = 30
-    """The most games that the opponent plays in each turn."""
-    turns: tuple[str, ...] = ()
-    """Servers that take each other's places in turn."""
 
 
 class Written(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=True):

@@ -7,7 +7,7 @@ import tomllib
 from collections.abc import Callable, Mapping, Sequence
 from difflib import get_close_matches
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Annotated, Any, TypeVar
 
 import msgspec
 from msgspec import inspect
@@ -18,6 +18,8 @@ from kvlab.text.textfile import read_text
 
 T = TypeVar("T")
 R = TypeVar("R")
+
+Text = Annotated[str, msgspec.Meta(min_length=1)]
 
 Place = Sequence[str | int]
 """The way to a value, such as ("checks", 2, "rule")."""

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from kvlab.course.projects.casts.cast import Cast
 from kvlab.course.projects.own_scenario import parsed, wrong_line
-from kvlab.course.projects.project import Cast
 from kvlab.fuzz.renaming import renamed
 from kvlab.script.commands import Begin, Command, Delete, Put
 from kvlab.script.noderef import NodeName

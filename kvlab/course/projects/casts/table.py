@@ -16,12 +16,13 @@ from random import Random
 
 from msgspec.structs import replace
 
+from kvlab.course.projects.casts.cast import Cast
 from kvlab.course.projects.casts.lines import Lines, in_turns
 from kvlab.course.projects.casts.meddling import Arrival, Move, Seen, moves_in
 from kvlab.course.projects.casts.playing import play
 from kvlab.course.projects.casts.shortening import shortened
 from kvlab.course.projects.counting import METER
-from kvlab.course.projects.project import Cast, Rung
+from kvlab.course.projects.project import Rung
 from kvlab.course.projects.shop import Complaint, Visit
 from kvlab.design.calling import words
 from kvlab.opponent.search import Search
