@@ -312,6 +312,16 @@ WRONG = {
         "only waits until all answer": [
             (REAP, "                if value == TOMBSTONE and is_old and len(answers) == len(self.peers):\n")
         ],
+        "sends its tombstone without waiting": [
+            (
+                REAP,
+                """                if value == TOMBSTONE and is_old and len(answers) == len(self.peers):
+                    for peer, copies in answers.items():
+                        if copies.get(key, NOTHING)[1] != TOMBSTONE:
+                            self.send(peer, self.keep, key, self.disk[key])
+""",
+            )
+        ],
         "repairs only young values": [
             (
                 "                    await self.keep(key, copy)\n",
@@ -388,6 +398,7 @@ FAILS_FIRST = {
         "keeps tombstones forever": "still_frees_space",
         "hides its tombstones on the disk": "still_frees_space",
         "only waits until all answer": "survives_the_attack",
+        "sends its tombstone without waiting": "survives_a_search",
         "repairs only young values": "survives_the_attack",
     },
 }

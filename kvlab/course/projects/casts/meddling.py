@@ -41,6 +41,7 @@ class Reach(Enum):
     ONE = auto()
     CABLE = auto()  # all of this type between these two servers
     SENDER = auto()  # all of this type that this server sends
+    RECEIVER = auto()  # all of this type that this server gets
 
 
 class Move(NamedTuple):
@@ -60,6 +61,8 @@ class Move(NamedTuple):
             return f"{message.receiver} restarts after {message}"
         if self.reach is Reach.SENDER:
             return f"each `{message.kind}` from {message.sender} gets lost for a while"
+        if self.reach is Reach.RECEIVER:
+            return f"each `{message.kind}` to {message.receiver} gets lost for a while"
         if self.reach is Reach.CABLE:
             return f"each {message} gets lost for a while"
         what = {Fault.DELAY: "comes late", Fault.LOSS: "gets lost", Fault.DUPLICATION: "comes again later"}
@@ -90,6 +93,9 @@ def moves_in(scenario: Sequence[Command], seen: Seen, faults: Collection[Fault])
     for sent in _alike(seen.arrivals, lambda message: (message.kind, message.sender)):
         if Fault.LOSS in faults and len({arrival.message.receiver for arrival in sent}) > 1:
             yield _losing_all(sent[0], seen, Reach.SENDER)
+    for got in _alike(seen.arrivals, lambda message: (message.kind, message.receiver)):
+        if Fault.LOSS in faults and len({arrival.message.sender for arrival in got}) > 1:
+            yield _losing_all(got[0], seen, Reach.RECEIVER)
 
 
 def _alike(arrivals: Sequence[Arrival], key: Callable[[Message], Hashable]) -> Iterable[list[Arrival]]:
@@ -138,7 +144,8 @@ def with_moves(scenario: Sequence[Command], moves: Sequence[Move]) -> list[list[
         name = None if is_lost else next(names)
         for_ms = move.to_ms - move.from_ms
         only_to = None if move.reach is Reach.SENDER else to
-        hold = Hold(kind, NodeName(sender), only_to, ms=for_ms, lost=is_lost, copies=copies, name=name)
+        only_from = None if move.reach is Reach.RECEIVER else NodeName(sender)
+        hold = Hold(kind, only_from, only_to, ms=for_ms, lost=is_lost, copies=copies, name=name)
         added[line].append((move.from_ms, hold))
         if name is not None:
             added[move.until].append((0, Release(name)))
