@@ -36,7 +36,7 @@ def phone(quiet_page):
 def is_at(page, stop):
     """Wait until the bar, or else the game that stands in its place, names this step."""
     where = page.locator(".kv-path .kv-where:visible, body:has(.kv-gives-way) .kv-level a")
-    expect(where.first).to_contain_text(stop.title)
+    expect(where.first).to_contain_text(stop.title, timeout=PATIENCE_MS)  # a new page loads its scripts first
 
 
 def follow(page, name):
