@@ -11,7 +11,10 @@ from kvlab.course.path import SECTIONS, WORDS, Step, Stop, ending_of, path, step
 
 STEPS = {
     Step.LEARN: "You read the lesson, make a guess, and watch the servers on their tour.",
-    Step.BREAK: "You play the network, and make our store break its promise.",
+    Step.BREAK: (
+        "You play the network, and make our store break its promise. "
+        "Then you choose its settings, and kvlab attacks."
+    ),
     Step.BUILD: "You write the chapter's code, and then the servers run it.",
     Step.REPAIR: "You cause a bug of the kind that a real system had, and repair it. This step is optional.",
 }
