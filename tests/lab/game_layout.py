@@ -115,7 +115,7 @@ def _check_offers(view, drawn):
     sketch, keys = view.picture.sketch, keys_of(view)
     in_tree = {one.offer: one.hashes for one in sketch.rows[-1]} if isinstance(sketch, Trees) else {}
     for offer in view.offers:
-        wanted = words(keys[offer.id], offer.label)
+        wanted = words(keys.get(offer.id, ""), offer.label)
         if offer.id in in_tree and len(sketch.rows) > 1:
             wanted = words(*in_tree[offer.id], keys[offer.id])
         on_screen = words(clickable(drawn, offer.id))

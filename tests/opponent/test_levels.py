@@ -13,8 +13,8 @@ from tests.helpers import sweeping
 
 QUICK = ["1", "2", "3b", "stale-cache"]
 SMALL = [*QUICK, "3", "4", "5", "7b", "all-gone", "moving-day", "never-agree", "dropped-write", "still-down"]
-POSITIONS_MAX = {"9": 20}
-"""Each new game of level 9 loads a thousand carts."""
+POSITIONS_MAX = {"9": 20, "two-owners": 3000}
+"""Each new game of level 9 loads a thousand carts, and each second of two-owners has many heartbeats."""
 
 
 def in_the_sweep(names, otherwise):

@@ -128,7 +128,7 @@ def test_one_server_of_an_open_shop_must_stay(tmp_path: Path) -> None:
 
 
 def test_file_that_is_no_project_is_refused(tmp_path: Path) -> None:
-    with pytest.raises(UserError, match=r"isn't valid TOML: .*line 8"):
+    with pytest.raises(UserError, match=r"isn't valid TOML: .*line 9"):
         find(copy(tmp_path, "nodes = 5", "nodes = five"))
     with pytest.raises(UserError, match=r"mine\.toml: `title` is missing"):
         find(copy(tmp_path, TEXT, ""))

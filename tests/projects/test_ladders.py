@@ -37,7 +37,7 @@ FAILS_FIRST = {
     "waits_for_all": ("survives_a_death", "survives_a_death", NO_CAS),
     "one_server": ("shares", "survives_a_death", NO_CAS),
     "primary_backup": ("survives_a_death", "survives_a_death", NO_CAS),
-    "majority": ("survives_a_death", "fits_on_the_disks", NO_CAS),
+    "majority": ("survives_a_death", "comes_back", NO_CAS),
     "abd": ("survives_a_death", "fits_on_the_disks", NO_CAS),
     "chain": ("survives_a_death", "survives_a_death", NO_CAS),
 }
