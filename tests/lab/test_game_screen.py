@@ -76,6 +76,20 @@ def test_search_runs_by_itself_and_enter_leads_on_when_it_finds_nothing():
     game(1, play)
 
 
+def test_enter_doesnt_repeat_an_attack_that_has_worked_and_asks_before_it_skips():
+    async def play(pilot, app):
+        await pilot.press(*digits(1), "enter", "enter", "2")
+        await shows(pilot, app, "kvlab's attack")
+        await pilot.press("2")
+        for words in ("Change one: press its number", "To skip the defense"):
+            await pilot.press("enter")
+            await shows(pilot, app, words)
+        await pilot.press("enter")
+        assert app.return_value == "skip"
+
+    game(1, play)
+
+
 def test_esc_stops_the_search(monkeypatch):
     monkeypatch.setattr("kvlab.game.defense.trial.POSITIONS_PER_STEP", 0)  # so it never ends
 

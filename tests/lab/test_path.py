@@ -46,7 +46,9 @@ async def settle(pilot, app):
     """Wait until the screen waits for a key."""
 
     def is_quiet():
-        if app.pane is None or isinstance(app.screen, GameScreen):
+        if isinstance(app.screen, GameScreen):
+            return app.screen.levels.view().phase != "searching"
+        if app.pane is None:
             return True
         app.driver.change_speed(9)
         desk, runner = app.book and app.book.desk, app.controls.runner

@@ -94,10 +94,10 @@ class CasePage(ProjectPage):
         self._open_game = open_game
 
     def _first_when_passed(self) -> Iterator[Block]:
-        yield Button(TRY_ATTACK, CallPage(self._try_attack, label="watch"), optional=self._has_run)
+        yield Button(TRY_ATTACK, CallPage(self._try_attack, label="watch"))
 
     def _try_attack(self) -> None:
-        self._has_run, self.viewport.chosen = True, None  # so Enter leads on afterward
+        self.viewport.go_past(CallPage(self._try_attack, label="watch"))  # so Enter leads on afterward
         self._open_game(RepairPlay.try_attack)
 
     def _watch_button(self) -> Iterator[Block]:

@@ -10,7 +10,7 @@ from textual.binding import Binding, BindingType
 from textual.screen import Screen
 from textual.timer import Timer
 
-from kvlab.game.defense.desk import STOP
+from kvlab.game.defense.desk import ATTACK, STOP
 from kvlab.game.view import View
 from kvlab.lab.drawing.theme import BACKGROUND, Theme
 from kvlab.lab.game.compose import CODE, LEAVE, Drawn, Focus, compose
@@ -36,7 +36,18 @@ CHOOSE = (
     "To play, press a move's number. To skip this game, press Enter again.",
 )
 """What Enter says, one after the other, if you have come with Enter and haven't chosen anything."""
+TURN = (
+    "kvlab has broken these settings. Change one: press its number.",
+    "To defend, press a setting's number. To skip the defense, press Enter again.",
+)
+"""The same, if Enter would only repeat an attack."""
 NOT_LATIN = "The keys are Latin letters: switch the layout of your keyboard."
+
+
+def _has_lost(view: View) -> bool:
+    """Return whether kvlab has broken the settings that the defender has chosen."""
+    is_tried = view.defense is not None and any(row.is_chosen for row in view.defense.table)
+    return is_tried and any(offer.id == ATTACK for offer in view.offers)
 
 
 class GameScreen(Screen[str]):
@@ -100,7 +111,7 @@ class GameScreen(Screen[str]):
             self.say(f"{known[offer].label}: that doesn't work now.")
         else:
             self.levels.choose(offer)
-            self._waits = self._waits and offer in TOOL_KEYS
+            self._waits = self._waits and offer in TOOL_KEYS and view.defense is None
             self._view, self._code_top = self.levels.view(), None
             self._show_news(view)
             self._prepare_soon()
@@ -111,6 +122,8 @@ class GameScreen(Screen[str]):
         has_turned_a_dial = before.phase == now.phase == "defending" and before.goal == now.goal
         if now.offers != before.offers and not (has_turned_a_dial and self._at < len(now.offers)):
             self._at = 0
+        if now.defense is not None:
+            self._waits = _has_lost(now)
         self.say("")
         if now.phase == "searching":
             self.set_timer(SEARCH_AFTER_S, self._search)
@@ -123,11 +136,12 @@ class GameScreen(Screen[str]):
             self._show_news(before)
 
     def _ask_for_a_move(self) -> None:
-        if self._notice == CHOOSE[1]:
+        first, second = CHOOSE if self._view.defense is None else TURN
+        if self._notice == second:
             self._choose(SKIP)
         else:
             can_skip = any(tool.id == SKIP for tool in self._view.tools)
-            self.say(CHOOSE[1] if self._notice == CHOOSE[0] and can_skip else CHOOSE[0])
+            self.say(second if self._notice == first and can_skip else first)
 
     def _prepare_soon(self) -> None:
         if self._preparing is not None:
