@@ -29,7 +29,7 @@ def test_after_a_repair_a_win_leads_to_it(mine):
 def test_mine_begins_with_your_repair_and_saves_no_win(mine):
     mine.piece(CACHE).write_text(f"{CACHE.starter_text}# mine\n")
     result = kvlab("break stale-cache --play --plain --mine", typed(*digits(CACHE.key), "c"))
-    assert "Code: the starter" not in result.output
+    assert "Code: the original" not in result.output
     assert " 42+# mine" in result.output
     assert (result.exit_code, "against your own code. That isn't saved." in said(result)) == (0, True)
     assert not (mine.chapter_folder(CACHE) / "break.scenario").exists()

@@ -24,7 +24,7 @@ def ids(view):
 def test_one_key_runs_the_same_moves_on_your_file(table):
     game = table(RIGHT["two-disks"]["skips repeats"], "two-disks")
     views = [game.choose(offer) for offer in ("begin put cart:8 milk via n3 as ann", "mine", "mine")]
-    assert [view.whose for view in views] == ["the starter", "your repair", "the starter"]
+    assert [view.whose for view in views] == ["the original", "your repair", "the original"]
     assert [sum(bool(card.values) for card in view.picture.servers) for view in views] == [2, 3, 2]
     assert [view.code.yours for view in views] == [(), (25,), ()]
     assert 25 in views[1].picture.ran.lines
@@ -95,7 +95,7 @@ def test_file_that_cant_run_leaves_you_with_the_starter(table, edits, why):
     if edits is None:
         game.piece.unlink()
     view = game.choose(READ, "mine")
-    assert (view.whose, view.moves) == ("the starter", 1)
+    assert (view.whose, view.moves) == ("the original", 1)
     assert why in view.notice
     assert game.choose(WRITE).notice == ""
 
@@ -127,7 +127,7 @@ def test_next_choice_after_a_save_loads_the_file_and_makes_no_move(table):
     assert view.code.yours != (26,)
     assert game.choose(WRITE).moves == 2
     game.save([(GET, "        if key\n")])
-    assert game.choose("undo").whose == "the starter"
+    assert game.choose("undo").whose == "the original"
 
 
 def test_tips_are_only_for_the_starter(table):

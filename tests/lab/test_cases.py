@@ -111,7 +111,7 @@ def test_screen_says_whose_code_runs_and_marks_your_lines():
             levels.choose(offer)
             check_whole(levels.view(), SMALLEST)
             screens.append(draw(levels.view()).canvas.text())
-    assert ["Code: the starter" in rows[0] for rows in screens] == [True, False, True]
+    assert ["Code: the original" in rows[0] for rows in screens] == [True, False, True]
     assert "Code: your repair" in screens[1][0]
     assert [f"20+    async {PUT}" in "".join(rows) for rows in screens] == [False, True, False]
 
@@ -148,7 +148,7 @@ def test_book_leads_from_the_lesson_through_the_game_and_the_repair_back_to_the_
         await click_on(pilot, app, "Try your attack on your repair")
         await shows(pilot, app, "Your attack on your repair: step 0")
         await pilot.press("2", "2", "m")
-        await shows(pilot, app, "Code: your repair", "m Starter")
+        await shows(pilot, app, "Code: your repair", "m Original")
         await pilot.press("escape")
         await click_on(pilot, app, "Read how the chapter ends")
         await shows(pilot, app, "Your store is fast.")

@@ -40,7 +40,7 @@ def test_one_key_puts_your_repair_on_the_board_and_one_that_hangs_can_be_stopped
     page.clock.install()
     page.goto(f"chapters/cases/{case.key}/story/")
     choose(page, first)
-    expect(whose).to_have_text("Code: the starter")
+    expect(whose).to_have_text("Code: the original")
     page.keyboard.press("m")
     expect(whose).to_have_text("Code: your repair", timeout=PATIENCE_MS)
     expect(page.locator(".kv-code-line", has=page.locator(".kv-plus", has_text="+"))).to_contain_text(
@@ -56,7 +56,7 @@ def test_one_key_puts_your_repair_on_the_board_and_one_that_hangs_can_be_stopped
     offer(page, "again").click()
     page.clock.run_for(5_000)
     button(page, "Stop").click()
-    expect(whose).to_have_text("Code: the starter")
+    expect(whose).to_have_text("Code: the original")
     expect(page.locator(".kv-game-notice")).to_contain_text("You stopped it")
 
 

@@ -107,7 +107,7 @@ def test_link_with_other_moves_than_the_levels_is_refused_and_the_level_begins(m
 def test_a_repair_runs_only_when_the_player_chooses_it_and_never_for_a_link():
     moves = level_of(exercise("stale-cache")).solution
     opened = ask("open", number="stale-cache", moves=moves, shared=True, repair="1 / 0")["view"]
-    assert (opened["whose"], opened["notice"]) == ("the starter", "")
+    assert (opened["whose"], opened["notice"]) == ("the original", "")
     assert "ZeroDivisionError" in ask("choose", offer="mine")["view"]["notice"]
 
 

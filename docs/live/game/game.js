@@ -96,7 +96,7 @@ class Game extends HTMLElement {
   /** End a repair that doesn't answer, and go back to the game against the starter. */
   stopRepair() {
     this.$(".kv-goal").focus({ preventScroll: true }); // the button that says "Stop" goes away
-    this.begin(this.inAddress, { ...this.session.repair, begins: null }, "You stopped it. So the servers run the starter.");
+    this.begin(this.inAddress, { ...this.session.repair, begins: null }, "You stopped it. So the servers run the original.");
     this.load();
   }
 

@@ -28,7 +28,7 @@ from kvlab.script.parse import parse_line
 from kvlab.text.textfile import read_text
 from kvlab.usercode.files import statements
 
-RULE = "The servers run your {piece}. A + marks each line that differs from the starter."
+RULE = "The servers run your {piece}. A + marks each line that differs from the original."
 WHY = "Your repair doesn't stop this attack. Undo some moves, and watch which of your lines run."
 NO_MESSAGES = ("put", "get", "delete", "cas", "run")
 """The methods that kvlab calls."""

@@ -23,7 +23,7 @@ from kvlab.text.textfile import read_text
 MINE, ATTACK = "mine", "attack"
 """The ids of the tool that switches, and of the offer after a win."""
 TRY_ATTACK = "Try your attack on your repair"
-STARTER = "the starter"
+STARTER = "the original"
 
 
 def which_of_ours(view: View) -> str:
@@ -69,7 +69,7 @@ class RepairPlay:
         if self._yours is not None and self._play is not self.starter:
             # The tips and the solution are about the starter.
             tools = (replace(tool, enabled=False) if tool.id == "hint" else tool for tool in view.tools)
-            return replace(view, code=self._yours[0].code(), tools=(*tools, Offer(MINE, "Starter")))
+            return replace(view, code=self._yours[0].code(), tools=(*tools, Offer(MINE, "Original")))
         view = replace(view, whose=which_of_ours(view), tools=(*view.tools, Offer(MINE, "My code")))
         if view.phase == "won" and self.has_repair():
             return replace(view, offers=(Offer(ATTACK, TRY_ATTACK), *view.offers))
@@ -136,7 +136,7 @@ class RepairPlay:
         except KvlabError as error:
             self._play = self.starter
             reason = reason_of(error).partition("\n")[0]
-            self._notice = f"The servers run the starter. {reason}"
+            self._notice = f"The servers run the original. {reason}"
 
     def _repair(self) -> Repair:
         if (text := text_in(self._piece)) == self._starter_text:
