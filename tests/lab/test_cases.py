@@ -137,7 +137,7 @@ def test_book_leads_from_the_lesson_through_the_game_and_the_repair_back_to_the_
         await pilot.press(*digits(case.key), "enter")
         await shows(pilot, app, "check 2 of 5")
         assert "engineers" not in text(app)
-        await click_on(pilot, app, "Watch it on the board")
+        await click_on(pilot, app, "Watch it go wrong")
         await shows(pilot, app, "The check that fails: step 0", "Code: your stale_cache.py")
         await pilot.press("2")
         await shows(pilot, app, "Your code fails this check.", "wrong: read milk")

@@ -103,7 +103,7 @@ class CasePage(ProjectPage):
     def _watch_button(self) -> Iterator[Block]:
         if self._verdict is not None and can_be_played(self._verdict.first):
             watch = CallPage(self._watch_failure, label="watch")
-            yield Button("Watch it on the board", watch, "Step by step, with your code.")
+            yield Button("Watch it go wrong", watch, "On the board, step by step.")
 
     def _watch_failure(self) -> None:
         check = self._check_to_watch(can_be_played)
