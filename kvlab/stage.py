@@ -17,6 +17,9 @@ from kvlab.promises import Promised
 NODES_MAX = 12
 """The most nodes that fit one machine and one screen."""
 
+TAKE_A_CONTEXT = "For siblings, write `async def put(self, key, value, context)`"
+NAME_REPLICAS = "If only some servers keep a key, mark the method that names them with @kvlab.replicas"
+
 
 class Feature:
     """Something that only some stages have. `stage.ring` is True if that stage has a ring."""
@@ -65,6 +68,8 @@ class Stage(msgspec.Struct, frozen=True, kw_only=True):
     messages: dict[str, str] = {}
     """The names of those that its nodes send, each with its word in a picture. `messages.words` makes it."""
     promises: tuple[Promised, ...] = ()
+    replicas_min: int = 1
+    """The fewest servers that it may name for a key, if it `places` keys. A project can ask for more."""
 
     atomic = Feature()  # a read and a write can be one step: one process has all
     deletes = Feature()  # a client can delete a key
@@ -86,6 +91,7 @@ class Stage(msgspec.Struct, frozen=True, kw_only=True):
     syncs = Feature()  # a node waits for the disk itself, unless the setting `sync` says otherwise
     conditions = Feature()  # a write can say "only if"
     calls = Feature()  # its messages are calls of its own methods. kvlab knows nothing else of its design
+    places = Feature()  # a method of its own says which servers keep a key
     leader = elections  # its earlier name
 
     def __post_init__(self) -> None:
@@ -112,6 +118,11 @@ class Stage(msgspec.Struct, frozen=True, kw_only=True):
         """Return the fields of ClusterConfig that you can't choose."""
         return {*self.settings, "n"} if self.mirrored or self.fixed_members else {*self.settings}
 
+    @property
+    def has_clocks(self) -> bool:
+        """Whether its contexts are kvlab's own vector clocks. Those of a design mean nothing to us."""
+        return self.contexts and not self.calls
+
     def has(self, feature: Feature) -> bool:
         return feature.__get__(self, Stage)
 
@@ -122,6 +133,8 @@ class Stage(msgspec.Struct, frozen=True, kw_only=True):
     def require(self, feature: Feature, called: str) -> None:
         """Raise NotInThisStage if this stage doesn't have the feature, which the reader knows as `called`."""
         if not self.has(feature):
+            if self.calls and feature is Stage.contexts:
+                raise NotInThisStage(f"{self.title}, has no {called}. {TAKE_A_CONTEXT}")
             first = feature.stages[0]
             where = f"That comes with stage {first}" if 0 < self.number < first else f"Stage {first} has that"
             raise NotInThisStage(f"{self.title}, has no {called}. {where}")

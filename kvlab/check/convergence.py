@@ -6,10 +6,12 @@ Deviation: we judge one moment, by what each replica itself has. A script waits 
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from itertools import pairwise
 
 from kvlab.check.history import Judgement, Verdict, in_words
 from kvlab.copies import Key
+from kvlab.errors import listed
 from kvlab.messages import NodeId
 
 Copies = Mapping[Key, Mapping[NodeId, Sequence[bytes] | None]]
@@ -19,19 +21,39 @@ Copies = Mapping[Key, Mapping[NodeId, Sequence[bytes] | None]]
 def differences(copies: Copies) -> list[str]:
     """Describe each key whose replicas differ. Ignore nodes that didn't answer, and the order of siblings."""
     found = []
-    for key, replicas in copies.items():
-        held = {node: tuple(values) for node, values in replicas.items() if values is not None}
-        if len({frozenset(values) for values in held.values()}) > 1:
-            each = ", ".join(f"{node} has {in_words(values)}" for node, values in held.items())
-            found.append(f"{in_words([key])}: {each}")
+    for key in _differing(copies):
+        held = {node: values for node, values in copies[key].items() if values is not None}
+        each = ", ".join(f"{node} has {in_words(values)}" for node, values in held.items())
+        found.append(f"{in_words([key])}: {each}")
     return found
+
+
+def _differing(copies: Copies) -> Iterator[Key]:
+    for key, replicas in copies.items():
+        if len({frozenset(values) for values in replicas.values() if values is not None}) > 1:
+            yield key
+
+
+def only_lack_copies(copies: Copies) -> bool:
+    """Return whether replicas differ, but only because some have nothing."""
+    having = {key: {node: held for node, held in of_key.items() if held} for key, of_key in copies.items()}
+    return bool(differences(copies)) and not differences(having)
+
+
+def disputed_replicas(key: Key, named: Mapping[NodeId, Sequence[NodeId]]) -> str:
+    """Name two nodes that take different servers for the key's replicas, or return "" if all agree."""
+    for one, other in pairwise(named):
+        if set(named[one]) != set(named[other]):
+            first, second = listed(named[one]), listed(named[other])
+            return f"{one} says that {in_words([key])} belongs on {first}, but {other} says {second}"
+    return ""
 
 
 def convergence(copies: Copies) -> Judgement:
     """Judge whether all replicas agree. Undecided if those that could be asked agree, but some couldn't."""
     if different := differences(copies):
         more = f". {len(different) - 1} more of {len(copies)} keys differ" if len(different) > 1 else ""
-        return Judgement(Verdict.ILLEGAL, f"{different[0]}{more}")
+        return Judgement(Verdict.ILLEGAL, f"{different[0]}{more}", key=next(_differing(copies)))
     unseen = {node for replicas in copies.values() for node, values in replicas.items() if values is None}
     if unseen:
         names = ", ".join(sorted(unseen))

@@ -111,6 +111,8 @@ class Judgement(msgspec.Struct, frozen=True):
     """The operation whose answer can't be right."""
     missed: Operation | None = None
     """The write that it had to find, if there is one."""
+    key: Key = b""
+    """The key whose copies are wrong, if no operation is."""
 
 
 def by_key(history: Iterable[Operation]) -> dict[Key, list[Operation]]:

@@ -49,7 +49,7 @@ def _declared(path: Path, state: object) -> Stage:
 
 def of_node(path: Path, module: ModuleType) -> Stage:
     """Return the stage of the `kvlab.Node` in a file that has run. Raises PieceError."""
-    from kvlab.design import calling, inspecting  # the ten stages need none of these
+    from kvlab.design import calling, inspecting, placing  # the ten stages need none of these
 
     node = inspecting.node_in(module)
     if node is None:
@@ -61,6 +61,10 @@ def of_node(path: Path, module: ModuleType) -> Stage:
             print(f"Warning: {guess}", file=sys.stderr)
     optional = {"delete": "deletes", "cas": "conditions"}
     features = [feature for method, feature in optional.items() if inspecting.writes(node, method)]
+    if inspecting.takes_a_context(node):
+        features.append("contexts")
+    if placing.marked(node):
+        features.append("places")
     methods = [name for name, of in inspecting.own_names(node).items() if inspect.iscoroutinefunction(of)]
     faults = tuple(fault for fault in Fault if fault in node.survives)
     return Stage(

@@ -10,16 +10,21 @@ from pathlib import Path
 from types import ModuleType
 
 from kvlab.design.node import Node
+from kvlab.design.placing import marked
 from kvlab.design.slips import Slip, slips
 from kvlab.errors import listed
 from kvlab.promises import GUARANTEES, ONE_LEADER, SIBLINGS, TREES, Fault
+from kvlab.stage import TAKE_A_CONTEXT
 from kvlab.usercode.files import PieceError
 
 WRITTEN = {"put": "key value", "get": "key", "delete": "key", "cas": "key old new", "run": ""}
 """The methods that kvlab calls, and their parameters."""
 
+WITH_A_CONTEXT = WRITTEN | {"put": "key value context", "delete": "key context"}
+"""The same, in a node that has siblings."""
+
 DECLARED = {
-    "promises": [name for name in GUARANTEES if name not in (SIBLINGS, ONE_LEADER, TREES)],
+    "promises": [name for name in GUARANTEES if name not in (ONE_LEADER, TREES)],
     "survives": [str(fault) for fault in Fault if fault is not Fault.CHANGE],
 }
 """What a node declares, and the words for it."""
@@ -34,6 +39,11 @@ def node_in(module: ModuleType) -> type[Node] | None:
 
 def writes(node: type[Node], method: str) -> bool:
     return getattr(node, method) is not getattr(Node, method)
+
+
+def takes_a_context(node: type[Node]) -> bool:
+    """Return whether `put` needs a third argument. One with a default belongs to the reader."""
+    return _takes(node.put, WITH_A_CONTEXT["put"]) and not _takes(node.put, WRITTEN["put"])
 
 
 def own_names(node: type[Node]) -> dict[str, object]:
@@ -53,6 +63,7 @@ def check(node: type[Node], path: Path, text: str) -> list[PieceError]:
         return Slip(lines.get(name, lines.get(node.__name__, 0)), what, certain)
 
     found = [placed(*one, certain=True) for one in (*_methods(node), *_declarations(node))]
+    found += [placed(*one, certain=True) for one in (*_siblings(node), *_placement(node))]
     found += [placed(*one, certain=False) for one in _misspelled(own_names(node), used)]
     found += slips(tree, node)
     for slip in found:
@@ -80,10 +91,12 @@ def _misspelled(names: Mapping[str, object], used: set[str]) -> list[tuple[str, 
 
 def _methods(node: type[Node]) -> list[tuple[str, str]]:
     found = []
-    for name, parameters in WRITTEN.items():
+    for name, parameters in (WITH_A_CONTEXT if takes_a_context(node) else WRITTEN).items():
         shape = f"`async def {name}({', '.join(['self', *parameters.split()])})`"
         if name in ("put", "get") and not writes(node, name):
             found.append((name, f"expected {shape} in {node.__name__}, but there is none"))
+        elif not writes(node, name):
+            continue
         elif not (inspect.iscoroutinefunction(method := getattr(node, name)) and _takes(method, parameters)):
             found.append((name, f"expected {shape}"))
     if not _takes(node.__init__, ""):
@@ -96,6 +109,25 @@ def _methods(node: type[Node]) -> list[tuple[str, str]]:
         if name in own_names(node):
             found.append((name, f"kvlab gives each node its `{name}`, and saves it. Choose another name"))
     return found
+
+
+def _siblings(node: type[Node]) -> list[tuple[str, str]]:
+    if takes_a_context(node):
+        both = "`cas` needs one value for each key, but a `put` with a context can leave several. Keep one"
+        return [("cas", both)] if writes(node, "cas") else []
+    if isinstance(node.promises, list | tuple) and SIBLINGS in node.promises:
+        return [("promises", f"{SIBLINGS} needs to know what a writer has seen. {TAKE_A_CONTEXT}")]
+    return []
+
+
+def _placement(node: type[Node]) -> list[tuple[str, str]]:
+    names = marked(node)
+    if len(names) > 1:
+        return [(names[0], f"only one method can have @kvlab.replicas, but {listed(names)} do")]
+    for name in names:
+        if inspect.iscoroutinefunction(method := getattr(node, name)) or not _takes(method, "key"):
+            return [(name, f"expected `def {name}(self, key)` below @kvlab.replicas, without `async`")]
+    return []
 
 
 def _takes(method: object, parameters: str) -> bool:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import inspect
 from collections.abc import Callable, Sized
 from contextlib import AbstractContextManager
 from contextvars import copy_context
@@ -15,23 +14,23 @@ from msgspec.structs import replace
 
 from kvlab import messages
 from kvlab.config import ClusterConfig
-from kvlab.copies import Copy, Item, Key
+from kvlab.copies import Copy, Item, Key, Siblings
 from kvlab.core.store import Store
 from kvlab.design.alarms import may_thaw
 from kvlab.design.calling import NO_REPLY, Calls, Invoke, Invoked, came_from_a_call
 from kvlab.design.inspecting import node_in, writes
 from kvlab.design.node import Node, started
-from kvlab.design.packing import MODULE, Packer, sendable, text_of
+from kvlab.design.packing import MODULE, Packer, sendable
+from kvlab.design.requests import Requests
 from kvlab.design.rows import Saver
 from kvlab.design.saving import NodeDisk, Values, made
 from kvlab.design.surroundings import builtins_for, compiled
 from kvlab.design.tasks import Tasks, crash_of, stop
 from kvlab.env import Handlers, Work
-from kvlab.errors import Failed, NotInThisStage, NotKept, OperationError, Unknown, ValueDiffers
-from kvlab.messages import Decided, Frame, NodeId, RingSpec, Verdict, Write
+from kvlab.errors import Failed, NotKept, OperationError, Unknown
+from kvlab.messages import Decided, Frame, NodeId, RingSpec, Write
 from kvlab.stage import Stage
 from kvlab.stages.protocols import StageNode
-from kvlab.text.quoting import to_bytes
 from kvlab.trace import events
 from kvlab.usercode.files import PieceError, PieceFailed, execute
 from kvlab.usercode.guard import Endless, Guard
@@ -41,8 +40,10 @@ from kvlab.world.observer import current_op, unwatched
 T = TypeVar("T")
 
 
-class AsStage:
+class AsStage(Requests):
     """Offers a world what stages/protocols.py asks of a stage, and lets your Node do it."""
+
+    host: NodeHost
 
     def __init__(self, host: NodeHost, config: ClusterConfig, ring: RingSpec) -> None:
         self.host, self.tasks, packer = host, host.tasks_class(host, host.try_to_save, host._marks), Packer()
@@ -52,13 +53,14 @@ class AsStage:
         if (node_class := node_in(module)) is None:
             raise PieceError(host.stage.file, 0, "this no longer has a class with `kvlab.Node` as its base")
         calls = host.calls_class(host, self.tasks, packer, host.post)
-        self.store: Store[Item] = Store(None, host.changed)
+        self.store: Store[Item | Siblings] = Store(None, host.changed)
         self.handlers: Handlers = {Invoke: self._answer}
         self.calls = calls
-        self.values = made(host.store_class, self.store, lambda key: host.changed(key, None, "deleted"))
+        self.values = made(host.store_class, self.store, self._report_gone, host.stage.contexts)
         node_classes = frozenset(base.__name__ for base in node_class.__mro__ if issubclass(base, Node))
         self.saver = Saver(host, packer, not may_thaw(module.__source__, node_classes))
-        self.yours = calls.node = started(node_class, calls, self.values, made(host.disk_class, self.saver))
+        yours = calls.node = started(node_class, calls, self.values, made(host.disk_class, self.saver))
+        super().__init__(host, yours, packer)
 
     def begin(self) -> None:
         """Start your node. By now, its store has what the disk had."""
@@ -69,46 +71,14 @@ class AsStage:
         if writes(node_class, "run"):
             self.tasks.spawn(self.yours.run, ())
 
+    def _report_gone(self, key: Key) -> None:
+        self.host.changed(key, None, "deleted")
+
     def _answer(self, sender: NodeId, request: Invoke) -> Work[Invoked]:
         self.host.require_room()
         return self.calls.answer(sender, request)
 
-    async def put(self, key: Key, item: Item, w: int | None = None) -> None:
-        result = await self._for_client(self.yours.put, text_of(key), text_of(item.value))
-        if result is False or inspect.iscoroutine(result):
-            raise self._wrong("put", result, "nothing, which means ok. To say no, raise kvlab.Failed")
-
-    async def get(self, key: Key, r: int | None = None) -> Item | None:
-        found = await self._for_client(self.yours.get, text_of(key))
-        if not isinstance(found, str | None):
-            raise self._wrong("get", found, "a str, or None")
-        return None if found is None else Item(to_bytes(found))
-
-    async def delete(self, key: Key, w: int | None = None) -> bool:
-        if not self.host.stage.deletes:
-            raise NotInThisStage(
-                f"{self.host.stage.title}, has no `delete`. Write that method, and start the cluster again"
-            )
-        existed = await self._for_client(self.yours.delete, text_of(key))
-        if not isinstance(existed, bool):
-            raise self._wrong("delete", existed, "True or False: whether the key had a value")
-        return existed
-
-    async def write(self, write: Write) -> Decided:
-        if write.value is None or write.only_if is None or write.returns_old:
-            raise NotInThisStage(
-                f"{self.host.stage.title}, has only `cas`: a write if the key has a certain value, or none. "
-                "Nothing was written"
-            )
-        old = text_of(write.only_if[0]) if write.only_if else None
-        done = await self._for_client(self.yours.cas, text_of(write.key), old, text_of(write.value))
-        if not isinstance(done, bool):
-            raise self._wrong("cas", done, "True or False: whether it has written")
-        if not done:
-            raise ValueDiffers(b"")  # `cas` doesn't say which value was in the way
-        return Decided(Verdict.DONE)
-
-    async def _for_client(self, method: Callable[..., Work[Any]], *args: object) -> Any:
+    async def serve(self, method: Callable[..., Work[Any]], *args: object) -> Any:
         """Whatever the method says, the client hears it only if the save has worked."""
         self.host.require_room()
         try:
@@ -124,13 +94,6 @@ class AsStage:
             raise
         self.host.save()
         return result
-
-    def _wrong(self, method: str, result: object, expected: str) -> PieceFailed:
-        said = f"`{method}` has returned {result!r}, but must return {expected}"
-        if inspect.iscoroutine(result):
-            result.close()  # or Python warns that it never ran
-            said = f"`{method}` has returned a call of `{result.__name__}` that hasn't run. Add `await`"
-        return self.host.mistake(getattr(self.yours, method), said)
 
 
 class NodeHost(OwnHost):
@@ -149,7 +112,7 @@ class NodeHost(OwnHost):
     def __init__(self, *arguments: Any, **more: Any) -> None:
         self._unsaved: dict[tuple[str, bytes], bytes | None] = {}
         self._unsent: list[tuple[NodeId, Frame, str]] = []  # they leave after the next write
-        self._full = False
+        self._full = self._has_begun = False
         self._marks: list[Sized] = []  # if all are empty, there is nothing to save
         super().__init__(*arguments, **more)
         self._design = design = cast("AsStage", self.node)
@@ -160,6 +123,7 @@ class NodeHost(OwnHost):
             raise self._explained(error) from error
         except BaseException as error:
             raise crash_of(error, self.stage.file) or error from None
+        self._has_begun = True
         self.try_to_save()
 
     def begin(self) -> None:
@@ -226,8 +190,20 @@ class NodeHost(OwnHost):
 
     def changed(self, key: Key, copy: Copy | None, why: str) -> None:
         super().changed(key, copy, why)
-        if isinstance(copy, Item):
+        if isinstance(copy, Item | Siblings):
             self._design.values._follow(key, copy)
+
+    def replicas(self, key: Key) -> list[NodeId]:
+        return self._design.replicas(key) if self.stage.places else super().replicas(key)
+
+    def placed(self, key: Key) -> tuple[NodeId, ...]:
+        """While `__init__` runs, your method may not work yet. If it's wrong, the next request says so."""
+        if not (self.stage.places and self._has_begun):
+            return ()
+        try:
+            return tuple(self.replicas(key))
+        except Exception:
+            return ()
 
     def detailed(self, sent: events.Sent, message: object) -> events.Sent:
         if isinstance(message, Invoke):

@@ -54,7 +54,7 @@ class KeyCopies(msgspec.Struct, frozen=True):
     """All copies of one key."""
 
     key: Key
-    replicas: tuple[NodeId, ...] = ()  # in the order of the ring. (): there is no ring
+    replicas: tuple[NodeId, ...] = ()  # in their order. (): no ring and no design has named them
     stored: tuple[StoredCopy, ...] = ()  # of the replicas in order, then other nodes, then hints
     values: tuple[bytes, ...] = ()  # the newest. Several are siblings, and none is a delete
     version: Copy | None = None  # the newest, if copies have versions
@@ -82,9 +82,9 @@ def ring_of(spec: RingSpec) -> Ring:
 
 
 def replicas_of(model: Model, key: Key) -> tuple[NodeId, ...]:
-    """Return the key's replicas, in order, or () if the stage has no ring."""
+    """Return the key's replicas, in order, or () if no ring and no design has named them."""
     if not stages.find(model.config.stage).ring:
-        return ()
+        return model.placed.get(key, ())
     ring = ring_of(model.ring)
     return tuple(preference_list(ring, ring.slot(key), model.config.n))
 
@@ -144,6 +144,8 @@ def _own_copies(model: Model, key: Key, replicas: tuple[NodeId, ...]) -> Iterato
         one, held = StoredCopy(name, places.get(name, 0), ()), model.holdings(name)
         if name not in model.had or model.config.durable:
             one.values, one.copy = held.values(key), held.copies.get(key)
+            if stages.find(model.config.stage).calls:  # only the design knows which of two copies is newer
+                one.copy = None
             one.known = held.complete or not one.nothing
         if one.place or not places or not one.nothing:
             yield one
@@ -172,6 +174,8 @@ def _written_last(model: Model, key: Key, stored: list[StoredCopy]) -> tuple[byt
     If we have seen none of these writes, no value is known to be replaced, so return all.
     """
     values = tuple(dict.fromkeys(value for one in stored for value in one.values))
+    if stages.find(model.config.stage).contexts:  # they may be siblings
+        return values
     writes = reversed(model.operations.values()) if len(values) > 1 else ()
     last = next((op.value for op in writes if op.key == key and op.value in values and op.stored_on()), None)
     return values if last is None else (last,)
@@ -190,7 +194,7 @@ def _standing(model: Model, one: StoredCopy, of: KeyCopies, *, needs_one: bool) 
     if of.version is not None:
         return "current" if _same(one.copy, of.version) else "behind"
     if of.ahead is None:
-        alike = all(other.values in ((), one.values) for other in of.stored)
+        alike = all(set(other.values) in (set(), set(one.values)) for other in of.stored)
         return "current" if alike else "differs"
     if one.values == of.values:
         return "current"

@@ -102,6 +102,10 @@ class Chances(msgspec.Struct, frozen=True):
     read_after_write: float = 0.5
     reads_all_keys: float = 0.1
     same_customer_again: float = 0.6
+    customer_reads_first: float = 0.6
+    """In a design with contexts: the customer reads, changes and writes."""
+    customer_is_new: float = 0.15
+    """In the same: another customer writes through the same node, and has seen nothing."""
 
     # -- a run with absences in place of turns (schedule.py, absences.py) --------------------------
     absences_with_consensus: float = 0.1

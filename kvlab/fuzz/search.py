@@ -144,7 +144,7 @@ def played(
         options, schedule = draw(random, kinds, habits), None
         if options.turns:
             customers = Random(f"fuzz/customers/{seed}/{number}")
-            options = replace(options, workload=draw_workload(customers, promises))
+            options = replace(options, workload=draw_workload(customers, promises, contexts=stage.contexts))
             if customers.random() < absences_chance(habits, graded=graded):
                 options = for_absences(customers, options)
                 schedule = draw_schedule(customers, options, habits, graded=graded)

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 import msgspec
 
-from kvlab.check.convergence import convergence
+from kvlab.check.convergence import convergence, disputed_replicas, only_lack_copies
 from kvlab.check.history import CheckerFailed, Judgement, Operation, Verdict, by_key, known_to
 from kvlab.check.leaders import one_leader
 from kvlab.check.linear import linearizable
@@ -17,6 +17,8 @@ from kvlab.copies import Key
 from kvlab.errors import KvlabError, UserError
 from kvlab.messages import NodeId
 from kvlab.script.client import Client
+from kvlab.stage import NAME_REPLICAS
+from kvlab.world import calls
 from kvlab.world.sim import as_simulator
 from kvlab.world.sim.trees import wrong_exchange
 from kvlab.world.world import World
@@ -68,7 +70,7 @@ def _others_may_have_written(client: Client, judgement: Judgement) -> bool:
 
 async def _judge(client: Client, claim: str) -> Judgement:
     if claim == "convergence":
-        return convergence(await copies(client.world))
+        return await _convergence(client.world)
     if claim == "one-leader":
         return one_leader(client.leaders)
     if claim == "exact-trees":
@@ -111,14 +113,35 @@ def _judge_history(
     raise UserError(f"there is no check {claim!r}")
 
 
+async def _convergence(world: World) -> Judgement:
+    stage, found = world.stage, await copies(world)
+    if stage.places:
+        for key in found:
+            if sentence := disputed_replicas(key, await named_replicas(world, key)):
+                return Judgement(Verdict.ILLEGAL, sentence, key=key)
+    judgement = convergence(found)
+    may_name_fewer = stage.calls and not stage.places and stage.replicas_min < len(world.members())
+    if may_name_fewer and only_lack_copies(found):
+        return msgspec.structs.replace(judgement, sentence=f"{judgement.sentence}. {NAME_REPLICAS}")
+    return judgement
+
+
+async def named_replicas(world: World, key: Key) -> dict[NodeId, tuple[NodeId, ...]]:
+    """Return what each running node takes for the key's replicas."""
+    return {node: await world.at(node, calls.replicas, key) for node in world.up()}
+
+
 async def copies(world: World) -> dict[Key, dict[NodeId, Sequence[bytes] | None]]:
-    """Return each replica's copy of each key. None if the replica isn't running."""
+    """Return each replica's copy of each key. None if the replica isn't running.
+
+    If a design names its replicas, a copy on another node counts too. Or it could name the wrong ones.
+    """
     running = world.up()
-    keys = sorted({key for node in running for key in await world.keys(node)})
-    return {
-        key: {
-            node: await world.peek(node, key) if node in running else None
-            for node in await world.replicas(key)
-        }
-        for key in keys
-    }
+    stored = {node: set(await world.keys(node)) for node in running}
+    found: dict[Key, dict[NodeId, Sequence[bytes] | None]] = {}
+    for key in sorted(set().union(*stored.values())):
+        nodes = [*await world.replicas(key)]
+        if world.stage.places:
+            nodes += [node for node in running if key in stored[node] and node not in nodes]
+        found[key] = {node: await world.peek(node, key) if node in running else None for node in nodes}
+    return found

@@ -8,7 +8,7 @@ from typing import TypeAlias
 import msgspec
 
 from kvlab.copies import Key
-from kvlab.errors import UserError
+from kvlab.errors import NoSuchReplica, UserError
 from kvlab.messages import NodeId
 from kvlab.text.quoting import quoted
 from kvlab.world.world import World
@@ -88,13 +88,15 @@ class Places:
                 replicas = await self.replicas(key)
                 if place > len(replicas):
                     known = ", ".join(replicas)
-                    raise UserError(f"{node} doesn't exist. The key has {len(replicas)} replicas: {known}")
+                    raise NoSuchReplica(
+                        f"{node} doesn't exist. The key has {len(replicas)} replicas: {known}"
+                    )
                 found = replicas[place - 1]
             case Outside(key):
                 replicas = await self.replicas(key)
                 others = [member for member in self._world.members() if member not in replicas]
                 if not others:
-                    raise UserError(f"{node} doesn't exist. Every node is a replica of the key")
+                    raise NoSuchReplica(f"{node} doesn't exist. Every node is a replica of the key")
                 found = others[0]  # even if it's dead: `restart k#out` should find what `kill k#out` killed
             case WithRole(place):
                 leader = await self._leader()

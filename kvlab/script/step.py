@@ -31,6 +31,7 @@ class StepFailure(msgspec.Struct, frozen=True):
     likely: str = ""  # a cause that the script doesn't show
     wrong: Operation | None = None  # as in a Judgement
     missed: Operation | None = None
+    key: bytes = b""
 
 
 class Step(msgspec.Struct, frozen=True):
@@ -86,6 +87,6 @@ def checked(command: Check, at_ms: float, judgement: Judgement) -> Step:
     if judgement.verdict is Verdict.OK:
         return Step(command, at_ms, text=f"yes: {judgement.sentence}")
     found = f"{judgement.verdict}: {judgement.sentence}"
-    blamed = judgement.wrong, judgement.missed
+    blamed = judgement.wrong, judgement.missed, judgement.key
     failure = StepFailure(command.claim, found, 0, judgement.witness, judgement.verdict, "", *blamed)
     return Step(command, at_ms, text=found, failure=failure)

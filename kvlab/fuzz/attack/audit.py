@@ -123,10 +123,12 @@ class Audit:
         began_ms = self.timeline.now_ms
         while (waited_ms := self.timeline.now_ms - began_ms) < PATIENCE_MS:
             await sleep(max(20, waited_ms / 2))
-            stored = ({self.spy.stored(node, key) for node in self.faults.here} for key in self.clients.known)
-            if all(len(copies) == 1 for copies in stored):
+            if all(len(self._copies(key)) <= 1 for key in self.clients.known):
                 return min(PATIENCE_MS - 1, int(2 * waited_ms))
         return PATIENCE_MS
+
+    def _copies(self, key: Key) -> set[frozenset[bytes]]:
+        return {frozenset(self.spy.stored(node, key)) for node in self.spy.keepers(key, self.faults.here)}
 
     async def _read_odd_copies(self) -> None:
         random, clients, faults, spy = self.random, self.clients, self.faults, self.spy
@@ -149,9 +151,9 @@ class Audit:
         """An odd copy is harmless if all nodes have it and its write was unknown, or if it's no replica's."""
         if not self.spy.stored(node, key) and not self.habits.replicates_all:
             return False
-        copies = {self.spy.stored(other, key) for other in self.faults.here}
+        copies = self._copies(key)
         if not self.habits.replicates_all:
-            copies.discard(())
+            copies.discard(frozenset())
         return len(copies) > 1 or self.clients.is_wrong(key, node)
 
     async def _ask(self, key: Key, via: NodeId | None) -> bool:

@@ -30,6 +30,8 @@ RELOADS_MAX = 80
 """How many changes in the stores get a read, in one run."""
 READ_GAP_MS = 2
 """Between the reads of many keys."""
+READ_MS = 8
+"""How long a customer gives a read, before the write that follows from it."""
 
 
 class Clients:
@@ -95,6 +97,9 @@ class Clients:
         self._last_via[key] = via
         if options.workload.reads_around_writes and random.random() < CHANCES.read_before_write:
             self.read(key, via, after_ms)
+        if not plain and stage.contexts and random.random() < CHANCES.customer_reads_first:
+            self.read(key, via, after_ms)  # the write then replaces what this has found
+            after_ms += READ_MS
         if not plain and stage.deletes and self.known[key] and random.random() < options.delete_chance:
             return self._begin(Delete(key, NodeName(via), self._name("d")), after_ms)
         repeat = self._supply.repeat()
@@ -103,6 +108,8 @@ class Clients:
         if not plain and stage.conditions and random.random() < options.swap_chance:
             only_if = random.choice([self.known[key], self._spy.stored(via, key)])
         put = Put(key, value, NodeName(via), self._name("w"), only_if=only_if, within=options.patience_ms)
+        if not plain and stage.contexts and random.random() < CHANCES.customer_is_new:
+            put = replace(put, blind=True)
         done = self._begin(put, after_ms)
         if repeat is Repeat.OF_OTHER_CLIENT:
             other = random.choice([node for node in self._faults.nodes if node != via] or [via])
@@ -191,7 +198,8 @@ class Clients:
     def odd(self, keys: Iterable[Key], nodes: Sequence[NodeId]) -> list[tuple[Key, NodeId]]:
         """Return the copies at running nodes that aren't what clients have heard last."""
         running = [node for node in nodes if node in self._world.network.lives]
-        return [(key, n) for key in keys for n in running if self._spy.stored(n, key) != self.known[key]]
+        places = [(key, node) for key in keys for node in self._spy.keepers(key, running)]
+        return [(key, node) for key, node in places if self._spy.stored(node, key) != self.known[key]]
 
     def is_wrong(self, key: Key, node: NodeId) -> bool:
         """Return whether no client should find this odd copy now: it's older, or its write has failed."""

@@ -70,6 +70,7 @@ class Spy:
         self._stored: set[bytes] = set()
         self._glances: dict[NodeId, dict[str, tuple[object, ...]]] = {}
         self._rows_saved = 0
+        self._replicas: dict[Key, tuple[NodeId, ...]] = {}
         self.on_change: Callable[[NodeId, Key], None] | None = None
         """Hears of each write to a node's store."""
         world.network.tap, world.on_save = self._sends, self._saves
@@ -85,6 +86,13 @@ class Spy:
         life = self._world.network.lives.get(node)
         copy = None if life is None else life.host.node.store.peek(key, 0)
         return () if copy is None else copy.values
+
+    def keepers(self, key: Key, nodes: Sequence[NodeId]) -> list[NodeId]:
+        """Return those of these nodes that should have the key, and those that have it anyway."""
+        if key not in self._replicas and (life := next(iter(self._world.network.lives.values()), None)):
+            self._replicas[key] = life.host.placed(key)
+        replicas = self._replicas.get(key) or nodes
+        return [node for node in nodes if node in replicas or self.stored(node, key)]
 
     def has(self, node: NodeId, value: bytes) -> bool:
         """Return whether the value is anywhere on the node's disk."""

@@ -42,9 +42,10 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True):
     """At the end. Otherwise, clients read a few."""
 
 
-def draw_workload(random: Random, promises: Collection[str]) -> Workload:
+def draw_workload(random: Random, promises: Collection[str], *, contexts: bool = False) -> Workload:
+    """With `contexts`, no value repeats: no check could tell which of two equal ones a write replaces."""
     repeats = []
-    if random.random() < CHANCES.run_with_repeats:
+    if random.random() < CHANCES.run_with_repeats and not contexts:
         repeats = random.sample([*Repeat], random.randint(1, len(Repeat)))
     return Workload(
         repeats=tuple(repeats),

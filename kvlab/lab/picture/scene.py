@@ -109,7 +109,7 @@ def scene_of(film: Film) -> Scene:
     settled = not film.busy and (film.op is None or bool(film.op.outcome))
     if not settled or copies.version is None:  # a copy is on its way, or no server could tell which is old
         servers = tuple(replace(one, old=False) for one in servers)
-    with_clocks = model.shown.what == "clocks" or (film.stage.contexts and not film.stage.gossip)
+    with_clocks = model.shown.what == "clocks" or (film.stage.has_clocks and not film.stage.gossip)
     clocked = [one.copy for one in servers if with_clocks]
     return Scene(
         stage=film.stage,

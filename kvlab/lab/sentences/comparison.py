@@ -34,7 +34,8 @@ def verdict(model: Model, copies: KeyCopies) -> list[Remark]:
     if unknown and all(one.nothing for one in compared):
         return unknown
     if stages.find(model.config.stage).calls:
-        return [_in_stores(compared), *unknown]
+        extra = [one for one in copies.stored if one.standing == "extra"]
+        return [_in_stores([*compared, *extra]), *unknown]
     behind: dict[str, list[NodeId]] = {}
     for one in compared:
         if why := _behind(model, one, copies):
@@ -51,13 +52,17 @@ def on_a_dead_node(model: Model, copy: StoredCopy) -> str:
 
 
 def _in_stores(compared: list[StoredCopy]) -> Remark:
-    """Only the design knows which nodes should have the key, and which value is newer."""
+    """Only the design knows which value is newer. It may not even say which nodes should have the key."""
     having = [one for one in compared if one.values]
     if not having:
         return Remark("No node that runs has reported this key in its store.")
-    if len({one.values for one in having}) > 1:
+    if len({frozenset(one.values) for one in having}) > 1:
         return Remark("The stores have different values.", True)
-    return Remark(f"{_value(having[0].values[0])} is in the store of {listed([one.node for one in having])}.")
+    values = [_value(value) for value in having[0].values]
+    what = f"The siblings {listed(values)} are" if len(values) > 1 else f"{values[0]} is"
+    text = f"{what} in the store of {listed([one.node for one in having])}."
+    lacking = [one.node for one in compared if one.place and not one.values]
+    return Remark(f"{text} The key also belongs on {listed(lacking)}.", True) if lacking else Remark(text)
 
 
 def _none_behind(compared: list[StoredCopy], copies: KeyCopies) -> Remark:

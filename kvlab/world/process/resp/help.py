@@ -89,11 +89,16 @@ async def command_getkeys(session: RedisSession, args: Request) -> bytes:
 
 def _of_a_design(session: RedisSession) -> list[str]:
     stage = session.host.stage
+    more = ["KV.WHERE calls the method that you have marked with @kvlab.replicas."] if stage.places else []
+    if stage.contexts:
+        more.append("KV.GET returns your context and all siblings. KV.PUT ... CONTEXT hands it back.")
+        more.append("Otherwise, your `put` gets the last context that this connection has seen.")
     return [
         f"This is {session.host.me}, a node of {stage.title}.",
         "SET and MSET call your `put`. GET, MGET and EXISTS call your `get`.",
         "DEL calls your `delete`" + ("." if stage.deletes else ", once you have written it."),
         "SET with IFEQ or NX calls your `cas`" + ("." if stage.conditions else ", once you have written it."),
+        *more,
         "KEYS, SCAN and DBSIZE are about the `store` of this node, not the whole cluster.",
         "INFO and KV.STATE describe this node, and KV.MEMBERS lists all nodes.",
         "FAILED: your node says that nothing was written. UNKNOWN: maybe written.",

@@ -14,6 +14,7 @@ from kvlab.copies import NOTHING, Context, Item
 from kvlab.core.contexts import context_in, context_of
 from kvlab.core.ring import Ring
 from kvlab.errors import UserError
+from kvlab.stage import NAME_REPLICAS
 from kvlab.stages.protocols import WithElections
 from kvlab.world.process.resp.numbers import integer_of
 from kvlab.world.process.resp.parser import Request
@@ -74,8 +75,10 @@ async def kv_del(session: RedisSession, args: Request) -> bytes:
 
 
 async def kv_where(session: RedisSession, args: Request) -> bytes:
-    if session.host.stage.calls:
-        raise ErrorReply("ERR only your design knows where a key belongs. KEYS shows what a node stores")
+    if session.host.stage.calls and not session.host.stage.places:
+        raise ErrorReply(
+            f"ERR only your design knows where a key belongs. KEYS shows what a node stores. {NAME_REPLICAS}"
+        )
     return bulks(session.host.replicas(args[1]))
 
 

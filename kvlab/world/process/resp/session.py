@@ -145,7 +145,8 @@ class RedisSession:
         seen = self._seen.get(key, NOTHING) if context is None else context
         work = self.host.put(key, item, w, seen)
         if self.host.watched:
-            work = self.host.operation("put", key, item.value, work, seen=seen if self.contexts else None)
+            clock = seen if self.host.stage.has_clocks else None
+            work = self.host.operation("put", key, item.value, work, seen=clock)
         return self._remembered(key, work) if self.contexts else work
 
     def write(self, write: Write) -> Work[Decided]:
