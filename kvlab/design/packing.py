@@ -169,7 +169,7 @@ class _Pickler(pickle.Pickler):
             self.in_doubt = not _is_certain(thing)
         if is_yours(kind) or (is_plain(kind) and isinstance(thing, Exception)):
             return _by_names(thing)
-        if is_plain(kind) or kind.__module__ == "kvlab.design.saving":  # `store`, `disk` and `disk.log`
+        if is_plain(kind) or _is_saved_by_us(kind):
             return NotImplemented
         if kind is FunctionType and _is_constant(thing):
             return Default, (thing(),)
@@ -178,6 +178,11 @@ class _Pickler(pickle.Pickler):
             f"{name} can't travel or be saved. Use numbers, texts, tuples, lists, dicts, sets, or a class "
             "or a function at the top level of your file"
         )
+
+
+def _is_saved_by_us(kind: type) -> bool:
+    """Return whether this is the class of `store`, `disk` or `disk.log`. An explanation has subclasses."""
+    return any(base.__module__ == "kvlab.design.saving" for base in kind.__mro__)
 
 
 @lru_cache(maxsize=256)

@@ -6,6 +6,7 @@
     replaying.py      run the scenario twice, and make sure that it's the same run
     hooks.py          a world whose nodes report what they do
     record.py         what they report, line by line
+    focus.py          which steps of a long run are worth each line
     steps.py          the parts of a record: steps, changes and messages
     watching.py       notice which variables of a node have changed
     values.py         copies of their values

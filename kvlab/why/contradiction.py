@@ -26,17 +26,16 @@ class Contradiction(NamedTuple):
     """The line that fails has asked for the wrong operation's ok."""
 
 
-def contradiction_in(scenario: Scenario, report: Report, disputed_key: bytes) -> Contradiction:
-    """`disputed_key` counts if the failing line names no key, as `check convergence` does."""
+def contradiction_in(scenario: Scenario, report: Report, other_key: bytes = b"") -> Contradiction:
+    """`other_key` counts if the failing line names no key."""
     history = {_identity(op): op for op in report.history}
 
     def as_it_ended(op: Operation) -> Operation:
         """A checker may have called an operation unknown, because it hadn't ended at some moment."""
         return history.get(_identity(op), op) if op.outcome == "unknown" else op
 
-    wrong = wrong_operation(scenario, report)
-    key = wrong.key if wrong else getattr(_condition(scenario, report), "key", disputed_key)
-    missed = _missed(report, key, wrong)
+    wrong, key = wrong_operation(scenario, report), key_in_question(scenario, report, other_key)
+    missed = _missed_sibling(report, wrong, _condition(scenario, report)) or _missed(report, key, wrong)
     missed = missed and as_it_ended(missed)
     proof = report.failure.witness if report.failure and report.failure.wrong else ()
     others = [op for op in dict.fromkeys([*map(as_it_ended, proof), missed]) if op and op != wrong]
@@ -52,8 +51,16 @@ def wrong_operation(scenario: Scenario, report: Report) -> Operation | None:
     return report.history[-1] if report.history else None
 
 
+def key_in_question(scenario: Scenario, report: Report, other_key: bytes = b"") -> bytes:
+    """Return the key of the wrong operation, or the one that the failing line or its check names."""
+    if wrong := wrong_operation(scenario, report):
+        return wrong.key
+    of_the_check = report.failure.key if report.failure else b""
+    return getattr(_condition(scenario, report), "key", other_key or of_the_check)
+
+
 def value_of(op: Operation | None) -> str | None:
-    """Return what an operation has written or found."""
+    """Return what an operation has written or found. Of siblings, that's only the first."""
     if op is None:
         return None
     value = op.value if op.is_write else next(iter(op.found), None)
@@ -81,6 +88,15 @@ def _condition(scenario: Scenario, report: Report) -> Condition | None:
     return None
 
 
+def _missed_sibling(report: Report, wrong: Operation | None, condition: Condition | None) -> Operation | None:
+    """If a line expects siblings, return the write of one that the read hasn't found."""
+    if wrong is None or not isinstance(condition, GetIs) or condition.op != "=" or len(condition.values) < 2:
+        return None
+    lacking = set(condition.values) - set(wrong.found)
+    writes = [op for op in report.history if op.key == wrong.key and op.outcome == "ok"]
+    return next((op for op in reversed(writes) if op.value in lacking), None)
+
+
 def _missed(report: Report, key: bytes, wrong: Operation | None) -> Operation | None:
     """Return the write that a checker has named, or else the last one that a client has heard ok for."""
     if report.failure is None:
@@ -88,4 +104,5 @@ def _missed(report: Report, key: bytes, wrong: Operation | None) -> Operation | 
     if report.failure.wrong or (wrong and wrong.outcome != "ok"):
         return report.failure.missed
     latest = latest_acknowledged([op for op in report.history if op.key == key and op is not wrong])
-    return next((op for op in reversed(latest) if not wrong or value_of(op) != value_of(wrong)), None)
+    shown = {value_of(wrong), *map(text_of, wrong.found)} if wrong else set()
+    return next((op for op in reversed(latest) if value_of(op) not in shown), None)

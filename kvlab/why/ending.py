@@ -20,6 +20,8 @@ def ending_of(findings: Findings) -> tuple[tuple[str, ...], ...]:
     labels = [_cell(variables.get(LABEL) or MISSING) for variables in state.values()]
     logs = [variables.get(LOG, MISSING) for variables in state.values()]
     rows = [(name_of(findings.place), *stored)] if findings.key else []
+    if findings.replicas and len(findings.replicas) < len(state):
+        rows.append(("its replicas", *("yes" if node in findings.replicas else "no" for node in state)))
     if len(set(labels)) > 1:
         rows.append((name_of(LABEL), *labels))
     if findings.value is None:

@@ -11,9 +11,11 @@ from enum import Enum
 from itertools import groupby
 from typing import Any
 
+from msgspec.structs import asdict, replace
+
 from kvlab.errors import listed
 from kvlab.script import commands as c
-from kvlab.script.noderef import Others
+from kvlab.script.noderef import NodeName, Others, Outside, ReplicaOf
 from kvlab.script.step import Step
 from kvlab.why import times
 from kvlab.why.steps import NodeStep, Transit
@@ -69,9 +71,8 @@ def fault_spans(
     lines: Sequence[Step], transits: Sequence[Transit], end_ms: float, value: str | None
 ) -> Iterator[FaultSpan]:
     """Yield the faults up to this time. Leave out those of the network that have hit no message."""
-    lines = sorted(
-        (line for line in lines if not line.skipped and line.at_ms <= end_ms), key=lambda line: line.at_ms
-    )
+    lines = [_with_names(line) for line in lines if not line.skipped and line.at_ms <= end_ms]
+    lines.sort(key=lambda line: line.at_ms)
     network = _Traffic(transits)
     for transit in transits:
         if transit.lost and transit.lost.why == "by hand" and transit.lost.at_ms <= end_ms:
@@ -129,6 +130,19 @@ def _where_and_when(nodes_at: dict[int, list[str]]) -> str:
 
 
 # -- what a line does, and for how long ------------------------------------------------------------
+
+
+def _with_names(line: Step) -> Step:
+    """Put the name of a node wherever the line has its place, such as cart:42#1."""
+    names = dict(line.nodes)
+
+    def named(part: Any) -> Any:
+        if isinstance(part, ReplicaOf | Outside) and str(part) in names:
+            return NodeName(names[str(part)])
+        return tuple(map(named, part)) if isinstance(part, tuple) else part
+
+    fields = {name: named(part) for name, part in asdict(line.command).items()}
+    return replace(line, command=replace(line.command, **fields)) if names else line
 
 
 def _moves_ms(lines: Sequence[Step]) -> list[float]:

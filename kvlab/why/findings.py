@@ -6,14 +6,13 @@ We walk back from the wrong answer through all that it has read and heard: its *
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any, NamedTuple, TypeVar
 
 from kvlab.check.history import Operation
 from kvlab.design.packing import text_of
 from kvlab.script.commands import Inbox
-from kvlab.text.quoting import to_bytes
 from kvlab.text.textfile import read_text
 from kvlab.trace import events
 from kvlab.why.causes import causes_of, net_changes
@@ -34,7 +33,7 @@ from kvlab.why.steps import (
     StepPhase,
     Variable,
 )
-from kvlab.why.values import MISSING, UNSEEN, contains, leaves
+from kvlab.why.values import MISSING, UNSEEN, contains, is_stored, leaves
 
 E = TypeVar("E")
 
@@ -73,7 +72,7 @@ class Findings:
         self.crash = next(self.events(events.NodeFault), None)
         contradiction = Contradiction()
         if not self.crash:
-            contradiction = contradiction_in(replay.scenario, self.report, self._disputed_key())
+            contradiction = contradiction_in(replay.scenario, self.report)
         self.key = contradiction.key
         self.ops = contradiction.ops
         """The operations that contradict each other."""
@@ -97,7 +96,9 @@ class Findings:
         # The value that we follow.
         self.place = Variable("store", text_of(self.key))
         """Where it belongs."""
-        self.found = text_of(self.wrong.found[0]) if self.wrong and self.wrong.found else None
+        self.replicas = self._replicas()
+        """The nodes that should have it, if the design names them."""
+        self.found = self._found()
         self.value = value_of(self.missed) or self.found or value_of(self.wrong)
         self.search = ValueSearch(
             self.key, self.value or "", [*self.report.history, *self.ops], self.nodes, self.record.file
@@ -159,6 +160,8 @@ class Findings:
         for change in self.changes:
             if change.step.index <= order.step and change.variable != CLOCK:
                 state[change.step.node][change.variable] = change.new
+        for node, variable in self.record.unfollowed:
+            state[node][variable] = UNSEEN
         for node, stop in self.down(order).items():
             state[node] = {variable: value for variable, value in state[node].items() if variable.is_saved}
             if isinstance(stop, events.NodeKilled) and stop.unsynced:  # we don't know what its disk has kept
@@ -184,7 +187,7 @@ class Findings:
         for node, variables in self.state(order).items():
             if self.value is None:
                 presences[node] = Presence.UNKNOWN
-            elif variables.get(self.place) == self.value:
+            elif is_stored(self.value, variables.get(self.place)):
                 presences[node] = Presence.YES
             else:
                 rows = [(variable.key, value) for variable, value in variables.items() if variable.is_saved]
@@ -247,17 +250,17 @@ class Findings:
 
     # -- how the fields come about -----------------------------------------------------------------
 
-    def _disputed_key(self) -> bytes:
-        """Return the first key on which the running nodes disagree at the end."""
-        down = self.down(StepOrder(len(self.record.steps)))
-        stores: dict[str, dict[str, object]] = {node: {} for node in self.nodes if node not in down}
-        for step in self.record.steps:
-            for change in step.changes:
-                if change.variable.place == "store" and step.node in stores:
-                    stores[step.node][change.variable.key] = change.new
-        keys = {key for store in stores.values() for key in store}
-        disputed = [key for key in keys if len({store.get(key, MISSING) for store in stores.values()}) > 1]
-        return min(map(to_bytes, disputed), default=b"")
+    def _replicas(self) -> Sequence[str]:
+        for _, started in self.events(events.OpStarted):
+            if started.key == self.key:
+                return started.replicas
+        return ()
+
+    def _found(self) -> str | None:
+        """Of siblings, return one whose write is in the proof, but not as the missed one."""
+        found = self.wrong.found if self.wrong else ()
+        blamed = [op.value for op in self.ops if op != self.missed and op.value is not None]
+        return next((text_of(value) for value in (*blamed, *found) if value in found), None)
 
     def _last_step(self) -> NodeStep | None:
         if self.crash:
@@ -301,7 +304,7 @@ class Findings:
         stored_at: dict[str, int] = {}  # the first step at which each node's store had the value
         for change in self.changes:
             step, variable = change.step, change.variable
-            if (variable, change.new) == (self.place, self.value) and step.ms >= self.since_ms:
+            if variable == self.place and is_stored(self.value, change.new) and step.ms >= self.since_ms:
                 stored_at.setdefault(step.node, step.index)
             was_applied = variable != self.place and stored_at.get(step.node, step.index) < step.index
             may_drop = variable.is_saved and not was_applied and step.kind in _AT_WORK

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from kvlab.check.history import Operation, certainly_older
 from kvlab.design.packing import text_of
-from kvlab.promises import GUARANTEES
+from kvlab.promises import GUARANTEES, SIBLINGS
 from kvlab.script.step import StepFailure
 from kvlab.text.quoting import quoted
-from kvlab.why.contradiction import value_of
 from kvlab.why.findings import Findings
 from kvlab.why.words import short, spelled
 
@@ -48,12 +47,13 @@ def _deed(op: Operation, *, with_key: bool) -> str:
     if op.kind == "get" and op.outcome != "ok":
         return f"couldn't read {key}"
     if op.kind == "get":
-        return f"read {spelled(value_of(op))}" + (f" from {key}" if with_key else "")
+        return f"read {spelled(op.found)}" + (f" from {key}" if with_key else "")
     if op.value is None:
         return f"deleted {key} and {heard}"
     new = short(text_of(op.value))
     if op.kind == "put":
-        return f"wrote {new}{f' to {key}' if with_key else ''} and {heard}"
+        instead = f" in place of {spelled(op.replaces)}" if op.replaces else ""
+        return f"wrote {new}{f' to {key}' if with_key else ''}{instead} and {heard}"
     old = short(text_of(op.expected[0])) if op.expected else "missing"
     heard = heard if op.is_write else "heard that it wasn't"
     return f"wrote {new} only if {key if with_key else 'it'} was {old}, and {heard}"
@@ -61,6 +61,8 @@ def _deed(op: Operation, *, with_key: bool) -> str:
 
 def _verdict(findings: Findings, failure: StepFailure) -> str:
     found = failure.found.removeprefix(f"{failure.verdict}: ")
+    if failure.expected == SIBLINGS and failure.wrong:  # the times alone don't show what a write replaces
+        return f"That breaks {SIBLINGS}: {found}."
     if failure.expected in GUARANTEES and failure.wrong:
         return f"That breaks {failure.expected}."
     if failure.expected in GUARANTEES:
@@ -76,4 +78,4 @@ def _certainly_misses_a_write(findings: Findings) -> bool:
     if read is None or write is None or read.kind != "get" or not write.before(read):
         return False
     of_that_key = [op for op in findings.report.history if op.key == read.key and op.start_ms <= read.end_ms]
-    return certainly_older(of_that_key, next(iter(read.found), None), write)
+    return all(certainly_older(of_that_key, value, write) for value in read.found or [None])

@@ -265,6 +265,10 @@ class RecordedHost(NodeHost):
             record.assign(LABEL, "")
             super().begin()
 
+    def placed(self, key: Key) -> tuple[NodeId, ...]:
+        """Inside a step, kvlab's own question would look like the node's work."""
+        return super().placed(key) if self.record.step is None else ()
+
     def _note_reads_of_attributes(self, node_class: Any) -> None:
         """Each start runs the file again, so no other node has this class."""
         record, find = self.record, node_class.__getattribute__

@@ -16,6 +16,7 @@ from typing import Any
 from kvlab.design.node import Node
 from kvlab.trace import events
 from kvlab.why.explanation import LOST_TRACK, TOO_COSTLY, NoSteps
+from kvlab.why.focus import Focus
 from kvlab.why.steps import (
     CLOCK,
     Assignment,
@@ -31,14 +32,13 @@ from kvlab.why.steps import (
 from kvlab.why.values import MISSING, copy_of
 from kvlab.why.watching import NodeWatch
 
-LINES_MAX = 120_000
-"""After this many lines, changes are only noted at the end of a step."""
-LAST_MS = 1000
-"""But we always follow the lines in this last part of a run."""
-
 WORK_MAX = 4_000_000
 """The most work for one record. It counts copied parts of values, and takes about ten seconds."""
 WORK_OF_A_LINE, WORK_OF_A_STEP = 5, 50
+THRIFTY_FROM = 1_000_000
+"""After this much work, we follow only the lines of steps in the focus, and no attribute that is large."""
+ROUTINE_MAX = 20_000_000
+"""The most work for all other steps from then on. That's about ten minutes of gossip."""
 
 _KEPT_EVENTS = (
     *(events.OpStarted, events.OpEnded, events.Said, events.ScriptLine),
@@ -49,19 +49,20 @@ _KEPT_EVENTS = (
 class Record:
     """One run, up to `until_ms`."""
 
-    def __init__(self, file: str, until_ms: float) -> None:
-        self.file, self.until_ms = file, until_ms
+    def __init__(self, file: str, until_ms: float, focus: Focus) -> None:
+        self.file, self.until_ms, self._focus = file, until_ms, focus
         self.steps: list[NodeStep] = []
         self.messages: list[CallMessage] = []
         self.transits: dict[str, Transit] = {}
         self.events: list[tuple[StepOrder, events.AnyEvent]] = []
         self.watches: dict[str, NodeWatch] = {}  # by node
-        self.work = 0
+        self.unfollowed: dict[tuple[str, Variable], None] = {}
+        """The attributes that we stopped looking at, each with its node."""
+        self.work = self._routine_work = 0
         self.gave_up: NoSteps | None = None
         self.on_giving_up: Callable[[], object] = lambda: None
         self._running: list[tuple[NodeStep, list[int]]] = []  # each with its lines, the innermost last
         self._assignments: dict[str, dict[Variable, Assignment]] = defaultdict(dict)  # each node's latest
-        self._lines = 0
         self._is_looking = False
 
     # -- steps -----------------------------------------------------------------------------------
@@ -160,7 +161,7 @@ class Record:
         if frame.f_code.co_filename != self.file or not self._running or self._is_looking or self.gave_up:
             return None
         step, lines = self._running[-1]
-        if self._lines > LINES_MAX and step.ms < self.until_ms - LAST_MS:
+        if self._is_routine(step) or _is_inside_one_line(frame, lines):
             return None
         if lines or step.is_start:  # at a start, no line is to blame for what the kill has taken
             self._note_changes()
@@ -172,9 +173,10 @@ class Record:
                 return None
             if self.step is not step or not lines:
                 return None
+            if event == "line" and frame.f_lineno == lines[-1]:
+                return on_line  # from Python 3.12 on, each turn of a comprehension comes here
             self._note_changes()
             if event == "line" and frame.f_lineno:
-                self._lines += 1
                 lines[-1] = frame.f_lineno
             elif event == "return":
                 step.last_stack = self.stack()
@@ -187,7 +189,12 @@ class Record:
         """Note what has changed, and blame the line that has just run."""
         if self.gave_up:
             return
-        watch = self.watches[self._running[-1][0].node]
+        node = self._running[-1][0].node
+        watch = self.watches[node]
+        if self.work > THRIFTY_FROM:
+            for variable in watch.ignore_large():
+                self.unfollowed[node, variable] = None
+                self._assignments[node].pop(variable, None)  # we no longer know its value
         work_before, self._is_looking = watch.work, True  # a key's `__hash__` may be in the reader's file
         try:
             for variable, value in watch.changes():
@@ -199,6 +206,20 @@ class Record:
         self._spend(WORK_OF_A_LINE + watch.work - work_before)
 
     def _spend(self, work: int) -> None:
-        self.work += work
-        if self.work > WORK_MAX:
+        if self.step is not None and self._is_routine(self.step):
+            self._routine_work += work
+        else:
+            self.work += work
+        if self.work > WORK_MAX or self._routine_work > ROUTINE_MAX:
             self.give_up(TOO_COSTLY)
+
+    def _is_routine(self, step: NodeStep) -> bool:
+        return self.work > THRIFTY_FROM and not self._focus.has(step)
+
+
+def _is_inside_one_line(frame: FrameType, lines: list[int]) -> bool:
+    """Return whether this is a comprehension in the line that runs. Each of its turns would cost a look."""
+    code = frame.f_code
+    if not lines or not code.co_name.startswith("<"):
+        return False
+    return all(line in (None, lines[-1]) for _, _, line in code.co_lines())

@@ -20,8 +20,9 @@ from kvlab.script.run import Report, run_scenario
 from kvlab.script.step import Step
 from kvlab.trace.events import AnyEvent
 from kvlab.usercode.guard import Guard
-from kvlab.why.contradiction import wrong_operation
+from kvlab.why.contradiction import key_in_question, wrong_operation
 from kvlab.why.explanation import ANOTHER_WAY, ENDLESS, NONE_FOUND, TOO_COSTLY, NoSteps
+from kvlab.why.focus import Focus, Save
 from kvlab.why.hooks import RecordedWorld
 from kvlab.why.record import Record
 from kvlab.world.sim import SimWorld
@@ -64,7 +65,8 @@ def replayed(
     scenario: Scenario, config: ClusterConfig, reported: Reported | None, passed: bool
 ) -> Replay | NoSteps | None:
     """Return None if there is nothing to explain: the run passes, or can't even begin."""
-    world = SimWorld(config)
+    world, saves = SimWorld(config), list[Save]()
+    world.on_save = lambda node, changes: saves.append(Save(node, world.at_ms(), changes))
     try:
         plain = _run(scenario, world)
     except KvlabError:  # the error says it all, unless the reported run didn't have it
@@ -79,7 +81,9 @@ def replayed(
     if report.holds and not world.bug and not (passed and report.history):
         return NONE_FOUND if world.crash else None
     wrong = None if world.bug else wrong_operation(scenario, report)
-    record = _recorded(scenario, config, plain, end_ms=wrong.end_ms if wrong else world.at_ms())
+    end_ms = wrong.end_ms if wrong else world.at_ms()
+    focus = Focus(b"" if world.bug else key_in_question(scenario, report), plain.events, saves, end_ms)
+    record = _recorded(scenario, config, plain, end_ms, focus)
     return record if isinstance(record, NoSteps) else Replay(scenario, config, report, world.bug, record)
 
 
@@ -91,8 +95,10 @@ def _is_as_reported(report: Report, world: SimWorld, reported: Reported) -> bool
     return reported.history is None or tuple(reported.history) == report.history
 
 
-def _recorded(scenario: Scenario, config: ClusterConfig, plain: _Ended, end_ms: float) -> Record | NoSteps:
-    record = Record(stages.find(config.stage).file, end_ms + MARGIN_MS)
+def _recorded(
+    scenario: Scenario, config: ClusterConfig, plain: _Ended, end_ms: float, focus: Focus
+) -> Record | NoSteps:
+    record = Record(stages.find(config.stage).file, end_ms + MARGIN_MS, focus)
     world = RecordedWorld(config, record)
     try:
         recorded = _run(scenario, world, record)

@@ -137,6 +137,11 @@ def contains(value: object, text: str | None) -> bool:
     return text is not None and any(type(leaf) is str and leaf == text for leaf in leaves(value))
 
 
+def is_stored(value: object, row: object) -> bool:
+    """Return whether a row of `store` has this value, alone or as one of its siblings."""
+    return row == value or (type(row) is tuple and value in row)
+
+
 def is_whole(value: object) -> bool:
     """Return whether a copy shows all of its original, so no change can have escaped us."""
     return not any(leaf is UNSEEN or isinstance(leaf, Foreign) for leaf in leaves(value))

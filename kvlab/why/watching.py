@@ -20,6 +20,9 @@ GIVEN = ("me", "nodes", "peers", "store", "disk", "random", "_Node__calls")
 RECENT_ROWS = 50
 """How many rows to watch for a change in place. Only rows with a list, a dict or an object count."""
 
+LARGE_WORK = 100
+"""An attribute is large if one look at it takes this much work."""
+
 _PLACES = ("log", "self", "store", "disk")
 """The order of the changes that one line makes."""
 
@@ -37,6 +40,7 @@ class NodeWatch:
         self._written: dict[Variable, None] = {}
         self._recent: dict[Variable, None] = {}  # the oldest first
         self._names: dict[Variable, None] = {}  # the attributes that it had at our last look
+        self._ignored = [*GIVEN]
         self._expected: list[object] | None = None  # what `_watched` returns, as long as nothing changes
         self._watched_keys: list[object] = []
         self._work_to_compare = 0
@@ -60,7 +64,7 @@ class NodeWatch:
         self.work += self._work_to_compare
         if not self._written and self._expected is not None and _is_same(self._expected, self._watched()):
             return []
-        names = {Variable("self", name): None for name in self._attributes if name not in GIVEN}
+        names = {Variable("self", name): None for name in self._attributes if name not in self._ignored}
         due = {LOG: None} | self._names | names | self._written | self._recent
         if not self._has_looked:
             due = dict.fromkeys([*self._before, *self._all_rows()]) | due
@@ -72,6 +76,18 @@ class NodeWatch:
         self._recent = dict.fromkeys([*self._recent][-RECENT_ROWS:])
         self._expect_no_change()
         return values
+
+    def ignore_large(self) -> list[Variable]:
+        """Stop looking at the attributes that are large by now, and return them."""
+        if self._work_to_compare < LARGE_WORK:
+            return []
+        large = [name for name in self._names if self._copies[name].work_to_compare >= LARGE_WORK]
+        for variable in large:
+            del self._names[variable]
+            self._ignored.append(variable.key)
+        if large:
+            self._expected, self._work_to_compare = None, 0
+        return large
 
     def has_missed_a_change(self) -> bool:
         """Look at all rows. The node can change one through a reference that it has kept somewhere else."""
@@ -92,7 +108,7 @@ class NodeWatch:
         copies = [self._copies[variable] for variable in (LOG, *self._recent, *self._names)]
         self._work_to_compare = sum(copy.work_to_compare for copy in copies)
         self._watched_keys = [self._keys[row] for row in self._recent]
-        attributes = {name: self._attributes[name] for name in GIVEN if name in self._attributes}
+        attributes = {name: self._attributes[name] for name in self._ignored if name in self._attributes}
         attributes |= {variable.key: self._copies[variable].pattern for variable in self._names}
         self._expected = [attributes, *(self._copies[variable].pattern for variable in (LOG, *self._recent))]
 

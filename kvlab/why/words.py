@@ -7,6 +7,7 @@ from collections.abc import Iterable, Sequence
 from itertools import groupby
 from typing import Any
 
+from kvlab.design.packing import text_of
 from kvlab.errors import listed
 from kvlab.why.steps import LABEL, LOG, Assignment, CallMessage, NodeStep, Stack, Variable
 from kvlab.why.times import spoken, time_of_day
@@ -17,6 +18,8 @@ LATE_MS = 50
 
 ROOM, MORE_ROOM = 36, 44
 """Characters for a value, and for the one that a sentence is about."""
+SIBLINGS_MAX = 3
+"""How many siblings a sentence names."""
 LEVELS_MAX = 6
 """How deep to show a value inside others."""
 TUPLE_PARTS_MIN = 4
@@ -55,8 +58,12 @@ def arguments(values: tuple[Any, ...], room: int, levels: int = LEVELS_MAX) -> s
     return f"({short(values[0], room, levels - 1)})" if len(values) == 1 else short(values, room, levels)
 
 
-def spelled(value: str | None) -> str:
-    return "nothing" if value is None else short(value)
+def spelled(values: Sequence[bytes]) -> str:
+    """Say what a client has found: "nothing", "'milk'", or "'milk' and 'eggs'"."""
+    named = [short(text_of(value)) for value in values[:SIBLINGS_MAX]]
+    if len(values) > SIBLINGS_MAX:
+        named.append(f"{len(values) - SIBLINGS_MAX} more")
+    return listed(named) if named else "nothing"
 
 
 def name_of(variable: Variable) -> str:

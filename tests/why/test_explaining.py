@@ -354,11 +354,11 @@ def test_wrong_clock_is_no_variable_of_a_node(explained):
     assert set(explained(COPIES, f"skew n3 1s; {STALE}").moments[-1].held["n3"]) == {"disk.log", "shows"}
 
 
-def test_long_run_only_has_the_lines_of_its_last_second(explained, monkeypatch):
-    monkeypatch.setattr("kvlab.why.record.LINES_MAX", 3)
+def test_long_run_still_has_the_lines_of_the_steps_for_its_key(explained, monkeypatch):
+    monkeypatch.setattr("kvlab.why.record.THRIFTY_FROM", 3)
     lines = "put j tea via n1; wait 9ms; cut from n1 to n3; put k milk via n1; wait 2s; get k via n3"
     told = texts(explained(COPIES, f"{lines}; check linearizable"))
-    assert "n1 runs keep and sets store['k'] = 'milk'." in told
+    assert "n1 runs keep and sets store['k'] = 'milk' (line 8)." in told
     assert told[-1] == "n3 answers Ben: nothing. It looked in its own store (line 6)."
 
 

@@ -28,6 +28,7 @@ from kvlab.script.guarantees import copies
 from kvlab.script.parse import Scenario, parse
 from kvlab.script.run import Report, run_scenario
 from kvlab.why.contradiction import Contradiction, contradiction_in, node_of
+from kvlab.why.focus import NO_FOCUS
 from kvlab.why.people import People
 from kvlab.why.record import Record
 from kvlab.why.replaying import Replay
@@ -53,7 +54,7 @@ def film_of_failure(check: Check, repair: Repair) -> Film:
     level, scenario = repair.level(), parse(failure.scenario, "the check")
     cluster = StartCluster(str(repair.file), scenario.cluster.given)
     run = _first_run(cluster, scenario, failure)
-    replay = Replay(scenario, cluster.config(), run.report, "", Record(str(repair.file), until_ms=0))
+    replay = Replay(scenario, cluster.config(), run.report, "", Record(str(repair.file), 0, NO_FOCUS))
     customers = Customers(
         [one for one in run.report.history if one.key == run.about.key], People(replay, run.about.ops)
     )

@@ -83,7 +83,9 @@ def _forgotten(findings: Findings, start: NodeStep) -> list[Assignment]:
 def _with_which_disk(findings: Findings, start: NodeStep) -> str:
     for line in findings.report.steps:
         command = line.command
-        if isinstance(command, Restart) and (line.at_ms, str(command.node)) == (start.ms, start.node):
+        if not isinstance(command, Restart) or line.at_ms != start.ms:
+            continue
+        if dict(line.nodes).get(str(command.node), str(command.node)) == start.node:
             if command.backup:
                 return " from its backup"
             if command.empty:

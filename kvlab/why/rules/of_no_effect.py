@@ -22,7 +22,7 @@ def idle_messages(findings: Findings) -> Iterator[Statement]:
 
     n2 gets forget('k') from n1 and changes nothing. It finds {} in self.cache (line 17).
     """
-    if findings.has_data_elsewhere:
+    if findings.has_data_elsewhere or findings.record.unfollowed:
         return
     for step in (*_of_the_missed_write(findings), *_from_a_node_that_is_left_out(findings)):
         if not _is_idle(step):

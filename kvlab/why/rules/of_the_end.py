@@ -120,7 +120,7 @@ def about_answer(findings: Findings, op: Operation) -> Statement | None:
     client = findings.people.of(op)
     raised_at = (served.ended.line,) if op.outcome != "ok" and served.ended.line else ()
     if op.kind == "get" and op.outcome == "ok":
-        words = f"answers {client}: {spelled(value_of(op))}"
+        words = f"answers {client}: {spelled(op.found)}"
     else:
         what = f"write of {short(text_of(op.value))}" if op.value else op.kind.replace("get", "read")
         words = f"tells {client} that the {what} {_outcome(op)}{where(raised_at)}"

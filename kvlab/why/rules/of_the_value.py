@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from itertools import groupby
 from typing import NamedTuple
 
+from kvlab.design.packing import text_of
 from kvlab.errors import listed
 from kvlab.why.causes import goes_back
 from kvlab.why.contradiction import node_of, value_of
@@ -14,7 +15,7 @@ from kvlab.why.presence import Presence
 from kvlab.why.rules.of_the_end import about_answer
 from kvlab.why.statement import CHANGES_MAX, Statement, about_changes, about_step
 from kvlab.why.steps import Assignment, CallMessage, NodeStep, StepKind, StepOrder, StepPhase, Transit
-from kvlab.why.values import MISSING, contains, is_whole, smaller
+from kvlab.why.values import MISSING, contains, is_stored, is_whole, smaller
 from kvlab.why.words import name_of, occasion, short, where
 
 
@@ -90,7 +91,9 @@ def _arrivals(findings: Findings) -> Iterator[Assignment]:
         change for change in by_the_nodes if change.variable == findings.place and not change.step.is_start
     ]
     found = MISSING if findings.found is None else findings.found
-    if of_the_wrong := [change for change in stored if change.new == found and findings.is_cause(change)]:
+    if of_the_wrong := [
+        change for change in stored if is_stored(found, change.new) and findings.is_cause(change)
+    ]:
         yield of_the_wrong[-1]  # what the wrong read has found
 
     of_the_value = [change for change in stored if findings.has_the_value(change)]
@@ -119,7 +122,11 @@ def other_writes(findings: Findings) -> Iterator[Statement]:
     """
     values = [value_of(op) for op in reversed(findings.ops)]
     if findings.wrong is None:
-        values += [variables.get(findings.place) for variables in findings.state(findings.end).values()]
+        for variables in findings.state(findings.end).values():
+            row = variables.get(findings.place)
+            values += row if type(row) is tuple else [row]
+    else:
+        values += map(text_of, findings.wrong.found)
     in_the_headline = {value_of(op) for op in findings.ops if op.is_write}
     for value in dict.fromkeys(values):
         if value is None or value in in_the_headline:
@@ -203,12 +210,12 @@ def gaps_of(findings: Findings) -> list[Gap]:
 
 
 def _gaps_after(write: Served, findings: Findings) -> Iterator[Gap]:
-    """Yield a gap for each running node that has never had the missed value, if another node has it."""
+    """Yield a gap for each running replica that has never had the missed value, if another node has it."""
     value, since_ms = value_of(findings.missed), write.ended.at_ms
     state, down = findings.state(findings.end), findings.down(findings.end)
-    holders = [node for node in findings.nodes if state[node].get(findings.place) == value]
+    holders = [node for node in findings.nodes if is_stored(value, state[node].get(findings.place))]
     ever_had_it = {change.step.node for change in findings.changes if findings.has_the_value(change)}
-    for node in findings.nodes:
+    for node in findings.replicas or findings.nodes:
         if not holders or node in holders or node in down or (value and node in ever_had_it):
             continue
         transits = findings.record.transits.values()
