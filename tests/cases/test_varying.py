@@ -59,8 +59,8 @@ def test_numbers_stay_numbers_with_the_same_sums():
 )
 def test_line_that_would_change_its_meaning_is_refused_only_if_it_varies(line, said):
     text = f"put a x\n{line}\nexpect get a = x"
-    number, why = problem_in(text, 3, cas=False, varies=True)
+    number, why = problem_in(text, 3, varies=True)
     assert number == 2
     assert why.startswith(said)
     assert "`vary = false`" in why
-    assert problem_in(text, 3, cas=False) is None
+    assert problem_in(text, 3) is None

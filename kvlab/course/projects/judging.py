@@ -28,6 +28,7 @@ from kvlab.errors import UserError
 from kvlab.script.commands import Check as CheckLine
 from kvlab.script.commands import Command, Expect, Get, Put, Say, StartCluster, Wait
 from kvlab.script.parse import Line, Scenario
+from kvlab.stage import TAKE_A_CONTEXT
 from kvlab.text.textfile import read_text
 from kvlab.usercode.files import PieceError, described
 from kvlab.why.explaining import explain
@@ -104,11 +105,14 @@ def cluster_of(project: Project, piece: Path, seed: int) -> ClusterConfig:
         raise PieceError(
             path, 0, "the shop can't take a payment: expected `async def cas(self, key, old, new)`"
         )
+    if project.has_siblings and not stage.contexts:
+        raise PieceError(path, 0, f"the shop can't tell what a customer has seen. {TAKE_A_CONTEXT}")
     if project.deletes and not stage.deletes:
-        raise PieceError(path, 0, "a customer can't delete a key: expected `async def delete(self, key)`")
+        shape = f"async def delete(self, key{', context' if stage.contexts else ''})"
+        raise PieceError(path, 0, f"a customer can't delete a key: expected `{shape}`")
     is_asked = {"deletes": project.deletes, "conditions": project.cas}
     features = tuple(feature for feature in stage.features if is_asked.get(feature, True))
-    stage = replace(stage, features=features, promises=(), host="project")
+    stage = replace(stage, features=features, promises=(), host="project", replicas_min=project.replicas_min)
     given = {"nodes": project.nodes, "timeout_ms": project.timeout_ms, "chance": "named"}
     return checked(StartCluster(stage, given).config(FIXED_SEED if project.casts else seed))
 

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from msgspec.structs import replace
 
 from kvlab.course.projects.varying import obstacle
 from kvlab.errors import UserError
+from kvlab.promises import SIBLINGS
 from kvlab.script import commands as c
 from kvlab.script.noderef import NodeName
 from kvlab.script.parse import Line, Problem, Scenario, ScriptError, parse
@@ -24,9 +27,11 @@ def parsed(text: str, nodes: int) -> Scenario:
     return parse(f"cluster stage=4 nodes={nodes} durable=on\n{text}")
 
 
-def problem_in(text: str, nodes: int, *, cas: bool, varies: bool = False) -> tuple[int, str] | None:
+def problem_in(
+    text: str, nodes: int, features: Sequence[str] = (), *, varies: bool = False
+) -> tuple[int, str] | None:
     """Return the number of the first wrong line, or 0 for the whole text, and what is wrong."""
-    if problem := wrong_line(text, nodes, cas=cas):
+    if problem := wrong_line(text, nodes, features):
         return problem
     scenario = parsed(text, nodes)
     if not any(isinstance(command, c.Expect | c.WaitUntil | c.Check) for command in scenario.commands):
@@ -37,9 +42,11 @@ def problem_in(text: str, nodes: int, *, cas: bool, varies: bool = False) -> tup
     return None
 
 
-def wrong_line(text: str, nodes: int, *, cas: bool, in_a_cast: bool = False) -> tuple[int, str] | None:
+def wrong_line(
+    text: str, nodes: int, features: Sequence[str], *, in_a_cast: bool = False
+) -> tuple[int, str] | None:
     """Return the number of the first line that can't run on every design, and why."""
-    features = ("replicated", "fixed_members", "deletes", *(("conditions",) if cas else ()))
+    features = ("replicated", "fixed_members", "deletes", *features)
     design = Stage(name="Shop", path="Shop", file="shop.py", features=features, settings={"durable": True})
     rehearsal = Rehearsal.of(c.StartCluster(design, {"nodes": nodes}))
     try:
@@ -72,6 +79,9 @@ def _rehearsed(line: Line, rehearsal: Rehearsal, in_a_cast: bool) -> Line:
             raise UserError("a project's scenario has no `begin`. Write `at 0ms` in its place")
         if not all(isinstance(node, NodeName) for node in nodes_of(command)):
             raise UserError("each design has its own leader and replicas. Name a server, such as n1")
+        needs_siblings = command == c.Check(SIBLINGS) or getattr(command, "blind", False)
+        if needs_siblings and not rehearsal.stage.contexts:
+            raise UserError(f"this needs {SIBLINGS} among the project's promises")
         rehearsal.consider(command)
     except UserError as error:
         raise ScriptError("", [Problem(line.number, line.text, 0, 0, str(error))]) from None

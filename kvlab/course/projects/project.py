@@ -19,11 +19,11 @@ from kvlab.course.projects import starters
 from kvlab.course.projects.casts.cast import Cast
 from kvlab.course.projects.reading import Mistake, Text, read_file
 from kvlab.errors import UserError, listed
-from kvlab.promises import BACK, LINEAR, SAME, Fault
+from kvlab.promises import BACK, LINEAR, SAME, SIBLINGS, Fault
 from kvlab.script.demos import chapters_folder
 
 FORMAT = 2
-"""A file may name it: `format = 2`. One that doesn't has the first, which lacks casts and two trials."""
+"""A file may name it: `format = 2`. Otherwise it has the first, without casts, siblings and two trials."""
 
 OURS = ("always-open", "too-big", "gift-card")
 CASES = (
@@ -37,8 +37,9 @@ Seconds = Annotated[int, Meta(ge=0, le=30)]
 Percent = Annotated[int, Meta(ge=1, le=100)]
 Count = Annotated[int, Meta(ge=0)]
 Promise = Literal[
-    "linearizable", "convergence", "read-your-writes", "monotonic-reads", "no-lost-writes", "no-resurrection"
-]
+    "linearizable", "convergence", "read-your-writes", "monotonic-reads", "no-lost-writes", "no-resurrection",
+    "all-siblings",
+]  # fmt: skip
 
 
 class Trial(StrEnum):
@@ -125,14 +126,14 @@ import kvlab
 
 
 class Shop(kvlab.Node):
-    async def put(self, key, value):
+    async def put(self, key, value{context}):
         raise NotImplementedError
 
     async def get(self, key):
         raise NotImplementedError
 '''
 _DELETE = """
-    async def delete(self, key):
+    async def delete(self, key{context}):
         raise NotImplementedError
 """
 _CAS = """
@@ -184,6 +185,8 @@ class Written(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=T
     always_open: bool = False
     """Every running server must answer. Otherwise, only those that are connected to a majority."""
     nodes: Annotated[int, Meta(ge=3, le=9)] = 5
+    replicas: Annotated[int, Meta(ge=1, le=9)] | None = None
+    """The fewest servers that a design may name for a key. None: all with `convergence`, or else one."""
     timeout_ms: Ms = 200
     ok_percent: Percent = 95
     answer_ms: Ms = 100
@@ -209,6 +212,20 @@ class Written(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=T
         texts += [text for cast in self.casts for text in (cast.setup, cast.scenario, cast.ending)]
         frees = any(Trial.FREES in (check.trial, *check.also) for check in self.checks)
         return BACK in self.promises or frees or any(map(deleting.search, texts))
+
+    @property
+    def has_siblings(self) -> bool:
+        return SIBLINGS in self.promises
+
+    @property
+    def features(self) -> tuple[str, ...]:
+        """What a scenario may expect of each design, besides reads, writes and deletes."""
+        asked = {"conditions": self.cas, "contexts": self.has_siblings}
+        return tuple(feature for feature, is_asked in asked.items() if is_asked)
+
+    @property
+    def replicas_min(self) -> int:
+        return self.replicas or (self.nodes if SAME in self.promises else 1)
 
     def varies(self, check: Rung) -> bool:
         """Return whether this check has a scenario that also runs with other keys and values."""
@@ -309,7 +326,8 @@ def _project(written: Written, path: Path, *, is_ours: bool) -> Project:
 
 def _empty_node(written: Written) -> str:
     title = written.title.replace("\\", "").replace('"', "'")
-    return _STARTER.format(title=title) + (_DELETE if written.deletes else "") + (_CAS if written.cas else "")
+    text = _STARTER + (_DELETE if written.deletes else "") + (_CAS if written.cas else "")
+    return text.format(title=title, context=", context" if written.has_siblings else "")
 
 
 def _check_whole(written: Written) -> None:
@@ -323,8 +341,19 @@ def _check_whole(written: Written) -> None:
         raise Mistake(("promises",), f"expected {LINEAR} or {SAME} among them, or any read would be right")
     if written.always_open and LINEAR in written.promises:
         raise Mistake(("always_open",), f"no store is {LINEAR} and also answers on both sides of a cut")
+    if written.has_siblings and LINEAR in written.promises:
+        raise Mistake(("promises",), f"with {SIBLINGS}, a key has several values. That isn't {LINEAR}")
+    if written.has_siblings and not any(map(_judges_siblings, written.checks)):
+        how = f"Add one with the trial {Trial.RANDOM}, or a scenario with `check {SIBLINGS}`"
+        raise Mistake(("promises",), f"no check would notice a lost sibling. {how}")
+    if written.replicas_min > written.nodes:
+        raise Mistake(("replicas",), f"expected at most {written.nodes}, because there are no more servers")
     if written.cas and LINEAR not in written.promises:
         raise Mistake(("cas",), f"`cas` needs {LINEAR} among the promises")
+
+
+def _judges_siblings(check: Rung) -> bool:
+    return check.trial is Trial.RANDOM or bool(re.search(rf"check\s+{SIBLINGS}", check.scenario))
 
 
 def _check_rung(written: Written, index: int) -> None:
@@ -368,7 +397,7 @@ def _check_scenario(written: Written, index: int) -> None:
     from kvlab.course.projects.own_scenario import problem_in  # a list of projects needs no simulator
 
     check = written.checks[index]
-    if problem := problem_in(check.scenario, written.nodes, cas=written.cas, varies=written.varies(check)):
+    if problem := problem_in(check.scenario, written.nodes, written.features, varies=written.varies(check)):
         raise Mistake(("checks", index, "scenario"), problem[1], inner_line=problem[0])
 
 
@@ -388,6 +417,6 @@ def _check_cast(written: Written, index: int) -> None:
 def _check_lines_of_cast(written: Written, index: int) -> None:
     from kvlab.course.projects.casts.lines import problem_in  # a list of projects needs no simulator
 
-    if problem := problem_in(written.casts[index], written.nodes, cas=written.cas):
+    if problem := problem_in(written.casts[index], written.nodes, written.features):
         part, line, what = problem
         raise Mistake(("casts", index, part), what, inner_line=line)

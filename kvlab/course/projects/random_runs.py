@@ -15,12 +15,13 @@ from kvlab.fuzz.hunting import hunt
 from kvlab.fuzz.judge import UNREPEATABLE, Judged, Kind
 from kvlab.fuzz.search import search
 from kvlab.fuzz.shrink import WORK
-from kvlab.promises import BACK, DENIED, GUARANTEES, LINEAR, SAME, Promised
+from kvlab.promises import BACK, DENIED, GUARANTEES, LINEAR, SAME, SIBLINGS, Promised
 from kvlab.trace import events
 
 NOTICED = {
     LINEAR: "a customer gets an answer that can't be right, such as an old value",
     SAME: "what a customer finds depends on the server, long after the trouble is over",
+    SIBLINGS: "a customer misses a value that no other write has replaced, or finds a replaced one",
     BACK: "a customer finds a value again that was deleted",
     DENIED: "a customer hears that a write has failed, and later finds it",
 }

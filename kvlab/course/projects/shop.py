@@ -12,16 +12,18 @@ from random import Random
 
 import msgspec
 
+from kvlab.check.convergence import disputed_replicas
 from kvlab.check.history import Verdict
 from kvlab.config import ClusterConfig
 from kvlab.copies import Key
 from kvlab.course.projects.counting import METER
 from kvlab.course.projects.project import Project
 from kvlab.course.verdict import CheckOutcome
-from kvlab.errors import Outcome, ValueDiffers
+from kvlab.errors import Outcome, OwnCodeFailed, ValueDiffers
 from kvlab.promises import LINEAR, SAME
-from kvlab.script.commands import At, Command, Expect, Get, Partition, Put, Wait
+from kvlab.script.commands import At, Check, Command, Expect, Get, Partition, Put, Wait
 from kvlab.script.conditions import GetIs, HeldIs, ResultIs
+from kvlab.script.guarantees import named_replicas
 from kvlab.script.noderef import NodeName
 from kvlab.script.parse import Line, Scenario
 from kvlab.script.run import run_scenario
@@ -36,7 +38,7 @@ from kvlab.world.sim import SimWorld
 from kvlab.world.sim.loop import StuckError
 
 Value = tuple[bytes, ...]
-"""What a key has: one value, or () if it's missing."""
+"""What a key has: one value, or () if it's missing. In a project with siblings, it can have several."""
 Nodes = Sequence[NodeName]
 
 CALM = "all servers run, and the network is healthy"
@@ -250,6 +252,13 @@ class Shop:
         """Return what a read may find."""
         return [*self._latest.setdefault(key, {None: ()}).values(), *self.maybe[key]]
 
+    def is_right(self, key: Key, found: Value) -> bool:
+        """Siblings are right if each one is. Whether one is missing, only `check all-siblings` can tell."""
+        right = self.right(key)
+        if found and self.project.has_siblings:
+            return set(found) <= {value for values in right for value in values}
+        return found in right
+
     def write(self, key: Key, via: NodeName, value: bytes | None = None) -> Result:
         return self._change(Put(key, value or self.new_value(), via))
 
@@ -276,6 +285,8 @@ class Shop:
 
     def _change(self, put: Put) -> Result:
         self.right(put.key)
+        if self.project.has_siblings:
+            self._read_before(put)
         result, latest = self._served(put), self._latest[put.key]
         if result.outcome is Outcome.UNKNOWN:
             self.maybe[put.key].append((put.value,))
@@ -284,9 +295,15 @@ class Shop:
             latest[None if LINEAR in self.project.promises else NodeName(result.via)] = (put.value,)
         return result
 
+    def _read_before(self, put: Put) -> None:
+        """A write replaces only what its customer has read. All else may stay, as a sibling."""
+        seen = self.ask(Get(put.key, put.via)).values
+        latest = self._latest[put.key].values()
+        self.maybe[put.key] += [values for values in latest if not set(values) <= set(seen)]
+
     def read(self, key: Key, via: NodeName) -> Result:
         result, right = self._served(Get(key, via)), self.right(key)
-        if result.outcome is Outcome.OK and result.values not in right:
+        if result.outcome is Outcome.OK and not self.is_right(key, result.values):
             self.lines.pop()  # the `expect` is that read. A second one might find it repaired
             found = short(result.values) if result.values else "nothing"
             got = f"a customer asked {via} for {key.decode()} and found {found}"
@@ -328,7 +345,25 @@ class Shop:
             self.wait(LOOK_MS)
         if (complaint := self._disagreement()) is not None:
             raise complaint
-        self._latest = {key: {None: self.stored(key)[0][1]} for key in self._latest}
+        self._latest = {key: self._agreed(key) for key in self._latest}
+
+    def _agreed(self, key: Key) -> dict[NodeName | None, Value]:
+        copies = self.copies(key)
+        return {None: copies[0][1]} if copies else self._latest[key]  # all its replicas may be dead
+
+    def copies(self, key: Key) -> list[tuple[NodeName, Value]]:
+        """Return the copies that must agree: those of the running replicas, and all others that exist."""
+        if not self.world.stage.places:
+            return self.stored(key)
+        try:
+            named = self.world.run(named_replicas(self.world, key))
+        except OwnCodeFailed:
+            self.judge(None)
+            raise
+        if disputed := disputed_replicas(key, named):
+            raise self.complaint("the same replicas on every server", disputed, Check(SAME), key=key)
+        replicas = {name for names in named.values() for name in names}
+        return [(node, value) for node, value in self.stored(key) if value or node.name in replicas]
 
     def stored(self, key: Key) -> list[tuple[NodeName, Value]]:
         """Return what each running server has in its `store`."""
@@ -341,13 +376,14 @@ class Shop:
 
     def _disagreement(self) -> Complaint | None:
         for key in self._latest:
-            stored, right = self.stored(key), self.right(key)
-            wanted = next((value for _, value in stored if value in right), right[0])
+            stored = self.copies(key)
+            wanted = next((value for _, value in stored if self.is_right(key, value)), self.right(key)[0])
             for node, value in stored:
-                if value != wanted:
+                if set(value) != set(wanted):
                     has = ", ".join(f"{one} has {short(its) if its else 'nothing'}" for one, its in stored)
                     got = f"after {self.project.agree_s} s, we still can't rely on {key.decode()}: {has}"
-                    expected = f"{short(wanted)} in `self.store` of every running server"
+                    keeper = "replica" if self.world.stage.places else "server"
+                    expected = f"{short(wanted)} in `self.store` of every running {keeper}"
                     return self.complaint(expected, got, Expect(HeldIs(key, node, "=", wanted)), key=key)
         return None
 

@@ -43,7 +43,7 @@ def _stores_agree(shop: Shop, keys: Sequence[Key]) -> bool:
     """Return whether all running servers store the same, or needn't."""
     if SAME not in shop.project.promises:
         return True
-    return all(len({value for _node, value in shop.stored(key)}) <= 1 for key in keys)
+    return all(len({frozenset(value) for _node, value in shop.copies(key)}) <= 1 for key in keys)
 
 
 def _wrong_end(shop: Shop, keys: Sequence[Key]) -> Complaint | None:
@@ -60,7 +60,8 @@ def _wrong_end(shop: Shop, keys: Sequence[Key]) -> Complaint | None:
             if (complaint := old_read(shop)) and not converges:
                 raise complaint
             reads.append(shop.session.history[-1])
-            if not complaint and reads[-1].found != reads[0].found and (converges or _is_settled(shop, key)):
+            differs = set(reads[-1].found) != set(reads[0].found)
+            if not complaint and differs and (converges or _is_settled(shop, key)):
                 complaint = _differs(shop, reads[0], reads[-1])
             if complaint:
                 return complaint

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from kvlab.course.projects.casts.cast import Cast
@@ -29,13 +29,13 @@ def in_turns(cast: Cast, nodes: int) -> Iterator[Lines]:
         yield Lines(*(renamed(part, places) for part in parts))
 
 
-def problem_in(cast: Cast, nodes: int, *, cas: bool) -> tuple[str, int, str] | None:
+def problem_in(cast: Cast, nodes: int, features: Sequence[str]) -> tuple[str, int, str] | None:
     """Return the part with the first mistake, the number of its line or else 0, and what is wrong."""
     so_far = ""
     for part in Lines._fields:
         lines_before = so_far.count("\n")
         so_far += getattr(cast, part) + "\n"
-        if problem := wrong_line(so_far, nodes, cas=cas, in_a_cast=True):
+        if problem := wrong_line(so_far, nodes, features, in_a_cast=True):
             return part, problem[0] - lines_before, problem[1]
     setup, scenario, _ending = next(in_turns(cast, nodes))
     if not any(isinstance(request_of(command), Put | Delete) for command in (*setup, *scenario)):
