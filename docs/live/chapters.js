@@ -13,7 +13,9 @@ export const ABOUT = {
   10: {"part": "raft", "stages": [10], "optional": true, "level": true, "guess": 1, "system": ""},
 };
 
-export const EXAMPLES = ["one_server", "primary_backup", "majority", "abd", "chain"]; // from kvlab/design/examples.py
+export const EXAMPLES = ["one_server", "primary_backup", "majority", "abd", "chain", "dynamo"]; // from kvlab/design/examples.py
+
+export const UNFINISHED = ["dynamo_0", "dynamo_1", "dynamo_2", "dynamo_3", "dynamo_4", "dynamo_5", "dynamo_6"]; // the same: the file before each bad day
 
 export const PROJECTS = ["always-open", "too-big", "gift-card"]; // from chapters/projects
 

@@ -1,7 +1,7 @@
 // The links of the path: one that goes on, and one that skips. And the bar that says where you are.
 import { goTo, ROOT, way } from "./path.js";
 
-const LAST_LESSON = "your-own-design/";
+const LAST_LESSON = "dynamo/";
 
 /** Return whether this way passes the end of a lesson. The reader sees that end first. */
 const leavesChapter = (here, to) => ["Build", "Repair"].includes(here.step) && !here.againAfter && to?.chapter !== here.chapter;
@@ -20,7 +20,7 @@ export function linkTo(stop, kind, text, address = stop.address) {
 /** Return the link from `start` to the step `to`. Without `start`, the reader is at the end of a lesson. */
 export function nextLink(start, to, kind = "kv-on") {
   if (start && leavesChapter(start, to)) return link(start.ending, kind, "Read how the chapter ends");
-  return to ? linkTo(to, kind, `Next: ${to.name}`) : link(LAST_LESSON, kind, "The last lesson: Your own design");
+  return to ? linkTo(to, kind, `Next: ${to.name}`) : link(LAST_LESSON, kind, "The last lesson: All of Dynamo on one page");
 }
 
 /** Return the link that leaves out the step to do now, or "" if nothing is left to skip. */

@@ -26,7 +26,7 @@ from kvlab.course.packed import unpack
 from kvlab.course.projects.project import CASES, OURS, find
 from kvlab.course.projects.starters import copied
 from kvlab.course.workspace import Workspace
-from kvlab.design.examples import EXAMPLES, example
+from kvlab.design.examples import DAYS, EXAMPLES, UNFINISHED, day_text, example
 from kvlab.errors import UserError, listed
 from kvlab.lab.path.reader import Reader
 from kvlab.text.wrapping import rewrapped, short_path, width
@@ -185,18 +185,22 @@ def solution_command(chapter: str, give_up: bool) -> None:
 @click.command("new")
 @click.argument("file", type=click.Path(path_type=Path))
 @click.option(
-    "--from", "name", type=click.Choice([*EXAMPLES, *OURS, *CASES]), default=EXAMPLES[0], metavar="NAME",
-    help=f"Begin with a design ({', '.join(EXAMPLES)}), a project ({', '.join(OURS)}), or a case, such as "
-    f"{CASES[0]}.  [default: {EXAMPLES[0]}]",
+    "--from", "name", type=click.Choice([*EXAMPLES, *UNFINISHED, *OURS, *CASES]), default=EXAMPLES[0],
+    metavar="NAME",
+    help=f"Begin with a design ({', '.join(EXAMPLES)}), a step of the last lesson ({UNFINISHED[0]} to "
+    f"{UNFINISHED[-1]}), a project ({', '.join(OURS)}), or a case, such as {CASES[0]}.  "
+    f"[default: {EXAMPLES[0]}]",
 )  # fmt: skip
 def new_command(file: Path, name: str) -> None:
     """Write a node that runs to a new FILE, such as mine.py. Then change it into your design.
 
     The file goes wherever a stage's number goes: `kvlab lab mine.py`, `kvlab fuzz mine.py`.
 
+    A step of the last lesson also gets a folder with its bad days, such as mine-days.
+
     To write a project for a class, begin with one of ours: `kvlab new huge.toml --from too-big`.
     """
-    source = example(name) if name in EXAMPLES else find(name).path
+    source = example(name) if name in (*EXAMPLES, *UNFINISHED) else find(name).path
     if file.suffix != source.suffix:
         raise UserError(
             f"{file} wasn't written. The name of a design ends with .py, such as mine.py. That of a project "
@@ -206,6 +210,9 @@ def new_command(file: Path, name: str) -> None:
         raise UserError(
             "Python would import kvlab.py in place of kvlab. Choose another name, such as mine.py"
         )
+    if name in UNFINISHED:
+        _begin_to_grow(file, name)
+        return
     files = copied(source, find(name).named_files, file) if name in CASES else {file: source.read_bytes()}
     _write_new(files)
     typed, wrote = shlex.quote(str(file)), listed(map(str, files))
@@ -215,13 +222,30 @@ def new_command(file: Path, name: str) -> None:
         say(f"Wrote {file}. Watch it with `kvlab lab {typed}`, and break it with `kvlab fuzz {typed}`.")
 
 
+def _begin_to_grow(file: Path, step: str) -> None:
+    """Write a step of the last lesson, and next to it the bad days for that file."""
+    folder = file.with_name(f"{file.stem}-days")
+    _require_new(file)
+    _require_new(folder)
+    _write_new({file: example(step).read_bytes()})
+    folder.mkdir()
+    _write_new({folder / f"{day}.scenario": day_text(day, f"../{file.name}").encode() for day in DAYS})
+    following = shlex.quote(str(folder / f"{DAYS[UNFINISHED.index(step)]}.scenario"))
+    say(f"Wrote {file}, and {len(DAYS)} bad days into {folder}. The next one:")
+    click.echo(f"  kvlab run {following} --world sim")
+
+
+def _require_new(path: Path) -> None:
+    if path.exists() or path.is_symlink():
+        raise UserError(f"{path} exists already, and stays as it is. Choose another name")
+    if not path.parent.is_dir():
+        raise UserError(f"there is no folder {path.parent}. Make it first, or choose another")
+
+
 def _write_new(files: Mapping[Path, bytes]) -> None:
     """Raises UserError, and writes none of these files, if one is there already."""
     for file in files:
-        if file.exists() or file.is_symlink():
-            raise UserError(f"{file} exists already, and stays as it is. Choose another name")
-        if not file.parent.is_dir():
-            raise UserError(f"there is no folder {file.parent}. Make it first, or choose another")
+        _require_new(file)
     for file, data in files.items():
         with file.open("xb") as new:
             new.write(data)

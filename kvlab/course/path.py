@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from enum import StrEnum
 from functools import cache
+from pathlib import Path
 from typing import TypeAlias
 
 import msgspec
@@ -15,6 +16,7 @@ import msgspec
 from kvlab.course.chapters import chapter, chapters
 from kvlab.course.projects.project import CASES
 from kvlab.course.verdict import Key
+from kvlab.script.demos import chapters_folder
 
 Noted: TypeAlias = Mapping[tuple[Key, str], str]
 """The lines of a progress file, the newest last: {(chapter or case, word): note}."""
@@ -42,6 +44,36 @@ AT = "at"
 
 SECTIONS = {Step.BREAK: "Break it", Step.BUILD: "Build it", Step.REPAIR: "Real systems"}
 """The heading of a lesson at which each step begins. Learn begins at the top."""
+
+
+class Lesson(msgspec.Struct, frozen=True):
+    """A lesson after the chapters. It has no stage, no steps and no points."""
+
+    title: str
+    page: str
+    """Its name in docs/."""
+    begins: str
+    about: str
+
+    @property
+    def file(self) -> Path:
+        return (chapters_folder().parent / "docs" / f"{self.page}.md").resolve()
+
+
+LAST_LESSON = Lesson(
+    "All of Dynamo on one page",
+    "dynamo",
+    "you begin with a dictionary.",
+    "You grow it through seven bad days. You need chapters 1 to 9.",
+)
+"""The end of the path."""
+OWN_DESIGN = Lesson(
+    "Your own design",
+    "your-own-design",
+    "you begin with an empty file.",
+    "You write a node, and the fuzzer breaks it. You need chapters 1, 2 and 5.",
+)
+LESSONS = (LAST_LESSON, OWN_DESIGN)
 
 
 class Stop(msgspec.Struct, frozen=True):

@@ -4,8 +4,16 @@ from __future__ import annotations
 
 from pathlib import Path
 
-EXAMPLES = ("one_server", "primary_backup", "majority", "abd", "chain")
-"""In the order of the lesson."""
+from kvlab.text.quoting import quoted
+
+EXAMPLES = ("one_server", "primary_backup", "majority", "abd", "chain", "dynamo")
+"""In the order of the lessons."""
+
+DAYS = range(1, 8)
+"""The bad days of the lesson "All of Dynamo on one page". Each step makes one of them pass."""
+UNFINISHED = tuple(f"dynamo_{day - 1}" for day in DAYS)
+"""The file of that lesson before each day. The first one is a dictionary."""
+STEPS = (*UNFINISHED, "dynamo")
 
 
 def example(name: str) -> Path:
@@ -13,3 +21,14 @@ def example(name: str) -> Path:
     package = Path(__file__).parents[1]
     root = package if (package / "docs").is_dir() else package.parent
     return root / "docs" / "designs" / f"{name}.py"
+
+
+def growth_folder() -> Path:
+    """Return the folder with the days, and with the source of the steps."""
+    return example("dynamo").with_suffix("")
+
+
+def day_text(day: int, design: str) -> str:
+    """Return the scenario of a bad day, for the design that has this path from the scenario's folder."""
+    text = (growth_folder() / f"day_{day}.scenario").read_text(encoding="utf-8")
+    return text.replace("../mine.py", quoted(design), 1)

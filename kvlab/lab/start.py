@@ -40,7 +40,7 @@ class StartScreen(Screen[int | None]):
         """
         super().__init__()
         self.known, self.look, self.running = known, theme, running
-        self._numbers = [*chapters(), start.last_row(), *start.project_rows()]
+        self._numbers = [*chapters(), *start.lesson_rows(), *start.project_rows()]
         self.at = running if running in self._numbers else start.next_chapter(known)
         self._typed, self._played_with, self._asking = "", played_with, False
         self._canvas = LabCanvas()
@@ -81,7 +81,7 @@ class StartScreen(Screen[int | None]):
         self._choose(self._numbers[(self._numbers.index(self.at) + by) % len(self._numbers)])
 
     def action_open(self) -> None:
-        stays = self.at == self.running or (self.at == start.last_row() and self.running in chapters())
+        stays = self.at == self.running or (self.at in start.lesson_rows() and self.running in chapters())
         stays = stays or self.at in start.project_rows()
         if self._played_with and not stays:
             self._asking = True

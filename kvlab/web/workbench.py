@@ -1,6 +1,7 @@
 """The workbench: run the node that a reader has typed into the page, and let the fuzzer try it.
 
-The page calls `save`, and then `begin` and `act` as for any figure, or `fuzz` for one seed after the other.
+The page calls `save`, and then `begin` and `act` as for any figure, or `fuzz` for one seed after the other,
+or `day` for a bad day of the last lesson.
 """
 
 from __future__ import annotations
@@ -11,12 +12,17 @@ from typing import Any
 
 from msgspec.structs import replace
 
+from kvlab import stages
 from kvlab.design.declaring import WARNINGS, declared
+from kvlab.design.examples import day_text
 from kvlab.errors import KvlabError
 from kvlab.fuzz import report
 from kvlab.fuzz.hunting import hunt
 from kvlab.fuzz.judge import Judged, Kind
 from kvlab.fuzz.search import hurried, search
+from kvlab.script.parse import Scenario, ScriptError
+from kvlab.script.rehearsal import rehearsed
+from kvlab.script.run import config_of
 from kvlab.trace import events as e
 from kvlab.usercode.files import PieceError
 from kvlab.usercode.guard import Guard
@@ -24,16 +30,19 @@ from kvlab.web import run
 from kvlab.web.cluster.design import PHONES, DesignFigure
 from kvlab.web.cluster.explained import film_of, steps_of
 from kvlab.web.cluster.plan import FigurePlan
-from kvlab.why.explanation import NoSteps
+from kvlab.why.explaining import explain
+from kvlab.why.explanation import Explanation, NoSteps
 from kvlab.world.sim import SimWorld
 
 FILE = Path("mine.py")
 PLAN = FigurePlan(
     task="These servers run your node. Try to break it.",
     how="Click a server to kill or restart it, or a cable to cut it.",
-    config={"nodes": 3},
+    config={},
     phones=PHONES,
 )
+NODES, NODES_TO_PLACE = 3, 5
+"""The servers of the picture. A design that names its replicas gets more, so some are none."""
 PRINTS_MAX = 200
 """How many of the last printed lines the page shows."""
 
@@ -56,7 +65,9 @@ class Workbench:
 
     def begin(self) -> dict[str, Any]:
         try:
-            self._figure = DesignFigure(replace(PLAN, on_print=self._prints.append), FILE.absolute())
+            nodes = NODES_TO_PLACE if stages.find(declared(FILE)).places else NODES
+            plan = replace(PLAN, config={"nodes": nodes}, on_print=self._prints.append)
+            self._figure = DesignFigure(plan, FILE.absolute())
         except KvlabError as error:
             return _problem(error) | self._printed()
         if (fault := self._figure.fault) is not None:
@@ -83,9 +94,52 @@ class Workbench:
             runs += judged.kind is Kind.HOLDS
         return {"runs": runs}
 
+    def day(self, number: int) -> dict[str, Any]:
+        """Return the day's `lines`. If it fails, add its `headline`, and if we can, `why` and `film`."""
+        lines = day_text(number, str(FILE))
+        self._prints.clear()
+        try:
+            with Guard([FILE.absolute()]):
+                failure = self._failure_of_day(rehearsed(lines, f"day {number}"))
+        except ScriptError as error:
+            first = error.problems[0]
+            failure = {"headline": f"`{first.line}` can't run: {first.message}"}
+        except KvlabError as error:
+            return _problem(error) | self._printed()
+        return {"lines": lines} | failure | self._printed()
+
+    def _failure_of_day(self, scenario: Scenario) -> dict[str, Any]:
+        world, faults = SimWorld(config_of(scenario)), list[e.NodeFault]()
+
+        def note(event: e.AnyEvent) -> None:
+            if isinstance(event, e.Said) and event.node:
+                self._prints.append(event)
+            elif isinstance(event, e.NodeFault):
+                faults.append(event)
+
+        world.tell_prints()
+        world.watch(note, traffic=False)
+        failure = run.play(scenario, world).failure
+        if world.crash:
+            headline = world.crash
+        elif failure is not None:
+            headline = f"Expected {failure.expected}, but found {failure.found}"
+        else:
+            return {}
+        found = {"line": faults[0].line if faults else 0}
+        why = explain(scenario)
+        if isinstance(why, Explanation):
+            return found | _with_steps(scenario, why)
+        return found | {"headline": f"{headline.rstrip('.')}. {why or ''}".strip()}
+
 
 def _problem(error: KvlabError) -> dict[str, Any]:
     return {"problem": str(error), "line": error.line if isinstance(error, PieceError) else 0}
+
+
+def _with_steps(scenario: Scenario, why: Explanation) -> dict[str, Any]:
+    steps = steps_of(why, FILE.read_text(encoding="utf-8"))
+    return {"headline": why.headline, "film": film_of(scenario, why), "why": steps}
 
 
 def _failure(judged: Judged, replay: str) -> dict[str, Any]:
@@ -96,11 +150,7 @@ def _failure(judged: Judged, replay: str) -> dict[str, Any]:
     try:
         with Guard([FILE.absolute()]):
             if judged.why:
-                film, steps = (
-                    film_of(scenario, judged.why),
-                    steps_of(judged.why, FILE.read_text(encoding="utf-8")),
-                )
-                found |= {"headline": judged.why.headline, "film": film, "why": steps}
+                found |= _with_steps(scenario, judged.why)
             elif judged.repeats:
                 run.play(scenario, SimWorld(judged.plan.config()))
     except KvlabError as error:

@@ -21,7 +21,7 @@ from kvlab.course.predict import questions
 from kvlab.script.rehearsal import read_scenario
 from tests.chapters.lessons import FENCE, LESSONS, ROOT, each_lesson
 
-LAST_LESSON = ROOT / "docs" / "your-own-design.md"
+LATE_LESSONS = [ROOT / "docs" / "dynamo.md", ROOT / "docs" / "your-own-design.md"]
 PAGES = [
     *LESSONS,
     *sorted(ROOT.glob("chapters/*/demo.md")),
@@ -205,7 +205,7 @@ def test_each_error_in_a_lesson_has_the_words_of_the_program() -> None:
             assert any(one in known and other in known for one, other in halves), (words, error)
 
 
-@pytest.mark.parametrize("lesson", [*LESSONS, LAST_LESSON], ids=lambda path: path.parent.name)
+@pytest.mark.parametrize("lesson", [*LESSONS, *LATE_LESSONS], ids=lambda path: path.parent.name)
 def test_a_lesson_includes_exactly_the_code_that_its_title_names(lesson: Path) -> None:
     """Includes use line numbers. The title says what should be there: `kvlab/core/ring.py: Ring.owner`."""
     for match in FENCE.finditer(lesson.read_text(encoding="utf-8")):

@@ -16,11 +16,12 @@ from textual.pilot import Pilot
 from kvlab.course import workspace
 from kvlab.course.chapters import chapter
 from kvlab.course.exercises import exercise
+from kvlab.course.path import OWN_DESIGN
 from kvlab.lab import state
 from kvlab.lab.app import LabApp
 from kvlab.lab.book.blocks import Button, Prose, linked, said
 from kvlab.lab.book.layout import console, lay_out
-from kvlab.lab.book.links import LAST_LESSON_FILE, OpenChapter, OpenPage, PlayFigure, ReadFile
+from kvlab.lab.book.links import OpenChapter, OpenLesson, OpenPage, PlayFigure, ReadFile
 from kvlab.lab.book.page import BookPage
 from kvlab.lab.book.viewport import Viewport
 from kvlab.lab.drawing.theme import Theme
@@ -216,7 +217,7 @@ def bars(app: LabApp) -> list[str]:
 def test_each_link_leads_to_its_page_and_the_bookmark_follows_at_once() -> None:
     learn, moves = "Chapter 1, step 1 of 4: [Learn] Break Build Repair", "↑↓ Space move Enter"
     build = "Chapter 1, step 3 of 4: Learn Break [Build] Repair Hash map"
-    last = [ReadFile(LAST_LESSON_FILE), "Your own design", "c contents / search Tab cluster Esc back", 2]
+    last = [OpenLesson(OWN_DESIGN), "Your own design", "c contents / search Tab cluster Esc back", 2]
     way = [
         [OpenPage("exercise"), build, "↑↓ move Enter go s skip Tab cluster Esc chapters ? keys", 1],
         [OpenChapter(1), f"{learn} Hash map", f"{moves} play s skip c contents / search Tab code", 1],

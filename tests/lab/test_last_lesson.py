@@ -1,4 +1,4 @@
-"""The lesson "Your own design" in the terminal's book."""
+"""The lessons after the chapters, in the terminal's book."""
 
 import re
 
@@ -6,10 +6,10 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab.cli import main
+from kvlab.course.path import LAST_LESSON, LESSONS
 from kvlab.lab.book import markdown
 from kvlab.lab.book.blocks import folds_with, words_in
 from kvlab.lab.book.layout import lay_out
-from kvlab.lab.book.lesson import LAST_LESSON_FILE
 from kvlab.lab.book.links import PlayFigure, WatchRun
 from kvlab.lab.drawing.theme import Theme
 from kvlab.script.demos import chapters_folder
@@ -23,11 +23,11 @@ def _own_state(tmp_path, monkeypatch):
 
 
 def test_each_figure_and_run_of_the_lesson_has_a_scenario_that_passes():
-    blocks = markdown.read(LAST_LESSON_FILE)
+    blocks = [block for lesson in LESSONS for block in markdown.read(lesson.file)]
     sheet = lay_out(blocks, 53, Theme(color=False), set(folds_with("", blocks)))
     runs = {one.link.scenario for one in sheet.targets if isinstance(one.link, WatchRun | PlayFigure)}
     assert {run.name for run in runs} == {
-        run.name for run in LAST_LESSON_FILE.parent.glob("designs/*.scenario")
+        run.name for run in LAST_LESSON.file.parent.glob("designs/*.scenario")
     }
     for run in runs:
         done = CliRunner().invoke(main, ["run", str(chapters_folder() / run), "--world", "sim"])
@@ -41,7 +41,7 @@ def test_each_figure_and_run_of_the_lesson_has_a_scenario_that_passes():
 def test_list_opens_the_lesson_and_its_figure_runs_the_design():
     async def read(pilot, app):
         await shows(pilot, app, "+  Your own design")
-        await pilot.press("1", "1")
+        await pilot.press("1", "2")
         await shows(pilot, app, "You need chapters 1, 2 and 5")
         await pilot.press("enter")
         await shows(pilot, app, "Plum is opening a second shop", "Tab cluster")
@@ -55,5 +55,22 @@ def test_list_opens_the_lesson_and_its_figure_runs_the_design():
         await shows(pilot, app, "+  Your own design")
         await pilot.press("1", "enter")
         await shows(pilot, app, "Chapter 1, step 1 of 4")
+
+    lab(read, lambda stage: sim(stage, 1), with_book=True, size=(80, 24))
+
+
+@pytest.mark.long
+def test_last_lesson_unfolds_our_lines_and_leads_on_to_your_own_design():
+    async def read(pilot, app):
+        await shows(pilot, app, "+  All of Dynamo on one page", "Begin with bad day 1")
+        await pilot.press("1", "1")
+        await shows(pilot, app, "You need chapters 1 to 9")
+        await pilot.press("enter")
+        await shows(pilot, app, "Ann's brother opens a shop too")
+        await pilot.press("slash", *"bisect", "enter")
+        await shows(pilot, app, "from bisect import bisect")
+        await pilot.press("escape", "end")
+        await click_on(pilot, app, "Your own design")
+        await shows(pilot, app, "Plum is opening a second shop")
 
     lab(read, lambda stage: sim(stage, 1), with_book=True, size=(80, 24))

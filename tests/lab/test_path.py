@@ -158,7 +158,7 @@ def test_each_later_chapter_leads_through_its_steps_to_the_next_one(number, tmp_
     async def walk(pilot, app):
         await shows(pilot, app, f"Next: Learn (Chapter {number}, ")
         student = Student(pilot, app, repairs=False)
-        await student.go_until(following.where if following in ahead else "Your own design")
+        await student.go_until(following.where if following in ahead else "All of Dynamo on one page")
         assert student.steps == [stop.where for stop in wanted]
         for words in ("· your guess", "Still broken: ", "It works!", "Real systems"):
             assert student.saw(words), words

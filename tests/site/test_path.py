@@ -127,7 +127,7 @@ def test_offered_way_leads_through_all_chapters(phone):
             expect(onward).to_contain_text(re.compile("Next: |The last lesson"))
             page.locator(".kv-way-out .kv-on").click()
     assert [title for title, _ in groupby(met)] == [stop.title for stop in path()]
-    expect(page.locator("h1")).to_contain_text("Your own design")
+    expect(page.locator("h1")).to_contain_text("All of Dynamo on one page")
 
 
 def test_lessons_guess_is_not_asked_again(phone):

@@ -124,3 +124,23 @@ def test_code_that_wants_a_keyboard_hears_why_it_has_none(line: str, said: str, 
     button(page, "Fuzz").click()
     expect(page.locator(".kv-verdict")).to_contain_text(said, timeout=PATIENCE_MS)
     expect(page.locator(".kv-verdict")).not_to_contain_text("OSError")
+
+
+def test_reader_grows_the_dictionary_until_its_first_day_passes(page: Page) -> None:
+    page.emulate_media(reduced_motion="reduce")
+    page.goto("dynamo/")
+    page.get_by_role("link", name="Try day 1 in the workbench").click()
+    says(page, "n1 stores it")
+    button(page, "Try this day").click()
+    says(page, "Day 1 fails. Ann wrote 'milk'")
+    says(page, "Click a step")
+    write(page, example("dynamo_1").read_text(encoding="utf-8"))
+    button(page, "Try this day").click()
+    says(page, "Day 1 passes. Go on with day 2.")
+
+    page.goto("workbench/?from=dynamo_0&day=2")
+    says(page, "This is your code from last time")
+    button(page, "Try this day").click()
+    says(page, "Day 2 fails.")
+    page.locator(".kv-example select").select_option("abd")
+    expect(button(page, "Try this day")).to_be_hidden()

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from kvlab.design.examples import example
+from kvlab.design.examples import DAYS, STEPS, example
 from kvlab.web import engine
 
 CABLES = [["n1", "n2"], ["n1", "n3"]]
@@ -150,3 +150,46 @@ def test_scenario_from_a_link_runs_no_design():
     ask("workbench", "save", text=ONE_SERVER)
     [problem] = ask("run", "run", text="cluster stage=mine.py", name="link")["problems"]
     assert "names code" in problem["why"]
+
+
+def test_one_page_keeps_two_carts_until_a_customer_puts_them_together():
+    assert ask("one_page", "begin")["replicas"] == ["n2", "n4", "n5"]
+    act("one_page", do="press", phone="Ann", button="add")
+    servers = act("one_page", do="press", phone="Ben", button="add")["frames"][-1]["servers"]
+    assert [len(one.get("has", [])) for one in servers.values()] == [0, 2, 0, 2, 2]
+    read = said(act("one_page", do="press", phone="Ann", button="read"))
+    assert read.endswith("Ann gets 2 carts, and the phone puts them together: milk, eggs and bread.")
+    servers = act("one_page", do="press", phone="Ann", button="add")["frames"][-1]["servers"]
+    assert [len(one.get("has", [])) for one in servers.values()] == [0, 1, 0, 1, 1]
+
+
+@pytest.mark.parametrize(("name", "servers"), [("dynamo_0", 3), ("dynamo_2", 5)])
+def test_design_that_names_its_replicas_gets_five_servers(name, servers):
+    ask("workbench", "save", text=example(name).read_text(encoding="utf-8"))
+    assert len(ask("workbench", "begin")["scenes"][0]["frames"][-1]["servers"]) == servers
+
+
+def day(number, name, old="", new=""):
+    ask("workbench", "save", text=example(name).read_text(encoding="utf-8").replace(old, new))
+    return ask("workbench", "day", number=number)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("number", DAYS)
+def test_bad_day_has_steps_and_a_film_before_its_idea_and_passes_with_it(number):
+    failed = day(number, STEPS[number - 1])
+    assert failed["why"]["steps"]
+    assert failed["film"]["scenes"]
+    passed = day(number, STEPS[number])
+    assert "headline" not in passed
+    assert passed["lines"].startswith("cluster stage=mine.py nodes=5")
+
+
+def test_bad_day_marks_the_line_of_a_crash_and_shows_prints():
+    found = day(1, "dynamo_0", "self.store[key] = value", "print(key); 1 / 0")
+    assert (found["line"], "ZeroDivisionError" in found["headline"]) == (11, True)
+    assert found["printed"][0].endswith("n1  cart:42")
+
+
+def test_bad_day_says_what_it_needs_of_the_design():
+    assert "@kvlab.replicas" in day(2, "dynamo_0")["headline"]

@@ -1,6 +1,6 @@
 // <kv-workbench>: write a node, watch it in the picture, and let the fuzzer try it (kvlab/web/workbench.py).
 // A link can only name one of the book's examples. Any other code runs when the reader presses a button.
-import { EXAMPLES } from "../chapters.js";
+import { EXAMPLES as FINISHED, UNFINISHED } from "../chapters.js";
 import { fitToScreen } from "./split.js";
 import "./earlier.js";
 import { editorIn, loadEditor, mark } from "./editor.js";
@@ -10,6 +10,8 @@ import { stepsOf } from "../figures/steps.js";
 import { megabytes } from "../text.js";
 import { keep, kept, NOT_SAVED, watch } from "../work.js";
 
+const EXAMPLES = [...FINISHED, ...UNFINISHED];
+const DAYS = UNFINISHED.map((_, before) => before + 1); // of the last lesson
 const SEEDS = 30;
 const PATIENCE_MS = 4000; // for the last request, before its worker is ended
 
@@ -59,6 +61,9 @@ class Workbench extends HTMLElement {
       <div class="kv-controls">
         <button type="button" class="kv-main kv-go" disabled>Run</button>
         <button type="button" class="kv-main kv-fuzz" disabled>Fuzz</button>
+        <span class="kv-day" hidden>
+          <select aria-label="The bad day">${DAYS.map((day) => `<option value="${day}">Day ${day}</option>`).join("")}</select>
+          <button type="button" class="kv-main kv-try" disabled>Try this day</button></span>
         <button type="button" class="kv-reset kv-stop" hidden>Stop</button>
         <span class="kv-kept"></span></div>
       </div><div class="kv-result-side">
@@ -66,6 +71,8 @@ class Workbench extends HTMLElement {
       <div class="kv-room"></div>
       <details class="kv-diagram" hidden><summary>The messages of this run</summary>
         <pre class="kv-explained" tabindex="0" aria-label="The messages of this run"></pre></details>
+      <details class="kv-day-lines" hidden><summary>The lines of this day</summary>
+        <pre class="kv-explained" tabindex="0" aria-label="The lines of this day"></pre></details>
       <div class="kv-prints" hidden><p class="kv-how">What your nodes have printed, the newest line last:</p>
         <pre class="kv-explained" tabindex="0" aria-label="What your nodes have printed"></pre></div>
       </div></section>`;
@@ -74,6 +81,7 @@ class Workbench extends HTMLElement {
     for (const [button, act] of Object.entries({
       ".kv-go": () => this.begin(this.watchIt),
       ".kv-fuzz": () => this.begin(this.fuzz),
+      ".kv-try": () => this.begin(this.tryDay),
       ".kv-stop": () => this.stop(),
       ".kv-over": () => this.startOver(),
       ".kv-download": () => this.download(),
@@ -92,22 +100,25 @@ class Workbench extends HTMLElement {
       if (state === "loading" && total) this.say(`Loading Python: ${megabytes(loaded)} of ${megabytes(total)} MB`);
       if (state === "starting") this.say("Starting Python …");
     });
-    const select = this.$(".kv-example select"), asked = new URLSearchParams(location.search).get("from");
+    const select = this.$(".kv-example select"), query = new URLSearchParams(location.search), asked = query.get("from");
     select.value = EXAMPLES.includes(asked) ? asked : (lastChanged() ?? EXAMPLES[0]);
     select.addEventListener("change", () => this.open(select.value));
-    this.open(select.value);
+    this.$(".kv-day select").addEventListener("change", () => this.noteInAddress());
+    this.open(select.value, Number(query.get("day")));
   }
 
   // -- the text ----------------------------------------------------------------------------------
 
-  /** Show an example, or what the reader has made of it. */
-  async open(name) {
+  /** Show an example, or what the reader has made of it. A step of the last lesson begins at this `day`. */
+  async open(name, day) {
     const found = await fetch(new URL(`../../designs/${name}.py`, import.meta.url)).catch(() => null),
       example = found?.ok && (await found.text());
     if (name !== this.$(".kv-example select").value) return;
     if (!example) return this.say(`The example ${name} didn't load. Reload the page to try again.`);
-    Object.assign(this, { example, entry: entryOf(name) });
-    history.replaceState(null, "", `?from=${name}`);
+    Object.assign(this, { name, example, entry: entryOf(name) });
+    this.$(".kv-day").hidden = !name.startsWith("dynamo");
+    this.$(".kv-day select").value = DAYS.includes(day) ? day : (DAYS[UNFINISHED.indexOf(name)] ?? DAYS.at(-1));
+    this.noteInAddress();
     const { text = example } = kept(this.entry);
     this.write(text);
     this.editor.session.getUndoManager().reset();
@@ -128,6 +139,12 @@ class Workbench extends HTMLElement {
     if (text === example) return this.begin(this.watchIt, false);
     this.clear();
     this.say("This is your code from last time. Press Run.");
+  }
+
+  /** So a reload opens the same design, at the same day. */
+  noteInAddress() {
+    const day = this.$(".kv-day").hidden ? "" : `&day=${this.$(".kv-day select").value}`;
+    history.replaceState(null, "", `?from=${this.name}${day}`);
   }
 
   write(text) {
@@ -176,7 +193,7 @@ class Workbench extends HTMLElement {
   /** Forget what was running. Return the number of the new turn. */
   clear() {
     this.$(".kv-room").replaceChildren();
-    for (const part of [".kv-stop", ".kv-diagram", ".kv-prints"]) this.$(part).hidden = true;
+    for (const part of [".kv-stop", ".kv-diagram", ".kv-day-lines", ".kv-prints"]) this.$(part).hidden = true;
     mark(this.editor, 0);
     return ++this.turn;
   }
@@ -234,16 +251,30 @@ class Workbench extends HTMLElement {
       const { runs, headline, why, film, line, diagram } = await ask("fuzz", { seed });
       passed += runs;
       if (!headline) continue;
-      this.say(headline);
-      mark(this.editor, line, headline);
       Object.assign(this.$(".kv-diagram"), { hidden: !diagram, open: !why });
       this.$(".kv-diagram pre").textContent = diagram;
-      if (!film) return;
-      const picture = screen(film);
-      this.$(".kv-room").append(picture, stepsOf(why, picture, this.editor));
-      return;
+      return this.showFailure({ headline, why, film, line });
     }
     this.say(`The fuzzer gives up: ${passed} runs with three and five nodes have passed. That's no proof, because other runs exist.`);
+  }
+
+  async tryDay(ask) {
+    const number = Number(this.$(".kv-day select").value);
+    this.say(`Five servers try day ${number} …`);
+    const { lines, headline, ...failure } = await ask("day", { number });
+    Object.assign(this.$(".kv-day-lines"), { hidden: false, open: !failure.film });
+    this.$(".kv-day-lines pre").textContent = lines;
+    if (headline) return this.showFailure({ headline: `Day ${number} fails. ${headline}`, ...failure });
+    const onward = number === DAYS.at(-1) ? "That was the last one. Now press Fuzz." : `Go on with day ${number + 1}.`;
+    this.say(`✓ Day ${number} passes. ${onward}`);
+  }
+
+  showFailure({ headline, why, film, line }) {
+    this.say(headline);
+    mark(this.editor, line, headline);
+    if (!film) return;
+    const picture = screen(film);
+    this.$(".kv-room").append(picture, stepsOf(why, picture, this.editor));
   }
 }
 customElements.define("kv-workbench", Workbench);

@@ -20,6 +20,7 @@ const STEPS = {
   own_server: ["[data-phone=Ben][data-button=add]", "[data-node=n1]", "[data-phone=Ben][data-button=read]"],
   two_primaries: [".kv-main", "[data-phone=Ann]", "[data-phone=Ben]", ".kv-main", "[data-phone=Ben][data-button=read]"],
   two_of_three: [".kv-main", "[data-phone=Ann]", "[data-phone=Ben]", ".kv-main", "[data-phone=Ann][data-button=read]"],
+  one_page: ["[data-phone=Ann]", "[data-phone=Ben]", "[data-phone=Ann][data-button=read]", "[data-phone=Ann]"],
   three_slots: [".kv-main", ".kv-switch input", ".kv-main"],
   moved_keys: [".kv-main", ".kv-main"],
   virtual_nodes: Array(6).fill("input"),

@@ -5,14 +5,16 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kvlab.course.chapters import chapter
-from kvlab.course.path import Step, Stop, Way, stop_of, way
+from kvlab.course.path import LAST_LESSON, Step, Stop, Way, stop_of, way
 from kvlab.course.verdict import Key
 from kvlab.course.verdict_text import Line
 from kvlab.course.workspace import Workspace
 from kvlab.lab.path.reader import Reader
 from kvlab.text.wrapping import WIDTH_MAX, width, with_command, wrapped
 
-THE_END = 'No step comes after that. The last lesson is "Your own design", in `kvlab lab` and on the site.'
+THE_END = (
+    f'No step comes after that. The last lesson is "{LAST_LESSON.title}", in `kvlab lab` and on the site.'
+)
 
 
 def command_for(stop: Stop) -> str:

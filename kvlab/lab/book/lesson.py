@@ -5,15 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 from pathlib import Path
 
-from kvlab.course.path import SECTIONS, Step, Stop, ending_of, steps_of
+from kvlab.course.path import SECTIONS, Lesson, Step, Stop, ending_of, steps_of
 from kvlab.lab.book import markdown, ways
 from kvlab.lab.book.blocks import Block, Button, Group, GuessHere, Heading, StepHere
 from kvlab.lab.book.desk import Desk
 from kvlab.lab.book.guess import Quiz
-from kvlab.lab.book.links import LAST_LESSON_FILE, CallPage
+from kvlab.lab.book.links import CallPage
 from kvlab.lab.book.page import BookPage
 from kvlab.lab.book.viewport import Viewport
-from kvlab.lab.screen.start import LAST_LESSON
 
 
 class _Sections(BookPage):
@@ -48,13 +47,12 @@ class _Sections(BookPage):
         self._desk.pop()
 
 
-class LastLessonPage(_Sections):
-    """The lesson in which you write a whole node."""
+class LateLessonPage(_Sections):
+    """A lesson after the chapters."""
 
-    lesson = LAST_LESSON
-
-    def __init__(self, desk: Desk) -> None:
-        super().__init__(desk, LAST_LESSON_FILE)
+    def __init__(self, desk: Desk, lesson: Lesson) -> None:
+        super().__init__(desk, lesson.file)
+        self.lesson = lesson.title
 
 
 class LessonPage(_Sections):

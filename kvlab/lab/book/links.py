@@ -8,10 +8,7 @@ from typing import ClassVar, Literal, TypeAlias
 
 from msgspec import Struct
 
-from kvlab.course.path import Stop
-from kvlab.script.demos import chapters_folder
-
-LAST_LESSON_FILE = (chapters_folder().parent / "docs" / "your-own-design.md").resolve()
+from kvlab.course.path import Lesson, Stop
 
 Side: TypeAlias = Literal["lesson", "exercise", "cluster"]
 SIDES: tuple[Side, ...] = ("lesson", "exercise", "cluster")
@@ -56,6 +53,10 @@ class OpenCase(BookLink, frozen=True):
 
 class ReadFile(BookLink, frozen=True):
     path: Path
+
+
+class OpenLesson(BookLink, frozen=True):
+    lesson: Lesson
 
 
 class OpenChapter(BookLink, frozen=True):

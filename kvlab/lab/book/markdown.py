@@ -15,7 +15,7 @@ from markdown_it import MarkdownIt
 from markdown_it.tree import SyntaxTreeNode as Node
 from rich.text import Text
 
-from kvlab.course.path import Step
+from kvlab.course.path import LESSONS, Step
 from kvlab.course.projects.project import CASES
 from kvlab.course.released import with_includes
 from kvlab.lab.book import blocks as kinds
@@ -108,7 +108,7 @@ class _LessonReader:
         elif "kv-next-day" in html:
             link = next(node for node in next(nodes).walk() if node.type == "link")
             target = self._target(str(link.attrs["href"]))
-            if isinstance(target, links.ReadFile) and target.path != links.LAST_LESSON_FILE:
+            if isinstance(target, links.ReadFile):
                 yield Button("Read on", target, self._prose(link).text.plain)
             yield kinds.StepHere(None)
 
@@ -192,4 +192,5 @@ class _LessonReader:
             return links.OpenChapter(int(chapter[1]))
         if path.parent.name in CASES:
             return links.OpenCase(path.parent.name)
-        return links.ReadFile(path)
+        lesson = next((lesson for lesson in LESSONS if lesson.file == path), None)
+        return links.ReadFile(path) if lesson is None else links.OpenLesson(lesson)

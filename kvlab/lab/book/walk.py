@@ -6,7 +6,7 @@ from functools import partial
 from typing import Protocol
 
 from kvlab.course.exercises import ProjectExercise, exercise, our_cases
-from kvlab.course.path import SECTIONS, Step, Stop, ending_of
+from kvlab.course.path import LAST_LESSON, SECTIONS, Lesson, Step, Stop, ending_of
 from kvlab.errors import UserError, listed
 from kvlab.lab.book import links
 from kvlab.lab.book.desk import Desk
@@ -26,7 +26,7 @@ class Pages(Protocol):
     def text_side(self) -> links.Side: ...
     def open(self, number: int) -> None: ...
     def open_project(self, of: ProjectExercise) -> None: ...
-    def read_last_lesson(self) -> None: ...
+    def read_lesson(self, lesson: Lesson) -> None: ...
     def turn(self, side: links.Side) -> None: ...
 
 
@@ -79,7 +79,7 @@ class Walk:
         if start is not None and to != start and leaves_chapter(start, to):
             self._read(start.chapter, ending_of(start.chapter))
         elif to is None:
-            self._book.read_last_lesson()
+            self._book.read_lesson(LAST_LESSON)
         elif to.again:
             self.begin(to)
         else:

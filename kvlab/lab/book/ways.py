@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 from kvlab.course.chapters import chapter
-from kvlab.course.path import Step, Stop, Way
+from kvlab.course.path import LAST_LESSON, Step, Stop, Way
 from kvlab.lab.book.blocks import Block, Button, Group, barred, said
-from kvlab.lab.book.links import LAST_LESSON_FILE, BeginStep, GoOn, ReadFile, Skip
+from kvlab.lab.book.links import BeginStep, GoOn, OpenLesson, Skip
 from kvlab.lab.path.onward import ENDING, leaves_chapter
-from kvlab.lab.screen.start import LAST_LESSON
 
 BEGIN = {
     Step.LEARN: ("Take the tour", "You watch this chapter's servers."),
@@ -54,7 +53,7 @@ def end_of_lesson(way: Way) -> Block:
 
 def _next_and_skip(way: Way, start: Stop | None) -> list[Block]:
     if way.on is None:
-        return [Button(f"The last lesson: {LAST_LESSON}", ReadFile(LAST_LESSON_FILE))]
+        return [Button(f"The last lesson: {LAST_LESSON.title}", OpenLesson(LAST_LESSON))]
     is_new_chapter = way.on.step is Step.LEARN
     about = [chapter(way.on.chapter).bad_day if is_new_chapter else "", way.on.advice]
     blocks: list[Block] = [Button(f"Next: {way.on.name}", GoOn(start, way.on))]

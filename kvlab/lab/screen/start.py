@@ -8,7 +8,7 @@ import msgspec
 
 from kvlab.course.chapters import Chapter, chapters
 from kvlab.course.exercises import ProjectExercise, our_projects
-from kvlab.course.path import Noted, Step, Stop, steps_of, way
+from kvlab.course.path import LAST_LESSON, LESSONS, Lesson, Noted, Step, Stop, steps_of, way
 from kvlab.errors import listed
 from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.text import fit, shortened, wrapped
@@ -18,8 +18,6 @@ from kvlab.stages import find
 
 WIDTH_MAX = 92
 HEIGHT_FOR_ALL = 24
-LAST_LESSON = "Your own design"
-"""The row below the chapters. It has no stage and no steps."""
 END_IT = "End the one that you played with? (y/n)"
 
 
@@ -42,21 +40,25 @@ def last_row() -> int:
     return len(chapters()) + 1
 
 
+def lesson_rows() -> dict[int, Lesson]:
+    """Return the lessons after the chapters, by the numbers that stand for them."""
+    return dict(enumerate(LESSONS, start=last_row()))
+
+
 def project_rows() -> dict[int, ProjectExercise]:
     """Return the projects, by the numbers that stand for them."""
-    return dict(enumerate(our_projects().values(), start=last_row() + 1))
+    return dict(enumerate(our_projects().values(), start=last_row() + len(LESSONS)))
 
 
 def rows_below(height: int, at: int) -> list[int]:
     """Return the rows below the chapters. A low window has room for only one, which follows your choice."""
-    return [last_row(), *project_rows()] if height >= HEIGHT_FOR_ALL else [max(at, last_row())]
+    return [*lesson_rows(), *project_rows()] if height >= HEIGHT_FOR_ALL else [max(at, last_row())]
 
 
 def first_row(height: int) -> int:
     """Return the row of chapter 1."""
-    spare = (
-        height - len(chapters()) - len(rows_below(height, 0)) - 8
-    )  # what the rows and the texts below them leave
+    texts = 7 if height >= HEIGHT_FOR_ALL else 8  # rows for all else. A small window wraps more lines
+    spare = height - len(chapters()) - len(rows_below(height, 0)) - texts
     return max(1, min(spare, 2 + (spare + 1) // 3, 8))
 
 
@@ -89,13 +91,14 @@ def compose(
             end = _line(body, y, f"  +  Project: {of_row.title}", chosen=number == at)
             body.put(end, y, *_dot((of_row.key, "build") in known.noted))
         else:
-            _line(body, y, f"  +  {LAST_LESSON}: you begin with an empty file.", chosen=number == at)
+            lesson = lesson_rows()[number]
+            _line(body, y, f"  +  {lesson.title}: {lesson.begins}", chosen=number == at)
     if at in every:
         y, chosen = _about(body, y + 2, every[at], known), f"Chapter {at}"
     elif at in projects:
         y, chosen = _about_project(body, y + 2, projects[at]), "The project"
     else:
-        y, chosen = _about_last(body, y + 2), "The lesson"
+        y, chosen = _about_lesson(body, y + 2, lesson_rows()[at]), "The lesson"
     note = f"{chosen} has its own cluster. {END_IT}" if asking else known.trouble
     lines = shortened(wrapped(note, width - 4), 2, width - 4, "…")
     body.write(2, min(y + 1, body.height - len(lines)), lines, ACCENT if asking else BAD)
@@ -118,10 +121,9 @@ def _line(canvas: Canvas, y: int, text: str, *, chosen: bool) -> int:
     return end
 
 
-def _about_last(canvas: Canvas, y: int) -> int:
-    canvas.put(2, y, f"The last lesson: {LAST_LESSON}", TEXT, bold=True)
-    about = "You write a node, and the fuzzer breaks it. You need chapters 1, 2 and 5."
-    return canvas.write(2, y + 1, wrapped(about, canvas.width - 4))
+def _about_lesson(canvas: Canvas, y: int, of: Lesson) -> int:
+    canvas.put(2, y, f"The last lesson: {of.title}" if of is LAST_LESSON else of.title, TEXT, bold=True)
+    return canvas.write(2, y + 1, wrapped(of.about, canvas.width - 4))
 
 
 def _about_project(canvas: Canvas, y: int, of: ProjectExercise) -> int:

@@ -95,7 +95,9 @@ class DesignTeller(SceneTeller):
     def _saw(self, owner: str, cart: str, at_ms: float) -> None:
         text, operations = f"{owner} sees {items_in(cart)}.", reversed(self.shop.model.operations.values())
         saved = next((self.shop.cart_of(op.op) for op in operations if op.value and op.outcome == "ok"), "")
-        if saved and saved != cart:
+        if (carts := self.phones[owner].carts_read) > 1:
+            text = f"{owner} gets {carts} carts, and the phone puts them together: {items_in(cart)}."
+        elif saved and saved != cart:
             text += f" But the last write that got an ok was {items_in(saved)}."
         self.say(at_ms, text, owner, f"I see {items_in(cart)}.")
 

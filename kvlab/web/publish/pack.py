@@ -33,6 +33,7 @@ from pathlib import Path
 
 from kvlab.course import pieces
 from kvlab.course.exercises import exercises as every_exercise
+from kvlab.design.examples import EXAMPLES, example, growth_folder
 from kvlab.web import exercises
 from kvlab.web.publish import openings, small_library
 from kvlab.web.publish.in_pyodide import run_in_pyodide
@@ -214,13 +215,14 @@ def files_of(name: str) -> dict[str, bytes]:
         for lesson in chapters.glob("*/lesson.md"):  # the scenarios that it runs, but no solutions
             for path in re.findall(r"kvlab run (chapters/\S+\.scenario)", lesson.read_text(encoding="utf-8")):
                 beside.append(ROOT / path)
-        beside += ROOT.glob("docs/designs/*.py")
+        beside += [example(name) for name in EXAMPLES]
         beside += [*chapters.glob("*/chapter.toml"), *chapters.glob("*/*level.toml")]  # for the game
         beside += [*chapters.glob("projects/*.toml"), *chapters.glob("cases/*/*.toml")]
         beside += chapters.glob("cases/*/*.py")
     if name == "source":  # the reader's code must fit these
         beside += [chapter.starter for chapter in pieces.chapters().values()]
         beside += chapters.glob("projects/released/*.toml")
+        beside += growth_folder().glob("*.scenario")
     if name == "course":
         for pattern in (
             "*.py",

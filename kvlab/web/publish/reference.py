@@ -23,6 +23,7 @@ from kvlab.course.chapters import chapters
 from kvlab.course.exercises import our_cases, our_projects
 from kvlab.course.grade import archives
 from kvlab.design import calling, tasks
+from kvlab.design.examples import DAYS, STEPS, UNFINISHED
 from kvlab.design.examples import EXAMPLES as EXAMPLE_DESIGNS
 from kvlab.errors import listed
 from kvlab.lab.drivers import replay
@@ -36,6 +37,7 @@ from kvlab.stages import STAGES
 from kvlab.text import textfile
 from kvlab.usercode import guard
 from kvlab.web.publish.demos import page as demo_page
+from kvlab.web.publish.dynamo_steps import new_parts, step_file
 from kvlab.web.publish.faults import with_changes
 from kvlab.web.publish.path_pages import chapters_page, path_script
 from kvlab.world.process.resp import parser as resp_parser
@@ -327,6 +329,7 @@ def chapters_script() -> Iterator[str]:
         rows.append(f"  {number}: {json.dumps(about)},")
     yield "\n".join(["export const ABOUT = {", *rows, "};"])
     yield f"export const EXAMPLES = {json.dumps(EXAMPLE_DESIGNS)}; // from kvlab/design/examples.py"
+    yield f"export const UNFINISHED = {json.dumps(UNFINISHED)}; // the same: the file before each bad day"
     yield f"export const PROJECTS = {json.dumps(list(our_projects()))}; // from chapters/projects"
     yield f"export const CASES = {json.dumps(list(our_cases()))}; // from chapters/cases"
 
@@ -359,6 +362,8 @@ PAGES: dict[str, Callable[[], Iterator[str]]] = {
     "chapters.md": chapters_page,
     "live/chapters.js": chapters_script,
     "live/stops.js": path_script,
+    **{f"designs/{name}.py": partial(step_file, number) for number, name in enumerate(STEPS)},
+    **{f"designs/dynamo/lines_{number}.txt": partial(new_parts, number) for number in DAYS},
     **{f"letters/{name}.md": partial(letter, name) for name in our_projects()},
     **{f"chapters/cases/{name}/story.md": partial(story, name) for name in our_cases()},
     **{f"chapters/{path.parent.name}/demo.md": partial(demo_page, stage) for stage, path in demos().items()},

@@ -1,0 +1,42 @@
+"""Planted mistakes in the page: at least one for each of its seven ideas."""
+
+from typing import NamedTuple
+
+from kvlab.design.examples import example
+
+
+class Mistake(NamedTuple):
+    right: str
+    wrong: str
+    day: int = 0
+    """The bad day that catches it. 0: only the search does."""
+
+    def planted(self, folder):
+        text = example("dynamo").read_text(encoding="utf-8")
+        assert text.count(self.right) == 1
+        (path := folder / "mine.py").write_text(text.replace(self.right, self.wrong), encoding="utf-8")
+        return path
+
+
+MISTAKES = {
+    "ring: each server draws its own": Mistake('self.hash(f"{node}#{i}")', "self.random.getrandbits(32)", 1),
+    "ring: each key begins at the same token": Mistake("bisect(self.ring, (self.hash(key),))", "0", 1),
+    "replicas: one too few": Mistake("return self.walk(key)[:N]", "return self.walk(key)[: N - 1]", 2),
+    "quorum: a read takes the first answer": Mistake("self.fetch, key, need=R", "self.fetch, key, need=1", 3),
+    "quorum: no read repair": Mistake("if answer != newest:", "if False:", 3),
+    "quorum: a write waits for one": Mistake("[(clock, value)], need=W", "[(clock, value)], need=1"),
+    "clocks: one name for all writes": Mistake("if seen.get(name, 0) == writes:", "if True:", 4),
+    "clocks: the context is of one sibling": Mistake("joined(newest)\n", "joined(newest[:1])\n", 4),
+    "clocks: a late copy replaces a newer one": Mistake("self.disk.get(key, []) + versions", "versions", 4),
+    "gossip: an old heartbeat counts as news": Mistake(
+        "if beat > self.beats[node]:", "if beat >= self.beats[node]:", 5
+    ),
+    "hints: never handed back": Mistake("await self.hand_back(peer)", "pass", 6),
+    "hints: a restart forgets them": Mistake(
+        "            self.index(key)\n\n    async def run", "            pass\n\n    async def run"
+    ),
+    "trees: only keys are hashed": Mistake("leaf, key, self.disk[key])", "leaf, key, key)", 7),
+    "trees: a parent keeps its hash": Mistake(
+        "path, sorted(children.items()))", "path, sorted(children))", 7
+    ),
+}
