@@ -31,7 +31,8 @@ def sketch_of(board: Board) -> AnySketch | None:
     if board.level.picture is None:
         return None
     feature, sketch = SKETCHES[board.level.picture]
-    if board.attempt.world.stage.has(feature):
+    stage = board.attempt.world.stage
+    if stage.has(feature) and not stage.calls:  # we can't look into a design's clocks
         return sketch(board)
     if board.is_the_cure:
         return None

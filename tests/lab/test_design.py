@@ -224,3 +224,10 @@ def test_a_replay_shows_a_crash_at_a_peer_and_never_runs_the_file(mine, afterwar
 
     lab(test, ReplayDriver(Recording(mine.with_name("s.kvlab"))), first_put=False)
     assert not ran
+
+
+@pytest.mark.long
+def test_picture_of_the_page_has_siblings_and_none_of_our_clocks():
+    lines = "put cart:42 milk as ann", "put cart:42 eggs as ben"
+    assert "and also" in (last := frames(declared(example("dynamo")), *lines, nodes=5)[-1])
+    assert "clocks" not in last

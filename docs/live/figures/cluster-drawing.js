@@ -22,7 +22,7 @@ const BUBBLE = 70; // the room below a phone for what its owner says
 export const WIDE = 640; // the width that two phones need on both sides of the servers
 
 const icon = (item, x, y) => `<g class="kv-icon" transform="translate(${x} ${y}) scale(1.15)">${Object.hasOwn(ICONS, item) ? ICONS[item] : /^[a-z]\d+$/.test(item) ? BOX : MONEY}</g>`;
-const itemsIn = (value) => (value ? value.split(" ") : []);
+const itemsIn = (value) => (value ? value.split(/,? /) : []);
 const itemList = (value) => itemsIn(value).join(", ") || "nothing";
 const row = (item, x, y, text = item) => icon(item, x, y - 14) + `<text x="${x + 24}" y="${y}">${escapeHtml(text)}</text>`;
 const icons = (items, x, y) => items.map((item, i) => icon(item, x + i * 21, y)).join("");
@@ -36,7 +36,7 @@ export function layout(width, { servers, phones }, figure) {
     owners = Object.keys(phones),
     n = names.length,
     two = owners.length > 1,
-    wide = width >= (two ? WIDE : 560), // or the servers between two phones would cover each other
+    wide = width >= (two ? WIDE + (n < 5 ? 0 : 260) : 560), // or the servers between two phones would cover each other
     buttons = Math.max(0, ...owners.map((owner) => phones[owner].buttons.length)),
     top = figure.card ? 76 : 0, // the gift card is above everything
     card = n === 1 && wide ? 200 : wide ? 116 : 98,

@@ -165,6 +165,8 @@ INSETS = {
 
 
 def inset_of(scene: Scene) -> Inset | None:
+    if scene.stage.calls:  # only its author knows how a design works
+        return None
     usual = next((inset for feature, inset in INSETS.items() if scene.stage.has(feature)), None)
     card = scene.gift_card
     if usual is None or card.key != scene.key:

@@ -60,8 +60,8 @@ def _answering(last: Flight, wave: list[Flight]) -> str:
 
 def carried(flight: Flight, key: Key) -> str:
     """Describe a message outside an operation, after which its receiver stored something."""
-    stored = {one.key: one.value for one in flight.then_stored}
-    what = contents([stored[key]]) if key in stored else counted(len(stored), "key")
+    stored = {one.key: (one.value, *one.siblings) for one in flight.then_stored}
+    what = contents(stored[key]) if key in stored else counted(len(stored), "key")
     return f"{flight.to} gets {safe(flight.kind)} from {flight.sender}, and then stores {what}."
 
 
