@@ -17,7 +17,7 @@ from kvlab.promises import Promised
 NODES_MAX = 12
 """The most nodes that fit one machine and one screen."""
 
-TAKE_A_CONTEXT = "For siblings, write `async def put(self, key, value, context)`"
+TAKE_A_CONTEXT = "For siblings, write `async def put(self, key, value, context)`, without a default"
 NAME_REPLICAS = "If only some servers keep a key, mark the method that names them with @kvlab.replicas"
 
 

@@ -41,9 +41,9 @@ def only_lack_copies(copies: Copies) -> bool:
 
 
 def disputed_replicas(key: Key, named: Mapping[NodeId, Sequence[NodeId]]) -> str:
-    """Name two nodes that take different servers for the key's replicas, or return "" if all agree."""
+    """Name two nodes that differ on the key's replicas or their order. Return "" if all agree."""
     for one, other in pairwise(named):
-        if set(named[one]) != set(named[other]):
+        if named[one] != named[other]:
             first, second = listed(named[one]), listed(named[other])
             return f"{one} says that {in_words([key])} belongs on {first}, but {other} says {second}"
     return ""

@@ -125,7 +125,8 @@ def _placement(node: type[Node]) -> list[tuple[str, str]]:
     if len(names) > 1:
         return [(names[0], f"only one method can have @kvlab.replicas, but {listed(names)} do")]
     for name in names:
-        if inspect.iscoroutinefunction(method := getattr(node, name)) or not _takes(method, "key"):
+        method, is_bound = getattr(node, name), not inspect.isfunction(inspect.getattr_static(node, name))
+        if inspect.iscoroutinefunction(method) or not (is_bound or _takes(method, "key")):
             return [(name, f"expected `def {name}(self, key)` below @kvlab.replicas, without `async`")]
     return []
 

@@ -28,7 +28,13 @@ def replicas(method: M) -> M:
 def marked(node: type) -> list[str]:
     """Return the names of the methods with that mark. One that a subclass replaces still counts."""
     members = [member for base in node.__mro__ for member in vars(base).items()]
-    return [*dict.fromkeys(name for name, of in members if MARK in getattr(of, "__dict__", ()))]
+    return [*dict.fromkeys(name for name, of in members if _has_the_mark(of))]
+
+
+def _has_the_mark(member: object) -> bool:
+    if isinstance(member, staticmethod | classmethod) and _has_the_mark(member.__func__):
+        return True
+    return MARK in getattr(member, "__dict__", ())
 
 
 def wrong_with(named: object, nodes: Sequence[str], least: int) -> str:

@@ -135,13 +135,14 @@ async def copies(world: World) -> dict[Key, dict[NodeId, Sequence[bytes] | None]
     """Return each replica's copy of each key. None if the replica isn't running.
 
     If a design names its replicas, a copy on another node counts too. Or it could name the wrong ones.
+    But while a replica is away, such a copy may be a hint that waits for it.
     """
     running = world.up()
     stored = {node: set(await world.keys(node)) for node in running}
     found: dict[Key, dict[NodeId, Sequence[bytes] | None]] = {}
     for key in sorted(set().union(*stored.values())):
         nodes = [*await world.replicas(key)]
-        if world.stage.places:
+        if world.stage.places and set(nodes) <= set(running):
             nodes += [node for node in running if key in stored[node] and node not in nodes]
         found[key] = {node: await world.peek(node, key) if node in running else None for node in nodes}
     return found

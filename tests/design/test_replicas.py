@@ -57,6 +57,7 @@ def test_own_method_or_attribute_called_replicas_is_still_the_reader_s(start):
     ("answer", "said"),
     [
         ("[self.me]", "n1 says that cart belongs on n1, but n2 says n2"),
+        ("[self.me, *self.peers]", "belongs on n1, n2 and n3, but n2 says n2, n1 and n3"),
         ("['n1']", "cart: n1 has nothing, n2 has milk, n3 has milk"),
         ("['n1', 'n2', 'n3']", "cart: n1 has nothing, n2 has milk, n3 has milk"),
     ],
@@ -126,3 +127,14 @@ def test_node_refuses_an_edit_that_adds_the_mark_while_the_cluster_runs(start, d
     design(naming("['n2']"))
     with pytest.raises(kvlab.KvlabError, match="Start the whole cluster again"):
         cluster.restart("n1")
+
+
+def test_other_copy_may_be_a_hint_while_a_replica_is_away(start):
+    cluster = start(naming("['n2', 'n1']", ON_N2_AND_N3.replace("= value", "= self.me")))
+    cluster.kill("n1")
+    assert "undecided: can't ask n1" in failure_of(cluster)
+
+
+@pytest.mark.parametrize("marks", ["@staticmethod\n@kvlab.replicas", "@kvlab.replicas\n@staticmethod"])
+def test_static_method_can_have_the_mark(start, marks):
+    assert start(f"{marks}\ndef owners(key):\n    return ['n2']").replicas("cart") == ["n2"]

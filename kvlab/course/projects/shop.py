@@ -20,6 +20,7 @@ from kvlab.course.projects.counting import METER
 from kvlab.course.projects.project import Project
 from kvlab.course.verdict import CheckOutcome
 from kvlab.errors import Outcome, OwnCodeFailed, ValueDiffers
+from kvlab.messages import NodeId
 from kvlab.promises import LINEAR, SAME
 from kvlab.script.commands import At, Check, Command, Expect, Get, Partition, Put, Wait
 from kvlab.script.conditions import GetIs, HeldIs, ResultIs
@@ -363,7 +364,9 @@ class Shop:
         if disputed := disputed_replicas(key, named):
             raise self.complaint("the same replicas on every server", disputed, Check(SAME), key=key)
         replicas = {name for names in named.values() for name in names}
-        return [(node, value) for node, value in self.stored(key) if value or node.name in replicas]
+        if replicas <= named.keys():  # otherwise, another copy may be a hint for one that is away
+            replicas |= {NodeId(node.name) for node in self.keepers(key)}
+        return [(node, value) for node, value in self.stored(key) if node.name in replicas]
 
     def stored(self, key: Key) -> list[tuple[NodeName, Value]]:
         """Return what each running server has in its `store`."""
