@@ -155,7 +155,7 @@ def test_wheel_has_all_that_its_pages_include(wheel: zipfile.ZipFile) -> None:
 
 
 @pytest.mark.processes
-def test_wheel_plays_a_level_and_checks_a_case_without_the_clone(
+def test_wheel_plays_a_level_checks_a_case_and_runs_a_bad_day_without_the_clone(
     wheel: zipfile.ZipFile, tmp_path: Path
 ) -> None:
     wheel.extractall(tmp_path / "installed")
@@ -177,6 +177,8 @@ def test_wheel_plays_a_level_and_checks_a_case_without_the_clone(
     checked = kvlab("check", "all-gone", "--piece", str(case / "all_gone.py"))
     assert "case all-gone: In the wheel" in checked
     assert "check 2 of 5 is the first that doesn't pass" in checked
+    kvlab("new", "mine.py", "--from", "dynamo_1")
+    assert "everything is as expected" in kvlab("run", "mine-days/1.scenario", "--world", "sim")
 
 
 @pytest.mark.processes

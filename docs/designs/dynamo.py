@@ -1,10 +1,11 @@
 """Dynamo on one page: a key-value store that takes writes while servers die and cables break.
 
 It follows "Dynamo: Amazon's Highly Available Key-value Store" (DeCandia and others, 2007).
-It needs three servers or more. Watch it with `kvlab lab`, and attack it with `kvlab fuzz`.
+During a fault, a read may miss a write. Afterward, all replicas have it. Run this file on
+three servers or more: watch it with `kvlab lab`, and attack it with `kvlab fuzz`.
 
-Left out: servers that join, leave or lose their disk, data centers, deletes, and pruning
-long clocks. Our hashes have only 32 bits, so two different copies can rarely look alike.
+Left out: servers that join, leave or lose their disk, data centers, deletes, and pruning old
+clocks and hints. A hash has only 32 bits, so once in a long while two copies only look equal.
 """
 
 from bisect import bisect
@@ -13,7 +14,7 @@ from itertools import count, cycle
 
 import kvlab
 
-N, R, W = 3, 2, 2  # a key has N replicas. A read waits for R answers, and a write for W
+N, R, W = 3, 2, 2  # of a key's N replicas, a read needs R and a write W
 TOKENS = 16  # places of each server on the ring
 ROUND_MS = 200  # how often a server gossips
 DEAD_MS = 1500  # without a new heartbeat for this long, a server counts as dead
@@ -111,13 +112,13 @@ class Dynamo(kvlab.Node):
     def index(self, key):
         """Put a key into my trees. If I'm not one of its replicas, it's a hint."""
         replicas = self.replicas(key)
-        if self.me in replicas:
-            replicas.remove(self.me)
-            leaf = "/" + f"{self.hash(key):08x}"[-DEPTH:]  # the path from the root, such as /a07
-            for peer in replicas:
+        if self.me not in replicas:
+            self.hints[key] = set(replicas)  # each new write is owed to all of them again
+            return
+        leaf = "/" + f"{self.hash(key):08x}"[-DEPTH:]  # the path from the root, such as /a07
+        for peer in replicas:
+            if peer != self.me:
                 self.rehash(self.trees[peer], leaf, key, self.disk[key])
-        else:
-            self.hints[key] = replicas
 
     # -- Vector clocks: a write says what its writer has seen ---------------------------------
 
@@ -129,7 +130,7 @@ class Dynamo(kvlab.Node):
         """
         for number in count(1):
             name = f"{self.me}.{number}"
-            writes = self.disk.get((key, name), 0)
+            writes = self.disk.get((key, name), 0)  # saved, so no restart gives out a count twice
             if seen.get(name, 0) == writes:
                 self.disk[key, name] = writes + 1
                 return seen | {name: writes + 1}
@@ -167,8 +168,8 @@ class Dynamo(kvlab.Node):
         for key, owed in list(self.hints.items()):
             if peer in owed:
                 await self.call(peer, self.keep, key, self.disk[key])
-                owed.remove(peer)  # a write that came meanwhile has a new list, and is still owed
-            if not self.hints[key]:
+                owed.remove(peer)
+            if not self.hints[key]:  # not `owed`: a write may have come meanwhile, with a new set
                 del self.hints[key], self.store[key], self.disk[key]
 
     # -- Merkle trees: two replicas go down only where their hashes differ --------------------
@@ -189,7 +190,7 @@ class Dynamo(kvlab.Node):
         for child, digest in list(self.trees[peer].get(path, {}).items()):
             if theirs.get(child) == digest:
                 continue
-            if len(path) <= DEPTH:
+            if len(path) < len("/") + DEPTH:
                 await self.repair(peer, child)
             else:  # the children of a leaf are keys
                 self.send(peer, self.keep, child, self.disk[child])

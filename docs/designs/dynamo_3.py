@@ -4,7 +4,7 @@ from bisect import bisect
 
 import kvlab
 
-N, R, W = 3, 2, 2  # a key has N replicas. A read waits for R answers, and a write for W
+N, R, W = 3, 2, 2  # of a key's N replicas, a read needs R and a write W
 TOKENS = 16  # places of each server on the ring
 NEVER = (0, None)  # the version of a key that has no value
 

@@ -5,7 +5,7 @@ from itertools import count
 
 import kvlab
 
-N, R, W = 3, 2, 2  # a key has N replicas. A read waits for R answers, and a write for W
+N, R, W = 3, 2, 2  # of a key's N replicas, a read needs R and a write W
 TOKENS = 16  # places of each server on the ring
 
 
@@ -90,7 +90,7 @@ class Dynamo(kvlab.Node):
         """
         for number in count(1):
             name = f"{self.me}.{number}"
-            writes = self.disk.get((key, name), 0)
+            writes = self.disk.get((key, name), 0)  # saved, so no restart gives out a count twice
             if seen.get(name, 0) == writes:
                 self.disk[key, name] = writes + 1
                 return seen | {name: writes + 1}

@@ -6,7 +6,7 @@ from itertools import count, cycle
 
 import kvlab
 
-N, R, W = 3, 2, 2  # a key has N replicas. A read waits for R answers, and a write for W
+N, R, W = 3, 2, 2  # of a key's N replicas, a read needs R and a write W
 TOKENS = 16  # places of each server on the ring
 ROUND_MS = 200  # how often a server gossips
 DEAD_MS = 1500  # without a new heartbeat for this long, a server counts as dead
@@ -102,7 +102,7 @@ class Dynamo(kvlab.Node):
         """Note that I owe this key to its replicas, unless I'm one of them."""
         replicas = self.replicas(key)
         if self.me not in replicas:
-            self.hints[key] = replicas
+            self.hints[key] = set(replicas)  # each new write is owed to all of them again
 
     # -- Vector clocks: a write says what its writer has seen ---------------------------------
 
@@ -114,7 +114,7 @@ class Dynamo(kvlab.Node):
         """
         for number in count(1):
             name = f"{self.me}.{number}"
-            writes = self.disk.get((key, name), 0)
+            writes = self.disk.get((key, name), 0)  # saved, so no restart gives out a count twice
             if seen.get(name, 0) == writes:
                 self.disk[key, name] = writes + 1
                 return seen | {name: writes + 1}
@@ -152,6 +152,6 @@ class Dynamo(kvlab.Node):
         for key, owed in list(self.hints.items()):
             if peer in owed:
                 await self.call(peer, self.keep, key, self.disk[key])
-                owed.remove(peer)  # a write that came meanwhile has a new list, and is still owed
-            if not self.hints[key]:
+                owed.remove(peer)
+            if not self.hints[key]:  # not `owed`: a write may have come meanwhile, with a new set
                 del self.hints[key], self.store[key], self.disk[key]

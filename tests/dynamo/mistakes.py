@@ -32,9 +32,10 @@ MISTAKES = {
         "if beat > self.beats[node]:", "if beat >= self.beats[node]:", 5
     ),
     "hints: never handed back": Mistake("await self.hand_back(peer)", "pass", 6),
-    "hints: a restart forgets them": Mistake(
-        "            self.index(key)\n\n    async def run", "            pass\n\n    async def run"
-    ),
+    "hints: sent and forgotten": Mistake("await self.call(peer, self.keep", "self.send(peer, self.keep", 6),
+    "hints: never deleted": Mistake("if not self.hints[key]:", "if False:", 6),
+    "hints: a restart forgets them": Mistake("for key in self.store:", "for key in []:", 6),
+    "trees: a restart forgets them": Mistake("for key in self.store:", "for key in []:", 7),
     "trees: only keys are hashed": Mistake("leaf, key, self.disk[key])", "leaf, key, key)", 7),
     "trees: a parent keeps its hash": Mistake(
         "path, sorted(children.items()))", "path, sorted(children))", 7

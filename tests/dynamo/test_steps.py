@@ -21,7 +21,7 @@ FAILS_AT = {
     1: "get cart:42 via n2 = milk",
     2: "get cart:42 = milk",
     3: "result = ok",
-    4: 'get cart:42 = "milk, bread" "milk, eggs"',
+    4: 'get cart:42 = "milk, bread, butter" "milk, eggs"',
     5: "result != unknown",
     6: "result = ok",
     7: "convergence",
@@ -83,6 +83,12 @@ def test_lesson_says_what_a_step_gives_up(day):
 def test_step_keeps_its_own_promises(name, seed):
     runs = search(hurried(declared(example(name)), {"nodes": 5}), [seed], sizes=())
     assert not [run.headline for run in runs if run.failed]
+
+
+def test_lesson_shows_the_promises_of_the_page():
+    declarations = re.findall(r"^    (?:promises|survives) = .*\n", PAGE, re.MULTILINE)
+    assert len(declarations) == 2
+    assert "".join(declarations) in LAST_LESSON.file.read_text(encoding="utf-8")
 
 
 def definitions(text):

@@ -39,7 +39,7 @@ FAILS_FIRST = {
     "primary_backup": ("survives_a_death", "survives_a_death", NO_CAS),
     "majority": ("survives_a_death", "comes_back", NO_CAS),
     "abd": ("survives_a_death", "fits_on_the_disks", NO_CAS),
-    "dynamo": ("shares", "shares", NO_CAS),
+    "dynamo": ("answers", "shares", NO_CAS),
     "chain": ("survives_a_death", "survives_a_death", NO_CAS),
 }
 """The first check that each of them fails: in always-open, too-big and gift-card."""
