@@ -7,7 +7,16 @@ from collections.abc import Sequence
 import msgspec
 
 from kvlab.check.convergence import convergence, disputed_replicas, only_lack_copies
-from kvlab.check.history import CheckerFailed, Judgement, Operation, Verdict, by_key, known_to
+from kvlab.check.history import (
+    CheckerFailed,
+    Judgement,
+    Operation,
+    Verdict,
+    by_key,
+    illegal,
+    in_words,
+    known_to,
+)
 from kvlab.check.leaders import one_leader
 from kvlab.check.linear import linearizable
 from kvlab.check.sessions import monotonic_reads, read_your_writes
@@ -105,6 +114,9 @@ def _judge_history(
         case "monotonic-reads":
             return monotonic_reads(history)
         case "linearizable":
+            several = next((op for op in history if op.kind == "get" and len(op.found) > 1), None)
+            if several and world.stage.calls:  # or a design could pass by leaving each run undecided
+                return illegal(f"a read found siblings: {in_words(several.found)}", wrong=several)
             return linearizable(history, as_simulator(world).written if world.kind == "sim" else {})
         case "failed-is-failed":
             return failed_is_failed(history)

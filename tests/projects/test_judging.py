@@ -128,8 +128,9 @@ def test_each_limit_of_time_counts_alone(best_ms: int, worst_ms: int) -> None:
 @pytest.mark.long
 def test_example_of_the_book_breaks_a_main_promise_of_each_project(name: str) -> None:
     assert not checked(OPEN, example(name), "answers_alone").passed
-    assert not checked(BIG, example(name), "fits_on_the_disks").passed
-    assert {"answers_alone", "fits_on_the_disks"} <= {*OPEN.idea, *BIG.idea}
+    too_big = "serves_many_at_once" if name == "dynamo" else "fits_on_the_disks"
+    assert not checked(BIG, example(name), too_big).passed
+    assert {"answers_alone", too_big} <= {*OPEN.idea, *BIG.idea}
     with pytest.raises(PieceError, match="the shop can't take a payment"):
         run_checks(CARD, example(name))
 
