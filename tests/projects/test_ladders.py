@@ -12,7 +12,7 @@ from kvlab.course.projects.project import Trial, find, projects
 from kvlab.course.verdict import CheckOutcome, PieceVerdict
 from kvlab.design.examples import EXAMPLES, example
 from kvlab.usercode.files import PieceError
-from tests.helpers.sweeping import each_seed
+from tests.helpers.sweeping import FIRST, each_seed
 from tests.projects.designs import HALF, LAZY, RIGHT, design
 from tests.projects.grading import graded
 
@@ -68,6 +68,8 @@ def grade(project: str, piece: Path, seed: int) -> PieceVerdict:
 @pytest.mark.parametrize("is_random", [False, True], ids=["scripted", "random"])  # or a case takes minutes
 @pytest.mark.parametrize(("project", "node"), pairs(RIGHT))
 def test_right_node_gets_all_points(project: str, node: str, is_random: bool, seed: int) -> None:
+    if is_random and node != RIGHT[project][0] and not FIRST:
+        pytest.skip("each commit tries the random runs on one right node, and the sweep on all")
     names = [check.name for check in find(project).checks if (check.trial is Trial.RANDOM) == is_random]
     checks = run_checks(find(project), design(node), seed, only=names, shrinks=False)
     assert [check.name for check in checks if check.passed] == names
