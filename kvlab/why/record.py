@@ -38,7 +38,7 @@ WORK_OF_A_LINE, WORK_OF_A_STEP = 5, 50
 THRIFTY_FROM = 1_000_000
 """After this much work, we follow only the lines of steps in the focus, and no attribute that is large."""
 ROUTINE_MAX = 20_000_000
-"""The most work for all other steps from then on. That's about ten minutes of gossip."""
+"""The most work for all other steps from then on. That's minutes of gossip."""
 
 _KEPT_EVENTS = (
     *(events.OpStarted, events.OpEnded, events.Said, events.ScriptLine),

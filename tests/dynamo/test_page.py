@@ -95,6 +95,7 @@ def test_redis_cli_works_with_two_of_five_killed_and_the_replicas_agree_afterwar
 
         first, second, third = redis_cli("n1", "KV.WHERE", "cart:42")
         assert [first, second, third] == cluster.replicas("cart:42")
+        assert {"KV.WHERE", "KV.GET"} <= {line.split()[0] for line in redis_cli("n1", "KV.HELP")}
         assert redis_cli("n1", "SET", "cart:42", "milk") == ["OK"]
         cluster.kill(first)
         cluster.kill(second)

@@ -12,6 +12,7 @@ import pytest
 
 from kvlab.config import ClusterConfig
 from kvlab.design.declaring import declared
+from kvlab.design.examples import example
 from kvlab.errors import UserError
 from kvlab.stage import Stage
 from kvlab.world.process.disk import SqliteDisk, erase
@@ -162,3 +163,20 @@ def test_folder_remembers_the_name_of_your_design(tmp_path: Path, starting: int 
 def test_your_design_is_refused_in_the_folder_of_a_stage(old: Path) -> None:
     with pytest.raises(UserError, match=r"is from stage 10, but you're starting your design, eleventh\.py"):
         opened(old, declared(DESIGN))
+
+
+def test_node_of_a_design_with_replicas_gets_no_copies_that_only_the_design_could_place(
+    tmp_path: Path,
+) -> None:
+    stage = declared(example("dynamo"))
+    world, _ = opened(tmp_path, stage)
+    world.run(world.start())
+    assert world.run(world.put(b"cart:42", b"milk")).outcome == "ok"
+    world.run(world.sleep(0.1))
+    world.run(world.close())
+    erase(tmp_path / "n1.sqlite")
+    world, [said] = opened(tmp_path, stage)
+    world.run(world.start())
+    assert [world.run(world.peek(node, b"cart:42")) for node in ("n1", "n2")] == [(), (b"milk",)]
+    world.run(world.close())
+    assert "has no data of n1. It starts empty." in said
