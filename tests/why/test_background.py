@@ -46,6 +46,14 @@ def test_background_step_that_saves_the_key_keeps_its_line_and_a_large_attribute
     assert int(why.moments[-1].held["n1"]["self.beat"]) > 50
 
 
+def test_customers_of_other_keys_are_routine_too(explained):
+    methods = GOSSIPS.replace('self.store if self.me == "n1" else {}', "{}").replace(
+        "sleep(50)", "sleep(5000)"
+    )
+    why = explained(methods, "put cart milk via n1; load 1500/s for 1s fill=z; wait 2s; check convergence")
+    assert "n1 sets store['cart'] = 'milk' (line 7)." in texts(why)
+
+
 def test_routine_has_a_limit_too(explained, monkeypatch):
     monkeypatch.setattr("kvlab.why.record.ROUTINE_MAX", 1000)
     assert explained(GOSSIPS, LONG_AFTER) == TOO_COSTLY
