@@ -20,6 +20,7 @@ import tempfile
 from importlib import import_module
 from pathlib import Path
 from subprocess import DEVNULL, PIPE
+from urllib.parse import urlencode
 
 import click
 from click.testing import CliRunner
@@ -192,6 +193,11 @@ def _settings(kind, path):
                 yield from _settings(field.type, inner)
         case types.CollectionType():
             yield from _settings(kind.item_type, path)
+        case types.DictType():
+            yield from _settings(kind.value_type, f"{path}.*")
+        case types.UnionType():
+            for one in kind.types:
+                yield from _settings(one, path)
         case types.LiteralType():
             yield from (f"{path} = {word}" for word in kind.values)
         case types.EnumType():
@@ -217,6 +223,16 @@ def levels():
     for line in _settings(types.type_info(import_module("kvlab.game.level").Level), "level"):
         if not line.startswith(("level.folder", "level.piece")):  # kvlab fills them in
             yield line
+
+
+def links():
+    """Yield the address of a won game of each level."""
+    level_of = import_module("kvlab.game.level").level_of
+    for key, of in import_module("kvlab.course.exercises").exercises().items():
+        for ending in ("", "b") if of.has_level else ():
+            with contextlib.suppress(import_module("kvlab.errors").UserError):  # it has no second level
+                moves = level_of(of, second=bool(ending)).solution
+                yield "game/?" + urlencode({"level": f"{key}{ending}", "move": moves}, doseq=True)
 
 
 # -- what programs read --------------------------------------------------------------------------

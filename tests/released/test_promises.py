@@ -102,6 +102,7 @@ def test_lists_are_there_for_each_release():
         "ac4810b7",
         "0df62988",
         "05cd8c52",
+        "41dd21f1",
     }
     assert all(promised(name) for name in LISTS)
     assert set(frozen("withdrawn")) <= {line for name in LISTS for line in frozen(name)}

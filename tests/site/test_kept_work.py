@@ -81,15 +81,23 @@ def test_released_exercises_open_and_download_as_they_did(page: Page, stored: di
         assert set(stored["kvlab-progress"].splitlines()) <= set(now.read("kvlab.txt").decode().splitlines())
 
 
-def test_released_wins_and_repair_download_as_they_did(page: Page) -> None:
-    entries = json.loads((RELEASED / "browser-05cd8c52.json").read_text(encoding="utf-8"))
+@pytest.mark.parametrize(
+    ("release", "address", "entry"),
+    [
+        ("05cd8c52", "exercises/?chapter=stale-cache", "stale-cache"),
+        ("41dd21f1", "workbench/", "design-dynamo_0"),
+    ],
+)
+def test_released_wins_and_code_download_as_they_did(page: Page, release, address, entry) -> None:
+    entries = json.loads((RELEASED / f"browser-{release}.json").read_text(encoding="utf-8"))
     page.goto("start/")
     page.evaluate("entries => Object.assign(localStorage, entries)", entries)
-    open_page(page, "exercises/?chapter=stale-cache")
-    assert written(page) == json.loads(entries["kvlab-exercise-stale-cache"])["text"]
+    open_page(page, address)
+    assert written(page) == json.loads(entries[f"kvlab-exercise-{entry}"])["text"]
+    open_page(page, "exercises/")
     with (
         zipfile.ZipFile(downloaded(page).path()) as now,
-        zipfile.ZipFile(RELEASED / "workspace-05cd8c52.zip") as then,
+        zipfile.ZipFile(RELEASED / f"workspace-{release}.zip") as then,
     ):
         assert [name for name in then.namelist() if now.read(name) != then.read(name)] == []
 
