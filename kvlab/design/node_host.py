@@ -33,11 +33,14 @@ from kvlab.stage import Stage
 from kvlab.stages.protocols import StageNode
 from kvlab.trace import events
 from kvlab.usercode.files import PieceError, PieceFailed, execute
-from kvlab.usercode.guard import Endless, Guard
+from kvlab.usercode.guard import WORKLOAD, Endless, Guard, Workload
 from kvlab.usercode.host import OwnHost
 from kvlab.world.observer import current_op, unwatched
 
 T = TypeVar("T")
+
+ROW_S, MEGABYTE_S = 0.001, 0.1
+"""How much longer a call may run for each saved row, and each saved MB. A start may go through them all."""
 
 
 class AsStage(Requests):
@@ -59,6 +62,7 @@ class AsStage(Requests):
         self.values = made(host.store_class, self.store, self._report_gone, host.stage.contexts)
         node_classes = frozenset(base.__name__ for base in node_class.__mro__ if issubclass(base, Node))
         self.saver = Saver(host, packer, not may_thaw(module.__source__, node_classes))
+        vars(module)[WORKLOAD] = Workload(lambda: self.tasks.waits, self._time_for_data_s)
         yours = calls.node = started(node_class, calls, self.values, made(host.disk_class, self.saver))
         super().__init__(host, yours, packer)
 
@@ -70,6 +74,12 @@ class AsStage(Requests):
         node_class.__init__(self.yours)
         if writes(node_class, "run"):
             self.tasks.spawn(self.yours.run, ())
+
+    def _time_for_data_s(self) -> float:
+        """Ask the disk, because an endless loop may be filling the memory."""
+        tables = ("store", *self.saver.tables())
+        sizes = [len(key) + len(data) for table in tables for key, data in self.host.kept(table).items()]
+        return len(sizes) * ROW_S + sum(sizes) / 1e6 * MEGABYTE_S
 
     def _report_gone(self, key: Key) -> None:
         self.host.changed(key, None, "deleted")

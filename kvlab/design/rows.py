@@ -97,6 +97,9 @@ class Saver:
             rows.saved[key] = name, data
         return values
 
+    def tables(self) -> list[str]:
+        return [rows.table for rows in self._tables]
+
     def marks(self) -> list[Sized]:
         """Return collections that are all empty whenever nothing can have changed."""
         return [*(rows.due for rows in self._tables), self._held]

@@ -20,7 +20,7 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 from traceback import walk_stack
 from types import CodeType, FrameType
-from typing import Any
+from typing import Any, NamedTuple
 
 from kvlab.usercode.files import PieceFailed
 
@@ -33,11 +33,22 @@ much. If the process hardly computed at all, it was waiting, and the tick counts
 OWN_WORK = {"kvlab.design.saving", "kvlab.design.rows", "kvlab.design.packing"}
 """Where kvlab works on a node's data. One call takes as long as it must: its ticks don't count. A tick that
 finds a new call counts as PART_MIN, so a loop of such calls still ends."""
+WORKLOAD = "__kvlab_workload__"
+"""The name under which a host can put a Workload into the reader's module."""
 PROBE_TURNS = 100_000
 PROBE_S = 0.005
 """How long a laptop's browser takes for an empty loop of that many turns."""
 SLOWNESS_MAX = 100
 """A browser may freeze a hidden page in the middle of that loop. The next tick must still come."""
+
+
+class Workload(NamedTuple):
+    """What tells a node's long work from an endless loop."""
+
+    waits: Callable[[], int] = lambda: 0
+    """Returns how often its code has waited at an await. The stack looks the same before and after one."""
+    extra_s: Callable[[], float] = lambda: 0
+    """Returns how much longer a call may take. The guard asks once, so a loop can't keep earning time."""
 
 
 def slowness() -> float:
@@ -100,7 +111,8 @@ class Guard:
         self._timer, self._error, self._tick_s = timer, error, tick_s
         self._signal = signal.SIGALRM if timer == signal.ITIMER_REAL else signal.SIGVTALRM
         self._seen: list[FrameType] = []
-        self._ticks, self._worked_s = 0.0, 0.0
+        self._ticks, self._worked_s, self._waits = 0.0, 0.0, 0
+        self._extra_ticks: float | None = None  # for the call that runs, once it needs them
         self.has_ended_a_call = False
         self._undo: list[Callable[[], object]] = []  # for each `with` that has begun
 
@@ -178,7 +190,12 @@ class Guard:
         worked_s = time.process_time()
         part, self._worked_s = (worked_s - self._worked_s) / self._tick_s, worked_s
         at_work = [one for one in stack if one.f_code.co_filename in self._files or _is_own_work(one)]
+        workload = _workload_of(at_work)
+        if (waits := workload.waits()) != self._waits:
+            self._seen, self._waits = [], waits
         still = [now for now, then in zip(at_work, self._seen, strict=False) if now is then]
+        if not still:
+            self._extra_ticks = None
         if not still or _is_own_work(still[-1]):
             self._seen, self._ticks = at_work, self._ticks if still else int(bool(at_work))
             return
@@ -188,10 +205,19 @@ class Guard:
         else:
             self._seen = at_work if self._ticks == 1 else still
             self._ticks += max(part, PART_MIN) if 0.05 < part < 0.5 else 1
-        if self._ticks >= TICKS_MAX:
+        if self._ticks < TICKS_MAX:
+            return
+        stuck = still[-1]  # the innermost call that never returned
+        if self._extra_ticks is None:
+            self._extra_ticks = math.inf  # the next tick may come while we ask
+            self._extra_ticks = workload.extra_s() // TICK_S
+        if self._ticks >= TICKS_MAX + self._extra_ticks:
             self._seen, self._ticks, self.has_ended_a_call = [], 0, True
-            stuck = still[-1]  # the innermost call that never returned
             raise self._error(stuck.f_code.co_filename, line_now(stuck))
+
+
+def _workload_of(frames: Sequence[FrameType]) -> Workload:
+    return next((frame.f_globals[WORKLOAD] for frame in frames if WORKLOAD in frame.f_globals), Workload())
 
 
 def _is_own_work(frame: FrameType) -> bool:

@@ -22,7 +22,7 @@ from kvlab.course import packed
 from kvlab.course.chapters import chapters
 from kvlab.course.exercises import our_cases, our_projects
 from kvlab.course.grade import archives
-from kvlab.design import calling, tasks
+from kvlab.design import calling, node_host, tasks
 from kvlab.design.examples import DAYS, STEPS, UNFINISHED
 from kvlab.design.examples import EXAMPLES as EXAMPLE_DESIGNS
 from kvlab.errors import listed
@@ -40,6 +40,7 @@ from kvlab.web.publish.demos import page as demo_page
 from kvlab.web.publish.dynamo_steps import new_parts, step_file
 from kvlab.web.publish.faults import with_changes
 from kvlab.web.publish.path_pages import chapters_page, path_script
+from kvlab.world.process import child
 from kvlab.world.process.resp import parser as resp_parser
 from kvlab.world.process.resp import server
 from kvlab.world.process.resp import session as resp_session
@@ -269,13 +270,21 @@ LIMITS = (
     (
         "messages and new tasks of such a node in one second",
         f"{tasks.BUSY_MAX:,} in the simulator, {tasks.BUSY_MAX_REAL:,} on real processes, and "
-        f"{tasks.BUSY_PER_OPERATION} more for each operation of a client",
+        f"{tasks.BUSY_PER_OPERATION} more for each operation of a client. For each key in its `store`, "
+        "it may also send one to each node",
         "kvlab stops the node, and names your line",
     ),
     (
         "the time that your code runs without an `await`",
-        f"about {guard.TICK_S * guard.TICKS_MAX:g} s",
+        f"about {guard.TICK_S * guard.TICKS_MAX:g} s. A design gets {node_host.ROW_S * 1000:g} ms more for "
+        f"each entry that its node has saved in `store`, `disk` and `disk.log`, and {node_host.MEGABYTE_S:g} "
+        "s for each MB",
         "kvlab ends that call, and names your line",
+    ),
+    (
+        "the start of a real node",
+        f"{child.START_LIMIT_S:g} s, and 1 s more for each {child.START_BYTES_PER_S:,} bytes in its files",
+        "the command says so, and names the node's log",
     ),
     ("a scenario or a piece", _bytes(textfile.TEXT_BYTES_MAX), "the command says so, and reads no further"),
     (

@@ -143,6 +143,11 @@ class SqliteDisk:
         self._log_bytes = 0
 
 
+def size_of(path: Path) -> int:
+    """Return the bytes in the file and its log."""
+    return sum(file.stat().st_size for file in (path, log_of(path)) if file.exists())
+
+
 def erase(path: Path) -> None:
     """Delete the file, and what SQLite stores next to it. A link stays, and leads to an empty file."""
     log = log_of(path)
