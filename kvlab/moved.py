@@ -26,6 +26,7 @@ MOVED = {
     "kvlab.answer": "kvlab.cluster",
     "kvlab.doctor": "kvlab.cli.doctor",
     "kvlab.fuzz.pricks": "kvlab.fuzz.attack.reactions",
+    "kvlab.lab.state": "kvlab.course.progress.state",
     "kvlab.node": "kvlab.stages.protocols",
     "kvlab.script.judging": "kvlab.script.guarantees",
     "kvlab.course.runner.judges": "kvlab.course.runner.tampering",

@@ -16,6 +16,7 @@ from kvlab.cli.path.way import way_after
 from kvlab.cli.say import no_piece, not_written, say, show_lines
 from kvlab.course import reports, workspace
 from kvlab.course.exercises import Exercise, ProjectExercise, exercise, scenario_in
+from kvlab.course.progress import selection
 from kvlab.course.released import checks_named
 from kvlab.course.runner.grader_process import Report, check_piece, ignore
 from kvlab.course.verdict import Check, PieceVerdict
@@ -151,7 +152,7 @@ def _to_check(chapter: str | None, piece: Path | None) -> tuple[workspace.Worksp
     """Return your folder, unless you have named a file. Then the exercise, and the file. Raises UserError."""
     if piece is None:
         mine = workspace.find()
-        of = workspace.chosen(mine, chapter)
+        of = selection.chosen(mine, chapter)
         return mine, of, mine.piece(of)
     if chapter is None:
         raise UserError(
@@ -159,7 +160,7 @@ def _to_check(chapter: str | None, piece: Path | None) -> tuple[workspace.Worksp
         )
     if not piece.is_file():
         raise UserError(f"there is no file {piece}")
-    return None, exercise(workspace.resolved(chapter)), piece.resolve()
+    return None, exercise(selection.resolved(chapter)), piece.resolve()
 
 
 def _proofread(of: Exercise, seed: int) -> tuple[list[str], bool]:

@@ -23,6 +23,7 @@ from kvlab.course.exercises import (
     exercises,
 )
 from kvlab.course.packed import unpack
+from kvlab.course.progress import selection
 from kvlab.course.projects.project import CASES, OURS, find
 from kvlab.course.projects.starters import copied
 from kvlab.course.workspace import Workspace
@@ -98,7 +99,7 @@ def _python() -> str:
 def _go_on(mine: Workspace, folder: Path) -> None:
     """Say what came out of the zip, and what to do next."""
     passed = list(map(str, mine.built()))
-    now = pieces.chapter(workspace.current(mine))
+    now = pieces.chapter(selection.current(mine))
     say(
         f"{folder} is your workspace, with your code and your progress. "
         + (f"Chapters that pass: {', '.join(passed)}.\n\n" if passed else "No chapter passes yet.\n\n")
@@ -115,7 +116,7 @@ def _go_on(mine: Workspace, folder: Path) -> None:
 def hint_command(chapter: str | None, again: bool) -> None:
     """Show the next tip for CHAPTER or a project: first a nudge, then the idea, then nearly all."""
     mine = workspace.find()
-    of = workspace.chosen(mine, chapter)
+    of = selection.chosen(mine, chapter)
     if not of.hints:
         raise UserError(f"{of.label} has no tips. `kvlab check {of.key}` shows a run that goes wrong")
     known = _fitting_hints(mine, of)
@@ -153,7 +154,7 @@ def _fitting_hints(mine: Workspace, of: Exercise) -> list[ExerciseHint]:
 def reset_command(chapter: str) -> None:
     """Put the starter of CHAPTER or of a project back, and keep your file as a backup."""
     mine = workspace.find()
-    kept = mine.reset(of := workspace.chosen(mine, chapter))
+    kept = mine.reset(of := selection.chosen(mine, chapter))
     was = f" Your old file is now {kept.name}." if kept is not None else ""
     say(f"{short_path(mine.chapter_folder(of) / of.piece)} is the starter again.{was}")
 
@@ -166,7 +167,7 @@ def solution_command(chapter: str, give_up: bool) -> None:
 
     For a case, show what the real engineers did.
     """
-    of = exercise(typed := workspace.resolved(chapter))
+    of = exercise(typed := selection.resolved(chapter))
     if isinstance(of, ProjectExercise) and of.project.after:
         text = f"{rewrapped(of.project.after)}\n"
     else:

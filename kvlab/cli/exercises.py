@@ -19,9 +19,9 @@ from kvlab.course.breaking import Became, Broken, report_lines
 from kvlab.course.exercises import Exercise, ProjectExercise, chapter_with, exercise
 from kvlab.course.measuring import as_csv, as_lines, explained, measured
 from kvlab.course.predict import Answered, Question, ask_all, questions, recalled, with_answers
+from kvlab.course.progress import selection, state
 from kvlab.course.workspace import Workspace
 from kvlab.errors import KvlabError, UserError
-from kvlab.lab import state
 from kvlab.script.parse import ScriptError, parse
 from kvlab.script.rehearsal import read_scenario, read_source
 from kvlab.text.wrapping import short_path, width, with_command, wrapped
@@ -46,7 +46,7 @@ def predict_command(chapter: str, answers: str | None) -> None:
 
     The answers come from the run itself. Exit code: 0 if all five guesses are right.
     """
-    of = chapter_with("questions", workspace.resolved(chapter))
+    of = chapter_with("questions", selection.resolved(chapter))
     file = of.file("predict.scenario")
     scenario = read_scenario(file)
     given = _choices(answers, questions(scenario))
@@ -188,7 +188,7 @@ def break_command(
 
 
 def _to_break(chapter: str) -> Exercise:
-    of = exercise(typed := workspace.resolved(chapter))
+    of = exercise(typed := selection.resolved(chapter))
     return of if of.has_level else chapter_with("promise to break", typed)
 
 
@@ -238,7 +238,7 @@ def _report(of: Exercise, tried: Broken, file: Path) -> None:
 @click.option("--quick", is_flag=True, help="Take about a second, with less exact numbers.")
 def measure_command(chapter: str, csv_file: Path | None, quick: bool) -> None:
     """Run the experiment of CHAPTER. Shows a table and a plot next to the theory, and writes a CSV."""
-    of = chapter_with("experiment", workspace.resolved(chapter))
+    of = chapter_with("experiment", selection.resolved(chapter))
     if (mine := _mine()) is not None:
         csv_file = csv_file or mine.existing_folder(of) / "measure.csv"
     for line in explained(of, width()):

@@ -22,6 +22,7 @@ from kvlab.cli.say import no_piece, say, show_lines
 from kvlab.course import workspace
 from kvlab.course.exercises import LETTER, Exercise, ProjectExercise, exercise
 from kvlab.course.path import Step, Stop, Way, stop_of
+from kvlab.course.progress import selection
 from kvlab.course.runner.watcher import LOOK_S, PieceWatcher
 from kvlab.course.verdict import CheckOutcome, PieceVerdict
 from kvlab.course.verdict_text import ROWS, Line, colored, next_steps, verdict_lines
@@ -141,7 +142,7 @@ def watch_command(chapter: str | None) -> None:
 
     with contextlib.suppress(KeyboardInterrupt):
         mine = workspace.find()
-        of: Exercise | None = workspace.chosen(mine, chapter)
+        of: Exercise | None = selection.chosen(mine, chapter)
         with keyboard.single_keys():
             if chapter is None and of is not None and _follows_the_path(mine, of):
                 of = _next_code(mine, Reader(mine).way().on)

@@ -12,8 +12,8 @@ from datetime import datetime
 
 import msgspec
 
+from kvlab.course.progress import state
 from kvlab.errors import KvlabError
-from kvlab.lab import state
 from kvlab.lab.drivers.base import Driver
 from kvlab.trace.events import AnyEvent
 from kvlab.trace.recording import Recorder

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from kvlab.course import packed, workspace
+from kvlab.course import packed
 from kvlab.course.exercises import exercise, our_cases
 from kvlab.course.grade import batch
 from kvlab.course.grade.answers import SavedAnswers
@@ -16,6 +16,7 @@ from kvlab.course.grade.autograder import write_autograder
 from kvlab.course.grade.names import Student
 from kvlab.course.grade.same_code import is_begun, is_small_repair
 from kvlab.course.grade.submissions import SubmittedFile, submission
+from kvlab.course.progress import selection
 from kvlab.course.projects.judging import run_checks
 from kvlab.course.runner.project_grader import grade_project
 from kvlab.errors import UserError
@@ -247,7 +248,7 @@ def test_handout_works_without_the_teachers_files_also_if_the_starter_has_the_na
     kvlab("reset ../teacher/seats.toml")
     shutil.rmtree("../teacher")
     put("projects/seats/seats.py", SOLUTION)
-    assert exercise(workspace.resolved("seats")).starter_text == STARTER
+    assert exercise(selection.resolved("seats")).starter_text == STARTER
     assert "You broke it" in kvlab("break seats --play --plain", "1\n1\nq\n").output
     assert "stage=seats.py" in Path("projects/seats/break.scenario").read_text()
     kvlab("reset seats")

@@ -4,8 +4,8 @@ import shutil
 
 import pytest
 
-from kvlab.course import workspace
 from kvlab.course.exercises import exercise
+from kvlab.course.progress import selection
 from kvlab.errors import UserError
 from kvlab.game import proofreading
 from kvlab.game.level import level_of
@@ -102,7 +102,7 @@ def test_handout_without_the_cures_file_only_tells_of_the_cure():
     assert (is_fit, "doesn't have fixed.py" in said, "also wins" in said) == (True, True, False)
     kvlab("reset ../teacher/seats.toml")
     shutil.rmtree("../teacher")
-    view = played(exercise(workspace.resolved("seats")), *solution)
+    view = played(exercise(selection.resolved("seats")), *solution)
     assert ([offer.id for offer in view.offers], view.text.endswith("It helps.")) == (["retry"], True)
 
 

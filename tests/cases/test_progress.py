@@ -6,6 +6,7 @@ import os
 import pytest
 
 from kvlab.course import workspace
+from kvlab.course.progress import selection
 from tests.cases.seats import CACHE, SOLUTION, WITH_LEVEL, kvlab, put, teachers
 from tests.cases.seats import mine as mine
 from tests.helpers.classes import said
@@ -25,7 +26,7 @@ def test_case_is_next_until_it_passes(mine, monkeypatch, folder):
     assert "Next: Repair (Chapter 1, step 4 of 4): kvlab watch stale-cache" in said(kvlab("progress"))
     passes(mine, CACHE)
     assert "Next: Learn (Chapter 2, step 1 of 4)" in said(kvlab("progress"))
-    assert workspace.chosen(mine, None) == CACHE  # `kvlab check` can still try another seed
+    assert selection.chosen(mine, None) == CACHE  # `kvlab check` can still try another seed
 
 
 @pytest.mark.long

@@ -13,6 +13,7 @@ from click.testing import CliRunner
 from kvlab.cli import main
 from kvlab.course import pieces, workspace
 from kvlab.course.grade.gathering import gather
+from kvlab.course.progress import selection
 from kvlab.course.runner.grader_process import run
 from tests.helpers.archives import AS_DATA
 
@@ -103,7 +104,7 @@ def finished(mine, tmp_path):
 def test_chapter_10_counts_for_a_reader_only_once_it_is_begun(finished):
     assert "27 of 27 steps are done" in kvlab("progress")
     assert list(json.loads(kvlab("progress", "--json"))["chapters"]) == list(map(str, NINE))
-    assert workspace.next_after(finished, 9) is None
+    assert selection.next_after(finished, 9) is None
     finished.piece(LEADER).write_text(written_until("take"))
     os.utime(finished.piece(LEADER), (2**32, 2**32))  # the clock of files may be too coarse to tell
     assert "27 of 30 steps are done" in kvlab("progress")

@@ -16,8 +16,8 @@ from kvlab.course.chapters import chapter, chapters
 from kvlab.course.exercises import case_of
 from kvlab.course.packed import unpack
 from kvlab.course.path import Step, Stop, path, way
+from kvlab.course.progress import state
 from kvlab.course.workspace import done_in
-from kvlab.lab import state
 from kvlab.lab.path.reader import Reader
 from tests.lab.playing import digits
 

@@ -18,6 +18,7 @@ from kvlab.cli import main
 from kvlab.cli.watch import Progress
 from kvlab.course import pieces, workspace
 from kvlab.course.path import Step, Stop, way
+from kvlab.course.progress import selection
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
 
 STORE = pieces.chapter(1)
@@ -105,7 +106,7 @@ def test_check_saves_what_passes_and_goes_on_to_the_next_chapter(mine: workspace
     shutil.copyfile(REFERENCE, mine.piece(STORE))
     assert kvlab("check", "1").exit_code == 0
     assert (1, "build") in mine.done()
-    assert workspace.current(mine) != 1
+    assert selection.current(mine) != 1
 
 
 @pytest.mark.processes
@@ -117,7 +118,7 @@ def test_check_goes_on_with_the_piece_that_was_saved_last(mine: workspace.Worksp
     shutil.copyfile(ring.file("solution.py"), mine.piece(ring))
     assert "hand in chapters/03_ring/ring.py" in kvlab("check").output
     assert "chapter 4: " in kvlab("check").output
-    assert workspace.next_after(mine, 9) == 1
+    assert selection.next_after(mine, 9) == 1
 
 
 @pytest.mark.parametrize("command", ["check", "hint", "watch"])

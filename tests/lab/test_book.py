@@ -17,7 +17,7 @@ from kvlab.course import workspace
 from kvlab.course.chapters import chapter
 from kvlab.course.exercises import exercise
 from kvlab.course.path import OWN_DESIGN
-from kvlab.lab import state
+from kvlab.course.progress import state
 from kvlab.lab.app import LabApp
 from kvlab.lab.book.blocks import Button, Prose, linked, said
 from kvlab.lab.book.layout import console, lay_out

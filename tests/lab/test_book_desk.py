@@ -21,11 +21,11 @@ from kvlab.course import workspace
 from kvlab.course.chapters import chapter
 from kvlab.course.exercises import exercise
 from kvlab.course.path import Step, Stop
+from kvlab.course.progress import state
 from kvlab.course.projects.figures import Figures
 from kvlab.course.runner.grader_process import PieceGone
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict, TrailKind
 from kvlab.errors import UserError
-from kvlab.lab import state
 from kvlab.lab.book.commands import BreakPage, MeasurePage
 from kvlab.lab.book.desk import Desk
 from kvlab.lab.book.exercise import ExercisePage

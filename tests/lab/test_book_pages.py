@@ -10,8 +10,8 @@ from rich.cells import cell_len
 
 from kvlab.course import predict
 from kvlab.course.chapters import chapter, chapters
+from kvlab.course.progress import state
 from kvlab.errors import UserError
-from kvlab.lab import state
 from kvlab.lab.book import folder, glossary, markdown
 from kvlab.lab.book.blocks import Block, Button, Code, Group, GuessHere, folds_with, said, words_in
 from kvlab.lab.book.layout import GOES_ON, lay_out

@@ -8,7 +8,7 @@ import pytest
 
 from kvlab.course import workspace
 from kvlab.course.exercises import our_cases
-from kvlab.lab import state
+from kvlab.course.progress import state
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.game.compose import CODE
 from kvlab.lab.game.levels import Levels

@@ -9,8 +9,8 @@ import psutil
 import pytest
 
 from kvlab.course import workspace
+from kvlab.course.progress import state
 from kvlab.errors import UserError
-from kvlab.lab import state
 from kvlab.lab.book import editor
 from tests.lab.tmux import LIMIT_S, Terminal, check_terminal, nodes_of
 

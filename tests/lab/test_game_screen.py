@@ -8,7 +8,7 @@ from textual.events import MouseDown, MouseUp
 
 from kvlab.course import workspace
 from kvlab.course.path import Step, Stop
-from kvlab.lab import state
+from kvlab.course.progress import state
 from kvlab.lab.book.links import BeginStep, OpenPage, PlayLevel, UseFolder
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.game.screen import GameApp, GameScreen

@@ -10,7 +10,7 @@ import pytest
 from kvlab.course import workspace
 from kvlab.course.chapters import chapter, chapters
 from kvlab.course.path import Step, Stop, path, steps_of, way
-from kvlab.lab import state
+from kvlab.course.progress import state
 from kvlab.lab.book import markdown, ways
 from kvlab.lab.book.blocks import StepHere
 from kvlab.lab.book.layout import lay_out

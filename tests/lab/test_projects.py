@@ -4,7 +4,7 @@ import pytest
 
 from kvlab.course import workspace
 from kvlab.course.exercises import exercise
-from kvlab.lab import state
+from kvlab.course.progress import state
 from tests.lab.pilot import lab, shows, sim
 from tests.projects.alone import ALONE
 

@@ -13,10 +13,10 @@ from textual.pilot import Pilot
 
 from kvlab.cli import main
 from kvlab.course import pieces
+from kvlab.course.progress import state
 from kvlab.course.released import given_files, is_older, released
 from kvlab.course.runner.grader_process import run
 from kvlab.course.workspace import Workspace
-from kvlab.lab import state
 from kvlab.lab.app import LabApp
 from tests.helpers.archives import AS_DATA
 from tests.lab.pilot import lab, shows, sim, until

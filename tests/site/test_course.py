@@ -12,6 +12,7 @@ from playwright.sync_api import Page, expect
 
 from kvlab.course import pieces, workspace
 from kvlab.course.packed import unpack
+from kvlab.course.progress import selection
 from tests.site.exercise_page import (
     FILL,
     PATIENCE_MS,
@@ -241,7 +242,7 @@ def test_work_from_the_page_goes_on_in_a_terminal_and_comes_back(page: Page, tmp
     assert download.suggested_filename == "kvlab-work.zip"
     mine = unpack(download.path(), tmp_path / "kv")
     assert mine.piece(RING).read_text(encoding="utf-8") == "mine = 'Grüße'\n"
-    assert workspace.current(mine) == 3
+    assert selection.current(mine) == 3
     assert (mine.folder / workspace.PROGRESS).read_text().startswith(workspace.TITLE)
 
     mine.piece(RING).write_text("mine = 2\n")

@@ -11,9 +11,10 @@ from typing import Any
 from kvlab.course.chapters import Chapter
 from kvlab.course.exercises import Exercise, ProjectExercise
 from kvlab.course.path import Stop, stop_of
+from kvlab.course.progress import state
 from kvlab.course.workspace import Workspace
 from kvlab.errors import UserError
-from kvlab.lab import lines, state
+from kvlab.lab import lines
 from kvlab.lab.book import editor, folder
 from kvlab.lab.book.blocks import Block, Button, Group, said
 from kvlab.lab.book.layout import lay_out

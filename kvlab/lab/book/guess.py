@@ -9,12 +9,12 @@ from rich.text import Text
 
 from kvlab.course import predict
 from kvlab.course.predict import Answered, Question
+from kvlab.course.progress.state import Bookmark
 from kvlab.lab.book.blocks import Block, Button, Group, Heading, Prose, barred, said
 from kvlab.lab.book.desk import Desk
 from kvlab.lab.book.links import Answer, CallPage, OpenPage
 from kvlab.lab.book.page import BookPage
 from kvlab.lab.book.runs import simulate
-from kvlab.lab.state import Bookmark
 from kvlab.script.commands import Say
 from kvlab.script.rehearsal import read_scenario
 

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from msgspec.structs import replace
 
 from kvlab.course.path import Step, Stop, Way
-from kvlab.lab import state
+from kvlab.course.progress import state
 from kvlab.lab.controls import Controls
 from kvlab.lab.lines import explained
 from kvlab.lab.path.reader import Reader

@@ -8,11 +8,11 @@ from kvlab.course import path
 from kvlab.course.chapters import chapters
 from kvlab.course.exercises import Exercise, exercise
 from kvlab.course.path import AT, Noted, Stop
+from kvlab.course.progress import state
 from kvlab.course.projects.project import CASES, OURS
 from kvlab.course.verdict import Key
 from kvlab.course.workspace import Workspace, done_in
 from kvlab.errors import UserError
-from kvlab.lab import state
 
 KEPT = "Your win is kept. It goes into your folder, which you make in the step Build."
 
