@@ -12,6 +12,7 @@ from kvlab.trace.recording import Recording
 from tests.cases.seats import kvlab
 from tests.helpers.archives import AS_DATA
 from tests.released import offers
+from tests.released.asking import is_within, passing, progress
 from tests.released.freeze import promised
 
 HERE = Path(__file__).parent
@@ -26,24 +27,6 @@ def enter(tmp_path, monkeypatch):
         monkeypatch.chdir(*tmp_path.iterdir())
 
     return unpack
-
-
-def is_within(old, new):
-    """Return whether `new` has all that `old` has. It may have more fields."""
-    if isinstance(old, dict):
-        return all(name in new and is_within(old[name], new[name]) for name in old)
-    if isinstance(old, list):
-        return len(old) == len(new) and all(map(is_within, old, new))
-    return old == new
-
-
-def progress():
-    return json.loads(kvlab("progress --json").stdout)
-
-
-def passing(key):
-    checks = json.loads(kvlab(f"check {key} --all --json").stdout)["checks"]
-    return [check["name"] for check in checks if check["outcome"] == "passed"]
 
 
 def test_level_takes_the_settings_that_it_took():

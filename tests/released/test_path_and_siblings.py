@@ -16,8 +16,8 @@ from tests.cases.seats import kvlab
 from tests.helpers.archives import AS_DATA, unpacked_data
 from tests.helpers.data_folder import opened
 from tests.helpers.operations import ok
+from tests.released.asking import is_within, passing, progress
 from tests.released.freeze import promised
-from tests.released.test_cases import is_within, passing, progress
 
 HERE = Path(__file__).parent
 THEN = json.loads((HERE / "expected-41dd21f1.json").read_bytes())

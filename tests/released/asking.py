@@ -1,0 +1,23 @@
+"""Ask today's kvlab about an old workspace, and compare its answer with the old one."""
+
+import json
+
+from tests.cases.seats import kvlab
+
+
+def is_within(old, new):
+    """Return whether `new` has all that `old` has. It may have more fields."""
+    if isinstance(old, dict):
+        return all(name in new and is_within(old[name], new[name]) for name in old)
+    if isinstance(old, list):
+        return len(old) == len(new) and all(map(is_within, old, new))
+    return old == new
+
+
+def progress():
+    return json.loads(kvlab("progress --json").stdout)
+
+
+def passing(key):
+    checks = json.loads(kvlab(f"check {key} --all --json").stdout)["checks"]
+    return [check["name"] for check in checks if check["outcome"] == "passed"]
