@@ -21,17 +21,45 @@ export function stopOf(line, lines = progress()) {
 /** Return the steps of a chapter. */
 export const stopsOf = (chapter) => PATH.filter((stop) => stop.chapter === chapter && !stop.againAfter);
 
-const place = (lines) => lines.map((line) => stopOf(line, lines)).findLast(Boolean) ?? PATH[0];
+/** Return the step that the reader chose last, or to which their work has led them from there. */
+function place(lines) {
+  let here = PATH[0], hasOnlyPlayed = true;
+  const chosen = lines.findLastIndex((line) => line.split(" ")[1] === "at" && stopOf(line));
+  for (let row = Math.max(chosen, 0); row < lines.length; row++) {
+    const stop = stopOf(lines[row], lines.slice(0, row + 1)), word = lines[row].split(" ")[1];
+    if (!stop) continue;
+    if (hasOnlyPlayed || leadsOn(wayFrom(here, here, lines.slice(0, row)), stop, word)) here = stop;
+    hasOnlyPlayed &&= word === "break";
+  }
+  return here;
+}
 
-/** Return the way from this step, or else from the reader's place: `on` is the step to do now, and `skip` the one after it. */
-export function way(from, lines = progress()) {
-  const here = from ?? place(lines), isDone = isStopDone(here, lines);
-  const [following, beyond] = PATH.slice(PATH.indexOf(here) + 1).filter((stop) => !isStopDone(stop, lines));
+/** Return whether a line about this step moves the place. In chapter 4, `1 build` and `10 break` don't. */
+function leadsOn({ here, isDone, on, skip }, stop, word) {
+  if (PATH.indexOf(stop) < PATH.indexOf(here)) return false;
+  if (word === "build" || stop === on) return true;
+  const isWriting = ["Build", "Repair"].includes(here.step) && !isDone;
+  if (stop.step === "Learn") return stop === skip || !isWriting;
+  return stop.chapter === here.chapter && stop.step !== "Repair";
+}
+
+/** If the reader only looks back at `here`, the cases before their `own` place aren't offered again. */
+function wayFrom(here, own, lines) {
+  const isDone = isStopDone(here, lines);
+  const isLeftOut = (stop) => stop.step === "Repair" && PATH.indexOf(stop) < PATH.indexOf(own);
+  const [following, beyond] = PATH.slice(PATH.indexOf(here) + 1).filter((stop) => !isStopDone(stop, lines) && !isLeftOut(stop));
   const sentence = isDone ? `${here.title} is done.` : here.title;
   return { here, isDone, following, beyond, sentence, on: isDone ? following : here, skip: isDone ? beyond : following };
 }
 
-/** Note that this is the reader's step now. */
+/** Return the way from this step, or else from the reader's place: `on` is the step to do now, and `skip` the one after it. */
+export function way(from, lines = progress()) {
+  const own = place(lines);
+  return wayFrom(from ?? own, own, lines);
+}
+
+/** Note that the reader has chosen to go on at this step. At one that is done, they only look. */
 export function goTo(stop) {
+  if (isStopDone(stop)) return;
   if (!progress().length || place(progress()) !== stop) notePlace(stop.chapter, "at", stop.at);
 }

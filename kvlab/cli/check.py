@@ -12,6 +12,7 @@ from pathlib import Path
 import click
 
 from kvlab.cli.options import FILE
+from kvlab.cli.path.folder import your_workspace
 from kvlab.cli.path.way import way_after
 from kvlab.cli.say import no_piece, not_written, say, show_lines
 from kvlab.course import reports, workspace
@@ -151,7 +152,7 @@ def way_to_the_board(of: Exercise, verdict: PieceVerdict) -> str:
 def _to_check(chapter: str | None, piece: Path | None) -> tuple[workspace.Workspace | None, Exercise, Path]:
     """Return your folder, unless you have named a file. Then the exercise, and the file. Raises UserError."""
     if piece is None:
-        mine = workspace.find()
+        mine = your_workspace()
         of = selection.chosen(mine, chapter)
         return mine, of, mine.piece(of)
     if chapter is None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import shlex
 import shutil
 import sys
@@ -11,9 +12,10 @@ from pathlib import Path
 import click
 
 from kvlab.cli.options import FOLDER
+from kvlab.cli.path.folder import your_workspace
 from kvlab.cli.path.way import way_lines
 from kvlab.cli.say import no_piece, say, show_lines
-from kvlab.course import pieces, workspace
+from kvlab.course import workspace
 from kvlab.course.chapters import ExerciseHint
 from kvlab.course.exercises import (
     Exercise,
@@ -23,14 +25,15 @@ from kvlab.course.exercises import (
     exercises,
 )
 from kvlab.course.packed import unpack
-from kvlab.course.progress import selection
+from kvlab.course.progress import selection, state
+from kvlab.course.progress.file import PROGRESS
 from kvlab.course.projects.project import CASES, OURS, find
 from kvlab.course.projects.starters import copied
 from kvlab.course.workspace import Workspace
 from kvlab.design.examples import DAYS, EXAMPLES, UNFINISHED, day_text, example
 from kvlab.errors import UserError, listed
 from kvlab.lab.path.reader import Reader
-from kvlab.text.wrapping import rewrapped, short_path, width
+from kvlab.text.wrapping import rewrapped, short_path, width, with_command
 
 
 @click.command("init")
@@ -43,30 +46,48 @@ from kvlab.text.wrapping import rewrapped, short_path, width
     "--update", is_flag=True, help="Renew the lessons of an existing workspace, and keep your own work."
 )
 def init_command(folder: Path, packed: Path | None, update: bool) -> None:
-    """Make FOLDER your workspace, with lessons, starters, and a text file for your progress."""
-    if packed is not None:
-        if update:
-            raise UserError("--from makes a new workspace, and --update changes an old one. Choose one")
-        _go_on(unpack(packed, folder), folder)
-        return
+    """Make FOLDER your workspace, with lessons, starters, and a text file for your progress.
+
+    It gets what you have won without one. The book and the commands then find it from any folder.
+    """
+    if packed is not None and update:
+        raise UserError("--from makes a new workspace, and --update changes an old one. Choose one")
     if update:
-        for text in _updated(workspace.find(folder)):
+        mine = workspace.find(folder)
+        for text in _updated(mine):
             say(text)
+        _make_it_yours(mine)
         return
-    you = Reader(None)
-    moved = you.move_into(workspace.begin(folder))
+    mine = workspace.begin(folder) if packed is None else unpack(packed, folder)
+    if packed is None:
+        say(f"{folder} is your workspace. Write your code in chapters/. Your progress is in {PROGRESS}.")
+    else:
+        passed = ", ".join(map(str, mine.built()))
+        passing = f"Chapters that pass: {passed}." if passed else "No chapter passes yet."
+        say(f"{folder} is your workspace, with your code and your progress. {passing}")
+    you = _make_it_yours(mine)
+    code = "your code" if packed is None else selection.chosen(mine, None).piece
+    click.echo(f"\n    cd {shlex.quote(str(folder))}")
     say(
-        f"{folder} is your workspace. Write your code in chapters/. Your progress is in "
-        f"{workspace.PROGRESS}. {moved}".rstrip()
-        + "\n\n"
-        f"    cd {folder}\n"
         "    kvlab doctor         check whether kvlab works on this machine\n"
         "    kvlab lab            open the book, which leads you from step to step\n"
         "    kvlab progress       show how far you are, and what comes next\n"
-        "    kvlab watch          check your code each time you save it\n\n"
-        f"To try the lessons' Python examples (>>>), type {_python()}.\n"
+        f"    kvlab watch          check {code} each time you save it\n\n"
+        f"To try the lessons' Python examples (>>>), type {shlex.quote(_python())}.\n"
     )
-    show_lines(list(way_lines(you.way(), width())))
+    with contextlib.chdir(folder):  # the way on comes after that `cd`
+        show_lines(list(way_lines(you.way(), width())))
+
+
+def _make_it_yours(mine: Workspace) -> Reader:
+    """Let the book and the commands use this workspace from now on, and say what that changes."""
+    you, before = Reader(mine), state.remembered_workspace()
+    if moved := you.move_into(mine):
+        say(moved)
+    if before is not None and before != state.remembered_workspace():
+        other = "Your other workspace stays as it is. To go back to it:"
+        click.echo(with_command(other, workspace.update_command(before.folder)))
+    return you
 
 
 def _updated(mine: Workspace) -> Iterator[str]:
@@ -96,26 +117,12 @@ def _python() -> str:
     return "python3" if known and Path(known).parent == Path(sys.executable).parent else sys.executable
 
 
-def _go_on(mine: Workspace, folder: Path) -> None:
-    """Say what came out of the zip, and what to do next."""
-    passed = list(map(str, mine.built()))
-    now = pieces.chapter(selection.current(mine))
-    say(
-        f"{folder} is your workspace, with your code and your progress. "
-        + (f"Chapters that pass: {', '.join(passed)}.\n\n" if passed else "No chapter passes yet.\n\n")
-        + f"    cd {folder}\n"
-        "    kvlab doctor         check whether kvlab works on this machine\n"
-        f"    kvlab watch          check {now.piece} each time you save it\n"
-    )
-    show_lines(list(way_lines(Reader(mine).way(), width())))
-
-
 @click.command("hint")
 @click.argument("chapter", required=False, callback=no_piece)
 @click.option("--again", is_flag=True, help="Show the tips that you have seen, and no new one.")
 def hint_command(chapter: str | None, again: bool) -> None:
     """Show the next tip for CHAPTER or a project: first a nudge, then the idea, then nearly all."""
-    mine = workspace.find()
+    mine = your_workspace()
     of = selection.chosen(mine, chapter)
     if not of.hints:
         raise UserError(f"{of.label} has no tips. `kvlab check {of.key}` shows a run that goes wrong")
@@ -153,7 +160,7 @@ def _fitting_hints(mine: Workspace, of: Exercise) -> list[ExerciseHint]:
 @click.argument("chapter", callback=no_piece)
 def reset_command(chapter: str) -> None:
     """Put the starter of CHAPTER or of a project back, and keep your file as a backup."""
-    mine = workspace.find()
+    mine = your_workspace()
     kept = mine.reset(of := selection.chosen(mine, chapter))
     was = f" Your old file is now {kept.name}." if kept is not None else ""
     say(f"{short_path(mine.chapter_folder(of) / of.piece)} is the starter again.{was}")
@@ -172,7 +179,7 @@ def solution_command(chapter: str, give_up: bool) -> None:
         text = f"{rewrapped(of.project.after)}\n"
     else:
         text = chapter_with("solution", typed).file("solution.py").read_text(encoding="utf-8")
-    mine = workspace.find()
+    mine = your_workspace()
     if (of.key, "build") not in mine.noted():
         if not give_up:
             raise UserError(

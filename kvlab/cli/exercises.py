@@ -12,9 +12,9 @@ from pathlib import Path
 import click
 
 from kvlab.cli.options import FILE
+from kvlab.cli.path.folder import reader_in, your_workspace
 from kvlab.cli.path.way import way_after
 from kvlab.cli.say import no_piece, say, show_lines
-from kvlab.course import workspace
 from kvlab.course.breaking import Became, Broken, report_lines
 from kvlab.course.exercises import Exercise, ProjectExercise, chapter_with, exercise
 from kvlab.course.measuring import as_csv, as_lines, explained, measured
@@ -28,11 +28,14 @@ from kvlab.text.wrapping import short_path, width, with_command, wrapped
 
 
 def _mine() -> Workspace | None:
-    """Return the workspace, to save progress. None outside of one: these commands work without it."""
-    try:
-        return workspace.find()
-    except UserError:
-        return None
+    """Return the workspace, to save progress. None if you have none: these commands work without it."""
+    return your_workspace() if state.reader_workspace() else None
+
+
+def _is_yours(file: Path) -> bool:
+    """Return whether a scenario counts for your progress. `kvlab grade` has those of a whole class judged."""
+    mine = state.reader_workspace()
+    return mine is not None and any(path.is_relative_to(mine.folder) for path in (Path.cwd(), file.resolve()))
 
 
 # -- predict -------------------------------------------------------------------------------------
@@ -54,7 +57,8 @@ def predict_command(chapter: str, answers: str | None) -> None:
         answered = mine.existing_folder(of) / file.name  # before the first question
 
     # The lesson has asked one of them. Only if you repeat all five, it comes again.
-    is_repeat = mine is not None and (of.key, "predict") in mine.noted()
+    you = reader_in(mine)
+    is_repeat = (of.key, "predict") in (mine.noted() if mine else you.noted)
     of_lesson = questions(scenario)[of.guess - 1]
     earlier = None if is_repeat else recalled(of_lesson, state.bookmark().guesses.get(of.number))
 
@@ -77,15 +81,15 @@ def predict_command(chapter: str, answers: str | None) -> None:
     found = ask_all(scenario, ask, tell, lambda text: click.echo(wrapped(text, "   ")))
     correct = sum(answered.correct for answered in found)
     score = f"{correct} of {len(found)} right."
+    you.note(of.key, "predict", f"{correct}/{len(found)}")
+    if earlier is None and not is_repeat:
+        state.save(state.Bookmark(guesses={of.number: found[of.guess - 1].in_words}))
     if mine is None:
         click.echo(f"\n{score}")
     else:
-        mine.note(of.key, "predict", f"{correct}/{len(found)}")
         answered.write_text(with_answers(file.read_text(encoding="utf-8"), scenario, found), encoding="utf-8")
         run = f"kvlab run {shlex.quote(str(short_path(answered)))} --world sim"
         click.echo("\n" + with_command(f"{score} To see it again:", run))
-        if earlier is None and not is_repeat:
-            state.save(state.Bookmark(guesses={of.number: found[of.guess - 1].in_words}))
         show_lines(way_after(mine, of.key, "predict"))
     sys.exit(0 if correct == len(found) else 1)
 
@@ -156,7 +160,7 @@ def break_command(
     for flag, is_given in flags.items():
         if is_given and not play:
             raise click.UsageError(f"{flag} is for the game. Add --play")
-    mine = _mine()
+    mine = _mine() if file is None or not file.exists() or _is_yours(file) else None
     if play:
         from kvlab.cli.play import play_level, play_with_yours  # other commands don't wait for these
 

@@ -1,4 +1,4 @@
-"""Paths on the command line: ~ is the home folder, even where the shell leaves it, as in `--out=~/x`."""
+"""Paths on the command line: what ~ means in `--out=~/x`, and where the files of the course are."""
 
 from __future__ import annotations
 
@@ -6,6 +6,24 @@ import os
 from typing import Any
 
 import click
+
+
+def course_file(typed: str) -> str:
+    """Find a file that a lesson names, such as chapters/03_ring/demo.scenario, from any folder.
+
+    If it isn't here, it's the one in your workspace. Without a workspace, it's kvlab's own.
+    """
+    if not typed.startswith(("chapters/", "cases/", "projects/")) or os.path.lexists(typed):
+        return typed
+    from kvlab.course.progress import state  # only now: most commands don't wait for the course's imports
+    from kvlab.script.demos import chapters_folder
+
+    mine = state.reader_workspace()
+    found = (mine.folder if mine else chapters_folder().parent) / typed
+    if not found.is_file():
+        return typed
+    click.echo(f"Using {found}", err=True)
+    return str(found)
 
 
 class HomePath(click.Path):
@@ -27,4 +45,6 @@ class HomePath(click.Path):
                     f"{value} is in no user's home. Did you mean ~/{value[1:]}? Or ./{value}?", param, ctx
                 )
             value = expanded
+        if isinstance(value, str) and value.endswith(".scenario") and isinstance(param, click.Argument):
+            value = course_file(value)
         return super().convert(value, param, ctx)

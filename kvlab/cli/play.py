@@ -10,9 +10,9 @@ from functools import partial
 from pathlib import Path
 
 from kvlab.cli.options import mine_of
-from kvlab.cli.path.way import way_lines
+from kvlab.cli.path.folder import reader_in, your_workspace
+from kvlab.cli.path.way import way_back, way_lines
 from kvlab.cli.say import say, show_lines
-from kvlab.course import workspace
 from kvlab.course.chapters import Chapter
 from kvlab.course.exercises import Exercise
 from kvlab.course.path import Step
@@ -24,13 +24,7 @@ from kvlab.game.yours.repair_play import RepairPlay
 from kvlab.lab.game.levels import SKIP, Levels
 from kvlab.lab.game.plain import play_plain
 from kvlab.lab.game.yours import Begin, Yours
-from kvlab.lab.path.reader import Reader
 from kvlab.text.wrapping import width
-
-NOT_SAVED = (
-    "This win isn't saved, because you aren't in a workspace. "
-    "`kvlab init ~/kv` makes one: play in that folder."
-)
 
 
 def play_level(
@@ -45,9 +39,10 @@ def play_level(
     has_come_to_watch: bool = False,
 ) -> bool:
     """Play until you quit. Returns whether you have won."""
-    you, yours = Reader(mine), yours or Yours.of_case(of, mine)
-    save = you.save_win if mine else lambda *_: NOT_SAVED
-    with contextlib.closing(Levels(of, save, lambda: you.noted, second=second, yours=yours)) as levels:
+    you, yours = reader_in(mine), yours or Yours.of_case(of, mine)
+    with contextlib.closing(
+        Levels(of, you.save_win, lambda: you.noted, second=second, yours=yours)
+    ) as levels:
         if begin is not None:
             levels.begin(begin)
         if plain or not _has_screen():
@@ -59,15 +54,14 @@ def play_level(
         way = levels.way()
         if offer == SKIP and (stop := levels.stop_after(offer)) is not None:
             way = you.way(stop)
-            if mine is not None:
-                you.go_to(stop)
+            you.go_to(stop)
     has_won = bool(levels.won) or levels.has_beaten_yours()
     if has_won or not has_come_to_watch:
         say(levels.result())
     if way is not None and (
         offer == SKIP or way.here.step is not Step.REPAIR
     ):  # a case goes on with its repair
-        show_lines(list(way_lines(way, width())))
+        show_lines([*way_lines(way, width()), *way_back(you, way)])
     return has_won
 
 
@@ -79,7 +73,7 @@ def play_with_yours(
         yours = Yours(pieces=mine_of(of.number, piece is None, piece))
     else:
         if piece is None:
-            piece = (mine or workspace.find()).piece(of)
+            piece = (mine or your_workspace()).piece(of)
         elif not piece.is_file():
             raise UserError(f"there is no file {piece}")
         yours = Yours.of_case(of, mine, piece)

@@ -17,9 +17,9 @@ from msgspec.structs import replace
 from kvlab.cli import keyboard
 from kvlab.cli.check import saved_failure, showing_progress, way_to_the_board
 from kvlab.cli.course import hint_command, solution_command
+from kvlab.cli.path.folder import reader_in, your_workspace
 from kvlab.cli.path.way import way_lines
 from kvlab.cli.say import no_piece, say, show_lines
-from kvlab.course import workspace
 from kvlab.course.exercises import LETTER, Exercise, ProjectExercise, exercise
 from kvlab.course.path import Step, Stop, Way, stop_of
 from kvlab.course.progress import selection
@@ -141,11 +141,14 @@ def watch_command(chapter: str | None) -> None:
     """
 
     with contextlib.suppress(KeyboardInterrupt):
-        mine = workspace.find()
+        mine = your_workspace()
         of: Exercise | None = selection.chosen(mine, chapter)
+        you = reader_in(mine)
+        if chapter is not None and of is not None and (named := stop_of(of.key, "build", you.noted)):
+            you.go_to(named)
         with keyboard.single_keys():
             if chapter is None and of is not None and _follows_the_path(mine, of):
-                of = _next_code(mine, Reader(mine).way().on)
+                of = _next_code(mine, you.way().on)
             while of is not None:
                 with PieceWatcher(mine, of) as watcher:
                     stop = _watch(watcher)

@@ -11,11 +11,15 @@ from pathlib import Path, PurePosixPath
 
 from kvlab.course.exercises import exercises
 from kvlab.course.path import AT
-from kvlab.course.workspace import PROGRESS, Workspace, begin, done_in
+from kvlab.course.progress.file import PROGRESS, done_in
+from kvlab.course.progress.git_rules import RULES, add_git_rules
+from kvlab.course.workspace import Workspace, begin
 from kvlab.errors import UserError
 from kvlab.text.textfile import text_of
 
 UNPACKED_BYTES_MAX = 100_000_000
+WORKBENCH = "workbench"
+"""The folder with the designs that the reader wrote in the site's workbench."""
 _NOT_YOURS = ("__MACOSX", "__pycache__", ".DS_Store")
 """What other programs add to a folder or a zip."""
 
@@ -64,12 +68,13 @@ def unpack(path: Path, folder: Path) -> Workspace:
     """
     files = read(path)
     mine = begin(folder)
-    yours = {PROGRESS, "break.scenario", *(of.piece for of in exercises().values())}
+    yours = {PROGRESS, *RULES, "break.scenario", *(of.piece for of in exercises().values())}
     for name, data in files.items():
         target = mine.folder / name
         if target.name in yours or not target.exists():
             target.parent.mkdir(parents=True, exist_ok=True)
             target.write_bytes(data)
+    add_git_rules(mine.folder)
     if any(word == AT for _, word in mine.noted()):
         (mine.folder / PROGRESS).touch()  # it says where the reader is, whichever piece was written last
     return mine

@@ -157,22 +157,52 @@ class Way(msgspec.Struct, frozen=True):
         return self.beyond if self.is_done else self.following
 
     @property
+    def is_writing(self) -> bool:
+        """Whether this step has code that doesn't pass yet."""
+        return self.here.step in (Step.BUILD, Step.REPAIR) and not self.is_done
+
+    @property
     def sentence(self) -> str:
         return f"{self.here.title} is done." if self.is_done else self.here.title
 
 
 def way(noted: Noted, here: Stop | None = None) -> Way:
     """Return the way on from this step, or else from the reader's place. It never leads back."""
-    here = here or place(noted)
+    own = place(noted)
+    return _way_from(here or own, own, noted)
+
+
+def _way_from(here: Stop, own: Stop, noted: Noted) -> Way:
+    """If you only look back at `here`, the cases before your `own` place aren't offered again."""
+    left_out = [stop for stop in path()[: path().index(own)] if stop.step is Step.REPAIR]
     later = path()[path().index(here) + 1 :]
-    still_open = (stop for stop in later if not stop.is_done(noted))
+    still_open = (stop for stop in later if not stop.is_done(noted) and stop not in left_out)
     return Way(here, here.is_done(noted), next(still_open, None), next(still_open, None))
 
 
 def place(noted: Noted) -> Stop:
-    """Return the step in which the reader did something last, or to which they went last."""
-    stops = (stop_of(key, word, noted) for key, word in reversed(list(noted)))
-    return next(filter(None, stops), path()[0])
+    """Return the step that the reader chose last, or to which their work has led them from there."""
+    here, has_only_played = path()[0], True
+    so_far: dict[tuple[Key, str], str] = {}
+    for (key, word), note in noted.items():
+        if (stop := stop_of(key, word, {**so_far, (key, word): note})) is not None:
+            if word == AT or has_only_played or _leads_on(_way_from(here, here, so_far), stop, word):
+                here = stop
+            has_only_played = has_only_played and word == "break"
+        so_far[key, word] = note
+    return here
+
+
+def _leads_on(offered: Way, stop: Stop, word: str) -> bool:
+    """Return whether a line about this step moves the place. In chapter 4, `1 build` and `10 break` don't."""
+    here = offered.here
+    if path().index(stop) < path().index(here):
+        return False
+    if word == "build" or stop == offered.on:
+        return True
+    if stop.step is Step.LEARN:
+        return stop == offered.skip or not offered.is_writing
+    return stop.chapter == here.chapter and stop.step is not Step.REPAIR
 
 
 def stop_of(key: Key, word: str, noted: Noted) -> Stop | None:
@@ -180,8 +210,10 @@ def stop_of(key: Key, word: str, noted: Noted) -> Stop | None:
     if key in CASES:
         return _repair(CASES.index(key) + 1, noted)
     for stop in path():
+        if stop.chapter != key:
+            continue
         is_meant = stop.at == noted.get((key, AT)) if word == AT else stop.step is WORDS.get(word)
-        if stop.chapter == key and is_meant:
+        if is_meant:
             return stop
     return None
 

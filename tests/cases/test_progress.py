@@ -7,6 +7,7 @@ import pytest
 
 from kvlab.course import workspace
 from kvlab.course.progress import selection
+from kvlab.course.progress.file import EXERCISES
 from tests.cases.seats import CACHE, SOLUTION, WITH_LEVEL, kvlab, put, teachers
 from tests.cases.seats import mine as mine
 from tests.helpers.classes import said
@@ -35,7 +36,7 @@ def test_no_chapter_is_next_when_all_pass(mine):
         passes(mine, of)
     assert "You have skipped Learn (Chapter 1, step 1 of 4)" in said(kvlab("progress"))
     for number in mine.course():
-        for step in workspace.EXERCISES[1:]:
+        for step in EXERCISES[1:]:
             mine.note(number, step)
     assert "27 of 27 steps are done" in kvlab("progress").output
 

@@ -17,7 +17,7 @@ from kvlab.course.exercises import case_of
 from kvlab.course.packed import unpack
 from kvlab.course.path import Step, Stop, path, way
 from kvlab.course.progress import state
-from kvlab.course.workspace import done_in
+from kvlab.course.progress.file import done_in
 from kvlab.lab.path.reader import Reader
 from tests.lab.playing import digits
 
@@ -75,19 +75,29 @@ def test_reader_who_skips_each_step_is_offered_the_first_case_again_after_chapte
     [
         ("", "1 learn", "1 learn", "1 break"),
         ("5 predict 3/5", "5 learn", "5 break", "5 build"),
-        ("5 build, 5 break", "5 break", "5 repair", "6 learn"),
+        ("5 build, 5 break", "5 build", "5 repair", "6 learn"),
         ("5 break, 5 hint 1", "5 build", "5 build", "5 repair"),
         ("5 break, 3 measure, too-big build", "5 break", "5 build", "5 repair"),
         ("5 build, never-agree break", "5 repair", "5 repair", "6 learn"),
         ("1 build, stale-cache build", "1 repair", "2 learn", "2 break"),
-        ("2 build, stale-cache hint 1", "1 repair again", "1 repair again", "3 learn"),
+        ("2 build, stale-cache hint 1", "2 build", "2 repair", "1 repair again"),
+        ("2 build, all-gone build, stale-cache hint 1", "1 repair again", "1 repair again", "3 learn"),
         ("1 at repair again, stale-cache build", "1 repair again", "3 learn", "3 break"),
         ("4 break, 5 at nowhere, 77 build", "4 break", "4 build", "4 repair"),
         ("10 learn, 10 break", "10 break", "10 build", None),
+        ("4 learn, 4 break, 1 build, 1 predict", "4 break", "4 build", "4 repair"),
+        ("4 at build, 10 break, 9 learn, 5 hint 1", "4 build", "4 build", "4 repair"),
+        ("5 at build, never-agree break", "5 build", "5 build", "5 repair"),
+        ("4 at build, 6 build", "6 build", "6 repair", "7 learn"),
+        ("4 at build, 2 at learn", "2 learn", "2 learn", "2 break"),
+        ("3 at repair, 4 predict", "4 learn", "4 break", "4 build"),
+        ("1 learn, 5 learn", "5 learn", "5 break", "5 build"),
+        ("4 at learn, 4 break", "4 break", "4 build", "4 repair"),
+        ("10 break, 1 learn", "1 learn", "1 break", "1 build"),
         ("10 build", "10 build", None, None),
     ],
 )
-def test_way_begins_at_the_last_line_that_is_about_a_step(lines, here, on, skip):
+def test_way_begins_at_the_work_that_you_have_begun(lines, here, on, skip):
     found = way_after(lines)
     assert [stop and f"{stop.chapter} {stop.at}" for stop in (found.here, found.on, found.skip)] == [
         here,
@@ -103,7 +113,7 @@ def test_only_a_case_and_the_first_step_of_chapter_10_are_called_optional():
 
 def test_piece_that_was_saved_after_the_last_note_is_your_place(mine):
     mine.note(3, "at", "learn")
-    mine.note(5, "break")
+    mine.note(5, "at", "break")
     piece, noted_ns = mine.piece(chapter(3)), (mine.folder / "kvlab.txt").stat().st_mtime_ns
     piece.write_text(piece.read_text() + "\nROOM = 3\n")
     for later_ns, here in ((-(10**9), Stop(5, Step.BREAK)), (10**9, Stop(3, Step.BUILD))):
@@ -111,16 +121,21 @@ def test_piece_that_was_saved_after_the_last_note_is_your_place(mine):
         assert Reader(mine).way().here == here
 
 
-def test_progress_file_gets_format_4_only_with_a_word_of_the_path(mine):
+def test_progress_file_names_the_oldest_format_that_can_hold_it(mine):
     mine.note("zombie", "hint", "1")
     assert "\nformat 3\n" in (mine.folder / "kvlab.txt").read_text()
     mine.note(1, "learn")
     mine.note("zombie", "hint", "2")
     assert (mine.folder / "kvlab.txt").read_text().splitlines()[1:] == [
+        "zombie hint 2",
         "format 4",
         "1 learn",
-        "zombie hint 2",
     ]
+    mine.go_to(Stop(2, Step.LEARN))
+    mine.go_to(Stop(3, Step.LEARN))
+    assert re.search(
+        r"2\n1 learn\nformat 5\n3 at learn time=\S+Z\n$", (mine.folder / "kvlab.txt").read_text()
+    )
 
 
 def test_what_you_did_without_a_folder_survives_a_restart_and_goes_into_the_first_one(tmp_path):
@@ -141,7 +156,7 @@ def test_win_that_waits_does_not_count_in_a_folder_that_lacks_it(mine):
     you = Reader(None)
     you.note(1, "learn")
     you.save_win(chapter(1), "kill n1\n")
-    assert set(Reader(mine).noted) == {(1, "learn")}
+    assert not Reader(mine).noted
 
 
 def test_path_goes_on_with_a_home_that_cannot_be_written(tmp_path, monkeypatch):

@@ -71,7 +71,6 @@ def test_update_gives_an_old_folder_the_projects_and_changes_nothing_else(mine: 
     put("chapters/03_ring/ring.py", "# mine\n")
     mine.note(3, "hint", "2")
     before = {path: path.read_bytes() for path in mine.folder.rglob("*") if path.is_file()}
-    assert b"format" not in before[mine.folder / "kvlab.txt"], "an earlier kvlab can still read it"
     assert "kvlab init --update" in said(kvlab("check too-big"))
     assert "new files: 9" in said(kvlab("init --update ."))
     assert {path: path.read_bytes() for path in before} == before
@@ -154,7 +153,7 @@ def test_hints_are_noted_in_a_file_with_a_number(mine: workspace.Workspace) -> N
     assert "Tip 2 of" in kvlab("hint too-big").output
     text = Path("kvlab.txt").read_text()
     assert text.splitlines()[1:] == ["format 2", "too-big hint 2"]
-    newer = put("kvlab.txt", text.replace("format 2", "format 5")).read_bytes()
+    newer = put("kvlab.txt", text.replace("format 2", "format 6")).read_bytes()
     with pytest.raises(UserError, match="newer kvlab"):
         mine.note(1, "measure")
     assert Path("kvlab.txt").read_bytes() == newer

@@ -4,12 +4,12 @@ from contextlib import closing
 from functools import cache
 from random import Random
 
-from kvlab.cli.play import NOT_SAVED
 from kvlab.course.exercises import exercise
 from kvlab.game.level import level_of
 from kvlab.game.play import Play
 from kvlab.lab.game.levels import EXITS, NEXT_LEVEL, SECOND_LEVEL, Levels
 from kvlab.lab.game.room import OFFER_KEYS
+from kvlab.lab.path.reader import NOT_KEPT
 
 
 @cache
@@ -31,8 +31,8 @@ def digits(number, second=False):
 
 
 def opened(number, second=False):
-    """Return the level. NOT_SAVED is the longest thing to say about a win."""
-    return closing(Levels(exercise(number), lambda *_: NOT_SAVED, second=second))
+    """Return the level. NOT_KEPT is the longest thing to say about a win."""
+    return closing(Levels(exercise(number), lambda *_: NOT_KEPT, second=second))
 
 
 @cache

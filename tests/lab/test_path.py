@@ -203,6 +203,23 @@ def test_s_skips_one_step_at_a_time_and_a_click_on_the_header_leads_back():
 
 
 @pytest.mark.long
+def test_look_at_another_chapter_keeps_your_place_and_a_skip_there_moves_it():
+    async def look(pilot, app):
+        await shows(pilot, app, "Next: Build (Chapter 2")
+        await pilot.press("up", "enter")
+        await shows(pilot, app, "Chapter 1, step 1")
+        await click_on(pilot, app, " Break ")
+        await shows(pilot, app, "[Break]", "Play the game")
+        assert Reader(None).way().on == Stop(2, Step.BUILD)
+        await pilot.press("s")
+        await shows(pilot, app, "[Build]")
+        assert Reader(None).way().on == Stop(1, Step.BUILD)
+
+    state.save(state.Bookmark(notes=["2 learn", "2 break"]))
+    book(look)
+
+
+@pytest.mark.long
 def test_instructor_goes_from_tour_to_tour_and_leaves_no_progress():
     async def present(pilot, app):
         await shows(pilot, app, "(1 of ")

@@ -13,6 +13,7 @@ from playwright.sync_api import Page, expect
 from kvlab.course import pieces, workspace
 from kvlab.course.packed import unpack
 from kvlab.course.progress import selection
+from kvlab.course.progress.file import TITLE
 from tests.site.exercise_page import (
     FILL,
     PATIENCE_MS,
@@ -243,7 +244,7 @@ def test_work_from_the_page_goes_on_in_a_terminal_and_comes_back(page: Page, tmp
     mine = unpack(download.path(), tmp_path / "kv")
     assert mine.piece(RING).read_text(encoding="utf-8") == "mine = 'Grüße'\n"
     assert selection.current(mine) == 3
-    assert (mine.folder / workspace.PROGRESS).read_text().startswith(workspace.TITLE)
+    assert (mine.folder / workspace.PROGRESS).read_text().startswith(TITLE)
 
     mine.piece(RING).write_text("mine = 2\n")
     mine.note(3, "build")

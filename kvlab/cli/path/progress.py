@@ -7,12 +7,14 @@ from collections.abc import Collection, Iterator, Sequence
 
 import click
 
+from kvlab.cli.path.folder import reader_in, your_workspace
 from kvlab.cli.path.way import command_for, way_lines
 from kvlab.cli.say import say, show_lines
 from kvlab.course import pieces, workspace
 from kvlab.course.exercises import Exercise, ProjectExercise, exercise, our_cases, our_projects
 from kvlab.course.path import Step, Stop, path, steps_of
-from kvlab.course.workspace import EXERCISES, Workspace
+from kvlab.course.progress.file import EXERCISES
+from kvlab.course.workspace import Workspace
 from kvlab.errors import listed
 from kvlab.lab.path.reader import Reader
 from kvlab.text.wrapping import width, with_command
@@ -22,12 +24,12 @@ from kvlab.text.wrapping import width, with_command
 @click.option("--json", "as_json", is_flag=True, help="Print a JSON object.")
 def progress_command(as_json: bool) -> None:
     """Show how far you are, and what comes next."""
-    mine = workspace.find()
+    mine = your_workspace()
     changed = mine.changed()
     teachers, problems = mine.handed_out()
     for problem in problems:
         say(f"A project from your teacher isn't listed: {problem}", err=True)
-    you = Reader(mine)
+    you = reader_in(mine)
     if as_json:
         click.echo(json.dumps(_report(mine, you, teachers)))
         return

@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Iterator
 
 from kvlab.course.chapters import chapter
-from kvlab.course.path import LAST_LESSON, Step, Stop, Way, stop_of, way
+from kvlab.course.path import LAST_LESSON, Step, Stop, Way, stop_of
+from kvlab.course.progress import state
 from kvlab.course.verdict import Key
 from kvlab.course.verdict_text import Line
 from kvlab.course.workspace import Workspace
 from kvlab.lab.path.reader import Reader
-from kvlab.text.wrapping import WIDTH_MAX, width, with_command, wrapped
+from kvlab.text.wrapping import WIDTH_MAX, short_path, width, with_command, wrapped
 
 THE_END = (
     f'No step comes after that. The last lesson is "{LAST_LESSON.title}", in `kvlab lab` and on the site.'
@@ -18,10 +20,12 @@ THE_END = (
 
 
 def command_for(stop: Stop) -> str:
-    """Return what begins this step in the reader's folder."""
+    """Return what begins this step."""
     match stop.step:
         case Step.LEARN:
-            return f"read {chapter(stop.chapter).place}/lesson.md, then kvlab predict {stop.chapter}"
+            mine, of = state.reader_workspace(), chapter(stop.chapter)
+            lesson = short_path((mine.chapter_folder(of) if mine else of.folder) / "lesson.md")
+            return f"read {shlex.quote(str(lesson))}, then kvlab predict {stop.chapter}"
         case Step.BREAK:
             return f"kvlab break {stop.key} --play"
         case _:
@@ -43,8 +47,21 @@ def way_lines(found: Way, columns: int = WIDTH_MAX) -> Iterator[Line]:
         yield from ((line, color) for line in text.splitlines())
 
 
+def way_back(you: Reader, shown: Way) -> list[Line]:
+    """Return the way back to your place, if you have only visited the chapter that `shown` is about."""
+    own = you.way()
+    is_elsewhere = bool(you.noted) and own.here.chapter != shown.here.chapter
+    if not is_elsewhere or own.on is None or own.on in (shown.on, shown.skip):
+        return []
+    text = with_command(f"Your place is still {own.on.name}:", command_for(own.on))
+    return [(line, "") for line in text.splitlines()]
+
+
 def way_after(mine: Workspace, key: Key, word: str) -> list[Line]:
     """Return the way on after you have done this, with an empty line before it. A project has none."""
-    noted = {**Reader(mine).noted, (key, word): ""}
-    here = stop_of(key, word, noted)
-    return [] if here is None else [("", ""), *way_lines(way(noted, here), width())]
+    you = Reader(mine)
+    you.noted = {**you.noted, (key, word): ""}
+    if (here := stop_of(key, word, you.noted)) is None:
+        return []
+    found = you.way(here)
+    return [("", ""), *way_lines(found, width()), *way_back(you, found)]

@@ -15,8 +15,8 @@ from kvlab.course.grade.archives import ARCHIVE, File, Place
 from kvlab.course.grade.file_names import HANDED_IN, Upload
 from kvlab.course.grade.names import Names, Student, key_of
 from kvlab.course.grade.piece_names import chapter_named, chapter_of, split_name
+from kvlab.course.progress.file import PROGRESS
 from kvlab.course.verdict import Key
-from kvlab.course.workspace import PROGRESS
 
 _NUMBERED = re.compile(r"(\D+\d+|kvlab)[-_ .]+")
 _VERSION = re.compile(r"(v|version|try|attempt)[ _-]?\d+|old|new|final|backup", re.IGNORECASE)

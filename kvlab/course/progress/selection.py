@@ -6,12 +6,13 @@ from pathlib import Path
 
 from kvlab.course import pieces
 from kvlab.course.exercises import PROJECT_ENDING, Exercise, exercise, exercises
+from kvlab.course.path import stop_of, way
 from kvlab.course.pieces import Chapter
+from kvlab.course.progress import state
 from kvlab.course.projects import handouts
 from kvlab.course.projects.project import OURS
 from kvlab.course.verdict import Key
-from kvlab.course.workspace import Workspace, find, project_in
-from kvlab.errors import UserError
+from kvlab.course.workspace import Workspace, project_in
 
 
 def resolved(typed: Key) -> Key:
@@ -20,11 +21,9 @@ def resolved(typed: Key) -> Key:
     is_file = name.endswith(PROJECT_ENDING) and Path(str(typed)).is_file()
     if is_file or name.isdecimal() or name in OURS:
         return typed
-    try:
-        home = find().folder
-    except UserError:
+    if (mine := state.reader_workspace()) is None:
         return typed
-    for folder in handouts.folders(home):
+    for folder in handouts.folders(mine.folder):
         if folder.name.lower().replace("_", "-") == name.removesuffix(PROJECT_ENDING):
             return str(handouts.project_file(folder))
     return typed
@@ -37,8 +36,15 @@ def chosen(workspace: Workspace, typed: Key | None) -> Exercise:
     here = _in_current_folder(workspace)
     if here is not None and here.key not in workspace.built():
         return here
-    last = _saved_last(workspace)
+    last, own = _saved_last(workspace), way(workspace.progress())
+    if own.is_writing and (last is None or not _is_beside_the_place(workspace, last)):
+        return exercise(own.here.key)
     return last if last and not isinstance(last, Chapter) else pieces.chapter(current(workspace))
+
+
+def _is_beside_the_place(workspace: Workspace, of: Exercise) -> bool:
+    """Return whether this is work that moves no place: a project, or a change in code that had passed."""
+    return stop_of(of.key, "build", {}) is None or of.key in workspace.changed()
 
 
 def _in_current_folder(workspace: Workspace) -> Exercise | None:

@@ -1,7 +1,7 @@
-"""What the lab remembers: which stages you opened, where you left the book, and reports of crashes.
+"""What kvlab remembers: your workspace, which stages you opened, where you left the book, and crashes.
 
 It's all in one folder, $XDG_STATE_HOME/kvlab or ~/.local/state/kvlab. Your progress waits here until you have
-a workspace (course/workspace.py). From then on, you can delete this folder at any time.
+a workspace (course/workspace.py). From then on, deleting this folder costs no work.
 """
 
 from __future__ import annotations
@@ -9,6 +9,7 @@ from __future__ import annotations
 import contextlib
 import os
 import re
+from collections.abc import Callable
 from datetime import date
 from pathlib import Path
 from typing import TypeVar
@@ -16,6 +17,8 @@ from typing import TypeVar
 import msgspec
 
 from kvlab.course import workspace
+from kvlab.course.progress.file import PROGRESS
+from kvlab.course.progress.locking import locked
 from kvlab.course.workspace import Workspace
 from kvlab.errors import UserError
 
@@ -60,7 +63,7 @@ class Bookmark(msgspec.Struct):
     side: str = ""  # lesson, exercise or cluster. "": you left at the list of chapters
     places: dict[int, int] = {}  # the block at the top of each lesson
     guesses: dict[int, tuple[str, str]] = {}  # by chapter: what you said, and what happened
-    folder: str = ""  # the workspace that the book has made, or that you have named
+    folder: str = ""  # the workspace that you made or named last
     notes: list[str] = []  # lines for the progress file, which wait until you have a folder
     wins: dict[str, str] = {}  # the scenarios of wins that wait too, by chapter or case
 
@@ -98,39 +101,51 @@ def bookmark() -> Bookmark:
 
 def save(news: Bookmark) -> bool:
     """Add this to the bookmark, which other windows write too. Returns whether it's on the disk."""
-    mark = bookmark()
-    mark.add(news)
-    return _write(mark)
+    return _change(lambda mark: mark.add(news))
 
 
 def forget_waiting(moved: Bookmark) -> None:
     """Remove the notes and wins of this bookmark, which are in a folder now."""
-    mark = bookmark()
-    mark.notes = [line for line in mark.notes if line not in moved.notes]
-    mark.wins = {key: win for key, win in mark.wins.items() if moved.wins.get(key) != win}
+
+    def forget(mark: Bookmark) -> None:
+        mark.notes = [line for line in mark.notes if line not in moved.notes]
+        mark.wins = {key: win for key, win in mark.wins.items() if moved.wins.get(key) != win}
+
     if moved.notes:
-        _write(mark)
+        _change(forget)
 
 
-def _write(mark: Bookmark) -> bool:
-    """Leave the file of a newer kvlab alone."""
+def _change(edit: Callable[[Bookmark], None]) -> bool:
+    """Return whether the change is on the disk. Leave the file of a newer kvlab alone."""
     if _read(_AnyFormat).format > FORMAT:
         return False
     with contextlib.suppress(OSError, UnicodeError):  # the lab must also open with a read-only home
-        data = msgspec.json.encode(mark)
         folder().mkdir(parents=True, exist_ok=True)
-        part = folder() / f"book.{os.getpid()}.part"
-        part.write_bytes(data)
-        part.replace(folder() / "book.json")
+        with locked(folder()):
+            mark = bookmark()
+            edit(mark)
+            part = folder() / f"book.{os.getpid()}.part"
+            part.write_bytes(msgspec.json.encode(mark))
+            part.replace(folder() / "book.json")
         return True
     return False
 
 
+def remembered_workspace() -> Workspace | None:
+    """Return the workspace that the bookmark names, if it's still there."""
+    with contextlib.suppress(OSError):
+        if (known := bookmark().folder) and Path(known, PROGRESS).is_file():
+            return Workspace(Path(known).resolve())
+    return None
+
+
 def reader_workspace() -> Workspace | None:
-    """Return the workspace around the current folder, or else the book's, or None."""
+    """Return the workspace around the current folder, or else the remembered one, or None."""
     with contextlib.suppress(UserError, OSError):
         return workspace.find()
-    with contextlib.suppress(OSError):
-        if (known := bookmark().folder) and Path(known, workspace.PROGRESS).is_file():
-            return Workspace(Path(known))
-    return None
+    return remembered_workspace()
+
+
+def find_workspace() -> Workspace:
+    """Return `reader_workspace`. Without one, raise a UserError that says how to make one."""
+    return reader_workspace() or workspace.find()

@@ -5,7 +5,8 @@ from __future__ import annotations
 from pathlib import Path
 
 from kvlab.course import workspace
-from kvlab.course.workspace import PROGRESS, Workspace
+from kvlab.course.progress.file import PROGRESS
+from kvlab.course.workspace import Workspace
 from kvlab.errors import UserError
 from kvlab.lab.book.blocks import Button, Group, said
 from kvlab.lab.book.links import UseFolder

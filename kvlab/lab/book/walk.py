@@ -64,7 +64,10 @@ class Walk:
                 self._book.turn("exercise")
             case Step.REPAIR:
                 self._book.open_project(our_cases()[str(stop.key)])
-        self._desk.reader.go_to(stop)
+        if stop.step is Step.BUILD or stop.again:
+            self._desk.reader.go_to(stop)
+        else:
+            self._desk.reader.visit(stop)
 
     def go_after_asking(self, start: Stop | None, to: Stop | None) -> None:
         """Like `go`, but ask before another chapter's cluster ends one that you have played with."""
@@ -93,12 +96,21 @@ class Walk:
             if on is not None and on.chapter == number and on != here:
                 self.go(None, on)
             elif here is not None:
-                self._desk.reader.go_to(here)
+                self._desk.reader.visit(here)
 
     def show(self, name: str) -> None:
         """Open the step of this name, after a click on the header."""
         if (here := self.here()) is not None:
-            self.go_after_asking(None, Stop(here.chapter, Step(name)))
+            stop = Stop(here.chapter, Step(name))
+
+            def look() -> None:
+                self._read(stop.chapter, SECTIONS.get(stop.step, ""))
+                self._desk.reader.visit(stop)
+
+            if stop.chapter == self._desk.chapter.number:
+                look()
+            else:
+                self._desk.after_asking(f"Chapter {stop.chapter} has its own cluster.", look)
 
     def skip(self) -> None:
         """Do what the button to skip does. If there is none in sight, skip the step on the screen."""

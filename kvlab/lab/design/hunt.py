@@ -8,6 +8,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import os
+import shlex
 import sys
 import threading
 import time
@@ -23,6 +24,7 @@ from kvlab.fuzz.hunting import hunt
 from kvlab.fuzz.judge import Judged, Kind
 from kvlab.fuzz.search import hurried, search
 from kvlab.script.commands import StartCluster
+from kvlab.text.wrapping import short_path
 from kvlab.why.explanation import Explanation
 from kvlab.world.imports import same_imports
 from kvlab.world.process.elsewhere import passes_elsewhere
@@ -72,7 +74,7 @@ def _searching(path: Path, elsewhere: bool) -> Iterator[HuntResult | None]:
     except KvlabError as error:
         yield HuntResult("unusable", str(error))
         return
-    more = f"To try more, type: kvlab fuzz {config.stage}"
+    more = f"To try more, type: kvlab fuzz {shlex.quote(str(config.stage))}"
     if not passed:
         yield HuntResult("unsure", f"The fuzzer couldn't judge any run in {SEARCH_S:.0f} s. {more}")
         return
@@ -116,7 +118,8 @@ async def in_a_process(path: Path) -> HuntResult:
         output = await asyncio.wait_for(child.stdout.read(), SEARCH_S + SPARE_S)
         return msgspec.json.decode(output, type=HuntResult)
     except (TimeoutError, msgspec.DecodeError):
-        return HuntResult("unusable", f"The fuzzer gave no result. To see why, type: kvlab fuzz {path.name}")
+        command = f"kvlab fuzz {shlex.quote(str(short_path(path)))}"
+        return HuntResult("unusable", f"The fuzzer gave no result. To see why, type: {command}")
     finally:
         with contextlib.suppress(ProcessLookupError):
             child.kill()

@@ -43,18 +43,27 @@ class Onward:
         )  # only now: the first picture comes first
         return self.reader
 
+    def _way(self) -> Way:
+        """Return the way on from the step that has led you to this cluster, or else from your place."""
+        you = self._you()
+        is_visiting = you.visited is not None and you.visited.chapter == self._controls.driver.config.number
+        return you.way(you.visited if is_visiting else None)
+
+    def _has_come_to(self, stop: Stop) -> bool:
+        return self._you().visited == stop or self._you().is_at(stop)
+
     def _tour_ended(self) -> None:
         """The tour is the last part of Learn. It counts only if you came from the lesson."""
         config, you = self._controls.driver.config, self._you()
         you.look()
-        if config.own_code is None and you.is_at(Stop(config.number, Step.LEARN)):
+        if config.own_code is None and self._has_come_to(Stop(config.number, Step.LEARN)):
             with explained("", self._controls.say):
                 you.note(config.number, "learn")
 
     def _with_way(self, view: View) -> View:
         if not view.caption.ends_tour:
             return view
-        way = self._you().way()
+        way = self._way()
         keys = ["S: skip it"] if way.skip is not None else []
         keys += ["t: next tour"] if view.has_next_tour else []
         step = self._label(way)
@@ -66,15 +75,15 @@ class Onward:
         return f"Next: {way.on.name if self._controls.size[0] >= ROOMY else way.on.step}"
 
     def _take(self, *, skips: bool) -> None:
-        way = self._you().way()
+        way = self._way()
         self._go(way.here, way.skip if skips else way.on)
 
     def _skip(self) -> None:
         """After a tour, skip the step that it offers. Before its end, skip the rest of the tour."""
-        way = self._you().way()
+        way = self._way()
         if self._controls.view(captioned=True).caption.ends_tour:
             self._take(skips=True)
-        elif self._you().is_at(way.here) and way.here.chapter == self._controls.driver.config.number:
+        elif self._has_come_to(way.here) and way.here.chapter == self._controls.driver.config.number:
             self._go(way.here, way.following)
         else:
             self._take(skips=False)
