@@ -1,9 +1,10 @@
 // Puts the path into a lesson, and into the story of a case: the number of each step, its button, and the way to the next.
 import { ABOUT } from "./chapters.js";
-import { goTo, isStopDone, stopOf, stopsOf, way } from "./path.js";
+import { backupOffer } from "./exercises/backup.js";
+import { isStopDone, stopOf, stopsOf, way } from "./path.js";
 import { keepPlace } from "./place.js";
-import { linkTo, nextLink, showBar, skipLink, whenever } from "./ways.js";
-import { notePlace } from "./work.js";
+import { link, linkTo, nextLink, showBar, skipLink, whenever } from "./ways.js";
+import { isDone, notePlace } from "./work.js";
 
 const article = document.querySelector("article");
 const element = (tag, className, textContent = "") => Object.assign(document.createElement(tag), { className, textContent });
@@ -22,8 +23,9 @@ function offerStep(stop, place, text, address) {
   place.className = "kv-ways";
   whenever(() => {
     const found = way(stop), advice = stop.step === "Repair" ? element("span", "kv-advice", stop.advice) : "";
+    const isOnlyALook = stop.step === "Repair" && stop.chapter !== way().here.chapter;
     if (found.isDone) place.replaceChildren(linkTo(stop, "kv-skip", `${text} again`, address));
-    else place.replaceChildren(advice, linkTo(stop, "kv-on", text, address), skipLink(found));
+    else place.replaceChildren(advice, isOnlyALook ? link(address, "kv-on", text) : linkTo(stop, "kv-on", text, address), skipLink(found));
   });
 }
 
@@ -31,10 +33,12 @@ function offerStep(stop, place, text, address) {
 function offerWayOut(last) {
   const card = article.querySelector(".kv-next-day"), place = element("p", "kv-ways kv-way-out");
   card.before(place);
+  const backup = backupOffer();
   whenever(() => {
     const { following, beyond } = way(last), on = nextLink(null, following);
     const skip = beyond ? linkTo(beyond, "kv-skip", `Skip to ${beyond.name}`) : "";
     place.replaceChildren(following?.advice ? element("span", "kv-advice", following.advice) : "", on, skip);
+    if (isDone(last.chapter, "build")) place.append(backup);
     const { href } = card.querySelector("a");
     card.hidden = href !== on.href && href.endsWith("/lesson/"); // two ways on would be one too many
     card.classList.toggle("kv-also", href !== on.href);
@@ -70,10 +74,9 @@ export function leadThroughLesson(chapter) {
 
 export function leadThroughCase(name) {
   const stop = stopOf(`${name} break`), { chapter } = stop, about = element("p", "kv-step");
-  about.append(linkTo(stop, "", `${stop.title} · ${ABOUT[chapter].system}`, stopsOf(chapter).at(-1).address));
+  about.append(link(stopsOf(chapter).at(-1).address, "", `${stop.title} · ${ABOUT[chapter].system}`));
   article.querySelector("h1").before(about);
   article.querySelector("h1").after(element("p", "kv-advice", stop.advice));
-  article.querySelector("[data-game]").addEventListener("click", () => goTo(stop), { once: true });
   showBar(() => ({ stop }));
 }
 

@@ -1,6 +1,6 @@
 // What the reader did in the exercises. It's kept in this browser: for each chapter its work and its earlier versions,
 // and one entry for the progress.
-import { ABOUT, CASES, PROJECTS } from "./chapters.js";
+import { ABOUT, CASES, EXAMPLES, PROJECTS, UNFINISHED } from "./chapters.js";
 
 const PROGRESS = "kvlab-progress", REPLACED = "kvlab-replaced";
 const entry = (chapter) => `kvlab-exercise-${chapter}`;
@@ -8,6 +8,10 @@ const earlierEntry = (chapter) => `kvlab-earlier-${chapter}`;
 
 export const CHAPTERS = Object.keys(ABOUT).map(Number);
 export const EXERCISES = [...CHAPTERS, ...PROJECTS, ...CASES]; // a name stands wherever a chapter's number does
+export const designKey = (name) => `design-${name}`; // each example of the workbench keeps its own text
+export const designOf = (key) => String(key).replace(/^design-/, "");
+export const DESIGNS = [...EXAMPLES, ...UNFINISHED].map(designKey);
+const WRITABLE = [...EXERCISES, ...DESIGNS];
 export const NOT_SAVED = "Not saved: this browser can't store it. Download your work before you leave.";
 export const NO_ROOM = "This browser can't store that much, so nothing has changed here.";
 
@@ -27,6 +31,16 @@ function stored(name) {
 function read(name) {
   const there = stored(name), { text, old } = unsaved.get(name) ?? { text: there, old: there };
   return there === old ? text : there;
+}
+
+let hasAskedToPersist = false;
+
+/** Ask the browser to keep our storage when its disk gets full. Firefox asks the reader, so wait until there is some work. */
+function askToPersist() {
+  if (hasAskedToPersist) return;
+  hasAskedToPersist = true;
+  // Without HTTPS, there is no `navigator.storage`.
+  navigator.storage?.persist?.().then((isGranted) => isGranted && dispatchEvent(new Event("kv-persistent")), console.info);
 }
 
 /** Store a text, or remove it if it's null. Return whether the browser has done so. */
@@ -54,6 +68,7 @@ const changedHere = new Map();
 
 /** Change what is kept of a chapter. Return whether the browser has stored it. */
 export function keep(chapter, change) {
+  askToPersist();
   changedHere.set(chapter, { ...changedHere.get(chapter), ...change });
   return write(entry(chapter), JSON.stringify({ ...kept(chapter), ...change }));
 }
@@ -88,10 +103,17 @@ export function noteOf(chapter, exercise) {
   return line.split(" ").slice(2).join(" ");
 }
 
+/** Return the progress with this line. The order decides the reader's place, so a line that is there keeps its position. */
+function withLine(chapter, word, text) {
+  const isOld = (line) => isAbout(line, chapter, word), position = progress().findIndex(isOld);
+  const lines = progress().filter((line) => !isOld(line));
+  lines.splice(word === "at" || position < 0 ? lines.length : position, 0, `${chapter} ${word} ${text}`.trimEnd());
+  return lines.join("\n");
+}
+
 /** Save that an exercise is done. Return whether the browser has stored it. */
 export function note(chapter, exercise, text = "") {
-  const others = progress().filter((line) => !isAbout(line, chapter, exercise));
-  const isStored = write(PROGRESS, [...others, `${chapter} ${exercise} ${text}`.trimEnd()].join("\n"));
+  const isStored = write(PROGRESS, withLine(chapter, exercise, text));
   dispatchEvent(new Event("kv-noted"));
   return isStored;
 }
@@ -105,8 +127,7 @@ export function keepGuess(chapter, choice) {
 
 /** Note where the reader is, or what they have read. That's no work, so the page may close if the browser can't store it. */
 export function notePlace(chapter, word, text = "") {
-  const others = progress().filter((line) => !isAbout(line, chapter, word)), lines = [...others, `${chapter} ${word} ${text}`.trimEnd()];
-  if (!unsaved.has(PROGRESS)) tryToWrite(PROGRESS, lines.join("\n"));
+  if (!unsaved.has(PROGRESS)) tryToWrite(PROGRESS, withLine(chapter, word, text));
   dispatchEvent(new Event("kv-noted"));
 }
 
@@ -183,7 +204,7 @@ export function whose({ pieces }) {
 
 // -- work that comes from a file ---------------------------------------------------------------------
 
-const WORK = [PROGRESS, ...EXERCISES.map(entry)];
+const WORK = [PROGRESS, ...WRITABLE.map(entry)];
 const copyOf = (names) => names.map((name) => [name, read(name)]);
 
 /** Return what has replaced the reader's work, in words, or "". */
@@ -201,10 +222,10 @@ const onlyIn = (work, other) => Object.fromEntries(Object.entries(work).filter((
  * becomes an earlier version.
  */
 function whole(said, why, change) {
-  const before = copyOf([REPLACED, ...WORK, ...EXERCISES.map(earlierEntry)]),
+  const before = copyOf([REPLACED, ...WORK, ...WRITABLE.map(earlierEntry)]),
     work = Object.fromEntries(copyOf(WORK)),
     last = JSON.parse(read(REPLACED))?.work;
-  for (const chapter of EXERCISES) {
+  for (const chapter of WRITABLE) {
     const versions = earlier(chapter);
     if (versions.length) write(earlierEntry(chapter), JSON.stringify(versions)); // `change` may drop those of 0.2.0
     const known = (field, text) => text === kept(chapter)[field] || versions.some((one) => one.text === text);
@@ -212,7 +233,7 @@ function whole(said, why, change) {
     setAside(chapter, Object.fromEntries(onlyInLast), "an earlier file was loaded");
   }
   change();
-  for (const chapter of EXERCISES) {
+  for (const chapter of WRITABLE) {
     setAside(chapter, onlyIn(workIn(work, chapter), kept(chapter)), why);
     tidy(chapter);
   }
@@ -231,7 +252,8 @@ export const add = ({ chapters, progress }, said) =>
     for (const { number, ...work } of chapters) keep(number, work);
     for (const line of progress.filter((line) => !done.includes(line))) {
       const [chapter, exercise, ...text] = line.split(" ");
-      note(chapter, exercise, text.join(" "));
+      const hasMoreTips = exercise === "hint" && Number(noteOf(chapter, exercise)) > Number(text[0]);
+      if (!hasMoreTips) note(chapter, exercise, text.join(" "));
     }
   });
 

@@ -17,6 +17,7 @@ import msgspec
 from kvlab.course import breaking, measuring, packed, pieces, predict
 from kvlab.course.chapters import ExerciseHint, rule_and_likely
 from kvlab.course.exercises import ProjectExercise, exercise, exercises
+from kvlab.course.progress.file import PROGRESS, done_in
 from kvlab.course.projects.counting import METER
 from kvlab.course.released import is_given
 from kvlab.course.runner import grader
@@ -24,7 +25,7 @@ from kvlab.course.runner.hints import hints_for
 from kvlab.course.runner.project_grader import grade_project
 from kvlab.course.verdict import Check, CheckOutcome, Key, PieceVerdict
 from kvlab.course.verdict_text import ROWS, Line, failure_lines, summary, verdict_lines
-from kvlab.course.workspace import PROGRESS, done_in
+from kvlab.design.examples import EXAMPLES, UNFINISHED
 from kvlab.errors import KvlabError, UserError
 from kvlab.script.parse import ScriptError
 from kvlab.script.rehearsal import read_scenario, rehearsed
@@ -216,6 +217,9 @@ class Exercises:
                     work[key] = text
             if "text" in work or "scenario" in work:
                 found.append(work)
+        for name in (*EXAMPLES, *UNFINISHED):
+            if (design := files.get(f"{packed.WORKBENCH}/{name}.py")) is not None:
+                found.append({"number": f"design-{name}", "text": text_of(design), "isExample": False})
         done = done_in(text_of(files[PROGRESS]))
         return {
             "progress": [f"{number} {what} {note}".rstrip() for (number, what), note in done.items()],

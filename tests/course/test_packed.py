@@ -10,7 +10,9 @@ from click.testing import CliRunner, Result
 
 from kvlab.cli import main
 from kvlab.course import pieces, workspace
+from kvlab.course.grade.gathering import gather
 from kvlab.course.packed import unpack
+from kvlab.design.examples import example
 
 RING = pieces.chapter(3)
 
@@ -106,3 +108,18 @@ def test_nothing_is_overwritten(tmp_path: Path) -> None:
     (tmp_path / "kv" / "thesis.txt").write_text("mine")
     assert "isn't empty" in init(packed, tmp_path / "kv").output
     assert (tmp_path / "kv" / "thesis.txt").read_text() == "mine"
+
+
+@pytest.mark.long
+def test_workbench_design_and_earlier_version_in_a_download_are_not_graded_unasked(tmp_path: Path) -> None:
+    files = {
+        "kvlab.txt": "",
+        "chapters/03_ring/ring.py": "mine = 1\n",
+        "chapters/03_ring/ring.1.bak": pieces.chapter(3).file("solution.py").read_text(),
+        "workbench/abd.py": example("abd").read_text() + "ROOM = 3\n",
+    }
+    handed_in = [Path(make_zip(tmp_path / "ann.zip", files))]
+    [ann] = gather(handed_in, [3]).submissions
+    assert (list(ann.versions[3]), ann.questions) == ([b"mine = 1\n"], {})
+    [ann] = gather(handed_in, ["too-big"]).submissions
+    assert (ann.versions, len(ann.questions)) == ({}, 1)

@@ -2,7 +2,7 @@
 
 import random
 import re
-from itertools import groupby
+from itertools import groupby, product
 
 import pytest
 from playwright.sync_api import expect
@@ -11,17 +11,17 @@ from kvlab.course.chapters import chapter
 from kvlab.course.exercises import our_cases
 from kvlab.course.packed import unpack
 from kvlab.course.path import Step, Stop, path, way
-from kvlab.course.workspace import done_in
+from kvlab.course.progress.file import done_in
 from kvlab.lab.path.reader import Reader
-from tests.site.exercise_page import PATIENCE_MS, button, downloaded, says, write
+from tests.site.exercise_page import PATIENCE_MS, button, downloaded, open_page, says, write
 from tests.site.game_page import PHONE, choose
 from tests.web.playing import way_to_win
 
 NOTE = "async (line) => (await import('/live/work.js')).note(...line)"
 WAYS = """async (files) => {
-    const { way } = await import("/live/path.js");
+    const { stopOf, way } = await import("/live/path.js");
     const named = (stop) => (stop ? `${stop.chapter} ${stop.at}` : null);
-    const ways = files.map((lines) => way(undefined, lines));
+    const ways = files.flatMap((lines) => [way(undefined, lines), way(stopOf("1 build"), lines)]);
     return ways.map((one) => [one.sentence, ...[one.here, one.on, one.skip].map(named)]);
 }"""
 
@@ -68,8 +68,8 @@ def test_site_and_python_find_the_same_way(phone):
     files = [chance.sample(words, chance.randrange(len(words) // chance.choice((1, 8)))) for _ in range(400)]
     files = [list({tuple(line.split()[:2]): line for line in lines}.values()) for lines in files]
     wanted = []
-    for lines in files:
-        found = way(done_in("\n".join(lines)))
+    for lines, start in product(files, (None, Stop(1, Step.BUILD))):
+        found = way(done_in("\n".join(lines)), start)
         wanted.append(
             [
                 found.sentence,
@@ -98,6 +98,7 @@ def test_reader_does_the_steps_of_chapter_1_and_goes_on_in_a_terminal(phone, tmp
     write(page, chapter(1).file("solution.py").read_text())
     button(page, "Check").click()
     expect(page.locator(".kv-next")).to_contain_text(f"{build.title} is done.", timeout=PATIENCE_MS)
+    expect(page.locator(".kv-next")).to_contain_text("Download a copy of my work")
     assert Reader(unpack(downloaded(page).path(), tmp_path / "kv")).way().on == repair
     assert "format 4" in (tmp_path / "kv" / "kvlab.txt").read_text()
     follow(page, f"Next: {repair.name}")
@@ -154,6 +155,16 @@ def test_levels_link_to_their_lessons_and_cases_name_their_systems(phone):
     phone.goto("chapters/cases/zombie/story/")
     phone.locator(".kv-step a").click()
     expect(phone).to_have_url(re.compile("09_merkle/lesson/#real-systems$"))
+
+
+@pytest.mark.usefixtures("without_python")
+def test_old_code_and_a_later_level_leave_the_place_alone(phone):
+    open_page(phone, "exercises/?chapter=5")
+    for line in ([5, "build"], [4, "at", "build"], [5, "build"], [10, "break"]):
+        phone.evaluate(NOTE, line)
+    write(phone, "again = 1")
+    phone.goto("chapters/")
+    expect(phone.locator("[data-go-on]")).to_have_text("Next: Build (Chapter 4, step 3 of 4)")
 
 
 def test_page_of_the_chapters_marks_what_is_done_and_names_the_next_step(phone):

@@ -8,6 +8,7 @@ import "./running.js";
 import { screen } from "../figures/film.js";
 import { escapeHtml, inColors, linked, megabytes, paragraph } from "../text.js";
 import { CASES, PROJECTS } from "../chapters.js";
+import { backupOffer } from "./backup.js";
 import { goTo, stopOf, way } from "../path.js";
 import { afterStep, showBar, skipLink, whenever } from "../ways.js";
 import { CHAPTERS, EXERCISES, isDone, keep, kept, NOT_SAVED, note, noteOf, watch } from "../work.js";
@@ -305,7 +306,7 @@ class Exercise extends HTMLElement {
   /** Offer what a reader can do once the piece passes. */
   passed() {
     this.$(".kv-next").hidden = false;
-    if (this.stop) this.$(".kv-ways").replaceChildren(...afterStep(this.stop));
+    this.$(".kv-ways").replaceChildren(...(this.stop ? afterStep(this.stop) : []), backupOffer());
     this.$(".kv-solve").textContent = "Our solution";
     this.$("[aria-current]").textContent = `${shortName(this.chapter)} ✓`;
     if (!this.isCase) return;

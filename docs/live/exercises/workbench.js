@@ -2,25 +2,24 @@
 // A link can only name one of the book's examples. Any other code runs when the reader presses a button.
 import { EXAMPLES as FINISHED, UNFINISHED } from "../chapters.js";
 import { fitToScreen } from "./split.js";
+import { backupOffer } from "./backup.js";
 import "./earlier.js";
 import { editorIn, loadEditor, mark } from "./editor.js";
 import { Engine } from "../engine/engine.js";
 import { screen } from "../figures/film.js";
 import { stepsOf } from "../figures/steps.js";
 import { megabytes } from "../text.js";
-import { keep, kept, NOT_SAVED, watch } from "../work.js";
+import { designKey, keep, kept, NOT_SAVED, watch } from "../work.js";
 
 const EXAMPLES = [...FINISHED, ...UNFINISHED];
 const DAYS = UNFINISHED.map((_, before) => before + 1); // of the last lesson
 const SEEDS = 30;
 const PATIENCE_MS = 4000; // for the last request, before its worker is ended
 
-const entryOf = (name) => `design-${name}`; // each example keeps its own text
-
 /** Return the example that the reader has changed last. Work from older releases has no time. */
 function lastChanged() {
-  const at = (name) => kept(entryOf(name)).at ?? 0,
-    changed = EXAMPLES.filter((name) => kept(entryOf(name)).text !== undefined);
+  const at = (name) => kept(designKey(name)).at ?? 0,
+    changed = EXAMPLES.filter((name) => kept(designKey(name)).text !== undefined);
   return changed.sort((a, b) => at(b) - at(a))[0];
 }
 
@@ -95,7 +94,7 @@ class Workbench extends HTMLElement {
     this.editor = editorIn(this.$(".kv-editor"), () => this.begin(this.watchIt));
     this.editor.setReadOnly(true); // until a design is open, there's no place to keep what is typed
     this.editor.on("change", () => this.writing || this.keep());
-    for (const entry of EXAMPLES.map(entryOf)) watch(entry, ({ text }) => this.entry === entry && text !== undefined && this.write(text));
+    for (const entry of EXAMPLES.map(designKey)) watch(entry, ({ text }) => this.entry === entry && text !== undefined && this.write(text));
     this.engine.watch(({ state, loaded, total }) => {
       if (state === "loading" && total) this.say(`Loading Python: ${megabytes(loaded)} of ${megabytes(total)} MB`);
       if (state === "starting") this.say("Starting Python …");
@@ -115,7 +114,7 @@ class Workbench extends HTMLElement {
       example = found?.ok && (await found.text());
     if (name !== this.$(".kv-example select").value) return;
     if (!example) return this.say(`The example ${name} didn't load. Reload the page to try again.`);
-    Object.assign(this, { name, example, entry: entryOf(name) });
+    Object.assign(this, { name, example, entry: designKey(name) });
     this.$(".kv-day").hidden = !name.startsWith("dynamo");
     this.$(".kv-day select").value = DAYS.includes(day) ? day : (DAYS[UNFINISHED.indexOf(name)] ?? DAYS.at(-1));
     this.noteInAddress();
@@ -162,7 +161,7 @@ class Workbench extends HTMLElement {
   /** Show in the list where the reader's work is. */
   labelExamples() {
     for (const option of this.$(".kv-example select").options) {
-      const { text, isExample } = kept(entryOf(option.value));
+      const { text, isExample } = kept(designKey(option.value));
       option.text = text === undefined || isExample ? option.value : `${option.value} (yours)`;
     }
   }
@@ -279,4 +278,4 @@ class Workbench extends HTMLElement {
 }
 customElements.define("kv-workbench", Workbench);
 
-document.querySelector("[data-workbench]").replaceChildren(document.createElement("kv-workbench"));
+document.querySelector("[data-workbench]").replaceChildren(document.createElement("kv-workbench"), backupOffer("Download my work"));

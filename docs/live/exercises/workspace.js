@@ -1,45 +1,14 @@
 // <kv-workspace>: the reader's work as a file. "Download" makes a zip that `kvlab init --from` continues, and "Load"
 // reads such a zip, a zipped workspace, or a single piece.
 import { CASES, PROJECTS } from "../chapters.js";
-import { add, CHAPTERS, kept, NO_ROOM, progress, replaced, undo } from "../work.js";
-import { zip } from "./zip.js";
-
-const TITLE = "# Your progress in kvlab's chapters. `kvlab progress` shows it. You can edit this file.";
-
-/** Return the reader's files, by their paths in a workspace. */
-function files() {
-  const found = { "kvlab.txt": [TITLE, ...format(), ...progress(), ""].join("\n") };
-  for (const [home, keys] of Object.entries({ projects: PROJECTS, chapters: CHAPTERS, cases: CASES }))
-    for (const { folder, file, text, scenario } of keys.map(kept)) {
-      if (text !== undefined) found[`${home}/${folder}/${file}`] = text;
-      if (scenario !== undefined) found[`${home}/${folder}/break.scenario`] = scenario;
-    }
-  return found;
-}
-
-/** Return the line with the format of the progress, if it needs one: see workspace.py. */
-function format() {
-  const has = (names) => progress().some((line) => names.includes(line.split(" ")[0]));
-  if (progress().some((line) => ["learn", "at"].includes(line.split(" ")[1]))) return ["format 4"];
-  if (has(CASES)) return ["format 3"];
-  return has(PROJECTS) ? ["format 2"] : [];
-}
-
-/** Let the browser download the reader's work. Return what the reader can do with it. */
-export function downloadWork() {
-  const link = document.createElement("a");
-  link.href = URL.createObjectURL(zip(files()));
-  link.download = "kvlab-work.zip";
-  link.click();
-  URL.revokeObjectURL(link.href);
-  return "Is it homework? Hand in kvlab-work.zip. To go on in a terminal: kvlab init --from kvlab-work.zip ~/kv";
-}
+import { add, CHAPTERS, DESIGNS, designOf, EXERCISES, kept, NO_ROOM, replaced, undo } from "../work.js";
+import { downloadWork, storageWarning } from "./backup.js";
 
 const listed = (items) => [items.slice(0, -1).join(", "), items.at(-1)].filter(Boolean).join(" and ");
 function inWords(keys) {
   const some = (kind, found) => (found.length ? [`${kind}${found.length > 1 ? "s" : ""} ${listed(found)}`] : []);
-  const kinds = Object.entries({ chapter: CHAPTERS, project: PROJECTS, case: CASES });
-  return kinds.flatMap(([kind, all]) => some(kind, keys.filter((key) => all.includes(key)))).join(", and ");
+  const kinds = Object.entries({ chapter: CHAPTERS, project: PROJECTS, case: CASES, design: DESIGNS });
+  return kinds.flatMap(([kind, all]) => some(kind, keys.filter((key) => all.includes(key)).map(designOf))).join(", and ");
 }
 
 class Workspace extends HTMLElement {
@@ -52,6 +21,7 @@ class Workspace extends HTMLElement {
       <input type="file" accept=".zip,.py" aria-label="A zip of your work, or one of its files" hidden>
       <span class="kv-moved" role="status"></span>
       <button type="button" class="kv-reset kv-undo" hidden>Undo</button></div>`;
+    this.append(storageWarning());
     this.$(".kv-download").addEventListener("click", () => this.say(downloadWork()));
     this.$(".kv-open").addEventListener("click", () => this.$("input").click());
     this.$("input").addEventListener("change", ({ target }) => {
@@ -81,7 +51,7 @@ class Workspace extends HTMLElement {
       return this.say(error.message.replace(/^[\w.]+: /, "")); // without the name of Python's class
     }
     const numbers = work.chapters.map(({ number }) => number);
-    if (!numbers.length) return this.say(`${file.name} has only starters, so there is nothing to load.`);
+    if (!numbers.length && !work.progress.length) return this.say(`${file.name} has only starters, so there is nothing to load.`);
     const differs = ({ number, text, scenario }) => {
       const now = kept(number);
       return (text && now.text && text !== now.text) || (scenario && now.scenario && scenario !== now.scenario);
@@ -89,10 +59,10 @@ class Workspace extends HTMLElement {
     const lost = work.chapters.filter(differs).map(({ number }) => number);
     const question = `${file.name} has other code for ${inWords(lost)} than this browser. Do you want to replace yours? You can undo it.`;
     if (lost.length && !(await exercise.confirm(question, "Replace"))) return;
-    if (!add(work, `${file.name} is loaded: ${inWords(numbers)}.`))
+    if (!add(work, `${file.name} is loaded: ${inWords(numbers) || "your progress"}.`))
       return this.say(NO_ROOM);
-    const here = numbers.includes(exercise.chapter) ? exercise.chapter : numbers.at(-1);
-    location.assign(`?chapter=${here}`);
+    const here = numbers.includes(exercise.chapter) ? exercise.chapter : numbers.findLast((key) => EXERCISES.includes(key));
+    location.assign(`?chapter=${here ?? exercise.chapter}`);
   }
 }
 customElements.define("kv-workspace", Workspace);

@@ -1,5 +1,5 @@
 // Where a player can go from the game: the links below it, and what the page itself offers after a win.
-import { downloadWork } from "../exercises/workspace.js";
+import { downloadWork } from "../exercises/backup.js";
 import { ROOT, way } from "../path.js";
 import { nextLink, skipLink } from "../ways.js";
 import { element, link } from "./elements.js";

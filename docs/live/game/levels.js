@@ -9,7 +9,7 @@ import { link } from "./elements.js";
 import { loadLevels } from "./game.js";
 import { isSecondWon, isWon } from "./wins.js";
 import { isDone } from "../work.js";
-import { downloadWork } from "../exercises/workspace.js";
+import { downloadWork, storageWarning } from "../exercises/backup.js";
 
 const place = document.querySelector("[data-levels]"), title = document.title;
 const loadingCases = loadLevels(element("div"), "cases"), levels = await loadLevels(place), cases = await loadingCases;
@@ -91,7 +91,7 @@ if (levels.length) {
   const aboutSeconds = element("p", "kv-about-list", "Want more? These second levels are harder, and optional.");
   caseList.setAttribute("aria-label", "Cases");
   const aboutCases = element("p", "kv-about-list", cases.length ? "Each case is about a real system's bug. You cause it at Plum, and then you repair it." : "The cases didn't load. Reload the page to try again.");
-  place.replaceChildren(game, tally, list, aboutSeconds, secondList, aboutCases, caseList, element("div", "kv-controls", download, said));
+  place.replaceChildren(game, tally, list, aboutSeconds, secondList, aboutCases, caseList, element("div", "kv-controls", download, said), storageWarning());
   place.addEventListener("click", go);
   game.addEventListener("won", showLevels);
   for (const event of ["storage", "pageshow"]) addEventListener(event, showLevels);

@@ -27,8 +27,9 @@ from kvlab.course.grade.piece_names import (
     may_be_piece,
 )
 from kvlab.course.grade.same_code import is_begun, may_be_for, syntax_error
+from kvlab.course.packed import WORKBENCH
+from kvlab.course.progress.file import PROGRESS
 from kvlab.course.verdict import Key
-from kvlab.course.workspace import PROGRESS
 from kvlab.errors import UserError, listed
 
 VERSIONS_MAX = 5
@@ -144,13 +145,15 @@ def _add_designs(
         possible = [of for of in projects if one.file.place_in(handouts[of.key]) is None]
         fitting = [of for of in possible if may_be_for(one.file.content, of)]
         without_work = [of for of in possible if (of.key, one.attempt) not in begun]
+        is_the_only_choice = len(projects) == 1 or (len(fitting) == 1 and fitting[0].project.starter)
+        is_from_the_workbench = one.file.path[-2:-1] == (WORKBENCH,)  # each download of the site has those
         left_out = f"{one.inside[-1]} isn't graded, because"
         if not fitting:
             mine.notes += [f"{left_out} it has little of the starter {of.piece}" for of in without_work]
         elif not any(of in without_work for of in fitting):
             work = listed(begun[of.key, one.attempt] for of in fitting)
             mine.notes.append(f"{left_out} there's work in {work}")
-        elif len(projects) == 1 or (len(fitting) == 1 and fitting[0].project.starter):
+        elif is_the_only_choice and not is_from_the_workbench:
             found[fitting[0].key].append(one)  # a repair still has most of its case's starter
         elif answered := _ask_which(mine, one, projects, answers):
             found[answered.key].append(one)

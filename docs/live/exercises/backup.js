@@ -1,0 +1,73 @@
+// "Download my work": a zip with all that the reader wrote, laid out as a workspace. And why they need one.
+import { CASES, PROJECTS } from "../chapters.js";
+import { CHAPTERS, DESIGNS, designOf, earlier, kept, progress } from "../work.js";
+import { zip } from "./zip.js";
+
+const TITLE = "# Your progress in kvlab's chapters. `kvlab progress` shows it. You can edit this file.";
+
+// The rules are from MDN, "Storage quotas and eviction criteria". It names no exception from Safari's seven days.
+const ALWAYS = "Your work is only in this browser. It's gone if you clear the browser's data, or close a private window.";
+const UNLESS_PERSISTENT = "The browser may also delete it when your disk gets full.";
+const IN_WEBKIT = "Safari, and other browsers on an iPhone or iPad, may delete it after seven days without a visit.";
+
+/** Return the reader's files, by their paths in a workspace. */
+function files() {
+  const found = { "kvlab.txt": [TITLE, ...format(), ...progress(), ""].join("\n") };
+  /** Add a text, and its earlier versions as a workspace names them: ring.py, ring.1.bak, ring.2.bak. */
+  function add(key, field, path) {
+    const work = kept(key);
+    if (work[field] !== undefined && !work.isExample) found[path] = work[field];
+    const versions = earlier(key).filter((version) => version.field === field);
+    for (const [before, { text }] of versions.entries()) found[path.replace(/\w+$/, `${before + 1}.bak`)] = text;
+  }
+  for (const [home, keys] of Object.entries({ projects: PROJECTS, chapters: CHAPTERS, cases: CASES })) {
+    for (const key of keys) {
+      const { folder = key, file = "code.py" } = kept(key); // Undo can leave nothing but earlier versions
+      add(key, "text", `${home}/${folder}/${file}`);
+      add(key, "scenario", `${home}/${folder}/break.scenario`);
+    }
+  }
+  for (const key of DESIGNS) add(key, "text", `workbench/${designOf(key)}.py`);
+  return found;
+}
+
+/** Return the line with the format of the progress, if it needs one: see kvlab/course/progress/file.py. */
+function format() {
+  const has = (names) => progress().some((line) => names.includes(line.split(" ")[0]));
+  if (progress().some((line) => ["learn", "at"].includes(line.split(" ")[1]))) return ["format 4"];
+  if (has(CASES)) return ["format 3"];
+  return has(PROJECTS) ? ["format 2"] : [];
+}
+
+/** Let the browser download the reader's work. Return what the reader can do with it. */
+export function downloadWork() {
+  const link = document.createElement("a");
+  link.href = URL.createObjectURL(zip(files()));
+  link.download = "kvlab-work.zip";
+  link.click();
+  URL.revokeObjectURL(link.href);
+  return "Is it homework? Hand in kvlab-work.zip. To go on in a terminal: kvlab init --from kvlab-work.zip ~/kv";
+}
+
+/** Return an element that says when this browser may delete the reader's work. */
+export function storageWarning() {
+  const warning = Object.assign(document.createElement("span"), { className: "kv-storage" });
+  function show(isPersistent) {
+    const isWebKit = navigator.vendor.startsWith("Apple");
+    warning.textContent = [ALWAYS, !isPersistent && UNLESS_PERSISTENT, isWebKit && IN_WEBKIT].filter(Boolean).join(" ");
+  }
+  show(false);
+  navigator.storage?.persisted?.().then(show, console.info);
+  addEventListener("kv-persistent", () => show(true));
+  return warning;
+}
+
+/** Return that warning, and a button that downloads the work. */
+export function backupOffer(label = "Download a copy of my work") {
+  const offer = Object.assign(document.createElement("span"), { className: "kv-backup" });
+  const button = Object.assign(document.createElement("button"), { type: "button", textContent: label });
+  const said = Object.assign(document.createElement("span"), { className: "kv-storage", ariaLive: "polite" });
+  button.addEventListener("click", () => said.replaceChildren(downloadWork()));
+  offer.append(storageWarning(), button, said);
+  return offer;
+}
