@@ -96,7 +96,7 @@ class Packer:
         try:
             return unpickler.load()
         except _IsOlder:
-            return older.OlderUnpickler(data, self.named, _plain).load()
+            return older.OlderUnpickler(data, self.named, plain).load()
 
     def _require_same(self, thing: object, data: bytes, pickler: _Pickler) -> None:
         unpickler = _Unpickler(io.BytesIO(data))
@@ -299,10 +299,10 @@ class _Unpickler(pickle.Unpickler):
             return self.packer.named
         if name in older.NAMES:
             raise _IsOlder
-        return _plain(name)
+        return plain(name)
 
 
-def _plain(name: str) -> Any:
+def plain(name: str) -> Any:
     if name not in PLAIN:
         raise TypeError(f"{name} is neither plain data nor a class of your file")
     return getattr(importlib.import_module(PLAIN[name]), name)

@@ -8,11 +8,12 @@ from collections.abc import Callable
 from typing import Any
 
 from kvlab.copies import NOTHING, Context, Item, Key, Siblings
+from kvlab.design.contexts.sealing import opened, sealed
 from kvlab.design.inspecting import takes_a_context
 from kvlab.design.node import Node
 from kvlab.design.packing import Packer, text_of
 from kvlab.design.placing import marked, wrong_with
-from kvlab.design.siblings import opened, sealed, siblings_of
+from kvlab.design.siblings import siblings_of
 from kvlab.env import Work
 from kvlab.errors import NotInThisStage, ValueDiffers
 from kvlab.messages import Decided, NodeId, Verdict, Write

@@ -23,6 +23,7 @@ from kvlab.course.chapters import chapters
 from kvlab.course.exercises import our_cases, our_projects
 from kvlab.course.grade import archives
 from kvlab.design import calling, node_host, tasks
+from kvlab.design.contexts import checking
 from kvlab.design.examples import DAYS, STEPS, UNFINISHED
 from kvlab.design.examples import EXAMPLES as EXAMPLE_DESIGNS
 from kvlab.errors import listed
@@ -266,6 +267,13 @@ LIMITS = (
         "the arguments or the result of a call, in [a design](node.md)",
         _bytes(calling.PACKED_BYTES_MAX),
         "an error names your line. The message isn't sent",
+    ),
+    (
+        "a context that a client sends to such a node",
+        f"{checking.PARTS_MAX:,} parts in {checking.DEPTH_MAX:,} levels. A part is a value, a "
+        f"number of a `range`, or {checking.PART_BYTES} bytes of a text. A shared value counts each "
+        "time, and a cycle counts all values again",
+        "the node refuses the write. Nothing was written",
     ),
     (
         "messages and new tasks of such a node in one second",
