@@ -29,6 +29,7 @@ def test_other_numbers_give_other_answers(number: int) -> None:
         assert len({one.choices[one.right] for one in found}) > 1, asked.text
         assert not [said for one in found for said in one.choices if re.match("missing$|[<>] ", said)]
         assert not [one.text for one in found if "$" in one.text or "  " in one.text]
+        assert not [one.text for one in found if re.search(r"\b(is|are) of\b", one.text)]
         assert set(asked.checks) <= set(re.findall(r"def (check_\w+)", CHAPTERS[number].checks.read_text()))
 
 
