@@ -23,6 +23,8 @@ REFUSED = {
     "EXPIRE a 5": "has no time to live",
     "KV.WHERE a": "only your design knows",
     "KV.RING": "no ring that kvlab knows",
+    "KV.GET a R 10": "chooses its own quorums",
+    "KV.PUT a 1 W 0": "chooses its own quorums",
 }
 
 

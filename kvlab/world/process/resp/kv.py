@@ -9,11 +9,10 @@ from typing import cast
 from msgspec.structs import replace
 
 from kvlab.config import check_range
-from kvlab.config_check import NO_NUMBERS, checked
+from kvlab.config_check import checked, refuse_r_and_w
 from kvlab.copies import NOTHING, Context, Item
 from kvlab.core.contexts import context_in, context_of
 from kvlab.core.ring import Ring
-from kvlab.errors import UserError
 from kvlab.stage import NAME_REPLICAS
 from kvlab.stages.protocols import WithElections
 from kvlab.world.process.resp.numbers import integer_of
@@ -42,8 +41,7 @@ def options(session: RedisSession, letter: str, words: Request) -> tuple[int | N
 def _replicas(session: RedisSession, word: bytes, letter: str) -> int:
     """Return the number after R or W. Raises UserError if this cluster couldn't be started with it."""
     config, stage = session.host.config, session.host.stage
-    if stage.mirrored:
-        raise UserError(f"{stage.title}, {NO_NUMBERS}")
+    refuse_r_and_w(stage)
     n = config.n if stage.replicated else 1
     number = integer_of(word)
     check_range(f"{letter}, the replicas that must answer,", number, 1, n, f"{n} of the nodes store each key")
