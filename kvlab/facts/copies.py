@@ -56,7 +56,7 @@ class KeyCopies(msgspec.Struct, frozen=True):
     key: Key
     replicas: tuple[NodeId, ...] = ()  # in their order. (): no ring and no design has named them
     stored: tuple[StoredCopy, ...] = ()  # of the replicas in order, then other nodes, then hints
-    values: tuple[bytes, ...] = ()  # the newest. Several are siblings, and none is a delete
+    values: tuple[bytes, ...] = ()  # the newest. None is a delete. Several: see `candidates`
     version: Copy | None = None  # the newest, if copies have versions
     ahead: NodeId | None = None  # the node that has carried out most of the log, if there is a log
 
@@ -70,9 +70,25 @@ class KeyCopies(msgspec.Struct, frozen=True):
         return any(one.standing in OUT_OF_SYNC for one in self.stored)
 
     @property
+    def candidates(self) -> list[tuple[bytes, ...]]:
+        """The values of each copy that may be the newest.
+
+        Values are siblings if their clocks say so, or if one node stores them side by side. Otherwise, one
+        of them may just be old.
+        """
+        if self.version is not None or len(self.values) < 2:
+            return [self.values]
+        stores = {frozenset(one.values): one.values for one in self.stored if not one.old}
+        return [values for store, values in stores.items() if not any(store < other for other in stores)]
+
+    @property
+    def has_siblings(self) -> bool:
+        return any(len(values) > 1 for values in self.candidates)
+
+    @property
     def notable(self) -> bool:
         """Whether it's worth a look: it has siblings, or its replicas are out of sync."""
-        return len(self.values) > 1 or self.out_of_sync
+        return self.has_siblings or self.out_of_sync
 
 
 @lru_cache(maxsize=8)
@@ -171,13 +187,15 @@ def merged(copies: Sequence[Copy | None]) -> Copy | None:
 def _written_last(model: Model, key: Key, stored: list[StoredCopy]) -> tuple[bytes, ...]:
     """Return the value that a client wrote last, of those that are stored. The nodes can't know this.
 
-    If we have seen none of these writes, no value is known to be replaced, so return all.
+    If we have seen none of these writes, no value is known to be replaced, so return all. With contexts,
+    an earlier value may be a sibling. Then only dead nodes are left out, if the others have the last write.
     """
     values = tuple(dict.fromkeys(value for one in stored for value in one.values))
-    if stages.find(model.config.stage).contexts:  # they may be siblings
-        return values
     writes = reversed(model.operations.values()) if len(values) > 1 else ()
     last = next((op.value for op in writes if op.key == key and op.value in values and op.stored_on()), None)
+    if stages.find(model.config.stage).contexts:
+        running = [value for one in stored if one.node not in model.had for value in one.values]
+        return tuple(dict.fromkeys(running)) if last in running else values
     return values if last is None else (last,)
 
 
@@ -194,7 +212,11 @@ def _standing(model: Model, one: StoredCopy, of: KeyCopies, *, needs_one: bool) 
     if of.version is not None:
         return "current" if _same(one.copy, of.version) else "behind"
     if of.ahead is None:
-        alike = all(set(other.values) in (set(), set(one.values)) for other in of.stored)
+        others = of.stored
+        if stages.find(model.config.stage).calls and set(one.values) == set(of.values):
+            # It has all that counts, so a dead node with something else only has to catch up.
+            others = tuple(other for other in others if other.node not in model.had)
+        alike = all(set(other.values) in (set(), set(one.values)) for other in others)
         return "current" if alike else "differs"
     if one.values == of.values:
         return "current"
