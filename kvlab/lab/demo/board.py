@@ -117,7 +117,7 @@ def _large(texts: tuple[str, ...], width: int, height: int, theme: Theme) -> lis
     """Return the texts in the largest letters that fit: in one line, or below each other, or as they are."""
     if not theme.ascii:
         for split in ((" ".join(texts),), texts):
-            drawn = [font.large(line, width) for line in split]
+            drawn = [font.large_value(line, width) for line in split]
             if all(drawn) and sum(map(len, drawn)) <= height:
                 return [row for rows in drawn for row in rows]
     return [row for text in texts for row in wrapped(text, width)][:height]
@@ -138,7 +138,10 @@ def _request(canvas: Canvas, op: ShownOperation) -> None:
     """Draw how the request ended: in large letters, and next to them in a sentence."""
     width, height = canvas.size
     text, color = outcome(op)
-    x, drawn = 1, font.large(text, width // 2) if height >= font.ROWS and not canvas.theme.ascii else ()
+    values = op.values if op.value is None else (op.value,)
+    is_short = op.outcome != "ok" or all(font.is_short(printable(value)) for value in values)
+    is_large = is_short and height >= font.ROWS and not canvas.theme.ascii
+    x, drawn = 1, font.large(text, width // 2) if is_large else ()
     if drawn:
         canvas.write(1, 0, drawn, color, bold=True)
         x = len(drawn[0]) + 4

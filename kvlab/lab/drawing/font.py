@@ -5,10 +5,16 @@ They are drawn with half-blocks, or at half the width with quarter-blocks if the
 
 from __future__ import annotations
 
+import re
 from functools import lru_cache
 
 ROWS = 4
 """Rows of a line of large letters."""
+
+VALUE_MAX = 12
+"""Characters of the longest value in large letters."""
+SIMPLE_VALUE = re.compile(r"[-$]?\w+([ ,.+]\$?\w+)?|\?")
+"""One or two words or numbers, such as `milk,bread` or `$40`. `?` is a value that we don't know."""
 
 DRAWN = """
 a    b    c    d    e    f   g    h    i  j   k    l  m      n    o
@@ -104,6 +110,16 @@ def large(text: str, width: int) -> tuple[str, ...]:
         return ()
     pixels = _pixels(text)
     return _packed(pixels, 1, HALVES) if len(pixels[0]) <= width else _narrow(pixels)
+
+
+def is_short(value: str) -> bool:
+    """Return whether you can read this value at a glance. In large letters, `n1:mine` is only a pattern."""
+    return len(value) <= VALUE_MAX and SIMPLE_VALUE.fullmatch(value) is not None
+
+
+def large_value(value: str, width: int) -> tuple[str, ...]:
+    """Like `large`, for what a server stores: () unless it's short."""
+    return large(value, width) if is_short(value) else ()
 
 
 @lru_cache(maxsize=64)

@@ -115,6 +115,8 @@ def headline(card: Card) -> Span | None:
 def largest_letters(group: Sequence[Card], width: int) -> Letters:
     """Return the size that suits all these cards. With two sizes, one value would seem to matter more."""
     texts = [words.text for card in group if (words := headline(card))]
+    if not all(map(font.is_short, texts)):
+        return Letters.SMALL
     for letters, most in ((Letters.WIDE, width - 2), (Letters.NARROW, width - FRAME_COLUMNS)):
         drawn = [_large(text, letters) for text in texts]
         if all(rows and len(rows[0]) <= most for rows in drawn):

@@ -77,7 +77,7 @@ def large_table(found: Versions, room: Box) -> list[Line]:
 
 def _value(version: Clocked, width: int, *, large: bool) -> list[Span]:
     value = b"deleted" if version.value is None else version.value
-    texts = font.large(printable(value), width) if large else (printable(value, width),)
+    texts = font.large_value(printable(value), width) if large else (printable(value, width),)
     return [Span(text, tint(items_of(value)[-1]), bold=True) for text in texts]
 
 

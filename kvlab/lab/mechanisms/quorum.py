@@ -135,7 +135,7 @@ def _stored(server: Server, box: Box) -> list[Line]:
         text, color, small = printable(value), tint(items_of(value)[-1]), _values(server.values, box.width)
     else:
         text, color, small = "empty", TEXT, _values((), box.width)
-    rows = font.large(text, box.width) if box.height >= font.ROWS else ()
+    rows = font.large_value(text, box.width) if box.height >= font.ROWS else ()
     return [[Span(row, color)] for row in rows] or [small]
 
 

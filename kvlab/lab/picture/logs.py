@@ -50,7 +50,7 @@ def lines_of(node: TracedNode, scene: Scene, width: int, rows: int) -> list[Line
     erased = [entry.write for entry in scene.erased.get(node.node, ()) if entry.write is not None]
     if erasing and erased:
         what = _words(erased[-1])[-1]
-        log.append([Span(first_that_fits(width, f"✗ erased {what}", f"✗ {what}", "✗"), BAD, bold=True)])
+        log.append([Span(first_that_fits(width, f"✗ erased {what}", f"✗ {what}", "erased"), BAD, bold=True)])
     return [*head, *log]
 
 

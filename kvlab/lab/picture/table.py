@@ -26,7 +26,7 @@ def headline(server: Server, scene: Scene, width: int) -> Iterator[Ranked]:
         text, color = whys[-1] if whys else "nothing", BAD
     if (server.values or server.known) and any(phone.op for phone in scene.phones):
         yield 0, [Span(printable(scene.key, width), TEXT, bold=True)]
-        yield from ((0, [Span(row, color)]) for row in font.large(text, width) or (fit(text, width),))
+        yield from ((0, [Span(row, color)]) for row in font.large_value(text, width) or (fit(text, width),))
 
 
 def rows_for(server: Server, scene: Scene) -> int:
