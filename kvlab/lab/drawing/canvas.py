@@ -32,11 +32,16 @@ class Canvas:
         self.theme, ground = theme, theme.style()
         self.chars = [[" "] * self.width for _ in range(self.height)]
         self.styles = [[ground] * self.width for _ in range(self.height)]
-        self._left = self._top = 0  # where this part begins in the whole picture
+        self._left = self._top = 0
 
     @property
     def size(self) -> Size:
         return self.width, self.height
+
+    @property
+    def origin(self) -> tuple[int, int]:
+        """Where this part begins in the whole picture."""
+        return self._left, self._top
 
     def part(self, x: int, y: int, width: int | None = None, height: int | None = None) -> Canvas:
         """Return a part of the canvas, by default up to the edge. What you draw there appears here, too."""

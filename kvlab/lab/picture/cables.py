@@ -107,10 +107,6 @@ def draw(canvas: Canvas, scene: Scene, layout: Layout, cables: Cables, pointed: 
             color = BAD if flight.lost and done == 1 else color_of(flight)
             passed = way[: 1 + round(done * (len(way) - 1))]
             _line(canvas, cables[pair], passed, "━┃┗┛", color, _click(pair, scene))
-    for flight in scene.chatter:
-        if way := way_of(flight, cables, layout, scene):
-            x, y = way[round(flight.progress(now_s) * (len(way) - 1))]
-            canvas.put(x, y, f"{'✗' if flight.lost else '●'} {words_of(flight)} ", DIM)
 
 
 def _line(canvas: Canvas, path: list[Point], cells: list[Point], glyphs: str, color: str, click: str) -> None:
@@ -136,6 +132,17 @@ def draw_labels(labels: Labels, scene: Scene, layout: Layout, cables: Cables) ->
             for x in ((left + right - length(line)) // 2 + 1, left + 1, right - length(line))
         ]
         labels.write(places, _click(pair, scene))
+
+
+def draw_chatter(labels: Labels, scene: Scene, layout: Layout, cables: Cables) -> None:
+    """Draw a design's calls in the background. Where there is no room for its name, a call is only a dot."""
+    for flight in scene.chatter:
+        if way := way_of(flight, cables, layout, scene):
+            x, y = way[round(flight.progress(scene.now_s) * (len(way) - 1))]
+            sign = "✗" if flight.lost else "●"
+            labels.write(
+                [(x, y, [Span(f"{sign} {words_of(flight)} ", DIM)]), (x, y, [Span(sign, DIM)])], margin=1
+            )
 
 
 def _wordings(pair: Pair, scene: Scene, layout: Layout) -> list[Line]:

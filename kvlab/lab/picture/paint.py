@@ -73,6 +73,7 @@ def _labels(
 
     flights.draw(labels, [(flight, way_of(flight)) for flight in scene.flights], scene.now_s)
     cables.draw_labels(labels, scene, layout, laid)
+    cables.draw_chatter(labels, scene, layout, laid)
 
 
 def _remark_on_cables(canvas: Canvas, scene: Scene, layout: Layout, laid: Cables) -> None:

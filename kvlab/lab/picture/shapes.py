@@ -64,11 +64,12 @@ class Labels:
     def __init__(self, canvas: Canvas, taken: Iterable[Box]) -> None:
         self.canvas, self.taken = canvas, list(taken)
 
-    def write(self, choices: Iterable[tuple[int, int, Line]], click: str = "") -> None:
-        """Write the first of these lines whose place is free, if there is one."""
+    def write(self, choices: Iterable[tuple[int, int, Line]], click: str = "", margin: int = 0) -> None:
+        """Write the first of these lines whose place is free, with `margin` columns on each side, if any."""
         for x, y, line in choices:
             box = Box(max(0, min(x, self.canvas.width - length(line))), y, length(line), 1)
-            if not any(map(box.overlaps, self.taken)):
+            needed = Box(box.x - margin, y, box.width + 2 * margin, 1)
+            if not any(map(needed.overlaps, self.taken)):
                 self.taken.append(box)
                 write(self.canvas, box.x, y, line, click)
                 return

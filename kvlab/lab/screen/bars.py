@@ -5,7 +5,9 @@ from __future__ import annotations
 from kvlab.lab import actions
 from kvlab.lab.actions import TAB_ACTIONS, Action
 from kvlab.lab.drawing.canvas import Canvas
+from kvlab.lab.drawing.text import fit
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, BAR, DEAD, DIM, GOOD, TEXT
+from kvlab.lab.picture.shapes import first_that_fits
 from kvlab.lab.tabs.view import View
 
 INSIDE = f"2-{len(TAB_ACTIONS)} look inside"
@@ -32,7 +34,7 @@ def header(canvas: Canvas, view: View, up: int, *, with_tabs: bool) -> None:
     else:
         canvas.put(end - 1, 0, f" {badge} ", BACKGROUND, ACCENT, bold=True)
     x = canvas.put(1, 0, "kvlab", ACCENT, BAR, bold=True)
-    x = canvas.put(x + 2, 0, view.title or view.stage.short, TEXT, BAR, bold=True)
+    x = canvas.put(x + 2, 0, _title(view, end - x - 4), TEXT, BAR, bold=True)
     alive, mine, name = f"{up}/{len(view.nodes)} up", _mine(view), f" · {view.stage.name}"
     if mine and x + len(alive + mine) + 7 >= end:
         mine = "your code"  # there is no room for the names
@@ -48,6 +50,12 @@ def header(canvas: Canvas, view: View, up: int, *, with_tabs: bool) -> None:
     for text, color, click in notes:
         if text and x + len(text) + 4 < end:
             x = canvas.put(x + 3, 0, text, color, BAR, click=click)
+
+
+def _title(view: View, width: int) -> str:
+    """Return the title in this width. Of several parts, the last one says what the picture shows."""
+    title = view.title or view.stage.short
+    return first_that_fits(width, title) or fit(title.rpartition(" · ")[2], width)
 
 
 def _mine(view: View) -> str:

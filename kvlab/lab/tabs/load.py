@@ -113,7 +113,8 @@ def _plot(
 ) -> None:
     """Draw a plot, with the lowest and the highest number of its axis."""
     least, most = labels
-    canvas.put(0, canvas.height - 1, f"{least:>{AXIS - 2}g}", DIM)
+    if canvas.height > 1:
+        canvas.put(0, canvas.height - 1, f"{least:>{AXIS - 2}g}", DIM)
     canvas.put(0, 0, f"{most:>{AXIS - 2}g}", DIM)
     canvas.rule(AXIS - 1)
     columns(canvas.part(AXIS, 0), values, top or most, colors)

@@ -80,22 +80,21 @@ def events(canvas: Canvas, view: View, op: ShownOperation) -> None:
     chosen = view.chosen_event()
     at = next((i for i, event in enumerate(op.events) if event is chosen), len(op.events) - 1)
     first, last = window(len(op.events), at, canvas.height)
+    left_out = {}
+    if canvas.height > 1 and (first or op.cut):
+        left_out[0] = f"… {counted(first + 1 + op.cut, 'event')} before"
+    if last < len(op.events):
+        left_out[last - first - 1] = f"… {counted(len(op.events) - last + 1, 'event')} after"
     for y, event in enumerate(op.events[first:last]):
+        if y in left_out:
+            canvas.put(1, y, left_out[y], DIM)
+            continue
         marked = event is chosen and view.tab in ("operation", "code")
         ground = event_row(canvas, y, event, op, view.model, x=_end_of(lanes), chosen=marked)
         for x in lanes.values():
             canvas.put(x, y, "╎", FAINT, ground)
         if lanes:
             _on_lanes(canvas, y, event, lanes, ground)
-    if canvas.height > 1 and (first or op.cut):
-        _left_out(canvas, 0, first + 1 + op.cut, "before")
-    if last < len(op.events):
-        _left_out(canvas, last - first - 1, len(op.events) - last + 1, "after")
-
-
-def _left_out(canvas: Canvas, y: int, count: int, where: str) -> None:
-    canvas.fill(y)
-    canvas.put(1, y, f"… {counted(count, 'event')} {where}", DIM)
 
 
 def _lanes(view: View, op: ShownOperation, width: int) -> dict[NodeId, int]:

@@ -48,12 +48,15 @@ def _ring(canvas: Canvas, view: View) -> None:
     canvas.put(x, 0, "─" * max(0, canvas.width - x - 6), FAINT)
     canvas.put(canvas.width - 5, 0, "2^64", DIM)
     ring, span, before = ring_of(view.model.ring), canvas.width - 2, None
+    key_at = int(token(view.key) / RING_SIZE * span)
     for i in range(span):
+        if i == key_at:
+            canvas.put(1 + i, 1, "◉", BACKGROUND, TEXT, bold=True)
+            continue
         owner = ring.at(int((i + 0.5) / span * RING_SIZE))
         digit = DIGITS[int(owner[1:])] if owner != before or not canvas.theme.blocks else " "
         before = owner
         canvas.put(1 + i, 1, digit, BACKGROUND, _color(owner, view), bold=True)
-    canvas.put(1 + int(token(view.key) / RING_SIZE * span), 1, "◉", BACKGROUND, TEXT, bold=True)
     _replicas(canvas, canvas.put(1, 2, f"◉ {printable(view.key, 14)} ", bold=True), 2, view)
 
 
