@@ -377,7 +377,7 @@ def test_a_guess_is_acted_out_and_counts_and_your_cluster_stays() -> None:
 def test_the_servers_of_a_figure_are_there_to_play_with() -> None:
     async def figure(pilot: Pilot[None], app: LabApp) -> None:
         await click_on(pilot, app, "Play with it")
-        await shows(pilot, app, "Chapter 5, step 1 of 4 · the figure, on stage 4", "Watch what happens.")
+        await shows(pilot, app, "Chapter 5, step 1 of 4 · the story, on stage 4", "Watch what happens.")
         await pilot.press("k", "2")
         await did(pilot, app, "kill n2")
         await pilot.press("enter")
@@ -392,7 +392,7 @@ def test_a_figure_opens_while_the_tour_is_in_the_middle_of_a_step() -> None:
     async def early(pilot: Pilot[None], app: LabApp) -> None:
         await until(pilot, app, lambda: app.controls.touring.busy, "the first write")
         await click_on(pilot, app, "Play with it")
-        await shows(pilot, app, "the figure")
+        await shows(pilot, app, "the story")
 
     book(early, 5, size=(120, 40), animate=True)
 
@@ -586,7 +586,7 @@ def test_enter_leads_from_the_list_through_the_figure_and_the_guess_to_the_tour(
             seen.append(text(app))
             assert len(seen) < PRESSES_MAX, seen[-1]
             await press_enter(pilot, app)
-        for part in ("the figure", "the lesson's run", "Memory ends", "What's your guess?", "Take the tour"):
+        for part in ("the story", "the lesson's run", "Memory ends", "What's your guess?", "Take the tour"):
             assert any(part in screen for screen in seen), part
         assert state.bookmark().guesses == {}, "Enter never answers"
 

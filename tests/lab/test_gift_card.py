@@ -55,7 +55,8 @@ def test_the_obvious_commit_rule_ends_with_130_paid(tmp_path):
     [
         ("10_leader/erased", [70]),
         ("10_leader/two_payments", [130, 60]),
-        ("02_cap/gift_card_ap", [130, 155]),
+        ("02_cap/gift_card_ap", [130]),
+        ("02_cap/fast_clock", [130]),
         ("02_cap/same_moment", [130]),
     ],
 )

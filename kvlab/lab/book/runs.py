@@ -151,8 +151,8 @@ class Runs:
         """Show the servers of a figure before anything goes wrong."""
         scenario = _scenario(path)
         then = Caption(step="Watch what happens.", do=f"watch {path}")
-        invitation = "These are the servers of the figure. Try it yourself, with the keys below or the mouse."
-        await self.show(await simulate(scenario, opening(scenario), ()), "the figure", invitation, then=then)
+        invitation = "These are the servers of the story. Try it yourself, with the keys below or the mouse."
+        await self.show(await simulate(scenario, opening(scenario), ()), "the story", invitation, then=then)
 
     async def show(
         self,
