@@ -11,6 +11,7 @@ import contextlib
 import io
 import threading
 import time
+from collections.abc import Callable
 from typing import Any, TextIO
 
 from kvlab.errors import KvlabError
@@ -18,14 +19,16 @@ from kvlab.lab import actions
 from kvlab.lab.crash import crashed
 from kvlab.lab.drivers.base import WorldDriver
 from kvlab.lab.drivers.simulated import BUDGET_S
-from kvlab.lab.lines import do_line, explained, failure_of, result_of
+from kvlab.lab.lines import do_line, explained, result_of
 from kvlab.lab.sentences.narrator import SETTLE_MS
 from kvlab.lab.sentences.narrator import Narrator as Narrator
 from kvlab.lab.sentences.tell import crowd
 from kvlab.lab.signals import ending_signals
-from kvlab.lab.tours.tour import Tour
+from kvlab.lab.tours.stepping import Stepper, verb
+from kvlab.lab.tours.tour import Tour, check_command
 from kvlab.script.commands import StartCluster
 from kvlab.script.help import help_on
+from kvlab.script.step import Step
 from kvlab.text.wrapping import sentences as sentences_of
 from kvlab.text.wrapping import width
 from kvlab.trace.events import AnyEvent
@@ -112,13 +115,15 @@ class Plain:
         offer = tour.offer(self.driver.model)
         if not offer.over:
             self.print(offer.text)
-            for line in (*offer.setup, *offer.lines):
-                if not await self._run_line(line, quiet=True):
-                    break
-                if line.startswith("load"):
-                    self.print(crowd(self.driver.model))
-            tour.done(offer, self.driver.model)
+            await _InText(self).take(tour, offer)
+            await self._settle()
             offer = tour.offer(self.driver.model)
+        if offer.stopped is not None:
+            self.print(f"{offer.stopped}\nSo the tour stops here.")
+            if offer.check is not None:
+                self.print(f"To find the mistake, run: {check_command(self.driver.config, offer.check)}")
+            self.print("To try this step again on a fresh cluster, type: next")
+            return
         if not offer.over:
             self.print(f"Type next for step {offer.number} of {offer.of}: {offer.text}")
             return
@@ -157,12 +162,11 @@ class Plain:
         elif actions.find_word(" ".join(text.split()), self.driver.model.shown.what) is not None:
             self.print(f"{text}: only the lab on a screen can do that.")
         else:
-            await self._run_line(text)
+            await self.run_line(text, self.result_of)
 
-    async def _run_line(self, text: str, *, quiet: bool = False) -> bool:
+    async def run_line(self, text: str, result: Callable[[Step], str]) -> bool:
         """Run a command, and print its sentences, then its result. Return whether it was possible."""
         said: list[str] = []
-        result = failure_of if quiet else self.result_of
         self.crash = self.crash or self.driver.world.crash
         done = await do_line(text, self.driver, said.append, result=result)
         await self._settle()
@@ -174,6 +178,23 @@ class Plain:
         if self._narrator.waiting:
             await asyncio.sleep(SETTLE_MS / 1000)
             self._print_all(self._narrator.rest())
+
+
+class _InText(Stepper):
+    """A step of the tour, as sentences."""
+
+    def __init__(self, plain: Plain) -> None:
+        super().__init__(plain.driver)
+        self._plain = plain
+
+    async def run_line(self, line: str, result: Callable[[Step], str], *, watched: bool) -> bool:
+        possible = await self._plain.run_line(line, result)
+        if possible and verb(line) == "load":
+            self._plain.print(crowd(self.driver.model))
+        return possible
+
+    def show_wait(self, sentence: str) -> None:
+        self._plain.print(sentence)
 
 
 async def run_plain(plain: Plain) -> None:

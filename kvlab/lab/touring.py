@@ -7,7 +7,9 @@ from collections.abc import Callable
 
 from kvlab.lab.picture.film import SORT_S
 from kvlab.lab.runner import Runner
+from kvlab.lab.tours.stepping import Interrupted, Stepper, verb
 from kvlab.lab.tours.tour import Offer, Tour
+from kvlab.script.step import Step
 
 READ_S = 1.2
 """Seconds to read a sentence before the next line of the same step."""
@@ -20,6 +22,7 @@ class Touring:
     def __init__(self, runner: Runner) -> None:
         self.runner, self.read_s = runner, READ_S
         self.busy = False  # a step is being taken
+        self._stepper: _OnScreen | None = None
         self.on_end: Callable[[], None] = lambda: None  # called after the last step
         self.start_over()
 
@@ -33,7 +36,13 @@ class Touring:
     @property
     def is_alone(self) -> bool:
         """Whether you have done nothing with the cluster but follow the tour."""
-        return self.runner.lines_begun == self._lines_begun
+        in_step = self._stepper.lines_begun if self._stepper else 0
+        return self.runner.lines_begun == self._lines_begun + in_step
+
+    @property
+    def waiting(self) -> str:
+        """What the step waits for, if that takes longer than usual."""
+        return self._stepper.waiting if self._stepper else ""
 
     def offer(self) -> Offer:
         """Return the next step."""
@@ -42,22 +51,21 @@ class Touring:
         return self._tour.offer(self.runner.driver.model)
 
     async def take(self) -> None:
-        """Take the next step. It ends early if you do something yourself, or if it can't get its cluster."""
+        """Take the next step. It ends early if you do something yourself, or if it goes differently."""
         if self.busy:
             return
         offer, tour = self.offer(), self._tour
         self.busy = True
-        self._lines_begun += len(offer.setup) + len(offer.lines)
+        stepper = self._stepper = _OnScreen(self.runner, self.read_s)
         try:
-            refused = not await self._prepare(offer.setup)  # then the tour ends, and says why
-            if refused or await self._show(offer.lines):
-                tour.done(offer, self.runner.driver.model)
-                if offer.number == offer.of:
-                    self.on_end()
+            if await stepper.take(tour, offer) and offer.then.number > offer.of:
+                self.on_end()
             if self.runner.player.slow_motion:  # or the next step would flash up before the film begins
                 await self.runner.player.watched(2 * SORT_S)
         finally:
-            self.busy, self.runner.dirty = False, True
+            if tour is self._tour:
+                self._lines_begun += stepper.lines_begun
+            self.busy, self._stepper, self.runner.dirty = False, None, True
 
     async def settled(self, *, skip: bool = True) -> None:
         """Wait until the cluster has started, and the tour has ended its step. `skip`: without its film."""
@@ -66,31 +74,38 @@ class Touring:
                 self.runner.player.skip()
             await asyncio.sleep(SETTLE_S)  # `watched` would undo the skip, and the tour would wait forever
 
-    async def _prepare(self, lines: tuple[str, ...]) -> bool:
-        """Do these lines without slow motion. Returns False if their fresh cluster was refused."""
-        player = self.runner.player
-        player.hurried = True
+
+class _OnScreen(Stepper):
+    """A step whose setup has no slow motion. Each other line waits for the film of the one before it."""
+
+    def __init__(self, runner: Runner, read_s: float) -> None:
+        super().__init__(runner.driver)
+        self.lines_begun, self.waiting = 0, ""
+        self._runner, self._read_s = runner, read_s
+        self._lines_before, self._log = runner.lines_begun, runner.driver.timeline
+        self._watched = ""  # the last line with a film
+
+    async def before_line(self) -> None:
+        if self._watched:
+            await self._runner.player.watched(0.0 if verb(self._watched) == "wait" else self._read_s)
+        if self.is_interrupted() or self._runner.why_not_do():
+            raise Interrupted
+
+    async def run_line(self, line: str, result: Callable[[Step], str], *, watched: bool) -> bool:
+        player = self._runner.player
+        self.lines_begun += 1
+        self._watched, player.hurried = line if watched else "", not watched
         try:
-            for line in lines:
-                if not await self.runner.do(line) and _verb(line) == "cluster":
-                    return False
-                player.skip()
+            return await self._runner.do(line, result)
         finally:
-            player.hurried = False
-        return True
+            if not watched:
+                player.skip()
+                self._log = self.driver.timeline
+            self.waiting, player.hurried = "", False
 
-    async def _show(self, lines: tuple[str, ...]) -> bool:
-        """Do these lines, and let each one's film end before the next. Returns False if you came between."""
-        runner, log = self.runner, self.runner.driver.timeline
-        for number, line in enumerate(lines, start=1):
-            mine = runner.lines_begun + 1
-            await runner.do(line)
-            if number < len(lines):
-                await runner.player.watched(0.0 if _verb(line) == "wait" else self.read_s)
-                if runner.lines_begun != mine or runner.driver.timeline is not log:
-                    return False
-        return True
+    def show_wait(self, sentence: str) -> None:
+        self.waiting, self._runner.dirty = sentence, True
 
-
-def _verb(line: str) -> str:
-    return line.partition(" ")[0]
+    def is_interrupted(self) -> bool:
+        runner, mine = self._runner, self._lines_before + self.lines_begun
+        return runner.lines_begun != mine or runner.driver.timeline is not self._log

@@ -14,4 +14,6 @@ def wrong_answer(chapter: Chapter, name: str) -> str:
         return wrong
     wrong = re.sub(r"^from solution import (\w+) as (\w+)$", r"\2 = \1", wrong, flags=re.MULTILINE)
     wrong = re.sub(r"^from solution import [\w, *]+$", "", wrong, flags=re.MULTILINE)
+    module = "import types\nsolution = types.SimpleNamespace(**globals())"
+    wrong = re.sub(r"^import solution$", module, wrong, flags=re.MULTILINE)
     return chapter.file("solution.py").read_text(encoding="utf-8") + wrong

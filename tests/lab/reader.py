@@ -75,6 +75,7 @@ class Reader:
             if i < len(offer.setup):
                 self.film.read(self.run.timeline, self.run.timeline.end)
                 self.film.skip()
+        assert offer.mismatch(self.model) is None
         self.tour.done(offer, self.model)
         self.watch()
         return offer

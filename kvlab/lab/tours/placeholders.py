@@ -12,6 +12,9 @@ from kvlab.core.ring import Ring
 from kvlab.lab.cart import CART
 from kvlab.messages import Member, NodeId, RingSpec
 
+WITHIN_MS_MIN = 10_000
+"""Time that a wait gets even with quick heartbeats, because the machine may be slow."""
+
 
 def placeholders_of(config: ClusterConfig) -> dict[str, str]:
     """Return the words that a step of a tour can have in braces.
@@ -21,6 +24,7 @@ def placeholders_of(config: ClusterConfig) -> dict[str, str]:
     a, b, c  the replicas of her cart. `a` is the one that `front` asks first, and only `c` can be `front`
     not_a    all servers but `a`
     keeper   the stand-in for `a`
+    covered  those of `a` and `b` that get a stand-in while both are dead, and `keepers` these stand-ins
     zone     the zone of `a`, and `mate` its other server
     new      the next free name
     moving   another customer's cart, which moves to `new` if that server joins
@@ -28,15 +32,22 @@ def placeholders_of(config: ClusterConfig) -> dict[str, str]:
     empty    what makes `restart` wipe a disk, if there is one
     round    a time in which a heartbeat gets around
     notice   a time after which all servers have noticed a failure, and `within` a generous limit for that
+    compared the same limit for a comparison of trees
     """
-    fail_ms = config.fail_ms + 5 * config.gossip_ms
+    fail_ms = notice_ms(config)
     ring = RingSpec(0, config.members(), config.vnodes)
     return _servers(ring, config.n, stages.find(config.stage).ring) | {
         "empty": "empty" if config.durable else "",
         "round": f"{3 * config.gossip_ms}ms",
         "notice": f"{fail_ms}ms",
-        "within": f"within {3 * fail_ms + 10 * config.antientropy_ms}ms",
+        "within": f"within {max(3 * fail_ms, WITHIN_MS_MIN)}ms",
+        "compared": f"within {3 * fail_ms + 10 * config.antientropy_ms}ms",
     }
+
+
+def notice_ms(config: ClusterConfig) -> int:
+    """Return a time after which all servers have noticed a failure."""
+    return config.fail_ms + 5 * config.gossip_ms
 
 
 @lru_cache(maxsize=8)
@@ -50,6 +61,8 @@ def _servers(spec: RingSpec, n: int, on_ring: bool) -> dict[str, str]:
     others = [name for name in names if name != a]
     halves = sorted(names, key=lambda name: name != front)
     middle, new = len(names) // 2, NodeId(f"n{len(names) + 1}")
+    places = placement.stand_ins(CART, [name for name in others if name != b])
+    keepers = {owner: node for owner, node in places if node != owner}
     return {
         "front": front,
         "ann": "" if front == names[0] else f"via {front}",
@@ -58,6 +71,8 @@ def _servers(spec: RingSpec, n: int, on_ring: bool) -> dict[str, str]:
         "c": c,
         "not_a": " ".join(others),
         "keeper": dict(placement.stand_ins(CART, others)).get(a, a),
+        "covered": " ".join(keepers),
+        "keepers": " ".join(keepers.values()),
         "zone": zones[a],
         "mate": next((name for name in names if name != a and zones[name] == zones[a]), a),
         "new": new,

@@ -2,18 +2,23 @@
 
     offer = tour.offer(model)
     ...  # run offer.setup, then offer.lines
-    tour.done(offer, model)
+    tour.done(offer, model)  # or tour.stop, if the step went differently
 
 The reader may do other things in between. Reads are harmless, and a step that is done by hand counts. After
 anything else, the tour would go another way. Then the tour offers to repeat it on a fresh cluster, up to the
 step where the reader left. So the number of the step never goes down.
+
+With the reader's code in the servers, a step by hand doesn't count, because nothing has checked its result.
 """
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable
 from functools import lru_cache
 from itertools import takewhile
+from pathlib import Path
+from shlex import quote
 
 import msgspec
 from msgspec.structs import replace
@@ -21,6 +26,7 @@ from msgspec.structs import replace
 from kvlab import stages
 from kvlab.config import ClusterConfig
 from kvlab.config_check import checked
+from kvlab.lab.tours.expectations import Expectation, Mismatch
 from kvlab.lab.tours.placeholders import placeholders_of
 from kvlab.lab.tours.table import PLAIN, SUMMARY, TOURS, TourStep
 from kvlab.script.commands import StartCluster
@@ -35,6 +41,8 @@ NO_FRESH_CLUSTER = (
     "The rest of the tour needs a fresh cluster, and this one has your data.\n"
     "To see it, start the lab without --data-dir."
 )
+NO_MISTAKE = "This tour found no mistake in your code. The checks try much more."
+TRY_AGAIN = "Try this step again, on a fresh cluster."
 
 
 class TourPoint(msgspec.Struct, frozen=True):
@@ -57,6 +65,21 @@ class Offer(msgspec.Struct, frozen=True, kw_only=True):
     over: bool = False
     ending: str = ""  # two lines, to show instead of the sentence
     next_stage: int | None = None
+    expects: tuple[Expectation, ...] = ()  # after the lines
+    invariants: tuple[Expectation, ...] = ()  # also after the setup
+    stopped: Mismatch | None = None  # why the step is offered again
+    check: int | None = None  # the chapter whose piece may be the cause of that
+
+    def mismatch_after_setup(self, model: Model) -> Mismatch | None:
+        return self._first_unmet(self.invariants, model)
+
+    def mismatch(self, model: Model) -> Mismatch | None:
+        """Return how this cluster differs from what the step should have led to."""
+        return self._first_unmet((*self.invariants, *self.expects), model)
+
+    def _first_unmet(self, expectations: Iterable[Expectation], model: Model) -> Mismatch | None:
+        names = placeholders_of(self.then.config)
+        return next(filter(None, (expectation(model, names) for expectation in expectations)), None)
 
 
 class Tour:
@@ -73,15 +96,19 @@ class Tour:
         self._spoiled = False  # the cluster had data before the tour began
         self._reached = True  # if not, the tour itself has failed, and to repeat it would be a circle
         self._refused = False  # the lab won't replace a cluster that has a data directory
+        self._stopped: tuple[Mismatch, list[str]] | None = None  # with the commands up to then
 
     def offer(self, model: Model) -> Offer:
         """Return the next step, for the cluster as it is now."""
+        if self._stopped is not None:
+            return self._after_stop(model, *self._stopped)
         if self._progress is None:
-            return self._step(TourPoint(model.config))
+            return self._opening(model.config)
         log = _commands(model)
         if self._progress.number > self._last or self._refused:
             return self._end(self._progress, quiet=log == self._log)
-        progress, begun = self._by_hand(self._progress, log[len(self._log) :])
+        by_hand = [] if model.config.own_code else log[len(self._log) :]
+        progress, begun = self._by_hand(self._progress, by_hand)
         step = self._steps[progress.number]
         if step is SUMMARY:
             return self._step(progress)
@@ -101,6 +128,7 @@ class Tour:
 
     def done(self, offer: Offer, model: Model) -> None:
         """Note that the lines of this offer have run. `model` is the cluster after them."""
+        self._stopped = None
         if offer.number == 0:
             self._spoiled = model.config.durable and any(node.generation for node in model.nodes.values())
         self._progress, self._log, self._done_ms = offer.then, _commands(model), model.at_ms
@@ -111,7 +139,27 @@ class Tour:
             other |= _without(self._log, HARMLESS) != _without(offer.then.lines, HARMLESS)
             self._spoiled, self._refused = False, model.config.durable and other
 
+    def stop(self, mismatch: Mismatch, model: Model) -> None:
+        """Note that the step went differently. The tour goes no further until that step has worked."""
+        self._stopped = mismatch, _commands(model)
+
     # -- offers ----------------------------------------------------------------------------------
+
+    def _opening(self, config: ClusterConfig) -> Offer:
+        """Return the first write. It only tests a piece, and only on an empty cluster that fits."""
+        offer = self._step(TourPoint(config))
+        foreseen = config.own_code and not config.durable and config == self._fitting(config)
+        return offer if foreseen else replace(offer, expects=(), invariants=())
+
+    def _after_stop(self, model: Model, mismatch: Mismatch, log: list[str]) -> Offer:
+        progress = self._progress or TourPoint(model.config)
+        again = self._repeat(progress, TRY_AGAIN)
+        if _commands(model) != log:  # the picture has moved on
+            return again
+        # Even a read can change a step: it repairs a copy, or gives its client a newer context.
+        ours = Counter(self._step(progress).then.lines) | Counter(progress.lines)
+        alone = Counter(_without(log, ("cluster",))) <= ours
+        return replace(again, stopped=mismatch, check=_suspect(model) if alone else None)
 
     def _step(self, progress: TourPoint) -> Offer:
         step, config, before = self._steps[progress.number], progress.config, progress.lines
@@ -123,9 +171,15 @@ class Tour:
         names = placeholders_of(replace(config, nodes=config.nodes + _added(before)))
         setup, lines = _filled(step.setup, names), _filled(step.lines, names)
         then = TourPoint(config, progress.number + 1, (*before, *setup, *lines))
-        text = step.text.format_map(names)
         return Offer(
-            text=text, number=progress.number, of=self._last, then=then, setup=(*fresh, *setup), lines=lines
+            text=step.text.format_map(names),
+            number=progress.number,
+            of=self._last,
+            then=then,
+            setup=(*fresh, *setup),
+            lines=lines,
+            expects=step.expects,
+            invariants=() if step is SUMMARY else self.plan.invariants,
         )
 
     def _repeat(self, progress: TourPoint, text: str) -> Offer:
@@ -133,7 +187,8 @@ class Tour:
         return Offer(text=text, number=progress.number, of=self._last, then=progress, setup=setup)
 
     def _end(self, progress: TourPoint, *, quiet: bool) -> Offer:
-        summary = f"Fixed: {self.plan.fixed}\nStill broken: {self.plan.broken}"
+        result = NO_MISTAKE if progress.config.own_code else f"Fixed: {self.plan.fixed}"
+        summary = f"{result}\nStill broken: {self.plan.broken}"
         if self.plan is PLAIN:
             summary = f"That was one run. Now break it yourself.\nOr type: kvlab fuzz {progress.config.stage}"
         return Offer(
@@ -150,7 +205,7 @@ class Tour:
 
     def _fitting(self, config: ClusterConfig) -> ClusterConfig:
         """Return the nearest settings with which the tour works. Later steps choose their own."""
-        if self._progress is None or self._progress.number > 1:
+        if self._progress is not None and self._progress.number > 1:
             return config
         nodes = min(max(config.nodes, self.plan.nodes[0]), self.plan.nodes[-1])
         return _possible(replace(config, nodes=nodes, **self.plan.settings))
@@ -190,6 +245,22 @@ class Tour:
 def next_tour(stage: int) -> int | None:
     """Return the stage whose tour follows this one. A design has the number 0, and no tour follows it."""
     return stage + 1 if stage and stage + 1 in TOURS else None
+
+
+def check_command(config: ClusterConfig, chapter: int) -> str:
+    """Return the command that checks this piece of the cluster, in a workspace or outside."""
+    assert config.own_code is not None
+    path = Path(config.own_code.files[chapter])
+    if path.is_relative_to(Path.cwd()):
+        path = path.relative_to(Path.cwd())
+    return f"kvlab check {chapter} --piece {quote(str(path))}"
+
+
+def _suspect(model: Model) -> int | None:
+    """Return the chapter of the piece that has raised an error, or else of the reader's last piece."""
+    files = model.config.own_code.files if model.config.own_code else {}
+    raised = {node.fault.file for node in model.nodes.values() if node.fault is not None}
+    return max(files, key=lambda number: (Path(files[number]).name in raised, number), default=None)
 
 
 def _possible(config: ClusterConfig) -> ClusterConfig:
