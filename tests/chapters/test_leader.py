@@ -14,6 +14,7 @@ from kvlab.cli import main
 from kvlab.course import pieces, workspace
 from kvlab.course.grade.gathering import gather
 from kvlab.course.progress import selection
+from kvlab.course.progress.file import EXERCISES
 from kvlab.course.runner.grader_process import run
 from tests.helpers.archives import AS_DATA
 
@@ -96,7 +97,7 @@ def finished(mine, tmp_path):
         archive.extractall(released := tmp_path / "released", **AS_DATA)
     for chapter in map(pieces.chapter, NINE):
         shutil.copyfile(released / chapter.piece, mine.piece(chapter))
-        for exercise in workspace.EXERCISES:
+        for exercise in EXERCISES:
             mine.note(chapter.number, exercise)
     return mine
 

@@ -82,17 +82,17 @@ def test_released_exercises_open_and_download_as_they_did(page: Page, stored: di
 
 
 @pytest.mark.parametrize(
-    ("release", "address", "entry"),
+    ("release", "path", "entry"),
     [
         ("05cd8c52", "exercises/?chapter=stale-cache", "stale-cache"),
         ("41dd21f1", "workbench/", "design-dynamo_0"),
     ],
 )
-def test_released_wins_and_code_download_as_they_did(page: Page, release, address, entry) -> None:
+def test_released_wins_and_code_download_as_they_did(page: Page, release, path, entry) -> None:
     entries = json.loads((RELEASED / f"browser-{release}.json").read_text(encoding="utf-8"))
     page.goto("start/")
     page.evaluate("entries => Object.assign(localStorage, entries)", entries)
-    open_page(page, address)
+    open_page(page, path)
     assert written(page) == json.loads(entries[f"kvlab-exercise-{entry}"])["text"]
     open_page(page, "exercises/")
     with (
