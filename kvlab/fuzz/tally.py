@@ -6,7 +6,7 @@ import math
 from collections import Counter
 
 from kvlab.errors import listed
-from kvlab.fuzz.judge import Judged
+from kvlab.fuzz.judge import Judged, Kind
 from kvlab.fuzz.plan import ORDER
 from kvlab.promises import BACK, EXPIRED, Fault
 from kvlab.script.commands import Put
@@ -25,6 +25,8 @@ class FuzzTally:
         self.nodes: set[int] = set()
         self.faults: Counter[Fault] = Counter()
         self.checks: Counter[str] = Counter()
+        """How many runs have decided each check."""
+        self._first_undecided: dict[str, Judged] = {}
         self.pointless: dict[str, str] = {}
         """The checks that nothing in these runs could fail, and why."""
         self.most_keys = self.longest_ms = 0
@@ -36,17 +38,32 @@ class FuzzTally:
         self.answered += run.answered
         self.nodes.add(run.plan.config().nodes)
         self.faults.update(run.plan.faults)
+        decided = run.decided
         for name in run.plan.checks:
             if reason := self._why_pointless(name):
                 self.pointless[name] = reason
-            else:
+            elif name in decided:
                 self.checks[name] += 1
+            elif run.kind is Kind.UNDECIDED:
+                self._first_undecided.setdefault(name, run)
         puts = [at.command for at in run.plan.operations if isinstance(at.command, Put)]
         self.most_keys = max(self.most_keys, len({put.key for put in puts}))
         self.longest_ms = max(self.longest_ms, int(run.plan.end_ms))
         self.has_repeats |= len({put.value for put in puts}) < len(puts)
         if not run.plan.checks:
             self.unchecked += 1
+
+    @property
+    def never_decided(self) -> dict[str, Judged]:
+        """Return the checks that no run has decided, each with the first run that should have."""
+        return {name: run for name, run in self._first_undecided.items() if name not in self.checks}
+
+    @property
+    def inconclusive(self) -> str:
+        """Say why these runs aren't a pass, even if none has failed. "" if they are one."""
+        for name, run in self.never_decided.items():
+            return f"No run could decide {name}: {run.sentence}"
+        return "" if self.checks else "No run checked a promise"
 
     def _why_pointless(self, check: str) -> str:
         if check == EXPIRED and not self.stage.expiry:
@@ -86,5 +103,5 @@ class FuzzTally:
         return lines
 
     def fields(self) -> dict[str, object]:
-        """Return the same for a program: how many runs had each fault and each check."""
+        """Return the same for a program: how many runs had each fault, and decided each check."""
         return {"runs": self.runs, "nodes": sorted(self.nodes), "faults": self.faults, "checks": self.checks}

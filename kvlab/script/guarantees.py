@@ -23,7 +23,7 @@ from kvlab.check.sessions import monotonic_reads, read_your_writes
 from kvlab.check.siblings import all_siblings
 from kvlab.check.writes import expired_is_gone, failed_is_failed, no_lost_writes, no_resurrection
 from kvlab.copies import Key
-from kvlab.errors import KvlabError, UserError
+from kvlab.errors import KvlabError, Outcome, UserError
 from kvlab.messages import NodeId
 from kvlab.script.client import Client
 from kvlab.stage import NAME_REPLICAS
@@ -83,6 +83,8 @@ async def _judge(client: Client, claim: str) -> Judgement:
     if claim == "one-leader":
         return one_leader(client.leaders)
     if claim == "exact-trees":
+        if len(client.world.up()) < min(2, len(client.world.members())):
+            return Judgement(Verdict.UNDECIDED, "an exchange needs two running nodes")
         if mistake := await wrong_exchange(as_simulator(client.world)):
             return Judgement(Verdict.ILLEGAL, mistake)
         return Judgement(Verdict.OK, "every exchange finds the keys that differ, and no others")
@@ -93,7 +95,11 @@ async def _judge(client: Client, claim: str) -> Judgement:
     )  # two operations can be equal
     # Keys with a complete history come first, because only they can prove a failure.
     history.sort(key=lambda op: op.key in client.forgotten)
-    return _judge_history(client.world, claim, history, final)
+    judgement = _judge_history(client.world, claim, history, final)
+    has_read = any(op.kind == "get" and op.outcome is Outcome.OK for op in history)
+    if judgement.verdict is Verdict.OK and final and not has_read:
+        return Judgement(Verdict.UNDECIDED, "no read got an answer, not even at the end")
+    return judgement
 
 
 def _judge_history(
@@ -115,7 +121,7 @@ def _judge_history(
             return monotonic_reads(history)
         case "linearizable":
             several = next((op for op in history if op.kind == "get" and len(op.found) > 1), None)
-            if several and world.stage.calls:  # or a design could pass by leaving each run undecided
+            if several:  # a register has one value
                 return illegal(f"a read found siblings: {in_words(several.found)}", wrong=several)
             return linearizable(history, as_simulator(world).written if world.kind == "sim" else {})
         case "failed-is-failed":
@@ -126,6 +132,8 @@ def _judge_history(
 
 
 async def _convergence(world: World) -> Judgement:
+    if not world.up():
+        return Judgement(Verdict.UNDECIDED, "no node is running. Restart or resume them first")
     stage, found = world.stage, await copies(world)
     if stage.places:
         for key in found:

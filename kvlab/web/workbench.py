@@ -20,6 +20,7 @@ from kvlab.fuzz import report
 from kvlab.fuzz.hunting import hunt
 from kvlab.fuzz.judge import Judged, Kind
 from kvlab.fuzz.search import hurried, search
+from kvlab.fuzz.tally import FuzzTally
 from kvlab.script.parse import Scenario, ScriptError
 from kvlab.script.rehearsal import rehearsed
 from kvlab.script.run import config_of
@@ -83,8 +84,11 @@ class Workbench:
         return {"printed": [f"{one.at_ms:6.0f} ms  {one.node}  {one.text}" for one in self._prints]}
 
     def fuzz(self, seed: int) -> dict[str, Any]:
-        """Return how many `runs` passed. If one fails, add its `headline`, `why`, `film` and `diagram`."""
-        runs = 0
+        """Return how many `runs` passed. If one fails, add its `headline`, `why`, `film` and `diagram`.
+
+        If they leave a promise undecided, `inconclusive` says so.
+        """
+        runs, tally = 0, FuzzTally(stages.find(declared(FILE)))
         for judged in hunt(search(hurried(declared(FILE)), [seed])):
             if judged.kind is Kind.OURS:
                 return {"runs": runs, "headline": judged.headline}
@@ -92,7 +96,8 @@ class Workbench:
                 replay = f"kvlab fuzz {FILE} --seeds {seed}..{seed}"
                 return {"runs": runs, "headline": judged.headline} | _failure(judged, replay)
             runs += judged.kind is Kind.HOLDS
-        return {"runs": runs}
+            tally.add(judged)
+        return {"runs": runs} | ({"inconclusive": tally.inconclusive} if tally.inconclusive else {})
 
     def day(self, number: int) -> dict[str, Any]:
         """Return the day's `lines`. If it fails, add its `headline`, and if we can, `why` and `film`."""

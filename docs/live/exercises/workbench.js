@@ -245,15 +245,18 @@ class Workbench extends HTMLElement {
 
   async fuzz(ask) {
     let passed = 0;
+    const undecided = [];
     for (let seed = 1; seed <= SEEDS; seed++) {
       this.say(`The fuzzer tries seed ${seed} of ${SEEDS}. So far, ${passed} runs have passed.`);
-      const { runs, headline, why, film, line, diagram } = await ask("fuzz", { seed });
+      const { runs, inconclusive, headline, why, film, line, diagram } = await ask("fuzz", { seed });
       passed += runs;
+      if (inconclusive) undecided.push(inconclusive);
       if (!headline) continue;
       Object.assign(this.$(".kv-diagram"), { hidden: !diagram, open: !why });
       this.$(".kv-diagram pre").textContent = diagram;
       return this.showFailure({ headline, why, film, line });
     }
+    if (undecided.length === SEEDS) return this.say(`This isn't a pass. ${undecided[0]}.`);
     this.say(`The fuzzer gives up: ${passed} runs with three and five nodes have passed. That's no proof, because other runs exist.`);
   }
 

@@ -15,6 +15,7 @@ from kvlab.fuzz.hunting import hunt
 from kvlab.fuzz.judge import UNREPEATABLE, Judged, Kind
 from kvlab.fuzz.search import search
 from kvlab.fuzz.shrink import WORK
+from kvlab.fuzz.tally import FuzzTally
 from kvlab.promises import BACK, DENIED, GUARANTEES, LINEAR, SAME, SIBLINGS, Promised
 from kvlab.trace import events
 
@@ -32,13 +33,20 @@ def random_runs(visit: Visit, rung: Rung, *, shrinks: bool) -> None:
     config = replace(visit.config, stage=replace(stages.find(visit.config.stage), promises=promises))
     first = 1000 * config.seed + 100 * visit.project.checks.index(rung)
     runs = search(config, range(first, first + rung.seeds), sizes=(), graded=True)
+    tally, bad = FuzzTally(stages.find(config.stage)), None
     with closing(runs):
-        bad = next((run for run in runs if run.failed or run.kind is Kind.OURS or METER.error), None)
+        for run in runs:
+            if run.failed or run.kind is Kind.OURS or METER.error:
+                bad = run
+                break
+            tally.add(run)
     if bad is not None:
         work = WORK / 2 if shrinks and METER.error is None else 0  # an endless loop's line says it all
         starter = visit.project.starter_text if visit.project.starter else ""
         (small,) = hunt((run for run in [bad]), work=work, apart=visit.afterwards, starter=starter)
         raise _complaint(visit.project, small)
+    for run in tally.never_decided.values():
+        raise _complaint(visit.project, run)
 
 
 def _complaint(project: Project, run: Judged) -> Complaint:
@@ -46,6 +54,8 @@ def _complaint(project: Project, run: Judged) -> Complaint:
     lines = run.plan.commands()[1:]
     if fault := next((event for event in run.events if isinstance(event, events.NodeFault)), None):
         complaint = crashed(fault, why, lines)
+    elif run.kind is Kind.UNDECIDED:
+        complaint = Complaint(f"a run that shows {run.claim}", f"no run does: {run.sentence}", why, lines)
     elif run.kind is not Kind.VIOLATED:
         complaint = Complaint("a server that keeps running", run.sentence, why, lines)
         complaint.outcome = CheckOutcome.OURS if run.kind is Kind.OURS else CheckOutcome.RAISED

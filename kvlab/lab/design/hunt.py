@@ -18,11 +18,13 @@ from typing import Literal
 
 import msgspec
 
+from kvlab import stages
 from kvlab.design.declaring import WARNINGS, declared
 from kvlab.errors import KvlabError, listed
 from kvlab.fuzz.hunting import hunt
 from kvlab.fuzz.judge import Judged, Kind
 from kvlab.fuzz.search import hurried, search
+from kvlab.fuzz.tally import FuzzTally
 from kvlab.script.commands import StartCluster
 from kvlab.text.wrapping import short_path
 from kvlab.why.explanation import Explanation
@@ -60,6 +62,7 @@ def _searching(path: Path, elsewhere: bool) -> Iterator[HuntResult | None]:
     passed, sizes = 0, set[int]()
     try:
         config = hurried(declared(path))
+        tally = FuzzTally(stages.find(config.stage))
         for run in hunt(
             search(config, SEEDS, until=time.time() + SEARCH_S),
             elsewhere=passes_elsewhere if elsewhere else None,
@@ -67,6 +70,7 @@ def _searching(path: Path, elsewhere: bool) -> Iterator[HuntResult | None]:
             if run.failed or run.kind is Kind.OURS:
                 yield _failure(run)
                 return
+            tally.add(run)
             if run.kind is Kind.HOLDS:
                 passed += 1
                 sizes.add(run.plan.config().nodes)
@@ -75,6 +79,9 @@ def _searching(path: Path, elsewhere: bool) -> Iterator[HuntResult | None]:
         yield HuntResult("unusable", str(error))
         return
     more = f"To try more, type: kvlab fuzz {shlex.quote(str(config.stage))}"
+    if tally.runs and tally.inconclusive:
+        yield HuntResult("unsure", f"This isn't a pass. {tally.inconclusive}. {more}")
+        return
     if not passed:
         yield HuntResult("unsure", f"The fuzzer couldn't judge any run in {SEARCH_S:.0f} s. {more}")
         return
