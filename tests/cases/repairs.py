@@ -50,6 +50,16 @@ def owners_only(condition):
 """
 
 
+def trusting(condition):
+    """One owner and a stand-in are enough, if their `copies` meet this condition."""
+    ask = f"""        answers = await self.each(asked, method, key, *args)
+        copies = list(answers.values())
+        if len(set(answers) & set(owners)) < 2 and not (len(copies) == 2 and {condition}):
+            raise kvlab.Unknown("fewer than two owners have answered")
+"""
+    return [(ASK, ask)]
+
+
 def filling_if(condition, before):
     return f"""        {before}
         value = await self.call(DATABASE, self.read, key)
@@ -250,6 +260,9 @@ WRONG = {
         "last to arrive wins": [(NEWER, NEWER.replace(">", ">="))],
         "has a finer clock": [("int(self.now())", "self.now()")],
         "breaks ties by the coordinator": [("int(self.now())", "10 * int(self.now()) + self.nodes.index(self.me)")],
+        "breaks ties by 100 lots": [("int(self.now())", "int(self.now()) * 100 + self.random.randrange(100)")],
+        "breaks ties by a million lots": [("int(self.now())", "int(self.now()) * 10**6 + self.random.randrange(10**6)")],
+        "breaks ties by a hash": [("int(self.now())", "int(self.now()) * 10**6 + self.hash(value) % 10**6")],
         "compares only values": [(NEWER, 'if value > self.store.get(key, ""):')],
     },
     "dropped-write": {
@@ -260,6 +273,7 @@ WRONG = {
         "counts its starts on the disk": counting_as(
             'f"{self.me}-{len(self.disk.log)}"', first='self.disk.log.append("start")'
         ),
+        "draws one of 1000 names": counting_as('f"{self.me}-{self.random.randrange(1000)}"'),
         "asks a majority first": [
             (
                 "        counts = {}\n",
@@ -300,6 +314,9 @@ WRONG = {
         "counts the owners among the first two": [
             (ASK, f'{ASK}        if len(set(answers) & set(owners)) < 2:\n            raise kvlab.Unknown("too few")\n')
         ],
+        "reads from a stand-in that agrees": trusting("not args and copies[0] == copies[-1] != NOTHING"),
+        "reads from a stand-in that is newer": trusting("not args and max(answers, key=answers.get) not in owners and len(set(copies)) > 1"),
+        "believes two that have nothing": trusting("not args and set(copies) == {NOTHING}"),
         "has no stand-in": [("self.each(asked,", "self.each(owners,")],
     },
     "zombie": {
@@ -367,11 +384,15 @@ FAILS_FIRST = {
         "last to arrive wins": "survives_the_attack",
         "has a finer clock": "survives_the_attack",
         "breaks ties by the coordinator": "survives_one_coordinator",
+        "breaks ties by 100 lots": "survives_the_attack",
+        "breaks ties by a million lots": "survives_the_attack",
+        "breaks ties by a hash": "survives_the_attack",
         "compares only values": "answers",
     },
     "dropped-write": {
         "keeps equal clocks as siblings": "survives_the_attack",
         "counts its starts on the disk": "survives_the_attack",
+        "draws one of 1000 names": "survives_the_attack",
         "asks a majority first": "survives_an_old_copy",
         "begins an epoch only without a copy": "survives_an_old_copy",
         "keeps a later timestamp": "still_uses_clocks",
@@ -391,6 +412,9 @@ FAILS_FIRST = {
         "repairs only writes": "survives_the_attack",
         "needs three answers": "survives_the_attack",
         "counts the owners among the first two": "two_owners_are_enough",
+        "reads from a stand-in that agrees": "survives_the_attack",
+        "reads from a stand-in that is newer": "survives_the_attack",
+        "believes two that have nothing": "survives_the_attack",
         "has no stand-in": "two_owners_are_enough",
     },
     "zombie": {

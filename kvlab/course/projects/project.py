@@ -22,8 +22,8 @@ from kvlab.errors import UserError, listed
 from kvlab.promises import BACK, LINEAR, SAME, SIBLINGS, Fault
 from kvlab.script.demos import chapters_folder
 
-FORMAT = 2
-"""A file may name it: `format = 2`. Otherwise it has the first, without casts, siblings and two trials."""
+FORMAT = 3
+"""A file may name it: `format = 3`. 2 adds casts, siblings and two trials, and 3 a cast's `seed`."""
 
 OURS = ("always-open", "too-big", "gift-card")
 CASES = (

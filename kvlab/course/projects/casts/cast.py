@@ -28,3 +28,5 @@ class Cast(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """The most games that the opponent plays in each turn."""
     turns: tuple[str, ...] = ()
     """Servers that take each other's places in turn."""
+    seed: Annotated[int, Meta(ge=0)] | None = None
+    """Of its clusters, if it needs certain random numbers. None: that of all other runs."""

@@ -109,10 +109,11 @@ def _kinds_in(starter_text: str) -> Collection[str]:
 
 def attack(visit: Visit, rung: Rung, *, only_follows_up: bool = True) -> None:
     """Play the casts of this check. Raises Complaint."""
-    # With `chance=named`, the name after `as` would be that of one request, and not a customer.
-    theirs = Visit(visit.project, replace(visit.config, chance="stream"))
     for cast in visit.project.casts:
         if cast.check == rung.name:
+            seed = visit.config.seed if cast.seed is None else cast.seed
+            # With `chance=named`, the name after `as` would be that of one request, and not a customer.
+            theirs = Visit(visit.project, replace(visit.config, chance="stream", seed=seed))
             for lines in in_turns(cast, visit.project.nodes):
                 _play_games(theirs, CastTable(theirs, cast, lines, only_follows_up), cast.games)
 
