@@ -5,6 +5,7 @@ from __future__ import annotations
 from functools import partial
 from itertools import permutations, product
 
+import cap as piece
 import msgspec
 from cap import CapNode, newest, reconcile
 
@@ -26,7 +27,7 @@ from kvlab.course.checking import (
     true,
     watch,
 )
-from kvlab.course.compare import agree, for_sequences, unwatched
+from kvlab.course.compare import PYTHONS_HASH, agree, for_sequences, other_hashes, unwatched
 from kvlab.errors import Busy, Outcome, ReplicasMissing, WritesLocked
 
 OLD, NEW = Version(b"old", 100), Version(b"new", 200)
@@ -40,6 +41,11 @@ TIMES = [0, 9, 10, 1_800_000_000_000, 1_800_000_000_000.001]
 def sent(copy):
     """Return this copy as it comes over the network: its fields are equal, but other objects."""
     return msgspec.msgpack.decode(msgspec.msgpack.encode(copy), type=Version)
+
+
+def in_another_process(function, *args):
+    with other_hashes(piece):
+        return function(*args)
 
 
 def each_pair(values, times):
@@ -113,6 +119,8 @@ def check_the_order_of_copies_does_not_matter():
             true(first in (a, b), "one of the two copies", first)
             got = call(newest, b, a)
             true(got == first, f"what you return in the other order: {as_typed(first)}", got)
+            got = call(in_another_process, newest, b, a)
+            true(got == first, f"the same copy as before: {as_typed(first)}", got, likely=PYTHONS_HASH)
         for a, b, c in permutations(copies, 3):
             begin()
             first = call(newest, call(newest, a, b), c)

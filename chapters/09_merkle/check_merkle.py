@@ -29,7 +29,7 @@ from kvlab.course.checking import (
     true,
     watch,
 )
-from kvlab.course.compare import agree, for_sequences, unwatched
+from kvlab.course.compare import PYTHONS_HASH, agree, for_sequences, other_hashes, unwatched
 from kvlab.course.work import work
 
 N1, N2 = Actor("n1"), Actor("n2")
@@ -56,6 +56,16 @@ def filled(contents, fanout, levels, kind=MerkleTree):
 def tree_of_keys(count, fanout=16, levels=3):
     """Make a tree with the keys k0, k1, ..."""
     return filled({b"k%d" % i: D1 for i in range(count)}, fanout, levels)
+
+
+def root_of(numbers):
+    """Return the root of a small tree that has got the keys with these numbers, in this order."""
+    return filled({b"k%d" % number: D1 for number in numbers}, 2, 2).hash(0, 0)
+
+
+def in_another_process(function, *args):
+    with other_hashes(piece):
+        return function(*args)
 
 
 # -- digests -------------------------------------------------------------------------------------
@@ -118,6 +128,8 @@ def check_digest_of_returns_the_same_16_bytes():
     )
     other = call(digest_of, Siblings(SEEN, (MILK, BREAD)))
     true(other == digest, "the same digest as in the previous call", other, "it's the same copy")
+    other = call(in_another_process, digest_of, Siblings(SEEN, (MILK, BREAD)))
+    true(other == digest, "the same digest as in the previous call", other, likely=PYTHONS_HASH)
 
 
 @about("digest_of")
@@ -256,6 +268,11 @@ def check_same_keys_give_the_same_root():
     other.update(a, D1)
     root, got = one.hash(0, 0), other.hash(0, 0)
     true(got == root, "the same root as `one`", got)
+    begin()
+    root, got = call(root_of, range(70)), call(root_of, range(69, -1, -1))
+    true(got == root, "the same root as in the previous call", got, "only the order is different")
+    got = call(in_another_process, root_of, range(70))
+    true(got == root, "the same root as in the first call", got, likely=PYTHONS_HASH)
 
 
 @about("MerkleTree.update")

@@ -6,15 +6,19 @@ millisecond on each call that it makes up. A seeded `Random` tries thousands of 
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
 from random import Random
+from types import ModuleType
 from typing import Any, TypeVar, cast
 
-from kvlab.course.checking import Watched, as_typed, begin, part, same, seeds, setup, wrong
+from kvlab.course.checking import Seen, Watched, as_typed, begin, part, same, seeds, setup, wrong
 from kvlab.errors import KvlabError
 
 T = TypeVar("T")
 Step = TypeVar("Step")
+
+PYTHONS_HASH = Seen("did you use Python's `hash()`? It differs in each process, so replicas can disagree.")
 
 
 def for_sequences(
@@ -77,6 +81,24 @@ def agree(
     else:
         same(part(view, yours(*args)), view(expected), why)
     return expected
+
+
+@contextmanager
+def other_hashes(piece: ModuleType) -> Iterator[None]:
+    """Give the piece the `hash()` of another process. All nodes of the simulator have the same one."""
+    if "hash" in vars(piece):  # a function of its own
+        yield
+        return
+    vars(piece)["hash"] = lambda thing: hash(thing) if _is_numeric(thing) else ~hash(thing)
+    try:
+        yield
+    finally:
+        del vars(piece)["hash"]
+
+
+def _is_numeric(thing: object) -> bool:
+    """Return whether this has only numbers in it. Their hash is the same in each process."""
+    return all(map(_is_numeric, thing)) if isinstance(thing, tuple) else isinstance(thing, int | float)
 
 
 def unwatched(watched: T) -> T:
