@@ -19,6 +19,7 @@ from kvlab.core import membership as reference
 from kvlab.core.detectors import Belief, TimeoutDetector
 from kvlab.course.checking import (
     Received,
+    Seen,
     about,
     begin,
     call,
@@ -32,7 +33,7 @@ from kvlab.course.checking import (
     true,
     watch,
 )
-from kvlab.course.compare import agree, for_sequences
+from kvlab.course.compare import agree, for_sequences, unwatched
 from kvlab.errors import OperationError, PeerRefused, PeerSilent
 from kvlab.messages import Gossip, Gossiped, Member, NodeId, RingSpec, Row
 
@@ -871,6 +872,17 @@ def some_news(random):
     return [random.choice((row, row, None)) for row in rows]
 
 
+def only_the_living(members, asked, others):
+    """Name the mistake, if the rounds have left out nodes, and all of those are suspected or failed."""
+    left_out = [node for node in others if node not in asked]
+    if not left_out or any(unwatched(members).membership.belief(node) == ALIVE for node in left_out):
+        return ""
+    return Seen(
+        "did you pick only from the living nodes? Pick suspected and failed ones too. After a partition, "
+        "each half thinks that the other is dead. If neither half speaks first, they never find out."
+    )
+
+
 def take_turns(fanout, news):
     _, members = alone(fanout)
     others = [N2, N3, N4]
@@ -888,12 +900,14 @@ def take_turns(fanout, news):
             f"{count} different nodes of {others}",
             asked,
             likely=saw(len(set(asked)) < len(asked) and count == len(asked), twice)
-            or saw(asked == others, everyone),
+            or saw(asked == others, everyone)
+            or only_the_living(members, asked, others),
         )
     # By chance, one of five nodes is left out of 100 rounds once in a billion times.
     asked = call(asked_in_rounds, members, 100 // fanout)
     always = "do you pick the same nodes again and again? If they are dead, you never hear any news."
-    same(asked, others, "each node must get its turn", saw(len(asked) == fanout, always))
+    likely = only_the_living(members, asked, others) or saw(len(asked) == fanout, always)
+    same(asked, others, "each node must get its turn", likely)
 
 
 @about("Members.round")

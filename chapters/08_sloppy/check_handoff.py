@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from contextlib import suppress
 from functools import partial
 
 import msgspec
@@ -64,18 +65,6 @@ def box_of(hints_max: int = 10) -> HintBox:
 # -- stand-ins -----------------------------------------------------------------------------------
 
 
-@about("Placement.stand_ins")
-def check_healthy_replicas_get_their_own_copies():
-    """A healthy replica gets its own copy."""
-    placement = watch(six_nodes, name="placement")
-    same(placement.stand_ins(KEY, NODES), [(N3, N3), (N4, N4), (N6, N6)])
-    same(
-        placement.stand_ins(KEY, [N3, N4, N6]),
-        [(N3, N3), (N4, N4), (N6, N6)],
-        "it makes no difference that the other nodes are dead",
-    )
-
-
 @about("Placement.stand_ins", "Placement.stand_in")
 def check_stand_in_is_the_next_free_node_clockwise():
     """The stand-in is the next node clockwise that is healthy and not a replica of the key.
@@ -92,6 +81,18 @@ def check_stand_in_is_the_next_free_node_clockwise():
     same(placement.stand_in(KEY, [N1, N3, N5, N6], [N3, N6]), N1, "n2 is dead too")
     first = "did you choose the first three healthy nodes clockwise? Start with `self.replicas(key)`."
     same(placement.stand_ins(KEY, [N1, N2, N3, N5, N6]), [(N3, N3), (N4, N2), (N6, N6)], likely=first)
+
+
+@about("Placement.stand_ins")
+def check_healthy_replicas_get_their_own_copies():
+    """A healthy replica gets its own copy."""
+    placement = watch(six_nodes, name="placement")
+    same(placement.stand_ins(KEY, NODES), [(N3, N3), (N4, N4), (N6, N6)])
+    same(
+        placement.stand_ins(KEY, [N3, N4, N6]),
+        [(N3, N3), (N4, N4), (N6, N6)],
+        "it makes no difference that the other nodes are dead",
+    )
 
 
 @about("Placement.stand_ins", "Placement.stand_in")
@@ -119,6 +120,25 @@ def check_replica_is_asked_if_no_stand_in_is_left():
     same(placement.stand_ins(KEY, []), [(N3, N3), (N4, N4), (N6, N6)])
 
 
+def mistake_in_taken(healthy):
+    """Name what is wrong with the `taken` that stand_ins gives to stand_in, while n3 is dead."""
+    placement, passed = six_nodes(2), []
+    stand_in = placement.stand_in
+
+    def noting(key, healthy, taken):
+        passed.append(set(taken))
+        return stand_in(key, healthy, taken)
+
+    placement.stand_in = noting
+    with suppress(Exception):  # the check makes this call too, and shows its error
+        placement.stand_ins(KEY, healthy)
+    if not passed:
+        return ""
+    dead = "what do you pass as `taken`? Only nodes that get a copy belong there, and n3 is dead."
+    missing = "n4 and n6 are missing in your `taken`. All healthy replicas get a copy, so begin with them."
+    return saw(N3 in passed[0], dead) or saw(passed[0].isdisjoint([N4, N6]), missing)
+
+
 @about("Placement.stand_ins", "Placement.stand_in")
 def check_stand_in_prefers_a_zone_without_a_copy():
     """If there is a choice, the stand-in is in a zone that has no copy yet.
@@ -129,7 +149,7 @@ def check_stand_in_prefers_a_zone_without_a_copy():
     placement = watch(six_nodes, 2, name="placement")  # z1: n1 n3 n5, z2: n2 n4 n6
     healthy, why = [N1, N2, N4, N5, N6], "n2 is in z2, where n4 and n6 have copies already"
     same(placement.stand_in(KEY, healthy, [N4, N6]), N1, why)
-    taken = "what do you pass as `taken`? Only nodes that get a copy belong there, and n3 is dead."
+    taken = mistake_in_taken(healthy)
     same(placement.stand_ins(KEY, healthy), [(N3, N1), (N4, N4), (N6, N6)], why, taken)
     same(
         placement.stand_ins(KEY, [N2, N4, N6]),

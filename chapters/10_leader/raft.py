@@ -42,6 +42,7 @@ from kvlab.messages import Ballot, Entry, NodeId, Place, Voted
 from kvlab.services.campaign import Candidate
 
 # -- part 1: vote ----------------------------------------------------------------------------------
+# Start with `majority`.
 
 
 def majority(nodes: int) -> int:

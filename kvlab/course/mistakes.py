@@ -8,7 +8,7 @@ from __future__ import annotations
 import ast
 import inspect
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from textwrap import dedent
 
 import msgspec
@@ -104,15 +104,32 @@ def returned(function: Callable[..., object], got: object) -> str:
 
 def of_another_kind(got: object, expected: object) -> str:
     """Explain a result that has the wrong type, or whose items have. "" for any other."""
-    for kind, other in ((list, tuple), (tuple, list)):
-        if isinstance(got, kind) and isinstance(expected, other) and list(got) == list(expected):
+    differences = list(_differences(got, expected))
+    if differences and all({kind, other} == {list, tuple} for _, kind, other in differences):
+        place, kind, other = differences[0]
+        if not place:
             return f"The content is right, but it's a {kind.__name__}. Return a {other.__name__}."
+        return f"The content is right, but {place} is a {kind.__name__}. Make it a {other.__name__}."
     if isinstance(got, list | tuple) and isinstance(expected, list | tuple):
         kinds = {type(item) for item in got}
         if len(kinds) == 1 and expected and all(isinstance(item, str) for item in expected):
             (kind,) = kinds
             return f"Return names, not {kind.__name__} objects." if issubclass(kind, msgspec.Struct) else ""
     return ""
+
+
+def _differences(got: object, expected: object, place: str = "") -> Iterator[tuple[str, type, type]]:
+    """Yield where two values differ, at any depth, and their types there: `object` if the content differs."""
+    if isinstance(got, list | tuple) and isinstance(expected, list | tuple) and len(got) == len(expected):
+        if isinstance(got, list) != isinstance(expected, list):
+            yield (place, list, tuple) if isinstance(got, list) else (place, tuple, list)
+        for item, wanted in zip(got, expected, strict=True):
+            yield from _differences(item, wanted, f"an item of {place or 'the result'}")
+    elif isinstance(expected, msgspec.Struct) and type(got) is type(expected):
+        for field in expected.__struct_fields__:
+            yield from _differences(getattr(got, field), getattr(expected, field), f"`{field}`")
+    elif got != expected:
+        yield place, object, object
 
 
 def _returns_something(function: Callable[..., object]) -> bool:

@@ -70,6 +70,8 @@ class Failure(msgspec.Struct, frozen=True, kw_only=True):
     `expected` is a description."""
     explanation: Explanation | None = None
     """Why a design fails. It's shown in place of `trail`. Its moments don't say what the nodes held."""
+    edit_line: int = 0
+    """Where to look in a chapter's piece: at the mistake, or else at the function that has failed."""
 
     @property
     def is_of_a_design(self) -> bool:

@@ -277,6 +277,7 @@ def test_the_copied_lines_name_your_file(reader: Reader) -> None:
     ("found", "line"),
     [
         (verdict(fails(line=7)), ["+7"]),
+        (verdict(fails(edit_line=9)), ["+9"]),
         (verdict(problem=Failure(got="x", line=3)), ["+3"]),
         (verdict(PASSES), []),
     ],

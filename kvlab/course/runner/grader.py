@@ -15,7 +15,6 @@ import importlib
 import inspect
 import math
 import os
-import re
 import signal
 import sys
 import time
@@ -37,7 +36,8 @@ from kvlab.course.chapters import rule_and_likely
 from kvlab.course.exercises import Exercise, ProjectExercise, exercise
 from kvlab.course.pieces import Chapter
 from kvlab.course.released import is_older
-from kvlab.course.runner import examples, fence, isolation, symptoms
+from kvlab.course.runner import examples, fence, isolation, symptoms, unawaited
+from kvlab.course.runner.failed_function import failed_function_line
 from kvlab.course.runner.silent_mistakes import shared, uncalled
 from kvlab.course.runner.tampering import Judges
 from kvlab.course.trail import with_trail
@@ -237,17 +237,21 @@ class PieceRun:
             examples.dont_shrink(check)
         trail.begin()
         begun = time.perf_counter()
-        with warnings.catch_warnings(record=True) as noted:
-            warnings.simplefilter("always")
+        with unawaited.tracking_coroutines() as noted:
             outcome, failure = self._outcome(check, likely)
-            if failure is not None and "async" in self.text:
-                gc.collect()  # a coroutine that never ran says so now
+            is_wrong = outcome not in (CheckOutcome.PASSED, CheckOutcome.TO_DO)
+            forgotten = unawaited.unawaited_call(self.piece, self.text, noted) if is_wrong else None
         if failure is None:
             return Check(name, rule, outcome, round(time.perf_counter() - begun, 3))
         if failure.symptom:
             failure = self._without_doubtful_guess(name, check, failure)
-        if forgotten := self._never_awaited(noted):
-            failure = replace(failure, likely=forgotten)
+        line = failure.line or failed_function_line(
+            self.text, getattr(check, "about", ()), trail.current().uses
+        )
+        failure = replace(failure, edit_line=line)
+        if forgotten is not None:
+            said = unawaited.advice(forgotten, self.chapter.starter_text)
+            failure = replace(failure, likely=said, edit_line=forgotten.lineno)
         elif outcome in (CheckOutcome.FAILED, CheckOutcome.RAISED, CheckOutcome.OURS):
             failure = self._with_silent_mistake(check, module, failure)
         if outcome is CheckOutcome.ENDLESS:
@@ -294,20 +298,6 @@ class PieceRun:
             outcome, failure = self.judge(error, likely)
             return outcome, replace(failure, printed=tuple(printed))
         return CheckOutcome.PASSED, None
-
-    def _never_awaited(self, noted: Sequence[warnings.WarningMessage]) -> str:
-        """Explain a call of an async method that never ran."""
-        for warning in noted:
-            found = re.match(r"coroutine '([\w.]+)' was never awaited", str(warning.message))
-            if found is not None and (name := found[1].rpartition(".")[2]) + "(" in self.text:
-                said = f"You call {found[1]}, but it never runs."
-                said += " Calling an async method does nothing by itself."
-                starter = self.chapter.starter.read_text(encoding="utf-8")
-                later = re.search(rf"self\.env\.later\([\w.]*\b{name}\(.*\)\)", starter)
-                if later is not None:  # the starter says that it runs in the background
-                    return f"{said} Hand it over: `{later[0]}`."
-                return f"{said} Find the `{name}(` without an `await` before it."
-        return ""
 
     def judge(self, error: BaseException, guess: str) -> tuple[CheckOutcome, Failure]:
         """Return what it means that a check has raised this error."""

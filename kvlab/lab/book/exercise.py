@@ -206,10 +206,10 @@ class ExercisePage(BookPage):
     # -- what you can do ---------------------------------------------------------------------------
 
     def _edit(self) -> None:
-        """Open your file at the line of the first failure, if it has one."""
+        """Open your file at the line or the function of the first failure."""
         verdict = self._verdict
         failure = verdict and (verdict.problem or (verdict.first and verdict.first.failure))
-        self._desk.edit(self._watcher.piece, failure.line if failure else 0)
+        self._desk.edit(self._watcher.piece, (failure.edit_line or failure.line) if failure else 0)
 
     def _copy(self) -> None:
         """Selecting the lines with the mouse would also take the margin and the scroll bar."""
