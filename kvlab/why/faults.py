@@ -61,38 +61,40 @@ class FaultSpan:
     """Its name in a list."""
     text: str = ""
     hit: Sequence[Transit] = ()
-    line: str = ""
-    """The line of the scenario, if the fault begins with it."""
+    line: int | None = None
+    """If the fault begins with a line of the scenario: its index in `lines_run`."""
     step: NodeStep | None = None
     """The step of a restart, a skew or a rot. Such a fault has no text, because a rule tells its step."""
+
+
+def lines_run(lines: Iterable[Step]) -> list[Step]:
+    return sorted((line for line in lines if not line.skipped), key=lambda line: line.at_ms)
 
 
 def fault_spans(
     lines: Sequence[Step], transits: Sequence[Transit], end_ms: float, value: str | None
 ) -> Iterator[FaultSpan]:
     """Yield the faults up to this time. Leave out those of the network that have hit no message."""
-    lines = [_with_names(line) for line in lines if not line.skipped and line.at_ms <= end_ms]
-    lines.sort(key=lambda line: line.at_ms)
+    lines = [_with_names(line) for line in lines_run(lines) if line.at_ms <= end_ms]
     network = _Traffic(transits)
     for transit in transits:
         if transit.lost and transit.lost.why == "by hand" and transit.lost.at_ms <= end_ms:
             yield _one_is_lost(transit, value)
-    moves_ms = _moves_ms(lines)
+    moves_ms, ends_ms = _moves_ms(lines), _ends_ms(lines)
 
-    def what_they_share(fault: tuple[Step, float]) -> tuple[float, float, Harm | None, str]:
-        line, until_ms = fault
+    def what_they_share(index: int) -> tuple[float, float, Harm | None, str]:
+        line, until_ms = lines[index], ends_ms[index]
         return line.at_ms, until_ms, _harm_of(line.command), _cut_off(line.command)
 
-    for (ms, until_ms, harm, cut_off), faults in groupby(
-        zip(lines, _ends_ms(lines), strict=True), what_they_share
-    ):
+    for (ms, until_ms, harm, cut_off), faults in groupby(range(len(lines)), what_they_share):
         if harm is None:
             continue
-        commands: list[Any] = [line.command for line, _ in faults]
+        indexes = [*faults]
+        commands: list[Any] = [lines[index].command for index in indexes]
         until = times.until(until_ms, ms) if until_ms <= end_ms else ""
         if harm in OF_A_NODE:
             if until_ms > ms + AT_ONCE_MS or bisect_left(moves_ms, ms) < bisect_left(moves_ms, until_ms):
-                yield from (_of_a_node(command, ms, harm, until) for command in commands)
+                yield from (_of_a_node(lines[index].command, index, ms, harm, until) for index in indexes)
             continue
         span_ms = ms, min(until_ms, end_ms)
         hit = network.hit_by(commands, harm, *span_ms)
@@ -104,7 +106,7 @@ def fault_spans(
             begin_ms = hit[0].sent.at_ms if isinstance(commands[0], c.LoseMessage) else ms
             text = f"{_subject(commands, spares_some)} {words}{until}."
             text += _hit_with_the_value(hit, value, begin_ms)
-            yield FaultSpan(begin_ms, "", harm.plural, text, hit, str(commands[0]))
+            yield FaultSpan(begin_ms, "", harm.plural, text, hit, indexes[0] if begin_ms == ms else None)
 
 
 def in_brief(faults: Iterable[FaultSpan]) -> str:
@@ -209,8 +211,10 @@ def _ends_ms(lines: Sequence[Step]) -> list[float]:
 def _is_ended_by(fault: c.Command) -> list[object]:
     """Return the endings that this fault waits for. `_endings` says which ones a line brings."""
     match fault:
-        case c.Kill(node) | c.Blackout(node) | c.Pause(node):
+        case c.Kill(node) | c.Blackout(node):
             return [("node", str(node or ""))]
+        case c.Pause(node):
+            return [("node", str(node)), ("power", str(node)), ("power", "")]
         case c.Hold(name=name):
             return [("release", name)]
         case c.Backup() | c.LoseMessage():
@@ -222,6 +226,8 @@ def _endings(command: c.Command) -> list[object]:
     match command:
         case c.Restart(node) | c.Resume(node) | c.Kill(node):
             return [("node", str(node)), ("node", "")]
+        case c.Blackout(node):
+            return [("power", str(node or ""))]
         case c.Release(name=name):
             return [("release", name)]
         case c.Heal():
@@ -311,9 +317,9 @@ def _one_is_lost(transit: Transit, value: str | None) -> FaultSpan:
     return FaultSpan(transit.sent.at_ms, "", Harm.ALL_LOST.plural, text, [transit])
 
 
-def _of_a_node(command: Any, ms: float, harm: Harm, until: str) -> FaultSpan:
+def _of_a_node(command: Any, line: int, ms: float, harm: Harm, until: str) -> FaultSpan:
     text = f"{command.node or 'Each node'} {harm.words}{until}."
-    return FaultSpan(ms, str(command.node or ""), harm.plural, text, line=str(command))
+    return FaultSpan(ms, str(command.node or ""), harm.plural, text, line=line)
 
 
 def _subject(commands: Sequence[Any], spares_some: bool) -> str:

@@ -64,8 +64,6 @@ class Findings:
         design = read_text(Path(self.record.file))
         self.added, self.has_data_elsewhere = additions(design, starter), has_data_elsewhere(design)
         inboxes = [command for command in replay.scenario.commands if isinstance(command, Inbox)]
-        self.is_by_hand = bool(inboxes)
-        """The scenario stops the time, and says itself when a message arrives."""
         self.inbox = {kind for inbox in inboxes for kind in inbox.messages}
 
         # The operations.

@@ -198,6 +198,11 @@ class _RecordedRows(dict[Any, Any]):
         for key in keys:
             host.record.watches[host.me].note_write(self.place, key)
 
+    def _note_assignments(self, *keys: Any) -> None:
+        self._note_writes(*keys)
+        if keys and (step := vars(self)["_host"].record.step):
+            step.assigns_a_row = True
+
     def __getitem__(self, key: Any) -> Any:
         self._note_reads(key)
         return super().__getitem__(key)
@@ -216,12 +221,12 @@ class _RecordedRows(dict[Any, Any]):
 
     def __setitem__(self, key: Any, value: Any) -> None:
         super().__setitem__(key, value)
-        self._note_writes(key)
+        self._note_assignments(key)
 
     def update(self, other: Any = (), /, **more: Any) -> None:
         new = dict(other, **more)
         super().update(new)
-        self._note_writes(*new)
+        self._note_assignments(*new)
 
     def pop(self, key: Any, *default: Any, **keywords: Any) -> Any:
         value = super().pop(key, *default, **keywords)

@@ -41,12 +41,10 @@ def page_of(findings: Findings) -> Explanation:
         if any(_tell_the_same(statement, other) for other in taken):
             continue
         tried = [*taken, statement]
-        moments = [_moment(group, tried) for group in _groups(tried, findings)]
+        moments = [_moment(group, tried) for group in _groups(tried)]
         if not taken or len(with_other_faults(tried).laid_out(moments, COLUMNS)) <= ROWS:
             taken = tried
-    moments = [
-        _with_variables(_moment(group, taken), group[0], findings) for group in _groups(taken, findings)
-    ]
+    moments = [_with_variables(_moment(group, taken), group[0], findings) for group in _groups(taken)]
     return replace(with_other_faults(taken), moments=tuple(moments))
 
 
@@ -56,18 +54,18 @@ def _tell_the_same(statement: Statement, other: Statement) -> bool:
     return is_same_place and statement.fault is other.fault
 
 
-def _place(statement: Statement) -> tuple[int, int, StepPhase, float]:
+def _place(statement: Statement) -> tuple[int, int, StepPhase, float, int]:
     """Much time may pass between two steps. So the phase only decides within one millisecond."""
-    return statement.order.step, round(statement.ms), statement.order.phase, statement.ms
+    line = statement.fault.line if statement.fault else None
+    return statement.order.step, round(statement.ms), statement.order.phase, statement.ms, line or 0
 
 
-def _groups(statements: Sequence[Statement], findings: Findings) -> list[list[Statement]]:
-    """Sort the statements by their place in the run. Those that can share a sentence come together."""
+def _groups(statements: Sequence[Statement]) -> list[list[Statement]]:
+    """Sort the statements by their place in the run. Only neighbors can share a sentence."""
     groups: list[list[Statement]] = []
     for statement in sorted(statements, key=_place):
-        near = groups[-1:] if findings.is_by_hand else groups  # there, the times don't show the order
-        if group := next((group for group in near if _does_the_same(statement, group[0])), None):
-            group.append(statement)
+        if groups and _does_the_same(statement, groups[-1][0]):
+            groups[-1].append(statement)
         else:
             groups.append([statement])
     return groups

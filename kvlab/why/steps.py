@@ -76,6 +76,8 @@ class NodeStep:
     waits: bool = False
     """It has ended at an await."""
     spawns: bool = False
+    assigns_a_row: bool = False
+    """Of `store` or `disk`. If the row had that value already, it's not among the `changes`."""
     last_index: int = 0
     """A node's call to itself runs inside the caller's step. This is the last such step, or this one."""
     last_stack: Stack = ()

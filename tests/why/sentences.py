@@ -474,7 +474,7 @@ class Claims:
         changed = [one.name for one in self.writes if self.method in one.ran.functions]
         need(not changed, f"it changes {changed}")
 
-    @form(r"saves nothing\.")
+    @form(r"saves (?:nothing|only what it already had)\.")
     def saves_nothing(self):
         saved = [one for one in self.writes if is_saved(one.name) and self.method in one.ran.functions]
         need(not saved, f"it changes {[one.name for one in saved]}")

@@ -39,6 +39,7 @@ def turned_away(findings: Findings) -> Iterator[Statement]:
     """
     saved = findings.saved(findings.end)
     unsure = {(change.step.node, change.variable) for change in findings.changes if not is_whole(change.new)}
+    with_the_value = set(_steps_with_the_value(findings))
     for message in findings.record.messages:
         if not findings.carries_the_value(message):
             continue
@@ -46,14 +47,30 @@ def turned_away(findings: Findings) -> Iterator[Statement]:
             if not findings.is_before_the_end(StepOrder(step.index)) or saved[step.node] is Presence.YES:
                 continue
             may_have_saved = any((step.node, read) in unsure for read in step.reads if read.is_saved)
-            if not may_have_saved and _only_looks(step):
+            if not may_have_saved and step not in with_the_value and _only_looks(step):
                 yield _about_turning_away(findings, message, step)
+
+
+def _steps_with_the_value(findings: Findings) -> Iterator[NodeStep]:
+    """Yield the steps that begin while their node has the value in its store."""
+    has_it: dict[str, bool] = {}
+    for step, changes in findings.changes_of.items():
+        if has_it.get(step.node):
+            yield step
+        for change in changes:
+            if change.variable == findings.place:
+                has_it[step.node] = findings.has_the_value(change)
+
+
+def _starts_work(step: NodeStep) -> bool:
+    has_inner_steps = step.last_index > step.index
+    return step.spawns or has_inner_steps or any(message.question is None for message in step.sent)
 
 
 def _only_looks(first: NodeStep) -> bool:
     """Return whether a method reads something saved, but saves nothing and doesn't pass the work on."""
     saves = any(change.variable.is_saved for step in first.with_later() for change in step.changes)
-    passes_on = any(message.question is None for message in first.sent)
+    passes_on = any(map(_starts_work, first.with_later()))
     return any(variable.is_saved for variable in first.reads) and not saves and not passes_on
 
 
@@ -70,7 +87,8 @@ def _about_turning_away(findings: Findings, message: CallMessage, step: NodeStep
         type(part) is tuple and smaller(part, there) for part in message.data
     )
     finds = f"{'the larger ' if is_larger else ''}{short(there)} in {name_of(variable)}{where(stack)}"
-    words = f"{occasion(step, with_arguments=True)}saves nothing. It finds {finds}."
+    what = "only what it already had" if any(one.assigns_a_row for one in step.with_later()) else "nothing"
+    words = f"{occasion(step, with_arguments=True)}saves {what}. It finds {finds}."
     if sent_at:
         words += f" The message is from line {sent_at[0]}."
     return about_step(step, words, stack, sent_at)
