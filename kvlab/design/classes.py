@@ -8,11 +8,12 @@ Invariant: taking an object apart and putting it together calls none of your met
 from __future__ import annotations
 
 import dataclasses
+import inspect
 from collections import ChainMap, Counter, OrderedDict, defaultdict, deque
 from collections.abc import Callable
 from contextlib import suppress
-from functools import lru_cache
-from types import BuiltinFunctionType, FunctionType, MemberDescriptorType, SimpleNamespace
+from functools import lru_cache, partial
+from types import BuiltinFunctionType, FunctionType, MemberDescriptorType, MethodType, SimpleNamespace
 from typing import Any, NamedTuple
 
 MODULE = "your_node"
@@ -61,9 +62,18 @@ RULES = ("__reduce_ex__", "__reduce__", "__getnewargs__", "__getnewargs_ex__", "
 """The methods with which a class tells pickle what to do."""
 
 
+def is_a(thing: object, *kinds: type) -> bool:
+    """Do what `isinstance` does, but ask the object nothing. One of yours may answer anything, or raise."""
+    return issubclass(type(thing), kinds)
+
+
+def is_async(member: object) -> bool:
+    return is_a(member, FunctionType, MethodType, partial) and inspect.iscoroutinefunction(member)
+
+
 def is_yours(thing: object) -> bool:
     """Return whether this is a class or a function of the node's file."""
-    if not isinstance(thing, (type, FunctionType)):
+    if not issubclass(type(thing), (type, FunctionType)):
         return False
     made = thing.__module__ == "types" and dataclasses.is_dataclass(thing)  # make_dataclass of Python 3.11
     return thing.__module__ == MODULE or made
@@ -103,7 +113,7 @@ def layout_of(kind: type) -> Layout:
         name: slot
         for owner in reversed(kind.__mro__)
         for name, slot in vars(owner).items()
-        if isinstance(slot, MemberDescriptorType) and "__slots__" in vars(owner)
+        if is_a(slot, MemberDescriptorType) and "__slots__" in vars(owner)
     }
     if base is Exception or is_named_tuple(kind):
         return Layout(base, native.__new__, slots, has_your_rules=False, is_known=True)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import inspect
 import re
 import sys
 from functools import lru_cache
@@ -49,7 +48,7 @@ def _declared(path: Path, state: object) -> Stage:
 
 def of_node(path: Path, module: ModuleType) -> Stage:
     """Return the stage of the `kvlab.Node` in a file that has run. Raises PieceError."""
-    from kvlab.design import calling, inspecting, placing  # the ten stages need none of these
+    from kvlab.design import calling, classes, inspecting, placing  # the ten stages need none of these
 
     node = inspecting.node_in(module)
     if node is None:
@@ -65,7 +64,7 @@ def of_node(path: Path, module: ModuleType) -> Stage:
         features.append("contexts")
     if placing.marked(node):
         features.append("places")
-    methods = [name for name, of in inspecting.own_names(node).items() if inspect.iscoroutinefunction(of)]
+    methods = [name for name, of in inspecting.own_names(node).items() if classes.is_async(of)]
     faults = tuple(fault for fault in Fault if fault in node.survives)
     return Stage(
         name=path.name,

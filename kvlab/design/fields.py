@@ -13,7 +13,7 @@ from functools import lru_cache
 from types import CodeType
 from typing import Any, NamedTuple, TypeAlias
 
-from kvlab.design.classes import attributes, is_yours, set_attributes
+from kvlab.design.classes import attributes, is_a, is_yours, set_attributes
 
 Fields: TypeAlias = dict[str, Callable[[], object] | None]
 """Each field, with what makes its default."""
@@ -87,7 +87,7 @@ def _set_anywhere(kind: type) -> set[str]:
 
 
 def _default(value: object, make: Any = _NONE) -> Callable[[], object] | None:
-    if value is not _NONE and not hasattr(value, "__set__"):  # a slot or a property is no default
+    if value is not _NONE and not hasattr(type(value), "__set__"):  # a slot or a property is no default
         return lambda: value
     return None if make is _NONE else make
 
@@ -97,7 +97,7 @@ def _methods(kind: type) -> Iterator[tuple[str, CodeType]]:
     for base in kind.__mro__[:-1]:
         for name, member in vars(base).items():
             method = base.__new__ if name == "__new__" else member
-            if isinstance(member, property):
+            if is_a(member, property):
                 method = member.fset
             if is_yours(method) and not isinstance(method, type):
                 yield name, method.__code__

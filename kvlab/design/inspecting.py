@@ -7,8 +7,10 @@ import inspect
 from collections.abc import Mapping
 from difflib import get_close_matches
 from pathlib import Path
-from types import ModuleType
+from types import FunctionType, ModuleType
+from typing import Any
 
+from kvlab.design.classes import is_a
 from kvlab.design.node import Node
 from kvlab.design.placing import marked
 from kvlab.design.slips import Slip, slips
@@ -32,7 +34,7 @@ DECLARED = {
 
 def node_in(module: ModuleType) -> type[Node] | None:
     """Return the last Node that the file defines."""
-    classes = [one for one in vars(module).values() if isinstance(one, type) and issubclass(one, Node)]
+    classes = [one for one in vars(module).values() if is_a(one, type) and issubclass(one, Node)]
     own = [one for one in classes if one.__module__ == module.__name__]
     return own[-1] if own else None
 
@@ -72,17 +74,17 @@ def check(node: type[Node], path: Path, text: str) -> list[PieceError]:
     return [PieceError(path, slip.line, slip.what) for slip in found]
 
 
-def _misspelled(names: Mapping[str, object], used: set[str]) -> list[tuple[str, str]]:
+def _misspelled(names: Mapping[str, Any], used: set[str]) -> list[tuple[str, str]]:
     found = [
         (name, f"`{meant}`")
         for name, value in names.items()
         for meant, words in DECLARED.items()
-        if name not in (meant, *used) and isinstance(value, list | tuple) and value
-        if all(isinstance(word, str) and word in words for word in value)
+        if name not in (meant, *used) and type(value) in (list, tuple) and value
+        if all(is_a(word, str) and word in words for word in value)
     ]
     missing = [name for name in (*WRITTEN, "__init__") if name not in names]
     for name, value in names.items():
-        if inspect.isfunction(value) and name not in (*used, *WRITTEN) and not hasattr(object, name):
+        if is_a(value, FunctionType) and name not in (*used, *WRITTEN) and not hasattr(object, name):
             bare = {one.strip("_"): one for one in missing}
             close = get_close_matches(name.strip("_").lower(), bare, n=1, cutoff=0.8)
             found += [(name, f"`{bare[one]}`") for one in close]

@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Sequence
-from typing import TypeVar
+from inspect import getattr_static
+from types import MethodType
+from typing import Any, TypeVar
 
+from kvlab.design.classes import is_a
 from kvlab.errors import listed
 
 M = TypeVar("M", bound=Callable[..., Collection[str]])
@@ -31,10 +34,10 @@ def marked(node: type) -> list[str]:
     return [*dict.fromkeys(name for name, of in members if _has_the_mark(of))]
 
 
-def _has_the_mark(member: object) -> bool:
-    if isinstance(member, staticmethod | classmethod) and _has_the_mark(member.__func__):
+def _has_the_mark(member: Any) -> bool:
+    if is_a(member, staticmethod, classmethod, MethodType) and _has_the_mark(member.__func__):
         return True
-    return MARK in getattr(member, "__dict__", ())
+    return getattr_static(member, MARK, False) is True
 
 
 def wrong_with(named: object, nodes: Sequence[str], least: int) -> str:

@@ -8,7 +8,9 @@ from __future__ import annotations
 import ast
 import inspect
 from collections.abc import Iterator
-from typing import NamedTuple
+from typing import Any, NamedTuple
+
+from kvlab.design.classes import is_a, is_async
 
 _MESSAGES = ("call", "each", "majority", "until")
 """These are probably a node's methods, whatever stands before the dot: a helper class may have the node."""
@@ -52,7 +54,8 @@ def _is_async(called: ast.Attribute, node: type | None) -> bool:
     """`node` is the class of what stands before the dot, if that is the node."""
     match ast.unparse(called.value):
         case "self":
-            return inspect.iscoroutinefunction(getattr(node, called.attr, None))
+            member: Any = inspect.getattr_static(node, called.attr, None)
+            return is_async(member.__func__ if is_a(member, staticmethod, classmethod) else member)
         case "asyncio":
             return called.attr in ("sleep", "gather")
     return called.attr in _MESSAGES

@@ -21,7 +21,7 @@ from types import FunctionType, NoneType
 from typing import Any
 
 from kvlab.design import packing
-from kvlab.design.classes import WORD, is_named_tuple, is_plain, is_yours, layout_of
+from kvlab.design.classes import WORD, is_a, is_named_tuple, is_plain, is_yours, layout_of
 from kvlab.design.node import Node
 from kvlab.design.packing import Default, Packer
 
@@ -177,7 +177,7 @@ class AllowedCalls:
         if not is_yours(function):
             return isinstance(function, type)
         names = vars(self._packer.module).items()
-        dicts = frozenset(name for name, of in names if isinstance(of, type) and issubclass(of, defaultdict))
+        dicts = frozenset(name for name, of in names if is_a(of, type) and issubclass(of, defaultdict))
         return self._name(function) in _names_of_defaults(self._source(), dicts)
 
     def _is_maker(self, function: Any) -> bool:
