@@ -63,3 +63,9 @@ def test_only_a_short_value_has_large_letters(value, large):
     film, _ = filmed(1, f'put cart:42 "{value}"')
     screen = "\n".join(painted(scene_of(film), (120, 30), large=True).text())
     assert all(row in screen for row in font.large(value, 44)) == large
+
+
+def test_the_narrowest_card_has_its_whole_number():
+    film, _ = filmed(5, "put cart:42 milk", nodes=12)
+    head = next(row for row in painted(scene_of(film), (64, 19)).text() if "● up" in row)
+    assert re.findall(r"\d+", head) == [str(number) for number in range(1, 13)]
