@@ -14,6 +14,7 @@ from kvlab.course.exercises import our_cases
 from kvlab.design.examples import DAYS, day_text, example
 from kvlab.facts.copies import all_keys
 from kvlab.lab.book.book import TEXT_MIN
+from kvlab.lab.demo import board
 from kvlab.lab.demo.presenter import Presenter, steps_of
 from kvlab.lab.demo.screen import compose
 from kvlab.lab.demo.talk import narration_of
@@ -22,6 +23,7 @@ from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.picture.scene import scene_of
 from kvlab.lab.screen.compose import DRAWN
 from kvlab.lab.tabs.snapshot import view_of
+from kvlab.lab.tabs.source import source_of
 from kvlab.lab.tabs.view import Caption
 from kvlab.script.commands import Check, Partition, StartCluster
 from kvlab.script.demos import demo
@@ -62,8 +64,8 @@ def each(name, everything, sample):
     return lambda test: pytest.mark.long(pytest.mark.sweep(cases(test)))
 
 
-def with_servers(runs):
-    return [(run, servers) for run in runs for servers in SERVERS]
+def with_servers(runs, counts=SERVERS):
+    return [(run, servers) for run in runs for servers in counts]
 
 
 def nodes_for(stage, servers):
@@ -85,7 +87,7 @@ class Watcher(Reader):
         for one in [size] if self.film.busy else sizes:
             compose(view, one, Theme(), scene)
         if not self.film.busy:
-            view = replace(view, keys=all_keys(model))
+            view = replace(view, keys=all_keys(model), source=source_of(view.stage))
             for tab in DRAWN:
                 compose(replace(view, tab=tab), size, Theme(), scene)
 
@@ -127,7 +129,7 @@ def test_a_tour(stage, servers):
         watcher.offers()
 
 
-@each(("file", "servers"), with_servers(SCENARIOS), [("docs/designs/dynamo.scenario", None)])
+@each(("file", "servers"), with_servers(SCENARIOS, (None, 12)), [("docs/designs/dynamo.scenario", None)])
 def test_a_scenario(file, servers):
     watch(read_scenario(ROOT / file, trusted=True), servers)
 
@@ -184,7 +186,7 @@ def test_the_check_notices_what_covers_a_text_from_another_part(x, over):
 
 @pytest.mark.long
 def test_each_of_twelve_servers_has_its_column_in_the_table_of_keys():
-    model = filmed(2, "put cart:42 milk", nodes=12, vnodes=None)[0].model
+    model = filmed(4, "put cart:42 milk", nodes=12, n=12)[0].model
     view = replace(view_of(model), tab="data", keys=all_keys(model))
     for width, names in ((60, "n9 10 11 12"), (77, "n9 10 11 12"), (78, "n9  n10 n11 n12")):
         head, row = (
@@ -199,3 +201,16 @@ def test_each_scene_of_the_tabs():
     for view in SCENES.values():
         for size in (*WINDOWS, NEXT_TO_A_LESSON):
             compose(view, size, Theme(), picture_of(view))
+
+
+def test_a_narrow_window_cuts_no_digit_off_the_time_of_a_result():
+    assert "1500 ms: unknown" in "".join(compose(SCENES["silent"], (60, 20), Theme()).text())
+
+
+@pytest.mark.long
+def test_a_full_board_leaves_out_healthy_servers_before_a_dead_one():
+    view = view_of(filmed(4, "put cart:42 milk", "kill n10", nodes=12)[0].model)
+    for width, healthy in ((80, 0), (120, 8)):
+        board.draw(canvas := Canvas((width, board.ROWS), Theme()), view)
+        [row] = [row for row in canvas.text() if "n10  ✗ dead" in row]
+        assert row.count("● up") == healthy

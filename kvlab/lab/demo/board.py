@@ -10,9 +10,11 @@ from typing import NamedTuple
 from kvlab.facts.servers import Server
 from kvlab.lab.drawing import font
 from kvlab.lab.drawing.canvas import Canvas
+from kvlab.lab.drawing.spans import Line, Span, length
 from kvlab.lab.drawing.text import counted, fit, printable, short_ms, shortened, wrapped
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, GOOD, TEXT, Theme, node_color
 from kvlab.lab.picture.scene import Scene
+from kvlab.lab.picture.shapes import write
 from kvlab.lab.tabs.events import title
 from kvlab.lab.tabs.lines import STATES, marks, value_color
 from kvlab.lab.tabs.panels import network
@@ -124,14 +126,20 @@ def _large(texts: tuple[str, ...], width: int, height: int, theme: Theme) -> lis
 
 
 def _others(canvas: Canvas, y: int, view: View) -> None:
-    """Draw the nodes that have no column, and the network's faults."""
-    x = 1
-    for node, unusual in others(view):
-        x = canvas.put(x, y, f" {node.node} ", BACKGROUND, node_color(node.node, node.state))
-        glyph, color = STATES[node.state]
-        text = f" {glyph} {unusual or _state(node)}  "
-        x = canvas.put(x, y, text, ACCENT if unusual else color, bold=bool(unusual))
-    canvas.put(x, y, fit("  ".join(network(view)), canvas.width - x), ACCENT, bold=True)
+    """Draw the nodes that have no column, and the network's faults. If it's tight, the healthy ones go."""
+    nodes, faults = others(view), "  ".join(network(view))
+    if sum(length(_status(*one)) for one in nodes) + len(faults) > canvas.width:
+        nodes = [(node, unusual) for node, unusual in nodes if unusual or node.state != "up"]
+    x = write(canvas, 1, y, [span for one in nodes for span in _status(*one)])
+    canvas.put(x, y, fit(faults, canvas.width - x), ACCENT, bold=True)
+
+
+def _status(node: TracedNode, unusual: str) -> Line:
+    glyph, color = STATES[node.state]
+    return [
+        Span(f" {node.node} ", BACKGROUND, node_color(node.node, node.state)),
+        Span(f" {glyph} {unusual or _state(node)}  ", ACCENT if unusual else color, bold=bool(unusual)),
+    ]
 
 
 def _request(canvas: Canvas, op: ShownOperation) -> None:

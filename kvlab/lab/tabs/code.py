@@ -6,6 +6,8 @@ is bright, and the rest of the file is faint.
 
 from __future__ import annotations
 
+from rich.cells import cell_len
+
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.text import fit, wrapped
 from kvlab.lab.drawing.theme import ACCENT, BAD, DIM, FAINT, GOOD, PALETTE, TEXT, node_color
@@ -115,13 +117,12 @@ def _lines_around(canvas: Canvas, source: Source, line: int) -> None:
         first = max(min(first, method.last - room + 1), method.first - 2)
         first = max(0, min(first, len(source.lines) - room))
     y, number = top, first + 1
+    if method is not None and method.first <= first:
+        y, number = _line(canvas, top, source, method.first, marked=False, bright=True), number + 1
     while y < canvas.height and number <= len(source.lines):
         bright = method is None or method.first <= number <= method.last
         y = _line(canvas, y, source, number, marked=number == line, bright=bright)
         number += 1
-    if method is not None and method.first <= first:
-        canvas.fill(top)
-        _line(canvas, top, source, method.first, marked=False, bright=True)
 
 
 def _line(
@@ -130,7 +131,10 @@ def _line(
     """Draw a line. Return the row after it. Only `marked` or `whole` lines are wrapped, others are cut."""
     ground = canvas.mark(y, marked)
     x = canvas.put(1, y, f"{number:>4}  ", ACCENT if marked else FAINT, ground, bold=marked)
-    left = x
+    left, width = x, sum(cell_len(text) for text, _ in source.lines[number - 1])
+    if not (marked or whole) and left + width >= canvas.width:
+        canvas.put(canvas.width - 2, y, "…", DIM, ground)
+        canvas = canvas.part(0, 0, canvas.width - 2)
     for text, role in source.lines[number - 1]:
         color = ROLES[role] if bright else FAINT
         while (marked or whole) and len(text) > (room := max(0, canvas.width - x - 1)):
@@ -140,6 +144,4 @@ def _line(
             canvas.fill(y, ground)
             x, text = left + 8, text[room:]
         x = canvas.put(x, y, text, color, ground, bold=marked)
-    if x >= canvas.width:
-        canvas.put(canvas.width - 2, y, "… ", DIM, ground)
     return y + 1

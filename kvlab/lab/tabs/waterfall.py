@@ -155,6 +155,8 @@ def _words(request: RoundTrip, op: ShownOperation, decisive: bool) -> tuple[str,
 def _client_hears(canvas: Canvas, y: int, op: ShownOperation, x: int, color: str) -> None:
     """Mark the moment when the client hears the result."""
     text = f"{short_ms(op.took_ms)}: the client hears {op.outcome}"
+    if len(text) > max(x - 1, canvas.width - x - 3):
+        text = f"{short_ms(op.took_ms)}: {op.outcome}"
     canvas.put(x, y, "▲", color, bold=True)
     right = x + 2 + len(text) < canvas.width
     canvas.put(x + 2 if right else x - 1 - len(text), y, text, color, bold=True)
