@@ -50,14 +50,6 @@ class Placement(GivenPlacement):
       self.zone(node)       the zone (data center) of a node
     """
 
-    def stand_in(self, key: Key, healthy: Collection[NodeId], taken: Collection[NodeId]) -> NodeId | None:
-        """Choose a stand-in: the first node clockwise that is healthy, no replica of this key, and not taken.
-
-        `taken` are the nodes that get a copy already. Prefer a zone in which none of them is: if there are
-        such nodes, choose the first of these. Return None if no node is left.
-        """
-        raise NotImplementedError
-
     def stand_ins(self, key: Key, healthy: Collection[NodeId]) -> list[tuple[NodeId, NodeId]]:
         """Return a pair (replica, node that gets its copy) for each replica, in order of preference.
 
@@ -67,6 +59,14 @@ class Placement(GivenPlacement):
         - If no node is left to stand in, return the replica itself. It may hear the request after all.
 
         If n1 is down and n4 stands in for it, the result is [(n1, n4), (n2, n2), (n3, n3)].
+        """
+        raise NotImplementedError
+
+    def stand_in(self, key: Key, healthy: Collection[NodeId], taken: Collection[NodeId]) -> NodeId | None:
+        """Choose a stand-in: the first node clockwise that is healthy, no replica of this key, and not taken.
+
+        `taken` are the nodes that get a copy already. Prefer a zone in which none of them is: if there are
+        such nodes, choose the first of these. Return None if no node is left.
         """
         raise NotImplementedError
 

@@ -115,12 +115,12 @@ def test_editor_opens_the_function_that_failed(number, old, new, check, opens, f
 @pytest.mark.parametrize("number", chapters())
 def test_file_lesson_tips_and_first_check_agree_on_where_to_start(number):
     of = chapter(number)
-    top, *others = unwritten(of.starter)
-    names = top.split(".")
-    assert f"{names[-1]} is not written yet" in first_failure(of, of.starter, of.check_names[0]).got
+    functions, asked = list(unwritten(of.starter)), first_failure(of, of.starter, of.check_names[0]).got
+    (first,) = [name for name in functions if asked.startswith(f"{name} is not written yet")]
+    names = first.split(".")
     lesson = of.file("lesson.md").read_text(encoding="utf-8").partition("## Build it")[2]
     start = re.compile(r"(?:Start (?:at the top, )?with|\*\* Write) (?:[^.`]*`|the )(\w+)")
-    names.append(top.removesuffix("_of"))  # "Start with the tokens"
-    for text in (of.starter_text, lesson) if others else ():
+    names.append(first.removesuffix("_of"))  # "Start with the tokens"
+    for text in (of.starter_text, lesson) if len(functions) > 1 else ():
         assert start.search(text)[1] in names
     assert set(start.findall(of.hints[0].text)) <= set(names)

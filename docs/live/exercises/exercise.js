@@ -184,19 +184,21 @@ class Exercise extends HTMLElement {
     watch(this.chapter, ({ text = this.starter }) => text !== this.editor.getValue() && this.write(text));
   }
 
-  /** Fold what the file says at its top, and go to the first function that isn't written yet. */
+  /** Fold what the file says at its top, and go to an unwritten function: the one to start with, or the first. */
   turnToWork() {
     const { editor } = this,
       lines = editor.getValue().split("\n"),
       end = lines.findIndex((line, row) => row && line.includes('"""')),
-      open = lines.findIndex((line) => line.includes("raise NotImplementedError"));
+      start = editor.getValue().match(/Start with `(\w+)`/)?.[1],
+      unwritten = [...lines.keys()].filter((row) => lines[row].includes("raise NotImplementedError")),
+      headOf = (row) => lines.slice(0, row).findLastIndex((line) => /^ *(async )?def /.test(line)),
+      open = unwritten.find((row) => lines[headOf(row)]?.includes(`def ${start}(`)) ?? unwritten[0] ?? -1;
     if (/^"""[^"]*$/.test(lines[0]) && end > 0)
       editor.session.addFold(" …", new ace.Range(0, lines[0].length, end, lines[end].length));
     if (open < 0) return;
-    const head = lines.slice(0, open).findLastIndex((line) => /^ *(async )?def /.test(line));
     editor.gotoLine(open + 1, lines[open].search(/\S/), false);
     editor.renderer.updateFontSize(); // otherwise, it scrolls by the height that lines had before their style
-    editor.scrollToLine(Math.max(0, head - 1), false, false);
+    editor.scrollToLine(Math.max(0, headOf(open) - 1), false, false);
   }
 
   /** Put a text into the editor. Ctrl-Z undoes it. */
