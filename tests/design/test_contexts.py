@@ -36,6 +36,13 @@ class Noting:
 
     lazy, append = property(note, note), note
 
+class NotingWithState(Noting):
+    def __getstate__(self): ...
+
+class OwnClock(defaultdict):
+    def __reduce__(self):
+        return OwnClock, (int, {**self})
+
 noting = Noting.__new__(Noting)
 """
 
@@ -103,7 +110,9 @@ def test_context_of_one_node_works_at_another_and_so_does_the_next_one(world, ke
     [
         "Call(note, 1)",
         "Call(Noting, 1)",
+        "Call(NotingWithState)",
         "Call(zero)",
+        "Call(packing._make, Call(packing._class, 'Seen', None))",
         "Call(packing._class, 'noting.lazy', '')",
         "Call(packing._make, Echo)",
         "Call(packing._make, Role)",
@@ -147,6 +156,11 @@ def test_context_that_is_more_than_data_is_refused_before_any_call(packer, value
     with pytest.raises(BadContext, match="Nothing was written"):
         opened(context, b"k", packer)
     assert packer.module.calls == []
+
+
+def test_defaultdict_with_its_own_rule_for_pickle_keeps_its_default(packer):
+    found = opened(sealed(packer.module.OwnClock(int, n1=2), b"k", packer), b"k", packer)
+    assert (found["n1"], found["n2"]) == (2, 0)
 
 
 def frame(length):
