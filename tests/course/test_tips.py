@@ -60,6 +60,14 @@ def test_call_that_is_left_for_later_needs_no_await(handed, failure_with):
     assert "never runs" not in failure.likely
 
 
+def test_call_that_has_run_is_not_blamed(failure_with):
+    awaited_later = "box.calls = [send([])]; await box.calls[0]"
+    failure, _ = failure_with(
+        8, "await send(chunk)", awaited_later, "hand_back_forgets_what_the_owner_confirmed"
+    )
+    assert "never runs" not in failure.likely
+
+
 OTHERS = "others = self.membership.others()"
 LIVING = "others = [n for n in self.membership.others() if self.membership.belief(n) is Belief.ALIVE]"
 TURNS, ZONES = "round_gives_each_node_its_turn", "stand_in_prefers_a_zone_without_a_copy"
