@@ -638,7 +638,7 @@ def test_a_second_enter_waits_for_the_run_that_the_first_has_begun():
         await shows(pilot, app, "Enter play")
         for _ in range(2):
             app.book.press("enter")
-        await shows(pilot, app, "the figure", "Watch what happens.")
+        await shows(pilot, app, "the story", "Watch what happens.")
         assert app.book.desk.page.viewport.top == 0
 
     book(twice, 1)

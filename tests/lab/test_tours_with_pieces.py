@@ -121,6 +121,7 @@ SAMPLE = {
     (7, "newer_compares_ages"): "It saw: n1 reports n3 as failed",
     (7, "exchange_raises_for_a_silent_peer"): "It saw: members.py, line",
     (8, "one_stand_in_for_all"): "It saw: n1 reports 2 hints for n3 and n4",
+    (10, "drops_the_orders"): "n5 has milk. It saw: n5 has nothing",
     (10, "without_the_idea"): "Ann's write gets an error. It saw: the write gets an ok",
 }
 """Wrong pieces for each commit, with words of their last step."""

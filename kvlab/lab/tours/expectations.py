@@ -175,7 +175,7 @@ def trees_are_equal(model: Model, _: Placeholders) -> Mismatch | None:
     """Expect that the comparison in the picture has ended at the top."""
     found, expected = comparison_of(model, model.shown), "equal replicas have the same top hash"
     if found is None:
-        return Mismatch(expected, "no comparison has ended")
+        return Mismatch(expected, "no server reports how many hashes differ")
     if found.equal_since or not any(level.differed for level in found.levels):
         return None
     return Mismatch(expected, f"those of {names(found.nodes)} differ")
@@ -185,7 +185,7 @@ def trees_lead_to_one_key(model: Model, _: Placeholders) -> Mismatch | None:
     """Expect that the comparison in the picture has followed one hash on each level."""
     found, expected = comparison_of(model, model.shown), "one hash differs on each level"
     if found is None:
-        return Mismatch(expected, "no comparison has ended")
+        return Mismatch(expected, "no server reports how many hashes differ")
     odd = next((level for level in found.levels if level.differed != 1), None)
     return odd and Mismatch(expected, f"{odd.differed} differ on level {odd.number}")
 

@@ -103,7 +103,7 @@ class Tour:
         if self._stopped is not None:
             return self._after_stop(model, *self._stopped)
         if self._progress is None:
-            return self._opening(model.config)
+            return self._opening(model)
         log = _commands(model)
         if self._progress.number > self._last or self._refused:
             return self._end(self._progress, quiet=log == self._log)
@@ -130,7 +130,7 @@ class Tour:
         """Note that the lines of this offer have run. `model` is the cluster after them."""
         self._stopped = None
         if offer.number == 0:
-            self._spoiled = model.config.durable and any(node.generation for node in model.nodes.values())
+            self._spoiled = _had_data(model)
         self._progress, self._log, self._done_ms = offer.then, _commands(model), model.at_ms
         needs = self._steps[min(offer.then.number, self._last)].needs
         self._reached = needs is None or bool(offer.lines) or needs(model)
@@ -145,10 +145,11 @@ class Tour:
 
     # -- offers ----------------------------------------------------------------------------------
 
-    def _opening(self, config: ClusterConfig) -> Offer:
+    def _opening(self, model: Model) -> Offer:
         """Return the first write. It only tests a piece, and only on an empty cluster that fits."""
+        config = model.config
         offer = self._step(TourPoint(config))
-        foreseen = config.own_code and not config.durable and config == self._fitting(config)
+        foreseen = config.own_code and not _had_data(model) and config == self._fitting(config)
         return offer if foreseen else replace(offer, expects=(), invariants=())
 
     def _after_stop(self, model: Model, mismatch: Mismatch, log: list[str]) -> Offer:
@@ -261,6 +262,10 @@ def _suspect(model: Model) -> int | None:
     files = model.config.own_code.files if model.config.own_code else {}
     raised = {node.fault.file for node in model.nodes.values() if node.fault is not None}
     return max(files, key=lambda number: (Path(files[number]).name in raised, number), default=None)
+
+
+def _had_data(model: Model) -> bool:
+    return model.config.durable and any(node.generation for node in model.nodes.values())
 
 
 def _possible(config: ClusterConfig) -> ClusterConfig:
