@@ -48,7 +48,7 @@ def test_list_opens_the_lesson_and_its_figure_runs_the_design():
         assert text(app).split()[:3] == ["Your", "own", "design"]
         await pilot.press("slash", *"healthy", "enter")
         await click_on(pilot, app, "Play with it")
-        await shows(pilot, app, "one_server.py · the figure")
+        await shows(pilot, app, "one_server.py · the story")
         await pilot.press("escape")
         await shows(pilot, app, "Play with it")
         await pilot.press("escape", "escape")  # the search, and the lesson
