@@ -235,3 +235,16 @@ def test_a_kill_in_the_middle_of_a_step_ends_its_wait_and_blames_no_code():
         assert app.driver.shown_ms() - began_ms < 5000
 
     in_the_lab(walk, 8, chapter(8).file("solution.py"))
+
+
+@pytest.mark.long
+def test_a_piece_that_fails_while_a_fresh_cluster_starts_stops_the_tour(tmp_path):
+    piece = tmp_path / "store.py"
+    fails = "\nclass Store(Store):\n    def __init__(self, *given, **named):\n"
+    fails += (
+        "        assert 1024 not in (*given, *named.values())\n        super().__init__(*given, **named)\n"
+    )
+    piece.write_text(chapter(1).file("solution.py").read_text() + fails)
+    steps = toured(1, piece)
+    assert "only 13 carts" in steps[-1].text
+    assert STOPS in steps[-1].text
