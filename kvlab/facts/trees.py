@@ -71,7 +71,8 @@ def comparison_of(model: Model, shown: e.Shown | None = None) -> TreeComparison 
     If `shown` is about a node, only its comparisons count, and if about a key, those of its range. With the
     part `next`, only later ones do.
     """
-    events = [*model.exchanges.values(), *model.found.values()]
+    # A wrong piece can end a comparison without noting any level.
+    events = [event for event in (*model.exchanges.values(), *model.found.values()) if event.walk]
     if shown is not None and (node := shown.about.decode(errors="replace")) in model.nodes:
         events = [event for event in events if node in (event.node, event.peer)]
     elif shown is not None and shown.about:

@@ -197,7 +197,7 @@ FIGURE = "<figure markdown{}>\n![A ring](a.svg)\n<figcaption markdown>Five.</fig
             FIGURE.format(' data-scenario="a" data-folded'),
             [
                 "│  ▶ Play with it",
-                "│    The servers of this figure, in the",
+                "│    The servers of this story, in the",
                 "│    simulator.",
                 "│",
                 "│ [+] The answer",

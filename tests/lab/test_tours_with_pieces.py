@@ -167,6 +167,7 @@ def test_a_right_piece_is_not_stopped_on_real_processes(stage, monkeypatch):
 def test_a_hint_that_is_deleted_but_never_sent_stops_the_tour(tmp_path):
     last = toured(8, changed_piece(tmp_path, 8, "await send(", "send("))[-1].text
     assert "expected that n3 has milk and bread. It saw: n3 has nothing" in last
+    assert "has delivered" not in last
 
 
 @pytest.mark.long

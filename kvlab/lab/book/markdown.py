@@ -29,7 +29,7 @@ EXERCISE = re.compile(r"kvlab (predict|break|measure|check|hint) (\d+)")
 GAME = re.compile(r"kvlab break (\d+) --play")
 CHAPTER = re.compile(r"(\d\d)_\w+")
 SITE_ONLY = re.compile(r'<span data-only="site">.*?</span>')
-FIGURE = "The servers of this figure, in the simulator."
+FIGURE = "The servers of this story, in the simulator."
 SPELLED = str.maketrans({"√": "sqrt ", "φ": "phi", "Σ": "sum", "\N{PRIME}": "'", "≥": ">=", "≤": "<="})
 
 

@@ -102,7 +102,7 @@ def _of_data(film: Film, what: object) -> str:
                 "write is lost."
             )
         case e.Hinted():
-            return _hinted(what)
+            return _hinted(film.model, what)
         case e.Exchanged(node=node, peer=peer, keys=keys):
             differ = f"{counted(keys, 'key')} that {'differs' if keys == 1 else 'differ'}"
             return f"{node} and {peer} compare their trees of hashes from the top down, and find {differ}."
@@ -273,9 +273,23 @@ def _believed(model: Model, peer: NodeId) -> str:
     return f"{said}, {took(max(times))} after it stopped: gossip brings no new heartbeat of {peer}."
 
 
-def _hinted(event: e.Hinted) -> str:
+def _never_sent(model: Model, event: e.Hinted) -> bool:
+    """Return whether a piece has called a hint delivered without sending it."""
+    if not model.config.own_code or model.lost:
+        return False
+    since_ms = event.at_ms - model.config.timeout_ms
+    if len(model.sent) == model.sent.maxlen and model.sent[0].at_ms > since_ms:  # it may be forgotten
+        return False
+    return not any(
+        (one.kind, one.node, one.to) == ("HandBack", event.node, event.owner) for one in model.sent
+    )
+
+
+def _hinted(model: Model, event: e.Hinted) -> str:
     keeper, owner, cart = event.node, event.owner, thing(event.key)
     match event.what:
+        case "delivered" if _never_sent(model, event):
+            return f"{keeper} deletes its hint, but it hasn't sent {cart} to {owner}."
         case "delivered":
             return (
                 f"{keeper} has delivered its hint: {owner} got {cart} without a read, and {keeper} "
