@@ -46,3 +46,11 @@ def test_design_with_such_an_object_runs_and_its_failure_is_explained(design, mo
     result = kvlab("run a.scenario --world sim")
     assert result.exit_code == 1
     assert "looked in its own store" in " ".join(result.output.split()), result.output
+
+
+@pytest.mark.long
+def test_fuzzer_looks_into_a_node_with_such_an_object(design, monkeypatch):
+    body = 'promises = ["no-lost-writes"]\n\ndef __init__(self):\n    self.settings = Odd()\n'
+    monkeypatch.chdir(design(body, ODD["answers None"]).parent)
+    result = kvlab("fuzz mine.py nodes=1 --seeds 1")
+    assert result.exit_code == 0, result.output

@@ -17,7 +17,7 @@ from typing import Any
 import msgspec
 
 from kvlab.copies import Copy, Key
-from kvlab.design.classes import is_yours
+from kvlab.design.classes import attributes, is_yours
 from kvlab.design.parts import ATOMS
 from kvlab.env import Change
 from kvlab.messages import NodeId, OpId
@@ -167,7 +167,7 @@ def _glance(node: object) -> dict[str, tuple[object, ...]]:
         elif kind in (list, set, deque):
             found[name] = tuple(value)
         elif is_yours(kind):
-            found[name] = (value, *getattr(value, "__dict__", {}).values())
+            found[name] = (value, *attributes(value).values())
     return found
 
 
