@@ -113,8 +113,8 @@ def test_measure_reports_how_far_it_is_and_shows_the_tables(exercises: Exercises
 
 def test_zip_of_a_workspace_has_your_work_and_no_starters(exercises: Exercises, tmp_path: Path) -> None:
     mine = workspace.begin(tmp_path / "kv")
-    mine.piece(pieces.chapter(3)).write_text("mine = 1\n")
     mine.note(3, "predict", "4/5")
+    mine.piece(pieces.chapter(3)).write_text("mine = 1\n")
     packed = shutil.make_archive(str(tmp_path / "work"), "zip", tmp_path, "kv")
     ring = {"number": 3, "file": "ring.py", "folder": "03_ring", "text": "mine = 1\n"}
     assert exercises.unpack(packed) == {"progress": ["3 predict 4/5"], "chapters": [ring]}
