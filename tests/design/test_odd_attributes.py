@@ -50,7 +50,25 @@ def test_design_with_such_an_object_runs_and_its_failure_is_explained(design, mo
 
 @pytest.mark.long
 def test_fuzzer_looks_into_a_node_with_such_an_object(design, monkeypatch):
-    body = 'promises = ["no-lost-writes"]\n\ndef __init__(self):\n    self.settings = Odd()\n'
+    body = """
+    promises = ["failed-is-failed"]
+    survives = ["restart"]
+
+    def __init__(self):
+        self.settings = Odd()
+
+    async def put(self, key, value):
+        await self.call("n1", self.keep, key, value)
+
+    async def get(self, key):
+        return await self.call("n1", self.read, key)
+
+    async def keep(self, key, value):
+        self.store[key] = value
+
+    async def read(self, key):
+        return self.store.get(key)
+    """
     monkeypatch.chdir(design(body, ODD["answers None"]).parent)
-    result = kvlab("fuzz mine.py nodes=1 --seeds 1")
+    result = kvlab("fuzz mine.py nodes=2 --seeds 1")
     assert result.exit_code == 0, result.output
