@@ -81,7 +81,7 @@ def test_only_the_first_foul_of_each_rule_is_named():
 
 def test_a_partition_is_no_foul_where_only_other_losses_are_forbidden():
     chapter = replace(CHAPTERS[3], breaks=Break("no-lost-writes", forbids=("lose", "restart")))
-    assert tried(3, "partition k#1 | others; put k a via k#out; kill n1", chapter).became is Became.HELD
+    assert tried(3, "partition k#1 | others; put k a via k#out; kill n1", chapter).became is Became.UNDECIDED
     with pytest.raises(UserError, match=r"no node may restart\. But n1"):
         tried(3, "kill n1; restart n1", chapter)
 
