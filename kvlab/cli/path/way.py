@@ -54,7 +54,7 @@ def way_back(you: Reader, shown: Way) -> list[Line]:
     if not is_elsewhere or own.on is None or own.on in (shown.on, shown.skip):
         return []
     text = with_command(f"Your place is still {own.on.name}:", command_for(own.on))
-    return [(line, "") for line in text.splitlines()]
+    return [(line, "bold") for line in text.splitlines()]
 
 
 def way_after(mine: Workspace, key: Key, word: str) -> list[Line]:
