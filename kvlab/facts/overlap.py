@@ -111,7 +111,9 @@ def group_of(model: Model, op: TracedOperation) -> Group:
     needs, first = answers_needed(model, op) or 0, dict[NodeId, RoundTrip]()
     for answer in answers_to(op.via, requests_of(op), FINDS) if op.kind == "get" else _confirmations(op):
         first.setdefault(answer.node, answer)
-    counted = [node for node, answer in first.items() if answer.in_time][:needs]
+    counted = [node for node, answer in first.items() if answer.in_time]
+    if model.config.own_code is None or op.kind == "get":  # the reader's write may wait for too many
+        counted = counted[:needs]
     late = [node for node in first if node not in counted]
     return Group(op, needs, tuple(counted), tuple(late), {node: one.values for node, one in first.items()})
 

@@ -17,6 +17,9 @@ from kvlab.lab.defaults import default_config
 from kvlab.lab.drivers.live import LiveDriver
 from kvlab.lab.drivers.simulated import SimDriver
 from kvlab.lab.plain import Plain
+from kvlab.lab.runner import Runner
+from kvlab.lab.sentences.tell import sentence
+from kvlab.lab.touring import Touring
 from kvlab.trace.events import OpEnded
 from kvlab.world.process.supervisor import ProcessWorld
 from kvlab.world.sim import SimWorld
@@ -249,3 +252,56 @@ def test_a_piece_that_fails_while_a_fresh_cluster_starts_stops_the_tour(tmp_path
     steps = toured(1, piece)
     assert "only 13 carts" in steps[-1].text
     assert STOPS in steps[-1].text
+
+
+FILM_S_MAX = 40
+FRAME_S = 0.1
+
+
+def in_slow_motion(stage, piece, steps):
+    """Return the lab's sentence after each of the first steps. Fail if the film of one doesn't end."""
+
+    async def play(runner, work):
+        work = asyncio.ensure_future(work)
+        for _ in range(int(FILM_S_MAX / FRAME_S)):
+            runner.tick(FRAME_S)
+            await asyncio.sleep(0)
+            if work.done():
+                return await work
+        work.cancel()
+        pytest.fail("the tour stalls")
+
+    async def run():
+        runner, said = Runner(SimDriver(SimWorld(config_with(stage, piece)))), []
+        try:
+            await play(runner, runner.start())
+            touring = Touring(runner)
+            for _ in range(steps):
+                await play(runner, touring.take())
+                said.append(sentence(runner.player.film))
+                await play(runner, runner.player.watched(2))  # only a still picture offers the next step
+        finally:
+            await runner.close()
+        return said
+
+    return asyncio.run(run())
+
+
+@pytest.mark.long
+def test_beliefs_that_change_without_end_stop_the_tour_and_do_not_stall_its_film(tmp_path):
+    piece = changed_piece(tmp_path, 7, "self.heartbeat += 1", "pass")
+    assert in_slow_motion(7, piece, steps=1)
+    assert "It saw: n1 suspected n3 a moment ago" in toured(7, piece)[-1].text
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("waits", "steps", "said"),
+    [
+        ("> self.need", 2, "as soon as n2 and n4 have confirmed"),
+        (">= 1", 4, "heard ok before 2 replicas had confirmed"),
+        (">= self.need", 2, "n2 was too late to count"),
+    ],
+)
+def test_sentences_count_the_answers_that_your_code_waited_for(waits, steps, said, tmp_path):
+    assert said in in_slow_motion(5, changed_piece(tmp_path, 5, ">= self.need", waits), steps)[-1]

@@ -8,6 +8,7 @@ from kvlab import stages
 from kvlab.copies import Version
 from kvlab.facts.copies import copies_of, kept_hints, replicas_of, values_on
 from kvlab.facts.counts import answers_needed
+from kvlab.facts.overlap import group_of
 from kvlab.facts.requests import FINDS, answers_to, end_of, requests_of, timed_out
 from kvlab.facts.server_names import names, them, they
 from kvlab.lab.cart import CART
@@ -160,11 +161,17 @@ class _Ended:
             return [at_once] if self.config.choice == "ap" else []
         if not 0 < self.needs <= len(self.have) or set(missing) & set(self.op.stored_on()):
             return []
+        if self.config.own_code is not None and self._is_answered_early():
+            return [f"{self.who} heard ok before {self.needs} replicas had confirmed. Now {has}."]
         enough = f"{self.needs} of {len(self.replicas)} {'is' if self.needs == 1 else 'are'} enough"
         if skipped := self._skipped():
             marked = f"{they(skipped, 'is', 'are')} marked as failed"
             return [f"Saved {self.in_time}: {has}. {marked}, so no server even tried {them(skipped)}."]
         return [f"Saved without {names(missing)}, because {enough}: {has}."]
+
+    def _is_answered_early(self) -> bool:
+        group = group_of(self.model, self.op)
+        return len(group.counted) < group.needs <= len(group.counted) + len(group.late)
 
     def _stand_ins(self) -> str:
         keepers, owners = ({getattr(hint, part) for hint in self.hints} for part in ("keeper", "owner"))

@@ -153,6 +153,21 @@ def sees(observer: str, server: str, belief: str) -> Expectation:
     return compare
 
 
+def keeps_trusting(observer: str, server: str) -> Expectation:
+    """Expect that the observer has seen this server as alive for a while, and not just between suspicions."""
+
+    def compare(model: Model, placeholders: Placeholders) -> Mismatch | None:
+        if mismatch := sees(observer, server, "alive")(model, placeholders):
+            return mismatch
+        node, peer = _servers(f"{observer} {server}", placeholders)
+        since_ms = model.nodes[node].believed_ms.get(peer)
+        if since_ms is None or model.at_ms - since_ms > model.config.fail_ms:
+            return None
+        return Mismatch(f"{node} never suspects {peer}", f"{node} suspected {peer} a moment ago")
+
+    return compare
+
+
 def hints_for(owners: str, on: str) -> Expectation:
     """Expect one hint for each of these replicas, and one on each of these stand-ins."""
 
