@@ -204,7 +204,7 @@ def test_saving_shows_the_verdict_and_n_opens_the_next_step(mine: Workspace, wat
     passed = watching.until("q: quit")
     assert "all 16 checks pass" in passed
     assert "n: next step   S: skip" in passed
-    assert set(mine.done()) == {(1, "build")}
+    assert mine.built() == [1]
     watching.press("n")
     assert "Chapter 1, step 4 of 4: Repair" in watching.until("q: quit")
     watching.press("h")
