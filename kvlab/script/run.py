@@ -9,7 +9,7 @@ from operator import attrgetter
 
 import msgspec
 
-from kvlab.check.history import Operation
+from kvlab.check.history import Operation, Verdict
 from kvlab.config import ClusterConfig
 from kvlab.errors import KvlabError, OwnCodeFailed, UserError
 from kvlab.script.commands import At, Hold, StartCluster, Then
@@ -63,9 +63,13 @@ class Played(msgspec.Struct, frozen=True):
     error: KvlabError | None = None
     """Why one of them couldn't run at all. Then there are no steps."""
 
+    @property
+    def is_undecided(self) -> bool:
+        return self.failure is not None and self.failure.verdict is Verdict.UNDECIDED
+
 
 async def play(
-    groups: Iterable[Sequence[Line]], do: Callable[[Line], Awaitable[Step]]
+    groups: Iterable[Sequence[Line]], do: Callable[[Line], Awaitable[Step]], *, past_undecided: bool = False
 ) -> AsyncIterator[Played]:
     """Run one group of lines after the other, and the lines of a group together. Stop at a failure."""
     for lines in groups:
@@ -75,8 +79,8 @@ async def play(
             yield Played((), StepFailure("; ".join(str(line.command) for line in lines), str(error)), error)
             return
         failure = next((step.failure for step in steps if step.failure is not None), None)
-        yield Played(steps, failure)
-        if failure is not None:
+        yield (played := Played(steps, failure))
+        if failure is not None and not (past_undecided and played.is_undecided):
             return
 
 
@@ -92,6 +96,7 @@ async def run_scenario(
     """Run every command on a started world. Calls `begin` before each one, and `watch` after it.
 
     Stops at the first expectation or check that fails, because later ones would fail for the same reason.
+    An undecided check must not hide a failure, so the run goes on, and reports it only if nothing fails.
     Raises ScriptError for a command that makes no sense when its turn comes, such as killing a dead node.
     """
     session = session or ScriptSession(world, say)
@@ -113,10 +118,10 @@ async def run_scenario(
         watch(step)
         return step
 
-    async for played in play(together(scenario.lines), do):
+    async for played in play(together(scenario.lines), do, past_undecided=True):
         if played.error is not None:
             raise played.error
-        if played.failure is not None:
+        if played.failure is not None and not (failure and played.is_undecided):
             failure, last = played.failure, tuple(session.history[-LAST_SHOWN:])
             if session.names_may_surprise():
                 failure = msgspec.structs.replace(failure, likely=NAMES_ARE_CLIENTS)

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 import kvlab
 from kvlab import scorecard, stages
+from kvlab.check.history import Judgement, Verdict
 from kvlab.cli import main
 from kvlab.config import ClusterConfig
 from kvlab.course import checking
@@ -26,8 +27,10 @@ from tests.fuzz.searching import SOLO, written
 
 pytestmark = pytest.mark.long
 
-UNREADABLE = f"""{SOLO}
+PROMISING = f"""{SOLO}
     promises = ["no-lost-writes"]
+"""
+UNREADABLE = f"""{PROMISING}
     async def get(self, key):
         raise kvlab.Unknown("not today")
 """
@@ -97,22 +100,37 @@ def test_each_promise_needs_one_run_that_decides_it():
     assert not tally.inconclusive
 
 
+def test_undecided_check_hides_no_later_failure(tmp_path):
+    lines = "cluster stage=5 nodes=3\nput k v\nkill n1\ncheck convergence\ncheck convergence\n"
+    for value, line in (("v", 4), ("other", 6)):
+        (tmp_path / "a.scenario").write_text(f"{lines}expect get k = {value}\n")
+        assert f"line {line} fails" in command("run a.scenario --world sim").output
+
+
+@pytest.fixture
+def _checker_that_cannot_tell(monkeypatch):
+    verdict = Judgement(Verdict.UNDECIDED, "couldn't read k")
+    monkeypatch.setattr("kvlab.script.guarantees.no_lost_writes", lambda *_, **__: verdict)
+
+
+@pytest.mark.usefixtures("_checker_that_cannot_tell")
 def test_lab_and_site_name_the_promise_that_no_run_decides(tmp_path, monkeypatch):
     monkeypatch.setattr("kvlab.lab.design.hunt.search", first_run)
     monkeypatch.setattr("kvlab.web.workbench.search", first_run)
-    *_, found = searching(written(tmp_path, UNREADABLE))
+    *_, found = searching(written(tmp_path, PROMISING))
     assert found.kind == "unsure"
     assert "No run could decide no-lost-writes" in found.sentence
     assert "No run could decide no-lost-writes" in Workbench().fuzz(1)["inconclusive"]
 
 
+@pytest.mark.usefixtures("_checker_that_cannot_tell")
 def test_random_runs_of_a_project_earn_no_point_if_they_decide_nothing(tmp_path, monkeypatch):
     def undecided(config, seeds, **_):
         yield from first_run(config, [1])
 
     monkeypatch.setattr("kvlab.course.projects.random_runs.search", undecided)
     project = replace(our_cases()["two-owners"].project, casts=())
-    (check,) = run_checks(project, written(tmp_path, UNREADABLE), only=["survives_a_search"])
+    (check,) = run_checks(project, written(tmp_path, PROMISING), only=["survives_a_search"])
     assert check.outcome is CheckOutcome.FAILED
     assert "couldn't read" in check.failure.got
     assert "check no-lost-writes" in check.failure.scenario

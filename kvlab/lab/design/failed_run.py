@@ -36,7 +36,11 @@ async def watch(
     async def script(run: Run[SimWorld]) -> int:
         await run.start()
         since = run.timeline.end
-        async for _ in play(together(scenario.lines), lambda line: run.session.do(line.command, line.number)):
+        async for _ in play(
+            together(scenario.lines),
+            lambda line: run.session.do(line.command, line.number),
+            past_undecided=True,
+        ):
             pass
         return since
 
