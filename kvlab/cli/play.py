@@ -24,6 +24,7 @@ from kvlab.game.yours.repair_play import RepairPlay
 from kvlab.lab.game.levels import SKIP, Levels
 from kvlab.lab.game.plain import play_plain
 from kvlab.lab.game.yours import Begin, Yours
+from kvlab.lab.path.reader import KEPT
 from kvlab.text.wrapping import width
 
 
@@ -58,6 +59,8 @@ def play_level(
     has_won = bool(levels.won) or levels.has_beaten_yours()
     if has_won or not has_come_to_watch:
         say(levels.result())
+    if KEPT in levels.won.values():
+        say("`kvlab init ~/kv` makes that folder.")
     if way is not None and (
         offer == SKIP or way.here.step is not Step.REPAIR
     ):  # a case goes on with its repair
