@@ -61,5 +61,6 @@ export function way(from, lines = progress()) {
 /** Note that the reader has chosen to go on at this step. At one that is done, they only look. */
 export function goTo(stop) {
   if (isStopDone(stop)) return;
-  if (!progress().length || place(progress()) !== stop) notePlace(stop.chapter, "at", stop.at);
+  const hasOnlyPlayed = progress().every((line) => line.split(" ")[1] === "break"); // then any other line would move the place
+  if (hasOnlyPlayed || place(progress()) !== stop) notePlace(stop.chapter, "at", stop.at);
 }

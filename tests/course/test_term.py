@@ -250,6 +250,14 @@ def test_code_that_has_passed_moves_no_place_when_you_change_and_check_it(mine):
         assert "kvlab hint 3" in kvlab("hint").stdout
 
 
+def test_repair_that_follows_a_first_win_holds_the_place(mine):
+    mine.note("zombie", "break")
+    os.utime("kvlab.txt", (0, 0))
+    Path("cases/zombie/zombie.py").write_text("ROOM = 3\n")
+    mine.note(10, "break")
+    assert Reader(mine).way().here == Stop(9, Step.REPAIR)
+
+
 def test_visit_moves_the_place_only_before_any_work_or_inside_its_chapter():
     you = Reader(None)
     for stop in (Stop(9, Step.LEARN), Stop(4, Step.LEARN)):

@@ -93,7 +93,7 @@ def test_reader_goes_from_the_lesson_to_a_repair_and_downloads_it(page, tmp_path
     mine = packed.unpack(download.value.path(), tmp_path / "kv")
     assert mine.piece(case).read_text() == repair
     assert {(case.key, "break"), (case.key, "build")} <= set(mine.done())
-    assert "format 3" in (mine.folder / "kvlab.txt").read_text().splitlines()
+    assert "format 4" in (mine.folder / "kvlab.txt").read_text().splitlines()
     assert "stage=stale_cache.py" in (mine.chapter_folder(case) / "break.scenario").read_text()
     page.goto("game/")
     cards = page.get_by_role("navigation", name="Cases").get_by_role("link")
