@@ -207,7 +207,9 @@ def trees_lead_to_one_key(model: Model, _: Placeholders) -> Mismatch | None:
 
 def error_in_piece(model: Model) -> Mismatch | None:
     """Return an error that a piece has caused, on a node that still runs it."""
-    for node in model.nodes.values() if model.config.own_code else ():
+    if not model.config.own_code:
+        return None
+    for node in model.nodes.values():
         if node.fault is not None:
             return Mismatch(f"{node.node} runs your code without an error", safe(node.fault.error))
     return None
