@@ -48,7 +48,7 @@ def _declared(path: Path, state: object) -> Stage:
 
 def of_node(path: Path, module: ModuleType) -> Stage:
     """Return the stage of the `kvlab.Node` in a file that has run. Raises PieceError."""
-    from kvlab.design import calling, classes, inspecting, placing  # the ten stages need none of these
+    from kvlab.design import calling, classes, inspecting, marks  # the ten stages need none of these
 
     node = inspecting.node_in(module)
     if node is None:
@@ -62,8 +62,10 @@ def of_node(path: Path, module: ModuleType) -> Stage:
     features = [feature for method, feature in optional.items() if inspecting.writes(node, method)]
     if inspecting.takes_a_context(node):
         features.append("contexts")
-    if placing.marked(node):
+    if marks.marked(node, marks.REPLICAS):
         features.append("places")
+    if marks.marked(node, marks.ALIVE):
+        features.append("watches")
     methods = [name for name, of in inspecting.own_names(node).items() if classes.is_async(of)]
     faults = tuple(fault for fault in Fault if fault in node.survives)
     return Stage(

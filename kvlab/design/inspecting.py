@@ -11,8 +11,8 @@ from types import FunctionType, ModuleType
 from typing import Any
 
 from kvlab.design.classes import is_a
+from kvlab.design.marks import PARAMETERS, marked
 from kvlab.design.node import Node
-from kvlab.design.placing import marked
 from kvlab.design.slips import Slip, slips
 from kvlab.errors import listed
 from kvlab.promises import GUARANTEES, ONE_LEADER, SIBLINGS, TREES, Fault
@@ -65,7 +65,8 @@ def check(node: type[Node], path: Path, text: str) -> list[PieceError]:
         return Slip(lines.get(name, lines.get(node.__name__, 0)), what, certain)
 
     found = [placed(*one, certain=True) for one in (*_methods(node), *_declarations(node))]
-    found += [placed(*one, certain=True) for one in (*_siblings(node), *_placement(node))]
+    found += [placed(*one, certain=True) for one in _siblings(node)]
+    found += [placed(*one, certain=True) for mark in PARAMETERS for one in _marks(node, mark)]
     found += [placed(*one, certain=False) for one in _misspelled(own_names(node), used)]
     found += slips(tree, node)
     for slip in found:
@@ -122,14 +123,14 @@ def _siblings(node: type[Node]) -> list[tuple[str, str]]:
     return []
 
 
-def _placement(node: type[Node]) -> list[tuple[str, str]]:
-    names = marked(node)
+def _marks(node: type[Node], mark: str) -> list[tuple[str, str]]:
+    names, parameter = marked(node, mark), PARAMETERS[mark]
     if len(names) > 1:
-        return [(names[0], f"only one method can have @kvlab.replicas, but {listed(names)} do")]
+        return [(names[0], f"only one method can have @kvlab.{mark}, but {listed(names)} do")]
     for name in names:
         method, is_bound = getattr(node, name), not inspect.isfunction(inspect.getattr_static(node, name))
-        if inspect.iscoroutinefunction(method) or not (is_bound or _takes(method, "key")):
-            return [(name, f"expected `def {name}(self, key)` below @kvlab.replicas, without `async`")]
+        if inspect.iscoroutinefunction(method) or not (is_bound or _takes(method, parameter)):
+            return [(name, f"expected `def {name}(self, {parameter})` below @kvlab.{mark}, without `async`")]
     return []
 
 

@@ -16,12 +16,13 @@
 A message is a call of one of your `async` methods on another node. It can be late or lost. It can also arrive
 twice, and then the method runs twice. Only one method runs at a time, until it awaits something.
 
-`@kvlab.replicas` marks a method that says which servers keep a key. And with a third parameter, `put` gets
-the context that `get` has returned next to its siblings. docs/node.md explains both.
+`@kvlab.replicas` marks a method that says which servers keep a key, and `@kvlab.alive` one that says whether
+a peer seems alive. And with a third parameter, `put` gets the context that `get` has returned next to its
+siblings. docs/node.md explains all three.
 
 Invariant: what is in `store` and `disk` is saved before any other node or client hears from you, all of it or
     none. A kill takes everything else.
-Invariant: kvlab calls only the five methods that you write, and one that you mark. So your own names always
+Invariant: kvlab calls only the five methods that you write, and two that you mark. So your own names always
     win over those here, also over those that a later kvlab adds. Only `store` and `disk` can't be replaced.
 """
 

@@ -10,16 +10,16 @@ from typing import Any
 from kvlab.copies import NOTHING, Context, Item, Key, Siblings
 from kvlab.design.contexts.sealing import opened, sealed
 from kvlab.design.inspecting import takes_a_context
+from kvlab.design.marks import ALIVE, REPLICAS, marked, wrong_with
 from kvlab.design.node import Node
 from kvlab.design.packing import Packer, text_of
-from kvlab.design.placing import marked, wrong_with
 from kvlab.design.siblings import siblings_of
 from kvlab.env import Work
 from kvlab.errors import NotInThisStage, ValueDiffers
 from kvlab.messages import Decided, NodeId, Verdict, Write
 from kvlab.stage import TAKE_A_CONTEXT
 from kvlab.text.quoting import to_bytes
-from kvlab.usercode.files import PieceError, PieceFailed
+from kvlab.usercode.files import PieceError, PieceFailed, failed
 from kvlab.usercode.host import OwnHost
 
 
@@ -29,7 +29,8 @@ class Requests(ABC):
     def __init__(self, host: OwnHost, yours: Node, packer: Packer) -> None:
         self.host, self.yours, self._packer = host, yours, packer
         self._nodes = [member.node for member in host.config.members()]
-        self._placing = next(iter(marked(type(yours))), "")
+        self._placing = next(iter(marked(type(yours), REPLICAS)), "")
+        self._believing = next(iter(marked(type(yours), ALIVE)), "")
         if (takes_a_context(type(yours)), bool(self._placing)) != (host.stage.contexts, host.stage.places):
             what = "a context or @kvlab.replicas has come or gone. Start the whole cluster again"
             raise PieceError(host.stage.file, 0, what)
@@ -45,6 +46,25 @@ class Requests(ABC):
             said = f"`{self._placing}` has returned {named!r} for {text_of(key)!r}, but {wrong}"
             raise self.host.mistake(getattr(self.yours, self._placing), said)
         return sorted(named) if isinstance(named, set | frozenset) else [*named]
+
+    def belief(self, peer: NodeId) -> str:
+        """Ask your method with @kvlab.alive. Raises PieceFailed if it doesn't say True or False."""
+        if peer == self.host.me:
+            return "alive"
+        if not self._believing:
+            raise PieceFailed(self.host.stage.file, 0, "no method has @kvlab.alive any more")
+        if self._believing in vars(self.yours):
+            said = f"`self.{self._believing} = ...` has replaced this method. Rename one of the two"
+            raise self.host.mistake(getattr(type(self.yours), self._believing), said)
+        method = getattr(self.yours, self._believing)
+        try:
+            is_alive = method(peer)
+        except (Exception, SystemExit) as error:  # also Failed and Unknown: no client is asking
+            raise failed(error, self.host.stage.file) from error
+        if not isinstance(is_alive, bool):
+            said = f"`{self._believing}` has returned {is_alive!r} for {peer!r}"
+            raise self.host.mistake(method, f"{said}, but must return True or False")
+        return "alive" if is_alive else "failed"
 
     async def put(
         self, key: Key, item: Item, w: int | None = None, context: Context = NOTHING

@@ -53,7 +53,7 @@ RUNS_WITH_3, RUNS_WITH_MORE = 24, 12
 def hurried(stage: int | Stage, given: Mapping[str, Any] = {}) -> ClusterConfig:
     """Return a cluster with these fields of ClusterConfig, and otherwise short times. Raises UserError."""
     hurry, has = {"timeout_ms": 200}, stages.find(stage)
-    if has.watches or has.elections:
+    if (has.watches and not has.calls) or has.elections:
         hurry |= {"gossip_ms": 100, "suspect_ms": 400, "fail_ms": 800}
     if has.gossip:  # most messages are gossip, and take most of the time
         hurry["fanout"] = 1
