@@ -1,51 +1,63 @@
-"""A dictionary that grows into Dynamo, one idea at a time."""
+"""A database that grows into Dynamo, one idea at a time."""
 
 from bisect import bisect
 from contextlib import suppress
-from itertools import count, cycle
+from itertools import cycle
 
 import kvlab
 
 N, R, W = 3, 2, 2  # of a key's N replicas, a read needs R and a write W
 TOKENS = 16  # places of each server on the ring
+NOTHING = ({}, [])  # a context: a vector clock, and the dots after a gap
+EMPTY = ({}, NOTHING)  # a copy: the siblings by their dots, and a context
 ROUND_MS = 200  # how often a server gossips
-DEAD_MS = 1500  # without a new heartbeat for this long, a server counts as dead
+DEAD_MS = 1500  # with no new heartbeat for this long, a server counts as dead
 
 
-def descends(a, b):
-    """Return whether the vector clock `a` has seen every write that `b` has seen."""
-    return all(a.get(name, 0) >= writes for name, writes in b.items())
+def has_seen(context, dot):
+    """A dot is the name of one write: ("n1", 2) is the second one at n1."""
+    (clock, dots), (node, count) = context, dot
+    return count <= clock.get(node, 0) or dot in dots
 
 
-def joined(versions):
-    """Return the clock that has seen all these versions. A version is a clock and a value."""
-    seen = {}
-    for clock, _ in versions:
-        for name, writes in clock.items():
-            seen[name] = max(writes, seen.get(name, 0))
-    return seen
+def joined(a, b):
+    """Return the context that has seen all that these two have seen."""
+    (clock_a, dots_a), (clock_b, dots_b) = a, b
+    clock, dots = dict(clock_a), []
+    for node, count in clock_b.items():
+        clock[node] = max(count, clock.get(node, 0))
+    for node, count in sorted({*dots_a, *dots_b}):
+        if count == clock.get(node, 0) + 1:  # no gap, so the clock can say it
+            clock[node] = count
+        elif count > clock.get(node, 0):
+            dots.append((node, count))
+    return clock, dots
 
 
-def siblings(versions):
-    """Return the versions that no other one has seen, in the same order on every server."""
-    kept = []
-    for clock, value in versions:
-        if not any(descends(other, clock) for other, _ in kept):
-            kept = [(other, its) for other, its in kept if not descends(clock, other)]
-            kept.append((clock, value))
-    return sorted(kept, key=repr)
+def merged(*copies):
+    """Keep each sibling, unless a copy has seen it and no longer has it."""
+    kept, context = {}, NOTHING
+    for siblings, seen in copies:
+        kept.update(siblings)
+        context = joined(context, seen)
+    for siblings, seen in copies:
+        for dot in kept.keys() - siblings.keys():
+            if has_seen(seen, dot):
+                del kept[dot]
+    return dict(sorted(kept.items())), context
 
 
 class Dynamo(kvlab.Node):
     promises = ["all-siblings", "no-lost-writes"]
-    survives = ["delay", "loss", "duplication", "partition", "pause", "restart", "skew"]
+    survives = ["delay", "loss", "duplication", "partition", "pause",
+                "restart", "skew"]
 
     def __init__(self):
-        tokens = [(self.hash(f"{node}#{i}"), node) for node in self.nodes for i in range(TOKENS)]
-        self.ring = sorted(tokens)
-        self.beats = dict.fromkeys(self.nodes, 0)  # the highest heartbeat of each server
-        self.heard = dict.fromkeys(self.nodes, 0)  # when that last went up, by my clock
-        self.hints = {}  # for each key that isn't mine: the replicas that I still owe it to
+        self.ring = sorted((self.hash(f"{node}#{i}"), node)
+                           for node in self.nodes for i in range(TOKENS))
+        self.beats = dict.fromkeys(self.nodes, 0)  # the highest heartbeats
+        self.heard = dict.fromkeys(self.nodes, 0)  # when each last went up
+        self.hints = {}  # by key: the replicas that I still owe it to
         for key in self.store:  # a restart has kept only `store` and `disk`
             self.index(key)
 
@@ -54,28 +66,44 @@ class Dynamo(kvlab.Node):
         for peer in cycle(self.peers):
             await self.sleep(ROUND_MS)
             if self.alive(peer):
-                with suppress(kvlab.Unknown):  # no answer: we try again in this peer's next turn
+                with suppress(kvlab.Unknown):  # we try again in its next turn
                     await self.hand_back(peer)
 
-    # -- Quorum: any server takes a request, and waits only for the first answers -------------
+    # -- Quorum: any server takes a request, and waits for the first answers
 
     async def put(self, key, value, context):
-        """Replace what the customer has seen. Return the context for the next write."""
-        servers = self.healthy(key, W)
-        clock = self.next_clock(key, context or {})
-        await self.each(servers, self.keep, key, [(clock, value)], need=W)
-        return clock
+        """Replace what the customer has seen. Return their new context."""
+        self.living(key, W)  # refuse before counting, or the count has a gap
+        count = self.disk.get(("count", key), 0) + 1
+        self.disk["count", key] = count  # so no restart gives out a dot twice
+        dot = (self.me, count)
+        context = joined(context or NOTHING, ({}, [dot]))
+        await self.ask(W, self.keep, key, ({dot: value}, context))
+        return context
 
     async def get(self, key):
-        """Return all values that no write has replaced, and a context that has seen them."""
-        answers = await self.each(self.healthy(key, R), self.fetch, key, need=R)
-        newest = siblings(version for answer in answers.values() for version in answer)
+        answers = await self.ask(R, self.fetch, key)
+        newest = merged(*answers.values())
         for node, answer in answers.items():
             if answer != newest:  # read repair
                 self.send(node, self.keep, key, newest)
-        return [value for _, value in newest], joined(newest)
+        siblings, context = newest
+        return list(siblings.values()), context
 
-    # -- The ring: a key belongs to the next servers clockwise --------------------------------
+    async def ask(self, need, method, key, *more):
+        servers = self.living(key, need)
+        with suppress(kvlab.Unknown):
+            return await self.each(servers[:N], method, key, *more, need=need)
+        # A server can be alive behind a cut cable. So ask the next ones too.
+        return await self.each(servers, method, key, *more, need=need)
+
+    def living(self, key, need):
+        servers = [node for node in self.walk(key) if self.alive(node)]
+        if len(servers) < need:
+            raise kvlab.Failed(f"needs {need} servers, knows of {len(servers)}")
+        return servers
+
+    # -- The ring: a key belongs to the next servers clockwise
 
     def walk(self, key):
         """Return each server once, clockwise from the key."""
@@ -87,39 +115,25 @@ class Dynamo(kvlab.Node):
     def replicas(self, key):
         return self.walk(key)[:N]
 
-    # -- A replica: it does what the other servers ask ----------------------------------------
+    # -- A replica: it does what the other servers ask
 
     async def fetch(self, key):
-        return self.disk.get(key, [])
+        return self.disk.get(key, EMPTY)
 
-    async def keep(self, key, versions):
-        """Merge these versions with mine. So a message may come late, or twice."""
-        self.disk[key] = siblings(self.disk.get(key, []) + versions)
-        self.store[key] = tuple(value for _, value in self.disk[key])
+    async def keep(self, key, copy):
+        """Merge this copy with mine. So a message may come late, or twice."""
+        self.disk[key] = merged(self.disk.get(key, EMPTY), copy)
+        siblings, _ = self.disk[key]
+        self.store[key] = tuple(siblings.values())
         self.index(key)
 
     def index(self, key):
         """Note that I owe this key to its replicas, unless I'm one of them."""
         replicas = self.replicas(key)
         if self.me not in replicas:
-            self.hints[key] = set(replicas)  # each new write is owed to all of them again
+            self.hints[key] = set(replicas)  # a new write is owed to all again
 
-    # -- Vector clocks: a write says what its writer has seen ---------------------------------
-
-    def next_clock(self, key, seen):
-        """Return the clock of a new write: all that its writer has seen, and one write more.
-
-        {"n1.1": 3} has seen all three writes of that name. If this writer has missed one, a
-        fourth would replace it unseen. So I count the write under another name, such as n1.2.
-        """
-        for number in count(1):
-            name = f"{self.me}.{number}"
-            writes = self.disk.get((key, name), 0)  # saved, so no restart gives out a count twice
-            if seen.get(name, 0) == writes:
-                self.disk[key, name] = writes + 1
-                return seen | {name: writes + 1}
-
-    # -- Gossip: a server is alive while its heartbeat goes up --------------------------------
+    # -- Gossip: a server is alive while its heartbeat goes up
 
     async def gossip(self):
         while True:
@@ -129,29 +143,23 @@ class Dynamo(kvlab.Node):
             await self.sleep(ROUND_MS)
 
     async def hear(self, beats):
-        """Take each higher heartbeat. After a restart, that's how I get my own back, too."""
+        """Take each higher heartbeat. After a restart, I get my own back."""
         for node, beat in beats.items():
             if beat > self.beats[node]:
                 self.beats[node] = beat
                 self.heard[node] = self.uptime()
 
+    @kvlab.alive
     def alive(self, node):
         return node == self.me or self.uptime() - self.heard[node] < DEAD_MS
 
-    # -- Hints: a stand-in takes the place of a dead replica, and hands the write back --------
-
-    def healthy(self, key, need):
-        """Return the first N living servers clockwise. With too few, don't even try."""
-        servers = [node for node in self.walk(key) if self.alive(node)][:N]
-        if len(servers) < need:
-            raise kvlab.Failed(f"this needs {need} servers, but {self.me} knows of {len(servers)}")
-        return servers
+    # -- Hints: a stand-in takes a dead replica's write, and hands it back
 
     async def hand_back(self, peer):
-        """Give a replica what I owe it. Forget a hint only when all its replicas have confirmed."""
+        """Forget a hint only when all its replicas have confirmed it."""
         for key, owed in list(self.hints.items()):
             if peer in owed:
                 await self.call(peer, self.keep, key, self.disk[key])
                 owed.remove(peer)
-            if not self.hints[key]:  # not `owed`: a write may have come meanwhile, with a new set
+            if not self.hints[key]:  # not `owed`: a new write makes a new set
                 del self.hints[key], self.store[key], self.disk[key]

@@ -10,10 +10,13 @@ EXAMPLES = ("one_server", "primary_backup", "majority", "abd", "chain", "dynamo"
 """In the order of the lessons."""
 
 DAYS = range(1, 8)
-"""The bad days of the lesson "All of Dynamo on one page". Each step makes one of them pass."""
+"""The scenarios that `kvlab new --from dynamo_0` writes: a bad day for each of the chapters 3 to 9."""
 UNFINISHED = tuple(f"dynamo_{day - 1}" for day in DAYS)
-"""The file of that lesson before each day. The first one is a dictionary."""
+"""Our file before each day. The first one is a dictionary."""
 STEPS = (*UNFINISHED, "dynamo")
+
+AFTER_CHAPTER = ("dynamo_empty", "dynamo_cache", "dynamo_copies", *STEPS[1:])
+"""Our database after each chapter, by its number. Before chapter 1, it's an empty class."""
 
 
 def example(name: str) -> Path:

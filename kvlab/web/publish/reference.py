@@ -24,7 +24,7 @@ from kvlab.course.exercises import our_cases, our_projects
 from kvlab.course.grade import archives
 from kvlab.design import calling, node_host, tasks
 from kvlab.design.contexts import checking
-from kvlab.design.examples import DAYS, STEPS, UNFINISHED
+from kvlab.design.examples import AFTER_CHAPTER, UNFINISHED
 from kvlab.design.examples import EXAMPLES as EXAMPLE_DESIGNS
 from kvlab.errors import listed
 from kvlab.lab.drivers import replay
@@ -38,7 +38,7 @@ from kvlab.stages import STAGES
 from kvlab.text import textfile
 from kvlab.usercode import guard
 from kvlab.web.publish.demos import page as demo_page
-from kvlab.web.publish.dynamo_steps import new_parts, step_file
+from kvlab.web.publish.dynamo_steps import step_file
 from kvlab.web.publish.faults import with_changes
 from kvlab.web.publish.path_pages import chapters_page, path_script
 from kvlab.world.process import child
@@ -379,8 +379,7 @@ PAGES: dict[str, Callable[[], Iterator[str]]] = {
     "chapters.md": chapters_page,
     "live/chapters.js": chapters_script,
     "live/stops.js": path_script,
-    **{f"designs/{name}.py": partial(step_file, number) for number, name in enumerate(STEPS)},
-    **{f"designs/dynamo/lines_{number}.txt": partial(new_parts, number) for number in DAYS},
+    **{f"designs/{name}.py": partial(step_file, number) for number, name in enumerate(AFTER_CHAPTER)},
     **{f"letters/{name}.md": partial(letter, name) for name in our_projects()},
     **{f"chapters/cases/{name}/story.md": partial(story, name) for name in our_cases()},
     **{f"chapters/{path.parent.name}/demo.md": partial(demo_page, stage) for stage, path in demos().items()},
