@@ -13,8 +13,9 @@ from pathlib import Path
 import msgspec
 
 from kvlab.course.chapters import Chapter, ExerciseHint, chapter, chapters
+from kvlab.course.mydb.task import Task, task
 from kvlab.course.projects import starters
-from kvlab.course.projects.project import CASES, OURS, Project, find, projects
+from kvlab.course.projects.project import CASES, MYDB, OURS, Project, find, projects
 from kvlab.course.verdict import Failure, Key, PieceVerdict
 from kvlab.errors import UserError, listed
 from kvlab.text.quoting import quoted
@@ -62,6 +63,8 @@ class ProjectExercise(msgspec.Struct, frozen=True):
 
     @property
     def place(self) -> str:
+        if self.key in MYDB:
+            return f"mydb/{self.name}"
         return f"cases/{self.name}" if self.key in CASES else f"projects/{self.name}"
 
     @property
@@ -91,7 +94,7 @@ class ProjectExercise(msgspec.Struct, frozen=True):
         parts = [f"# {self.title}", project.letter]
         if project.level:
             parts += ["## Make it happen", PLAYING, play]
-        if project.starter:
+        if project.starter and self.key not in MYDB:
             parts += ["## Repair it", project.needs_line, repair]
             parts += ["## What the code uses", starters.explained(project.starter_text)]
         return "\n\n".join(filter(None, [*parts, project.fine_print])) + "\n"
@@ -108,6 +111,8 @@ class ProjectExercise(msgspec.Struct, frozen=True):
 
     @property
     def hints(self) -> list[ExerciseHint]:
+        if isinstance(self.project, Task):
+            return [tip for name in self.check_names for tip in self.project.tips(name)]
         return list(self.project.hints)
 
     @property
@@ -138,14 +143,25 @@ def our_cases() -> dict[str, ProjectExercise]:
     return {name: ProjectExercise(name, find(name)) for name in CASES}
 
 
+def mydb(number: int) -> ProjectExercise:
+    """Return the step of the reader's own database in this chapter."""
+    return ProjectExercise(MYDB[number - 1], task(number))
+
+
+def our_mydb() -> dict[str, ProjectExercise]:
+    """Return all steps of the reader's own database, by name."""
+    return {name: mydb(number) for number, name in enumerate(MYDB, 1)}
+
+
 def case_of(number: int) -> ProjectExercise | None:
     """Return the case of this chapter, if it has one."""
     return next((of for of in our_cases().values() if number in of.project.chapters), None)
 
 
 def exercises() -> dict[Key, Exercise]:
-    """Return the chapters, and then our projects and cases."""
+    """Return the chapters, and then our projects, the cases and the steps of mydb."""
     every: list[Exercise] = [*chapters().values(), *our_projects().values(), *our_cases().values()]
+    every += our_mydb().values()
     return {of.key: of for of in every}
 
 
@@ -158,7 +174,7 @@ def exercise(typed: Key) -> Exercise:
         if not re.fullmatch(r"[^\W\d][\w-]*", path.stem):
             raise UserError(f"a project's file needs a name such as rush-hour.toml, not {path.name}")
         return ProjectExercise(path.name, find(path))
-    if found := (our_projects() | our_cases()).get(typed.lower().replace("_", "-")):
+    if found := (our_projects() | our_cases() | our_mydb()).get(typed.lower().replace("_", "-")):
         return found
     raise UserError(
         f"there is nothing called {typed}. Give the number of a chapter, a project ({listed(OURS, 'or')}), a "
@@ -187,6 +203,8 @@ def label(key: Key) -> str:
     """Return what a sentence calls the exercise with this key."""
     if isinstance(key, int):
         return f"chapter {key}"
+    if key in MYDB:
+        return key
     return f"case {key}" if key in CASES else f"project {key.removesuffix(PROJECT_ENDING)}"
 
 

@@ -84,6 +84,27 @@ class Failure(msgspec.Struct, frozen=True, kw_only=True):
         return f"{self.file}, line {self.line}" if self.line else self.file
 
 
+class RingKey(msgspec.Struct, frozen=True):
+    """A key's owner before and after one more server comes."""
+
+    position: float
+    """From 0 to 1, by `self.hash`. The design may place its keys by another hash."""
+    owner: str
+    new_owner: str
+
+
+class Measurement(msgspec.Struct, frozen=True):
+    """A number that a check has measured, and the most that it allows."""
+
+    what: str
+    value: float
+    goal: float
+    unit: str
+    bars: tuple[tuple[str, float], ...] = ()
+    """The numbers behind it, with labels, in the same unit."""
+    ring: tuple[RingKey, ...] = ()
+
+
 class Check(msgspec.Struct, frozen=True):
     """One check and its result."""
 
@@ -95,6 +116,9 @@ class Check(msgspec.Struct, frozen=True):
     failure: Failure | None = None
     isolated: bool = False
     """It passes only with our solution in place of the functions that it isn't about."""
+    measurement: Measurement | None = None
+    scenario: str = ""
+    """The run of a bad day that the design has survived."""
 
     @property
     def passed(self) -> bool:

@@ -58,7 +58,7 @@ def _fullest(shop: Shop, carts: Mapping[Key, bytes]) -> tuple[float, NodeName]:
     """
     shares = []
     for node in shop.visit.nodes:
-        rows = _on_disk(shop, node)
+        rows = on_disk(shop, node)
         copies = [count for value in carts.values() if (count := rows.count(value))]
         other_bytes = len(rows) - sum(copies) * len(urlsafe_b64encode(bytes(CART_BYTES)))
         hidden = max(0, other_bytes - CARTS * shop.project.notes_bytes) / CART_BYTES
@@ -66,7 +66,7 @@ def _fullest(shop: Shop, carts: Mapping[Key, bytes]) -> tuple[float, NodeName]:
     return max(shares, key=lambda pair: pair[0])
 
 
-def _on_disk(shop: Shop, node: NodeName) -> bytes:
+def on_disk(shop: Shop, node: NodeName) -> bytes:
     disk = shop.world.disks[shop.world.info(node.name).node]
     return b"".join(key + row for table in TABLES for key, row in disk.kept(table).items())
 
@@ -80,7 +80,7 @@ def frees(visit: Visit, _: Rung) -> None:
             shop.do(Delete(key, node))
         shop.wait(1000 * free_s)
         for node in visit.nodes:
-            left = [key for key in keys if key in _on_disk(shop, node)]
+            left = [key for key in keys if key in on_disk(shop, node)]
             if len(left) > len(keys) // 2:
                 got = (
                     f"{free_s} s after customers deleted {len(keys)} carts, the disk of {node} still has "

@@ -10,12 +10,16 @@ import io
 import time
 from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import redirect_stderr, redirect_stdout
+from functools import partial
 from pathlib import Path
 
 from msgspec.structs import replace
 
 from kvlab.config import ClusterConfig
 from kvlab.config_check import checked
+from kvlab.course.mydb.checks import run_check
+from kvlab.course.mydb.harness import Harness
+from kvlab.course.mydb.task import Task
 from kvlab.course.projects import budgets, midway, rude, trials
 from kvlab.course.projects.casts.table import attack
 from kvlab.course.projects.counting import METER, run_counted
@@ -28,7 +32,7 @@ from kvlab.errors import UserError
 from kvlab.script.commands import Check as CheckLine
 from kvlab.script.commands import Command, Expect, Get, Put, Say, StartCluster, Wait
 from kvlab.script.parse import Line, Scenario
-from kvlab.stage import TAKE_A_CONTEXT
+from kvlab.stage import TAKE_A_CONTEXT, Stage
 from kvlab.text.textfile import read_text
 from kvlab.usercode.files import PieceError, described
 from kvlab.why.explaining import explain
@@ -70,7 +74,7 @@ TRIALS: dict[Trial, Callable[[Visit, Rung], None]] = {
 """What each trial does. Only `RANDOM` is missing: it plays many runs, and not one."""
 
 FIXED_SEED = 1
-"""The chance of the network and the fuzzer, in a project with casts. So no luck decides about a repair."""
+"""The chance of the network and the fuzzer, in mydb and with casts. So no luck decides about a grade."""
 
 TRAIL_MAX = 14
 """The most lines of a run that a failure shows. Its scenario has all."""
@@ -89,7 +93,7 @@ def run_checks(
             raise UserError(f"{project.name} has no check {name}. It has {', '.join(project.check_names)}")
     config = cluster_of(project, piece, seed)
     rungs = [rung for rung in project.checks if only is None or rung.name in only]
-    return (_checked(Visit(project, config, seed), rung, piece, shrinks) for rung in rungs)
+    return (_run(Visit(project, config, seed), rung, piece, shrinks) for rung in rungs)
 
 
 def cluster_of(project: Project, piece: Path, seed: int) -> ClusterConfig:
@@ -101,6 +105,8 @@ def cluster_of(project: Project, piece: Path, seed: int) -> ClusterConfig:
     # Each node prints it again when it starts, and a failed check shows the warnings.
     with redirect_stdout(io.StringIO()), redirect_stderr(io.StringIO()):
         stage = of_node(path, run_counted(path))
+    if isinstance(project, Task):
+        return _cluster_of_a_task(project, stage)
     if project.cas and not stage.conditions:
         raise PieceError(
             path, 0, "the shop can't take a payment: expected `async def cas(self, key, old, new)`"
@@ -117,10 +123,42 @@ def cluster_of(project: Project, piece: Path, seed: int) -> ClusterConfig:
     return checked(StartCluster(stage, given).config(FIXED_SEED if project.casts else seed))
 
 
-def _checked(visit: Visit, rung: Rung, piece: Path, shrinks: bool) -> Check:
+def _cluster_of_a_task(task: Task, stage: Stage) -> ClusterConfig:
+    """The file may still lack what its chapter adds, and chapter 2 goes by its promises."""
+    features = tuple(feature for feature in stage.features if feature not in ("deletes", "conditions"))
+    given = {"nodes": task.nodes, "timeout_ms": task.timeout_ms}
+    return checked(StartCluster(replace(stage, features=features, host="project"), given).config(FIXED_SEED))
+
+
+def _run(visit: Visit, rung: Rung, piece: Path, shrinks: bool) -> Check:
+    if not isinstance(task := visit.project, Task):
+        return _checked(visit, rung, piece, shrinks, partial(_run_trials, visit, rung, shrinks))
+    harness = Harness(task, visit)
+    check = _checked(visit, rung, piece, shrinks, partial(run_check, harness, rung, shrinks=shrinks))
+    if check.passed and check.name == task.bad_day:
+        lines = _cluster_line(visit.config, piece), *_joined(harness.first_run)
+        check = replace(check, scenario="".join(f"{line}\n" for line in lines))
+    return replace(check, measurement=harness.measurement)
+
+
+def _run_trials(visit: Visit, rung: Rung, shrinks: bool) -> None:
+    for trial in (rung.trial, *rung.also):
+        if trial is not Trial.RANDOM:
+            TRIALS[trial](visit, rung)
+            visit.require_service()
+    attack(visit, rung)
+    if rung.trial is Trial.RANDOM:  # last, because a script's failure is the same with each seed
+        random_runs(visit, rung, shrinks=shrinks)
+
+
+def _cluster_line(config: ClusterConfig, piece: Path) -> StartCluster:
+    return StartCluster(piece.name, StartCluster.of(config).given)
+
+
+def _checked(visit: Visit, rung: Rung, piece: Path, shrinks: bool, run: Callable[[], None]) -> Check:
     began = time.perf_counter()
     METER.begin(str(piece.absolute()), visit.project.steps)
-    complaint = _complaint(visit, rung, shrinks)
+    complaint = _complaint(rung, run)
     if METER.error is not None:
         before = complaint or Complaint("", "", "", ())
         complaint = crashed(METER.error, before.why, before.lines)
@@ -131,15 +169,9 @@ def _checked(visit: Visit, rung: Rung, piece: Path, shrinks: bool) -> Check:
     return Check(rung.name, rung.rule, complaint.outcome, time.perf_counter() - began, failure)
 
 
-def _complaint(visit: Visit, rung: Rung, shrinks: bool) -> Complaint | None:
+def _complaint(rung: Rung, run: Callable[[], None]) -> Complaint | None:
     try:
-        for trial in (rung.trial, *rung.also):
-            if trial is not Trial.RANDOM:
-                TRIALS[trial](visit, rung)
-                visit.require_service()
-        attack(visit, rung)
-        if rung.trial is Trial.RANDOM:  # last, because a script's failure is the same with each seed
-            random_runs(visit, rung, shrinks=shrinks)
+        run()
     except Complaint as complaint:
         return complaint
     except MemoryError:
@@ -152,13 +184,15 @@ def _complaint(visit: Visit, rung: Rung, shrinks: bool) -> Complaint | None:
 
 
 def _failure(visit: Visit, complaint: Complaint, piece: Path, explains: bool) -> Failure:
-    cluster = StartCluster(piece.name, StartCluster.of(complaint.config or visit.config).given)
+    cluster = _cluster_line(complaint.config or visit.config, piece)
     commands = _joined(_smallest(visit, complaint))
     lines = [str(line) for line in (cluster, *commands)]
     noticed = " ".join(complaint.got.partition("\n")[0].split())
     scenario = [lines[0], str(Say(f"Watch for this: {noticed}")), *lines[1:]]
     why = complaint.why
-    if len(lines) > TRAIL_MAX and complaint.is_random and not explains:
+    if not commands and not complaint.line:  # such as a measured number: there's no run to watch
+        lines, scenario = [], []
+    elif len(lines) > TRAIL_MAX and complaint.is_random and not explains:
         # The mistake can be anywhere in a random run that wasn't shortened, so its end says nothing.
         why += f". It has {len(lines)} lines. If you run only this check, kvlab shortens and explains it"
         lines = []

@@ -31,6 +31,8 @@ CASES = (
     "dropped-write", "still-down", "two-owners", "zombie",
 )  # fmt: skip
 """One for each chapter, from the first on."""
+MYDB = tuple(f"mydb-{chapter}" for chapter in range(1, 10))
+"""The reader's own database after each chapter: see course/mydb/."""
 
 Ms = Annotated[int, Meta(ge=1, le=10_000)]
 Seconds = Annotated[int, Meta(ge=0, le=30)]

@@ -9,6 +9,7 @@ from kvlab.course.projects.casts.last_reads import old_read, read_at_every_serve
 from kvlab.course.projects.casts.lines import Lines
 from kvlab.course.projects.casts.meddling import Arrival, Message, Move, Seen, with_moves
 from kvlab.course.projects.shop import Shop
+from kvlab.messages import Frame, kind
 from kvlab.promises import LINEAR
 from kvlab.script.commands import Check, Command, Get
 
@@ -36,10 +37,10 @@ def play(shop: Shop, lines: Lines, moves: Sequence[Move]) -> Seen:
 def _play_scenario(shop: Shop, scenario: Sequence[Command], moves: Sequence[Move]) -> Seen:
     seen, world = Seen([], []), shop.world
 
-    def note(sender: str, receiver: str, kind: str) -> None:
+    def note(sender: str, receiver: str, frame: Frame) -> None:
         line, after_ms = len(seen.began_ms) - 1, int(world.at_ms() - seen.began_ms[-1])
         if line < len(scenario) and receiver in world.up():
-            seen.arrivals.append(Arrival(line, after_ms, Message(kind, sender, receiver)))
+            seen.arrivals.append(Arrival(line, after_ms, Message(kind(frame.body), sender, receiver)))
 
     world.network.on_arrival = note
     for commands in with_moves(scenario, moves):

@@ -1,0 +1,42 @@
+"""What each check does: a function with the check's name, in the file of its chapter."""
+
+from __future__ import annotations
+
+from msgspec.structs import replace
+
+from kvlab.course.mydb.checks import cap, clocks, gossip, hashmap, merkle, quorum, replication, ring, sloppy
+from kvlab.course.mydb.harness import Harness
+from kvlab.course.mydb.task import EARLIER
+from kvlab.course.projects.project import Rung, Trial
+from kvlab.course.projects.random_runs import random_runs
+from kvlab.course.projects.shop import Complaint, Visit
+
+CHAPTERS = dict(enumerate((hashmap, cap, ring, replication, quorum, clocks, gossip, sloppy, merkle), 1))
+
+
+def run_check(harness: Harness, check: Rung, *, shrinks: bool) -> None:
+    """Raises Complaint."""
+    if check.trial is Trial.RANDOM:
+        _fuzz(harness, check, shrinks)
+    elif check.name == EARLIER:
+        _run_earlier_checks(harness)
+    else:
+        getattr(CHAPTERS[harness.task.chapter], check.name)(harness)
+
+
+def _run_earlier_checks(harness: Harness) -> None:
+    for chapter, check in harness.task.earlier:
+        try:
+            getattr(CHAPTERS[chapter], check.name)(harness)
+        except Complaint as complaint:
+            complaint.why = f"From chapter {chapter}: {check.rule} {complaint.why}".strip()
+            raise
+        harness.measurement = None  # only one that fails is news
+
+
+def _fuzz(harness: Harness, check: Rung, shrinks: bool) -> None:
+    task = harness.task
+    if task.has_siblings:
+        clocks.require_contexts(harness)
+    promised = replace(task, promises=task.promises or (cap.chosen_promise(harness),))
+    random_runs(Visit(promised, replace(harness.config, chance="named")), check, shrinks=shrinks)

@@ -1,0 +1,139 @@
+"""Chapter 2: copies on three servers. The file chooses its promise: a bank is CP, and a shop is AP."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from itertools import cycle
+
+from kvlab.course.mydb.harness import CART, Harness, Run, to_do
+from kvlab.course.mydb.limits import AGREE_S, CARTS_MAX
+from kvlab.course.projects.project import Promise
+
+BANK: Promise = "linearizable"
+SHOP: Promise = "convergence"
+LONG_CUT_MS = 30_000
+
+
+def chosen_promise(harness: Harness) -> Promise:
+    declared = {promise.guarantee for promise in harness.stage.promises}
+    chosen = [promise for promise in (BANK, SHOP) if promise in declared]
+    if len(chosen) != 1:
+        raise to_do(f'choose one: `promises = ["{BANK}"]` for a bank, or `promises = ["{SHOP}"]` for a shop')
+    return chosen[0]
+
+
+def copies_to_all(harness: Harness) -> None:
+    carts = [CART, *harness.carts(CARTS_MAX + 1)]
+    with harness.cluster() as run:
+        run.say("On a good day, customers write at each server.")
+        run.expect_read("n2")
+        for cart, node in zip(carts, cycle(run.nodes)):
+            run.put("milk", node, cart)
+            run.expect_stored(run.nodes, "milk", key=cart)
+        run.say("They open their carts again. There is no limit on carts now.")
+        for cart, node in zip(carts, cycle(reversed(run.nodes))):
+            run.expect_read(node, "milk", key=cart)
+        run.say("Ann changes her cart at each server.")
+        for value, node in zip(("eggs", "bread", "butter"), reversed(run.nodes), strict=True):
+            run.put(value, node)
+            run.expect_stored(run.nodes, value)
+
+
+def keeps_its_promise_in_a_cut(harness: Harness) -> None:
+    for alone, other in _sides(harness):
+        with harness.cluster() as run:
+            _stock(run, alone)
+            run.do(f"partition {alone} | others")
+            if chosen_promise(harness) == SHOP:
+                run.say(f"Your file is a shop. {alone} is cut off, and both sides must go on.")
+                run.put("bread", other)
+                run.expect_read(other, "bread")
+                run.put("eggs", alone, by="ben")
+                run.expect_read(alone, "eggs")
+            else:
+                run.say(f"Your file is a bank. {alone} is cut off, and no read may find an old value.")
+                run.try_put("bread", other)
+                _expect_one_order(run)
+                run.expect_honest_put("eggs", alone, copies=2)
+                _expect_one_order(run)
+
+
+def recovers_after_a_cut(harness: Harness) -> None:
+    for alone, other in _sides(harness):
+        with harness.cluster() as run:
+            _stock(run, alone)
+            for first, second, cut_ms in ((alone, other, 0), (other, alone, LONG_CUT_MS)):
+                run.say(
+                    f"{alone} is cut off. Ann writes at {first}, and then Ben at {second}. The cut heals."
+                )
+                with run.cut_off(alone):
+                    _write_on_both_sides(run, first, second)
+                    run.wait(cut_ms)
+                _expect_recovery(harness, run, first)
+
+
+def recovers_after_a_restart(harness: Harness) -> None:
+    for alone, other in _sides(harness):
+        with harness.cluster() as run:
+            _stock(run, alone)
+            run.say("Ann and Ben write on the two sides of a cut. All servers restart before it heals.")
+            with run.cut_off(alone):
+                _write_on_both_sides(run, other, alone)
+                run.restart(*run.nodes)
+            _expect_recovery(harness, run, other)
+
+
+def agrees_on_a_tie(harness: Harness) -> None:
+    for one, other in _sides(harness):
+        with harness.cluster() as run:
+            run.say("Ann and Ben write at two servers, in the same millisecond.")
+            run.do(f"begin put {CART} milk via {one} as ann", f"begin put {CART} eggs via {other} as ben")
+            run.wait(1000 * AGREE_S)
+            if chosen_promise(harness) == SHOP:
+                run.do(f"check {SHOP}")
+            else:
+                _expect_one_order(run)
+
+
+def _sides(harness: Harness) -> Iterator[tuple[str, str]]:
+    """Yield each server, with one of the others."""
+    nodes = harness.nodes[::-1]
+    return zip(nodes, nodes[1:] + nodes[:1], strict=True)
+
+
+def _stock(run: Run, via: str) -> None:
+    run.put("milk", via)
+    run.wait()
+
+
+def _own_cart(node: str) -> str:
+    return f"cart:{node.removeprefix('n')}"
+
+
+def _write_on_both_sides(run: Run, first: str, second: str) -> None:
+    """The last write has the smallest value and the lowest count. So only its time speaks for it."""
+    run.try_put("milk", first, _own_cart(first))
+    run.try_put("butter", first)
+    run.try_put("eggs", first)
+    run.try_put("bread", second, by="ben")
+
+
+def _expect_recovery(harness: Harness, run: Run, first: str) -> None:
+    if chosen_promise(harness) == SHOP:
+        run.expect_stored(run.nodes, "bread", within_ms=1000 * AGREE_S)
+        run.expect_stored(run.nodes, "milk", key=_own_cart(first), within_ms=1000 * AGREE_S)
+    else:
+        run.wait(1000 * AGREE_S)
+        for node in run.nodes:
+            run.get(node)
+        run.do(f"check {BANK}")
+    run.put("milk", first)
+    run.expect_stored(run.nodes, "milk")
+
+
+def _expect_one_order(run: Run) -> None:
+    """Read twice at each server. An old value is wrong once another read has found the new one."""
+    for node in run.nodes * 2:
+        run.try_get(node)
+        run.wait(1)
+    run.do(f"check {BANK}", "check failed-is-failed")

@@ -1,0 +1,132 @@
+"""Chapter 6: a write replaces the values that its writer had seen, and no others."""
+
+from __future__ import annotations
+
+from kvlab.course.mydb.harness import CART, HOPS_MS, Harness, Run, to_do
+from kvlab.course.mydb.limits import FEW_WRITES, GROWTH, MANY_WRITES
+from kvlab.course.verdict import Measurement
+
+
+def require_contexts(harness: Harness) -> None:
+    if not harness.stage.contexts:
+        raise to_do(
+            "give `put` a third parameter, with no default: `async def put(self, key, value, context)`"
+        )
+
+
+def replaces_what_was_seen(harness: Harness) -> None:
+    require_contexts(harness)
+    with harness.cluster() as run:
+        a, b, c, x, y = run.places()
+        run.say("Ann changes her cart again and again. She has seen each of her own writes.")
+        run.expect_read(y)
+        for value, via in (("milk", a), ("bread", a), ("eggs", x), ("milk", b)):
+            run.put(value, via)
+            run.expect_read(y, value)
+        run.say("Ben opens the cart, and then changes it at a server with a slow clock.")
+        run.do(f"skew {c} -1m")
+        run.expect_read(b, "milk", by="ben")
+        run.put("butter", c, by="ben")
+        run.expect_read(y, "butter")
+        run.expect_stored([a, b, c], "butter")
+
+
+def keeps_concurrent_writes(harness: Harness) -> None:
+    with harness.cluster() as run:
+        a, b, c, x, _y = run.places()
+        run.say("Ann adds milk, and Ben adds bread at another server. Neither has seen the other's write.")
+        run.put("milk", a)
+        run.put("bread", b, by="ben")
+        run.expect_read(x, "milk", "bread", by="ann")
+        run.expect_stored([a, b, c], "milk", "bread")
+        run.say("Ann has seen both carts, and puts them together.")
+        run.put("milk, bread", c)
+        run.expect_read(x, "milk, bread", by="ben")
+    with harness.cluster() as run:
+        run.say("Both see milk. Ann writes twice, and then Ben once, at another server.")
+        run.put("milk", a)
+        run.expect_read(b, "milk", by="ben")
+        run.put("bread", a)
+        run.put("milk", a)
+        run.put("eggs", b, by="ben")
+        run.expect_read(x, "milk", "eggs")
+
+
+def tells_writers_at_one_server_apart(harness: Harness) -> None:
+    for place in (0, -1):
+        with harness.cluster() as run:
+            via = run.places()[place]
+            run.say(f"Ann and Ben take turns at {via}, and neither reads. Each replaces only their own cart.")
+            run.put("milk", via)
+            run.put("bread", via, by="ben")
+            run.expect_read(via, "milk", "bread")
+            run.put("butter", via, by="ben")
+            run.expect_read(via, "milk", "butter")
+            run.put("eggs", via)
+            run.expect_read(via, "eggs", "butter")
+            run.say(f"Both write at {via} at the same moment.")
+            run.do(f"begin put {CART} milk via {via} as ann", f"begin put {CART} bread via {via} as ben")
+            run.wait(100)
+            run.expect_read(via, "milk", "bread")
+
+
+def merges_different_copies(harness: Harness) -> None:
+    with harness.cluster() as run:
+        a, b, c, x, _y = run.places()
+        run.say(f"{a} misses Ann's milk, and {b} misses Ben's bread. Then a read hears from these two.")
+        with run.cut_off(a):
+            run.put("milk", x)
+        with run.cut_off(b):
+            run.put("bread", x, by="ben")
+        run.kill(c)
+        run.expect_read(x, "milk", "bread", by="ann")
+        run.expect_stored([a, b], "milk", "bread")
+        run.put("eggs", a)
+        run.expect_read(x, "eggs")
+    with harness.cluster() as run:
+        run.say("Ann's milk is on its way, while Ben writes, reads and writes. He has never seen the milk.")
+        run.do(f"hold all from {x} for {HOPS_MS}ms as late", f"begin put {CART} milk via {x} as ann")
+        run.wait()
+        run.put("bread", x, by="ben")
+        seen = run.get(a, by="ben")  # a design may have sent the milk along with the bread
+        run.put("eggs", a, by="ben")
+        run.do("release late")
+        run.wait(2 * HOPS_MS)
+        run.expect_read(b, *sorted({"milk", "eggs"} - set(seen)))
+
+
+def counts_on_after_a_restart(harness: Harness) -> None:
+    for place in (0, -1):
+        with harness.cluster() as run:
+            via = run.places()[place]
+            run.say(f"Ann writes twice at {via}. All servers restart, and Ben writes there without a read.")
+            run.put("milk", via)
+            run.put("bread", via)
+            run.restart(*run.nodes)
+            run.settle()
+            run.put("eggs", via, by="ben")
+            run.expect_read(via, "bread", "eggs")
+
+
+def keeps_clocks_small(harness: Harness) -> None:
+    require_contexts(harness)
+    with harness.cluster() as run:
+        run.say("Ann changes her cart again and again, and Ben changes another one.")
+        few = _largest_message(run, FEW_WRITES)
+        many = _largest_message(run, MANY_WRITES - FEW_WRITES)
+    bars = (f"{FEW_WRITES} writes", few), (f"{MANY_WRITES} writes", many)
+    measurement = Measurement("the largest message about one cart", many, int(GROWTH * few), "bytes", bars)
+    harness.measured(measurement, f"{many} bytes after {MANY_WRITES} writes, but {few} after {FEW_WRITES}")
+
+
+def _largest_message(run: Run, writes: int) -> int:
+    """Write so often. Then return the bytes of the largest message in a read and one more write."""
+    for number in range(writes):
+        via = run.nodes[number % len(run.nodes)]
+        run.put(f"milk-{run.world.at_ms():06.0f}", via)
+        run.put("eggs", via, "cart:7", by="ben")
+    run.wait()
+    via = run.places()[-1]
+    with run.recording() as messages:
+        ops = run.try_get(via, by="ann").op, run.put("bread", via).op
+    return max((len(message.payload) for message in messages if message.op in ops), default=0)

@@ -1,0 +1,106 @@
+"""Chapter 1: one server, which evicts the least recently used cart."""
+
+from __future__ import annotations
+
+from kvlab.course.mydb.harness import Harness, Run
+from kvlab.course.mydb.limits import CARTS_MAX
+from kvlab.course.projects.budgets import on_disk
+from kvlab.course.projects.shop import GROCERIES, Complaint
+from kvlab.errors import listed
+from kvlab.script.noderef import NodeName
+
+SERVER = "n1"
+
+
+def finds_a_cart(harness: Harness) -> None:
+    other, unknown = harness.carts(2)
+    with harness.cluster() as run:
+        run.say("Ann and Ben each save a cart, and open it again.")
+        run.put("milk", SERVER)
+        run.expect_read(SERVER, "milk")
+        run.put("eggs", SERVER, other, by="ben")
+        run.put("bread", SERVER)
+        run.expect_read(SERVER, "bread")
+        run.expect_read(SERVER, "eggs", key=other)
+        run.say("A customer opens a cart that was never saved.")
+        run.expect_read(SERVER, key=unknown)
+
+
+def survives_a_restart(harness: Harness) -> None:
+    with harness.cluster() as run:
+        run.say("Ann puts milk in her cart. Then you restart the server.")
+        run.put("milk", SERVER)
+        run.restart(SERVER)
+        run.expect_read(SERVER, "milk")
+        run.expect_stored([SERVER], "milk")
+
+
+def keeps_to_the_limit(harness: Harness) -> None:
+    carts = harness.carts(CARTS_MAX + 3)
+    with harness.cluster() as run:
+        run.say(f"Customers save more and more carts, and change each one. {CARTS_MAX} fit.")
+        for count, cart in enumerate(carts, 1):
+            for value in ("milk", "bread"):
+                run.put(value, SERVER, cart)
+                run.expect_stored([SERVER], value, key=cart, within_ms=0)
+                run.do(f"expect keys at {SERVER} = {min(count, CARTS_MAX)}")
+        disk = on_disk(run.shop, NodeName(SERVER))
+        if left := [cart for cart in carts if not run.stored(SERVER, cart) and cart.encode() in disk]:
+            got = f"`self.disk` still has something about {listed(left)}"
+            raise Complaint("nothing left of an evicted cart", got, run.shop.situation, ())
+
+
+def evicts_the_least_recently_used(harness: Harness) -> None:
+    _compare(harness, "A fourth cart comes.", "put b, put a, put c, put d, put e")
+    _compare(harness, "A customer reads the oldest cart.", "put a, put b, put c, get a, put d, put e")
+    _compare(harness, "A customer changes the oldest cart.", "put a, put b, put c, put a, put d, put e")
+    _compare(harness, "A customer asks for a missing cart.", "put a, get e, put b, put c, put d, put f")
+    _compare(harness, "One cart was read often, but long ago.", "put a, get a, get a, put b, put c, put d")
+    _compare(harness, "An evicted cart comes back.", "put a, put b, put c, put d, get a, put a, put e, put f")
+
+
+def remembers_the_order(harness: Harness) -> None:
+    story = "The server restarts, and then new carts come."
+    _compare(harness, story, "put a, put b, put c, get a, restart, put d, put e, put f")
+    _compare(harness, story, "put c, put b, put a, put b, get c, restart, get a, restart, put d, put e")
+
+
+def _compare(harness: Harness, story: str, steps: str) -> None:
+    """Make these requests, and compare the server with a model after each."""
+    carts = dict(zip("abcdef", sorted(harness.carts(6)), strict=True))
+    model: dict[str, str] = {}  # the least recently used cart comes first
+    with harness.cluster() as run:
+        run.say(story)
+        for number, step in enumerate(steps.split(", ")):
+            match step.split():
+                case ["put", letter]:
+                    _put(run, model, carts[letter], GROCERIES[number % len(GROCERIES)])
+                case ["get", letter]:
+                    _get(run, model, carts[letter])
+                case _:
+                    run.restart(SERVER)
+
+
+def _put(run: Run, model: dict[str, str], cart: str, value: str) -> None:
+    run.put(value, SERVER, cart)
+    model.pop(cart, None)
+    model[cart] = value
+    if len(model) > CARTS_MAX:
+        oldest = next(iter(model))
+        if run.stored(SERVER, oldest):
+            gone = [key for key in model if not run.stored(SERVER, key)]
+            expected = f"{oldest} is evicted, because it was used longest ago"
+            got = f"{SERVER} has evicted {listed(gone) if gone else 'no cart'}"
+            raise run.wrong(expected, got, f"{oldest} at {SERVER} = missing")
+        del model[oldest]
+    for key, kept in model.items():
+        run.expect_stored([SERVER], kept, key=key, within_ms=0)
+
+
+def _get(run: Run, model: dict[str, str], cart: str) -> None:
+    run.wait(2)  # a design may order its carts by the clock
+    if cart in model:
+        model[cart] = model.pop(cart)
+        run.expect_read(SERVER, model[cart], key=cart)
+    else:
+        run.expect_read(SERVER, key=cart)

@@ -1,0 +1,125 @@
+"""Chapter 9: replicas find their differences by themselves, and with few bytes."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from kvlab.course.mydb.checks.quorum import TURNS, in_turn
+from kvlab.course.mydb.harness import CART, Harness, Message, Run
+from kvlab.course.mydb.limits import FEW_CARTS, GROWTH, MANY_CARTS, NAME_BYTES, REPAIR_KB, REPAIR_S
+from kvlab.course.projects.shop import Complaint
+from kvlab.course.verdict import Measurement
+
+REPAIR_MS = 1000 * REPAIR_S
+IDLE_MS = 4000
+CARTS = [f"cart:{number}-".ljust(NAME_BYTES, "x") for number in range(1, MANY_CARTS + 1)]
+
+
+def repairs_a_missing_cart(harness: Harness) -> None:
+    with harness.cluster() as run:
+        a, b, _c, x, y = run.places()
+        run.say(f"{a} is dead when Ann adds bread. Then its stand-in dies too, with the hint.")
+        run.kill(a)
+        run.settle(dead=[a])
+        run.put("bread", x)
+        run.wait()
+        run.kill(x, y)
+        run.say(f"{a} comes back without the bread, and its hint is gone. No customer opens that cart.")
+        run.restart(a)
+        run.expect_stored([a, b], "bread", within_ms=REPAIR_MS)
+
+
+def repairs_again_and_again(harness: Harness) -> None:
+    with harness.cluster() as run:
+        run.put("milk", "n1")
+        run.wait()
+        for turn, value in zip(TURNS, ("bread", "eggs", "butter"), strict=True):
+            a, b, c, x, y = in_turn(run, turn)
+            run.say(f"{a} misses a write, and gets no hint. No customer reads.")
+            _miss(run, a, value, via=x)
+            run.expect_stored([a, b, c], value, within_ms=REPAIR_MS)
+            run.expect_stored([x, y], within_ms=0)
+        run.say(f"{a} misses Ann's milk, and {b} misses Ben's bread. Then the third replica dies.")
+        run.settle()
+        with run.cut_off(a):
+            run.put("milk", c)
+        with run.cut_off(b):
+            run.put("bread", c, by="ben")
+        run.kill(c)
+        run.expect_stored([a, b], "milk", "bread", within_ms=REPAIR_MS)
+
+
+def repairs_after_a_restart(harness: Harness) -> None:
+    with harness.cluster() as run:
+        a, b, c, x, _y = run.places()
+        run.put("milk", x)
+        run.wait()
+        run.say(f"{a} misses Ann's bread. Then all servers restart.")
+        with run.cut_off(a):
+            run.put("bread", x)
+            run.restart(*run.nodes)
+        run.expect_stored([a, b, c], "bread", within_ms=REPAIR_MS)
+
+
+def is_quiet_when_replicas_agree(harness: Harness) -> None:
+    with harness.cluster() as run:
+        _fill(run, CARTS[:FEW_CARTS])
+        few = _idle_kb(run)
+        _fill(run, CARTS[FEW_CARTS:])
+        run.restart("n1")  # it may get its keys back in another order
+        run.settle()
+        many = _idle_kb(run)
+    bars = (f"{FEW_CARTS} carts", few), (f"{MANY_CARTS} carts", many)
+    what = "the traffic in a second, while all replicas agree"
+    measurement = Measurement(what, many, round(GROWTH * few, 2), "kB", bars)
+    harness.measured(measurement, f"{many:g} kB with {MANY_CARTS} carts, but {few:g} kB with {FEW_CARTS}")
+
+
+def repairs_with_few_bytes(harness: Harness) -> None:
+    with harness.cluster() as run:
+        _fill(run, CARTS)
+        idle_kb = _idle_kb(run)
+        costs = [_repair_kb(run, CARTS[100 * turn], turn, idle_kb) for turn in TURNS]
+    bars = tuple((f"repair {number}", kb) for number, kb in enumerate(costs, 1))
+    what = f"the traffic to repair one cart among {MANY_CARTS}"
+    harness.measured(Measurement(what, max(costs), REPAIR_KB, "kB", bars), f"a repair took {max(costs):g} kB")
+
+
+def _miss(run: Run, replica: str, value: str, via: str, key: str = CART) -> None:
+    """The coordinator restarts before its call times out. So it neither tries again nor leaves a hint."""
+    run.settle()
+    with run.cut_off(replica):
+        run.put(value, via, key)
+        run.restart(via)
+
+
+def _fill(run: Run, carts: Sequence[str]) -> None:
+    for number, cart in enumerate(carts):
+        run.put("milk", run.nodes[number % len(run.nodes)], cart)
+    run.wait(500)
+
+
+def _kb(messages: Sequence[Message]) -> float:
+    return sum(len(message.payload) for message in messages) / 1000
+
+
+def _idle_kb(run: Run) -> float:
+    """Return the traffic of all servers in a second."""
+    with run.recording() as messages:
+        run.wait(IDLE_MS)
+    return round(_kb(messages) * 1000 / IDLE_MS, 2)
+
+
+def _repair_kb(run: Run, cart: str, place: int, idle_kb: float) -> float:
+    """Let one replica miss a write. Return the traffic until it has it, beyond that of an idle cluster."""
+    servers = run.places(cart)
+    replica = servers[place]
+    _miss(run, replica, "bread", servers[-1], cart)
+    began_ms = run.world.at_ms()
+    with run.recording() as messages:
+        if not run.until(lambda: run.stored(replica, cart) == ["bread"], REPAIR_MS):
+            why = f"{replica} has missed a write of one cart among {MANY_CARTS}"
+            raise Complaint(f"a repair within {REPAIR_S} s", f"{replica} still has the old cart", why, ())
+        run.wait(100)
+    anyway_kb = idle_kb * (run.world.at_ms() - began_ms) / 1000
+    return round(max(0, _kb(messages) - anyway_kb), 1)

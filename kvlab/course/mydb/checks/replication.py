@@ -1,0 +1,55 @@
+"""Chapter 4: three replicas, and an ok means that all of them have the write."""
+
+from __future__ import annotations
+
+from itertools import combinations
+
+from kvlab.course.mydb.checks.ring import expect_copies_in_place, expect_same_placement
+from kvlab.course.mydb.harness import CART, Harness
+
+REPLICAS = 3
+
+
+def names_three_replicas(harness: Harness) -> None:
+    expect_same_placement(harness, REPLICAS)
+
+
+def stores_three_copies(harness: Harness) -> None:
+    expect_copies_in_place(harness, REPLICAS)
+
+
+def survives_a_death(harness: Harness) -> None:
+    with harness.cluster() as run:
+        (replicas,) = run.placement([CART])
+        run.say("Ann saves her cart. Then its first server dies, and she opens the cart again.")
+        run.put("milk", "n1")
+        run.wait()
+        run.kill(replicas[0])
+        run.expect_read(run.running()[0], "milk", by="ann")
+
+
+def survives_any_two_deaths(harness: Harness) -> None:
+    for dead in combinations(harness.nodes, 2):
+        with harness.cluster() as run:
+            slow = next(node for node in run.places() if node not in dead)
+            run.say(f"{slow} is slow. Right after Ann hears ok, {dead[0]} and {dead[1]} die.")
+            run.do(f"slow {slow} 30ms")
+            run.put("milk", dead[0])
+            run.kill(*dead)
+            for node in dict.fromkeys([slow, *run.running()]):
+                run.expect_read(node, "milk")
+
+
+def gives_no_false_answer(harness: Harness) -> None:
+    for place in range(REPLICAS):
+        with harness.cluster() as run:
+            servers = run.places()
+            run.say("A replica is dead, so Ann's milk can't get three copies.")
+            run.kill(servers[place])
+            run.expect_honest_put("milk", servers[place - 1], REPLICAS)
+    with harness.cluster() as run:
+        servers = run.places()
+        run.put("milk", servers[0])
+        run.say("All three replicas are dead. Ann may get an error, but her cart isn't empty.")
+        run.kill(*servers[:REPLICAS])
+        run.expect_read_or_error(servers[-1], "milk")

@@ -1,0 +1,117 @@
+"""Chapter 3: each key has one owner, and few keys move when a server comes."""
+
+from __future__ import annotations
+
+from collections import Counter
+
+import mmh3
+
+from kvlab.course.mydb.harness import CART, Harness
+from kvlab.course.mydb.limits import AGREE_S, MOVED_PERCENT, PLACED_CARTS, SHARE_PERCENT
+from kvlab.course.projects.shop import Complaint
+from kvlab.course.verdict import Measurement, RingKey
+from kvlab.errors import listed
+
+CARTS = [f"cart:{number}" for number in range(1, PLACED_CARTS + 1)]
+"""The same for each seed, so a hash has no good or bad day."""
+AT_THE_ENDS = ["cart:77539", "cart:92848"]
+"""The hashes of these two are next to 0 and to 2**32, where the ring closes."""
+
+
+def names_an_owner(harness: Harness) -> None:
+    expect_same_placement(harness, replicas=1)
+
+
+def expect_same_placement(harness: Harness, replicas: int) -> None:
+    """Each server names so many replicas for a key, and the same ones."""
+    carts = [*CARTS[:40], *AT_THE_ENDS]
+    with harness.cluster() as run:
+        first, *others = run.nodes
+        named = {cart: run.places(cart, replicas)[:replicas] for cart in carts}
+        carts.reverse()  # so an answer can't depend on the questions before it
+        for node in others:
+            for cart, answer in zip(carts, run.placement(carts, node), strict=True):
+                if list(answer) != named[cart]:
+                    got = f"{first} says {named[cart]}, but {node} says {list(answer)}"
+                    raise Complaint("the same list on every server", got, f"the servers of {cart}", ())
+
+
+def stores_at_the_owner(harness: Harness) -> None:
+    with harness.cluster() as run:
+        run.say("Ann saves her cart. The disks are nearly full, so only one server may store it.")
+        run.put("milk", "n1")
+        run.wait(1000 * AGREE_S)
+        have = [node for node in run.nodes if run.stored(node)]
+        if len(have) > 1 and not harness.stage.places:
+            raise run.wrong("one copy", f"{listed(have)} all store {CART}", f"{CART} at {have[-1]} = missing")
+        owner, *others = run.places(replicas=1)
+        run.expect_stored([owner], "milk")
+        run.expect_stored(others, within_ms=0)
+        run.say("Ben opens it at another server.")
+        run.expect_read(others[-1], "milk", by="ben")
+    expect_copies_in_place(harness, replicas=1)
+
+
+def expect_copies_in_place(harness: Harness, replicas: int) -> None:
+    """Any server takes a request, and exactly the named servers store the key."""
+    with harness.cluster() as run:
+        run.say("On a good day, customers write and read at each server.")
+        for cart, via in zip(CARTS, run.nodes, strict=False):
+            servers = run.places(cart, replicas)
+            run.expect_read(via, key=cart)
+            for value, writer in (("milk", via), ("bread", servers[-1]), ("eggs", servers[0])):
+                run.put(value, writer, cart)
+                run.expect_read(servers[-2], value, key=cart)
+                run.expect_stored(servers[:replicas], value, key=cart)
+                run.expect_stored(servers[replicas:], key=cart, within_ms=0)
+        (cart,) = harness.carts(1)
+        run.put("butter", "n1", cart)
+        run.expect_read("n2", "butter", key=cart)
+
+
+def waits_for_the_owner(harness: Harness) -> None:
+    with harness.cluster() as run:
+        owner, other, *_ = run.places(replicas=1)
+        run.put("milk", other)
+        run.say("The cart's owner dies. A customer may get an error, but no wrong answer.")
+        run.kill(owner)
+        run.expect_read_or_error(other, "milk")
+        run.say("The owner comes back.")
+        run.restart(owner)
+        run.expect_read(other, "milk")
+        run.say("The owner is dead again, so it can't store Ann's bread.")
+        run.kill(owner)
+        run.try_put("bread", other)
+        run.do("expect result != ok")
+
+
+def shares_fairly(harness: Harness) -> None:
+    with harness.cluster() as run:
+        owned = Counter(servers[0] for servers in run.placement(CARTS))
+    ((fullest, count),) = owned.most_common(1)
+    bars = tuple((node, _percent(owned[node])) for node in run.nodes)
+    measurement = Measurement("the fullest server's share", _percent(count), SHARE_PERCENT, "%", bars)
+    harness.measured(measurement, f"{fullest} owns {count} of {len(CARTS)} carts")
+
+
+def moves_few_carts(harness: Harness) -> None:
+    with harness.cluster() as run:
+        before = run.placement(CARTS)
+    with harness.cluster(len(harness.nodes) + 1) as run:
+        after, newcomer = run.placement(CARTS), run.nodes[-1]
+    changes = list(zip(CARTS, before, after, strict=True))
+    ring = tuple(RingKey(mmh3.hash(cart, signed=False) / 2**32, old[0], new[0]) for cart, old, new in changes)
+    moved = sum(key.owner != key.new_owner for key in ring)
+    what = "carts that a sixth server moves"
+    measurement = Measurement(what, _percent(moved), MOVED_PERCENT, "%", ring=ring)
+    harness.measured(measurement, f"{moved} of {len(CARTS)} carts get a new owner")
+    if not moved:
+        raise Complaint(f"{newcomer} gets some carts", "it gets none. Do you use `self.nodes`?", what, ())
+    for cart, old, new in changes:
+        if not set(new) <= {*old, newcomer}:
+            got = f"{cart} moves from {listed(old)} to {listed(new)}"
+            raise Complaint(f"only {newcomer} gets carts that it didn't have", got, what, ())
+
+
+def _percent(carts: int) -> float:
+    return round(100 * carts / len(CARTS), 1)

@@ -1,0 +1,122 @@
+"""Chapter 8: stand-ins take the writes of dead replicas, and hand them back."""
+
+from __future__ import annotations
+
+from kvlab.course.mydb.checks.gossip import expect_refusal
+from kvlab.course.mydb.harness import CART, HOPS_MS, Harness, Run
+from kvlab.course.mydb.limits import HANDOFF_S
+
+HANDOFF_MS = 1000 * HANDOFF_S
+
+
+def uses_stand_ins(harness: Harness) -> None:
+    with harness.cluster() as run:
+        a, b, c, x, y = run.places()
+        run.say("Two of the cart's replicas have been dead for a while, and three servers are fine.")
+        run.kill(a, b)
+        run.settle(dead=[a, b])
+        run.put("bread", x)
+        run.expect_quick()
+        run.expect_stored([c, x, y], "bread")
+        run.expect_read(y, "bread", by="ben")
+        run.expect_quick()
+    with harness.cluster() as run:
+        run.say("Only one server is left, so a write can't get two copies.")
+        run.kill(a, b, c, x)
+        run.settle(dead=[a, b, c, x])
+        if run.places()[:3] != [a, b, c]:
+            got = f"your `@kvlab.replicas` method now names {run.places()[:3]}"
+            raise run.wrong("the same replicas, dead or alive", got, f"replicas {CART} = {a} {b} {c}")
+        expect_refusal(run, y)
+
+
+def hands_back(harness: Harness) -> None:
+    with harness.cluster() as run:
+        a, b, c, x, y = _leave_hints(run)
+        run.put("eggs", y, by="ben")
+        run.wait()
+        run.say(f"The third replica dies too. {b} comes back, and later {a}. No customer reads.")
+        run.kill(c)
+        run.expect_read(x, "milk", "eggs")
+        for replica in (b, a):
+            run.restart(replica)
+            run.expect_stored([replica], "milk", "eggs", within_ms=HANDOFF_MS)
+        run.say("All replicas are back, so the stand-ins can delete their copies.")
+        run.restart(c)
+        run.expect_stored([x, y], within_ms=HANDOFF_MS)
+        run.say(f"Ann writes at {x} again, which has deleted its copy.")
+        run.settle()
+        run.put("bread", x)
+        run.expect_read(a, "bread", "eggs")
+
+
+def keeps_hints_through_a_restart(harness: Harness) -> None:
+    with harness.cluster() as run:
+        a, b, c, x, y = _leave_hints(run)
+        run.say("The third replica dies, and the stand-ins restart. Then the first two replicas come back.")
+        run.kill(c)
+        run.restart(x, y, a, b)
+        run.expect_stored([a, b], "milk", within_ms=HANDOFF_MS)
+
+
+def repeats_a_lost_handoff(harness: Harness) -> None:
+    """The first run finds out which messages carry the cart. The second loses those, and no gossip."""
+    with harness.cluster() as run:
+        a, b, c, _x, _y = _leave_hints(run)
+        run.say("The third replica dies, and the first two come back.")
+        run.kill(c)
+        run.restart(a, b)
+        began_ms = run.world.at_ms()
+        with run.recording() as messages:
+            run.expect_stored([a, b], "milk", within_ms=HANDOFF_MS)
+        lost_ms = round(run.world.at_ms() - began_ms) + 1500
+    kinds = sorted({one.kind for one in messages if one.receiver in (a, b) and b"milk" in one.payload})
+    with harness.cluster() as run:
+        _leave_hints(run)
+        run.say("The two replicas come back, but each handoff to them gets lost for a while.")
+        run.restart(a, b)
+        run.do(*(f"hold {kind} to {node} for {lost_ms}ms lost" for kind in kinds for node in (a, b)))
+        run.wait(lost_ms - HOPS_MS)
+        run.kill(c)  # only now: a stand-in may keep its hint until it has tried all three replicas
+        run.expect_stored([a, b], "milk", within_ms=HANDOFF_MS)
+
+
+def keeps_a_write_during_the_handoff(harness: Harness) -> None:
+    with harness.cluster() as run:
+        a, b, _c, x, y = run.places()
+        run.say(f"{x} stands in for {a}. Ann writes milk, and then bread, which is slow on its way to {x}.")
+        run.kill(a, y)
+        run.settle(dead=[a, y])
+        run.put("milk", b)
+        run.wait(1000)
+        run.do(f"hold all from {b} to {x} for {HOPS_MS}ms as late")
+        run.put("bread", b)
+        run.wait()
+        run.say(f"{a} comes back. While {x} waits for it to confirm the milk, Ann's newer bread reaches {x}.")
+        run.restart(a)
+        run.do(f"slow {x} {a} 50ms")
+        run.until(lambda: bool(run.stored(a)), HANDOFF_MS, HOPS_MS)
+        run.do("release late")
+        run.expect_stored([a], "bread", within_ms=HANDOFF_MS)
+
+
+def goes_around_cut_cables(harness: Harness) -> None:
+    with harness.cluster() as run:
+        a, b, c, _x, _y = run.places()
+        run.say(f"The cables from {c} to the other two replicas are cut. Gossip says that both are alive.")
+        run.cut_cable(c, a)
+        run.cut_cable(c, b)
+        run.expect_honest_put("milk", c, copies=2)
+        run.do("expect result = ok")
+        run.expect_read(c, "milk", by="ann")
+
+
+def _leave_hints(run: Run) -> list[str]:
+    """Write while the first two replicas are dead. Return the replicas, and then the stand-ins."""
+    a, b, c, x, y = run.places()
+    run.say(f"{a} and {b} are dead, so {x} and {y} stand in for them.")
+    run.kill(a, b)
+    run.settle(dead=[a, b])
+    run.put("milk", x)
+    run.expect_stored([c, x, y], "milk")
+    return [a, b, c, x, y]

@@ -1,0 +1,306 @@
+"""The test harness: a simulated cluster of the reader's nodes, and what a check can assert about it.
+
+All that happens is a line of a scenario, and an assertion that fails ends the run with a line that fails.
+So the reader can watch it again.
+
+Invariant: a check waits only as long as it must, and never longer than its task states.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import contextmanager
+from itertools import permutations
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from kvlab import stages
+from kvlab.course.mydb.limits import COPY_MS, NOTICE_S, QUICK_MS
+from kvlab.course.mydb.task import Task
+from kvlab.course.projects.counting import METER
+from kvlab.course.projects.shop import Complaint, Shop, Visit
+from kvlab.course.verdict import CheckOutcome, Measurement
+from kvlab.errors import Outcome, OwnCodeFailed, listed
+from kvlab.messages import Frame, NodeId, kind
+from kvlab.script.commands import Command, Get, Put, Say
+from kvlab.script.noderef import NodeName
+from kvlab.script.parse import parse_line
+from kvlab.text.quoting import quoted
+from kvlab.world import calls
+from kvlab.world.control import Result
+
+CART = "cart:42"
+LOOK_MS = 100
+"""How often to look at a condition that takes seconds."""
+HOPS_MS = 20
+"""The time for a few messages in a row, on a healthy network."""
+
+
+class Message(NamedTuple):
+    sender: str
+    receiver: str
+    kind: str
+    payload: bytes
+    op: str
+    """The client's operation that has caused it."""
+
+
+class Harness:
+    """All runs of one check."""
+
+    def __init__(self, task: Task, visit: Visit) -> None:
+        self.task, self.config, self.random = task, visit.config, visit.random
+        self.stage = stages.find(visit.config.stage)
+        self.nodes = [node.name for node in visit.nodes]
+        self.measurement: Measurement | None = None
+        self.first_run: Sequence[Command] = ()
+
+    @contextmanager
+    def cluster(self, nodes: int = 0) -> Iterator[Run]:
+        """Start new servers with empty disks: as many as the task has, unless you say otherwise."""
+        config = replace(self.config, nodes=nodes or self.task.nodes)
+        METER.renew()
+        try:
+            with Visit(self.task, config).started() as shop:
+                try:
+                    run = Run(shop)
+                    run.settle()
+                    yield run
+                except OwnCodeFailed:  # in a marked method
+                    shop.judge(None)
+                    raise
+                self.first_run = self.first_run or shop.lines
+        except Complaint as complaint:
+            complaint.config = config
+            raise
+
+    def carts(self, count: int) -> list[str]:
+        """Return keys that the seed chooses. Use them only where it doesn't matter which they are."""
+        return [f"cart:{number}" for number in self.random.sample(range(100, 1000), count)]
+
+    def measured(self, measurement: Measurement, got: str) -> None:
+        """Keep a number for the report, and complain if it's above its goal."""
+        self.measurement = measurement
+        if measurement.value > measurement.goal:
+            unit = measurement.unit if measurement.unit == "%" else f" {measurement.unit}"
+            raise Complaint(f"at most {measurement.goal:g}{unit}", got, measurement.what, ())
+
+
+def to_do(what: str) -> Complaint:
+    """Return the complaint about something that the file doesn't have yet."""
+    complaint = Complaint("", what, "", ())
+    complaint.outcome = CheckOutcome.TO_DO
+    return complaint
+
+
+def shown(values: Iterable[str]) -> str:
+    return " and ".join(f'"{value}"' for value in values) or "nothing"
+
+
+def _typed(values: Iterable[str]) -> str:
+    return " ".join(map(quoted, values)) or "missing"
+
+
+def _texts(values: Iterable[bytes]) -> list[str]:
+    return sorted(value.decode(errors="replace") for value in values)
+
+
+class Run:
+    """One cluster. Each method raises a Complaint if it finds something wrong."""
+
+    def __init__(self, shop: Shop) -> None:
+        self.shop, self.world = shop, shop.world
+        self.nodes = [node.name for node in shop.visit.nodes]
+
+    def say(self, story: str) -> None:
+        """Tell what happens next. A failure repeats it."""
+        self.shop.situation = story.removesuffix(".")
+        self.shop.do(Say(story))
+
+    def do(self, *lines: str) -> None:
+        for line in lines:
+            self.shop.do(parse_line(line))
+            self.shop.judge(self.shop.last_step.failure)
+
+    def wrong(self, expected: str, got: str, condition: str) -> Complaint:
+        """Return a complaint. `condition` should be true now, and isn't."""
+        return self.shop.complaint(expected, got, parse_line(f"expect {condition}"))
+
+    # -- time and faults -------------------------------------------------------------------------
+
+    def wait(self, ms: int = HOPS_MS) -> None:
+        self.shop.wait(ms)
+
+    def until(self, is_true: Callable[[], bool], within_ms: int, step_ms: int = LOOK_MS) -> bool:
+        """Wait until this is true. Return False if the time is up first."""
+        for _ in range(within_ms // step_ms):
+            if is_true():
+                return True
+            self.wait(step_ms)
+        return is_true()
+
+    def running(self) -> list[str]:
+        return sorted(self.world.up(), key=self.nodes.index)
+
+    def kill(self, *nodes: str) -> None:
+        self.do(*(f"kill {node}" for node in nodes))
+
+    def restart(self, *nodes: str) -> None:
+        """Start these servers again. Those that still run are killed first."""
+        self.kill(*(node for node in nodes if node in self.running()))
+        self.do(*(f"restart {node}" for node in nodes))
+
+    @contextmanager
+    def cut_off(self, *nodes: str) -> Iterator[None]:
+        """Cut these servers off from the others, until the messages of this block are lost."""
+        self.do(f"partition {' '.join(nodes)} | others")
+        yield
+        self.wait()
+        self.do("heal")
+
+    def cut_cable(self, one: str, other: str) -> None:
+        self.do(f"cut from {one} to {other}", f"cut from {other} to {one}")
+
+    @contextmanager
+    def recording(self) -> Iterator[list[Message]]:
+        """Collect the messages that arrive during this block, with those that a `hold` takes."""
+        messages: list[Message] = []
+
+        def note(sender: str, receiver: str, frame: Frame) -> None:
+            payload = getattr(frame.body, "packed", b"")
+            messages.append(Message(sender, receiver, kind(frame.body), payload, frame.op))
+
+        self.world.network.on_arrival = note
+        yield messages
+        self.world.network.on_arrival = None
+
+    # -- customers -------------------------------------------------------------------------------
+
+    def try_put(self, value: str, via: str, key: str = CART, by: str = "ann") -> Result:
+        """Write, whatever the answer. It waits first, so no two writes have the same timestamp."""
+        self.wait(2)
+        return self.shop.ask(Put(key.encode(), value.encode(), NodeName(via), name=by))
+
+    def try_get(self, via: str, key: str = CART, by: str | None = None) -> Result:
+        return self.shop.ask(Get(key.encode(), NodeName(via), name=by))
+
+    def put(self, value: str, via: str, key: str = CART, by: str = "ann") -> Result:
+        return self._answered(self.try_put(value, via, key, by))
+
+    def get(self, via: str, key: str = CART, by: str | None = None) -> list[str]:
+        return _texts(self._answered(self.try_get(via, key, by)).values)
+
+    def expect_read(self, via: str, *values: str, key: str = CART, by: str | None = None) -> None:
+        """Read, and find exactly these values."""
+        self._compare(self._answered(self.try_get(via, key, by)), values)
+
+    def expect_read_or_error(self, via: str, *values: str, key: str = CART) -> None:
+        if (result := self.try_get(via, key)).outcome is Outcome.OK:
+            self._compare(result, values)
+
+    def _answered(self, result: Result) -> Result:
+        if result.outcome is not Outcome.OK:
+            doing = f"{'read' if result.kind == 'get' else 'write'} {result.key.decode():.20} at {result.via}"
+            got = f"a customer tried to {doing}, and heard {result.outcome}: {result.text}"
+            raise self.wrong("ok", got, "result = ok")
+        return result
+
+    def _compare(self, read: Result, values: Sequence[str]) -> None:
+        if (found := _texts(read.values)) != sorted(values):
+            self.shop.lines.pop()  # the `expect` is that read. A second one might find it repaired
+            key = read.key.decode()
+            got = f"a customer asked {read.via} for {key} and found {shown(found)}"
+            raise self.wrong(shown(values), got, f"get {key} via {read.via} = {_typed(values)}")
+
+    def expect_quick(self) -> None:
+        """The request of the last line has waited for no timeout."""
+        result = self.shop.session.last
+        assert isinstance(result, Result)
+        if result.took_ms > QUICK_MS:
+            got = f"a customer waited {result.took_ms:.0f} ms for the {result.kind} at {result.via}"
+            raise self.shop.complaint(f"an answer within {QUICK_MS} ms", got, key=result.key)
+
+    def expect_honest_put(self, value: str, via: str, copies: int) -> None:
+        """Write. After an ok, so many servers have the value. After a "failed", none has."""
+        outcome = self.try_put(value, via).outcome
+        have = [node for node in self.running() if value in self.stored(node)]
+        where = f'"{value}" is in the store of {listed(have) if have else "no server"}'
+        if outcome is Outcome.OK and len(have) < copies:
+            needed = f"{copies} servers have" if copies > 1 else "its owner has"
+            raise self.wrong(f"no ok before {needed} the cart", f"{via} said ok, but {where}", "result != ok")
+        if outcome is Outcome.FAILED and have:
+            expected = "unknown. Failed means that no server has the write"
+            raise self.wrong(expected, f"{via} said failed, but {where}", "result != failed")
+
+    # -- copies ----------------------------------------------------------------------------------
+
+    def stored(self, node: str, key: str = CART) -> list[str]:
+        copy = self.world.host(NodeId(node)).node.store.peek(key.encode(), 0)
+        return _texts(copy.values if copy else ())
+
+    def expect_stored(
+        self, nodes: Sequence[str], *values: str, key: str = CART, within_ms: int = COPY_MS
+    ) -> None:
+        """Wait until each of these servers has exactly these values in its `store`."""
+
+        def wrong_nodes() -> list[str]:
+            return [node for node in nodes if self.stored(node, key) != sorted(values)]
+
+        step_ms = LOOK_MS if within_ms > COPY_MS else HOPS_MS
+        if not self.until(lambda: not wrong_nodes(), within_ms, step_ms):
+            node = wrong_nodes()[0]
+            after = f"after {within_ms / 1000:g} s, " if within_ms else ""
+            got = f"{after}{node} has {shown(self.stored(node, key))} for {key:.20}"
+            expected = f"{shown(values)} in `self.store` of {node}"
+            raise self.wrong(expected, got, f"{key} at {node} = {_typed(values)}")
+
+    def placement(self, keys: Iterable[str], at: str = "") -> list[Sequence[str]]:
+        """Return what a server's marked method answers for each key."""
+        if not self.world.stage.places:
+            raise to_do("write a method that returns a key's servers, and put `@kvlab.replicas` above it")
+        node = NodeId(at or self.running()[0])
+
+        async def ask() -> list[Sequence[str]]:
+            answers: list[Sequence[str]] = []
+            for key in keys:
+                METER.wait()  # it's our idea to ask so often without an `await`
+                answers.append(await self.world.at(node, calls.replicas, key.encode()))
+            return answers
+
+        return self.world.run(ask())
+
+    def places(self, key: str = CART, replicas: int = 3) -> list[str]:
+        """Return all servers: first the key's replicas, which must be so many, and then the others."""
+        (named,) = self.placement([key])
+        if len(named) != replicas:
+            expected = f"{replicas} different servers" if replicas > 1 else "a list with one server"
+            raise Complaint(expected, f"{list(named)}", f"your `@kvlab.replicas` method, for {key:.20}", ())
+        return [*named, *(node for node in self.nodes if node not in named)]
+
+    # -- beliefs ---------------------------------------------------------------------------------
+
+    def believes_alive(self, observer: str, node: str) -> bool:
+        return self.world.run(self.world.belief(observer, node)) == "alive"
+
+    def wrong_belief(self, dead: Sequence[str] = ()) -> Complaint | None:
+        """Return the complaint about a server that thinks a running one dead, or one of these alive."""
+        running = self.running()
+        for observer, node in permutations([*running, *dead], 2):
+            is_alive = node in running
+            if observer in running and self.believes_alive(observer, node) != is_alive:
+                truth, belief = ("alive", "dead") if is_alive else ("dead", "alive")
+                condition = f"{observer} sees {node} = {'alive' if is_alive else 'failed'}"
+                expected = f"{observer} knows that {node} is {truth}"
+                return self.wrong(expected, f"{observer} believes that {node} is {belief}", condition)
+        return None
+
+    def settle(self, dead: Sequence[str] = ()) -> None:
+        """Wait until all running servers know of each other, and of these deaths."""
+        if not self.world.stage.watches:
+            self.wait(1000 * NOTICE_S if dead else 0)
+            return
+        self.until(lambda: self.wrong_belief(dead) is None, 1000 * NOTICE_S)
+        if complaint := self.wrong_belief(dead):
+            complaint.got = f"after {NOTICE_S} s, {complaint.got}"
+            raise complaint

@@ -1,0 +1,35 @@
+"""The limits of the checks. A task names one as $NAME, so it always states the number that is used."""
+
+CARTS_MAX = 3
+"""The carts that fit into the server of chapter 1."""
+COPY_MS = 500
+"""The time for a copy to reach a server, on a healthy network."""
+AGREE_S = 5
+"""The time for chapter 2's servers to recover from a cut."""
+
+PLACED_CARTS = 600
+SHARE_PERCENT = 30
+"""The most carts that one of five servers may own. Its fair share is 20%."""
+MOVED_PERCENT = 30
+"""The most carts that may get a new owner with a sixth server. A modulo moves 83%."""
+
+QUICK_MS = 100
+"""The time for an answer that has waited for no timeout."""
+
+FEW_WRITES, MANY_WRITES = 10, 60
+GROWTH = 1.5
+"""The most that a cost may grow, if it shouldn't depend on the number of writes, servers or carts."""
+
+NOTICE_S = 5
+"""The time to notice a death or a return."""
+FEW_SERVERS, MANY_SERVERS = 4, 12
+
+HANDOFF_S = 10
+"""The time from a replica's return until it has its hints. It includes the time to notice the return."""
+
+REPAIR_S = 10
+FEW_CARTS, MANY_CARTS = 30, 300
+NAME_BYTES = 800
+"""The length of those carts' names. A list of them costs as much as one of many thousand short names."""
+REPAIR_KB = 40
+"""The traffic to repair one of the many carts. The names that two servers share take about 70 kB."""

@@ -1,0 +1,135 @@
+"""Task: what one chapter adds to the reader's database, as chapters/mydb/mydb-N.toml says it."""
+
+from __future__ import annotations
+
+import ast
+import tomllib
+from collections.abc import Collection
+from functools import cache
+from pathlib import Path
+from string import Template
+
+import msgspec
+
+from kvlab.course.chapters import ExerciseHint
+from kvlab.course.mydb import limits
+from kvlab.course.projects.project import MYDB, STRETCHES, Project, Promise, Rung, Trial
+from kvlab.design.examples import AFTER_CHAPTER, example
+from kvlab.script.demos import chapters_folder
+
+EARLIER = "keeps_earlier_promises"
+"""The name of the check that runs those of the chapters before."""
+
+STEPS = 100_000_000
+TIMEOUT_MS = 200
+
+_TIMES = f"A call waits {TIMEOUT_MS} ms for its answer, and a customer {4 * TIMEOUT_MS} ms. "
+_STEPS = (
+    f"kvlab stops a run after {STEPS // 10**6} million steps of your code, or "
+    f"{STEPS // STRETCHES // 10**6} million without an `await`."
+)
+
+
+class TaskCheck(Rung, frozen=True):
+    """One check. Unless it's the fuzzer's, checks/ has a function with its name."""
+
+    trial: Trial = Trial.SCENARIO
+    tips: tuple[str, ...] = ()
+    lines: tuple[str, ...] = ()
+    """The constants and functions of our file that the last tip shows."""
+    until: int = 0
+    """The last chapter that checks it again. 0: none does."""
+
+
+class _TaskFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    title: str
+    needs_line: str
+    letter: str
+    after: str
+    bad_day: str
+    checks: tuple[TaskCheck, ...]
+    promises: tuple[Promise, ...] = ()
+    nodes: int = 5
+
+
+class Task(Project, frozen=True, kw_only=True):
+    """A project whose starter is our file of the chapter before."""
+
+    checks: tuple[TaskCheck, ...]
+    chapter: int
+    bad_day: str
+    """The name of the check that plays the chapter's bad day."""
+    earlier: tuple[tuple[int, TaskCheck], ...]
+    """The checks that the file must still pass, each with its chapter."""
+
+    @property
+    def solution_file(self) -> Path:
+        return example(AFTER_CHAPTER[self.chapter])
+
+    def tips(self, check_name: str) -> list[ExerciseHint]:
+        """Return the tips of a check, the smallest first. The last one has our lines."""
+        check = self.checks[self.check_names.index(check_name)]
+        first, *more = check.tips
+        code = definitions(self.solution_file.read_text(encoding="utf-8"), check.lines)
+        whole = f"Your names may differ. These lines are from our finished file of chapter {self.chapter}."
+        return [
+            ExerciseHint("A nudge", first.strip()),
+            *(ExerciseHint("How to do it", tip.strip()) for tip in more),
+            ExerciseHint("Our lines", f"{whole}\n\n```python\n{code}\n```"),
+        ]
+
+
+@cache
+def task(chapter: int) -> Task:
+    """Return the task of one of the chapters 1 to 9."""
+    path = chapters_folder() / "mydb" / f"{MYDB[chapter - 1]}.toml"
+    text = Template(path.read_text(encoding="utf-8")).substitute(vars(limits))
+    written = msgspec.convert(tomllib.loads(text), _TaskFile)
+    starter = example(AFTER_CHAPTER[chapter - 1])
+    before = [(number, check) for number in range(1, chapter) for check in task(number).checks]
+    return Task(
+        **msgspec.structs.asdict(written) | {"letter": written.letter.strip()},
+        chapter=chapter,
+        chapters=(chapter,),
+        earlier=tuple((number, check) for number, check in before if check.until >= chapter),
+        piece=f"mydb_{chapter}.py",
+        path=path,
+        starter=starter.name,
+        starter_file=starter,
+        starter_text=starter.read_text(encoding="utf-8"),
+        fine_print=f"**The fine print.** {_TIMES if written.nodes > 1 else ''}{_STEPS}",
+        replicas=1,
+        recover_s=0,
+        answer_ms=limits.QUICK_MS,
+        timeout_ms=TIMEOUT_MS,
+        steps=STEPS,
+    )
+
+
+def definitions(code: str, names: Collection[str]) -> str:
+    """Return these imports, constants, functions and methods of a file, as they stand in it."""
+    lines, shown, end = code.splitlines(), [], 0
+    for top in ast.parse(code).body:
+        members = top.body if isinstance(top, ast.ClassDef) else [top]
+        wanted = [part for part in members if _name_of(part) in names]
+        if wanted and isinstance(top, ast.ClassDef):
+            shown += ["", lines[top.lineno - 1]]
+        for part in wanted:
+            start = min(node.lineno for node in (part, *getattr(part, "decorator_list", ()))) - 1
+            if start > end:
+                shown.append("")
+            end = part.end_lineno or part.lineno
+            shown += lines[start:end]
+    return "\n".join(shown).strip()
+
+
+def _name_of(part: ast.stmt) -> str:
+    """Return the first name that a statement defines, or ""."""
+    match part:
+        case ast.FunctionDef() | ast.AsyncFunctionDef():
+            return part.name
+        case ast.ImportFrom():
+            return part.names[0].name
+        case ast.Assign(targets=[ast.Name(name) | ast.Tuple([ast.Name(name), *_])]):
+            return name
+    return ""
