@@ -4,7 +4,7 @@ import re
 from pathlib import Path
 
 from kvlab.course.chapters import chapters
-from kvlab.course.path import Step
+from kvlab.course.path import STEPS
 
 ROOT = Path(__file__).parents[1]
 README = (ROOT / "README.md").read_text(encoding="utf-8")
@@ -24,4 +24,4 @@ def test_course_lists_each_chapter_with_its_bad_day():
 
 
 def test_steps_are_those_of_the_path():
-    assert re.findall(r"(?m)^\d\. \*\*(\w+)\.\*\*", README) == list(Step)
+    assert re.findall(r"(?m)^\d\. \*\*(\w+)\.\*\*", README) == list(STEPS)

@@ -13,11 +13,13 @@ import click
 
 from kvlab.cli.options import FILE
 from kvlab.cli.path.folder import your_workspace
+from kvlab.cli.path.mydb import opened
 from kvlab.cli.path.way import way_after
 from kvlab.cli.say import no_piece, not_written, say, show_lines
 from kvlab.course import reports, workspace
 from kvlab.course.exercises import Exercise, ProjectExercise, exercise, scenario_in
 from kvlab.course.progress import selection
+from kvlab.course.projects.project import MYDB
 from kvlab.course.released import checks_named
 from kvlab.course.runner.grader_process import Report, check_piece, ignore
 from kvlab.course.verdict import Check, PieceVerdict
@@ -50,7 +52,9 @@ def _short(name: str) -> str:
     help="Debug: stop in your code, at breakpoint() or at the failure.",
 )
 @click.option(
-    "--play", is_flag=True, help="For a case: watch the first failure on the board, or else your attack."
+    "--play",
+    is_flag=True,
+    help="For mydb or a case: watch the first failure on the board, or else your success.",
 )
 @click.option("--plain", is_flag=True, help="With --play: print a numbered list, and read from stdin.")
 @click.option("--ascii", "ascii_only", is_flag=True, help="With --play: draw with ASCII characters only.")
@@ -74,8 +78,9 @@ def check_command(
     """Check your piece of CHAPTER. Without CHAPTER, check the piece in this folder or the one that you saved
     last, or the next one if that passes.
 
-    CHAPTER may be a project, such as gift-card, or a teacher's project file. Its checks end at the first one
-    that fails, unless you add --all. If that file names a starter, --piece also shows that the starter fails.
+    CHAPTER may be a step of your own database, such as mydb-5, a project, such as gift-card, or a teacher's
+    project file. Its checks end at the first one that fails, unless you add --all. If a teacher's file names
+    a starter, --piece also shows that the starter fails.
 
     Exit code: 0 if everything passes, 1 if not, 2 if there is nothing to check or a file can't be written.
     """
@@ -86,7 +91,9 @@ def check_command(
     try:
         mine, of, path = _to_check(chapter, piece)
         if play and not has_a_board(of):
-            raise UserError(f"only a case's check plays on a board, and this is {of.label}. Leave out --play")
+            raise UserError(
+                f"only mydb and the cases play on a board, and this is {of.label}. Leave out --play"
+            )
         version = "" if mine is None else mine.version(of)
         reported = any((as_json, junit, gradescope))
         only = tuple(checks_named(of, only))
@@ -137,13 +144,15 @@ def check_command(
 
 
 def has_a_board(of: Exercise) -> bool:
-    return isinstance(of, ProjectExercise) and of.has_level
+    return of.key in MYDB or (isinstance(of, ProjectExercise) and of.has_level)
 
 
 def way_to_the_board(of: Exercise, verdict: PieceVerdict) -> str:
     """Return the words before the command with --play. "": it would show nothing."""
     if not has_a_board(of):
         return ""
+    if verdict.passed and of.key in MYDB:
+        return "To watch the bad day end well:" if any(check.scenario for check in verdict.checks) else ""
     if verdict.passed:
         return "Try your attack on your repair:"
     return "To watch it on the board:" if verdict.first is not None and verdict.first.has_a_run else ""
@@ -153,7 +162,7 @@ def _to_check(chapter: str | None, piece: Path | None) -> tuple[workspace.Worksp
     """Return your folder, unless you have named a file. Then the exercise, and the file. Raises UserError."""
     if piece is None:
         mine = your_workspace()
-        of = selection.chosen(mine, chapter)
+        of = opened(mine, chapter)
         return mine, of, mine.piece(of)
     if chapter is None:
         raise UserError(
@@ -230,6 +239,10 @@ def _debug(
     """Show the verdict, and let the reader step through their code. Return whether all checks passed."""
     from kvlab.course.runner.debugging import debug  # slow to import
 
+    if of.key in MYDB:
+        raise UserError(
+            f"--pdb is for the pieces. `kvlab check {of.key}` saves a failed run. {IN_A_SAVED_RUN}"
+        )
     if isinstance(of, ProjectExercise):
         raise UserError(f"--pdb is for chapters. A project's failed check saves its run. {IN_A_SAVED_RUN}")
 

@@ -11,12 +11,15 @@ from pathlib import Path
 
 import click
 
+from kvlab.cli.check import showing_progress
 from kvlab.cli.options import FOLDER
 from kvlab.cli.path.folder import your_workspace
+from kvlab.cli.path.mydb import opened, origin_and_choice
+from kvlab.cli.path.track import choose, track_option
 from kvlab.cli.path.way import way_lines
 from kvlab.cli.say import no_piece, say, show_lines
 from kvlab.course import workspace
-from kvlab.course.chapters import ExerciseHint
+from kvlab.course.chapters import ExerciseHint, chapters
 from kvlab.course.exercises import (
     Exercise,
     ProjectExercise,
@@ -24,11 +27,14 @@ from kvlab.course.exercises import (
     exercise,
     exercises,
 )
+from kvlab.course.mydb.task import Task
 from kvlab.course.packed import unpack
-from kvlab.course.progress import selection, state
+from kvlab.course.path import Step, Stop, Track
+from kvlab.course.progress import mydb_files, selection, state
 from kvlab.course.progress.file import PROGRESS
-from kvlab.course.projects.project import CASES, OURS, find
+from kvlab.course.projects.project import CASES, MYDB, OURS, find
 from kvlab.course.projects.starters import copied
+from kvlab.course.verdict import Check
 from kvlab.course.workspace import Workspace
 from kvlab.design.examples import DAYS, EXAMPLES, UNFINISHED, day_text, example
 from kvlab.errors import UserError, listed
@@ -45,7 +51,8 @@ from kvlab.text.wrapping import rewrapped, short_path, width, with_command
 @click.option(
     "--update", is_flag=True, help="Renew the lessons of an existing workspace, and keep your own work."
 )
-def init_command(folder: Path, packed: Path | None, update: bool) -> None:
+@track_option
+def init_command(folder: Path, packed: Path | None, update: bool, track: str | None) -> None:
     """Make FOLDER your workspace, with lessons, starters, and a text file for your progress.
 
     It gets what you have won without one. The book and the commands then find it from any folder.
@@ -56,13 +63,19 @@ def init_command(folder: Path, packed: Path | None, update: bool) -> None:
         mine = workspace.find(folder)
         for text in _updated(mine):
             say(text)
+        choose(mine, track)
         _make_it_yours(mine)
         return
     mine = workspace.begin(folder) if packed is None else unpack(packed, folder)
+    choose(mine, track)
     if packed is None:
-        say(f"{folder} is your workspace. Write your code in chapters/. Your progress is in {PROGRESS}.")
+        place = "mydb" if mine.track() is Track.MYDB else "chapters"
+        say(
+            f"{folder} is your workspace. You'll write your code in {place}/. Your progress is in {PROGRESS}."
+        )
     else:
-        passed = ", ".join(map(str, mine.built()))
+        done = mine.done()
+        passed = ", ".join(str(number) for number in chapters() if Stop(number, Step.BUILD).is_done(done))
         passing = f"Chapters that pass: {passed}." if passed else "No chapter passes yet."
         say(f"{folder} is your workspace, with your code and your progress. {passing}")
     you = _make_it_yours(mine)
@@ -121,49 +134,76 @@ def _python() -> str:
 @click.argument("chapter", required=False, callback=no_piece)
 @click.option("--again", is_flag=True, help="Show the tips that you have seen, and no new one.")
 def hint_command(chapter: str | None, again: bool) -> None:
-    """Show the next tip for CHAPTER or a project: first a nudge, then the idea, then nearly all."""
+    """Show the next tip for CHAPTER or a project: first a nudge, then the idea, then nearly all.
+
+    In a step of your own database, such as mydb-5, the tips are about the first check that fails.
+    """
     mine = your_workspace()
-    of = selection.chosen(mine, chapter)
+    of = opened(mine, chapter)
     if not of.hints:
         raise UserError(f"{of.label} has no tips. `kvlab check {of.key}` shows a run that goes wrong")
-    known = _fitting_hints(mine, of)
-    had = min(mine.hints_seen(of.key), len(known))
+    show_hint(mine, of, *_fitting_hints(mine, of), again=again)
+
+
+def show_hint(
+    mine: Workspace, of: Exercise, known: list[ExerciseHint], check: Check | None, *, again: bool = False
+) -> None:
+    """Show one more of these tips, which may be those of one check. `again`: show those that you've seen."""
+    name = check.name if check else ""
+    had = min(mine.hints_seen(of.key, name), len(known))
     upto = had if again else min(had + 1, len(known))
     if again and not had:
-        raise UserError(f"you haven't seen a tip for {of.label} yet. Type `kvlab hint {of.key}`")
+        raise UserError(f"you haven't seen a tip for {name or of.label} yet. Type `kvlab hint {of.key}`")
+    if check is not None:
+        say(f"The check: {check.rule}\n")
     for number, hint in enumerate(known[:upto], start=1):
         if again or number == upto:
             click.echo(click.style(f"Tip {number} of {len(known)}: {hint.title}", bold=True))
             click.echo(f"\n{rewrapped(hint.text)}\n")
     if upto > had:
-        mine.note(of.key, "hint", str(upto))
+        mine.note_hints(of.key, upto, name)
     if upto < len(known):
         say(f"`kvlab hint {of.key}` shows the next one.")
-    elif isinstance(of, ProjectExercise):
+    elif isinstance(of, ProjectExercise) and check is None:
         say("That was the last tip.")
     else:
         give_up = "" if (of.key, "build") in mine.noted() else " --give-up"
         say(f"That was the last tip. `kvlab solution {of.key}{give_up}` shows our solution.")
 
 
-def _fitting_hints(mine: Workspace, of: Exercise) -> list[ExerciseHint]:
-    """If the piece has parts, check it to find the one that you're stuck in."""
+def _fitting_hints(mine: Workspace, of: Exercise) -> tuple[list[ExerciseHint], Check | None]:
+    """Check the file to find the part that you're stuck in. For mydb, also return the check that fails."""
     from kvlab.course.runner import hints  # slow to import
     from kvlab.course.runner.grader_process import check_piece
 
+    if isinstance(of, ProjectExercise) and isinstance(of.project, Task):
+        with showing_progress(of) as report:
+            check = hints.check_to_help_with(check_piece(of, mine.piece(of), whole=False, report=report))
+        return of.project.tips(check.name), check
     if hints.depend_on_verdict(of) and mine.has_begun(of):
-        return hints.hints_for(of, check_piece(of, mine.piece(of)))
-    return of.hints
+        return hints.hints_for(of, check_piece(of, mine.piece(of))), None
+    return of.hints, None
 
 
 @click.command("reset")
 @click.argument("chapter", callback=no_piece)
-def reset_command(chapter: str) -> None:
-    """Put the starter of CHAPTER or of a project back, and keep your file as a backup."""
+@click.option("--ours", is_flag=True, help="For mydb: begin with our file of the chapter before.")
+def reset_command(chapter: str, ours: bool) -> None:
+    """Put the starter of CHAPTER or of a project back, and keep your file as a backup.
+
+    A step of your own database, such as mydb-5, begins again with your file of the chapter before.
+    """
     mine = your_workspace()
-    kept = mine.reset(of := selection.chosen(mine, chapter))
-    was = f" Your old file is now {kept.name}." if kept is not None else ""
-    say(f"{short_path(mine.chapter_folder(of) / of.piece)} is the starter again.{was}")
+    of = selection.chosen(mine, chapter)
+    if of.key in MYDB:
+        kept = mydb_files.reset(mine, of, ours=ours)
+        now = origin_and_choice(mine, of)
+    elif ours:
+        raise UserError(f"--ours is for a step of mydb, such as mydb-5. For {of.label}, leave it out")
+    else:
+        kept = mine.reset(of)
+        now = f"{short_path(mine.chapter_folder(of) / of.piece)} is the starter again."
+    say(now if kept is None else f"{now} Your old file is now {kept.name}.")
 
 
 @click.command("solution")
@@ -172,10 +212,12 @@ def reset_command(chapter: str) -> None:
 def solution_command(chapter: str, give_up: bool) -> None:
     """Show our solution of CHAPTER, once yours passes (or with --give-up).
 
-    For a case, show what the real engineers did.
+    For a step of your own database, show our whole file. For a case, show what the real engineers did.
     """
     of = exercise(typed := selection.resolved(chapter))
-    if isinstance(of, ProjectExercise) and of.project.after:
+    if isinstance(of, ProjectExercise) and isinstance(of.project, Task):
+        text = of.project.solution_file.read_text(encoding="utf-8")
+    elif isinstance(of, ProjectExercise) and of.project.after:
         text = f"{rewrapped(of.project.after)}\n"
     else:
         text = chapter_with("solution", typed).file("solution.py").read_text(encoding="utf-8")
@@ -195,7 +237,7 @@ def solution_command(chapter: str, give_up: bool) -> None:
 @click.option(
     "--from", "name", type=click.Choice([*EXAMPLES, *UNFINISHED, *OURS, *CASES]), default=EXAMPLES[0],
     metavar="NAME",
-    help=f"Begin with a design ({', '.join(EXAMPLES)}), a step of the last lesson ({UNFINISHED[0]} to "
+    help=f"Begin with a design ({', '.join(EXAMPLES)}), an unfinished Dynamo ({UNFINISHED[0]} to "
     f"{UNFINISHED[-1]}), a project ({', '.join(OURS)}), or a case, such as {CASES[0]}.  "
     f"[default: {EXAMPLES[0]}]",
 )  # fmt: skip
@@ -204,7 +246,7 @@ def new_command(file: Path, name: str) -> None:
 
     The file goes wherever a stage's number goes: `kvlab lab mine.py`, `kvlab fuzz mine.py`.
 
-    A step of the last lesson also gets a folder with its bad days, such as mine-days.
+    An unfinished Dynamo also gets a folder with its bad days, such as mine-days.
 
     To write a project for a class, begin with one of ours: `kvlab new huge.toml --from too-big`.
     """
@@ -231,7 +273,7 @@ def new_command(file: Path, name: str) -> None:
 
 
 def _begin_to_grow(file: Path, step: str) -> None:
-    """Write a step of the last lesson, and next to it the bad days for that file."""
+    """Write an unfinished Dynamo, and next to it the bad days for that file."""
     folder = file.with_name(f"{file.stem}-days")
     _require_new(file)
     _require_new(folder)

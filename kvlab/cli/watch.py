@@ -16,20 +16,24 @@ from msgspec.structs import replace
 
 from kvlab.cli import keyboard
 from kvlab.cli.check import saved_failure, showing_progress, way_to_the_board
-from kvlab.cli.course import hint_command, solution_command
+from kvlab.cli.course import hint_command, show_hint, solution_command
 from kvlab.cli.path.folder import reader_in, your_workspace
+from kvlab.cli.path.mydb import origin_and_choice
+from kvlab.cli.path.track import ask_once
 from kvlab.cli.path.way import way_lines
 from kvlab.cli.say import no_piece, say, show_lines
 from kvlab.course.exercises import LETTER, Exercise, ProjectExercise, exercise
-from kvlab.course.path import Step, Stop, Way, stop_of
-from kvlab.course.progress import selection
+from kvlab.course.mydb.task import Task
+from kvlab.course.path import TRACK, Step, Stop, Way, stop_of, stop_of_code
+from kvlab.course.progress import mydb_files, selection
+from kvlab.course.projects.project import MYDB
 from kvlab.course.runner.watcher import LOOK_S, PieceWatcher
 from kvlab.course.verdict import CheckOutcome, PieceVerdict
 from kvlab.course.verdict_text import ROWS, Line, colored, next_steps, verdict_lines
 from kvlab.course.workspace import Workspace
 from kvlab.errors import listed
 from kvlab.lab.path.reader import Reader
-from kvlab.text.wrapping import WIDTH_MAX, short_path, width, with_command, wrapped
+from kvlab.text.wrapping import WIDTH_MAX, rewrapped, short_path, width, with_command, wrapped
 
 
 class Progress(msgspec.Struct, frozen=True):
@@ -44,11 +48,19 @@ class Progress(msgspec.Struct, frozen=True):
     replay: str = ""
     """The command that plays a project's first failure."""
     is_starter: bool = False
-    """The piece is that of a case, and the reader hasn't changed it."""
+    """The piece is that of a case or of mydb, and the reader hasn't changed it."""
+    origin: str = ""
+    """What a file of mydb began as."""
+
+    @property
+    def is_mydb(self) -> bool:
+        return self.chapter.key in MYDB
 
     @property
     def untouched(self) -> bool:
         """Return whether the reader hasn't written anything yet."""
+        if self.is_mydb:
+            return self.is_starter and not self.verdict.passed
         return {check.outcome for check in self.verdict.checks} - {CheckOutcome.NOT_TRIED} == {
             CheckOutcome.TO_DO
         }
@@ -64,8 +76,10 @@ class Progress(msgspec.Struct, frozen=True):
         if way_to_the_board(self.chapter, self.verdict):
             keys["p"] = "play"
         if self.verdict.passed:
-            if not self.is_project:
+            if self.is_mydb or not self.is_project:
                 keys["s"] = "our solution"
+        elif self.is_mydb:
+            keys |= {"enter": "again", "t": "task"} | ({"h": "tip"} if self.verdict.first else {})
         elif self.chapter.hints:
             keys["h"] = "a tip"
         if self.verdict.stopped_early and not self.untouched:
@@ -86,7 +100,14 @@ class Progress(msgspec.Struct, frozen=True):
         if self.way is not None and not self.way.is_done:
             yield self.way.sentence, "bold"
             rows -= 1
-        if self.untouched:
+        if self.untouched and self.is_mydb:
+            edit = f"Press t to read your task. Then edit {short_path(file)}. Each save is checked."
+            intro = colored(wrapped(self.origin, columns=columns)) + colored(
+                wrapped(edit, columns=columns), "bold"
+            )
+            yield from intro
+            rows -= len(intro)
+        elif self.untouched:
             begins = (
                 "No check passes yet, because you haven't written anything. That's where everyone starts."
             )
@@ -135,7 +156,9 @@ def keys_of(way: Way) -> dict[str, str]:
 @click.command("watch")
 @click.argument("chapter", required=False, callback=no_piece)
 def watch_command(chapter: str | None) -> None:
-    """Check your piece of CHAPTER, a project or a case each time you save it. When it passes, you can go on.
+    """Check your code each time you save it. When it passes, you can go on.
+
+    CHAPTER is a step of your own database, such as mydb-5, the number of a piece, a project or a case.
 
     Without CHAPTER, take the code that you are working on, or else lead you on from your next step.
     """
@@ -144,12 +167,13 @@ def watch_command(chapter: str | None) -> None:
         mine = your_workspace()
         of: Exercise | None = selection.chosen(mine, chapter)
         you = reader_in(mine)
-        if chapter is not None and of is not None and (named := stop_of(of.key, "build", you.noted)):
+        if chapter is not None and of is not None and (named := stop_of_code(of.key, you.noted)):
             you.go_to(named)
         with keyboard.single_keys():
             if chapter is None and of is not None and _follows_the_path(mine, of):
                 of = _next_code(mine, you.way().on)
             while of is not None:
+                mydb_files.begin(mine, of)
                 with PieceWatcher(mine, of) as watcher:
                     stop = _watch(watcher)
                 of = _next_code(mine, stop)
@@ -158,10 +182,11 @@ def watch_command(chapter: str | None) -> None:
 def _follows_the_path(mine: Workspace, of: Exercise) -> bool:
     """Return whether to begin at your next step. Not if you work on this code, or are in its folder."""
     you = Reader(mine)
-    if not you.noted or you.way().on is None or Path.cwd().is_relative_to(mine.chapter_folder(of)):
+    is_new = not you.noted.keys() - {TRACK}
+    if is_new or you.way().on is None or Path.cwd().is_relative_to(mine.chapter_folder(of)):
         return False
     here = stop_of(of.key, "build", you.noted)
-    return here is not None and (here.is_done(you.noted) or not mine.has_begun(of))
+    return here is not None and ((of.key, "build") in you.noted or not mine.has_begun(of))
 
 
 def _next_code(mine: Workspace, stop: Stop | None) -> Exercise | None:
@@ -169,17 +194,19 @@ def _next_code(mine: Workspace, stop: Stop | None) -> Exercise | None:
     you = Reader(mine)
     while stop is not None:
         you.go_to(stop)
+        if stop.has_tracks and not ask_once(mine):
+            return None
         if stop.step in (Step.BUILD, Step.REPAIR):
-            return exercise(stop.key)
+            return exercise(stop.key_on(mine.track()))
         stop = _without_code(you, stop)
     return None
 
 
 def _without_code(you: Reader, stop: Stop) -> Stop | None:
-    """Show Learn or Break, and wait for a key. Return the step to show then, or None to quit."""
+    """Show Learn, Break or the finale, and wait for a key. Return the step to show then, or None to quit."""
     way = you.way(stop)
     keys = keys_of(way) | {"q": "quit"}
-    if not way.is_done:
+    if not way.is_done and stop.step is not Step.FINALE:
         keys = {"n": "I have read it" if stop.step is Step.LEARN else "play"} | keys
     click.clear()
     show_lines([*way_lines(way, width()), ("", ""), _keys_line(keys)])
@@ -243,9 +270,21 @@ def _watch(watcher: PieceWatcher) -> Stop | None:
         elif key in ("\n", "a"):
             now = _checked(watcher, whole=key == "a")
         else:
-            command = hint_command if key == "h" else solution_command
-            command.main([str(watcher.chapter.found_by)], standalone_mode=False)
+            _show_text(key, watcher.workspace, now)
             show_lines([("", ""), now.keys_line])
+
+
+def _show_text(key: str, mine: Workspace, now: Progress) -> None:
+    """Show the task, a tip or our solution."""
+    of, first = now.chapter, now.verdict.first
+    if key == "t" and isinstance(of, ProjectExercise):
+        click.clear()
+        click.echo(rewrapped(of.letter))
+    elif key == "h" and first and isinstance(of, ProjectExercise) and isinstance(of.project, Task):
+        show_hint(mine, of, of.project.tips(first.name), first)
+    else:
+        command = hint_command if key == "h" else solution_command
+        command.main([str(of.found_by)], standalone_mode=False)
 
 
 def _checked(watcher: PieceWatcher, *, whole: bool = False) -> Progress | None:
@@ -259,9 +298,13 @@ def _checked(watcher: PieceWatcher, *, whole: bool = False) -> Progress | None:
     you = Reader(mine)
     here = stop_of(of.key, "build", you.noted)
     way = None if here is None else replace(you.way(here), is_done=verdict.passed)
+    if not verdict.passed and stop_of_code(of.key, you.noted) is None:
+        way = None  # code of the other track is no step that waits for you
     if isinstance(of, ProjectExercise):
         replay, is_starter = saved_failure(of, verdict, mine.folder), not mine.has_begun(of)
         now = Progress(of, verdict, way, replay=replay, is_starter=is_starter and bool(of.project.starter))
+        if now.is_mydb:
+            now = replace(now, origin=origin_and_choice(mine, of))
     else:
         now = Progress(of, verdict, way, mine.built())
     _show(now, watcher.piece, whole=whole)

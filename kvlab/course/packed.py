@@ -9,11 +9,11 @@ import zipfile
 import zlib
 from pathlib import Path, PurePosixPath
 
-from kvlab.course.exercises import exercises
+from kvlab.course.exercises import exercises, our_mydb
 from kvlab.course.path import AT
 from kvlab.course.progress.file import PROGRESS, done_in
 from kvlab.course.progress.git_rules import RULES, add_git_rules
-from kvlab.course.workspace import Workspace, begin
+from kvlab.course.workspace import Updated, Workspace, begin
 from kvlab.errors import UserError
 from kvlab.text.textfile import text_of
 
@@ -74,6 +74,9 @@ def unpack(path: Path, folder: Path) -> Workspace:
         if target.name in yours or not target.exists():
             target.parent.mkdir(parents=True, exist_ok=True)
             target.write_bytes(data)
+    for of in our_mydb().values():
+        if mine.chapter_folder(of).is_dir():
+            mine.give(of, Updated())
     add_git_rules(mine.folder)
     if any(word == AT for _, word in mine.noted()):
         (mine.folder / PROGRESS).touch()  # it says where the reader is, whichever piece was written last

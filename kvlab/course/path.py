@@ -14,7 +14,7 @@ from typing import TypeAlias
 import msgspec
 
 from kvlab.course.chapters import chapter, chapters
-from kvlab.course.projects.project import CASES
+from kvlab.course.projects.project import CASES, MYDB
 from kvlab.course.verdict import Key
 from kvlab.script.demos import chapters_folder
 
@@ -27,7 +27,30 @@ class Step(StrEnum):
     BREAK = "Break"
     BUILD = "Build"
     REPAIR = "Repair"
+    FINALE = "Finale"
 
+
+STEPS = (Step.LEARN, Step.BREAK, Step.BUILD, Step.REPAIR)
+"""The steps of a chapter. The finale comes only once."""
+
+
+class Track(StrEnum):
+    """What a reader writes in Build: their own database, or pieces of ours."""
+
+    MYDB = "mydb"
+    PIECES = "pieces"
+    UNDECIDED = "undecided"
+    """They have begun the pieces, and haven't chosen yet. Until they do, the path leads to the pieces."""
+
+
+TRACKS = {
+    Track.MYDB: "Your own database: one file that grows with each chapter",
+    Track.PIECES: "The pieces: you fill in the functions of our database",
+}
+"""What you can choose."""
+WHICH_TRACK = "You have begun the pieces. How do you want to go on? What has passed counts either way."
+TRACK = ("build", "with")
+"""The first two words of the line with that choice, such as `build with pieces`."""
 
 WORDS = {
     "learn": Step.LEARN,
@@ -36,6 +59,7 @@ WORDS = {
     "build": Step.BUILD,
     "hint": Step.BUILD,
     "solution": Step.BUILD,
+    "finale": Step.FINALE,
 }
 """The step that a chapter's line in the progress file belongs to. All lines of a case belong to Repair."""
 
@@ -44,10 +68,12 @@ AT = "at"
 
 SECTIONS = {Step.BREAK: "Break it", Step.BUILD: "Build it", Step.REPAIR: "Real systems"}
 """The heading of a lesson at which each step begins. Learn begins at the top."""
+PIECE_SECTION = "Inside our database"
+"""Where Build begins for a reader who writes the pieces. It's a part of "Go further"."""
 
 
 class Lesson(msgspec.Struct, frozen=True):
-    """A lesson after the chapters. It has no stage, no steps and no points."""
+    """A lesson outside of the chapters. It has no stage, no steps and no points."""
 
     title: str
     page: str
@@ -60,24 +86,23 @@ class Lesson(msgspec.Struct, frozen=True):
         return (chapters_folder().parent / "docs" / f"{self.page}.md").resolve()
 
 
-LAST_LESSON = Lesson(
-    "All of Dynamo on one page",
-    "dynamo",
-    "you begin with a dictionary.",
-    "You grow it through seven bad days. You need chapters 1 to 9.",
+FINALE_PAGE = Lesson(
+    "The finale",
+    "your-database",
+    "the shop runs on your database.",
+    "It follows chapter 9. The fuzzer attacks your store, and you kill its servers.",
 )
-"""The end of the path."""
 OWN_DESIGN = Lesson(
     "Your own design",
     "your-own-design",
     "you begin with an empty file.",
     "You write a node, and the fuzzer breaks it. You need chapters 1, 2 and 5.",
 )
-LESSONS = (LAST_LESSON, OWN_DESIGN)
+LESSONS = (FINALE_PAGE, OWN_DESIGN)
 
 
 class Stop(msgspec.Struct, frozen=True):
-    """One step of one chapter."""
+    """One step of one chapter, or the finale."""
 
     chapter: int
     step: Step
@@ -86,6 +111,8 @@ class Stop(msgspec.Struct, frozen=True):
 
     @property
     def where(self) -> str:
+        if self.step is Step.FINALE:
+            return f"After chapter {self.chapter}"
         steps = steps_of(self.chapter)
         return f"Chapter {self.chapter}, step {steps.index(self.step) + 1} of {len(steps)}"
 
@@ -101,8 +128,21 @@ class Stop(msgspec.Struct, frozen=True):
 
     @property
     def key(self) -> Key:
-        """The chapter or the case that you work on."""
+        """The chapter or the case that it belongs to."""
         return CASES[self.chapter - 1] if self.step is Step.REPAIR else self.chapter
+
+    @property
+    def has_tracks(self) -> bool:
+        """Whether it's a Build that you can do in your own database, or with a piece."""
+        return self.step is Step.BUILD and self.chapter <= len(MYDB)
+
+    def key_on(self, track: Track) -> Key:
+        """Return the exercise that you work on."""
+        return MYDB[self.chapter - 1] if self.has_tracks and track is Track.MYDB else self.key
+
+    def section_on(self, track: Track) -> str:
+        """Return the heading of the lesson at which it begins. "": at the top."""
+        return PIECE_SECTION if self.has_tracks and track is Track.PIECES else SECTIONS.get(self.step, "")
 
     @property
     def marks(self) -> tuple[tuple[Key, str], ...]:
@@ -112,6 +152,10 @@ class Stop(msgspec.Struct, frozen=True):
                 return (self.key, "learn"), (self.key, "predict")
             case Step.BREAK:
                 return ((self.key, "break"),)
+            case Step.FINALE:
+                return ((self.key, "finale"),)
+            case Step.BUILD if self.has_tracks:
+                return (self.key_on(Track.MYDB), "build"), (self.key, "build")
             case _:
                 return ((self.key, "build"),)
 
@@ -138,6 +182,9 @@ class Stop(msgspec.Struct, frozen=True):
         return any(mark in noted for mark in self.marks)
 
 
+FINALE = Stop(len(MYDB), Step.FINALE)
+
+
 class Way(msgspec.Struct, frozen=True):
     """Where a reader is, and the next two steps that they haven't done. None: the book ends before."""
 
@@ -145,6 +192,7 @@ class Way(msgspec.Struct, frozen=True):
     is_done: bool
     following: Stop | None
     beyond: Stop | None
+    track: Track = Track.MYDB
 
     @property
     def on(self) -> Stop | None:
@@ -166,6 +214,15 @@ class Way(msgspec.Struct, frozen=True):
         return f"{self.here.title} is done." if self.is_done else self.here.title
 
 
+def track_of(noted: Noted) -> Track:
+    """Return what the reader has chosen. A new reader builds their own database, and isn't asked."""
+    if TRACK in noted:
+        return Track(noted[TRACK])
+    with_tracks = range(1, len(MYDB) + 1)
+    has_pieces = any(key in with_tracks and WORDS.get(word) is Step.BUILD for key, word in noted)
+    return Track.UNDECIDED if has_pieces else Track.MYDB
+
+
 def way(noted: Noted, here: Stop | None = None) -> Way:
     """Return the way on from this step, or else from the reader's place. It never leads back."""
     own = place(noted)
@@ -177,7 +234,7 @@ def _way_from(here: Stop, own: Stop, noted: Noted) -> Way:
     left_out = [stop for stop in path()[: path().index(own)] if stop.step is Step.REPAIR]
     later = path()[path().index(here) + 1 :]
     still_open = (stop for stop in later if not stop.is_done(noted) and stop not in left_out)
-    return Way(here, here.is_done(noted), next(still_open, None), next(still_open, None))
+    return Way(here, here.is_done(noted), next(still_open, None), next(still_open, None), track_of(noted))
 
 
 def place(noted: Noted) -> Stop:
@@ -209,6 +266,8 @@ def stop_of(key: Key, word: str, noted: Noted) -> Stop | None:
     """Return the step that a line of the progress file is about. A project's line is about none."""
     if key in CASES:
         return _repair(CASES.index(key) + 1, noted)
+    if key in MYDB:
+        return Stop(MYDB.index(key) + 1, Step.BUILD) if WORDS.get(word) is Step.BUILD else None
     for stop in path():
         if stop.chapter != key:
             continue
@@ -218,17 +277,23 @@ def stop_of(key: Key, word: str, noted: Noted) -> Stop | None:
     return None
 
 
+def stop_of_code(key: Key, noted: Noted) -> Stop | None:
+    """Return the step in which you write this exercise. None for a project, and for the other track."""
+    stop = stop_of(key, "build", noted)
+    return stop if stop is not None and stop.key_on(track_of(noted)) == key else None
+
+
 def _repair(number: int, noted: Noted) -> Stop:
     """Return the offer of this chapter's case that the reader has reached."""
     again, hard = Stop(number, Step.REPAIR, again=True), chapter(number).hard_case
-    if hard is not None and (noted.get((number, AT)) == again.at or (hard.again_after, "build") in noted):
+    if hard and (noted.get((number, AT)) == again.at or Stop(hard.again_after, Step.BUILD).is_done(noted)):
         return again
     return Stop(number, Step.REPAIR)
 
 
 def steps_of(number: int) -> list[Step]:
     """Return the steps of a chapter. One without a case has three."""
-    return [step for step in Step if step is not Step.REPAIR or number <= len(CASES)]
+    return [step for step in STEPS if step is not Step.REPAIR or number <= len(CASES)]
 
 
 def ending_of(number: int) -> str:
@@ -245,4 +310,6 @@ def path() -> tuple[Stop, ...]:
         for earlier in chapters().values():
             if earlier.hard_case is not None and earlier.hard_case.again_after == number:
                 stops.append(Stop(earlier.number, Step.REPAIR, again=True))
+        if number == FINALE.chapter:
+            stops.append(FINALE)
     return tuple(stops)

@@ -15,7 +15,7 @@ from kvlab.course import workspace
 from kvlab.course.chapters import chapter, chapters
 from kvlab.course.exercises import case_of
 from kvlab.course.packed import unpack
-from kvlab.course.path import Step, Stop, path, way
+from kvlab.course.path import FINALE, Step, Stop, path, way
 from kvlab.course.progress import state
 from kvlab.course.progress.file import done_in
 from kvlab.lab.path.reader import Reader
@@ -41,7 +41,7 @@ def way_after(lines):
 
 def test_each_chapter_has_the_steps_in_order_and_its_own_case():
     for number in chapters():
-        stops = [stop for stop in path() if stop.chapter == number and not stop.again]
+        stops = [stop for stop in path() if stop.chapter == number and not stop.again and stop != FINALE]
         case = case_of(number)
         assert [stop.step for stop in stops] == list(Step)[: 4 if case else 3]
         assert [stop.where for stop in stops] == [
@@ -94,6 +94,13 @@ def test_reader_who_skips_each_step_is_offered_the_first_case_again_after_chapte
         ("1 learn, 5 learn", "5 learn", "5 break", "5 build"),
         ("4 at learn, 4 break", "4 break", "4 build", "4 repair"),
         ("10 break, 1 learn", "1 learn", "1 break", "1 build"),
+        ("5 break, mydb-5 hint a=1", "5 build", "5 build", "5 repair"),
+        ("4 at build, mydb-4 build, mydb-7 from ours", "4 build", "4 repair", "5 learn"),
+        ("mydb-2 build, all-gone build, stale-cache hint 1", "1 repair again", "1 repair again", "3 learn"),
+        ("build with mydb, 5 build, 5 at break, 5 break", "5 break", "5 repair", "6 learn"),
+        ("mydb-9 build", "9 build", "9 repair", "9 finale"),
+        ("mydb-9 build, 9 finale", "9 finale", "10 learn", "10 break"),
+        ("4 at build, 9 finale", "4 build", "4 build", "4 repair"),
         ("10 build", "10 build", None, None),
     ],
 )
@@ -145,7 +152,7 @@ def test_what_you_did_without_a_folder_survives_a_restart_and_goes_into_the_firs
     assert Reader(None).way().on == Stop(1, Step.BUILD)
     said = " ".join(kvlab(f"init {tmp_path / 'kv'}").split())
     assert "so far is now in this folder" in said
-    assert "Next: Build (Chapter 1, step 3 of 4): kvlab watch 1" in said
+    assert "Next: Build (Chapter 1, step 3 of 4): kvlab watch mydb-1" in said
     assert (tmp_path / "kv" / "chapters" / "01_hashmap" / "break.scenario").read_text() == "kill n1\n"
     assert list(workspace.find(tmp_path / "kv").noted()) == [(1, "learn"), (1, "break")]
     assert (state.bookmark().notes, state.bookmark().wins) == ([], {})
@@ -193,7 +200,7 @@ def test_progress_has_the_four_steps_and_ends_with_the_way_on(mine):
     assert shown[-4:] == [
         "2 of 27 steps are done, not counting the cases.",
         "Chapter 5, step 2 of 4: Break is done.",
-        "Next: Build (Chapter 5, step 3 of 4): kvlab watch 5",
+        "Next: Build (Chapter 5, step 3 of 4): kvlab watch mydb-5",
         "Or skip to Repair (Chapter 5, step 4 of 4): kvlab watch never-agree",
     ]
     assert json.loads(kvlab("progress --json"))["next"] == {"chapter": 5, "step": "build"}
@@ -204,7 +211,7 @@ def test_progress_at_the_end_of_the_book_names_the_first_step_that_you_skipped(m
     assert "skipped" not in kvlab("progress")
     mine.note(10, "build")
     shown = kvlab("progress")
-    assert "The last lesson is" in shown
+    assert "No step comes after that" in shown
     assert "You have skipped Break (Chapter 1, step 2 of 4): kvlab break 1 --play" in shown
 
 

@@ -3,28 +3,33 @@
 from __future__ import annotations
 
 import json
+import shlex
 from collections.abc import Collection, Iterator, Sequence
 
 import click
 
 from kvlab.cli.path.folder import reader_in, your_workspace
+from kvlab.cli.path.track import choose, track_option
 from kvlab.cli.path.way import command_for, way_lines
 from kvlab.cli.say import say, show_lines
 from kvlab.course import pieces, workspace
-from kvlab.course.exercises import Exercise, ProjectExercise, exercise, our_cases, our_projects
-from kvlab.course.path import Step, Stop, path, steps_of
+from kvlab.course.exercises import Exercise, ProjectExercise, exercise, our_cases, our_mydb, our_projects
+from kvlab.course.path import FINALE, STEPS, Step, Stop, Track, path, steps_of
 from kvlab.course.progress.file import EXERCISES
+from kvlab.course.projects.project import MYDB
 from kvlab.course.workspace import Workspace
 from kvlab.errors import listed
 from kvlab.lab.path.reader import Reader
-from kvlab.text.wrapping import width, with_command
+from kvlab.text.wrapping import short_path, width, with_command
 
 
 @click.command("progress")
 @click.option("--json", "as_json", is_flag=True, help="Print a JSON object.")
-def progress_command(as_json: bool) -> None:
+@track_option
+def progress_command(as_json: bool, track: str | None) -> None:
     """Show how far you are, and what comes next."""
     mine = your_workspace()
+    choose(mine, track)
     changed = mine.changed()
     teachers, problems = mine.handed_out()
     for problem in problems:
@@ -37,7 +42,10 @@ def progress_command(as_json: bool) -> None:
     if changed:
         again = listed([f"`kvlab check {number}`" for number in changed])
         say(f"\nYou have changed code that had passed. Check it again: {again}")
-    _show_database(mine)
+    if mine.track() is Track.MYDB:
+        _show_mydb(mine)
+    else:
+        _show_database(mine)
     click.echo()
     for number, of in pieces.chapters().items():
         if number not in mine.course():
@@ -65,6 +73,9 @@ def _report(mine: Workspace, you: Reader, teachers: Sequence[ProjectExercise]) -
         "projects": built,
         "cases": cases,
         "next": following,
+        "mydb": {name: {"build": (name, "build") in done} for name in MYDB},
+        "build": mine.track(),
+        "finale": FINALE.is_done(done),
     }
 
 
@@ -88,30 +99,42 @@ def _with_states(mine: Workspace, projects: Sequence[ProjectExercise]) -> str:
 def _cell(mine: Workspace, you: Reader, stop: Stop) -> str:
     if stop.step in (Step.LEARN, Step.BREAK):
         return "done" if stop.is_done(you.noted) else "-"
-    state = _how_far(mine, exercise(stop.key))
+    state = _how_far(mine, exercise(stop.key_on(mine.track())))
     if stop.step is Step.BUILD:
-        return state
+        return "done" if stop.is_done(you.noted) else state
     return str(stop.key) if state == "-" else f"{stop.key}: {state}"
 
 
 def _show_steps(mine: Workspace, you: Reader) -> None:
     known = mine.course()
     widest = max(len(of.title) for of in known.values())
-    head = "".join(f"{f'{number} {step}':<9}" for number, step in enumerate(Step, start=1))
+    head = "".join(f"{f'{number} {step}':<9}" for number, step in enumerate(STEPS, start=1))
     click.echo(f"{'':<{widest + 7}}{head}(optional)")
     for number, of in known.items():
         row = "".join(f"{_cell(mine, you, Stop(number, step)):<9}" for step in steps_of(number))
         click.echo(f"{number:>3}  {of.title:<{widest}}  {row}".rstrip())
+        if number == FINALE.chapter:
+            click.echo(f"{'':>3}  {FINALE.step:<{widest}}  {'done' if FINALE.is_done(you.noted) else '-'}")
 
 
 def _show_way(mine: Workspace, you: Reader) -> None:
-    stops = [Stop(number, step) for number in mine.course() for step in Step if step is not Step.REPAIR]
+    stops = [Stop(number, step) for number in mine.course() for step in STEPS if step is not Step.REPAIR]
     left = [stop for stop in stops if not stop.is_done(you.noted)]
     click.echo(f"\n{len(stops) - len(left)} of {len(stops)} steps are done, not counting the cases.")
     way = you.way()
     show_lines(list(way_lines(way, width())))
+    if not left and not FINALE.is_done(you.noted):
+        left = [FINALE]
     if left and all(path().index(stop) < path().index(way.here) for stop in left):
-        click.echo(with_command(f"You have skipped {left[0].name}:", command_for(left[0])))
+        click.echo(with_command(f"You have skipped {left[0].name}:", command_for(left[0], way.track)))
+
+
+def _show_mydb(mine: Workspace) -> None:
+    done = mine.done()
+    if passing := [of for of in our_mydb().values() if (of.key, "build") in done]:
+        file = short_path(mine.chapter_folder(passing[-1]) / passing[-1].piece)
+        run = f"kvlab lab {shlex.quote(str(file))} --nodes {passing[-1].project.nodes}"
+        click.echo("\n" + with_command("To run your database:", run))
 
 
 def _show_database(mine: workspace.Workspace) -> None:

@@ -3,9 +3,12 @@
     4 break break.scenario
     4 at build time=2026-11-03T20:15:09.120Z
     4 hint 2
+    build with mydb time=2026-11-03T20:16:41.007Z
+    mydb-5 from yours file=0a1b2c3d4e5f
+    mydb-5 hint first_check=3 second_check=1
 
 After a merge, the file has the lines of two computers, in either order. So an entry may stand twice, and only
-its time tells which place the reader chose last.
+its time tells which place or track the reader chose last.
 """
 
 from __future__ import annotations
@@ -14,8 +17,8 @@ import re
 from datetime import UTC, datetime
 
 from kvlab.course.exercises import PROJECT_ENDING
-from kvlab.course.path import AT
-from kvlab.course.projects.project import CASES, OURS
+from kvlab.course.path import AT, TRACK, TRACKS
+from kvlab.course.projects.project import CASES, MYDB, OURS
 from kvlab.course.verdict import Key
 from kvlab.errors import UserError
 
@@ -24,11 +27,13 @@ TITLE = "# Your progress in kvlab's chapters. `kvlab progress` shows it. You can
 EXERCISES = ("build", "predict", "break", "measure")
 """What `progress --json` reports of each chapter."""
 OF_THE_PATH = ("learn", AT)
-NOTED = (*EXERCISES, "hint", "solution", *OF_THE_PATH)
+FROM = "from"
+"""The word of a line that says what a file of mydb began as."""
+NOTED = (*EXERCISES, "hint", "solution", *OF_THE_PATH, FROM, "finale")
 """What the progress file can contain."""
 FORMAT = 5
-"""A progress file names the oldest format that can hold it: 5 with a time, 4 with a word of the path, 3 with
-a case, and 2 with a project. One without such a line has only chapters."""
+"""A progress file names the oldest format that can hold it: 5 with a time, mydb or the finale, 4 with a
+word of the path, 3 with a case, and 2 with a project. One without such a line has only chapters."""
 
 _TIME = " time="
 _BASE = "|||||||"
@@ -38,10 +43,19 @@ _CONFLICT_MARKERS = ("<<<<<<<", _BASE, "=======", ">>>>>>>")
 def done_in(progress: str, name: str = PROGRESS) -> dict[tuple[Key, str], str]:
     """Read the text of a progress file. Returns {(chapter, exercise): note}. Raises UserError."""
     found: dict[tuple[Key, str], str] = {}
-    newest = ""
+    newest = newest_track = ""
     for number, line in _both_sides(progress).items():
         words = _words(line)
         if not words or _format_in(line, name):
+            continue
+        if tuple(words[:2]) == TRACK:
+            track, _, time = " ".join(words[2:]).partition(_TIME)
+            if track not in TRACKS:
+                raise UserError(
+                    f"{name}, line {number}: expected `build with mydb` or `build with pieces`, not {line!r}"
+                )
+            if not time or time >= newest_track:
+                found[TRACK], newest_track = track, time or newest_track
             continue
         if len(words) < 2 or (key := _key(words[0])) is None or words[1] not in NOTED:
             raise UserError(
@@ -77,7 +91,21 @@ def _merged(word: str, earlier: str, later: str) -> str:
         return max(earlier, later, key=int)
     if word == "build":  # each names a version of the piece that has passed
         return f"{earlier} {later}".strip()
+    if word == "hint" and tips_in(earlier):
+        return tips_note(tips_in(f"{earlier} {later}"))
     return later
+
+
+def tips_in(note: str) -> dict[str, int]:
+    """Return how many tips of each check a note counts. Of two numbers for a check, the larger one holds."""
+    seen: dict[str, int] = {}
+    for check, count in re.findall(r"(\w+)=(\d+)", note):
+        seen[check] = max(int(count), seen.get(check, 0))
+    return seen
+
+
+def tips_note(seen: dict[str, int]) -> str:
+    return " ".join(f"{check}={count}" for check, count in seen.items())
 
 
 def _words(line: str) -> list[str]:
@@ -87,7 +115,7 @@ def _words(line: str) -> list[str]:
 def _key(word: str) -> Key | None:
     if word.isdecimal():
         return int(word)
-    return word if word.endswith(PROJECT_ENDING) or word in (*OURS, *CASES) else None
+    return word if word.endswith(PROJECT_ENDING) or word in (*OURS, *CASES, *MYDB) else None
 
 
 def _format_in(line: str, name: str) -> int:
@@ -98,9 +126,9 @@ def _format_in(line: str, name: str) -> int:
     return int(named[1]) if named else 0
 
 
-def with_time(step: str) -> str:
-    """Return the note of a place that the reader chooses now."""
-    return step + _TIME + datetime.now(UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z")
+def with_time(choice: str) -> str:
+    """Return the note of a place or a track that the reader chooses now."""
+    return choice + _TIME + datetime.now(UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z")
 
 
 def with_entry(progress: str, key: Key, word: str, note: str, name: str = PROGRESS) -> str:
@@ -123,6 +151,8 @@ def with_entry(progress: str, key: Key, word: str, note: str, name: str = PROGRE
 
 
 def _format_for(key: Key, word: str, note: str) -> int:
+    if key in MYDB or (key, word) == TRACK or "finale" in (word, note):
+        return 5
     if word in OF_THE_PATH:
         return 5 if _TIME in note else 4
     if isinstance(key, str):

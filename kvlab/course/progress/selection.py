@@ -6,11 +6,11 @@ from pathlib import Path
 
 from kvlab.course import pieces
 from kvlab.course.exercises import PROJECT_ENDING, Exercise, exercise, exercises
-from kvlab.course.path import stop_of, way
+from kvlab.course.path import Step, Track, Way, path, stop_of, way
 from kvlab.course.pieces import Chapter
 from kvlab.course.progress import state
 from kvlab.course.projects import handouts
-from kvlab.course.projects.project import OURS
+from kvlab.course.projects.project import MYDB, OURS
 from kvlab.course.verdict import Key
 from kvlab.course.workspace import Workspace, project_in
 
@@ -19,7 +19,7 @@ def resolved(typed: Key) -> Key:
     """Return what `exercise` needs. In a workspace, a teacher's project also goes by its name alone."""
     name = str(typed).lower().replace("_", "-")
     is_file = name.endswith(PROJECT_ENDING) and Path(str(typed)).is_file()
-    if is_file or name.isdecimal() or name in OURS:
+    if is_file or name.isdecimal() or name in (*OURS, *MYDB):
         return typed
     if (mine := state.reader_workspace()) is None:
         return typed
@@ -38,13 +38,39 @@ def chosen(workspace: Workspace, typed: Key | None) -> Exercise:
         return here
     last, own = _saved_last(workspace), way(workspace.progress())
     if own.is_writing and (last is None or not _is_beside_the_place(workspace, last)):
-        return exercise(own.here.key)
+        return exercise(own.here.key_on(own.track))
+    if own.track is Track.MYDB:
+        return _on_track_of_mydb(workspace, last, own)
     return last if last and not isinstance(last, Chapter) else pieces.chapter(current(workspace))
 
 
+def _on_track_of_mydb(workspace: Workspace, last: Exercise | None, own: Way) -> Exercise:
+    """Return the code that was saved last. If that's a Build that passes, return the next Build to do."""
+    done = workspace.done()
+    if last is not None:
+        is_build = isinstance(last, Chapter) or last.key in MYDB
+        if not is_build or (last.key, "build") not in done:
+            return last
+    for stop in path()[path().index(own.here) :]:
+        is_wanted = stop.step is Step.BUILD and stop.chapter in workspace.course()
+        if is_wanted and not stop.is_done(done):
+            return exercise(stop.key_on(own.track))
+    return last or exercise(MYDB[-1])
+
+
 def _is_beside_the_place(workspace: Workspace, of: Exercise) -> bool:
-    """Return whether this is work that moves no place: a project, or a change in code that had passed."""
-    return stop_of(of.key, "build", {}) is None or of.key in workspace.changed()
+    """Return whether this is work that moves no place: a project, a change in code that had passed, or
+    code of the other track that doesn't pass yet."""
+    stop = stop_of(of.key, "build", {})
+    if stop is None or of.key in workspace.changed():
+        return True
+    if stop.key_on(workspace.track()) == of.key or (of.key, "build") in workspace.noted():
+        return False
+    # The other track counts only until the reader's own one has a newer file.
+    own = way(workspace.progress())
+    at_place = exercise(own.here.key_on(own.track))
+    file = workspace.chapter_folder(at_place) / at_place.piece
+    return file.is_file() and file.stat().st_mtime_ns < workspace.piece(of).stat().st_mtime_ns
 
 
 def _in_current_folder(workspace: Workspace) -> Exercise | None:

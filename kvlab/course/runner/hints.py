@@ -13,8 +13,9 @@ from typing import TypeGuard
 
 from kvlab.course.chapters import Chapter, ExerciseHint, read_toml
 from kvlab.course.exercises import Exercise
-from kvlab.course.verdict import PieceVerdict
+from kvlab.course.verdict import Check, PieceVerdict
 from kvlab.course.verdict_text import in_parts
+from kvlab.errors import UserError
 
 NUDGES = "nudges.toml"
 
@@ -50,6 +51,18 @@ def hints_for(of: Exercise, verdict: PieceVerdict | None) -> list[ExerciseHint]:
         ExerciseHint(f"{first.title} ({stuck.title})", nudge),
         *(ExerciseHint(hint.title, _without(hint.text, done - unfinished)) for hint in others),
     ]
+
+
+def check_to_help_with(verdict: PieceVerdict) -> Check:
+    """Return the check of mydb whose tips fit: the first that fails. Raises UserError if there is none."""
+    if (problem := verdict.problem) is not None:
+        first_line = problem.got.partition("\n")[0]
+        raise UserError(f"no check could run, so no tip fits yet. {problem.place}: {first_line}")
+    if verdict.first is None:
+        raise UserError(
+            f"no check fails, so you need no tip. `kvlab check {verdict.chapter}` says what's next"
+        )
+    return verdict.first
 
 
 def _functions_by_check(chapter: Chapter) -> dict[str, list[str]]:

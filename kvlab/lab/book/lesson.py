@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from pathlib import Path
 
-from kvlab.course.path import SECTIONS, Lesson, Step, Stop, ending_of, steps_of
+from kvlab.course.path import FINALE, SECTIONS, Lesson, Step, Stop, ending_of, steps_of
 from kvlab.lab.book import markdown, ways
 from kvlab.lab.book.blocks import Block, Button, Group, GuessHere, Heading, StepHere
 from kvlab.lab.book.desk import Desk
@@ -53,6 +53,14 @@ class LateLessonPage(_Sections):
     def __init__(self, desk: Desk, lesson: Lesson) -> None:
         super().__init__(desk, lesson.file)
         self.lesson = lesson.title
+
+
+class FinalePage(LateLessonPage):
+    """The finale's page, and the way on from it."""
+
+    def blocks(self) -> Iterator[Block]:
+        yield from self.fixed
+        yield ways.end_of_lesson(self._desk.reader.way(FINALE))
 
 
 class LessonPage(_Sections):

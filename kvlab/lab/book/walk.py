@@ -6,7 +6,7 @@ from functools import partial
 from typing import Protocol
 
 from kvlab.course.exercises import ProjectExercise, exercise, our_cases
-from kvlab.course.path import LAST_LESSON, SECTIONS, Lesson, Step, Stop, ending_of
+from kvlab.course.path import FINALE, FINALE_PAGE, OWN_DESIGN, SECTIONS, Lesson, Step, Stop, ending_of
 from kvlab.errors import UserError, listed
 from kvlab.lab.book import links
 from kvlab.lab.book.desk import Desk
@@ -38,7 +38,7 @@ class Walk:
         self._reminded: set[links.Answer] = set()
 
     def here(self) -> Stop | None:
-        """Return the step on the screen. A project and the last lesson belong to none."""
+        """Return the step on the screen. A project and a lesson on top belong to none."""
         desk, lesson = self._desk, self._book.lesson
         number, runner = desk.chapter.number, desk.runs.runner
         if desk.lesson:
@@ -72,7 +72,7 @@ class Walk:
     def go_after_asking(self, start: Stop | None, to: Stop | None) -> None:
         """Like `go`, but ask before another chapter's cluster ends one that you have played with."""
         ends_first = start is not None and leaves_chapter(start, to)
-        if to is None or to.again or ends_first or to.chapter == self._desk.chapter.number:
+        if to is None or to == FINALE or to.again or ends_first or to.chapter == self._desk.chapter.number:
             self.go(start, to)
         else:
             self._desk.after_asking(f"Chapter {to.chapter} has its own cluster.", partial(self.go, start, to))
@@ -82,7 +82,11 @@ class Walk:
         if start is not None and to != start and leaves_chapter(start, to):
             self._read(start.chapter, ending_of(start.chapter))
         elif to is None:
-            self._book.read_lesson(LAST_LESSON)
+            self._book.read_lesson(OWN_DESIGN)
+        elif to == FINALE:
+            self._book.turn("lesson")
+            self._book.read_lesson(FINALE_PAGE)
+            self._desk.reader.go_to(to)
         elif to.again:
             self.begin(to)
         else:
@@ -93,7 +97,7 @@ class Walk:
         """You have chosen this chapter from the list. Its lesson is open, where you left it."""
         on, here = self._desk.reader.way().on, self.here()
         with self._desk.explained():
-            if on is not None and on.chapter == number and on != here:
+            if on is not None and on.chapter == number and on not in (here, FINALE):
                 self.go(None, on)
             elif here is not None:
                 self._desk.reader.visit(here)
@@ -118,6 +122,8 @@ class Walk:
         in_sight = (target.link for target in desk.page.viewport.in_sight())
         if link := next((link for link in in_sight if isinstance(link, links.Skip)), None):
             self.go_after_asking(link.start, link.to)
+        elif desk.lesson == FINALE_PAGE.title:
+            self.go_after_asking(None, desk.reader.way(FINALE).following)
         elif here is None:
             raise UserError("This page is no step of a chapter, so there is nothing to skip")
         elif desk.page is lesson and lesson.is_at_its_end():

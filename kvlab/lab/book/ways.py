@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from kvlab.course.chapters import chapter
-from kvlab.course.path import LAST_LESSON, Step, Stop, Way
+from kvlab.course.path import OWN_DESIGN, Step, Stop, Way
 from kvlab.lab.book.blocks import Block, Button, Group, barred, said
 from kvlab.lab.book.links import BeginStep, GoOn, OpenLesson, Skip
 from kvlab.lab.path.onward import ENDING, leaves_chapter
@@ -53,7 +53,7 @@ def end_of_lesson(way: Way) -> Block:
 
 def _next_and_skip(way: Way, start: Stop | None) -> list[Block]:
     if way.on is None:
-        return [Button(f"The last lesson: {LAST_LESSON.title}", OpenLesson(LAST_LESSON))]
+        return [Button(f"Go further: {OWN_DESIGN.title}", OpenLesson(OWN_DESIGN))]
     is_new_chapter = way.on.step is Step.LEARN
     about = [chapter(way.on.chapter).bad_day if is_new_chapter else "", way.on.advice]
     blocks: list[Block] = [Button(f"Next: {way.on.name}", GoOn(start, way.on))]

@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 from msgspec.structs import replace
 
-from kvlab.course.path import Step, Stop, Way
+from kvlab.course.path import FINALE, Step, Stop, Way
 from kvlab.course.progress import state
 from kvlab.lab.controls import Controls
 from kvlab.lab.lines import explained
@@ -23,7 +23,7 @@ def leaves_chapter(here: Stop, to: Stop | None) -> bool:
     return (
         here.step in (Step.BUILD, Step.REPAIR)
         and not here.again
-        and (to is None or to.chapter != here.chapter)
+        and (to is None or to == FINALE or to.chapter != here.chapter)
     )
 
 

@@ -7,7 +7,7 @@ import contextlib
 from kvlab.course import path
 from kvlab.course.chapters import chapters
 from kvlab.course.exercises import Exercise, exercise
-from kvlab.course.path import AT, Noted, Stop
+from kvlab.course.path import AT, TRACK, Noted, Stop
 from kvlab.course.progress import state
 from kvlab.course.progress.file import done_in
 from kvlab.course.projects.project import CASES, OURS
@@ -68,9 +68,13 @@ class Reader:
     def way(self, here: Stop | None = None) -> path.Way:
         return path.way(self.noted, here)
 
+    @property
+    def track(self) -> path.Track:
+        return path.track_of(self.noted)
+
     def is_at(self, stop: Stop) -> bool:
         """Return whether this step is your place."""
-        return bool(self.noted) and path.place(self.noted) == stop
+        return bool(self.noted.keys() - {TRACK}) and path.place(self.noted) == stop
 
     def go_to(self, stop: Stop) -> None:
         """Choose to go on at this step. At one that is done, you only look. Raises UserError or OSError."""
@@ -90,7 +94,8 @@ class Reader:
         """Open this step. Once you have begun some work, a visit to another chapter moves no place."""
         self.look()
         self.visited, own = stop, self.way()
-        has_begun = any(word != AT for _, word in self.noted) or bool(self.mine and self.mine.begun())
+        has_work = any(word != AT and (key, word) != TRACK for key, word in self.noted)
+        has_begun = has_work or bool(self.mine and self.mine.begun())
         if not has_begun or stop == own.on or stop.chapter == own.here.chapter:
             self.go_to(stop)
 
@@ -142,7 +147,7 @@ class Reader:
                 self._bring_win(mine, exercise(key), mark.wins[str(key)])
             elif (key, word) not in there:
                 mine.note(key, word, text)
-        if there and path.place(there) != path.place(mine.progress()):
+        if there.keys() - {TRACK} and path.place(there) != path.place(mine.progress()):
             mine.go_to(path.place(there))
         state.forget_waiting(mark)
         self._unsaved = state.Bookmark()

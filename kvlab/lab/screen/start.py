@@ -8,7 +8,18 @@ import msgspec
 
 from kvlab.course.chapters import Chapter, chapters
 from kvlab.course.exercises import ProjectExercise, our_projects
-from kvlab.course.path import LAST_LESSON, LESSONS, Lesson, Noted, Step, Stop, steps_of, way
+from kvlab.course.path import (
+    FINALE,
+    FINALE_PAGE,
+    LESSONS,
+    OWN_DESIGN,
+    STEPS,
+    Lesson,
+    Noted,
+    Stop,
+    steps_of,
+    way,
+)
 from kvlab.errors import listed
 from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.text import fit, shortened, wrapped
@@ -32,11 +43,13 @@ class Known(msgspec.Struct, frozen=True):
 def next_chapter(known: Known) -> int:
     """Return the row to go on with."""
     on = way(known.noted).on
-    return last_row() if on is None else on.chapter
+    if on is None:
+        return last_row() + LESSONS.index(OWN_DESIGN)
+    return last_row() if on == FINALE else on.chapter
 
 
 def last_row() -> int:
-    """Return the number that stands for the last lesson."""
+    """Return the number that stands for the finale. It follows those of the chapters."""
     return len(chapters()) + 1
 
 
@@ -92,7 +105,9 @@ def compose(
             body.put(end, y, *_dot((of_row.key, "build") in known.noted))
         else:
             lesson = lesson_rows()[number]
-            _line(body, y, f"  +  {lesson.title}: {lesson.begins}", chosen=number == at)
+            end = _line(body, y, f"  +  {lesson.title}: {lesson.begins}", chosen=number == at)
+            if lesson is FINALE_PAGE:
+                body.put(end, y, *_dot(FINALE.is_done(known.noted)))
     if at in every:
         y, chosen = _about(body, y + 2, every[at], known), f"Chapter {at}"
     elif at in projects:
@@ -115,14 +130,14 @@ def _row(canvas: Canvas, y: int, of: Chapter, known: Known, *, chosen: bool) -> 
 
 def _line(canvas: Canvas, y: int, text: str, *, chosen: bool) -> int:
     """Draw the text of a row. Returns the column of its dots."""
-    end = canvas.width - len(Step) - 2
+    end = canvas.width - len(STEPS) - 2
     colors = (BACKGROUND, ACCENT) if chosen else (TEXT, BACKGROUND)
     canvas.put(1, y, fit(text, end - 2).ljust(end - 2), *colors, bold=chosen)
     return end
 
 
 def _about_lesson(canvas: Canvas, y: int, of: Lesson) -> int:
-    canvas.put(2, y, f"The last lesson: {of.title}" if of is LAST_LESSON else of.title, TEXT, bold=True)
+    canvas.put(2, y, of.title, TEXT, bold=True)
     return canvas.write(2, y + 1, wrapped(of.about, canvas.width - 4))
 
 

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from kvlab.course.chapters import chapter, chapters
 from kvlab.course.exercises import exercise
-from kvlab.course.path import LAST_LESSON, SECTIONS, WORDS, Step, Stop, ending_of, path, steps_of
+from kvlab.course.path import SECTIONS, WORDS, Step, Stop, ending_of, path, steps_of
 
 STEPS = {
     Step.LEARN: "You read the lesson, make a guess, and watch the servers on their tour.",
@@ -68,6 +68,6 @@ def chapters_page() -> Iterator[str]:
         steps = " · ".join(_link(Stop(number, step)) for step in steps_of(number))
         yield f'<p markdown class="kv-steps-of">{steps}</p>'
     yield (
-        "After chapter 9, you can run [all pieces together](your-database.md). The last lesson is "
-        f"[{LAST_LESSON.title}]({LAST_LESSON.page}.md). Then try [your own design](your-own-design.md)."
+        "After chapter 9 comes [the finale](your-database.md). "
+        "Then try [your own design](your-own-design.md)."
     )
