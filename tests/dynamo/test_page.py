@@ -66,7 +66,14 @@ def test_search_finds_the_mistake_and_explains_it_on_one_screen(name, tmp_path):
     assert len(small.why.lines()) <= ROWS
 
 
-def test_lost_disk_breaks_it_as_the_lesson_says():
+def test_write_goes_on_to_other_servers_when_two_cables_are_cut():
+    with kvlab.Cluster(example("dynamo"), nodes=5) as cluster:
+        first, second, via = cluster.replicas("cart:42")
+        cluster.run(f"lose {via} {first} 100%\nlose {via} {second} 100%\nwait 3s")
+        assert cluster.put("cart:42", "milk", via=via).ok
+
+
+def test_lost_disk_breaks_it_as_the_page_says():
     with kvlab.Cluster(example("dynamo"), nodes=5) as cluster:
         assert cluster.put("cart:42", "milk", via="n1", client="ann").ok
         assert cluster.put("cart:42", "milk, bread", via="n1", client="ann").ok
