@@ -1,4 +1,4 @@
-"""Dynamo on one page, with ten times the keys: the cost of a write, and what equal replicas exchange.
+"""Dynamo on one page: the cost of a write with many keys or siblings, and what equal replicas exchange.
 
 Five nodes run in the simulator. A write's cost includes the gossip and the comparisons that run meanwhile.
 """
@@ -8,7 +8,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import ExitStack
 from functools import partial
+from pathlib import Path
 
+import kvlab
 from bench.figure import Figure, Invariant, Ratio, divided, seconds
 from kvlab.config import ClusterConfig
 from kvlab.design.declaring import declared
@@ -21,6 +23,7 @@ FEW, MANY = 1000, 10_000
 ROUNDS, WRITES = 7, 50
 AT_MOST = 2
 REST_S = 10
+BLIND_WRITES, BLIND_AT_MOST = 200, 5
 
 
 def measure() -> Iterator[Figure]:
@@ -34,6 +37,22 @@ def measure() -> Iterator[Figure]:
         for keys, world in ((FEW, few), (MANY, many)):
             what = f"hashes that equal replicas exchange, {keys:,} keys"
             yield Invariant(what, [_hashes_of_a_comparison(world)], "hashes", at_least=1, at_most=1)
+    pairs = [(_blind_writes_s(example("dynamo")), _blind_writes_s(9)) for _ in range(3)]
+    of_the_page, of_the_stage = zip(*pairs, strict=True)
+    what = f"CPU of {BLIND_WRITES} blind writes of one key, the page / stage 9"
+    yield Ratio(what, divided(of_the_page, of_the_stage), at_most=BLIND_AT_MOST)
+
+
+def _blind_writes_s(stage: Path | int) -> float:
+    """Each write adds a sibling, as each `redis-cli SET` does."""
+    with kvlab.Cluster(stage, nodes=5) as cluster:
+
+        def write() -> None:
+            for number in range(BLIND_WRITES):
+                assert cluster.put("cart", f"milk-{number}", via="n1", blind=True).ok
+                cluster.wait("5ms")
+
+        return seconds(write)
 
 
 def _filled(keys: int, ends: ExitStack) -> SimWorld:
