@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from itertools import cycle
 
 from kvlab.course.mydb.checks.quorum import TURNS, in_turn
 from kvlab.course.mydb.harness import CART, Harness, Message, Run
@@ -65,9 +66,12 @@ def is_quiet_when_replicas_agree(harness: Harness) -> None:
     with harness.cluster() as run:
         _fill(run, CARTS[:FEW_CARTS])
         few = _idle_kb(run)
-        _fill(run, CARTS[FEW_CARTS:])
-        run.restart("n1")  # it may get its keys back in another order
-        run.settle()
+        run.do("slow n1 40ms+-30ms")  # it gets keys and siblings in another order than its peers
+        for cart in CARTS[FEW_CARTS : 2 * FEW_CARTS]:
+            run.put("milk", "n2", cart)
+            run.put("eggs", "n3", cart, by="ben")
+        _fill(run, CARTS[2 * FEW_CARTS :])
+        run.do("heal")
         many = _idle_kb(run)
     bars = (f"{FEW_CARTS} carts", few), (f"{MANY_CARTS} carts", many)
     what = "the traffic in a second, while all replicas agree"
@@ -94,8 +98,8 @@ def _miss(run: Run, replica: str, value: str, via: str, key: str = CART) -> None
 
 
 def _fill(run: Run, carts: Sequence[str]) -> None:
-    for number, cart in enumerate(carts):
-        run.put("milk", run.nodes[number % len(run.nodes)], cart)
+    for cart, via in zip(carts, cycle(run.nodes[1:])):
+        run.put("milk", via, cart)
     run.wait(500)
 
 

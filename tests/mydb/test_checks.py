@@ -1,0 +1,116 @@
+"""The checks of the reader's own database pass right files, and each catches its mistakes."""
+
+import pytest
+
+from kvlab.course.exercises import mydb
+from kvlab.course.mydb.task import EARLIER, task
+from kvlab.course.projects.judging import run_checks
+from kvlab.course.projects.project import Trial
+from kvlab.course.runner.project_grader import grade_project
+from kvlab.course.verdict import CheckOutcome
+from tests.cases.seats import kvlab
+from tests.helpers.sweeping import FIRST, each_seed
+from tests.mydb.edits import MODULO, RIGHT, WRONG, edited
+
+pytestmark = pytest.mark.long
+each_chapter = pytest.mark.parametrize("chapter", range(1, 10))
+
+
+def checked(chapter, piece, name):
+    (check,) = run_checks(task(chapter), piece, only=[name], shrinks=False)
+    return check
+
+
+def failures(chapter, piece, seed):
+    """The fuzzer's check takes seconds, so only the sweep has it for all chapters."""
+    fuzzes = FIRST or chapter == 3
+    names = [check.name for check in task(chapter).checks if fuzzes or check.trial is not Trial.RANDOM]
+    return [check for check in run_checks(task(chapter), piece, seed, only=names) if not check.passed]
+
+
+def exit_code_of(scenario, piece):
+    (file := piece.with_suffix(".scenario")).write_text(scenario, encoding="utf-8")
+    return kvlab(f"run {file} --world sim").exit_code
+
+
+@each_seed(2, fixed=(1,))
+@each_chapter
+def test_our_file_passes(chapter, seed):
+    assert failures(chapter, task(chapter).solution_file, seed) == []
+
+
+@each_seed(1, fixed=(2,))
+@pytest.mark.parametrize("name", RIGHT)
+def test_another_design_passes(name, seed, tmp_path):
+    chapter, edits = RIGHT[name]
+    assert failures(chapter, edited(chapter, edits, tmp_path), seed) == []
+
+
+@pytest.mark.parametrize(
+    ("chapter", "name", "edits"), [(*place, edits) for place, every in WRONG.items() for edits in every]
+)
+def test_check_catches_the_mistake_in_a_run_that_fails_again(chapter, name, edits, tmp_path):
+    check = checked(chapter, piece := edited(chapter, edits, tmp_path), name)
+    assert check.outcome in (CheckOutcome.FAILED, CheckOutcome.RAISED)
+    if check.has_a_run and check.failure.scenario.splitlines()[-1].startswith(("expect", "check")):
+        assert exit_code_of(check.failure.scenario, piece) == 1
+
+
+@each_chapter
+def test_each_scripted_check_has_a_planted_mistake(chapter):
+    names = {check.name for check in task(chapter).checks if check.trial is not Trial.RANDOM}
+    assert names - {name for number, name in WRONG if number == chapter} <= {EARLIER}
+
+
+@each_chapter
+def test_bad_day_fails_on_the_file_before_and_ends_well_on_ours(chapter, tmp_path):
+    of, piece = task(chapter), edited(chapter, {}, tmp_path)
+    assert checked(chapter, of.starter_file, of.bad_day).has_a_run
+    assert exit_code_of(checked(chapter, piece, of.bad_day).scenario, piece) == 0
+
+
+@pytest.mark.sweep
+@pytest.mark.parametrize("chapter", range(1, 10) if FIRST else [4])
+def test_file_of_the_chapter_before_earns_no_points(chapter):
+    verdict = grade_project(mydb(chapter), task(chapter).starter_file, fenced=False)
+    assert (verdict.passed, verdict.score, verdict.is_grade) == (False, 0, True)
+
+
+@pytest.mark.parametrize(
+    ("chapter", "missing"), [(3, "@kvlab.replicas"), (6, "context"), (7, "@kvlab.alive")]
+)
+def test_first_check_names_what_is_not_written_yet(chapter, missing):
+    check = checked(chapter, task(chapter).starter_file, task(chapter).check_names[0])
+    assert (check.outcome, missing in check.failure.got) == (CheckOutcome.TO_DO, True)
+
+
+@pytest.mark.parametrize("promises", ['"convergence", "linearizable"', '"no-lost-writes"'])
+def test_file_must_be_either_a_bank_or_a_shop(promises, tmp_path):
+    check = checked(2, edited(2, {'"convergence"': promises}, tmp_path), task(2).bad_day)
+    assert check.outcome is CheckOutcome.TO_DO
+
+
+@pytest.mark.parametrize(("edits", "moved", "passes"), [({}, 60, True), ({"": MODULO}, 495, False)])
+def test_measured_check_has_its_number_whether_it_passes_or_not(edits, moved, passes, tmp_path):
+    check = checked(3, edited(3, edits, tmp_path), "moves_few_carts")
+    assert sum(key.owner != key.new_owner for key in check.measurement.ring) == moved
+    assert (check.measurement.value, check.measurement.goal) == (round(moved / 6, 1), 30)
+    assert (check.passed, check.has_a_run) == (passes, False)
+
+
+def test_broken_earlier_promise_names_its_chapter(tmp_path):
+    assert checked(4, edited(4, {"": MODULO}, tmp_path), EARLIER).failure.why.startswith("From chapter 3: ")
+
+
+@pytest.mark.parametrize(
+    ("code", "outcome"),
+    [("return {}[node]", CheckOutcome.RAISED), ("while True: pass", CheckOutcome.ENDLESS)],
+)
+@pytest.mark.parametrize(("method", "name"), [("alive", "knows_the_living"), ("replicas", EARLIER)])
+def test_bug_in_a_marked_method_is_the_readers_and_has_its_line(method, name, code, outcome, tmp_path):
+    check = checked(
+        7,
+        edited(7, {"": f"\n    @kvlab.{method}\n    def {method}(self, node):\n        {code}\n"}, tmp_path),
+        name,
+    )
+    assert (check.outcome, check.failure.code) == (outcome, code)
