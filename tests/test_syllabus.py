@@ -9,12 +9,13 @@ from pathlib import Path
 import pytest
 
 from kvlab import __version__
-from kvlab.course.exercises import our_cases, our_projects
+from kvlab.course.exercises import mydb, our_cases, our_projects
 from kvlab.course.pieces import Chapter, chapters
 
 ROOT = Path(__file__).parents[1]
 PAGE = (ROOT / "docs" / "syllabus.md").read_text(encoding="utf-8")
 WORDS_A_MINUTE, LINES_AN_HOUR, OTHERS_H = 100, 25, 1.0
+OWN_LINES_AN_HOUR = 15
 
 
 def section(title: str) -> str:
@@ -44,7 +45,19 @@ def times(chapter: Chapter) -> tuple[float, float, float]:
     """Return the hours to read, to build, and for the other exercises."""
     lesson = chapter.file("lesson.md").read_text(encoding="utf-8")
     words = len(re.sub(r"^( *)```.*?^\1```$", "", lesson, flags=re.MULTILINE | re.DOTALL).split())
-    return round(words / WORDS_A_MINUTE / 30) / 2, halves(chapter.lines / LINES_AN_HOUR), OTHERS_H
+    return round(words / WORDS_A_MINUTE / 30) / 2, build_hours(chapter), OTHERS_H
+
+
+def build_hours(chapter: Chapter) -> float:
+    if chapter.optional:
+        return halves(chapter.lines / LINES_AN_HOUR)
+    task = mydb(chapter.number).project
+    ours = task.solution_file.read_text(encoding="utf-8")
+    return halves(len({*ours.splitlines()} - {*task.starter_text.splitlines()}) / OWN_LINES_AN_HOUR)
+
+
+def build_points(chapter: Chapter) -> int:
+    return chapter.points if chapter.optional else mydb(chapter.number).points
 
 
 def test_each_chapter_has_its_hours_and_points() -> None:
@@ -54,8 +67,9 @@ def test_each_chapter_has_its_hours_and_points() -> None:
     for row, chapter in zip(table, chapters().values(), strict=True):
         assert row[0] == f"[{chapter.number}. {chapter.title}](chapters/{chapter.folder.name}/lesson.md)"
         assert tuple(map(hours, row[1:4])) == times(chapter)
-        assert int(row[4]) == chapter.points
-    whole = [sum(hours(row[column]) for row in table[:needed]) for column in range(1, 5)]
+        assert int(row[4]) == build_points(chapter)
+        assert (hours(row[5]), int(row[6])) == (halves(chapter.lines / LINES_AN_HOUR), chapter.points)
+    whole = [sum(hours(row[column]) for row in table[:needed]) for column in range(1, 7)]
     assert list(map(hours, total[1:])) == whole
     assert f"{WORDS_A_MINUTE} words a minute" in PAGE
     assert f"{LINES_AN_HOUR} lines an hour" in PAGE
@@ -71,7 +85,7 @@ def test_a_plan_has_every_chapter_once_and_adds_up(plan: str) -> None:
         seen += [chapter.number for chapter in due]
         if due:
             assert hours(home) == sum(sum(times(chapter)) for chapter in due)
-            assert int(points) == sum(chapter.points for chapter in due)
+            assert int(points) == sum(map(build_points, due))
         elif project := re.match(r"Project \[`(.+?)`", what):
             assert hours(home) > 0
             assert int(points) == our_projects()[project[1]].points
