@@ -55,7 +55,7 @@ def test_page_passes(project):
 
 @pytest.mark.long
 def test_lost_sibling_fails_the_scenario_and_the_random_runs(project, tmp_path):
-    piece = MISTAKES["clocks: one name for all writes"].planted(tmp_path)
+    piece = MISTAKES["clocks: a gap counts as seen"].planted(tmp_path)
     failed = failures(project(CARTS + RANDOM), piece, only=["keeps_both", "anything"])
     assert "never replaced" in failed["keeps_both"]
     assert failed["anything"].startswith("a customer misses a value that no other write has replaced")

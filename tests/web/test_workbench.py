@@ -158,7 +158,7 @@ def test_one_page_keeps_two_carts_until_a_customer_puts_them_together():
     servers = act("one_page", do="press", phone="Ben", button="add")["frames"][-1]["servers"]
     assert [len(one.get("has", [])) for one in servers.values()] == [0, 2, 0, 2, 2]
     read = said(act("one_page", do="press", phone="Ann", button="read"))
-    assert read.endswith("Ann gets 2 carts, and the phone puts them together: milk, eggs and bread.")
+    assert read.endswith("Ann gets 2 carts, and the phone puts them together: milk, bread and eggs.")
     servers = act("one_page", do="press", phone="Ann", button="add")["frames"][-1]["servers"]
     assert [len(one.get("has", [])) for one in servers.values()] == [0, 1, 0, 1, 1]
 

@@ -35,7 +35,7 @@ def test_read_that_has_the_last_write_among_its_siblings_doesn_t_miss_it(explain
 
 @pytest.mark.long
 def test_expected_sibling_is_followed_to_the_line_that_drops_it(tmp_path):
-    why = explain(day(4, MISTAKES["clocks: one name for all writes"].planted(tmp_path)))
+    why = explain(day(4, MISTAKES["clocks: a gap counts as seen"].planted(tmp_path)))
     assert why.headline.startswith("Ann wrote 'milk, bread, butter' to cart:42 in place of 'milk, bread'")
     assert any("from ('milk, bread, butter',) to ('milk, eggs',) (line " in text for text in texts(why))
 

@@ -258,7 +258,7 @@ class Run:
     def placement(self, keys: Iterable[str], at: str = "") -> list[Sequence[str]]:
         """Return what a server's marked method answers for each key."""
         if not self.world.stage.places:
-            raise to_do("write a method that returns a key's servers, and put `@kvlab.replicas` above it")
+            raise to_do("Write a method that returns a key's servers, and put `@kvlab.replicas` above it")
         node = NodeId(at or self.running()[0])
 
         async def ask() -> list[Sequence[str]]:

@@ -18,7 +18,7 @@ def chosen_promise(harness: Harness) -> Promise:
     declared = {promise.guarantee for promise in harness.stage.promises}
     chosen = [promise for promise in (BANK, SHOP) if promise in declared]
     if len(chosen) != 1:
-        raise to_do(f'choose one: `promises = ["{BANK}"]` for a bank, or `promises = ["{SHOP}"]` for a shop')
+        raise to_do(f'Choose one: `promises = ["{BANK}"]` for a bank, or `promises = ["{SHOP}"]` for a shop')
     return chosen[0]
 
 

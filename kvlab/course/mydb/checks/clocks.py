@@ -10,7 +10,7 @@ from kvlab.course.verdict import Measurement
 def require_contexts(harness: Harness) -> None:
     if not harness.stage.contexts:
         raise to_do(
-            "give `put` a third parameter, with no default: `async def put(self, key, value, context)`"
+            "Give `put` a third parameter, with no default: `async def put(self, key, value, context)`"
         )
 
 

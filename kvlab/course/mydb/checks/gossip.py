@@ -103,7 +103,7 @@ def expect_refusal(run: Run, via: str) -> None:
 
 def _require_the_mark(harness: Harness) -> None:
     if not harness.stage.watches:
-        raise to_do("write a method such as `def alive(self, node)`, and put `@kvlab.alive` above it")
+        raise to_do("Write a method such as `def alive(self, node)`, and put `@kvlab.alive` above it")
 
 
 def _expect_steady(run: Run, dead: Sequence[str] = (), for_ms: int = WATCH_MS) -> None:
