@@ -16,6 +16,7 @@ from msgspec.structs import replace
 
 from kvlab.course.chapters import Part, chapter
 from kvlab.course.exercises import Exercise, ProjectExercise, label
+from kvlab.course.projects.measurement_text import in_words, measurement_lines
 from kvlab.course.verdict import Check, CheckOutcome, Failure, Key, PieceVerdict, TrailKind
 from kvlab.fuzz.report import narrowed
 from kvlab.text.wrapping import WIDTH_MAX, rewrapped, sentences, with_command, wrapped
@@ -102,7 +103,9 @@ def verdict_lines(
     for check in explained:
         lines += [*failure_lines(check, again, verdict.seed, columns, paste, room), ("", "")]
     if whole and verdict.first is not None and verdict.count:
-        passed = [line for check in verdict.checks if check.passed for line in list_line(check, columns)]
+        passed = [
+            line for check in verdict.checks if check.passed for line in _with_measurement(check, columns)
+        ]
         lines += [("These pass:", "bold"), *passed, ("", "")]
     return lines + end
 
@@ -125,6 +128,8 @@ def _notes(verdict: PieceVerdict, explained: int, whole: bool, folded: bool, col
         yield with_command(f"{part.title} works. Watch it:", part.watch, columns), "bold"
     if verdict.older and isinstance(verdict.chapter, int) and not verdict.passed:
         yield f"{chapter(verdict.chapter).older}.", ""
+    if folded and verdict.passed:
+        yield from ((in_words(check.measurement), "") for check in verdict.checks if check.measurement)
     if verdict.measured:
         yield MEASURED.format_map(verdict.measured), ""
     if verdict.like_starter:
@@ -173,7 +178,14 @@ def _list(verdict: PieceVerdict, whole: bool, columns: int) -> Iterator[Line]:
             yield f"  ok  {len(counted)} {'check' if len(counted) == 1 else 'checks'}", "green"
         for check in checks:
             if check not in counted:
-                yield from list_line(check, columns)
+                yield from _with_measurement(check, columns)
+
+
+def _with_measurement(check: Check, columns: int) -> Iterator[Line]:
+    """That of a failed check stands in its failure."""
+    yield from list_line(check, columns)
+    if check.passed and check.measurement is not None:
+        yield from measurement_lines(check.measurement, columns)
 
 
 def list_line(check: Check, columns: int) -> list[Line]:
@@ -244,6 +256,8 @@ def failure_lines(
     command = again if found.shared else f"{again} --only {check.name}"
     command += f" --seed {seed}" if seed != 1 else ""
     end = [("", ""), *colored(with_command("  again    ", command, columns))] if again else []
+    if check.measurement is not None:
+        end = [("", ""), *measurement_lines(check.measurement, columns), *end]
     if found.is_of_a_design:
         yield from _of_a_design(found, columns, rows - len(rule) - len(end))
     else:

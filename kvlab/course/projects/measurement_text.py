@@ -1,0 +1,97 @@
+"""Draw a measurement next to its goal, for a terminal. It's all ASCII, and needs no color."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator, Sequence
+from itertools import product, zip_longest
+
+from kvlab.course.verdict import Measurement, RingKey
+from kvlab.text.wrapping import wrapped
+
+INDENT = " " * 6
+BAR_MAX = 40
+RING_RADIUS = 4
+"""In rows. A row is as high as two columns are wide."""
+RING_COLUMNS = 4 * RING_RADIUS + 3
+LEGEND_MIN = 24
+"""With fewer columns next to the ring, its legend stands below it."""
+MOVES = "*"
+
+
+def measurement_lines(measurement: Measurement, columns: int) -> list[tuple[str, str]]:
+    """Return lines with their colors: the number in words, its bars, and its ring if it has one."""
+    room = columns - len(INDENT)
+    lines = [(line, "") for line in wrapped(in_words(measurement), columns=room).splitlines()]
+    lines += _bars(measurement, room)
+    if measurement.ring:
+        lines += [(line, "") for line in ("", *_ring_with_legend(measurement.ring, room))]
+    return [(f"{INDENT}{line}".rstrip(), color) for line, color in lines]
+
+
+def in_words(measurement: Measurement) -> str:
+    what, unit = measurement.what, measurement.unit
+    goal = f"The goal is at most {_amount(measurement.goal, unit)}."
+    return f"{what[:1].upper()}{what[1:]}: {_amount(measurement.value, unit)}. {goal}"
+
+
+def _amount(number: float, unit: str) -> str:
+    return f"{number:.10g}{'' if unit == '%' else ' '}{unit}"
+
+
+def _bars(measurement: Measurement, columns: int) -> Iterator[tuple[str, str]]:
+    """Draw a | through all bars at the goal. A bar goes past it exactly if its number does."""
+    goal, unit = measurement.goal, measurement.unit
+    bars = measurement.bars or (("yours", measurement.value),)
+    rows = [*bars, ("goal", goal)]
+    labels = max(len(label) for label, _ in rows)
+    amounts = max(len(_amount(number, unit)) for _, number in rows)
+    cells = max(1, min(BAR_MAX, columns - labels - amounts - len("    |#")))
+    scale = cells / (max(number for _, number in rows) or 1)
+    at_goal = math.ceil(round(goal * scale, 6))
+
+    def row(label: str, number: float, mark: str) -> str:
+        length = math.ceil(round(number * scale, 6))
+        beyond = max(1, length - at_goal) if number > goal else 0
+        bar = f"{mark * min(length, at_goal):<{at_goal}}|{mark * beyond}"
+        return f"{label:<{labels}}  {_amount(number, unit):>{amounts}}  {bar}"
+
+    for label, number in bars:
+        yield row(label, number, "#"), "red" if number > goal else "green"
+    yield row("goal", goal, "-"), ""
+
+
+def _ring_with_legend(keys: Sequence[RingKey], columns: int) -> list[str]:
+    moved = sum(key.owner != key.new_owner for key in keys)
+    sentences = (
+        f"{moved} of {len(keys)} carts move.",
+        "Here is a sample, in the order of their hashes.",
+        f"{MOVES} is a cart that moves.",
+        "2 is a cart that stays on n2.",
+    )
+    ring, room = _ring(keys), columns - RING_COLUMNS - 3
+    is_beside = room >= LEGEND_MIN
+    legend = [
+        line
+        for text in sentences
+        for line in wrapped(text, columns=room if is_beside else columns).splitlines()
+    ]
+    if not is_beside:
+        return ring + legend
+    return [
+        f"{left:<{RING_COLUMNS}}   {right}"
+        for left, right in zip_longest(ring, ["", "", *legend], fillvalue="")
+    ]
+
+
+def _ring(keys: Sequence[RingKey]) -> list[str]:
+    """Fill the cells of a circle with evenly chosen keys, clockwise from the top."""
+    rows, columns = range(-RING_RADIUS, RING_RADIUS + 1), range(-2 * RING_RADIUS - 1, 2 * RING_RADIUS + 2)
+    cells = [(x, y) for x, y in product(columns, rows) if abs(math.hypot(x / 2, y) - RING_RADIUS) < 0.7]
+    cells.sort(key=lambda cell: math.atan2(cell[0] / 2, -cell[1]) % math.tau)
+    in_order = sorted(keys, key=lambda key: key.position)
+    marks = {}
+    for at, cell in enumerate(cells):
+        key = in_order[at * len(keys) // len(cells)]
+        marks[cell] = key.owner[-1] if key.owner == key.new_owner else MOVES
+    return ["".join(marks.get((x, y), " ") for x in columns) for y in rows]
