@@ -14,12 +14,14 @@ from kvlab.cli.path.folder import reader_in, your_workspace
 from kvlab.cli.path.way import way_back, way_lines
 from kvlab.cli.say import say, show_lines
 from kvlab.course.chapters import Chapter
-from kvlab.course.exercises import Exercise
+from kvlab.course.exercises import Exercise, ProjectExercise
 from kvlab.course.path import Step
 from kvlab.course.verdict import PieceVerdict
 from kvlab.course.workspace import Workspace
 from kvlab.errors import UserError
-from kvlab.game.yours.failure import can_be_played
+from kvlab.game.yours.check_play import CheckPlay
+from kvlab.game.yours.failure import check_to_play
+from kvlab.game.yours.repair import text_in
 from kvlab.game.yours.repair_play import RepairPlay
 from kvlab.lab.game.levels import SKIP, Levels
 from kvlab.lab.game.plain import play_plain
@@ -46,12 +48,7 @@ def play_level(
     ) as levels:
         if begin is not None:
             levels.begin(begin)
-        if plain or not _has_screen():
-            if isinstance(sys.stdin, io.TextIOWrapper):
-                sys.stdin.reconfigure(errors="replace")  # a stray byte is a wrong choice like any other
-            offer = play_plain(levels, sys.stdin or io.StringIO(), sys.stdout)
-        else:
-            offer = _on_screen(levels, ascii_only=ascii_only)
+        offer = _show(levels, plain=plain, ascii_only=ascii_only)
         way = levels.way()
         if offer == SKIP and (stop := levels.stop_after(offer)) is not None:
             way = you.way(stop)
@@ -87,22 +84,36 @@ def play_with_yours(
 def play_verdict(
     of: Exercise, mine: Workspace | None, verdict: PieceVerdict, *, plain: bool, ascii_only: bool
 ) -> None:
-    """Show a case's first failure on its board. If all checks pass, show your attack on your repair."""
-    begin: Begin = RepairPlay.try_attack
-    if verdict.first is not None and can_be_played(verdict.first):
-        begin = partial(RepairPlay.watch_failure, check=verdict.first)
-    elif not verdict.passed:
+    """Show the first failure on the board. If all checks pass, show the bad day, or your attack on a case."""
+    check = check_to_play(verdict)
+    if check is None and not verdict.passed:
         say("This failure has no run to watch. Fix it, and try again.")
         return
+    if isinstance(of, ProjectExercise) and not of.has_level:
+        if check is None:
+            say("These checks pass, and have no run to watch. Leave out --only to see the bad day.")
+        else:
+            _show(CheckPlay(of, text_in(Path(verdict.piece)), check), plain=plain, ascii_only=ascii_only)
+        return
+    begin: Begin = RepairPlay.try_attack if check is None else partial(RepairPlay.watch_failure, check=check)
     yours = Yours.of_case(of, mine, Path(verdict.piece))
     play_level(of, mine, plain=plain, ascii_only=ascii_only, yours=yours, begin=begin, has_come_to_watch=True)
+
+
+def _show(levels: Levels | CheckPlay, *, plain: bool, ascii_only: bool) -> str:
+    """Return the offer by which you have left, if any."""
+    if not plain and _has_screen():
+        return _on_screen(levels, ascii_only=ascii_only)
+    if isinstance(sys.stdin, io.TextIOWrapper):
+        sys.stdin.reconfigure(errors="replace")  # a stray byte is a wrong choice like any other
+    return play_plain(levels, sys.stdin or io.StringIO(), sys.stdout)
 
 
 def _has_screen() -> bool:
     return bool(sys.stdin) and sys.stdin.isatty() and sys.stdout.isatty() and os.environ.get("TERM") != "dumb"
 
 
-def _on_screen(levels: Levels, *, ascii_only: bool) -> str:
+def _on_screen(levels: Levels | CheckPlay, *, ascii_only: bool) -> str:
     # Textual takes 0.3 s to import, so the plain game doesn't.
     from kvlab.lab.drawing.theme import theme_for
     from kvlab.lab.game.screen import GameApp

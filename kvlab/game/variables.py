@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import inspect
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from functools import cached_property
 from pathlib import Path
 from typing import cast
@@ -63,15 +63,13 @@ class Inspector:
         return found
 
     def _shown(self, node: Node, key: str) -> Iterator[tuple[str, str]]:
-        """Of a dict that isn't by node, show the key's entry. A repair may do without an attribute."""
+        """A repair may do without an attribute."""
         for attribute, label in self._level.shows.items():
             value = self._value_of(node, attribute)
             if value is MISSING and not self._is_a_repair:
                 raise UserError(f"the level shows `{attribute}`, but {node.me} has no such attribute")
-            if isinstance(value, dict) and not (value and set(value) <= set(node.nodes)):
-                value = dict.get(value, key)
             if value is not MISSING:
-                yield label, in_words(value)
+                yield label, in_words(part_for(key, value, node.nodes))
 
     def _value_of(self, node: Node, attribute: str) -> object:
         try:
@@ -85,13 +83,13 @@ class Inspector:
         """Write these as Python does: we don't know what they mean."""
         for attribute in self.added.attributes:
             if (value := inspect.getattr_static(node, attribute, MISSING)) is not MISSING:
-                yield attribute, _in_python(value, key)
+                yield attribute, in_python(value, key)
         if not self.added.texts:
             return
         for row, value in dict.items(node.disk):
             variable = Variable("disk", row)
             if self.added.has(variable) and (type(row) is not tuple or key in row):
-                yield name_of(variable), _in_python(value, key)
+                yield name_of(variable), in_python(value, key)
 
     def all_data(self) -> dict[str, object]:
         """Return a copy of all that each running node has. Leave out a node if we can't see all of that."""
@@ -108,7 +106,14 @@ class Inspector:
         return has_data_elsewhere(self._text)
 
 
-def _in_python(value: object, key: str) -> str:
+def part_for(key: str, value: object, nodes: Sequence[str]) -> object:
+    """Of a dict that isn't by node, return the key's entry."""
+    if isinstance(value, dict) and not (value and set(value) <= set(nodes)):
+        return dict.get(value, key)
+    return value
+
+
+def in_python(value: object, key: str) -> str:
     """Of a dict that has the key, show only that entry."""
     if isinstance(value, dict) and dict.__contains__(value, key):
         others = {UNSEEN: UNSEEN} if dict.__len__(value) > 1 else {}

@@ -93,11 +93,12 @@ class Ran(msgspec.Struct, frozen=True):
 
     lines: tuple[int, ...]
     node: str
+    """"": the step is about this line, which may have run earlier."""
     line: int
 
     @property
     def sentence(self) -> str:
-        return f"{self.node} has just run line {self.line}"
+        return f"{self.node} has just run line {self.line}" if self.node else f"Look at line {self.line}"
 
 
 class Picture(msgspec.Struct, frozen=True):

@@ -11,8 +11,8 @@ import msgspec
 from msgspec.structs import replace
 
 from kvlab.course.chapters import Chapter, chapters
-from kvlab.course.exercises import exercise
-from kvlab.course.verdict import Key
+from kvlab.course.exercises import ProjectExercise, exercise
+from kvlab.course.verdict import Check, Key
 from kvlab.errors import UserError
 from kvlab.game import game as rules
 from kvlab.game.level import level_of
@@ -20,6 +20,7 @@ from kvlab.game.play import Play
 from kvlab.game.view import View
 
 if TYPE_CHECKING:
+    from kvlab.game.yours.check_play import CheckPlay
     from kvlab.web.case_play import CasePlay
 
 SAVED = "Your win is saved in this browser."
@@ -49,6 +50,7 @@ class Game:
 
     def __init__(self) -> None:
         self._play: Play | CasePlay | None = None
+        self._check: CheckPlay | None = None  # in place of a level
 
     def open(
         self,
@@ -70,7 +72,11 @@ class Game:
 
         A case also gets the `repair` and the `saved_win` that the browser has stored. The repair runs when
         the player chooses that, or at once, in the film of an `attack` or of a check's `failure`.
+        Your own database has no level, and only that last film. Its check may also be a bad day that passes.
         """
+        of = exercise(number)
+        if failure and repair is not None and isinstance(of, ProjectExercise) and not of.has_level:
+            return self._open_check(of, repair, failure, choices)
         ours = new_play(number, second=second)
         self.close()
         refusal = _follow_address(ours, moves, shared=shared)
@@ -85,8 +91,20 @@ class Game:
             _choose(play, offer)
         return replace(turn_of(play), refusal=refusal)
 
+    def _open_check(self, of: ProjectExercise, text: str, check: str, choices: Sequence[str]) -> Turn:
+        from kvlab.game.yours.check_play import CheckPlay  # a chapter's level shouldn't wait for its imports
+
+        self.close()
+        self._check = CheckPlay(of, text, msgspec.json.decode(check, type=Check))
+        for offer in choices:
+            self._check.choose(offer)
+        return Turn(self._check.view(), ())
+
     def choose(self, offer: str, repair: str | None = None) -> Turn:
         """Choose the offer with this id. A case's `repair` may have changed in another tab."""
+        if self._check is not None:
+            self._check.choose(offer)
+            return Turn(self._check.view(), ())
         play = self._opened()
         if not isinstance(play, Play) and repair is not None:
             play.edit(repair)
@@ -94,9 +112,10 @@ class Game:
 
     def prepare(self) -> None:
         """Do what an undo has put off, while the player thinks."""
-        self._opened().prepare()
+        (self._check or self._opened()).prepare()
 
     def close(self) -> None:
+        self._check = None
         if self._play is not None:
             self._play.close()
             self._play = None

@@ -24,6 +24,7 @@
     times.py          moments and durations as words
     people.py         what to call the clients
     page.py           the statements that fit, between headline.py and ending.py
+    timeline.py       those statements and the story around them, for the game's board
     explanation.py    the result, and how it's printed
 
 Invariant: each sentence is made from the record of the run. None guesses the fix.

@@ -26,37 +26,36 @@ class Contradiction(NamedTuple):
     """The line that fails has asked for the wrong operation's ok."""
 
 
-def contradiction_in(scenario: Scenario, report: Report, other_key: bytes = b"") -> Contradiction:
-    """`other_key` counts if the failing line names no key."""
+def contradiction_in(scenario: Scenario, report: Report) -> Contradiction:
     history = {_identity(op): op for op in report.history}
 
     def as_it_ended(op: Operation) -> Operation:
         """A checker may have called an operation unknown, because it hadn't ended at some moment."""
         return history.get(_identity(op), op) if op.outcome == "unknown" else op
 
-    wrong, key = wrong_operation(scenario, report), key_in_question(scenario, report, other_key)
-    missed = _missed_sibling(report, wrong, _condition(scenario, report)) or _missed(report, key, wrong)
+    wrong, key = wrong_operation(scenario, report), key_in_question(scenario, report)
+    missed = _missed_sibling(report, wrong, failed_condition(scenario, report)) or _missed(report, key, wrong)
     missed = missed and as_it_ended(missed)
     proof = report.failure.witness if report.failure and report.failure.wrong else ()
     others = [op for op in dict.fromkeys([*map(as_it_ended, proof), missed]) if op and op != wrong]
     ops = sorted(others, key=lambda op: op.start_ms)
-    needs_an_ok = _condition(scenario, report) == ResultIs("=", "ok")
+    needs_an_ok = failed_condition(scenario, report) == ResultIs("=", "ok")
     return Contradiction(key, (*ops, wrong) if wrong else tuple(ops), wrong, missed, needs_an_ok)
 
 
 def wrong_operation(scenario: Scenario, report: Report) -> Operation | None:
     """Return the operation that a checker blames, or else the last one, if the failing line is about that."""
-    if report.failure and not isinstance(_condition(scenario, report), GetIs | ResultIs):
+    if report.failure and not isinstance(failed_condition(scenario, report), GetIs | ResultIs):
         return report.failure.wrong
     return report.history[-1] if report.history else None
 
 
-def key_in_question(scenario: Scenario, report: Report, other_key: bytes = b"") -> bytes:
+def key_in_question(scenario: Scenario, report: Report) -> bytes:
     """Return the key of the wrong operation, or the one that the failing line or its check names."""
     if wrong := wrong_operation(scenario, report):
         return wrong.key
     of_the_check = report.failure.key if report.failure else b""
-    return getattr(_condition(scenario, report), "key", other_key or of_the_check)
+    return getattr(failed_condition(scenario, report), "key", of_the_check)
 
 
 def value_of(op: Operation | None) -> str | None:
@@ -76,7 +75,7 @@ def _identity(op: Operation) -> tuple[object, ...]:
     return op.kind, op.key, op.value, op.session, op.start_ms
 
 
-def _condition(scenario: Scenario, report: Report) -> Condition | None:
+def failed_condition(scenario: Scenario, report: Report) -> Condition | None:
     """Return what the line that fails has asked for."""
     for line in scenario.lines:
         if (
@@ -101,7 +100,7 @@ def _missed(report: Report, key: bytes, wrong: Operation | None) -> Operation | 
     """Return the write that a checker has named, or else the last one that a client has heard ok for."""
     if report.failure is None:
         return None
-    if report.failure.wrong or (wrong and wrong.outcome != "ok"):
+    if report.failure.wrong or (wrong and (wrong.outcome != "ok" or wrong.kind == "put")):
         return report.failure.missed
     latest = latest_acknowledged([op for op in report.history if op.key == key and op is not wrong])
     shown = {value_of(wrong), *map(text_of, wrong.found)} if wrong else set()

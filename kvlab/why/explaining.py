@@ -49,10 +49,11 @@ def replay_of(
     *,
     reported: Reported | None = None,
     passed: bool = False,
+    follow: bytes | None = None,
 ) -> Replay | NoSteps | None:
-    """Do the first part of `explain`: record the run."""
+    """Do the first part of `explain`: record the run. With a key to `follow`, also one that passes."""
     config = config or config_of(scenario)
     if not issubclass(host_class(config), NodeHost):
         return None
     stage = replace(stages.find(config.stage), host="node")  # a project's host would count the steps
-    return replayed(scenario, replace(config, stage=stage), reported, passed)
+    return replayed(scenario, replace(config, stage=stage), reported, passed, follow)

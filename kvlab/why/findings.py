@@ -6,6 +6,7 @@ We walk back from the wrong answer through all that it has read and heard: its *
 
 from __future__ import annotations
 
+from collections import defaultdict, deque
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any, NamedTuple, TypeVar
@@ -16,8 +17,8 @@ from kvlab.script.commands import Inbox
 from kvlab.text.textfile import read_text
 from kvlab.trace import events
 from kvlab.why.causes import causes_of, net_changes
-from kvlab.why.contradiction import Contradiction, contradiction_in, node_of, value_of
-from kvlab.why.faults import fault_spans
+from kvlab.why.contradiction import Contradiction, contradiction_in, failed_condition, node_of, value_of
+from kvlab.why.faults import fault_spans, lines_run
 from kvlab.why.people import People
 from kvlab.why.presence import Presence, ValueSearch
 from kvlab.why.replaying import MARGIN_MS, Replay
@@ -68,10 +69,13 @@ class Findings:
 
         # The operations.
         self.crash = next(self.events(events.NodeFault), None)
-        contradiction = Contradiction()
-        if not self.crash:
+        contradiction = Contradiction(replay.followed or b"")
+        if not self.crash and replay.followed is None:
             contradiction = contradiction_in(replay.scenario, self.report)
         self.key = contradiction.key
+        self.follows_all_keys = not self.key or len(self.nodes) == 1
+        """On a single node, only the other keys can be in the way of this one."""
+        self.condition = failed_condition(replay.scenario, self.report)
         self.ops = contradiction.ops
         """The operations that contradict each other."""
         self.wrong = contradiction.wrong
@@ -121,8 +125,13 @@ class Findings:
         """The change that has put the wrong answer into an attribute, before the read began."""
         end_ms = self.wrong.end_ms if self.wrong else self.record.until_ms
         self.faults = [*fault_spans(self.report.steps, [*self.record.transits.values()], end_ms, self.value)]
+        self.event_of_line = self._event_of_line()
+        """For each index in `lines_run`: the index of the record's event with which that line begins."""
 
     # -- what the rules ask ------------------------------------------------------------------------
+
+    def is_followed(self, key: bytes) -> bool:
+        return key == self.key or self.follows_all_keys
 
     def is_cause(self, change: Assignment) -> bool:
         return (change.step, change.variable) in self._distance_of_change
@@ -247,6 +256,18 @@ class Findings:
         return ((order, event) for order, event in self.record.events if isinstance(event, kind))
 
     # -- how the fields come about -----------------------------------------------------------------
+
+    def _event_of_line(self) -> dict[int, int]:
+        """The same line may run twice in a millisecond."""
+        begun: dict[tuple[float, str], deque[int]] = defaultdict(deque)
+        for index, (_, event) in enumerate(self.record.events):
+            if isinstance(event, events.ScriptLine):
+                begun[event.at_ms, event.line].append(index)
+        return {
+            index: found.popleft()
+            for index, line in enumerate(lines_run(self.report.steps))
+            if (found := begun[line.at_ms, str(line.command)])
+        }
 
     def _replicas(self) -> Sequence[str]:
         for _, started in self.events(events.OpStarted):

@@ -25,45 +25,51 @@ HELD_ROOM = 200
 
 
 def page_of(findings: Findings) -> Explanation:
+    taken = statements_on_the_page(findings)
+    moments = [_with_variables(moment_of(group, taken), group[0], findings) for group in groups_of(taken)]
+    others = in_brief(_untold([*_all_faults(findings)], taken))
+    return replace(_frame(findings), others=others, moments=tuple(moments))
+
+
+def statements_on_the_page(findings: Findings) -> list[Statement]:
     """Take each statement that still fits, but only one for a step. The first one always counts."""
+    frame, faults = _frame(findings), [*_all_faults(findings)]
+    taken: list[Statement] = []
+    for statement in offered(findings):
+        if any(tell_the_same(statement, other) for other in taken):
+            continue
+        tried = [*taken, statement]
+        moments = [moment_of(group, tried) for group in groups_of(tried)]
+        page = replace(frame, others=in_brief(_untold(faults, tried)))
+        if not taken or len(page.laid_out(moments, COLUMNS)) <= ROWS:
+            taken = tried
+    return taken
+
+
+def _frame(findings: Findings) -> Explanation:
     file = Path(findings.record.file).name
     uses = f"{findings.people.who_uses_what()}. " if findings.ops else ""
     legend, clients = f"{uses}Lines are in {file}.", findings.people.by_node()
     frame = Explanation(headline_of(findings), file, (), ending_of(findings), clients, legend)
-    frame = replace(frame, refused=refused_in(findings))
-    faults = [*findings.faults, *_faults_that_are_steps(findings)]
-
-    def with_other_faults(statements: Sequence[Statement]) -> Explanation:
-        return replace(frame, others=in_brief(_untold(faults, statements)))
-
-    taken: list[Statement] = []
-    for statement in offered(findings):
-        if any(_tell_the_same(statement, other) for other in taken):
-            continue
-        tried = [*taken, statement]
-        moments = [_moment(group, tried) for group in _groups(tried)]
-        if not taken or len(with_other_faults(tried).laid_out(moments, COLUMNS)) <= ROWS:
-            taken = tried
-    moments = [_with_variables(_moment(group, taken), group[0], findings) for group in _groups(taken)]
-    return replace(with_other_faults(taken), moments=tuple(moments))
+    return replace(frame, refused=refused_in(findings))
 
 
-def _tell_the_same(statement: Statement, other: Statement) -> bool:
+def tell_the_same(statement: Statement, other: Statement) -> bool:
     """Several faults can begin between the same two steps."""
     is_same_place = (statement.node, statement.order) == (other.node, other.order)
-    return is_same_place and statement.fault is other.fault
+    return is_same_place and statement.fault is other.fault and statement.scenario_line == other.scenario_line
 
 
-def _place(statement: Statement) -> tuple[int, int, StepPhase, float, int]:
+def place_of(statement: Statement) -> tuple[int, int, StepPhase, float, int]:
     """Much time may pass between two steps. So the phase only decides within one millisecond."""
-    line = statement.fault.line if statement.fault else None
+    line = statement.scenario_line
     return statement.order.step, round(statement.ms), statement.order.phase, statement.ms, line or 0
 
 
-def _groups(statements: Sequence[Statement]) -> list[list[Statement]]:
+def groups_of(statements: Sequence[Statement]) -> list[list[Statement]]:
     """Sort the statements by their place in the run. Only neighbors can share a sentence."""
     groups: list[list[Statement]] = []
-    for statement in sorted(statements, key=_place):
+    for statement in sorted(statements, key=place_of):
         if groups and _does_the_same(statement, groups[-1][0]):
             groups[-1].append(statement)
         else:
@@ -78,7 +84,7 @@ def _does_the_same(statement: Statement, first: Statement) -> bool:
     return has_same_words and statement.ms < first.ms + TOGETHER_MS
 
 
-def _moment(group: Sequence[Statement], by_rank: Sequence[Statement]) -> KeyMoment:
+def moment_of(group: Sequence[Statement], by_rank: Sequence[Statement]) -> KeyMoment:
     first, text = group[0], group[0].text
     if others := sorted({statement.node for statement in group} - {first.node}):
         text += f" {listed(others)} {'do' if len(others) > 1 else 'does'} the same."
@@ -99,7 +105,8 @@ def _with_variables(moment: KeyMoment, statement: Statement, findings: Findings)
     return replace(moment, held=held, changed=tuple(dict.fromkeys(changed)))
 
 
-def _faults_that_are_steps(findings: Findings) -> Iterator[FaultSpan]:
+def _all_faults(findings: Findings) -> Iterator[FaultSpan]:
+    yield from findings.faults
     for step in findings.steps:
         if step.kind is StepKind.RESTART:
             yield FaultSpan(step.ms, step.node, "restarts", step=step)

@@ -42,6 +42,7 @@ ROUTINE_MAX = 20_000_000
 
 _KEPT_EVENTS = (
     *(events.OpStarted, events.OpEnded, events.Said, events.ScriptLine),
+    *(events.NodePaused, events.Partitioned),
     *(events.NodeStarting, events.NodeResumed, events.NodeKilled, events.NodeDied, events.NodeFault),
 )
 

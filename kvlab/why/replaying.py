@@ -53,6 +53,8 @@ class Replay(NamedTuple):
     report: Report
     crash: str
     record: Record
+    followed: bytes | None = None
+    """If nothing is wrong with the run: the key to tell of."""
 
 
 class _Ended(NamedTuple):
@@ -62,7 +64,7 @@ class _Ended(NamedTuple):
 
 
 def replayed(
-    scenario: Scenario, config: ClusterConfig, reported: Reported | None, passed: bool
+    scenario: Scenario, config: ClusterConfig, reported: Reported | None, passed: bool, follow: bytes | None
 ) -> Replay | NoSteps | None:
     """Return None if there is nothing to explain: the run passes, or can't even begin."""
     world, saves = SimWorld(config), list[Save]()
@@ -78,13 +80,18 @@ def replayed(
     report = plain.report
     if reported is not None and not _is_as_reported(report, world, reported):
         return ANOTHER_WAY
-    if report.holds and not world.bug and not (passed and report.history):
+    has_passed = report.holds and not world.bug
+    followed = follow if has_passed else None
+    if has_passed and follow is None and not (passed and report.history):
         return NONE_FOUND if world.crash else None
-    wrong = None if world.bug else wrong_operation(scenario, report)
+    wrong = None if world.bug or followed is not None else wrong_operation(scenario, report)
     end_ms = wrong.end_ms if wrong else world.at_ms()
-    focus = Focus(b"" if world.bug else key_in_question(scenario, report), plain.events, saves, end_ms)
+    key = b"" if world.bug else followed or key_in_question(scenario, report)
+    focus = Focus(key, plain.events, saves, end_ms)
     record = _recorded(scenario, config, plain, end_ms, focus)
-    return record if isinstance(record, NoSteps) else Replay(scenario, config, report, world.bug, record)
+    if isinstance(record, NoSteps):
+        return record
+    return Replay(scenario, config, report, world.bug, record, followed)
 
 
 def _is_as_reported(report: Report, world: SimWorld, reported: Reported) -> bool:

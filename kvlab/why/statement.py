@@ -31,6 +31,8 @@ class Statement:
     changes: Sequence[Assignment] = ()
     """Those that the text names."""
     fault: FaultSpan | None = None
+    scenario_line: int | None = None
+    """If it tells a line of the scenario: its index in `lines_run`."""
 
 
 def about_step(step: NodeStep, words: str, *stacks: Stack, changes: Sequence[Assignment] = ()) -> Statement:

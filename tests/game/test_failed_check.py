@@ -5,6 +5,7 @@ import pytest
 from kvlab.course.exercises import our_cases
 from kvlab.course.projects.judging import run_checks
 from kvlab.course.verdict import Check, CheckOutcome, Failure
+from kvlab.game.yours.failure import GAP
 from tests.cases.repairs import RIGHT, WRONG
 from tests.game.repairing import table as table
 from tests.game.repairing import wrong_errands
@@ -43,7 +44,9 @@ def first_failure(game, seed=1):
 def test_real_check_has_the_names_of_its_text_and_ends_as_a_failure(table):
     game = table()
     game.play.watch_failure(check := first_failure(game))
-    *_, last = game.film()
+    *_, last = views = game.film()
+    for moment in check.failure.explanation.moments:
+        assert any(view.picture.said.endswith(moment.text) for view in views)
     names = check.failure.explanation.clients
     assert (last.phase, last.picture.broken) == ("failed", check.failure.explanation.headline)
     assert wrong_errands(last) == [(names["n2"], "read milk at n2")]
@@ -53,7 +56,7 @@ def test_real_check_has_the_names_of_its_text_and_ends_as_a_failure(table):
 
 def test_held_message_waits_on_the_board_until_its_line_stores_the_old_value(table):
     views = watched(table(), LATE_ANSWER)
-    assert views[1].picture.said == "Cleo writes milk at n1. n1 stores milk."
+    assert views[1].picture.said == "n1 runs write and sets store['cart:42'] = 'milk' (line 38)."
     inboxes = [[message.text for message in view.picture.servers[1].inbox] for view in views]
     last = max(place for place, inbox in enumerate(inboxes) if inbox == ["returns 'milk'"])
     assert views[last].picture.servers[0].values == ("bread",)
@@ -72,24 +75,35 @@ def test_lines_of_an_opponent_play_with_their_own_names(table):
     assert [one.name for one in views[-1].picture.customers] == ["Cleo", "Ben", "Ann"]
 
 
-def test_each_fault_is_a_step_and_shows_on_its_card(table):
-    faults = "pause n2\nresume n2\nskew n1 -5s\npartition n3 | others\nheal\nduplicate n1 0%\n"
-    views = watched(table(), faults + LATE_ANSWER)[1:7]
-    assert [view.picture.said for view in views] == [
-        "n2 is paused.",
-        "n2 goes on.",
-        "The clock of n1 is now 5 seconds slow.",
-        "The network is cut: n3 | others.",
-        "The network works again.",
-        "The check does this: duplicate n1 0%.",
-    ]
-    troubles = [[card.trouble for card in view.picture.servers] for view in views]
-    assert (troubles[0], troubles[3]) == (["", "paused", ""], ["", "", "cut off"])
+def test_fault_shows_on_its_card_from_its_own_step_on(table):
+    faults = "wait 1ms\nsay Calm.\npause n2\nkill n3\nwait 9ms\nresume n2\nrestart n3\n"
+    cut = "partition n3 | others\nget cart:1 via n3\nheal\n"
+    views = watched(table(), faults + cut + LATE_ANSWER)
+    troubles = {
+        view.picture.said.split(": ")[-1].split(",")[0]: [
+            card.trouble or card.role for card in view.picture.servers[1:]
+        ]
+        for view in views
+    }
+    assert troubles["Calm."] == ["", ""]
+    assert troubles["n2 is paused"] == ["paused", ""]
+    assert troubles["n3 is dead"] == ["paused", "dead"]
+    assert troubles["n2 goes on."] == ["", "dead"]
+    assert troubles["A partition cuts n3 off"] == ["", "cut off"]
+    assert troubles["The network works again."] == ["", ""]
+
+
+def test_long_run_has_fifteen_steps_and_says_where_some_are_left_out(table):
+    writes = "".join(f"put cart:42 v{number} via n1\n" for number in range(20))
+    views = watched(table(), writes + LATE_ANSWER)
+    assert (views[-1].moves, len(wrong_errands(views[-1]))) == (15, 1)
+    assert [view.moves for view in views if GAP in view.picture.said] == [1]
+    assert not any(GAP in view.picture.said for view in watched(table(), LATE_ANSWER))
 
 
 def test_fault_that_was_skipped_is_not_told(table):
     views = watched(table(), f"at 0ms restart n2\nwait 1ms\n{LATE_ANSWER}")
-    assert (views[-1].phase, any("runs again" in view.picture.said for view in views)) == ("failed", False)
+    assert (views[-1].phase, any("restarts" in view.picture.said for view in views)) == ("failed", False)
 
 
 def test_cards_show_the_key_on_which_the_replicas_differ(table):
@@ -127,3 +141,4 @@ def test_each_wrong_repair_ends_as_a_failure(table, case, seed):
             game.play.watch_failure(check)
             view = game.choose("last")
             assert (view.phase, bool(view.picture.broken)) == ("failed", True), (name, view.notice)
+            assert view.moves <= 15

@@ -1,4 +1,5 @@
-// A case's game in a dialog above the editor: for the run of a failed check, or for an attack on the repair.
+// The game's board in a dialog above the editor: for the run of a check, or for an attack on a case's repair.
+import { CASES } from "../chapters.js";
 import { element } from "../game/elements.js";
 import { loadLevels } from "../game/game.js";
 
@@ -16,15 +17,18 @@ export class Board {
     const close = Object.assign(element("button", "kv-tool", "Back to the editor"), { type: "button", onclick: () => this.dialog.close() });
     this.dialog = Object.assign(element("dialog", "kv-game-dialog", close, this.game), { ariaLabel: "Your code on the board" });
     this.dialog.addEventListener("close", () => this.dialog.open || this.game.leave()); // the event comes a moment later
+    this.game.addEventListener("done", () => this.dialog.close());
     document.querySelector("article").append(this.dialog);
   }
 
   /** Run this text on the board. `begins` is {attack: true}, or {failure} as a check returned it. If the level doesn't load, say so in `place`. */
   async show(text, begins, place) {
-    const levels = await loadLevels(place, "cases"), level = levels.find(({ name }) => name === this.key);
-    if (!level || this.dialog.open) return;
+    const isCase = CASES.includes(this.key), repair = { engine: this.engine, text: () => text, begins };
+    const levels = isCase ? await loadLevels(place, "cases") : [], level = levels.find(({ name }) => name === this.key);
+    if ((isCase && !level) || this.dialog.open) return;
     this.dialog.showModal();
-    this.game.open(level, levels, { engine: this.engine, text: () => text, begins });
+    if (isCase) this.game.open(level, levels, repair);
+    else this.game.openFilm(this.key, repair);
     this.game.$(".kv-goal").focus();
   }
 }

@@ -17,6 +17,12 @@ import { storeWin } from "./wins.js";
 import { watch } from "../work.js";
 
 const THINKING_MS = 150; // after this long without a choice, Python prepares the next one
+const TO_YOUR_CODE = "repair"; // the offer that ends a film, as in kvlab/game/yours/check_play.py
+/** What a film shows until Python has run it. */
+const BLANK = {
+  title: "", goal: "Your code runs …", rule: "", phase: "replay", moves: 0, par: 0, banner: "", text: "", saved: "", hint: "",
+  picture: { servers: [], customers: [], said: "" }, offers: [], tools: [],
+};
 const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
 
 /**
@@ -77,6 +83,12 @@ class Game extends HTMLElement {
     this.begin(this.isAtEditor ? { moves: [], isShared: false } : gameInAddress(), repair);
   }
 
+  /** Show only the film that `repair` begins with, for an exercise without a level. The event "done" asks to close it. */
+  openFilm(number, repair) {
+    Object.assign(this, { level: { number, second: false, first: BLANK }, stored: {}, isOnlyFilm: true });
+    this.begin({ moves: [], isShared: false }, repair);
+  }
+
   /** Begin a session at `start`. Its first turn comes with this `remark`. */
   begin(start, repair, remark = "") {
     this.leave();
@@ -95,6 +107,7 @@ class Game extends HTMLElement {
 
   /** End a repair that doesn't answer, and go back to the game against the starter. */
   stopRepair() {
+    if (this.isOnlyFilm) return this.dispatchEvent(new Event("done"));
     this.$(".kv-goal").focus({ preventScroll: true }); // the button that says "Stop" goes away
     this.begin(this.inAddress, { ...this.session.repair, begins: null }, "You stopped it. So the servers run the original.");
     this.load();
@@ -136,6 +149,7 @@ class Game extends HTMLElement {
   /** Choose the offer of this button. A choice is about the view that the player saw, so only one waits at a time. */
   async press(pressed) {
     if (!pressed || pressed.hasAttribute("aria-disabled") || this.busy) return;
+    if (pressed.dataset.offer === TO_YOUR_CODE) return this.dispatchEvent(new Event("done"));
     const { session } = this;
     this.busy = true;
     this.knowsMessages ||= pressed.matches(".kv-mail");
@@ -191,6 +205,7 @@ class Game extends HTMLElement {
     update(this.$(".kv-score"), element("b", "", `${view.moves} ${view.moves === 1 ? "move" : "moves"}`), ` · par ${view.par}`);
     this.$(".kv-score").hidden = !view.par || view.phase === "cure" || Boolean(view.defense); // those aren't the player's moves
     update(this.$(".kv-whose"), ...(view.whose ? ["Code: ", element("b", "", view.whose)] : []));
+    if (this.isOnlyFilm) update(this.$(".kv-level"), view.title);
     update(this.$(".kv-goal"), view.goal);
     update(this.$(".kv-game-rule"), view.rule);
     update(this.$(".kv-sentence"), view.picture.said);

@@ -5,6 +5,7 @@ repair.py       a case's level, fitted to your file
 repair_play.py  a case's game, in which one key switches between the starter and your repair
 film.py         pictures to watch, one after the other
 attack.py       a win against the starter, again on your repair
-failure.py      a failed check as a film
-camera.py       its pictures. run_board.py is their board, and narrating.py has their words
+failure.py      the run of a check as a film, made of the moments of its explanation
+cards.py        its servers at one moment. customers.py has its customers
+check_play.py   that film alone, for your own database, which has no level
 """

@@ -1,90 +1,175 @@
-"""Failure: the run of a failed check, as a film on the board of its case.
+"""Failure: the run of a failed check, or of a bad day that has ended well, as a film on the board.
 
-The run happens twice. The first time finds the key and the answers that contradict each other. The second
-time takes a picture whenever something happens to that key. Neither changes a line or its timing.
+It's recorded as for an explanation, and each step is a moment of its timeline (why/timeline.py).
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
-from contextlib import closing
-from typing import NamedTuple
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from pathlib import Path
 
-from kvlab.check.history import Operation
-from kvlab.copies import Key
-from kvlab.course.verdict import Check, Failure
+from msgspec.structs import replace
+
+from kvlab.course.verdict import Check, PieceVerdict
 from kvlab.errors import UserError
 from kvlab.facts.message_words import shown
-from kvlab.game.view import Offer, Picture, View
-from kvlab.game.yours.camera import Camera
-from kvlab.game.yours.film import RESUME, Ending, Film
-from kvlab.game.yours.narrating import Customers
-from kvlab.game.yours.repair import Repair
-from kvlab.game.yours.run_board import RunBoard
+from kvlab.game.level import Level
+from kvlab.game.view import Card, Code, Offer, Picture, Ran, View
+from kvlab.game.yours.cards import Cards
+from kvlab.game.yours.customers import Customers
+from kvlab.game.yours.film import Ending, Film
 from kvlab.script.commands import Check as CheckLine
-from kvlab.script.commands import Expect, StartCluster, WaitUntil
-from kvlab.script.guarantees import copies
+from kvlab.script.commands import Expect, Say, StartCluster, WaitUntil
+from kvlab.script.conditions import GetIs
 from kvlab.script.parse import Scenario, parse
-from kvlab.script.run import Report, run_scenario
-from kvlab.why.contradiction import Contradiction, contradiction_in, node_of
-from kvlab.why.focus import NO_FOCUS
-from kvlab.why.people import People
-from kvlab.why.record import Record
+from kvlab.text.cells import without_controls
+from kvlab.why import times
+from kvlab.why.contradiction import node_of
+from kvlab.why.explaining import replay_of
+from kvlab.why.explanation import NoSteps
+from kvlab.why.findings import Findings
+from kvlab.why.headline import headline_of
 from kvlab.why.replaying import Replay
-from kvlab.world.sim import SimWorld
+from kvlab.why.steps import StepPhase
+from kvlab.why.timeline import Entry, end_of, start_of, timeline_of
 
+STEPS_MAX = 15
+FAILS = "The check that fails"
+GAP = "(Some steps are left out.)"
 ANOTHER_WAY = Ending(
     "This time, the run went another way.",
     "Have you changed your file since the check? Or does your code loop over a set? Check it again.",
     has_failed=False,
 )
+SURVIVED = Ending("Your code survives this day.", "All went as the check expects.", has_failed=False)
 
 
 def can_be_played(check: Check | None) -> bool:
     """Return whether this check has a run to watch. An error or an endless loop only has a line to fix."""
-    return check is not None and check.has_a_run
+    return check is not None and (check.has_a_run or (check.passed and bool(check.scenario)))
 
 
-def film_of_failure(check: Check, repair: Repair) -> Film:
+def check_to_play(verdict: PieceVerdict) -> Check | None:
+    """Return the first failure, if it has a run. If all checks pass, return the bad day, if there is one."""
+    return next(filter(can_be_played, verdict.checks if verdict.passed else [verdict.first]), None)
+
+
+def film_of_check(check: Check, file: Path, frame: View, starter: str, level: Level | None = None) -> Film:
     """Run the check's scenario on this file, whichever one it names. Raises KvlabError."""
-    failure = check.failure
-    if failure is None or not can_be_played(check):
+    if not can_be_played(check):
         raise UserError("This check has no run to watch")
-    level, scenario = repair.level(), parse(failure.scenario, "the check")
-    cluster = StartCluster(str(repair.file), scenario.cluster.given)
-    run = _first_run(cluster, scenario, failure)
-    replay = Replay(scenario, cluster.config(), run.report, "", Record(str(repair.file), 0, NO_FOCUS))
-    customers = Customers(
-        [one for one in run.report.history if one.key == run.about.key], People(replay, run.about.ops)
-    )
-    with closing(RunBoard(level, cluster, run.about.key)) as board:
-        camera = Camera(board, customers, run.about)
-        camera.film(scenario)
+    scenario = _scenario_of(check)
+    must_fail = not check.passed and isinstance(scenario.commands[-1], Expect | WaitUntil | CheckLine)
+    # Otherwise a failed check has measured something. It's explained if that is how long a customer waits.
+    is_slow = not must_fail and check.failure is not None and check.failure.explanation is not None
+    config = StartCluster(str(file), scenario.cluster.given).config()
+    replay = replay_of(scenario, config, passed=is_slow, follow=None if is_slow else _key_of(check, scenario))
+    if not isinstance(replay, Replay) or replay.crash:
+        reason = (
+            "your file has an error now. Check it again."
+            if not isinstance(replay, NoSteps)
+            else replay.reason
+        )
+        raise UserError(f"kvlab can't show this run: {reason}")
+    findings = Findings(replay, "" if check.passed else starter)  # only a failure needs your new variables
+    pictures = _with_changes_marked([*_pictures(findings, level)])
+    if replay.report.holds == must_fail:
         ending = ANOTHER_WAY
-        if run.report.failure is not None or not _ends_with_a_test(scenario):
-            camera.mark(_contradiction_in_words(failure))
-            text = f"The check expected {failure.expected}. {_origin(run.about.wrong, camera.pictures)}"
-            ending = Ending("Your code fails this check.", text.strip(), has_failed=True)
-    frame = View(
-        title=level.title,
+    elif check.failure is None:
+        ending = SURVIVED
+    else:
+        pictures[-1] = replace(pictures[-1], broken=_contradiction(findings, check.failure.got))
+        text = f"The check expected {check.failure.expected}. {_origin(findings, pictures)}"
+        ending = Ending("Your code fails this check.", text.strip(), has_failed=True)
+    return Film(frame, pictures, ending)
+
+
+def frame_for(check: Check, title: str, code: Code, banner: str, way_out: Offer) -> View:
+    """Return what stays the same in each step."""
+    return View(
+        title=title,
         goal=check.rule,
-        rule=f"This is the run of the check {check.name}, as far as it concerns {shown(run.about.key)}.",
+        rule=f"These are the main steps of the check {check.name}.",
         phase="replay",
-        picture=camera.pictures[0],
+        picture=Picture((), (), ""),
         moves=0,
         par=0,
-        code=repair.code(),
-        whose=f"your {level.piece}",
-        banner="The check that fails",
-        offers=(Offer(RESUME, "Go to the game"),),
+        code=code,
+        whose=f"your {code.file}",
+        banner=banner,
+        offers=(way_out,),
     )
-    return Film(frame, camera.pictures, ending)
 
 
-def _origin(wrong: Operation | None, pictures: Sequence[Picture]) -> str:
-    """Say since which step the server has had its wrong answer. "": its card doesn't show that."""
-    if wrong is None or wrong.kind != "get" or not wrong.found:
+def _scenario_of(check: Check) -> Scenario:
+    """A failure's scenario begins with a `say` that gives away its end. Leave that one out."""
+    if check.failure is None:
+        return parse(check.scenario, "the check")
+    scenario = parse(check.failure.scenario, "the check")
+    cluster, first, *rest = scenario.lines
+    return replace(scenario, lines=(cluster, *rest)) if rest and isinstance(first.command, Say) else scenario
+
+
+def _key_of(check: Check, scenario: Scenario) -> bytes:
+    """Return the key to show if no line fails: one that the complaint names, or else the most used one."""
+    parts = (getattr(one, "command", getattr(one, "condition", one)) for one in scenario.commands)
+    used = Counter(key for part in parts if (key := getattr(part, "key", b"")))
+    named = re.findall(r"[\w:-]*\w", check.failure.got) if check.failure else []
+    return max(used, key=lambda key: (shown(key) in named, used[key]), default=b"")
+
+
+def _pictures(findings: Findings, level: Level | None) -> Iterator[Picture]:
+    cards, customers = Cards(findings, level), Customers(findings)
+    subject = f"The cards show {shown(findings.key)}. " if findings.key else ""
+    yield Picture(cards.at(start_of(findings)), (), f"{subject}You'll see only the main steps of this run.")
+    told_ms, end = 0, end_of(findings)
+    ends_with_an_answer = findings.wrong is not None
+    for entry in timeline_of(findings, STEPS_MAX if ends_with_an_answer else STEPS_MAX - 1):
+        said = _when(entry.moment.at_ms, told_ms) + without_controls(entry.moment.text)
+        said, told_ms = f"{GAP} {said}" if entry.follows_a_gap else said, round(entry.moment.at_ms)
+        yield Picture(cards.at(entry.position), customers.at(entry.position), said, _lines_of(entry))
+    if not ends_with_an_answer:
+        yield Picture(
+            cards.at(end), customers.at(end), f"{_when(end.ms, told_ms)}The check looks at the result."
+        )
+
+
+def _when(ms: float, told_ms: int) -> str:
+    return "" if round(ms) == told_ms else f"{times.at(ms, told_ms).capitalize()}: "
+
+
+def _lines_of(entry: Entry) -> Ran | None:
+    """Only a change cites a line that its node has certainly just run. An answer may cite that of a peer."""
+    lines, first = entry.moment.lines, entry.statements[0]
+    if not lines and first.step is not None and first.order.phase is StepPhase.ANSWER:
+        lines = first.step.last_stack[-1:]
+    return Ran(tuple(sorted(lines)), first.node if first.changes else "", lines[0]) if lines else None
+
+
+def _with_changes_marked(pictures: Sequence[Picture]) -> list[Picture]:
+    def marked(before: Card, card: Card) -> Card:
+        return replace(card, changed=replace(card, inbox=()) != replace(before, inbox=()))
+
+    return [
+        replace(picture, servers=tuple(map(marked, before.servers, picture.servers)))
+        for before, picture in zip([pictures[0], *pictures], pictures, strict=False)
+    ]
+
+
+def _contradiction(findings: Findings, got: str) -> str:
+    """The headline is best for what the clients saw. For anything else, a check may have its own words."""
+    failure = findings.report.failure
+    if failure and (isinstance(findings.condition, GetIs | None) or got == failure.found):
+        return headline_of(findings)
+    return got.partition("\n")[0].rstrip(".") + "."
+
+
+def _origin(findings: Findings, pictures: Sequence[Picture]) -> str:
+    """Say since which step the server's card has shown its wrong answer. "": it doesn't show that."""
+    wrong = findings.wrong
+    if wrong is None or wrong.kind != "get" or len(wrong.found) != 1 or findings.report.holds:
         return ""
     node, value, since = node_of(wrong), shown(wrong.found[0]), len(pictures)
     for picture in reversed(pictures):
@@ -92,44 +177,4 @@ def _origin(wrong: Operation | None, pictures: Sequence[Picture]) -> str:
         if value not in card.values and (card.decides is None or card.decides.words != value):
             break
         since -= 1
-    return f"{node} has had {value} since step {since}." if since < len(pictures) else ""
-
-
-def _ends_with_a_test(scenario: Scenario) -> bool:
-    """Without one, no line fails. The check has measured something, such as how long a customer waits."""
-    return isinstance(scenario.commands[-1], Expect | WaitUntil | CheckLine)
-
-
-def _contradiction_in_words(failure: Failure) -> str:
-    got = failure.got.partition("\n")[0].rstrip(".")
-    if failure.explanation is None or not _ends_with_a_test(parse(failure.scenario)):
-        return f"{got}."
-    return failure.explanation.headline
-
-
-class _Run(NamedTuple):
-    report: Report
-    about: Contradiction
-
-
-def _first_run(cluster: StartCluster, scenario: Scenario, failure: Failure) -> _Run:
-    world = SimWorld(cluster.config())
-
-    async def run() -> tuple[Report, list[Key]]:
-        async with world:
-            report = await run_scenario(scenario, world)
-            every = await copies(world)
-        running = {key: {tuple(one) for one in at.values() if one is not None} for key, at in every.items()}
-        return report, [key for key, values in running.items() if len(values) > 1]
-
-    report, disputed = world.run(run())
-    used = [one.key for one in reversed(report.history)]
-    named = set(re.findall(r"[\w:-]*\w", failure.got))
-    # A failing line or a wrong answer usually has a key. If not, the reader looks for the one in the text.
-    keys = [*(key for key in used if shown(key) in named), *disputed, *used, b"cart:42"]
-    about = contradiction_in(scenario, report, keys[0])
-    if (
-        report.failure is None and failure.explanation is None
-    ):  # the check has measured the servers, and no answer
-        about = Contradiction(keys[0])
-    return _Run(report, about)
+    return f"{node} has had {value} since step {since}." if since < len(pictures) - 1 else ""

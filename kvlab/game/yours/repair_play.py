@@ -14,7 +14,7 @@ from kvlab.game.defense.desk import DEFEND
 from kvlab.game.play import Play, reason_of
 from kvlab.game.view import Offer, View
 from kvlab.game.yours.attack import Attack, film_of_attack, saved_attack
-from kvlab.game.yours.failure import film_of_failure
+from kvlab.game.yours.failure import FAILS, film_of_check, frame_for
 from kvlab.game.yours.film import RESUME, Film
 from kvlab.game.yours.own_play import OwnPlay
 from kvlab.game.yours.repair import Repair, starter_of, text_in
@@ -187,4 +187,7 @@ class RepairPlay:
         self._film = film_of_attack(attack, repair)
 
     def _begin_failure(self, check: Check) -> None:
-        self._film = film_of_failure(check, Repair(self.starter.level, text_in(self._piece)))
+        repair = Repair(self.starter.level, text_in(self._piece))
+        level = repair.level()
+        frame = frame_for(check, level.title, repair.code(), FAILS, Offer(RESUME, "Go to the game"))
+        self._film = film_of_check(check, repair.file, frame, self._starter_text, level)

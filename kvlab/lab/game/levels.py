@@ -14,6 +14,7 @@ from kvlab.course.verdict import Key
 from kvlab.game.defense.desk import DEFEND
 from kvlab.game.level import level_of
 from kvlab.game.view import Offer, View
+from kvlab.game.yours import check_play
 from kvlab.game.yours.film import NEXT
 from kvlab.game.yours.own_play import OwnPlay
 from kvlab.game.yours.repair_play import ATTACK, MINE, RepairPlay, which_of_ours
@@ -23,7 +24,9 @@ Save: TypeAlias = Callable[[Exercise, str], str]
 """Takes the scenario of a win, and says what became of it."""
 
 NEXT_LEVEL, SECOND_LEVEL = "next level", "second level"
-REPAIR, GO_ON, SKIP = EXITS = "repair", "go on", "skip"
+GO_ON, SKIP = "go on", "skip"
+REPAIR = check_play.REPAIR
+EXITS = REPAIR, GO_ON, SKIP
 """The ids of the offers that the game itself doesn't have. The last three end it."""
 ONWARD = ("cure", "next")
 """The offers that come before them. So after a win, Enter leads through the defense to the next step."""

@@ -12,6 +12,7 @@ from typing import TextIO
 from kvlab.errors import UserError, listed
 from kvlab.game.defense.desk import STOP
 from kvlab.game.view import Card, Code, Customer, Defending, Message, Picture, View
+from kvlab.game.yours.check_play import CheckPlay
 from kvlab.lab.drawing.text import printable
 from kvlab.lab.game.levels import EXITS, TOOL_KEYS, Levels
 from kvlab.lab.game.panel import counts_moves
@@ -24,7 +25,7 @@ PROGRESS_EVERY_S = 5
 STATES = {"later": " (later)", "waiting": " (waiting)", "ok": "", "no ok": " (no ok)", "wrong": " (wrong)"}
 
 
-def play_plain(levels: Levels, typed: TextIO, out: TextIO) -> str:
+def play_plain(levels: Levels | CheckPlay, typed: TextIO, out: TextIO) -> str:
     """Print each view and read a choice, until you quit or the input ends. Returns the last offer, if any."""
     view = levels.view()
     _say(described(view), out)
@@ -55,7 +56,7 @@ def play_plain(levels: Levels, typed: TextIO, out: TextIO) -> str:
     return ""
 
 
-def _search(levels: Levels, out: TextIO) -> None:
+def _search(levels: Levels | CheckPlay, out: TextIO) -> None:
     """Let kvlab finish its search, if it has begun one. Ctrl-C stops only that."""
     view = levels.view()
     if view.phase != "searching":

@@ -12,6 +12,7 @@ from textual.timer import Timer
 
 from kvlab.game.defense.desk import ATTACK, STOP
 from kvlab.game.view import View
+from kvlab.game.yours.check_play import CheckPlay
 from kvlab.lab.drawing.theme import BACKGROUND, Theme
 from kvlab.lab.game.compose import CODE, LEAVE, Drawn, Focus, compose
 from kvlab.lab.game.levels import EXITS, NEXT_LEVEL, SKIP, TOOL_KEYS, Levels
@@ -59,7 +60,7 @@ class GameScreen(Screen[str]):
     GameScreen LabCanvas {{ width: 100%; height: 100%; }}
     """
 
-    def __init__(self, levels: Levels, theme: Theme, *, in_book: bool = False) -> None:
+    def __init__(self, levels: Levels | CheckPlay, theme: Theme, *, in_book: bool = False) -> None:
         super().__init__()
         self.levels, self._look, self._in_book = levels, theme, in_book
         self._view = levels.view()
@@ -230,7 +231,7 @@ class GameApp(TerminalApp[str]):
     ENABLE_COMMAND_PALETTE = False
     BINDINGS: ClassVar[list[BindingType]] = [Binding("ctrl+c", "quit", priority=True)]
 
-    def __init__(self, levels: Levels, theme: Theme) -> None:
+    def __init__(self, levels: Levels | CheckPlay, theme: Theme) -> None:
         super().__init__()
         self._game = GameScreen(levels, theme)
 

@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from collections import defaultdict, deque
+from collections import defaultdict
 from collections.abc import Iterator
 
 from kvlab.script.commands import Restart
 from kvlab.trace import events
 from kvlab.why import times
 from kvlab.why.causes import is_timer
-from kvlab.why.faults import FaultSpan, lines_run
+from kvlab.why.faults import FaultSpan
 from kvlab.why.findings import Findings
 from kvlab.why.statement import Statement, about_cause, about_step
 from kvlab.why.steps import CLOCK, Assignment, CallMessage, NodeStep, StepKind, StepOrder, StepPhase
@@ -30,23 +30,13 @@ def lines_of_the_scenario(findings: Findings) -> Iterator[Statement]:
     def weight(fault: FaultSpan) -> tuple[bool, float]:
         return any(contains(transit.message.data, findings.value) for transit in fault.hit), fault.ms
 
-    orders = _orders_of_lines(findings)
+    orders: dict[int | None, StepOrder] = {
+        line: findings.record.events[event][0] for line, event in findings.event_of_line.items()
+    }
     for fault in sorted(findings.faults, key=weight, reverse=True):
         order = orders.get(fault.line) or _order_by_time(findings, fault)
         if findings.is_before_the_end(order):
-            yield Statement(fault.ms, order, fault.node, fault.text, fault=fault)
-
-
-def _orders_of_lines(findings: Findings) -> dict[int | None, StepOrder]:
-    """Find each line in the record. The same one may run twice in a millisecond."""
-    begun: dict[tuple[float, str], deque[StepOrder]] = defaultdict(deque)
-    for order, event in findings.events(events.ScriptLine):
-        begun[event.at_ms, event.line].append(order)
-    return {
-        index: orders.popleft()
-        for index, line in enumerate(lines_run(findings.report.steps))
-        if (orders := begun[line.at_ms, str(line.command)])
-    }
+            yield Statement(fault.ms, order, fault.node, fault.text, fault=fault, scenario_line=fault.line)
 
 
 def _order_by_time(findings: Findings, fault: FaultSpan) -> StepOrder:

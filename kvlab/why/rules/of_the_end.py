@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from kvlab.check.history import Operation
 from kvlab.design.packing import text_of
 from kvlab.errors import listed
+from kvlab.text.quoting import quoted
 from kvlab.trace import events
 from kvlab.why.causes import causes_of
 from kvlab.why.contradiction import node_of, value_of
@@ -119,11 +120,12 @@ def about_answer(findings: Findings, op: Operation) -> Statement | None:
         return None
     client = findings.people.of(op)
     raised_at = (served.ended.line,) if op.outcome != "ok" and served.ended.line else ()
+    other_key = "" if op.key == findings.key else f" for {quoted(op.key)}"
     if op.kind == "get" and op.outcome == "ok":
-        words = f"answers {client}: {spelled(op.found)}"
+        words = f"answers {client}{other_key}: {spelled(op.found)}"
     else:
         what = f"write of {short(text_of(op.value))}" if op.value else op.kind.replace("get", "read")
-        words = f"tells {client} that the {what} {_outcome(op)}{where(raised_at)}"
+        words = f"tells {client} that the {what}{other_key} {_outcome(op)}{where(raised_at)}"
     grounds, lines = _grounds(findings, op, served, order) if step else NO_GROUNDS
     text = f"{node_of(op)} {words}.{grounds}"
     return Statement(op.end_ms, order, node_of(op), text, [*raised_at, *lines], step)
@@ -139,7 +141,11 @@ def _grounds(findings: Findings, op: Operation, served: Served, order: StepOrder
     steps = _work_for(served)
     if op.outcome != "ok":
         return _what_went_wrong(steps)
-    if op is findings.missed and value_of(op):
+    is_too_slow = op is findings.wrong and findings.report.holds
+    if is_too_slow and (timeouts := _what_went_wrong(steps))[0]:
+        return timeouts
+    is_wrong_ok = op is findings.wrong and op.kind == "put" and findings.missed is None
+    if (op is findings.missed or is_wrong_ok) and value_of(op):
         waited, lines = _who_was_waited_for(steps)
         return _where_it_is_saved(findings, op, order) + waited, lines
     if op.kind in ("put", "delete"):

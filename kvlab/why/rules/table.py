@@ -22,7 +22,15 @@ from itertools import islice
 from typing import NamedTuple
 
 from kvlab.why.findings import Findings
-from kvlab.why.rules import of_attributes, of_causes, of_faults, of_no_effect, of_the_end, of_the_value
+from kvlab.why.rules import (
+    of_attributes,
+    of_causes,
+    of_faults,
+    of_no_effect,
+    of_the_condition,
+    of_the_end,
+    of_the_value,
+)
 from kvlab.why.statement import Statement
 
 
@@ -40,12 +48,15 @@ RULES = (
     Rule(of_the_end.errors_of_calls, 2, 1),
     Rule(of_the_end.prints, 3, 2),
     Rule(of_the_end.stuck_methods, 2, 0),
+    Rule(of_the_condition.last_news, 2, 1),
+    Rule(of_the_condition.last_message, 1, 0),
     Rule(of_faults.rot, 2, 0),
     Rule(of_attributes.kept_answer, 2, 0),
     Rule(of_attributes.guards, 3, 1),
     Rule(of_the_value.drops, 2, 2),
     Rule(of_the_value.turned_away, 1, 2),
     Rule(of_the_value.arrivals, 2, 2),
+    Rule(of_the_condition.stored_there, 2, 2),
     Rule(of_attributes.added, 2, 2),
     Rule(of_no_effect.idle_messages, 1, 1),
     Rule(of_no_effect.still_in_an_inbox, 1, 1),

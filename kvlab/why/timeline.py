@@ -1,0 +1,106 @@
+"""Choose the moments of a run for a player that shows them one by one.
+
+Those of the explanation come first. If there is room, the rest of the story fills the gaps between them.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import islice
+from typing import NamedTuple
+
+from kvlab.trace.events import ScriptLine
+from kvlab.why.explanation import KeyMoment
+from kvlab.why.findings import Findings
+from kvlab.why.page import groups_of, moment_of, place_of, statements_on_the_page, tell_the_same
+from kvlab.why.rules import of_faults, of_the_story
+from kvlab.why.statement import Statement
+from kvlab.why.steps import StepOrder
+
+OFFERED_MAX = 60
+"""How many statements we take from each rule of the story. That's more than any timeline has room for."""
+
+
+class Position(NamedTuple):
+    """How far a run has come. Many events, such as two kills, can have the same time and order."""
+
+    ms: float
+    order: StepOrder
+    events: int
+    """How many events of the record have happened."""
+
+
+class Entry(NamedTuple):
+    moment: KeyMoment
+    statements: Sequence[Statement]
+    position: Position
+    """Right after the last of them."""
+    follows_a_gap: bool
+    """Since the entry before, a fault, an answer or a change of a copy had no room."""
+
+
+def timeline_of(findings: Findings, limit: int) -> list[Entry]:
+    """Return at most so many entries, in the order of the run."""
+    has_failed = findings.wrong is not None or not findings.report.holds
+    explained = statements_on_the_page(findings) if has_failed else []
+    story = [*_story(findings)]
+    situation = _up_to_the_end(findings, of_the_story.narration(findings))[:1]
+    taken: list[Statement] = []
+
+    def is_told(statement: Statement) -> bool:
+        return any(tell_the_same(statement, other) for other in taken)
+
+    for statement in (*situation, *explained, *story):
+        if not is_told(statement) and len(groups_of([*taken, statement])) <= limit:
+            taken.append(statement)
+    groups = groups_of(taken)
+    ends = [place_of(group[-1]) for group in groups]
+    gaps = {bisect_left(ends, place_of(statement)) for statement in story if not is_told(statement)}
+    return [
+        Entry(moment_of(group, taken), group, _after(findings, group[-1]), at in gaps)
+        for at, group in enumerate(groups)
+    ]
+
+
+def start_of(findings: Findings) -> Position:
+    """Return the position at which all nodes run, and the scenario hasn't begun."""
+    first = min(findings.event_of_line.values())
+    order, event = findings.record.events[first]
+    return Position(event.at_ms, order, first)
+
+
+def end_of(findings: Findings) -> Position:
+    ms = findings.wrong.end_ms if findings.wrong else findings.record.until_ms
+    return _position(findings, ms, findings.end)
+
+
+def _story(findings: Findings) -> Iterator[Statement]:
+    """Yield the most important first: the narration, the faults, and then the rest, backward from the end."""
+    for rules in (
+        [of_the_story.narration],
+        [of_faults.lines_of_the_scenario, of_faults.restarts, of_the_story.recoveries],
+        [of_the_story.answers, of_the_story.copies],
+    ):
+        statements = [one for rule in rules for one in _up_to_the_end(findings, rule(findings))]
+        yield from sorted(statements, key=place_of, reverse=True)
+
+
+def _up_to_the_end(findings: Findings, statements: Iterable[Statement]) -> list[Statement]:
+    return [*islice((one for one in statements if one.order <= findings.end), OFFERED_MAX)]
+
+
+def _after(findings: Findings, statement: Statement) -> Position:
+    """A line of the scenario has had its effect when the next one begins."""
+    position = _position(findings, statement.ms, statement.order)
+    if statement.scenario_line is None or statement.scenario_line not in findings.event_of_line:
+        return position
+    for index in range(findings.event_of_line[statement.scenario_line] + 1, position.events):
+        if isinstance(findings.record.events[index][1], ScriptLine):
+            return position._replace(events=index)
+    return position
+
+
+def _position(findings: Findings, ms: float, order: StepOrder) -> Position:
+    past = [event for at, event in findings.record.events if at <= order and event.at_ms <= ms]
+    return Position(ms, order, len(past))
