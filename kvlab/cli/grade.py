@@ -34,7 +34,9 @@ from kvlab.course.grade.output.class_page import Understood, understood, write_c
 from kvlab.course.grade.output.feedback import KINDS, file_names, pack, write_feedback
 from kvlab.course.grade.sheet import Rows, as_table, read_rows
 from kvlab.course.grade.submissions import Submission
+from kvlab.course.grade.ways import ALL_OF_MYDB, required
 from kvlab.course.grade.wins import Win, replay_all, wins_in
+from kvlab.course.projects.project import MYDB
 from kvlab.course.reports import problem
 from kvlab.course.verdict import Check, Key
 from kvlab.course.workspace import free_name
@@ -60,7 +62,8 @@ def _score(one: Graded, chapter: Exercise) -> str:
 @click.argument("files", nargs=-1, type=click.Path(path_type=Path, exists=True))
 @click.option(
     "--chapter", "--project", "--case", "typed", multiple=True, metavar="WHICH",
-    help="Grade only this chapter, project or case: 3, gift-card, zombie, or a file. Can be repeated.  "
+    help="Grade only this chapter, project or case: mydb-3, mydb for all nine, 3 for a piece, "
+    "gift-card, zombie, or a file. Can be repeated.  "
     "[default: for each student, the chapters that they have begun, unless they are optional]",
 )  # fmt: skip
 @click.option(
@@ -129,9 +132,7 @@ def grade_command(
         _autograder(autograder, files, named, seed, out or Path())
         return
     if out is None:  # each assignment has a folder of its own, so it keeps its table
-        out = Path(
-            "reports", "-".join([named[0].label.replace(" ", "-"), *map(str, numbers[1:])]) if named else ""
-        )
+        out = Path("reports", _name_of_assignment(named))
     if out.resolve() in [path.resolve() for path in files]:
         raise UserError(f"{out} has the submissions, so the results can't go there. Choose another --out")
     if isinstance(sys.stdout, io.TextIOWrapper):
@@ -184,11 +185,18 @@ def grade_command(
     sys.exit(1 if _needs_a_person(gathered, done, unsure, as_json=as_json) else 0)
 
 
+def _name_of_assignment(named: Sequence[Exercise]) -> str:
+    if not named:
+        return ""
+    name = "-".join([named[0].label.replace(" ", "-"), *(str(of.key) for of in named[1:])])
+    return name.replace("-".join(MYDB), ALL_OF_MYDB)
+
+
 def _autograder(service: str, files: Sequence[Path], named: Sequence[Exercise], seed: int, out: Path) -> None:
     if files:
         raise UserError(f"--autograder doesn't grade submissions, so leave out {files[0]}")
     if not named:
-        raise UserError("which chapter is the assignment about? Add `--chapter 1`, for example")
+        raise UserError("which chapter is the assignment about? Add `--chapter mydb-1`, for example")
     say(write_autograder(service, named, seed, out))
 
 
@@ -202,7 +210,7 @@ def _protect(files: Sequence[Path], out: Path) -> None:
 
 def _fallen(before: Rows, done: Sequence[Graded], numbers: Sequence[Key], last: Path) -> list[str]:
     """Name the grades that fell, and keep the last table: the next run wouldn't know them any more."""
-    if fallen := list(table.fallen(before, done, numbers or list(chapters()))):
+    if fallen := list(table.fallen(before, done, numbers or [*chapters(), *MYDB])):
         fallen.append(f"The last table is now {last.rename(free_name(last, '.csv'))}.")
     return fallen
 
@@ -261,7 +269,8 @@ def _short(one: Graded) -> Graded:
         failure = check.failure and replace(
             check.failure, diagram=(), printed=(), scenario="", explanation=None
         )
-        return replace(check, name=sys.intern(check.name), rule=sys.intern(check.rule), failure=failure)
+        name, rule = sys.intern(check.name), sys.intern(check.rule)
+        return replace(check, name=name, rule=rule, failure=failure, measurement=None, scenario="")
 
     verdicts = {
         n: replace(whole, checks=tuple(map(short, whole.checks))) for n, whole in one.verdicts.items()
@@ -369,7 +378,8 @@ def _table(gathered: Gathered, *, are_named: bool) -> Callable[[Graded], None]:
         print("  ".join(line), flush=True)
 
     def tell(one: Graded) -> None:
-        whole = sum(points[number] for number in (points if are_named else one.scores))
+        counted = [of.key for of in required(chapters, one.scores)] if are_named else one.scores
+        whole = sum(points[number] for number in counted)
         total = "-" if one.total is None else f"{one.total:g}/{whole}"
         row(one.submission.name, [_score(one, chapter) for chapter in chapters], total)
 

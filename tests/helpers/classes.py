@@ -37,7 +37,7 @@ def checked(chapter: pieces.Chapter, piece: Path, **_: object) -> PieceVerdict:
     score = int((re.findall(r"#(\d+)$", piece.read_text(encoding="utf-8")) or ["0"])[0])
     outcomes = [CheckOutcome.PASSED] * score + [CheckOutcome.NOT_TRIED] * (chapter.points - score)
     checks = tuple(Check(f"check_{i}", "A rule.", outcome) for i, outcome in enumerate(outcomes))
-    return PieceVerdict(chapter.number, chapter.title, str(piece), 1, checks)
+    return PieceVerdict(chapter.key, chapter.title, str(piece), 1, checks)
 
 
 @pytest.fixture

@@ -18,6 +18,8 @@ from kvlab import __version__
 from kvlab.course.exercises import Exercise, ProjectExercise
 from kvlab.course.grade.batch import SITE_PYTHON
 from kvlab.course.grade.one_submission import Settings
+from kvlab.course.grade.ways import one_for_each_chapter
+from kvlab.design.examples import example
 from kvlab.errors import UserError
 from kvlab.script.demos import chapters_folder
 
@@ -79,6 +81,11 @@ def write_autograder(service: str, chapters: Sequence[Exercise], seed: int, out:
             "students can read the workflow in their repository, so your seed wouldn't be secret. Leave out "
             "--seed here, and use it when you grade the final versions yourself"
         )
+    if service == "gradescope" and len(one_for_each_chapter(chapters)) < len(chapters):
+        raise UserError(
+            "a chapter's piece and its mydb have different points, and Gradescope has one maximum for all "
+            "students. Make an assignment for each of the two"
+        )
     theirs = [one for one in chapters if isinstance(one, ProjectExercise) and one.is_teachers]
     files = {name: file.read_bytes() for one in theirs for name, file in one.copies.items()}
     files["settings.json"] = msgspec.json.encode(Settings(service, tuple(one.key for one in chapters), seed))
@@ -129,7 +136,12 @@ def write_wheel(folder: Path) -> Path:
     about = ("METADATA", "entry_points.txt")
     files = {f"{info}/{name}": (installed.read_text(name) or "").encode() for name in about}
     files[f"{info}/WHEEL"] = _KIND.encode()
-    for inside, root in (("kvlab", Path(__file__).parents[2]), ("kvlab/chapters", chapters_folder())):
+    roots = {
+        "kvlab": Path(__file__).parents[2],
+        "kvlab/chapters": chapters_folder(),
+        "kvlab/docs/designs": example("dynamo").parent,  # the starters of mydb
+    }
+    for inside, root in roots.items():
         for path in sorted(root.rglob("*")):
             if path.is_file() and "__pycache__" not in path.parts:
                 files[f"{inside}/{path.relative_to(root).as_posix()}"] = path.read_bytes()

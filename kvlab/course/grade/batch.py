@@ -196,7 +196,7 @@ def _check(text: bytes, chapter: Exercise, limits: Limits) -> PieceVerdict:
 def _without_seed(check: Check) -> Check:
     """Students see the run of a project's failure. It must not tell them the secret seed."""
     if (found := check.failure) is None:
-        return check
+        return replace(check, scenario="")
     hidden = partial(_SEED.sub, "")
     if why := found.explanation:
         moments = tuple(replace(moment, text=hidden(moment.text)) for moment in why.moments)

@@ -16,6 +16,7 @@ from kvlab.course.grade.file_names import HANDED_IN, Upload
 from kvlab.course.grade.names import Names, Student, key_of
 from kvlab.course.grade.piece_names import chapter_named, chapter_of, split_name
 from kvlab.course.progress.file import PROGRESS
+from kvlab.course.projects.project import MYDB
 from kvlab.course.verdict import Key
 
 _NUMBERED = re.compile(r"(\D+\d+|kvlab)[-_ .]+")
@@ -52,7 +53,7 @@ def read_folders(
 @cache
 def _given() -> frozenset[str]:
     """Return the names of the chapters' folders in a workspace."""
-    return frozenset(["chapters", *(of.folder.name for of in chapters().values())])
+    return frozenset(["chapters", "mydb", *MYDB, *(of.folder.name for of in chapters().values())])
 
 
 def _is_renamed_piece(file: File, named: Sequence[Exercise]) -> bool:

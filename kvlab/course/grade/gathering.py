@@ -17,6 +17,8 @@ from kvlab.course.grade.owners import Owner, SubmittedFile, find_owners, submitt
 from kvlab.course.grade.piece_names import all_chapters, counts
 from kvlab.course.grade.sheet import is_sheet
 from kvlab.course.grade.submissions import Submission, submission
+from kvlab.course.grade.ways import ALL_OF_MYDB, required
+from kvlab.course.projects.project import MYDB
 from kvlab.course.verdict import Key
 from kvlab.errors import UserError
 
@@ -60,7 +62,8 @@ def gather(paths: Sequence[Path], numbers: Sequence[Key] = (), out: Path | None 
     corrections = read_corrections(out, names, named) if out else {}
     chapters = _choose_chapters(every, named, corrections)
     for mine in every:
-        mine.missing = [of.key for of in named if of.key not in (*mine.versions, *mine.corrected)]
+        done = (*mine.versions, *mine.corrected)
+        mine.missing = [of.key for of in required(named, done) if of.key not in done]
         mine.ask_if_empty(chapters)
         mine.note_useless(answers)
     question = question or implausible(every, listed, [one.file for one in files], answers)
@@ -70,7 +73,8 @@ def gather(paths: Sequence[Path], numbers: Sequence[Key] = (), out: Path | None 
 def chosen(numbers: Sequence[Key]) -> list[Exercise]:
     """Return the exercises that you named, each once. Raises UserError if two have the same piece."""
     found: dict[str, Exercise] = {}
-    for one in map(exercise, numbers):
+    keys = [key for typed in numbers for key in (MYDB if typed == ALL_OF_MYDB else [typed])]
+    for one in map(exercise, keys):
         if (other := found.setdefault(one.piece, one)).found_by != one.found_by:
             raise UserError(
                 f"{other.found_by} and {one.found_by} both ask for {one.piece}. Grade one at a time"

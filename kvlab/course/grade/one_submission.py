@@ -21,6 +21,7 @@ from kvlab.course.grade.names import Student
 from kvlab.course.grade.output.feedback import report
 from kvlab.course.grade.owners import SubmittedFile
 from kvlab.course.grade.submissions import submission
+from kvlab.course.grade.ways import required
 from kvlab.course.grade.wins import replay_all, wins_in
 from kvlab.course.verdict import Failure, Key
 
@@ -46,13 +47,14 @@ def grade(folder: Path, settings: Settings, home: Path = Path()) -> Graded:
     ]
     files = [SubmittedFile(file, folder, file.path) for file in files_in(folder)]
     mine = submission(Student(""), files, chapters, SavedAnswers())
+    mine.advice.clear()  # a student reads this
     with tempfile.TemporaryDirectory() as saved:
         (done,) = grade_all([mine], chapters, Path(saved), Limits(settings.seed, memory_mb=MEMORY_MB), jobs=1)
         wins = list(wins_in(mine, chapters))
         replay_all(wins, Path(saved), Limits(memory_mb=MEMORY_MB), jobs=1)
     done.submission.notes += [f"{win.name}: {win.ruling.result} ({win.ruling.why})" for win in wins]
     got = f"this file is missing. You handed in {mine.handed_in or 'nothing'}"
-    for one in chapters:
+    for one in required(chapters, mine.versions):
         why = Failure(got=got, file=one.piece)
         missing = unchecked(one, one.piece, settings.seed, why)
         done.verdicts[one.key] = done.verdicts.pop(one.key, missing)

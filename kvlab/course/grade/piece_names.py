@@ -8,6 +8,7 @@ from functools import cache
 from kvlab.course.chapters import Chapter
 from kvlab.course.exercises import Exercise, exercises
 from kvlab.course.grade.same_code import parsed, syntax_error
+from kvlab.course.projects.project import MYDB
 from kvlab.text.textfile import text_of
 
 _PIECE = re.compile(r"(.+?)(?:-(\d+)| ?\((\d+)\))?\.py", re.IGNORECASE)
@@ -27,7 +28,9 @@ def all_chapters(named: Sequence[Exercise] = ()) -> list[Exercise]:
 
 
 def _pattern(chapter: Exercise) -> str:
-    """gift_card.py may arrive as gift-card.py."""
+    """gift_card.py may arrive as gift-card.py, and mydb_5.py as mydb05.py. But mydb_10.py isn't mydb_1.py."""
+    if chapter.key in MYDB:
+        return chapter.module.replace("_", "[-_ ]?0?") + r"(?!\d)"
     return chapter.module.lower().replace("_", "[-_ ]?")
 
 
@@ -39,12 +42,19 @@ def _mentioned(name: str, named: Sequence[Exercise]) -> list[Exercise]:
 
 def counts(chapter: Exercise, named: Sequence[Exercise]) -> bool:
     """Return whether a chapter can count. If you name some, only those do. An optional one must be named."""
-    return chapter in named if named else not chapter.optional
+    return chapter in named if named else chapter.key in MYDB or not chapter.optional
 
 
 def chapter_of(name: str, data: bytes, named: Sequence[Exercise] = ()) -> Exercise | None:
     by_name = chapter_meant(name, named) or _without_ending(name, data, named)
+    if says_mydb(name) and is_design(name, data):  # its functions may have the names of a piece's
+        return chapter_named(name, named) or by_name
     return chapter_named(name, named) or chapter_written(data) or by_name
+
+
+def says_mydb(name: str) -> bool:
+    """Return whether this is the name of the reader's database, with or without a chapter."""
+    return re.fullmatch(r"(?!test_|check_).*my[-_ ]?db.*\.py(\.txt)?", name, re.IGNORECASE) is not None
 
 
 def _without_ending(name: str, data: bytes, named: Sequence[Exercise]) -> Exercise | None:
@@ -68,6 +78,8 @@ def chapter_named(name: str, named: Sequence[Exercise] = ()) -> Exercise | None:
     """Return the chapter whose piece has this name, whatever number was added to it."""
     found = _PIECE.fullmatch(name)
     stem = found[1].lower() if found else ""
+    if found and stem == "mydb" and found[2]:  # in mydb-5.py, the number is the chapter
+        stem += found[2]
     return next((one for one in all_chapters(named) if re.fullmatch(_pattern(one), stem)), None)
 
 
@@ -113,4 +125,6 @@ def split_name(name: str, named: Sequence[Exercise] = ()) -> tuple[str, str]:
             return found[1], found[2]
         if found := re.fullmatch(rf"{_pattern(chapter)}[ _.-]+(.+)\.py", name, re.IGNORECASE):
             return found[1], name
+    if found := re.fullmatch(r"(.+?)[ _.-]+(mydb\.py)", name, re.IGNORECASE):
+        return found[1], found[2]
     return "", name

@@ -10,7 +10,9 @@ from collections.abc import Iterator
 from functools import cache
 
 from kvlab.course.exercises import Exercise, ProjectExercise
+from kvlab.course.projects.project import MYDB
 from kvlab.course.released import digest, released
+from kvlab.design.examples import AFTER_CHAPTER, example
 from kvlab.text.textfile import text_of
 
 NODES_MIN = 150
@@ -30,15 +32,38 @@ def is_begun(text: bytes, chapter: Exercise) -> bool:
 
 
 def is_small_repair(text: bytes, chapter: Exercise) -> bool:
-    """Return whether a piece is a case's starter with so few new lines that equal ones mean nothing."""
+    """Return whether a piece adds so few lines to our code that equal ones mean nothing."""
+    if chapter.key in MYDB:
+        return len(own_lines(text)) <= REPAIR_LINES_MAX
     if not _has_a_starter(chapter):
         return False
     return len(_lines_of(text)) - _lines_kept(text, chapter) <= REPAIR_LINES_MAX
 
 
+def given_code(chapter: Exercise) -> str:
+    """Return the code that each student may have from us. In mydb, that's our file of any chapter."""
+    return _our_mydb() if chapter.key in MYDB else chapter.starter_text
+
+
+def own_lines(text: bytes) -> list[str]:
+    """Return the lines of a reader's database that none of our files has."""
+    return [line for line in _lines_of(text) if line.strip() not in _our_mydb_lines()]
+
+
+@cache
+def _our_mydb() -> str:
+    return "\n".join(example(name).read_text(encoding="utf-8") for name in AFTER_CHAPTER)
+
+
+@cache
+def _our_mydb_lines() -> frozenset[str]:
+    """Return them in both layouts: a text with a syntax error keeps its own."""
+    return frozenset(map(str.strip, [*_lines_of(_our_mydb().encode()), *_our_mydb().splitlines()]))
+
+
 def may_be_for(text: bytes, project: Exercise) -> bool:
     """Return whether a design of any name can be work on this project. In a case, it has half the starter."""
-    if not _has_a_starter(project):
+    if project.key in MYDB or not _has_a_starter(project):
         return True
     return 2 * _lines_kept(text, project) >= len(_lines_of(project.starter_text.encode()))
 

@@ -6,6 +6,7 @@ Invariant: nothing here looks at the files of another student.
 import re
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
+from itertools import pairwise
 
 import msgspec
 
@@ -25,15 +26,21 @@ from kvlab.course.grade.piece_names import (
     counts,
     is_design,
     may_be_piece,
+    says_mydb,
 )
-from kvlab.course.grade.same_code import is_begun, may_be_for, syntax_error
+from kvlab.course.grade.same_code import is_begun, may_be_for, own_lines, syntax_error
+from kvlab.course.grade.ways import OTHER_WAY, required
+from kvlab.course.mydb.task import Task
 from kvlab.course.packed import WORKBENCH
 from kvlab.course.progress.file import PROGRESS
+from kvlab.course.projects.project import MYDB
 from kvlab.course.verdict import Key
 from kvlab.errors import UserError, listed
 
 VERSIONS_MAX = 5
 """The most files with one piece in a submission. With more, it may have the work of several students."""
+NO_CHAPTER = "for an unknown chapter"
+"""The result of a file such as mydb.py, until we know more."""
 
 
 class Submission(msgspec.Struct):
@@ -117,16 +124,98 @@ def submission(
             one.result = "another chapter" if named else "not begun"  # unless it's chosen below
             if not named and not counts(chapter, named):
                 one.result = f"counts only with --{chapter.label}"
+    _add_mydb(mine, found, named, answers)
     _add_designs(mine, found, named, answers)
     chapters = [one for one in all_chapters(named) if found[one.key] and counts(one, named)]
     begun = [one for one in chapters if any(is_begun(by.file.content, one) for by in found[one.key])]
     pieces = [file for files in found.values() for file in files]
-    for chapter in chapters if named else begun or chapters[:1]:
+    for chapter in required(chapters, [of.key for of in begun]) if named else begun or chapters[:1]:
         versions = _without_solution(mine, chapter, found[chapter.key])
         _choose(mine, chapter, versions, _strays(mine, chapter, pieces), answers)
         if named and chapter not in begun and mine.pieces[chapter.key].strip():
             mine.notes.append(f"{chapter.piece} is the starter, with nothing written")
+    for chapter in named:
+        _note_other_way(mine, chapter, found, named, has_work=chapter in begun)
+    _note_unchanged_mydb(mine)
     return mine
+
+
+def _note_other_way(
+    mine: Submission,
+    chapter: Exercise,
+    found: Mapping[Key, list[SubmittedFile]],
+    named: Sequence[Exercise],
+    *,
+    has_work: bool,
+) -> None:
+    """Say so if you grade ring.py, and the student has written mydb_3.py, or the other way around."""
+    other = next((of for of in all_chapters(named) if of.key == OTHER_WAY.get(chapter.key)), None)
+    if other is None:
+        return
+    for one in (one for one in found.get(other.key, ()) if not one.chapter):
+        if not is_begun(one.file.content, other):
+            one.result = "not begun" if other in named else one.result
+        elif other not in named:
+            said = f"{one.inside[-1]} isn't graded, because this assignment asks for {chapter.piece}"
+            one.result = f"counts only with --chapter {other.key}"
+            if has_work:
+                mine.notes.append(said)
+            else:
+                what = "/".join(one.file.path)
+                mine.unrecognized[what] = said
+                mine.advice[what] = f". Add `--chapter {other.key}`, or answer `ignore`"
+
+
+def _note_unchanged_mydb(mine: Submission) -> None:
+    """A chapter begins with a copy of the one before. It's graded, because it may do enough already."""
+    for before, key in pairwise(MYDB):
+        if key in mine.versions and mine.versions[key].keys() == mine.versions.get(before, {}).keys():
+            mine.notes.append(f"the file of {key} is the same as that of {before}")
+
+
+def _steps_of_mydb(named: Sequence[Exercise]) -> list[ProjectExercise]:
+    """Return those that count."""
+    return [of for of in named or all_chapters() if isinstance(of, ProjectExercise) and of.key in MYDB]
+
+
+def _lacks_a_chapter(one: SubmittedFile, named: Sequence[Exercise]) -> bool:
+    """Return whether a file such as mydb.py may be for any step of mydb that counts."""
+    name, steps = one.inside[-1], _steps_of_mydb(named)
+    if not (steps and says_mydb(name)):
+        return False
+    meant = chapter_of(name, one.file.content, named)
+    return meant is None or (_may_be_renamed(one) and [meant] != steps)
+
+
+def _may_be_renamed(one: SubmittedFile) -> bool:
+    """Canvas calls a student's second mydb.py mydb-1.py. It renames nothing inside a zip."""
+    is_from_canvas = any(by.system == "canvas" for by in one.upload.students) and len(one.inside) == 1
+    return is_from_canvas and re.fullmatch(r"(?i)mydb-\d+\.py", one.inside[-1]) is not None
+
+
+def _add_mydb(
+    mine: Submission, found: dict[Key, list[SubmittedFile]], named: Sequence[Exercise], answers: SavedAnswers
+) -> None:
+    """Find the chapter of each `mydb.py`: by its folder, by your --chapter, or by a question.
+
+    Its code can't tell: an untouched mydb_6.py is a solution of chapter 5.
+    """
+    steps = _steps_of_mydb(named)
+    has_numbered_files = any(found[key] for key in MYDB)
+    for one in (one for one in mine.files if one.result == NO_CHAPTER):
+        if key := _mydb_folder(one):
+            one.result = "another chapter" if named else "not begun"
+            found[key].append(one)
+        elif len(steps) == 1 and not has_numbered_files and not _may_be_renamed(one):
+            found[steps[0].key].append(one)
+        elif answered := _ask_which(mine, one, steps, answers):
+            one.result = "not begun"  # unless it's chosen
+            found[answered.key].append(one)
+
+
+def _mydb_folder(one: SubmittedFile) -> str:
+    """Return the step of mydb in whose folder the student has put this file, or ""."""
+    return next((folder for folder in one.inside[-2:-1] if folder in MYDB), "")
 
 
 def _add_designs(
@@ -143,9 +232,12 @@ def _add_designs(
     }
     for one in (one for one in mine.files if projects and _is_unnamed_design(one, named)):
         possible = [of for of in projects if one.file.place_in(handouts[of.key]) is None]
+        possible = [of for of in possible if of.key not in MYDB or _mydb_folder(one) in ("", of.key)]
         fitting = [of for of in possible if may_be_for(one.file.content, of)]
         without_work = [of for of in possible if (of.key, one.attempt) not in begun]
         is_the_only_choice = len(projects) == 1 or (len(fitting) == 1 and fitting[0].project.starter)
+        if any(of.key in MYDB for of in fitting):  # any design fits, also one that `kvlab new` has written
+            is_the_only_choice = len(projects) == 1 and bool(own_lines(one.file.content))
         is_from_the_workbench = one.file.path[-2:-1] == (WORKBENCH,)  # each download of the site has those
         left_out = f"{one.inside[-1]} isn't graded, because"
         if not fitting:
@@ -162,6 +254,8 @@ def _add_designs(
 def _is_unnamed_design(one: SubmittedFile, named: Sequence[Exercise]) -> bool:
     name = one.inside[-1]
     if one.result not in ("not a piece", "another chapter") or not is_design(name, one.file.content):
+        return False
+    if _lacks_a_chapter(one, named):  # `_add_mydb` has dealt with it
         return False
     meant = chapter_meant(name, named), chapter_of(name, one.file.content, named)
     return not any(isinstance(of, ProjectExercise) for of in meant)
@@ -221,6 +315,8 @@ def _piece_in(
         one.result = f"not opened: it {file.problem}" if file.problem else "not opened"
         if file.problem and (ARCHIVE.search(name) or re.search(r"(?i)\.(py|7z|rar|gz|ipynb)\b", name)):
             mine.unrecognized[path] = f"{name} {file.problem}"
+    elif _lacks_a_chapter(one, named):
+        one.result = NO_CHAPTER
     elif not (chapter := chapter_of(name, file.data, named)):
         one.result = "not a piece"
     elif ".py" in name.lower() or not syntax_error(file.data):
@@ -233,12 +329,16 @@ def _piece_in(
 
 def _without_solution(mine: Submission, chapter: Exercise, found: list[SubmittedFile]) -> list[SubmittedFile]:
     """Leave out what `kvlab solution 3 > solution.py` has saved next to the student's own piece."""
-    if isinstance(chapter, ProjectExercise):
+    if not isinstance(chapter, ProjectExercise):
+        solution = chapter.file("solution.py")
+    elif isinstance(chapter.project, Task):
+        solution = chapter.project.solution_file
+    else:
         return found
     has_own, kept = any(chapter_named(one.inside[-1]) for one in found), []
     for one in found:
         is_extra = has_own and not chapter_named(one.inside[-1])
-        if is_extra and one.file.content.split() == chapter.file("solution.py").read_bytes().split():
+        if is_extra and one.file.content.split() == solution.read_bytes().split():
             one.result = "kvlab's own"
             mine.notes.append(f"{one.inside[-1]} isn't graded, because it's kvlab's solution")
         else:

@@ -22,6 +22,7 @@ from kvlab.course.grade.archives import File, as_text
 from kvlab.course.grade.batch import Limits, fingerprint
 from kvlab.course.grade.owners import SubmittedFile
 from kvlab.course.grade.submissions import Submission
+from kvlab.course.grade.ways import OTHER_WAY
 from kvlab.course.released import is_given
 from kvlab.text.textfile import text_of
 from kvlab.world.imports import same_imports
@@ -60,11 +61,15 @@ class Win(msgspec.Struct):
 def wins_in(mine: Submission, named: Sequence[Exercise]) -> Iterator[Win]:
     """Yield a student's games: those of the exercises that you have `named`, or else all."""
     known = [of for of in (*named, *exercises().values()) if of.has_level or isinstance(of.key, int)]
+    # mydb-3 has the game of chapter 3.
+    keys = {key for of in named for key in (of.key, OTHER_WAY.get(of.key))}
     for one in (one for one in mine.files if one.is_game):
         of = _exercise_of(one.file, known)
         if of is None and one.inside[-3:-2] == ("projects",):  # of a teacher's case that isn't graded now
             continue
-        if of is not None and ((named and of not in named) or is_given(of, SAVED, text_of(one.file.content))):
+        if of is not None and (
+            (named and of.key not in keys) or is_given(of, SAVED, text_of(one.file.content))
+        ):
             continue
         yield Win(mine, one, of)
 

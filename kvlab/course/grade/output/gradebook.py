@@ -14,6 +14,8 @@ from kvlab.course.grade.edited_results import Results
 from kvlab.course.grade.gathering import Gathered
 from kvlab.course.grade.names import Student, words
 from kvlab.course.grade.sheet import as_csv, number_in, safe, written
+from kvlab.course.grade.ways import OTHER_WAY, best_score, one_for_each_chapter
+from kvlab.course.projects.project import MYDB
 from kvlab.course.verdict import Key
 from kvlab.errors import UserError, listed
 
@@ -30,7 +32,8 @@ SYSTEMS = {
 of a sum doesn't, the name of a new column, and what the system does with such a one."""
 _ADDED = r"(\(\d+\)|\[Total Pts.*|\|\d+|Points Grade.*)$"
 """What the systems add to the name of an assignment."""
-FILES = [f"{name or 'grades'}{part}.csv" for name in SYSTEMS for part in ("", "-chapter-*", "-project-*")]
+_PARTS = ("", "-chapter-*", "-project-*", "-mydb-*")
+FILES = [f"{name or 'grades'}{part}.csv" for name in SYSTEMS for part in _PARTS]
 Chosen = dict[Key, str]  # the column of each chapter
 Advice = tuple[list[str], list[str]]  # what to do with the files, and what needs a person
 
@@ -43,7 +46,8 @@ def chosen_columns(book: ClassList | None, chapters: list[Exercise], wanted: Seq
             raise UserError("--column needs your gradebook as the class list. Give one for each --chapter")
         free = [one for one in book.columns[max(book.who) + 1 :] if re.search(SYSTEMS[book.system][1], one)]
         fit = [text] if text in free else [head for head in free if text.casefold() in head.casefold()]
-        if len(fit) != 1 or fit[0] in found.values():
+        taken = [head for key, head in found.items() if key != OTHER_WAY.get(chapters[place].key)]
+        if len(fit) != 1 or fit[0] in taken:
             raise UserError(f"which column is {text!r}? Choose one of these: {'; '.join(free) or 'none'}")
         found[chapters[place].key] = fit[0]
     return found
@@ -94,10 +98,16 @@ def write_grades(
         said = f"Moodle takes one grade, and chapters {listed(str(one.key) for one in chapters)} are here"
         return [], [f"Which chapters count? {said}. Name each with `--chapter`"]
     if book.grade is not None:
-        return _worksheet(results, book, book.grade, done, sum(chapter.points for chapter in chapters))
+        return _worksheet(results, book, book.grade, done, chapters)
     columns, questions = {}, []
+    sharing = [of for of in chapters if [*chosen.values()].count(chosen.get(of.key, "")) > 1]
+    chapters = [of for of in chapters if of not in sharing or of in one_for_each_chapter(sharing)]
     for chapter in chapters:
-        column, question = _column_for(book, chapter, done, chosen)
+        scores = {
+            one.submission.student: best_score(chapter, [chapter, *sharing], one.scores) for one in done
+        }
+        points = {student: score for student, score in scores.items() if score is not None}
+        column, question = _column_for(book, chapter, points, chosen)
         if column.grades and question:
             questions.append(question)
         elif column.grades:
@@ -105,11 +115,12 @@ def write_grades(
     return _write_columns(results, book, columns, is_whole=len(columns) == len(chapters)), questions
 
 
-def _column_for(book: ClassList, chapter: Exercise, done: list[Graded], chosen: Chosen) -> tuple[Column, str]:
+def _column_for(
+    book: ClassList, chapter: Exercise, points: Mapping[Student, float], chosen: Chosen
+) -> tuple[Column, str]:
     """Return a chapter's column, and a question unless it's certain. `Chapter 10`, `Leader` and `Chapter 10:
     Leader` are, unless an import would change their grades. `Discussion Leader` isn't."""
     number = chapter.key
-    points = {one.submission.student: one.scores[number] for one in done if number in one.scores}
     if number in chosen:
         return Column(book, chosen[number], points, chapter.points), ""
     _, mark, new, _ = SYSTEMS[book.system]
@@ -121,6 +132,8 @@ def _column_for(book: ClassList, chapter: Exercise, done: list[Graded], chosen: 
     title = rf"\b({called}|{re.escape(chapter.title)})\b"
     fit = [head for head in book.columns if mark and re.search(mark, head) and re.search(title, head, re.I)]
     exact = [head for head in fit if not words(re.sub(f"{title}|{_ADDED}", "", head, flags=re.I))]
+    if number in MYDB:  # the title alone may be that of the chapter's piece
+        exact = [head for head in exact if re.search(called, head, re.I)]
     column = Column(
         book,
         exact[0] if exact else new.format(chapter.label.capitalize(), chapter.title),
@@ -180,12 +193,17 @@ def _table(book: ClassList, columns: Sequence[Column]) -> Iterator[list[str]]:
         yield [*who, *(one.grades[student] for one in columns), *last.values()]
 
 
-def _worksheet(results: Results, book: ClassList, at: int, done: list[Graded], whole: int) -> Advice:
+def _worksheet(
+    results: Results, book: ClassList, at: int, done: list[Graded], named: list[Exercise]
+) -> Advice:
     """Fill in Moodle's grading worksheet with the sum of all chapters. Here, Moodle skips an empty cell."""
     if not _most_points(book, book.columns[at]):
         return [], ["This assignment has a scale, so Moodle would skip points. Set its grade type to Point"]
-    totals = {one.submission.student: sum(one.scores.values()) for one in done}
-    sums = Column(book, book.columns[at], totals, whole)
+    counted = one_for_each_chapter(named)
+    totals = {
+        one.submission.student: sum(best_score(of, named, one.scores) or 0 for of in counted) for one in done
+    }
+    sums = Column(book, book.columns[at], totals, sum(of.points for of in counted))
     grades = {one: sums.grades.get(one, row[at]) for one, row in book.rows.items()}
     rows = [[*map(safe, row[:at]), grades[one], *row[at + 1 :]] for one, row in book.rows.items()]
     return [

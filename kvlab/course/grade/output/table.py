@@ -7,7 +7,7 @@ import msgspec
 from kvlab.course.exercises import Exercise, ProjectExercise, label, short_label
 from kvlab.course.grade.batch import Graded
 from kvlab.course.grade.names import Student, plain
-from kvlab.course.grade.same_code import code_of, is_begun, is_small_repair, structure_of
+from kvlab.course.grade.same_code import code_of, given_code, is_begun, is_small_repair, structure_of
 from kvlab.course.grade.sheet import Rows, number_in, written
 from kvlab.course.grade.submissions import Submission
 from kvlab.course.reports import problem
@@ -48,10 +48,10 @@ def alike(submissions: Sequence[Submission], chapters: Sequence[Exercise]) -> It
         for one in submissions:
             piece = one.pieces.get(chapter.key, b"")
             if is_begun(piece, chapter) and not is_small_repair(piece, chapter):
-                same.setdefault(structure_of(piece, chapter.starter_text), []).append(one)
+                same.setdefault(structure_of(piece, given_code(chapter)), []).append(one)
         for structure, found in same.items():
             one_group = any({one.student for one in found} <= file.group for file in found[0].files)
-            is_solution = structure == structure_of(solution, chapter.starter_text)
+            is_solution = structure == structure_of(solution, given_code(chapter))
             if is_solution or (len(found) > 1 and not one_group):
                 codes = {code_of(one.pieces[chapter.key]) for one in found}
                 exact = codes == {code_of(solution)} if is_solution else len(codes) == 1

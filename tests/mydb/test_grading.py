@@ -1,0 +1,167 @@
+"""Grade the steps of the reader's own database, also in a class in which some write pieces."""
+
+import json
+import zipfile
+from pathlib import Path
+
+import pytest
+
+from kvlab.course.exercises import exercise, mydb
+from kvlab.course.grade import one_submission
+from kvlab.course.grade.autograder import write_autograder, write_wheel
+from kvlab.errors import UserError
+from tests.helpers.classes import OUT, answer, asked, grade, packed, points, rows, said
+
+__all__ = ["grade"]  # a fixture
+
+RING, OURS_5 = exercise(3), mydb(6).starter_text
+BOTH = ("--chapter", "3", "--chapter", "mydb-3", "--out", "reports")
+
+
+def design(score, more=""):
+    return f"import kvlab\nclass Db{score}(kvlab.Node):\n    async def put(self, k, v): ...\n{more}\n#{score}"
+
+
+def only(key):
+    return "--chapter", key, "--out", "reports"
+
+
+def scores(done):
+    students = map(json.loads, done.stdout.splitlines())
+    return {one["student"]: {key: of["score"] for key, of in one["chapters"].items()} for one in students}
+
+
+MIXED = {
+    "Ann Lee/ring.py": f"a = 1 #{RING.points}",
+    "Ben Roe/chapters/03_ring/ring.py": RING.starter_text,
+    "Ben Roe/mydb/mydb-3/mydb_3.py": design(mydb(3).points),
+    "Cy Doe/ring.py": "a = 2 #1",
+    "Cy Doe/mydb_3.py": design(mydb(3).points, "x = 1"),
+}
+
+
+@pytest.mark.parametrize("options", [(), BOTH])
+def test_each_student_gets_points_for_what_they_have_written(grade, options):
+    done, most = grade(MIXED, "", "--json", *options), mydb(3).points
+    assert done.exit_code == 0
+    assert scores(done) == {
+        "Ann Lee": {"3": RING.points}, "Ben Roe": {"mydb-3": most}, "Cy Doe": {"3": 1, "mydb-3": most},
+    }  # fmt: skip
+    assert "missing" not in (OUT / "feedback/Ben Roe.gradescope.json").read_text()
+
+
+@pytest.mark.parametrize(
+    ("key", "question", "note"),
+    [("3", "Ben Roe/mydb/mydb-3/mydb_3.py", "mydb_3.py"), ("mydb-3", "Ann Lee/ring.py", "ring.py")],
+)
+def test_work_of_the_other_way_is_a_question_and_next_to_other_work_a_note(grade, key, question, note):
+    done = grade(MIXED, "", *only(key))
+    assert (done.exit_code, asked()) == (1, [question])
+    assert f"Cy Doe: {note} isn't graded" in said(done)
+    answer("ignore")
+    assert grade(MIXED, "", *only(key)).exit_code == 0
+
+
+def canvas(column):
+    students = "".join(f"{name},{at},A,\n" for at, name in enumerate(["Ann Lee", "Ben Roe", "Cy Doe"], 101))
+    return f"Student,ID,Section,{column}\n    Points Possible,,,10\n{students}"
+
+
+def test_shared_column_gets_the_larger_share(grade):
+    assert grade(MIXED, canvas("Lab 3 (7)"), *BOTH, "--column", "Lab 3", "--column", "Lab 3").exit_code == 0
+    assert [row[3:] for row in rows(OUT / "canvas.csv")] == [["Lab 3 (7)"], *[["10"]] * 4]
+
+
+def test_column_must_have_the_step_s_name_and_not_only_its_title(grade):
+    assert "Which column is for mydb-3?" in said(grade(MIXED, canvas(f"{mydb(3).title} (7)"), *BOTH))
+    grade(MIXED, canvas("mydb 3 (7)"), *BOTH)
+    assert [row[3] for row in rows(OUT / "canvas-mydb-3.csv")] == ["mydb 3 (7)", "10", "10", "10"]
+
+
+def test_moodle_s_one_grade_counts_a_chapter_once(grade):
+    sheet = "Identifier,Full name,Status,Grade,Maximum Grade,Grade can be changed\n"
+    for at, name in enumerate(["Ann Lee", "Ben Roe", "Cy Doe"], 101):
+        sheet += f"Participant {at},{name},Submitted,,100.00,Yes\n"
+    grade(MIXED, sheet, *BOTH)
+    assert [*points("moodle.csv", 3).values()] == ["100"] * 3
+
+
+@pytest.mark.parametrize(
+    "name",
+    ["mydb-5.py", "MyDB05.py", "mydb_5 (1).py", "mydb_5-1.py", "mydb_5_new.py", "mydb_5", "mydb-5/mydb.py"],
+)
+def test_name_says_the_chapter_also_if_the_functions_are_those_of_a_piece(grade, name):
+    functions = "".join(f"def {one}(): ...\n" for one in exercise(4).asked) if ".py" in name else ""
+    assert scores(grade({f"ann/{name}": design(2, functions)}, "", "--json")) == {"ann": {"mydb-5": 2}}
+
+
+@pytest.mark.parametrize("name", ["ann/mydb.py", "ann_mydb.py", "ann/mine.py", "ann_10123_7654321_mydb-5.py"])
+def test_only_chapter_takes_a_file_without_a_certain_one(grade, name):
+    assert scores(grade({name: design(2)}, "", "--json", *only("mydb-5"))) == {"ann": {"mydb-5": 2}}
+
+
+@pytest.mark.parametrize(
+    ("files", "options"),
+    [
+        ({"ann/mydb.py": design(2)}, ()),
+        ({"ann/mydb.py": design(2)}, only("mydb")),
+        ({"ann/mydb_10.py": design(2)}, ()),
+        ({"ann_10123_7654321_mydb-1.py": design(2)}, ()),  # Canvas's name for a second mydb.py
+        ({"ann/mydb.py": design(2), "ann/mydb_4.py": design(1)}, only("mydb-5")),
+        ({"ann/dynamo.py": f"{OURS_5}#2"}, only("mydb-5")),
+    ],
+)
+def test_file_that_may_be_for_another_chapter_is_a_question(grade, files, options):
+    assert scores(grade(files, "", "--json", *options)) == {"ann": {}}
+    answer("mydb-5")
+    done = grade(files, "", "--json", *options)
+    assert (done.exit_code, scores(done)) == (0, {"ann": {"mydb-5": 2}})
+
+
+@pytest.mark.parametrize("options", [(), only("mydb-5")])
+@pytest.mark.parametrize("name", ["mydb_6.py", "mydb-6/mydb.py", "mydb-6/old.py", "mydb_5_solution.py"])
+def test_our_file_next_to_the_student_s_earns_nothing(grade, name, options):
+    files = {"ann/mydb_5.py": design(0), f"ann/{name}": OURS_5}
+    assert scores(grade(files, "", "--json", *options)) == {"ann": {"mydb-5": 0}}
+    assert [*points("files.csv", 3).values()].count("graded") == 1
+    assert "another version" not in points("files.csv", 3).values()
+
+
+def test_zip_of_a_workspace_has_all_steps_of_one_student(grade):
+    work = {f"kv/mydb/mydb-{number}/mydb_{number}.py": design(2) for number in (1, 2)}
+    done = grade({"ann.zip": packed(work)}, "", "--chapter", "mydb")
+    assert rows(OUT / "mydb/table.csv")[1][:5] == ["ann", "", "2", "2", ""]
+    assert "the file of mydb-2 is the same as that of mydb-1" in said(done)
+
+
+@pytest.mark.parametrize(("own", "is_named"), [(0, False), (10, False), (11, True)])
+def test_only_lines_that_are_not_ours_make_equal_code(grade, own, is_named):
+    text = mydb(9).starter_text + "".join(f"x{number} = 1\n" for number in range(own))
+    done = grade({"ann/mydb_5.py": text, "ben/mydb_5.py": text})
+    assert ("has the same code" in said(done)) is is_named
+
+
+@pytest.mark.usefixtures("grade")
+def test_autograder_takes_either_way_and_names_a_file_that_it_leaves_out():
+    Path("mydb_3.py").write_text(design(2))
+    either = one_submission.grade(Path(), one_submission.Settings("github", (3, "mydb-3")))
+    assert (either.scores, either.faults) == ({"mydb-3": 2}, [])
+    piece = one_submission.grade(Path(), one_submission.Settings("gradescope", (3,)))
+    assert piece.faults == ["mydb_3.py isn't graded, because this assignment asks for ring.py"]
+    with pytest.raises(UserError, match="an assignment for each"):
+        write_autograder("gradescope", [RING, mydb(3)], 1, Path())
+
+
+@pytest.mark.long
+def test_autograder_brings_the_starters(tmp_path):
+    with zipfile.ZipFile(write_wheel(tmp_path)) as wheel:
+        assert f"kvlab/docs/designs/{mydb(1).project.starter}" in wheel.namelist()
+
+
+@pytest.mark.processes
+def test_our_file_of_the_chapter_before_earns_no_points(tmp_path):
+    for number in (1, 2):
+        (tmp_path / f"mydb_{number}.py").write_text(mydb(2).starter_text)
+    done = one_submission.grade(tmp_path, one_submission.Settings("gradescope", ("mydb-1", "mydb-2"), 4711))
+    assert done.scores == {"mydb-1": mydb(1).points, "mydb-2": 0}
+    assert not any(check.scenario for check in done.verdicts["mydb-1"].checks)  # it has the secret seed
