@@ -24,6 +24,8 @@ MOVED = {
     **{f"kvlab.own.{name}": f"kvlab.usercode.{name}" for name in ("files", "guard", "host")},
     **{f"kvlab.{name}": f"kvlab.text.{name}" for name in ("quoting", "textfile", "wrapping")},
     "kvlab.answer": "kvlab.cluster",
+    "kvlab.cli.card": "kvlab.course.finale.card",
+    "kvlab.design.placing": "kvlab.design.marks",
     "kvlab.doctor": "kvlab.cli.doctor",
     "kvlab.fuzz.pricks": "kvlab.fuzz.attack.reactions",
     "kvlab.lab.state": "kvlab.course.progress.state",

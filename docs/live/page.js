@@ -38,6 +38,7 @@ if (document.querySelector("[data-lab]")) {
 if (document.querySelector("[data-exercise]")) import("./exercises/exercise.js");
 if (document.querySelector("[data-workbench]")) import("./exercises/workbench.js");
 if (document.querySelector(".kv-days")) import("./figures/days.js");
+if (document.querySelector("[data-finale]")) import("./exercises/finale.js");
 showProgress();
 addButtons(document.querySelector("article"));
 Promise.allSettled(alive).then(offline); // it downloads the whole book, and would delay the figures

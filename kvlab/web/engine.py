@@ -36,6 +36,10 @@ def _made(name: str) -> Any:
         from kvlab.web.workbench import Workbench  # it needs the part `source`, too
 
         return Workbench()
+    if name == "finale":
+        from kvlab.web.finale import Finale
+
+        return Finale()
     if name == "game":
         from kvlab.web.game import Game  # only now: a figure shouldn't wait for its imports
 

@@ -51,26 +51,30 @@ PRINTS_MAX = 200
 class Workbench:
     """An answer with a `problem` says why the reader's code can't run, and in which `line`."""
 
+    file, plan = FILE, PLAN
+
     def __init__(self) -> None:
         self._prints: deque[e.Said] = deque(maxlen=PRINTS_MAX)
 
     def save(self, text: str) -> dict[str, Any]:
         """Take this text as the design from now on."""
-        if not FILE.exists() or FILE.read_bytes() != text.encode():
-            FILE.write_bytes(text.encode())
+        if not self.file.exists() or self.file.read_bytes() != text.encode():
+            self.file.write_bytes(text.encode())
         try:
-            declared(FILE)
+            declared(self.file)
         except KvlabError as error:
-            return _problem(error)
-        return next(({"warning": str(one)} for one in WARNINGS.get(FILE.absolute(), ())), {})
+            return problem_of(error)
+        return next(({"warning": str(one)} for one in WARNINGS.get(self.file.absolute(), ())), {})
 
     def begin(self) -> dict[str, Any]:
         try:
-            nodes = NODES_TO_PLACE if stages.find(declared(FILE)).places else NODES
-            plan = replace(PLAN, config={"nodes": nodes}, on_print=self._prints.append)
-            self._figure = DesignFigure(plan, FILE.absolute())
+            nodes = NODES_TO_PLACE if stages.find(declared(self.file)).places else NODES
+            plan = replace(
+                self.plan, config={"nodes": nodes} | self.plan.config, on_print=self._prints.append
+            )
+            self._figure = DesignFigure(plan, self.file.absolute())
         except KvlabError as error:
-            return _problem(error) | self._printed()
+            return problem_of(error) | self._printed()
         if (fault := self._figure.fault) is not None:
             return {"problem": fault.error, "line": fault.line} | self._printed()
         return self._figure.begin() | self._printed()
@@ -88,29 +92,29 @@ class Workbench:
 
         If they leave a promise undecided, `inconclusive` says so.
         """
-        runs, tally = 0, FuzzTally(stages.find(declared(FILE)))
-        for judged in hunt(search(hurried(declared(FILE)), [seed])):
+        runs, tally = 0, FuzzTally(stages.find(declared(self.file)))
+        for judged in hunt(search(hurried(declared(self.file)), [seed])):
             if judged.kind is Kind.OURS:
                 return {"runs": runs, "headline": judged.headline}
             if judged.failed:
-                replay = f"kvlab fuzz {FILE} --seeds {seed}..{seed}"
-                return {"runs": runs, "headline": judged.headline} | _failure(judged, replay)
+                replay = f"kvlab fuzz {self.file} --seeds {seed}..{seed}"
+                return {"runs": runs, "headline": judged.headline} | failure_of(judged, replay, self.file)
             runs += judged.kind is Kind.HOLDS
             tally.add(judged)
         return {"runs": runs} | ({"inconclusive": tally.inconclusive} if tally.inconclusive else {})
 
     def day(self, number: int) -> dict[str, Any]:
         """Return the day's `lines`. If it fails, add its `headline`, and if we can, `why` and `film`."""
-        lines = day_text(number, str(FILE))
+        lines = day_text(number, str(self.file))
         self._prints.clear()
         try:
-            with Guard([FILE.absolute()]):
+            with Guard([self.file.absolute()]):
                 failure = self._failure_of_day(rehearsed(lines, f"day {number}"))
         except ScriptError as error:
             first = error.problems[0]
             failure = {"headline": f"`{first.line}` can't run: {first.message}"}
         except KvlabError as error:
-            return _problem(error) | self._printed()
+            return problem_of(error) | self._printed()
         return {"lines": lines} | failure | self._printed()
 
     def _failure_of_day(self, scenario: Scenario) -> dict[str, Any]:
@@ -134,32 +138,32 @@ class Workbench:
         found = {"line": faults[0].line if faults else 0}
         why = explain(scenario)
         if isinstance(why, Explanation):
-            return found | _with_steps(scenario, why)
+            return found | _with_steps(scenario, why, self.file)
         return found | {"headline": f"{headline.rstrip('.')}. {why or ''}".strip()}
 
 
-def _problem(error: KvlabError) -> dict[str, Any]:
+def problem_of(error: KvlabError) -> dict[str, Any]:
     return {"problem": str(error), "line": error.line if isinstance(error, PieceError) else 0}
 
 
-def _with_steps(scenario: Scenario, why: Explanation) -> dict[str, Any]:
-    steps = steps_of(why, FILE.read_text(encoding="utf-8"))
+def _with_steps(scenario: Scenario, why: Explanation, file: Path) -> dict[str, Any]:
+    steps = steps_of(why, file.read_text(encoding="utf-8"))
     return {"headline": why.headline, "film": film_of(scenario, why), "why": steps}
 
 
-def _failure(judged: Judged, replay: str) -> dict[str, Any]:
+def failure_of(judged: Judged, replay: str, file: Path) -> dict[str, Any]:
     """A crash has a `line`. A run that doesn't repeat has no film. A node that can't start is a `problem`."""
     found: dict[str, Any] = {"diagram": report.counterexample(judged, replay, diagram=True)}
     scenario = judged.plan.scenario()
     no_steps = judged.no_steps
     try:
-        with Guard([FILE.absolute()]):
+        with Guard([file.absolute()]):
             if judged.why:
-                found |= _with_steps(scenario, judged.why)
+                found |= _with_steps(scenario, judged.why, file)
             elif judged.repeats:
                 run.play(scenario, SimWorld(judged.plan.config()))
     except KvlabError as error:
-        return _problem(error)
+        return problem_of(error)
     except Exception as error:  # the diagram still shows the failure
         no_steps = NoSteps.after(error)
     if no_steps is not None:

@@ -4,6 +4,7 @@ import { EXAMPLES as FINISHED, UNFINISHED } from "../chapters.js";
 import { fitToScreen } from "./split.js";
 import { backupOffer } from "./backup.js";
 import "./earlier.js";
+import "./own-cluster.js";
 import { editorIn, loadEditor, mark } from "./editor.js";
 import { Engine } from "../engine/engine.js";
 import { screen } from "../figures/film.js";
@@ -22,26 +23,6 @@ function lastChanged() {
     changed = EXAMPLES.filter((name) => kept(designKey(name)).text !== undefined);
   return changed.sort((a, b) => at(b) - at(a))[0];
 }
-
-/** The picture of the reader's node. The workbench says how far Python has loaded. */
-class OwnCluster extends customElements.get("kv-cluster") {
-  progress() {}
-
-  async ask(method, details) {
-    const answer = await super.ask(method, details);
-    this.closest("kv-workbench")?.showPrints(answer.printed);
-    return answer;
-  }
-
-  disconnectedCallback() {
-    this.pause();
-  }
-
-  fit() {
-    if (this.isConnected) super.fit();
-  }
-}
-customElements.define("kv-own-cluster", OwnCluster);
 
 class Workbench extends HTMLElement {
   engine = new Engine({});

@@ -8,7 +8,7 @@ const step = ({ at_ms, text, line, code }) =>
   `<li><button type="button"><span class="kv-ms">${Math.round(at_ms)} ms</span> <span>${escapeHtml(text)}</span>` +
   `${line ? `<code>${line}  ${escapeHtml(code)}</code>` : ""}</button></li>`;
 
-/** Return the element for this explanation. `film` is its <kv-film>, and `editor` has the reader's code. */
+/** Return the element for this explanation. `film` is its <kv-film>, and `editor` has the reader's code, if the page has one. */
 export function stepsOf({ legend, steps, ending: [heading, ...rows] }, film, editor) {
   const element = document.createElement("div");
   element.className = "kv-why";
@@ -31,7 +31,7 @@ export function stepsOf({ legend, steps, ending: [heading, ...rows] }, film, edi
     film.seek(number === steps.length - 1 ? film.film.length : times()[number]);
     show(number); // several steps can share a moment
     choosing = false;
-    mark(editor, editor.session.getLine(line - 1).trim() === code ? line : 0, text, "info"); // unless it's been edited
+    if (editor) mark(editor, editor.session.getLine(line - 1).trim() === code ? line : 0, text, "info"); // unless it's been edited
   }
 
   const times = () => film.film.scenes.at(-1).said.slice(1).map(({ from }) => from);

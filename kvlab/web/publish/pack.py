@@ -33,6 +33,7 @@ from pathlib import Path
 
 from kvlab.course import pieces
 from kvlab.course.exercises import exercises as every_exercise
+from kvlab.course.finale.card import LETTERS
 from kvlab.design.examples import EXAMPLES, example, growth_folder
 from kvlab.web import exercises
 from kvlab.web.publish import openings, small_library
@@ -62,6 +63,7 @@ LEFT_OUT = (
 ONLY_TO_WORK = (
     *("cluster.py", "course/adapters/", "course/grade/", "course/runner/", "lab/", "scorecard.py"),
     *("web/cluster/explained.py", "web/exercises.py", "web/own.py", "web/terminal.py", "web/workbench.py"),
+    *("course/finale/", "web/finale.py"),
     *("web/no_keyboard.py", "game/proofreading.py", "game/defense/proofreading.py"),
 )
 """Parts that neither a figure nor the game imports, only the pages that run the reader's code."""
@@ -222,6 +224,7 @@ def files_of(name: str) -> dict[str, bytes]:
     if name == "source":  # the reader's code must fit these
         beside += [chapter.starter for chapter in pieces.chapters().values()]
         beside += chapters.glob("projects/released/*.toml")
+        found[LETTERS.relative_to(ROOT).as_posix()] = LETTERS.read_bytes()
         beside += growth_folder().glob("*.scenario")
     if name == "course":
         for pattern in (

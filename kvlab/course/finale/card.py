@@ -17,6 +17,8 @@ import msgspec
 
 from kvlab.config import OwnCode
 from kvlab.course.chapters import chapters
+from kvlab.course.finale.attack import Survived
+from kvlab.design.examples import AFTER_CHAPTER, example
 from kvlab.errors import UserError
 
 WIDTH, HEIGHT = 1200, 630
@@ -47,13 +49,25 @@ class Card(msgspec.Struct, frozen=True):
     """What a card shows."""
 
     survived: int
-    """The seeds with which the store kept its promises."""
+    """The bad days on which the store kept its promises."""
     struck: Mapping[str, int]
     """What happened to the cluster meanwhile, by `fault_name`."""
     parts: Mapping[str, str]
     """Each part of the store, and whose it is: "mine", "in part" or "kvlab's"."""
     command: str
     """The command that made the card."""
+    middle: tuple[str, str] | None = None
+    """The two lines inside the ring. Without them, it says how many parts are the reader's."""
+
+
+def design_card(survived: Survived, text: str, nodes: int, command: str) -> Card:
+    """Return the card of a file. No run shows which ideas are in it, so the ring has only its servers."""
+    ours = "\n".join(example(name).read_text(encoding="utf-8") for name in AFTER_CHAPTER)
+    known, lines = {"", *map(str.strip, ours.splitlines())}, text.splitlines()
+    own = sum(line.strip() not in known for line in lines)
+    whose = f"{own:,} not from the book" if own else "all from the book"
+    servers = {f"server n{number}": "mine" for number in range(1, nodes + 1)}
+    return Card(survived.days, survived.struck, servers, command, (f"{len(lines):,} lines", whose))
 
 
 def parts_of(stage: int, own: OwnCode) -> dict[str, str]:
@@ -71,10 +85,8 @@ def parts_of(stage: int, own: OwnCode) -> dict[str, str]:
     return found
 
 
-def require_card(path: Path, own: OwnCode | None) -> None:
+def require_card(path: Path) -> None:
     """Find out before a long run whether it can end with a card. Raises UserError or OSError."""
-    if own is None:
-        raise UserError("--card shows the pieces that you wrote. Add --mine")
     if path.suffix.lower() != ".svg":
         raise UserError(f"the card is an SVG picture. Give it a name that ends in .svg, not {path.name}")
     new = not path.exists()
@@ -95,6 +107,7 @@ def drawn(card: Card) -> str:
             f'<rect width="{WIDTH}" height="{HEIGHT}" fill="{GROUND}"/>',
             *_story(card),
             *_ring(card.parts),
+            *_middle(card),
             "</svg>\n",
         ]
     )
@@ -146,17 +159,24 @@ def _ring(parts: Mapping[str, str]) -> Iterator[str]:
     count = len(parts)
     turns = [2 * math.pi * index / count for index in range(count)]
     places = [(MIDDLE_X + ACROSS * math.sin(turn), MIDDLE_Y - ALONG * math.cos(turn)) for turn in turns]
-    cables = {frozenset((one, (one + far) % count)) for one in range(count) for far in (1, 2)}
+    reach = (1, 2) if count > 6 else (1,)  # in a small ring, the longer cables would cross the text
+    cables = {frozenset((one, (one + far) % count)) for one in range(count) for far in reach}
     for a, b in sorted(sorted(cable) for cable in cables if len(cable) == 2):
         (x1, y1), (x2, y2) = places[a], places[b]
         yield f'<path d="M{x1:.0f} {y1:.0f}L{x2:.0f} {y2:.0f}" stroke="{LINE}" stroke-width="2"/>'
     for index, ((name, whose), (x, y)) in enumerate(zip(parts.items(), places, strict=True)):
         yield _part(round(x - PART_W / 2), round(y - PART_H / 2), name, whose, SERVERS[index])
-    mine = sum(whose == "mine" for whose in parts.values())
+
+
+def _middle(card: Card) -> Iterator[str]:
+    count, mine = len(card.parts), sum(whose == "mine" for whose in card.parts.values())
     if count > 1:
-        said = f"all {count}" if mine == count else f"{mine} of {count}"
+        said, below = card.middle or (
+            f"all {count}" if mine == count else f"{mine} of {count}",
+            "parts are mine",
+        )
         yield _text(MIDDLE_X, MIDDLE_Y + 4, said, 48, 800, text_anchor="middle", letter_spacing="-1.5")
-        yield _text(MIDDLE_X, MIDDLE_Y + 34, "parts are mine", 20, fill=MUTED, text_anchor="middle")
+        yield _text(MIDDLE_X, MIDDLE_Y + 34, below, 20, fill=MUTED, text_anchor="middle")
 
 
 def _part(x: int, y: int, name: str, whose: str, color: str) -> str:

@@ -1,0 +1,104 @@
+// The finale (kvlab/web/finale.py): the fuzzer attacks the reader's database, a shop runs on it, and it gets a card.
+// The reader's code may hang Python. So it runs only when they press a button, and in a worker that the page can end.
+import "./own-cluster.js";
+import { Engine } from "../engine/engine.js";
+import { screen } from "../figures/film.js";
+import { stepsOf } from "../figures/steps.js";
+import { megabytes } from "../text.js";
+import { kept, note, ownCode } from "../work.js";
+
+const CHAPTER = 9, STEP = "mydb-9", EDITOR = `../exercises/?chapter=${STEP}`;
+const place = (name) => document.querySelector(`[data-finale=${name}]`);
+
+/** Return what the reader has built: the `text` of their last file, or else their `pieces`, or nothing. */
+function built() {
+  const { text } = kept(STEP), pieces = ownCode(CHAPTER)?.pieces;
+  if (text !== undefined) return { text };
+  return pieces && { pieces };
+}
+
+/** Put a button here that runs `work`, with a line for its news and room for its result. */
+function offer(where, label, work) {
+  where.innerHTML = `<div class="kv-controls"><button type="button" class="kv-main">${label}</button>
+    <button type="button" class="kv-reset" hidden>Stop</button></div>
+    <p class="kv-verdict" role="status"></p><div class="kv-room"></div>`;
+  const [start, stop] = where.querySelectorAll("button"), room = where.querySelector(".kv-room"), engine = new Engine({});
+  const say = (text) => (where.querySelector(".kv-verdict").textContent = text);
+  const ask = async (method, details) => {
+    const answer = await engine.ask("finale", method, details);
+    if (answer.problem) throw new Error(answer.problem);
+    return answer;
+  };
+  engine.watch(({ state, loaded, total }) => {
+    if (state === "loading" && total) say(`Loading Python: ${megabytes(loaded)} of ${megabytes(total)} MB`);
+  });
+  stop.addEventListener("click", () => engine.end("You stopped it."));
+  start.addEventListener("click", async () => {
+    [start.disabled, stop.hidden] = [true, false];
+    room.replaceChildren();
+    say("Your database is starting …");
+    try {
+      await work({ ask, say, room, engine });
+    } catch ({ message }) {
+      say(message);
+    }
+    [start.disabled, stop.hidden] = [false, true];
+  });
+}
+
+async function attack({ ask, say, room }) {
+  showNoCard();
+  const mine = built(), { seeds } = await ask("start", mine);
+  let survived = 0;
+  for (const seed of seeds) {
+    say(`The fuzzer tries seed ${seed} of ${seeds.length}. Bad days survived so far: ${survived}.`);
+    const { days, headline, ...failure } = await ask("attack", { seed });
+    if (headline) {
+      say(headline);
+      showFailure(room, failure);
+      if (!mine.pieces) room.insertAdjacentHTML("beforeend", `<p><a href="${EDITOR}">Fix it in your file</a>, and attack again.</p>`);
+      return;
+    }
+    survived = days;
+  }
+  showCard(await ask("card"));
+  note(CHAPTER, "finale");
+  say(`✓ Your database has survived ${survived} bad days. That's no proof, because other days exist. Its card is below.`);
+}
+
+function showFailure(room, { why, film, diagram }) {
+  if (film) {
+    const picture = screen(film);
+    room.append(picture, stepsOf(why, picture));
+  } else if (diagram) {
+    room.append(Object.assign(document.createElement("pre"), { className: "kv-explained", tabIndex: 0, textContent: diagram }));
+  }
+}
+
+function showNoCard() {
+  place("card").innerHTML = "<p>Your card appears here when your database has survived the attack.</p>";
+}
+
+function showCard({ svg, days }) {
+  const address = `data:image/svg+xml;charset=utf-8,${encodeURIComponent(svg)}`;
+  place("card").innerHTML = `<p><img src="${address}" alt="My database survived ${days} bad days"></p>
+    <p><a href="${address}" download="my-store.svg">Download your card</a></p>`;
+}
+
+async function openShop({ ask, say, room, engine }) {
+  await ask("save", built());
+  const picture = document.createElement("kv-own-cluster");
+  Object.assign(picture, { name: "finale", first: await ask("begin"), engine });
+  say("");
+  room.append(picture);
+}
+
+const mine = built();
+if (mine) {
+  offer(place("attack"), "Attack my database", attack);
+  showNoCard();
+  if (mine.pieces) document.querySelector("[data-parts]").closest("details").open = true;
+  else offer(place("shop"), "Open the shop", openShop);
+} else {
+  place("attack").innerHTML = `<p>This browser has no file of yours for chapter 9 yet. <a href="${EDITOR}">Write it</a>, and come back.</p>`;
+}

@@ -1,0 +1,80 @@
+"""The finale on the site: the fuzzer attacks the reader's database, a shop runs on it, and it gets a card.
+
+For the attack, the page calls `start`, then `attack` for each seed, and then `card`. For the shop, it calls
+`save`, and then `begin` and `act` as for any figure.
+"""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+from msgspec.structs import replace
+
+from kvlab import stages
+from kvlab.course.exercises import mydb
+from kvlab.course.finale.attack import LAST_CHAPTER, LAST_STEP, SEEDS, Survived, cluster_of
+from kvlab.course.finale.card import Card, design_card, drawn, parts_of
+from kvlab.errors import KvlabError, UserError
+from kvlab.fuzz import report
+from kvlab.fuzz.hunting import hunt
+from kvlab.fuzz.judge import Kind
+from kvlab.fuzz.search import hurried, search
+from kvlab.fuzz.tally import FuzzTally
+from kvlab.web.own import own_code
+from kvlab.web.workbench import PLAN, Workbench, failure_of, problem_of
+
+
+class Finale(Workbench):
+    """An answer with a `problem` or a `headline` ends the attack, and there is no card."""
+
+    file = Path(mydb(LAST_CHAPTER).piece)
+    plan = replace(
+        PLAN,
+        task="Plum's shop runs on your database. Kill two servers that have the cart, and go on shopping.",
+        config={"nodes": mydb(LAST_CHAPTER).project.nodes},
+    )
+
+    def start(self, text: str = "", pieces: dict[str, str] | None = None) -> dict[str, Any]:
+        """Take the text of mydb_9.py, or else the pieces by chapter. Return the `seeds` to attack with."""
+        try:
+            if pieces is None:
+                self.save(text)
+                self._config, self._command = cluster_of(self.file), f"kvlab fuzz {LAST_STEP}"
+            elif own := own_code(LAST_CHAPTER, {int(number): piece for number, piece in pieces.items()}):
+                self._config = replace(hurried(LAST_CHAPTER), own_code=own)
+                self._command = f"kvlab fuzz {LAST_CHAPTER} --mine"
+            else:
+                raise UserError("none of your pieces has code of yours")
+        except KvlabError as error:
+            return problem_of(error)
+        self._tally, self._survived = FuzzTally(stages.find(self._config.stage)), Survived()
+        self._text, self._last_seed, self._has_failed = text, 0, False
+        return {"seeds": [*SEEDS]}
+
+    def attack(self, seed: int) -> dict[str, Any]:
+        """Return how many bad `days` it has survived so far, or a failure as `Workbench.fuzz` does."""
+        replay = f"{self._command} --seeds {seed}..{seed}"
+        for run in hunt(search(self._config, [seed], sizes=())):
+            if run.failed or run.kind is Kind.OURS:
+                self._has_failed = True
+                if not run.failed:
+                    return {"headline": run.headline}
+                if self._config.own_code:
+                    return {"headline": run.headline, "diagram": report.counterexample(run, replay)}
+                return {"headline": run.headline} | failure_of(run, replay, self.file)
+            self._tally.add(run)
+            self._survived.add(run)
+        self._last_seed = seed
+        return {"days": self._survived.days}
+
+    def card(self) -> dict[str, Any]:
+        """Return the card as `svg`, and its number of `days`."""
+        if self._has_failed or self._tally.inconclusive:
+            return {"problem": f"This isn't a pass. {self._tally.inconclusive or 'A run has failed'}."}
+        survived, command = self._survived, f"{self._command} --seeds {self._last_seed}"
+        if own := self._config.own_code:
+            card = Card(survived.days, survived.struck, parts_of(LAST_CHAPTER, own), command)
+        else:
+            card = design_card(survived, self._text, self._config.nodes, command)
+        return {"svg": drawn(card), "days": card.survived}
