@@ -33,7 +33,7 @@ from kvlab.course.verdict_text import ROWS, Line, colored, next_steps, verdict_l
 from kvlab.course.workspace import Workspace
 from kvlab.errors import listed
 from kvlab.lab.path.reader import Reader
-from kvlab.text.wrapping import WIDTH_MAX, rewrapped, short_path, width, with_command, wrapped
+from kvlab.text.wrapping import WIDTH_MAX, short_path, width, with_command, wrapped
 
 
 class Progress(msgspec.Struct, frozen=True):
@@ -278,8 +278,11 @@ def _show_text(key: str, mine: Workspace, now: Progress) -> None:
     """Show the task, a tip or our solution."""
     of, first = now.chapter, now.verdict.first
     if key == "t" and isinstance(of, ProjectExercise):
+        from rich.console import Console  # a check doesn't wait for these
+        from rich.markdown import Markdown
+
         click.clear()
-        click.echo(rewrapped(of.letter))
+        Console(width=min(width(), WIDTH_MAX), no_color=True).print(Markdown(of.letter))
     elif key == "h" and first and isinstance(of, ProjectExercise) and isinstance(of.project, Task):
         show_hint(mine, of, of.project.tips(first.name), first)
     else:

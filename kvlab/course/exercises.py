@@ -182,6 +182,13 @@ def exercise(typed: Key) -> Exercise:
     )
 
 
+def solution_file(of: Exercise) -> Path | None:
+    """Return our solution. A project and a case have none."""
+    if isinstance(of, Chapter):
+        return of.file("solution.py")
+    return of.project.solution_file if isinstance(of.project, Task) else None
+
+
 def chapter_with(what: str, typed: Key) -> Chapter:
     """Return the chapter for a command that only chapters have. Raises UserError for a project."""
     of = exercise(typed)

@@ -76,6 +76,8 @@ class StepHere(Struct, frozen=True):
     """The place of the button that begins a step of the chapter. None: of the way to the next chapter."""
 
     step: Step | None
+    of_piece: bool = False
+    """It's the button of the chapter's piece, which is Build only on that track."""
 
 
 Block: TypeAlias = Heading | Prose | Code | Verbatim | Cells | Button | Fold | Group | GuessHere | StepHere

@@ -9,8 +9,9 @@ from msgspec.structs import replace
 from rich.text import Text
 
 from kvlab.course import pieces
-from kvlab.course.chapters import Chapter
-from kvlab.course.path import Step, Stop
+from kvlab.course.chapters import Chapter, ExerciseHint
+from kvlab.course.exercises import Exercise, solution_file
+from kvlab.course.path import Step, Stop, stop_of_code
 from kvlab.course.runner.hints import hints_for
 from kvlab.course.runner.watcher import PieceWatcher
 from kvlab.course.verdict import Check, CheckOutcome, PieceVerdict, TrailKind
@@ -32,6 +33,7 @@ from kvlab.lab.book.links import CallPage, OpenPage, Unfold
 from kvlab.lab.book.page import BookPage
 from kvlab.lab.book.runs import Simulated, simulate
 from kvlab.script.rehearsal import rehearsed
+from kvlab.text.textfile import read_text
 
 FURTHER = {
     "measure": ("Measure", "Compare a number with the theory."),
@@ -46,11 +48,11 @@ SIGNS = {
 }
 
 
-def _sign(check: Check) -> tuple[str, str]:
+def sign_of(check: Check) -> tuple[str, str]:
     return SIGNS.get(check.outcome, ("✗", "red"))
 
 
-def _lines(lines: Iterable[Line]) -> Verbatim:
+def verbatim(lines: Iterable[Line]) -> Verbatim:
     """Return lines of a verdict. They may have what your code printed, and that must not move the cursor."""
     safe = (("".join(c if c.isprintable() else repr(c)[1:-1] for c in text), color) for text, color in lines)
     return Verbatim([Text.assemble(line) for line in safe])
@@ -77,22 +79,26 @@ def _calls(verdict: PieceVerdict) -> Sequence[str]:
 class ExercisePage(BookPage):
     """One sign for each check, and the first failure in full."""
 
-    def __init__(self, desk: Desk, mine: Workspace) -> None:
+    def __init__(self, desk: Desk, mine: Workspace, of: Exercise) -> None:
         super().__init__()
-        self._desk, self._chapter, self._of = desk, desk.chapter, desk.exercise
-        self._mine, self._watcher = mine, PieceWatcher(mine, desk.exercise)
-        self._done = self._done_shown = 0  # of a project's checks, while they run
+        self._desk, self._chapter, self._of = desk, desk.chapter, of
+        self._mine, self._watcher = mine, PieceWatcher(mine, of)
+        self._done: Sequence[Check] = ()  # of a project's checks, while they run
+        self._done_shown = 0
         self._verdict: PieceVerdict | None = None
         self._checking, self._missing, self._trouble = False, False, ""
         self._has_run = False  # the servers, with your code
         self.keys = {"e": ("edit", self._edit), "h": ("tip", self._hint), "r": ("run", self._run_mine)}
+        if isinstance(of, Chapter):
+            with desk.explained():
+                mine.keep_track()
 
     # -- checking ----------------------------------------------------------------------------------
 
     def poll(self) -> None:
         if self._checking:
-            if self._done != self._done_shown:
-                self._done_shown = self._done
+            if len(self._done) != self._done_shown:
+                self._done_shown = len(self._done)
                 self._desk.redraw()
         elif self._watcher.saved():
             self._begin_check()
@@ -101,13 +107,13 @@ class ExercisePage(BookPage):
             self._desk.redraw()
 
     def _begin_check(self, *, whole: bool = False) -> None:
-        self._checking, self._missing, self._done = True, False, 0
+        self._checking, self._missing, self._done = True, False, ()
         self._desk.redraw()
         self._desk.app.begin(self._check(whole=whole))
 
     async def _check(self, *, whole: bool) -> None:
         def report(done: Sequence[Check]) -> None:
-            self._done = len(done)  # in another thread, so `poll` draws it
+            self._done = done  # in another thread, so `poll` draws it
 
         before, self._trouble = self._verdict, ""
         try:
@@ -116,8 +122,11 @@ class ExercisePage(BookPage):
             self._verdict, self._trouble = None, str(error)
         self._checking = False
         if self._verdict is not before:
-            self.viewport.top, self.viewport.chosen = 0, None
+            self._show_new_verdict()
         self._desk.redraw()
+
+    def _show_new_verdict(self) -> None:
+        self.viewport.top, self.viewport.chosen = 0, None
 
     def close(self) -> None:
         self._watcher.close()
@@ -139,16 +148,18 @@ class ExercisePage(BookPage):
             yield self._signs(verdict)
             yield from self._failure(verdict, self._desk.columns)
         if verdict is not None and verdict.checks:
-            signs = [(*_sign(one), one.rule) for one in verdict.checks]
+            signs = [(*sign_of(one), one.rule) for one in verdict.checks]
             rules = [Group([said(rule, color)], f"{sign} ", "  ") for sign, color, rule in signs]
             yield Fold(f"All {len(rules)} checks", Unfold(0), [Group(rules, tight=True)])
         yield from self._others()
 
     def _signs(self, verdict: PieceVerdict | None) -> Block:
-        checking = f"Checking ... {self._done} of {self._of.points} done" if self._done else "Checking ..."
+        checking = (
+            f"Checking ... {len(self._done)} of {self._of.points} done" if self._done else "Checking ..."
+        )
         if verdict is None or not verdict.checks:
             return said(checking if self._checking else "No check could run:", "dim")
-        signs = Text(" ").join(Text.assemble(_sign(check)) for check in verdict.checks)
+        signs = Text(" ").join(Text.assemble(sign_of(check)) for check in verdict.checks)
         count = summary(verdict), "green" if verdict.passed else "bold"
         line = Text.assemble((checking, "dim") if self._checking else count)
         if signs.cell_len + len(count[0]) + 3 <= self._desk.columns:
@@ -160,12 +171,14 @@ class ExercisePage(BookPage):
             yield said(self._trouble, "red")
             return
         if verdict.broken or verdict.problem is not None:
-            yield _lines(line for line in verdict_lines(verdict, "", columns=columns)[1:] if line[0])
+            yield verbatim(line for line in verdict_lines(verdict, "", columns=columns)[1:] if line[0])
         elif verdict.first is not None:
             if part := last_part_that_works(verdict):
                 yield said(f"{part.title}: done. To watch it in the servers, press r.", "green")
             yield from self._watch_button()
-            yield _lines(failure_lines(verdict.first, "", verdict.seed, columns, paste_line(verdict.chapter)))
+            yield verbatim(
+                failure_lines(verdict.first, "", verdict.seed, columns, paste_line(verdict.chapter))
+            )
             if _calls(verdict):
                 yield Button("Copy these lines", CallPage(self._copy), "They work in python, in any folder.")
         if verdict.like_starter:
@@ -176,11 +189,14 @@ class ExercisePage(BookPage):
         if verdict.older:
             yield said(f"{self._chapter.older}.")
         buttons = [Button("Show a tip", CallPage(self._hint))]
-        if verdict.problem is not None or verdict.older:
-            buttons.append(Button("Start over", CallPage(self._reset), "Your file is kept as a backup."))
-        if (here := self._desk.here_in_code()) is not None:
+        buttons += self._ways_to_start_over(verdict)
+        if (here := stop_of_code(self._of.key, self._desk.reader.noted)) is not None:
             buttons.append(ways.skip_button(replace(self._desk.reader.way(here), is_done=False)))
         yield Group(buttons, tight=True)
+
+    def _ways_to_start_over(self, verdict: PieceVerdict) -> Iterator[Button]:
+        if verdict.problem is not None or verdict.older:
+            yield Button("Start over", CallPage(self._reset), "Your file is kept as a backup.")
 
     def _watch_button(self) -> Iterator[Block]:
         if self._verdict is not None and _has_a_run(self._verdict.first):
@@ -196,12 +212,21 @@ class ExercisePage(BookPage):
         yield Group([*onward, run] if self._has_run else [run, *onward], tight=True)
 
     def _others(self) -> Iterator[Block]:
+        yield from self._further()
+
+    def _other_track(self) -> Iterator[Button]:
+        if Stop(self._chapter.number, Step.BUILD).has_tracks:
+            yield Button(
+                "Choose what I build", OpenPage("track"), "Your own database, or pieces.", optional=True
+            )
+
+    def _further(self) -> Iterator[Block]:
         buttons = []
         for name, (label, about) in FURTHER.items():
             is_done = name == "measure" and (self._chapter.number, name) in self._desk.reader.noted
             buttons.append(Button(label, OpenPage(name), "✓ done" if is_done else about, optional=True))
         yield Heading("Go further", 3)
-        yield Group(buttons, tight=True)
+        yield Group([*buttons, *self._other_track()], tight=True)
 
     # -- what you can do ---------------------------------------------------------------------------
 
@@ -220,8 +245,11 @@ class ExercisePage(BookPage):
             f"Copied, if your terminal allows it. `kvlab check {self._chapter.number}` prints them too."
         )
 
+    def _hints_page(self) -> HintsPage:
+        return HintsPage(self._desk, self._mine, self._of, hints_for(self._of, self._verdict))
+
     def _hint(self) -> None:
-        self._desk.push(page := HintsPage(self._desk, self._mine, self._verdict))
+        self._desk.push(page := self._hints_page())
         if not page.seen:
             page.more()
         page.show_last()
@@ -234,7 +262,8 @@ class ExercisePage(BookPage):
         def run() -> None:
             self._has_run, self.viewport.chosen = True, None
             desk.redraw()
-            desk.reader.go_to(Stop(stage, Step.BUILD))
+            if here := stop_of_code(stage, desk.reader.noted):
+                desk.reader.go_to(here)
             desk.app.begin(desk.runs.restart(stage, code))
 
         desk.after_asking(NEEDS_A_CLUSTER, run)
@@ -279,25 +308,29 @@ class ExercisePage(BookPage):
         return run, f"Your code breaks this rule: {verdict.first.rule}"
 
     def _solution(self) -> None:
-        self._desk.push(solution_page(self._chapter))
+        self._desk.push(solution_page(self._of))
 
     def _reset(self) -> None:
         if kept := self._mine.reset(self._of):
             self._desk.say(f"{self._of.piece} is fresh again. Your old file is now {kept.name}.")
 
 
-def solution_page(chapter: Chapter) -> BookPage:
-    text = chapter.file("solution.py").read_text(encoding="utf-8")
-    return BookPage("our solution", [Heading(f"Our {chapter.piece}"), Code(text, "python")])
+def solution_page(of: Exercise) -> BookPage:
+    file = solution_file(of)
+    assert file is not None
+    return BookPage("our solution", [Heading(f"Our {of.piece}"), Code(read_text(file), "python")])
 
 
 class HintsPage(BookPage):
     """The hints that you have asked for. After the last one, you can give up."""
 
-    def __init__(self, desk: Desk, mine: Workspace, verdict: PieceVerdict | None = None) -> None:
+    def __init__(
+        self, desk: Desk, mine: Workspace, of: Exercise, hints: Sequence[ExerciseHint], check: str = ""
+    ) -> None:
+        """`check` is the name of the one that they are about, in mydb."""
         super().__init__("tips")
-        self._desk, self._mine, self._hints = desk, mine, hints_for(desk.exercise, verdict)
-        self.seen = min(mine.hints_seen(desk.exercise.key), len(self._hints))
+        self._desk, self._mine, self._of, self._hints, self._check = desk, mine, of, hints, check
+        self.seen = min(mine.hints_seen(of.key, check), len(hints))
         self.keys = {"h": ("next tip", self.more)}
 
     def blocks(self) -> Iterator[Block]:
@@ -308,14 +341,14 @@ class HintsPage(BookPage):
         buttons = [Button("Back to my code", CallPage(self._desk.pop))]
         if self.seen < count:
             buttons.append(Button("Show a bigger tip", CallPage(self.more)))
-        elif self._desk.project is None:
+        elif solution_file(self._of) is not None:
             buttons.append(Button("Give up, and read our solution", CallPage(self._give_up)))
         yield Group(buttons, tight=True)
 
     def more(self) -> None:
         """Show one more hint, if there is one."""
         if self.seen < len(self._hints):
-            self._mine.note(self._desk.exercise.key, "hint", str(self.seen + 1))
+            self._mine.note_hints(self._of.key, self.seen + 1, self._check)
             self.seen += 1
         self.show_last()
 
@@ -324,7 +357,6 @@ class HintsPage(BookPage):
         self.viewport.go_to_block(max(0, self.seen - 1))
 
     def _give_up(self) -> None:
-        number = self._desk.chapter.number
-        if (number, "build") not in self._mine.noted():
-            self._mine.note(number, "solution", "before it passed")
-        self._desk.push(solution_page(self._desk.chapter))
+        if (self._of.key, "build") not in self._mine.noted():
+            self._mine.note(self._of.key, "solution", "before it passed")
+        self._desk.push(solution_page(self._of))

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from pathlib import Path
 
-from kvlab.course.path import FINALE, SECTIONS, Lesson, Step, Stop, ending_of, steps_of
+from kvlab.course.path import FINALE, PIECE_SECTION, SECTIONS, Lesson, Step, Stop, Track, ending_of, steps_of
 from kvlab.lab.book import markdown, ways
 from kvlab.lab.book.blocks import Block, Button, Group, GuessHere, Heading, StepHere
 from kvlab.lab.book.desk import Desk
@@ -81,6 +81,8 @@ class LessonPage(_Sections):
                     yield self._quiz.in_lesson()
                 case StepHere(None):
                     yield ways.end_of_lesson(you.way(Stop(number, self._steps[-1])))
+                case StepHere(Step.BUILD, of_piece):
+                    yield ways.build_in_lesson(you.way(Stop(number, Step.BUILD)), of_piece=of_piece)
                 case StepHere(Step() as step):
                     yield ways.step_in_lesson(you.way(Stop(number, step)))
                 case _:
@@ -89,14 +91,22 @@ class LessonPage(_Sections):
     def _block_of(self, heading: str) -> int:
         return next((at for at, found in self._headings() if found.text == heading), 0)
 
+    def _is_at_your_piece(self) -> bool:
+        at = self.viewport.block_in_use
+        above = [heading.text for block, heading in self._headings() if block <= at and heading.level <= 3]
+        return self._desk.reader.track is Track.PIECES and above[-1:] == [PIECE_SECTION]
+
     def step(self) -> Step:
         """Return the step whose part of the lesson you are reading."""
+        if self._is_at_your_piece():
+            return Step.BUILD
         at = self.viewport.block_in_use
         return [step for step in self._steps if self._block_of(SECTIONS.get(step, "")) <= at][-1]
 
     def is_at_its_end(self) -> bool:
         """Return whether all steps lie above what you are reading."""
-        return self.viewport.block_in_use >= self._block_of(ending_of(self._desk.chapter.number))
+        ending = self._block_of(ending_of(self._desk.chapter.number))
+        return self.viewport.block_in_use >= ending and not self._is_at_your_piece()
 
     def show(self, heading: str) -> None:
         """Scroll to this heading, or to the top if it's ""."""

@@ -8,7 +8,7 @@ from typing import ClassVar, Literal, TypeAlias
 
 from msgspec import Struct
 
-from kvlab.course.path import Lesson, Stop
+from kvlab.course.path import Lesson, Stop, Track
 
 Side: TypeAlias = Literal["lesson", "exercise", "cluster"]
 SIDES: tuple[Side, ...] = ("lesson", "exercise", "cluster")
@@ -93,6 +93,13 @@ class Answer(BookLink, frozen=True):
     method: Callable[[int, int], None]
     question: int
     choice: int
+
+
+class ChooseTrack(BookLink, frozen=True):
+    verb = "choose"
+    once = False
+    by_itself = False
+    track: Track
 
 
 class UseFolder(BookLink, frozen=True):

@@ -127,8 +127,8 @@ class _LessonReader:
         code = Code(text, info.partition(" ")[0], _part(r'title="(.*?)"', info))
         if text == f"kvlab lab {self._chapter}":
             yield kinds.StepHere(Step.LEARN)
-        elif text.startswith(f"kvlab check {self._chapter} "):
-            yield kinds.StepHere(Step.BUILD)
+        elif build := re.match(rf"kvlab (check {self._chapter} )|kvlab \w+ mydb-{self._chapter}\b", text):
+            yield kinds.StepHere(Step.BUILD, of_piece=bool(build[1]))
             yield self._fold("The same as commands in a terminal", [code])
         else:
             yield code
@@ -180,7 +180,7 @@ class _LessonReader:
         if game := GAME.fullmatch(code):
             return links.PlayLevel(int(game[1]))
         if (exercise := EXERCISE.fullmatch(code)) and int(exercise[2]) == self._chapter:
-            return links.OpenPage("exercise" if exercise[1] in ("check", "hint") else exercise[1])
+            return links.OpenPage("piece" if exercise[1] in ("check", "hint") else exercise[1])
         return None
 
     def _target(self, address: str) -> BookLink | None:

@@ -32,7 +32,7 @@ class ProjectPage(ExercisePage):
     """The checks end at the first failure, unless you ask for all."""
 
     def __init__(self, desk: Desk, mine: Workspace, of: ProjectExercise) -> None:
-        super().__init__(desk, mine)
+        super().__init__(desk, mine, of)
         self._project = of.project
         self.keys |= {"w": ("watch", self._watch_failure), "a": ("all", self._check_all)}
 

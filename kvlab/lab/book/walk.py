@@ -6,7 +6,7 @@ from functools import partial
 from typing import Protocol
 
 from kvlab.course.exercises import ProjectExercise, exercise, our_cases
-from kvlab.course.path import FINALE, FINALE_PAGE, OWN_DESIGN, SECTIONS, Lesson, Step, Stop, ending_of
+from kvlab.course.path import FINALE, FINALE_PAGE, OWN_DESIGN, Lesson, Step, Stop, ending_of
 from kvlab.errors import UserError, listed
 from kvlab.lab.book import links
 from kvlab.lab.book.desk import Desk
@@ -46,7 +46,9 @@ class Walk:
         if desk.project is not None:
             return desk.here_in_code()
         if desk.side == "cluster" and not runner.visiting:
-            return Stop(number, Step.BUILD if runner.driver.config.own_code else Step.LEARN)
+            config = runner.driver.config
+            is_yours = config.own_code or not config.number  # a design has no number
+            return Stop(number, Step.BUILD if is_yours else Step.LEARN)
         if self._book.text_side == "exercise":
             return Stop(number, Step.BUILD)
         return Stop(number, lesson.step() if lesson else Step.LEARN)
@@ -90,7 +92,7 @@ class Walk:
         elif to.again:
             self.begin(to)
         else:
-            self._read(to.chapter, SECTIONS.get(to.step, ""))
+            self._read(to.chapter, to.section_on(self._desk.reader.track))
             self._desk.reader.go_to(to)
 
     def go_on_in(self, number: int) -> None:
@@ -108,7 +110,7 @@ class Walk:
             stop = Stop(here.chapter, Step(name))
 
             def look() -> None:
-                self._read(stop.chapter, SECTIONS.get(stop.step, ""))
+                self._read(stop.chapter, stop.section_on(self._desk.reader.track))
                 self._desk.reader.visit(stop)
 
             if stop.chapter == self._desk.chapter.number:

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from kvlab.course.chapters import chapter
-from kvlab.course.path import OWN_DESIGN, Step, Stop, Way
+from kvlab.course.path import OWN_DESIGN, Step, Stop, Track, Way
 from kvlab.lab.book.blocks import Block, Button, Group, barred, said
-from kvlab.lab.book.links import BeginStep, GoOn, OpenLesson, Skip
+from kvlab.lab.book.links import BeginStep, GoOn, OpenLesson, OpenPage, Skip
 from kvlab.lab.path.onward import ENDING, leaves_chapter
 
 BEGIN = {
@@ -26,6 +26,16 @@ def step_in_lesson(way: Way) -> Block:
     advice = [said(here.advice)] if here.step is Step.REPAIR else []
     buttons = [Button(label, BeginStep(here), about), skip_button(way)]
     return barred(Group([said(here.title, "bold"), *advice, *buttons], tight=True))
+
+
+def build_in_lesson(way: Way, *, of_piece: bool) -> Block:
+    """Return the button in one of a lesson's two texts on Build. Only that of your track begins the step."""
+    if not way.here.has_tracks or of_piece == (way.track is Track.PIECES):
+        return step_in_lesson(way)
+    if of_piece:
+        return barred(Button("Write this piece", OpenPage("piece"), "It's optional.", optional=True))
+    about = "You write the pieces, so your Build is further down."
+    return barred(Button("Go to my piece", GoOn(None, way.here), about, optional=way.is_done))
 
 
 def skip_button(way: Way) -> Button:
