@@ -17,7 +17,7 @@ from click.testing import CliRunner, Result
 from kvlab.cli import main
 from kvlab.cli.watch import Progress
 from kvlab.course import pieces, workspace
-from kvlab.course.path import Step, Stop, way
+from kvlab.course.path import TRACK, Step, Stop, Track, way
 from kvlab.course.progress import selection
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
 
@@ -101,8 +101,9 @@ def test_workspace_is_found_from_a_folder_inside_it(mine: workspace.Workspace) -
 
 @pytest.mark.processes
 def test_check_saves_what_passes_and_goes_on_to_the_next_chapter(mine: workspace.Workspace) -> None:
+    mine.choose_track(Track.PIECES)
     assert kvlab("check").exit_code == 1
-    assert mine.done() == {}
+    assert mine.done() == {TRACK: "pieces"}
     shutil.copyfile(REFERENCE, mine.piece(STORE))
     assert kvlab("check", "1").exit_code == 0
     assert (1, "build") in mine.done()
@@ -111,6 +112,7 @@ def test_check_saves_what_passes_and_goes_on_to_the_next_chapter(mine: workspace
 
 @pytest.mark.processes
 def test_check_goes_on_with_the_piece_that_was_saved_last(mine: workspace.Workspace) -> None:
+    mine.choose_track(Track.PIECES)
     ring = pieces.chapter(3)
     assert "chapter 1: " in kvlab("check").output
     mine.piece(ring).write_text(ring.starter.read_text() + "\n")
@@ -240,6 +242,7 @@ def test_progress_can_be_edited_and_mistakes_in_it_are_reported(mine: workspace.
 
 
 def test_progress_draws_the_store_and_marks_your_parts(mine: workspace.Workspace) -> None:
+    mine.choose_track(Track.PIECES)
     assert "0 of 8 are yours" in kvlab("progress").output
     for number in (1, 3):
         of = pieces.chapter(number)
@@ -253,6 +256,7 @@ def test_progress_draws_the_store_and_marks_your_parts(mine: workspace.Workspace
 
 
 def test_progress_tells_a_piece_that_is_begun_from_a_starter(mine):
+    mine.choose_track(Track.PIECES)
     mine.piece(STORE).write_text(STORE.starter.read_text() + "\nROOM = 3\n")
     shown = kvlab("progress").output
     assert re.search(r"1 +Hash map +- +- +begun ", shown)

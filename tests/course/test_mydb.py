@@ -1,0 +1,200 @@
+"""The reader's own database in a workspace: the track, the file that a chapter begins with, the commands."""
+
+import json
+import os
+import subprocess
+import sys
+import zipfile
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from click.testing import CliRunner
+
+from kvlab.cli import keyboard, main
+from kvlab.cli.path.track import ask_once
+from kvlab.course import workspace
+from kvlab.course.chapters import chapter
+from kvlab.course.exercises import mydb
+from kvlab.course.packed import unpack
+from kvlab.course.path import FINALE, Step, Stop, Track, track_of
+from kvlab.course.progress import mydb_files, selection
+from kvlab.course.progress.file import done_in
+from kvlab.errors import UserError
+from kvlab.lab.path.reader import Reader
+
+OURS = mydb(1).project.solution_file.read_text()
+WITHOUT_A_LIMIT = """import kvlab
+
+class Mine(kvlab.Node):
+    async def put(self, key, value):
+        self.store[key] = value
+
+    async def get(self, key):
+        return self.store.get(key)
+"""
+
+
+@pytest.fixture
+def mine(tmp_path, monkeypatch):
+    made = workspace.begin(tmp_path / "kv")
+    monkeypatch.chdir(made.folder)
+    return made
+
+
+def kvlab(line):
+    return " ".join(CliRunner().invoke(main, line.split()).output.split())
+
+
+def write(mine, of, code, *, passes=False):
+    """Save this code, later than all other files."""
+    mydb_files.begin(mine, of)
+    for file in (*mine.folder.rglob("*.py"), mine.folder / "kvlab.txt"):
+        os.utime(file, ns=(file.stat().st_mtime_ns - 10**9,) * 2)
+    mine.piece(of).write_text(code)
+    if passes:
+        mine.note_checked(of, mine.version(of), True)
+
+
+def begun_with(mine, number):
+    mydb_files.begin(mine, mydb(number))
+    return mine.piece(mydb(number)).read_text()
+
+
+def test_new_reader_gets_no_file_of_ours_and_hears_of_no_pieces(mine):
+    mine.update()
+    assert not (mine.folder / "mydb").exists()
+    assert "piece" not in kvlab("progress")
+    assert selection.chosen(mine, None).key == "mydb-1"
+
+
+def test_piece_that_you_try_changes_neither_your_track_nor_your_place(mine):
+    write(mine, mydb(1), "# mine\n")
+    mine.note_checked(mydb(1), "", False)
+    write(mine, chapter(3), "ROOM = 3\n")
+    assert (mine.track(), Reader(mine).way().on) == (Track.MYDB, Stop(1, Step.BUILD))
+    assert selection.chosen(mine, None).key == 3
+    write(mine, mydb(1), "# again\n")
+    assert selection.chosen(mine, None).key == "mydb-1"
+
+
+def test_reader_of_the_pieces_is_told_how_to_choose_until_they_have(mine):
+    write(mine, chapter(3), "ROOM = 3\n")
+    begun_with(mine, 3)
+    assert all(words in kvlab("progress") for words in ("--build mydb", "kvlab watch 3"))
+    assert "--build" not in kvlab("progress --build pieces")
+    assert "kvlab watch mydb-3" in kvlab("progress --build mydb")
+    assert selection.chosen(mine, None).key == "mydb-3"
+
+
+@pytest.mark.parametrize(("key", "track"), [("1", Track.MYDB), ("2", Track.PIECES), ("q", Track.UNDECIDED)])
+def test_only_a_terminal_asks_for_the_track_and_only_once(mine, monkeypatch, capsys, key, track):
+    mine.note(1, "build")
+    assert ask_once(mine)
+    assert "--build mydb" in capsys.readouterr().err
+    keys = iter(["\n", key])
+    monkeypatch.setattr(keyboard, "pressed", lambda _: next(keys))
+    for stream in (sys.stdin, sys.stdout):
+        monkeypatch.setattr(stream, "isatty", lambda: True)
+    assert (ask_once(mine), mine.track()) == (key != "q", track)
+    assert key == "q" or ask_once(mine)
+
+
+def test_teacher_chooses_the_pieces_for_a_new_workspace(tmp_path):
+    Reader(None).note(1, "break")
+    assert "kvlab watch 1 " in kvlab(f"init {tmp_path / 'kv'} --build pieces")
+    assert "\nformat 5\n" in (tmp_path / "kv" / "kvlab.txt").read_text()
+
+
+def test_merge_keeps_the_newest_track_and_all_tips():
+    one, other = (
+        "build with pieces time=2\nmydb-1 hint a=2 b=1\n",
+        "build with mydb time=1\nmydb-1 hint a=1\n",
+    )
+    for noted in (done_in(one + other), done_in(other + one)):
+        assert (track_of(noted), noted["mydb-1", "hint"]) == (Track.PIECES, "a=2 b=1")
+    with pytest.raises(UserError, match="line 1: expected `build with mydb`"):
+        done_in("build with undecided")
+
+
+@pytest.mark.parametrize("passes", [True, False])
+def test_chapter_begins_with_your_file_and_says_if_it_has_not_passed(mine, passes):
+    write(mine, mydb(1), "# mine\n", passes=passes)
+    assert selection.chosen(mine, None).key == ("mydb-2" if passes else "mydb-1")
+    assert begun_with(mine, 2) == "# mine\n"
+    said = mydb_files.origin(mine, mydb(2))
+    assert ("your mydb_1.py" in said, "hasn't passed" in said) == (True, not passes)
+    assert begun_with(mine, 3) == mydb(3).starter_text, "an unchanged copy is no file of yours"
+    assert "of our mydb_2.py, because" in mydb_files.origin(mine, mydb(3))
+    assert Reader(mine).way().here == Stop(1, Step.BUILD)
+
+
+def test_copy_that_you_only_looked_at_follows_your_file_once_that_passes(mine):
+    assert begun_with(mine, 2) == OURS
+    write(mine, mydb(1), "# half\n")
+    assert begun_with(mine, 2) == OURS
+    write(mine, mydb(1), "# whole\n", passes=True)
+    assert begun_with(mine, 2) == "# whole\n"
+    assert not mydb_files.begin(mine, mydb(2))
+
+
+@pytest.mark.parametrize("how", ["changed", "passed", "chosen"])
+def test_file_that_you_have_made_yours_stays(mine, how):
+    code = "# two\n" if how == "changed" else OURS
+    write(mine, mydb(2), code, passes=how == "passed")
+    if how == "chosen":
+        assert "as you chose" in kvlab("reset mydb-2 --ours")
+    write(mine, mydb(1), "# one\n", passes=True)
+    mine.update()
+    assert begun_with(mine, 2) == code
+
+
+def test_reset_takes_your_file_or_ours_and_keeps_each_old_one(mine):
+    write(mine, mydb(1), "# one\n")
+    write(mine, mydb(2), "# two\n")
+    assert "`kvlab reset mydb-2 --ours`" in kvlab("reset mydb-2")
+    assert "`kvlab reset mydb-2`" in kvlab("reset mydb-2 --ours")
+    files = sorted(mine.chapter_folder(mydb(2)).glob("mydb_2.*"))
+    assert [file.read_text() for file in files] == ["# two\n", "# one\n", OURS]
+    assert "--ours is for" in kvlab("reset 2 --ours")
+
+
+def test_of_several_windows_only_one_makes_the_file(mine):
+    with ThreadPoolExecutor() as windows:
+        assert sum(windows.map(lambda _: mydb_files.begin(mine, mydb(2)), range(4))) == 1
+
+
+def test_file_from_a_zip_gets_its_task_and_is_carried_on(tmp_path):
+    with zipfile.ZipFile(tmp_path / "work.zip", "w") as packed:
+        packed.writestr("kvlab.txt", "")
+        packed.writestr("mydb/mydb-1/mydb_1.py", "# one\n")
+    moved = unpack(tmp_path / "work.zip", tmp_path / "new")
+    assert moved.piece(mydb(1)).with_name("letter.md").is_file()
+    assert (begun_with(moved, 1), begun_with(moved, 2)) == ("# one\n", "# one\n")
+
+
+def test_progress_reports_mydb_apart_from_the_pieces_and_leads_to_the_finale(mine):
+    write(mine, mydb(9), "# nine\n", passes=True)
+    mine.go_to(FINALE)
+    report = json.loads(kvlab("progress --json"))
+    assert (report["mydb"]["mydb-9"]["build"], report["chapters"]["9"]["build"]) == (True, False)
+    assert "Next: Finale (After chapter 9): kvlab fuzz mydb-9" in kvlab("progress")
+    write(mine, mydb(9), "# changed\n")
+    assert "Check it again: `kvlab check mydb-9`" in kvlab("progress")
+
+
+@pytest.mark.processes
+def test_commands_lead_from_the_empty_class_to_a_pass(mine):
+    first, _, third, *_ = mydb(1).project.checks
+    said = kvlab("hint")
+    assert all(words in said for words in ("an empty class", first.rule, "Tip 1 of"))
+    assert "doesn't pass yet" in kvlab("solution mydb-1")
+    write(mine, mydb(1), WITHOUT_A_LIMIT)
+    watched = subprocess.run(
+        [sys.executable, "-m", "kvlab", "watch"], input="t\nh\nh\nq\n", text=True, capture_output=True
+    )
+    assert all(words in watched.stdout for words in ("fine print", "Tip 1 of", "Tip 2 of"))
+    assert mine.noted()["mydb-1", "hint"] == f"{first.name}=1 {third.name}=2"
+    write(mine, mydb(1), OURS)
+    said = kvlab("check")
+    assert all(words in said for words in ("Build is done", "kvlab check mydb-1 --play"))
+    assert kvlab("solution mydb-1") == " ".join(OURS.split())
