@@ -40,7 +40,7 @@ class StartScreen(Screen[int | None]):
         """
         super().__init__()
         self.known, self.look, self.running = known, theme, running
-        self._numbers = [*chapters(), *start.lesson_rows(), *start.project_rows()]
+        self._numbers = start.rows()
         self.at = running if running in self._numbers else start.next_chapter(known)
         self._typed, self._played_with, self._asking = "", played_with, False
         self._canvas = LabCanvas()
@@ -65,7 +65,7 @@ class StartScreen(Screen[int | None]):
 
     def on_click(self, event: ui.Click) -> None:
         """Choose the chapter under the mouse. A second click opens it."""
-        rows = [*chapters(), *start.rows_below(self.size.height, self.at)]
+        rows = start.rows(self.size.height, self.at)
         number = dict(enumerate(rows, start=start.first_row(self.size.height))).get(event.y, 0)
         if number == self.at:
             self.action_open()

@@ -15,8 +15,8 @@ from textual.pilot import Pilot
 
 from kvlab.course import workspace
 from kvlab.course.chapters import chapter
-from kvlab.course.exercises import exercise
-from kvlab.course.path import OWN_DESIGN
+from kvlab.course.exercises import exercise, mydb
+from kvlab.course.path import OWN_DESIGN, Track
 from kvlab.course.progress import state
 from kvlab.lab.app import LabApp
 from kvlab.lab.book.blocks import Button, Prose, linked, said
@@ -192,14 +192,14 @@ def test_escape_and_another_chapter_cancel_a_run() -> None:
 @pytest.mark.processes(sometimes=True)  # the check of the piece may not have begun when the page shows
 def test_one_folder_serves_every_page_that_asked_for_it(tmp_path: Path) -> None:
     async def choose(pilot: Pilot[None], app: LabApp) -> None:
-        await shows(pilot, app, "store.py, about", "Use my folder ~/kv")
+        await shows(pilot, app, "your database", "Use my folder ~/kv")
         app.book.turn("lesson")
         app.book.follow(OpenPage("break"))
         assert "a scenario of commands" in text(app)
         app.book.press("enter")
         assert "Edit break.scenario" in text(app)
         app.book.press("tab")
-        assert "Edit store.py" in text(app)
+        assert "mydb_1.py begins" in text(app)
         app.book.follow(OpenPage("measure"))
         assert "Running ..." in text(app)
 
@@ -471,6 +471,7 @@ def test_a_moved_folder_is_followed_or_asked_for(
     inside: bool, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     mine = workspace.begin(tmp_path / "kv")
+    mine.choose_track(Track.PIECES)
     state.save(state.Bookmark(folder=str(mine.folder)))
     monkeypatch.chdir(mine.folder if inside else tmp_path)
 
@@ -489,7 +490,7 @@ def test_no_window_is_too_small(tmp_path: Path, monkeypatch: pytest.MonkeyPatch)
     monkeypatch.chdir(workspace.begin(tmp_path / "kv").folder)
 
     async def shrink(pilot: Pilot[None], app: LabApp) -> None:
-        await shows(pilot, app, "not written yet")
+        await shows(pilot, app, "Watch the bad day")
         for keys in (["x"], ["tab", "k"], ["escape", "tab", "x"], ["slash"], ["escape", "escape"]):
             for size in [(2, 30), (1, 1), (200, 2)]:
                 await pilot.resize_terminal(*size)
@@ -521,9 +522,7 @@ def test_a_solved_break_it_says_that_you_won(tmp_path: Path, monkeypatch: pytest
 @pytest.mark.processes
 def test_from_no_folder_to_the_last_green_check(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     editor = tmp_path / "editor.py"
-    editor.write_text(
-        f"import shutil, sys; shutil.copy({str(chapter(1).file('solution.py'))!r}, sys.argv[1])"
-    )
+    editor.write_text(f"import shutil, sys; shutil.copy({str(mydb(1).project.solution_file)!r}, sys.argv[1])")
     monkeypatch.setenv("VISUAL", f"{sys.executable} {editor}")
     monkeypatch.setattr(LabApp, "suspend", lambda _: nullcontext())  # a test has no terminal to give away
 
@@ -532,14 +531,14 @@ def test_from_no_folder_to_the_last_green_check(tmp_path: Path, monkeypatch: pyt
         await pilot.press("enter")
         await until(pilot, app, lambda: "Choose a new folder." in app.book.desk.notice, "the refusal")
         await click_on(pilot, app, "Make the folder")
-        await shows(pilot, app, "~/kv/chapters/01_hashmap/store.py", "0 of ", "footprint is not written yet")
+        await shows(pilot, app, "mydb_1.py begins as an empty class")
         await pilot.press("e")
         await shows(pilot, app, "It works!")
         await pilot.press("r")
-        await shows(pilot, app, "your store.py", "1/1 up")
+        await shows(pilot, app, "mydb_1.py", "1/1 up")
 
     book(build, 1, "exercise")
-    assert workspace.find(tmp_path / "kv").built() == [1]
+    assert ("mydb-1", "build") in workspace.find(tmp_path / "kv").done()
 
 
 @pytest.mark.processes

@@ -64,7 +64,7 @@ class Reader:
         self.piece = self.mine.chapter_folder(chapter(1)) / "store.py"
         self.piece.parent.mkdir(parents=True)
         self.piece.write_text("# mine\n")
-        (folder / workspace.PROGRESS).touch()
+        (folder / workspace.PROGRESS).write_text("build with pieces\n")
         self.tasks: list[asyncio.Task[None]] = []
         self.app = Mock(is_web=False, begin=self.begin)
         self.controls = Controls(Runner(sim(1, 1), animate=False), Theme(), self.begin)
@@ -138,7 +138,7 @@ class Reader:
         if project := self.desk.project:
             self(lambda desk: ProjectPage(desk, self.mine, project), checked)
         else:
-            self(lambda desk: ExercisePage(desk, self.mine), checked)
+            self(lambda desk: ExercisePage(desk, self.mine, desk.chapter), checked)
 
 
 @pytest.fixture
@@ -571,7 +571,7 @@ def test_predict_counts_once_all_questions_are_answered(reader: Reader) -> None:
     async def guess() -> None:
         for number in range(1, 6):
             assert (f"{number} of 5:" in reader.text, f"{number + 1} of 5:" in reader.text) == (True, False)
-            assert not reader.mine.noted()
+            assert (1, "predict") not in reader.mine.noted()
             targets, chosen = reader.desk.page.viewport.page.targets, reader.desk.page.viewport.chosen
             link = next(target.link for target in targets if isinstance(target.link, Answer))
             assert (link.question, link.choice) == (number, 0)

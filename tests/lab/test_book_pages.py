@@ -244,7 +244,7 @@ def test_an_open_fold_or_term_shows_its_text() -> None:
     ("text", "links"),
     [
         ("`kvlab run chapters/a.scenario --world sim`", [WatchRun(Path("a.scenario"))]),
-        ("`kvlab hint 5`, `kvlab break 5`, `kvlab break 6`", [OpenPage("exercise"), OpenPage("break")]),
+        ("`kvlab hint 5`, `kvlab break 5`, `kvlab break 6`", [OpenPage("piece"), OpenPage("break")]),
         ("[a](../06_clocks/lesson.md#b) [c](quorum.py) [d](nowhere.md)", [OpenChapter(6)]),
         ("[a](hints.md)", [ReadFile(chapter(5).file("hints.md").resolve())]),
         ("```\nkvlab check 5 --watch\n```", [Unfold(0)]),

@@ -9,6 +9,7 @@ import psutil
 import pytest
 
 from kvlab.course import workspace
+from kvlab.course.path import Track
 from kvlab.course.progress import state
 from kvlab.errors import UserError
 from kvlab.lab.book import editor
@@ -79,7 +80,8 @@ def test_only_a_reader_who_did_not_choose_vim_hears_how_to_leave_it(
 
 def open_editor(terminal: Terminal, home: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("EDITOR", f"{home}/vim -n")
-    state.save(state.Bookmark(chapter=1, side="exercise", folder=str(workspace.begin(home / "kv").folder)))
+    (mine := workspace.begin(home / "kv")).choose_track(Track.PIECES)
+    state.save(state.Bookmark(chapter=1, side="exercise", folder=str(mine.folder)))
     terminal.start("--world", "sim", shell=True)
     terminal.shows("Edit store.py")
     terminal.press("e", "e", "q")

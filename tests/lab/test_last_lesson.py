@@ -6,7 +6,7 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab.cli import main
-from kvlab.course.path import LAST_LESSON, LESSONS
+from kvlab.course.path import LESSONS, OWN_DESIGN
 from kvlab.lab.book import markdown
 from kvlab.lab.book.blocks import folds_with, words_in
 from kvlab.lab.book.layout import lay_out
@@ -23,11 +23,12 @@ def _own_state(tmp_path, monkeypatch):
 
 
 def test_each_figure_and_run_of_the_lesson_has_a_scenario_that_passes():
-    blocks = [block for lesson in LESSONS for block in markdown.read(lesson.file)]
+    pages = [*(lesson.file for lesson in LESSONS), OWN_DESIGN.file.with_name("dynamo.md")]
+    blocks = [block for page in pages for block in markdown.read(page)]
     sheet = lay_out(blocks, 53, Theme(color=False), set(folds_with("", blocks)))
     runs = {one.link.scenario for one in sheet.targets if isinstance(one.link, WatchRun | PlayFigure)}
     assert {run.name for run in runs} == {
-        run.name for run in LAST_LESSON.file.parent.glob("designs/*.scenario")
+        run.name for run in OWN_DESIGN.file.parent.glob("designs/*.scenario")
     }
     for run in runs:
         done = CliRunner().invoke(main, ["run", str(chapters_folder() / run), "--world", "sim"])
@@ -60,17 +61,14 @@ def test_list_opens_the_lesson_and_its_figure_runs_the_design():
 
 
 @pytest.mark.long
-def test_last_lesson_unfolds_our_lines_and_leads_on_to_your_own_design():
+def test_finale_stands_between_chapters_9_and_10_and_can_be_skipped():
     async def read(pilot, app):
-        await shows(pilot, app, "+  All of Dynamo on one page", "Begin with bad day 1")
-        await pilot.press("1", "1")
-        await shows(pilot, app, "You need chapters 1 to 9")
+        await shows(pilot, app, "+  The finale", "Begin with bad day 1")
+        await pilot.press("9", "down")
+        await shows(pilot, app, "It follows chapter 9")
         await pilot.press("enter")
-        await shows(pilot, app, "Ann's brother opens a shop too")
-        await pilot.press("slash", *"bisect", "enter")
-        await shows(pilot, app, "from bisect import bisect")
-        await pilot.press("escape", "end")
-        await click_on(pilot, app, "Your own design")
-        await shows(pilot, app, "Plum is opening a second shop")
+        await shows(pilot, app, "contents")
+        await pilot.press("s")
+        await shows(pilot, app, "Chapter 10, step 1")
 
     lab(read, lambda stage: sim(stage, 1), with_book=True, size=(80, 24))

@@ -9,7 +9,8 @@ import pytest
 
 from kvlab.course import workspace
 from kvlab.course.chapters import chapter, chapters
-from kvlab.course.path import Step, Stop, path, steps_of, way
+from kvlab.course.exercises import exercise, solution_file
+from kvlab.course.path import FINALE, STEPS, Step, Stop, Track, path, steps_of, way
 from kvlab.course.progress import state
 from kvlab.lab.book import markdown, ways
 from kvlab.lab.book.blocks import StepHere
@@ -98,7 +99,8 @@ class Student:
         elif desk and desk.project and not self.repairs:
             await self.pilot.press("s")
         elif "▶ Edit " in screen:
-            desk.workspace.piece(desk.exercise).write_text(solution_of(desk.exercise))
+            of = exercise(desk.here().key_on(desk.reader.track))
+            desk.workspace.piece(of).write_text(solution_of(of))
             await until(
                 self.pilot, self.app, lambda: "It works!" in text(self.app), "the checks", limit_s=120
             )
@@ -109,8 +111,8 @@ class Student:
 
 
 def solution_of(of):
-    if isinstance(of.key, int):
-        return of.file("solution.py").read_text()
+    if file := solution_file(of):
+        return file.read_text()
     return repaired(of.key, next(iter(RIGHT[of.key].values())))
 
 
@@ -125,7 +127,7 @@ def test_first_start_leads_through_chapter_1_with_few_words_of_our_own():
             "Ann puts milk",
             "· your guess",
             "Sum it up",
-            "your store.py",
+            "Watch the bad day again",
             "a race",
             "Your store is fast",
         ):
@@ -150,6 +152,7 @@ def test_first_start_leads_through_chapter_1_with_few_words_of_our_own():
 @pytest.mark.parametrize("number", list(chapters())[1:])
 def test_each_later_chapter_leads_through_its_steps_to_the_next_one(number, tmp_path, monkeypatch):
     monkeypatch.chdir((mine := workspace.begin(tmp_path / "kv")).folder)
+    mine.choose_track(Track.PIECES)  # their checks are quick
     mine.note(number, "at", "learn")
     ahead = path()[path().index(Stop(number, Step.LEARN)) :]
     following = Stop(number + 1, Step.LEARN)
@@ -158,8 +161,9 @@ def test_each_later_chapter_leads_through_its_steps_to_the_next_one(number, tmp_
     async def walk(pilot, app):
         await shows(pilot, app, f"Next: Learn (Chapter {number}, ")
         student = Student(pilot, app, repairs=False)
-        await student.go_until(following.where if following in ahead else "All of Dynamo on one page")
-        assert student.steps == [stop.where for stop in wanted]
+        await student.go_until(following.where if following in ahead else "Your own design")
+        assert student.steps == [stop.where for stop in wanted if stop != FINALE]
+        assert student.saw("Next: Finale") == (FINALE in wanted)
         for words in ("· your guess", "Still broken: ", "It works!", "Real systems"):
             assert student.saw(words), words
         assert any(re.search(r": Build .* your", screen.partition("\n")[0]) for screen in student.screens)
@@ -240,14 +244,44 @@ def test_instructor_goes_from_tour_to_tour_and_leaves_no_progress():
 @pytest.mark.parametrize("number", chapters())
 def test_lesson_offers_each_step_once_and_then_the_way_out(number):
     blocks = markdown.read(chapter(number).file("lesson.md"))
-    assert [block.step for block in blocks if isinstance(block, StepHere)] == [*steps_of(number), None]
+    piece = [Step.BUILD] if Stop(number, Step.BUILD).has_tracks else []
+    assert [block.step for block in blocks if isinstance(block, StepHere)] == [
+        *steps_of(number),
+        None,
+        *piece,
+    ]
+
+
+@pytest.mark.processes(sometimes=True)  # a check may not have begun when its page shows
+def test_reader_of_the_pieces_is_asked_once_and_can_try_a_piece_or_go_back_to_them(tmp_path, monkeypatch):
+    monkeypatch.chdir((mine := workspace.begin(tmp_path / "kv")).folder)
+    mine.note(1, "build")
+    state.save(state.Bookmark(chapter=2, side="exercise"))
+
+    async def choose(pilot, app):
+        await shows(pilot, app, "How do you want to go on?")
+        await pilot.press("enter")
+        assert mine.track() is Track.UNDECIDED
+        await pilot.press("1")
+        await shows(pilot, app, "a copy of our mydb_1.py")
+        await pilot.press("end")
+        await click_on(pilot, app, "Look inside our database")
+        await shows(pilot, app, "Edit cap.py", "checks pass")
+        assert mine.track() is Track.MYDB
+        await pilot.press("end")
+        await click_on(pilot, app, "Choose what I build")
+        await pilot.press("2")
+        await shows(pilot, app, "Inside our database", "[Build]")
+        assert mine.track() is Track.PIECES
+
+    book(choose)
 
 
 def test_buttons_fit_any_progress_and_lead_only_onward():
     chance = Random(65)
     for share in (0.1, 0.5, 0.9, 0.97, 1.0) * 10:
         noted = {stop.marks[0]: "" for stop in path() if chance.random() < share}
-        for stop in path():
+        for stop in (stop for stop in path() if stop.step in STEPS):
             found = way(noted, stop)
             blocks = [ways.step_in_lesson(found), ways.end_of_lesson(found)]
             blocks += ways.after_step(found) if found.is_done else [ways.skip_button(found)]

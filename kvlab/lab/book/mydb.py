@@ -8,10 +8,10 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from kvlab.course.exercises import ProjectExercise
-from kvlab.course.measurement_text import measurement_lines
 from kvlab.course.mydb.task import Task
 from kvlab.course.path import Step, Stop
 from kvlab.course.progress import mydb_files
+from kvlab.course.projects.measurement_text import measurement_lines
 from kvlab.course.runner.grader_process import GraderProcess, check_piece
 from kvlab.course.runner.hints import check_to_help_with
 from kvlab.course.verdict import Check, PieceVerdict
@@ -39,6 +39,7 @@ class MydbPage(ProjectPage):
         self._step, self._task = of, of.project
         self._letter = markdown.blocks_of(of.letter, of.checks.parent)
         self._bad_day = CallPage(self._watch_bad_day, label="watch")
+        del self.keys["a"]  # the footer has no room for it, and it has a button
         self.keys |= {"t": ("task", self._show_task), "d": ("bad day", self._watch_bad_day)}
         try:
             mydb_files.begin(mine, of)
@@ -113,7 +114,9 @@ class MydbPage(ProjectPage):
             [
                 Button("Watch the bad day again", self._bad_day, "Now it ends well."),
                 *ways.after_step(way),
-                Button("Run the servers with my code", CallPage(self._run_mine), optional=True),
+                Button(
+                    "Run the servers with my code", CallPage(self._run_mine), "Or press r.", optional=True
+                ),
                 Button("Read our solution", CallPage(self._solution), optional=True),
             ],
             tight=True,

@@ -29,7 +29,7 @@ ROOMY = 66
 LOOKALIKES = ASCII | dict(zip("•┃≈\N{MINUS SIGN}\N{EN DASH}\N{MULTIPLICATION SIGN}", "*|~--x", strict=True))
 SHOWN = {"enter": "Enter", "tab": "Tab", "escape": "Esc", "slash": "/", "question_mark": "?"}
 """Keys that the footer doesn't show by their name in Textual."""
-SPARE = ("question_mark", "f", "slash", "r", "c", "e")
+SPARE = ("question_mark", "f", "slash", "d", "r", "c", "e", "w", "t")
 """Keys that a narrow footer leaves out, in this order."""
 
 
@@ -101,7 +101,7 @@ class TextPane(Widget, can_focus=True):
         return x
 
     def _sides(self, canvas: Canvas) -> int:
-        """Draw the name of a project or of the last lesson, and its sides. Returns the column after them."""
+        """Draw the name of a project or of a lesson on top, and its sides. Returns the column after them."""
         desk = self._desk
         name = fit(desk.lesson or desk.exercise.title, canvas.width - 33)
         x = canvas.put(1, 0, name, TEXT, BAR, bold=True, click="chapters") + 2

@@ -44,34 +44,39 @@ def next_chapter(known: Known) -> int:
     """Return the row to go on with."""
     on = way(known.noted).on
     if on is None:
-        return last_row() + LESSONS.index(OWN_DESIGN)
-    return last_row() if on == FINALE else on.chapter
+        return finale_row() + LESSONS.index(OWN_DESIGN)
+    return finale_row() if on == FINALE else on.chapter
 
 
-def last_row() -> int:
+def finale_row() -> int:
     """Return the number that stands for the finale. It follows those of the chapters."""
     return len(chapters()) + 1
 
 
 def lesson_rows() -> dict[int, Lesson]:
     """Return the lessons after the chapters, by the numbers that stand for them."""
-    return dict(enumerate(LESSONS, start=last_row()))
+    return dict(enumerate(LESSONS, start=finale_row()))
 
 
 def project_rows() -> dict[int, ProjectExercise]:
     """Return the projects, by the numbers that stand for them."""
-    return dict(enumerate(our_projects().values(), start=last_row() + len(LESSONS)))
+    return dict(enumerate(our_projects().values(), start=finale_row() + len(LESSONS)))
 
 
-def rows_below(height: int, at: int) -> list[int]:
-    """Return the rows below the chapters. A low window has room for only one, which follows your choice."""
-    return [*lesson_rows(), *project_rows()] if height >= HEIGHT_FOR_ALL else [max(at, last_row())]
+def rows(height: int = HEIGHT_FOR_ALL, at: int = 0) -> list[int]:
+    """Return the rows in order. A low window has only one besides the chapters, which follows your choice."""
+    others = [*lesson_rows(), *project_rows()] if height >= HEIGHT_FOR_ALL else [max(at, finale_row())]
+    found = [*chapters(), *others]
+    if finale_row() in found:
+        found.remove(finale_row())
+        found.insert(found.index(FINALE.chapter) + 1, finale_row())
+    return found
 
 
 def first_row(height: int) -> int:
     """Return the row of chapter 1."""
     texts = 7 if height >= HEIGHT_FOR_ALL else 8  # rows for all else. A small window wraps more lines
-    spare = height - len(chapters()) - len(rows_below(height, 0)) - texts
+    spare = height - len(rows(height)) - texts
     return max(1, min(spare, 2 + (spare + 1) // 3, 8))
 
 
@@ -96,11 +101,11 @@ def compose(
         body.put(
             2, max(1, top - 2), fit(f"You are the only engineer at an online shop. {days}", width - 3), DIM
         )
-    for y, of in enumerate(every.values(), start=top):
-        _row(body, y, of, known, chosen=of.number == at)
     projects = project_rows()
-    for y, number in enumerate(rows_below(canvas.height, at), start=top + len(every)):
-        if of_row := projects.get(number):
+    for y, number in enumerate(rows(canvas.height, at), start=top):
+        if number in every:
+            _row(body, y, every[number], known, chosen=number == at)
+        elif of_row := projects.get(number):
             end = _line(body, y, f"  +  Project: {of_row.title}", chosen=number == at)
             body.put(end, y, *_dot((of_row.key, "build") in known.noted))
         else:
@@ -157,7 +162,7 @@ def _about(canvas: Canvas, y: int, of: Chapter, known: Known) -> int:
     x = canvas.put(2, y, f"Chapter {of.number}: {of.title}{' (optional)' * of.optional}", TEXT, bold=True)
     if day := known.opened.get(of.number):
         canvas.put(x + 2, y, f"last opened {day}", DIM)
-    adds = wrapped(f"You add {find(of.number).adds}.", canvas.width - 4)
+    adds = wrapped(f"We add {find(of.number).adds}.", canvas.width - 4)
     y, x = canvas.write(2, y + 1, shortened(adds, 2, canvas.width - 4, "…")), 2
     for step in steps_of(of.number):
         dot, color = _dot(Stop(of.number, step).is_done(known.noted))
