@@ -72,6 +72,8 @@ class Failure(msgspec.Struct, frozen=True, kw_only=True):
     """Why a design fails. It's shown in place of `trail`. Its moments don't say what the nodes held."""
     edit_line: int = 0
     """Where to look in a chapter's piece: at the mistake, or else at the function that has failed."""
+    needs_why: bool = False
+    """`why` says more than the explanation does, such as which chapter's promise is broken."""
 
     @property
     def is_of_a_design(self) -> bool:

@@ -258,6 +258,7 @@ def failure_lines(
     end = [("", ""), *colored(with_command("  again    ", command, columns))] if again else []
     if check.measurement is not None:
         end = [("", ""), *measurement_lines(check.measurement, columns), *end]
+        found = replace(found, why=found.why.removesuffix(check.measurement.what))  # the picture says that
     if found.is_of_a_design:
         yield from _of_a_design(found, columns, rows - len(rule) - len(end))
     else:
@@ -284,7 +285,7 @@ def _of_a_design(found: Failure, columns: int, rows: int) -> list[Line]:
     found = replace(found, printed=printed)
     brief = replace(found, got=found.got.partition("\n")[0], trail=(), printed=printed[-PRINTED_SHOWN:])
     if (why := found.explanation) is not None:
-        head = replace(brief, why="", printed=())
+        head = replace(brief, why=found.why if found.needs_why else "", printed=())
         if brief.got != found.got:  # the other lines are operations, and the headline names those
             head = replace(head, expected="", got="")
         around = list(_details(head, columns))

@@ -6,7 +6,7 @@ We walk back from the wrong answer through all that it has read and heard: its *
 
 from __future__ import annotations
 
-from collections import defaultdict, deque
+from collections import Counter, defaultdict, deque
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any, NamedTuple, TypeVar
@@ -14,6 +14,7 @@ from typing import Any, NamedTuple, TypeVar
 from kvlab.check.history import Operation
 from kvlab.design.packing import text_of
 from kvlab.script.commands import Inbox
+from kvlab.script.conditions import Sees
 from kvlab.text.textfile import read_text
 from kvlab.trace import events
 from kvlab.why.causes import causes_of, net_changes
@@ -22,7 +23,7 @@ from kvlab.why.faults import fault_spans, lines_run
 from kvlab.why.people import People
 from kvlab.why.presence import Presence, ValueSearch
 from kvlab.why.replaying import MARGIN_MS, Replay
-from kvlab.why.source import additions, has_data_elsewhere
+from kvlab.why.source import Additions, additions, has_data_elsewhere
 from kvlab.why.steps import (
     CLOCK,
     Assignment,
@@ -40,6 +41,9 @@ E = TypeVar("E")
 
 WAITING_MAX = 2
 """How many waiting methods count as a part of the failure: the last ones."""
+
+ROUTINE_FROM = 20
+"""A table by node that changes so often in the background is routine, such as one of heartbeats."""
 
 _AT_WORK = (StepKind.CALLED, StepKind.BACKGROUND)
 
@@ -94,6 +98,7 @@ class Findings:
         self.end = StepOrder(len(self.steps) - 1, StepPhase.ANSWER if self.last_step else StepPhase.MESSAGE)
         self.changes_of = {step: net_changes(step) for step in self.steps}
         self.changes = [change for changes in self.changes_of.values() for change in changes]
+        self.added = self._without_routine(self.added)
 
         # The value that we follow.
         self.place = Variable("store", text_of(self.key))
@@ -256,6 +261,20 @@ class Findings:
         return ((order, event) for order, event in self.record.events if isinstance(event, kind))
 
     # -- how the fields come about -----------------------------------------------------------------
+
+    def _without_routine(self, added: Additions) -> Additions:
+        """Gossip changes its tables all the time. That they are new is no reason to tell of it."""
+        if isinstance(self.condition, Sees):
+            return Additions()  # rules/of_the_condition.py tells the entries that matter
+        counts = Counter(
+            change.variable
+            for change in self.changes
+            if not change.step.op
+            and isinstance(change.new, dict)
+            and not change.new.keys().isdisjoint(self.nodes)
+        )
+        rare = (name for name in added.attributes if counts[Variable("self", name)] < ROUTINE_FROM)
+        return added._replace(attributes=tuple(rare))
 
     def _event_of_line(self) -> dict[int, int]:
         """The same line may run twice in a millisecond."""

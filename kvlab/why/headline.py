@@ -5,6 +5,7 @@ from __future__ import annotations
 from kvlab.check.history import Operation, certainly_older
 from kvlab.design.packing import text_of
 from kvlab.promises import GUARANTEES, SIBLINGS
+from kvlab.script.conditions import Sees
 from kvlab.script.step import StepFailure
 from kvlab.text.quoting import quoted
 from kvlab.why.findings import Findings
@@ -67,6 +68,8 @@ def _verdict(findings: Findings, failure: StepFailure) -> str:
         return f"That breaks {failure.expected}."
     if failure.expected in GUARANTEES:
         return f"The end breaks {failure.expected}: {found}."
+    if isinstance(findings.condition, Sees):
+        return f"At the end, {found}."
     if _certainly_misses_a_write(findings):
         return "That read misses the write."
     return f"Expected {failure.expected}, but found {found.rstrip('.')}."

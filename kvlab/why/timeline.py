@@ -18,6 +18,8 @@ from kvlab.why.rules import of_faults, of_the_story
 from kvlab.why.statement import Statement
 from kvlab.why.steps import StepOrder
 
+NARRATION_MIN = 2
+"""So many `say` lines, the last ones, go before all else. They say what the run is about."""
 OFFERED_MAX = 60
 """How many statements we take from each rule of the story. That's more than any timeline has room for."""
 
@@ -45,7 +47,7 @@ def timeline_of(findings: Findings, limit: int) -> list[Entry]:
     has_failed = findings.wrong is not None or not findings.report.holds
     explained = statements_on_the_page(findings) if has_failed else []
     story = [*_story(findings)]
-    situation = _up_to_the_end(findings, of_the_story.narration(findings))[:1]
+    situation = _up_to_the_end(findings, of_the_story.narration(findings))[:NARRATION_MIN]
     taken: list[Statement] = []
 
     def is_told(statement: Statement) -> bool:
@@ -79,7 +81,7 @@ def _story(findings: Findings) -> Iterator[Statement]:
     """Yield the most important first: the narration, the faults, and then the rest, backward from the end."""
     for rules in (
         [of_the_story.narration],
-        [of_faults.lines_of_the_scenario, of_faults.restarts, of_the_story.recoveries],
+        [of_faults.lines_of_the_scenario, of_faults.restarts, of_the_story.other_lines],
         [of_the_story.answers, of_the_story.copies],
     ):
         statements = [one for rule in rules for one in _up_to_the_end(findings, rule(findings))]

@@ -132,6 +132,13 @@ def leaves(value: object) -> Iterator[object]:
         yield value
 
 
+def entry_for(peer: str, value: object) -> object:
+    """Return what a dict has under this name, or the name itself if a set has it. Otherwise MISSING."""
+    if isinstance(value, dict):
+        return value.get(peer, MISSING)
+    return peer if isinstance(value, set | frozenset) and peer in value else MISSING
+
+
 def contains(value: object, text: str | None) -> bool:
     """Return whether this text is a part of a copy. False doesn't prove its absence: see presence.py."""
     return text is not None and any(type(leaf) is str and leaf == text for leaf in leaves(value))

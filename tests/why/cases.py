@@ -30,6 +30,22 @@ AT_N1 = """
     def __init__(self):
         pass
 """
+GOSSIP = """
+    def __init__(self):
+        self.heard = {}
+    async def put(self, key, value): pass
+    async def get(self, key): pass
+    async def run(self):
+        while True:
+            for peer in self.peers: self.send(peer, self.hear, [self.me, *self.heard])
+            await self.sleep(200)
+    async def hear(self, nodes):
+        for node in nodes:
+            self.heard[node] = int(self.uptime())
+    @kvlab.alive
+    def alive(self, node):
+        return self.uptime() - self.heard.get(node, 0) < 500
+"""
 CACHE = """
     def __init__(self):
         self.cache = {}
@@ -564,6 +580,11 @@ CASES = {
         .replace("self.cache.pop(key, None)", "self.cache[key] = value"),
         "inbox forget; begin put k milk via n3 as zoe; begin put k bread via n1 as ann; "
         "deliver forget from n1 to n2; deliver forget from n3 to n2; expect get k via n2 = bread",
+    ),
+    "gossip keeps a dead node alive": (GOSSIP, "wait 100ms; kill n3; wait 800ms; expect n1 sees n3 = failed"),
+    "a node has too many keys": (
+        COPIES,
+        "put j eggs via n1; put k milk via n1; wait 9ms; expect keys at n2 = 1",
     ),
     "a day passes": (
         AT_N1,

@@ -162,7 +162,7 @@ class Whole:
         failure, text = self.run.report.failure, self.explanation.headline
         if self.run.world.bug:
             return need(text == f"{self.run.world.bug}.", "the crash is another one")
-        story, end = parts(r"(.*?)(?:(?:^| )((?:That |The end |Expected ).*))?", text)
+        story, end = parts(r"(.*?)(?:(?:^| )((?:That |The end |At the end, |Expected ).*))?", text)
         deeds = re.split(r"(?<=\.) (?=[A-Z])", story) if story else []
         told = [parts(r"(?:(Later|After that|Meanwhile|Before that), )?(\w+) (.*)\.", one) for one in deeds]
         choices = [
@@ -181,6 +181,8 @@ class Whole:
                 illegal = [ops for ops in stories if linearizable(ops).verdict is Verdict.ILLEGAL]
                 need(illegal, "these operations alone are linearizable")
             return None
+        if end.startswith("At the end, "):
+            return need(end == f"At the end, {failure.found}.", "the failure is another one")
         if end == "That read misses the write.":
             stale = stale_reads(self.run.report.history)
             return need(any(ops[-1] in stale for ops in stories), "the read has missed no write")
@@ -408,6 +410,17 @@ class Claims:
         raise Untrue("no call has these answers")
 
     # -- what a step does --------------------------------------------------------------------------
+
+    @form(rf"sets (self\.\w+)\['(n\d+)'\] = (.*?){LINE}\. That stays so until the end\.")
+    def sets_an_entry(self, name, peer, value, line, caller):
+        writes = [one for one in self.writes if is_named(name, one.name) and is_at(one.ran, line, caller)]
+        need(any(fits(value, one.new.get(peer)) for one in writes), "that line doesn't set it")
+        need(fits(value, value_in(self.run.end[self.node], name)[peer]), "it changes again")
+
+    @form(r"gets its last message from (n\d+)\.")
+    def last_message(self, peer):
+        come = [one.at_ms for one in self.run.of(events.Delivered, self.node) if one.sender == peer]
+        need(come and near(come[-1], self.ms), f"they come at {come}")
 
     @form(rf"((?:sets|changes(?! nothing)|deletes|adds|drops|shows|no longer shows) .*?){LINE}(?:, then |\.)")
     def changes(self, text, line, caller):

@@ -20,7 +20,7 @@ def small_run(case, folder):
 
 
 def starter_of(case):
-    return STARTER if "self.cache" in CASES[case][0] else ""
+    return STARTER if "self.cache" in CASES[case][0] or "self.heard" in CASES[case][0] else ""
 
 
 @pytest.mark.long

@@ -213,6 +213,7 @@ def _failure(visit: Visit, complaint: Complaint, piece: Path, explains: bool) ->
         scenario="".join(f"{line}\n" for line in scenario),
         kind=TrailKind.SCENARIO,
         explanation=explanation,
+        needs_why=isinstance(visit.project, Task),
     )
 
 

@@ -17,10 +17,9 @@ from kvlab.text.cells import without_controls
 from kvlab.trace import events
 from kvlab.why.faults import Harm
 from kvlab.why.findings import Findings, Variables
-from kvlab.why.rules.of_the_condition import entry_for
 from kvlab.why.steps import LABEL, Transit, Variable
 from kvlab.why.timeline import Position
-from kvlab.why.values import MISSING, UNSEEN, contains
+from kvlab.why.values import MISSING, UNSEEN, contains, entry_for
 from kvlab.why.words import ROOM, arguments, name_of, short
 
 KEYS_NAMED = 5

@@ -6,11 +6,13 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from kvlab.course.exercises import ProjectExercise
+from kvlab.course.projects.judging import run_checks
 from kvlab.course.verdict import Check
 from kvlab.design.declaring import declared
+from kvlab.errors import UserError
 from kvlab.game.code import code_of
 from kvlab.game.view import Offer, View
-from kvlab.game.yours.failure import FAILS, film_of_check, frame_for
+from kvlab.game.yours.failure import FAILS, can_be_played, film_of_check, frame_for, has_a_failing_line
 
 REPAIR = "repair"
 """The id of the offer that leads to your file. The screen that shows the board knows the way."""
@@ -25,6 +27,8 @@ class CheckPlay:
             file = Path(folder, of.piece)
             file.write_text(text, encoding="utf-8-sig", errors="replace")  # as in a Repair
             declared(file)  # it says what's wrong with a file that isn't valid Python
+            if can_be_played(check) and not has_a_failing_line(check):
+                _confirm(of, file, check)
             way_out = Offer(REPAIR, "Back to your code")
             frame = frame_for(check, of.project.title, code_of(file, of.piece), banner, way_out)
             self._film = film_of_check(check, file, frame, of.project.starter_text)
@@ -40,3 +44,10 @@ class CheckPlay:
 
     def prepare(self) -> None:
         """Do nothing: all steps are ready."""
+
+
+def _confirm(of: ProjectExercise, file: Path, check: Check) -> None:
+    """Run the check again, because your file may have changed, and its scenario wouldn't notice."""
+    (again,) = run_checks(of.project, file, only=[check.name], shrinks=False)
+    if again.outcome is not check.outcome:
+        raise UserError(f"This check has another result now. Have you changed {of.piece}? Check it again")

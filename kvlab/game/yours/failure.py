@@ -12,7 +12,7 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from kvlab.course.verdict import Check, PieceVerdict
+from kvlab.course.verdict import Check, Failure, PieceVerdict
 from kvlab.errors import UserError
 from kvlab.facts.message_words import shown
 from kvlab.game.level import Level
@@ -56,12 +56,17 @@ def check_to_play(verdict: PieceVerdict) -> Check | None:
     return next(filter(can_be_played, verdict.checks if verdict.passed else [verdict.first]), None)
 
 
+def has_a_failing_line(check: Check) -> bool:
+    """Return whether the check's scenario alone shows its outcome."""
+    return check.has_a_run and isinstance(_scenario_of(check).commands[-1], Expect | WaitUntil | CheckLine)
+
+
 def film_of_check(check: Check, file: Path, frame: View, starter: str, level: Level | None = None) -> Film:
     """Run the check's scenario on this file, whichever one it names. Raises KvlabError."""
     if not can_be_played(check):
         raise UserError("This check has no run to watch")
     scenario = _scenario_of(check)
-    must_fail = not check.passed and isinstance(scenario.commands[-1], Expect | WaitUntil | CheckLine)
+    must_fail = has_a_failing_line(check)
     # Otherwise a failed check has measured something. It's explained if that is how long a customer waits.
     is_slow = not must_fail and check.failure is not None and check.failure.explanation is not None
     config = StartCluster(str(file), scenario.cluster.given).config()
@@ -80,8 +85,9 @@ def film_of_check(check: Check, file: Path, frame: View, starter: str, level: Le
     elif check.failure is None:
         ending = SURVIVED
     else:
+        pictures[0] = replace(pictures[0], said=_background(check.failure, scenario) + pictures[0].said)
         pictures[-1] = replace(pictures[-1], broken=_contradiction(findings, check.failure.got))
-        text = f"The check expected {check.failure.expected}. {_origin(findings, pictures)}"
+        text = f"Expected: {check.failure.expected}. {_origin(findings, pictures)}"
         ending = Ending("Your code fails this check.", text.strip(), has_failed=True)
     return Film(frame, pictures, ending)
 
@@ -158,10 +164,18 @@ def _with_changes_marked(pictures: Sequence[Picture]) -> list[Picture]:
     ]
 
 
+def _background(failure: Failure, scenario: Scenario) -> str:
+    """Return what the reader must know of the check, as far as its last `say` line doesn't tell it."""
+    story = [command.text for command in scenario.commands if isinstance(command, Say)]
+    rest = failure.why.removesuffix(story[-1].removesuffix(".") if story else "").strip(" .")
+    return f"{rest[0].upper()}{rest[1:]}. " if rest and failure.needs_why else ""
+
+
 def _contradiction(findings: Findings, got: str) -> str:
     """The headline is best for what the clients saw. For anything else, a check may have its own words."""
     failure = findings.report.failure
-    if failure and (isinstance(findings.condition, GetIs | None) or got == failure.found):
+    is_one_value = isinstance(findings.condition, GetIs) and len(findings.condition.values) < 2
+    if failure and (findings.condition is None or is_one_value or got == failure.found):
         return headline_of(findings)
     return got.partition("\n")[0].rstrip(".") + "."
 

@@ -3,36 +3,38 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import groupby
 
 from kvlab.script.conditions import HeldIs, KeysAre, Sees
 from kvlab.why.findings import Findings
-from kvlab.why.statement import Statement, about_changes, about_step
+from kvlab.why.statement import CHANGES_MAX, Statement, about_changes, about_step
 from kvlab.why.steps import Assignment, StepKind, StepOrder, StepPhase, Variable
-from kvlab.why.values import MISSING, is_whole
+from kvlab.why.values import MISSING, entry_for, is_whole
 from kvlab.why.words import name_of, occasion, short, where
 
 
 def stored_there(findings: Findings) -> Iterator[Statement]:
-    """Tell how that node got the copy that it has, or its last keys.
+    """Tell how that node got the copy that it has, and maybe which other keys came and went.
 
-    n4 gets keep from n1 and sets store['k'] = 'milk' (line 18).
+    n2 gets keep from n1 and sets store['k'] = 'milk' (line 18).
     """
     condition = findings.condition
     if not isinstance(condition, HeldIs | KeysAre):
         return
-    for change in _last_changes(findings, str(condition.node)):
-        if isinstance(condition, HeldIs) and change.variable == findings.place:
-            yield about_changes(findings, [change])
-            return
-        is_added_or_removed = change.old is MISSING or change.new is MISSING
-        if isinstance(condition, KeysAre) and change.variable.place == "store" and is_added_or_removed:
-            yield about_changes(findings, [change])
+    changes = _last_changes(findings, str(condition.node))
+    rows = [change for change in changes if change.variable.place == "store"]
+    if of_the_key := [row for row in rows if row.variable == findings.place]:
+        yield about_changes(findings, of_the_key[:1])
+    if findings.follows_all_keys:
+        come_or_go = (row for row in rows if row.old is MISSING or row.new is MISSING)
+        for _, of_a_step in groupby(come_or_go, key=lambda row: row.step):
+            yield about_changes(findings, [*of_a_step][:CHANGES_MAX])
 
 
 def last_news(findings: Findings) -> Iterator[Statement]:
     """Tell where a node with a wrong belief has last changed what it has about that peer.
 
-    n1 gets hear from n2 and sets self.heard['n3'] = 4200 (line 31). That stays so until the end.
+    n1 gets hear from n2 and sets self.heard['n3'] = 800 (line 13). That stays so until the end.
     """
     if not isinstance(sees := findings.condition, Sees):
         return
@@ -56,7 +58,7 @@ def last_news(findings: Findings) -> Iterator[Statement]:
 def last_message(findings: Findings) -> Iterator[Statement]:
     """Tell from when on that node hears nothing from the peer itself.
 
-    n1 gets no message from n3 from here on.
+    n1 gets its last message from n3.
     """
     if not isinstance(sees := findings.condition, Sees):
         return
@@ -67,14 +69,8 @@ def last_message(findings: Findings) -> Iterator[Statement]:
     last_ms = max((ms for transit in theirs for ms in transit.arrivals_ms), default=0.0)
     before = [step for step in findings.steps if step.ms <= last_ms]
     order = StepOrder(len(before) - 1, StepPhase.MESSAGE)
-    yield Statement(last_ms, order, node, f"{node} gets no message from {peer} from here on.")
-
-
-def entry_for(peer: str, value: object) -> object:
-    """Return what a dict has under this name, or the name itself if a set has it. Otherwise MISSING."""
-    if isinstance(value, dict):
-        return value.get(peer, MISSING)
-    return peer if isinstance(value, set | frozenset) and peer in value else MISSING
+    words = f"its last message from {peer}" if last_ms else f"no message from {peer} from here on"
+    yield Statement(last_ms, order, node, f"{node} gets {words}.")
 
 
 def _deed(change: Assignment, peer: str) -> str:

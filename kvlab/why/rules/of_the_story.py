@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from kvlab.script.commands import Heal, Resume, Say
+from kvlab.script.commands import Heal, Partition, Resume, Say
 from kvlab.why.faults import lines_run
 from kvlab.why.findings import Findings
 from kvlab.why.rules.of_the_end import about_answer
@@ -23,14 +23,16 @@ def narration(findings: Findings) -> Iterator[Statement]:
             yield _about_line(findings, index, command.text)
 
 
-def recoveries(findings: Findings) -> Iterator[Statement]:
-    """Tell where a partition or a pause ends, the last one first.
+def other_lines(findings: Findings) -> Iterator[Statement]:
+    """Tell where a partition or a pause ends, and where a partition begins that hits no message.
 
     The network works again.
     """
     lines = lines_run(findings.report.steps)
     for index in reversed(findings.event_of_line):
         match lines[index].command:
+            case Partition() as cut if all(fault.line != index for fault in findings.faults):
+                yield _about_line(findings, index, f"The network is cut: {str(cut).partition(' ')[2]}.")
             case Heal():
                 yield _about_line(findings, index, "The network works again.")
             case Resume(node):

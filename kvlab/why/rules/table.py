@@ -56,7 +56,7 @@ RULES = (
     Rule(of_the_value.drops, 2, 2),
     Rule(of_the_value.turned_away, 1, 2),
     Rule(of_the_value.arrivals, 2, 2),
-    Rule(of_the_condition.stored_there, 2, 2),
+    Rule(of_the_condition.stored_there, 4, 0),
     Rule(of_attributes.added, 2, 2),
     Rule(of_no_effect.idle_messages, 1, 1),
     Rule(of_no_effect.still_in_an_inbox, 1, 1),
