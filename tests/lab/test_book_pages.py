@@ -13,7 +13,7 @@ from kvlab.course.chapters import chapter, chapters
 from kvlab.course.progress import state
 from kvlab.errors import UserError
 from kvlab.lab.book import folder, glossary, markdown
-from kvlab.lab.book.blocks import Block, Button, Code, Group, GuessHere, folds_with, said, words_in
+from kvlab.lab.book.blocks import Block, Button, Code, Fold, Group, GuessHere, folds_with, said, words_in
 from kvlab.lab.book.layout import GOES_ON, lay_out
 from kvlab.lab.book.links import (
     BookLink,
@@ -80,7 +80,8 @@ def test_a_lesson_in_the_terminal_asks_for_nothing_that_only_the_site_has(number
 def test_your_database_shows_the_shop() -> None:
     docs = chapters_folder().parent / "docs"
     shop = (docs / "examples" / "shop.py").read_text(encoding="utf-8").rstrip()
-    assert Code(shop, "python", "docs/examples/shop.py") in markdown.read(docs / "your-database.md")
+    folds = [block for block in markdown.read(docs / "your-database.md") if isinstance(block, Fold)]
+    assert Code(shop, "python", "docs/examples/shop.py") in folds[0].blocks
 
 
 @pytest.mark.parametrize(

@@ -100,5 +100,6 @@ if (mine) {
   if (mine.pieces) document.querySelector("[data-parts]").closest("details").open = true;
   else offer(place("shop"), "Open the shop", openShop);
 } else {
-  place("attack").innerHTML = `<p>This browser has no file of yours for chapter 9 yet. <a href="${EDITOR}">Write it</a>, and come back.</p>`;
+  place("attack").innerHTML = `<p>This browser has no file of yours for chapter 9 yet. <a href="${EDITOR}">Write it</a>, and come back.
+    Until then, the picture below runs kvlab's database.</p>`;
 }

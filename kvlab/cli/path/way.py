@@ -6,9 +6,9 @@ import shlex
 from collections.abc import Iterator
 
 from kvlab.course.chapters import chapter
+from kvlab.course.finale import finale_command
 from kvlab.course.path import FINALE_PAGE, OWN_DESIGN, Step, Stop, Track, Way, stop_of
 from kvlab.course.progress import state
-from kvlab.course.projects.project import MYDB
 from kvlab.course.verdict import Key
 from kvlab.course.verdict_text import Line
 from kvlab.course.workspace import Workspace
@@ -34,8 +34,7 @@ def command_for(stop: Stop, track: Track) -> str:
         case Step.BREAK:
             return f"kvlab break {stop.key} --play"
         case Step.FINALE:
-            store = MYDB[-1] if track is Track.MYDB else f"{stop.chapter} --mine --seeds 40"
-            return f"kvlab fuzz {store} --card my-store.svg"
+            return finale_command(track)
         case _:
             return f"kvlab watch {stop.key_on(track)}"
 

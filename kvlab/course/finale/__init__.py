@@ -1,1 +1,10 @@
 """The finale after chapter 9: the fuzzer attacks the reader's database (attack.py), and it gets a card."""
+
+from kvlab.course.path import FINALE, Track
+from kvlab.course.projects.project import MYDB
+
+
+def finale_command(track: Track) -> str:
+    """Return what attacks the database of a reader on this track, and draws its card."""
+    store = MYDB[-1] if track is Track.MYDB else f"{FINALE.chapter} --mine --seeds 40"
+    return f"kvlab fuzz {store} --card my-store.svg"

@@ -1,4 +1,4 @@
-"""Break and measure: pages that run the command of that name, and show what it prints.
+"""Break, measure and the finale's attack: pages that run a command, and show what it prints.
 
 Each is a process of its own, because it may compute for long, and you can leave at any time.
 """
@@ -16,6 +16,7 @@ from itertools import takewhile
 from rich.style import Style
 from rich.text import Text
 
+from kvlab.course.finale import finale_command
 from kvlab.course.workspace import Workspace
 from kvlab.lab.book.blocks import Block, Button, Fold, Group, Heading, Verbatim, said
 from kvlab.lab.book.desk import Desk
@@ -39,6 +40,9 @@ class CommandPage(BookPage):
         self._output = b""
         self._task: asyncio.Task[None] | None = None
 
+    def arguments(self) -> list[str]:
+        return [self.title, str(self._desk.chapter.number)]
+
     def output(self) -> Iterator[Block]:
         text = self._output.decode(errors="replace").replace("\r\n", "\n")
         if text:
@@ -55,7 +59,7 @@ class CommandPage(BookPage):
 
     async def _run(self) -> None:
         desk = self._desk
-        with desk.explained(), _printing([self.title, str(desk.chapter.number)], desk) as terminal:
+        with desk.explained(), _printing(self.arguments(), desk) as terminal:
             while data := await _read(terminal):
                 self._output += data
                 desk.redraw()
@@ -129,6 +133,24 @@ class MeasurePage(CommandPage):
 
     def blocks(self) -> Iterator[Block]:
         yield Heading("Measure")
+        yield from self.output()
+        yield Button("Stop" if self.running else "Done", CallPage(self._desk.pop))
+
+
+class AttackPage(CommandPage):
+    """The fuzzer's output for your file or your pieces. It begins when you open the page."""
+
+    def __init__(self, desk: Desk) -> None:
+        super().__init__(desk, "attack")
+        self._command = finale_command(desk.reader.way().track)
+        self.start()
+
+    def arguments(self) -> list[str]:
+        return self._command.split()[1:]
+
+    def blocks(self) -> Iterator[Block]:
+        yield Heading("The fuzzer attacks your database")
+        yield said(self._command, "dim")
         yield from self.output()
         yield Button("Stop" if self.running else "Done", CallPage(self._desk.pop))
 

@@ -5,9 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from pathlib import Path
 
+from kvlab.course.finale import finale_command
 from kvlab.course.path import FINALE, PIECE_SECTION, SECTIONS, Lesson, Step, Stop, Track, ending_of, steps_of
 from kvlab.lab.book import markdown, ways
-from kvlab.lab.book.blocks import Block, Button, Group, GuessHere, Heading, StepHere
+from kvlab.lab.book.blocks import Block, Button, Code, Group, GuessHere, Heading, StepHere
+from kvlab.lab.book.commands import AttackPage
 from kvlab.lab.book.desk import Desk
 from kvlab.lab.book.guess import Quiz
 from kvlab.lab.book.links import CallPage
@@ -59,8 +61,14 @@ class FinalePage(LateLessonPage):
     """The finale's page, and the way on from it."""
 
     def blocks(self) -> Iterator[Block]:
-        yield from self.fixed
+        for block in self.fixed:
+            if isinstance(block, Code) and block.text.startswith(f"$ {finale_command(Track.MYDB)}"):
+                yield Button("Attack my database", CallPage(self._attack))
+            yield block
         yield ways.end_of_lesson(self._desk.reader.way(FINALE))
+
+    def _attack(self) -> None:
+        self._desk.push(AttackPage(self._desk))
 
 
 class LessonPage(_Sections):

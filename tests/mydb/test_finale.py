@@ -1,0 +1,118 @@
+"""The finale: the attack on the reader's last file, and its card."""
+
+import re
+from itertools import islice
+from pathlib import Path
+from xml.etree import ElementTree
+
+import pytest
+from click.testing import CliRunner
+
+from kvlab.cli import fuzz, main
+from kvlab.course.exercises import exercise, mydb
+from kvlab.course.finale import attack
+from kvlab.course.path import FINALE
+from kvlab.course.workspace import PROGRESS, Workspace
+from kvlab.fuzz.search import search
+from kvlab.web import finale
+
+pytestmark = pytest.mark.long
+
+OURS = mydb(9).project.solution_file.read_text(encoding="utf-8")
+PROMISES_NOTHING = "\n    promises = survives = []\n"
+FORGETFUL = f"""
+import kvlab
+
+class Forgetful(kvlab.Node):{PROMISES_NOTHING}
+    async def put(self, key, value, context): ...
+
+    async def get(self, key):
+        return [], None
+"""
+
+
+@pytest.fixture(autouse=True)
+def runs(tmp_path, monkeypatch):
+    """Let a seed have only its first two runs, in this process. Return those that were made."""
+    made = []
+
+    def short(*arguments, **options):
+        for run in islice(search(*arguments, **options), 2):
+            made.append(run)
+            yield run
+
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(finale, "search", short)
+    monkeypatch.setattr(fuzz, "search", short)
+    monkeypatch.setattr(fuzz, "on_all_cores", lambda work, seeds, _: ([*work([seed])] for seed in seeds))
+    monkeypatch.setattr(fuzz, "passes_elsewhere", lambda *_: False)
+    return made
+
+
+def attacked(text, *more):
+    Path(PROGRESS).touch()
+    Path(mydb(9).place).mkdir(parents=True)
+    Path(mydb(9).place, mydb(9).piece).write_text(text, encoding="utf-8")
+    return CliRunner().invoke(main, ["fuzz", "mydb-9", "--seeds", "1", "--card", "card.svg", *more])
+
+
+def is_done():
+    return FINALE.is_done(Workspace(Path.cwd()).noted())
+
+
+def texts(svg):
+    return {"".join(one.itertext()) for one in ElementTree.fromstring(svg).findall(".//{*}text")}
+
+
+def test_terminal_and_site_draw_the_same_card_from_the_runs_with_faults(runs):
+    text = OURS + PROMISES_NOTHING
+    assert attacked(text).exit_code == 0
+    assert is_done()
+    calm, bad = runs
+    assert not calm.plan.faults
+    assert bad.plan.config().nodes == 5
+    assert {*mydb(9).project.promises} <= {*bad.plan.checks}
+    shown = texts(svg := Path("card.svg").read_text(encoding="utf-8"))
+    assert {"1", "bad day.", f"{len(text.splitlines())} lines", "1 not from the book"} <= shown
+    assert {one for one in shown if one.startswith("server")} == {f"server n{n}" for n in range(1, 6)}
+    counts = [int(one.split()[0]) for one in shown if re.match(r"\d+ (server|network|clock)", one)]
+    assert sorted(counts) == sorted(bad.struck.values())
+    page = finale.Finale()
+    assert page.start(text) == {"seeds": [*attack.SEEDS]}
+    assert "svg" not in page.card()
+    assert page.attack(1) == {"days": 1}
+    assert page.card() == {"svg": svg, "days": 1}
+
+
+def test_wrong_file_gets_no_card_although_it_promises_nothing():
+    assert attacked(FORGETFUL).exit_code == 1
+    assert not Path("card.svg").exists()
+    assert not is_done()
+    page = finale.Finale()
+    page.start(FORGETFUL)
+    assert {"headline", "film"} <= page.attack(1).keys()
+    assert "svg" not in page.card()
+
+
+def test_our_file_is_called_ours_and_ends_no_reader_s_finale():
+    assert attacked(FORGETFUL, "--piece", str(mydb(9).project.solution_file)).exit_code == 0
+    shown = texts(Path("card.svg").read_text(encoding="utf-8"))
+    assert {"all from the book", "kvlab fuzz mydb-9 --piece=dynamo.py --seeds 1"} <= shown
+    assert not is_done()
+
+
+@pytest.mark.parametrize("easier", ["nodes=3", "--faults=", "--check=convergence", "--world=process"])
+def test_attack_cannot_be_made_easier(easier):
+    assert "has chapter 9's cluster" in attacked(OURS, easier).output
+
+
+def test_file_without_siblings_is_told_what_it_lacks():
+    assert "value, context)" in finale.Finale().start(mydb(6).starter_text)["problem"]
+
+
+def test_site_attacks_the_pieces_too():
+    page, ring = finale.Finale(), exercise(3)
+    assert "problem" in page.start(pieces={"3": ring.starter_text})
+    page.start(pieces={"3": ring.file("solution.py").read_text(encoding="utf-8")})
+    page.attack(1)
+    assert {"1 of 8", "kvlab fuzz 9 --mine --seeds 1"} <= texts(page.card()["svg"])
