@@ -20,3 +20,5 @@ export const UNFINISHED = ["dynamo_0", "dynamo_1", "dynamo_2", "dynamo_3", "dyna
 export const PROJECTS = ["always-open", "too-big", "gift-card"]; // from chapters/projects
 
 export const CASES = ["stale-cache", "all-gone", "moving-day", "two-disks", "never-agree", "dropped-write", "still-down", "two-owners", "zombie"]; // from chapters/cases
+
+export const MYDB = ["mydb-1", "mydb-2", "mydb-3", "mydb-4", "mydb-5", "mydb-6", "mydb-7", "mydb-8", "mydb-9"]; // from chapters/mydb

@@ -1,10 +1,11 @@
 // Puts the path into a lesson, and into the story of a case: the number of each step, its button, and the way to the next.
-import { ABOUT } from "./chapters.js";
+import { ABOUT, MYDB } from "./chapters.js";
 import { backupOffer } from "./exercises/backup.js";
-import { isStopDone, stopOf, stopsOf, way } from "./path.js";
+import { buildOf, FINALE, isStopDone, stopOf, stopsOf, way } from "./path.js";
 import { keepPlace } from "./place.js";
+import { buildKey, keepDefaultTrack, track, trackQuestion } from "./track.js";
 import { link, linkTo, nextLink, showBar, skipLink, whenever } from "./ways.js";
-import { isDone, notePlace } from "./work.js";
+import { notePlace } from "./work.js";
 
 const article = document.querySelector("article");
 const element = (tag, className, textContent = "") => Object.assign(document.createElement(tag), { className, textContent });
@@ -29,6 +30,37 @@ function offerStep(stop, place, text, address) {
   });
 }
 
+const editorOf = (key) => `exercises/?chapter=${key}`;
+
+/** Return a place for a button, above the commands for this exercise. */
+function beforeCommands(key) {
+  const isMeant = (block) => ["check", "watch"].some((command) => block.textContent.startsWith(`kvlab ${command} ${key} `));
+  const place = element("p", "kv-ways");
+  [...article.querySelectorAll(".highlight")].find(isMeant).before(place, element("p", "", "Or in a terminal:"));
+  return place;
+}
+
+/** "Build it" is about the reader's own database. A reader with pieces learns at its top where their task is, or is asked. */
+function offerTracks(build) {
+  const { chapter } = build, key = MYDB[chapter - 1];
+  const own = beforeCommands(key), question = element("p", "kv-ways kv-tracks"), pieces = element("div", ""), toPiece = element("p", "");
+  const task = element("p", "", "You write the pieces, so your task is in ");
+  task.append(link(new URL("#inside-our-database", location.href), "", "Inside our database"), ". The text below is for readers who grow their own.");
+  pieces.append(task, toPiece);
+  headingAt(build.address).after(question, pieces);
+  question.append(...trackQuestion(() => (buildKey(chapter) === key ? own : toPiece).querySelector("a").focus({ preventScroll: true })));
+  offerStep(build, own, "Write the code", editorOf(key));
+  offerStep(build, toPiece, "Write the code", editorOf(chapter));
+  whenever(() => {
+    question.hidden = track() !== "undecided";
+    pieces.hidden = track() !== "pieces";
+    own.hidden = own.nextElementSibling.hidden = track() !== "mydb";
+  });
+  const further = link(editorOf(chapter), "kv-skip", "Write this piece in your browser");
+  for (const event of ["click", "auxclick"]) further.addEventListener(event, keepDefaultTrack);
+  beforeCommands(chapter).append(further);
+}
+
 /** Offer the next step above the picture of the next bad day. */
 function offerWayOut(last) {
   const card = article.querySelector(".kv-next-day"), place = element("p", "kv-ways kv-way-out");
@@ -38,7 +70,7 @@ function offerWayOut(last) {
     const { following, beyond } = way(last), on = nextLink(null, following);
     const skip = beyond ? linkTo(beyond, "kv-skip", `Skip to ${beyond.name}`) : "";
     place.replaceChildren(following?.advice ? element("span", "kv-advice", following.advice) : "", on, skip);
-    if (isDone(last.chapter, "build")) place.append(backup);
+    if (isStopDone(buildOf(last.chapter))) place.append(backup);
     const { href } = card.querySelector("a");
     card.hidden = href !== on.href && href.endsWith("/lesson/"); // two ways on would be one too many
     card.classList.toggle("kv-also", href !== on.href);
@@ -62,9 +94,8 @@ export function leadThroughLesson(chapter) {
   keepPlace(article);
   const stops = stopsOf(chapter), [learn, breakIt, build, repair] = stops, last = stops.at(-1);
   for (const stop of stops) numberStep(stop);
-  const commands = [...article.querySelectorAll(".highlight")].find((block) => block.textContent.startsWith(`kvlab check ${chapter} `));
-  offerStep(build, commands.insertAdjacentElement("beforebegin", element("p", "")), "Write the code", `exercises/?chapter=${chapter}`);
-  commands.before(element("p", "", "Or in a terminal:"));
+  if (MYDB[chapter - 1]) offerTracks(build);
+  else offerStep(build, beforeCommands(chapter), "Write the code", editorOf(chapter));
   if (repair) offerStep(repair, article.querySelector("[data-case]"), "Open the case", `chapters/cases/${repair.key}/story/`);
   offerWayOut(last);
   watchLearn(learn, headingAt(breakIt.address));
@@ -80,8 +111,19 @@ export function leadThroughCase(name) {
   showBar(() => ({ stop }));
 }
 
+export function leadFromFinale() {
+  numberStep(FINALE);
+  const place = article.appendChild(element("p", "kv-ways kv-way-out"));
+  whenever(() => {
+    const { following } = way(FINALE);
+    place.replaceChildren(element("span", "kv-advice", following?.advice), nextLink(null, following));
+  });
+  showBar(() => ({ stop: FINALE }));
+}
+
 /** The lab on a page is the tour of Learn, or with the reader's code the end of Build. */
 export function leadFromTour() {
-  const asked = new URLSearchParams(location.search), stop = stopOf(`${asked.get("stage")} ${asked.has("mine") ? "build" : "learn"}`);
+  const asked = new URLSearchParams(location.search);
+  const stop = asked.has("mydb") ? buildOf(Number(asked.get("mydb"))) : stopOf(`${asked.get("stage")} ${asked.has("mine") ? "build" : "learn"}`);
   if (stop) showBar(() => ({ stop }));
 }

@@ -4,6 +4,7 @@
 import { offline } from "./offline.js";
 import { showProgress } from "./progress.js";
 import { addButtons } from "./figures/run.js";
+import { takeTrackFromAddress } from "./track.js";
 
 const here = new URL("./", import.meta.url);
 
@@ -23,6 +24,7 @@ async function enliven(figure) {
   figure.prepend(element);
 }
 
+takeTrackFromAddress();
 const alive = [...document.querySelectorAll("[data-figure]")].map(enliven);
 const guess = document.querySelector("[data-guess]");
 if (guess) import("./figures/guess.js").then(({ askIn }) => askIn(guess));
@@ -30,12 +32,13 @@ const game = document.querySelector("[data-game]");
 if (game) import("./game/game.js").then(({ playIn }) => playIn(game));
 if (guess) import("./lesson.js").then(({ leadThroughLesson }) => leadThroughLesson(Number(guess.dataset.guess)));
 else if (game) import("./lesson.js").then(({ leadThroughCase }) => leadThroughCase(game.dataset.game));
+if (document.querySelector("[data-finale]")) import("./lesson.js").then(({ leadFromFinale }) => leadFromFinale());
 if (document.querySelector("[data-levels]")) import("./game/levels.js");
 if (document.querySelector("[data-lab]")) {
   import("./lab/lab.js");
   import("./lesson.js").then(({ leadFromTour }) => leadFromTour());
 }
-if (document.querySelector("[data-exercise]")) import("./exercises/exercise.js");
+if (document.querySelector("[data-exercise]")) import("./exercises/exercise-page.js");
 if (document.querySelector("[data-workbench]")) import("./exercises/workbench.js");
 if (document.querySelector(".kv-days")) import("./figures/days.js");
 if (document.querySelector("[data-finale]")) import("./exercises/finale.js");

@@ -1,9 +1,13 @@
 // Where the reader is, and what comes next. It follows `way` in kvlab/course/path.py, whose steps are in stops.js.
 // tests/site/test_path.py compares the two.
+import { MYDB } from "./chapters.js";
 import { PATH, WORDS } from "./stops.js";
 import { notePlace, progress } from "./work.js";
 
 export const ROOT = new URL("../", import.meta.url);
+
+export const FINALE = PATH.find(({ step }) => step === "Finale");
+export const buildOf = (chapter) => PATH.find((stop) => stop.chapter === chapter && stop.step === "Build");
 
 const has = (lines, start) => lines.some((line) => `${line} `.startsWith(`${start} `));
 
@@ -13,13 +17,14 @@ export const isStopDone = (stop, lines = progress()) => stop.marks.some((mark) =
 export function stopOf(line, lines = progress()) {
   const [key, word, ...rest] = line.split(" ");
   if (word === "at") return PATH.find((stop) => String(stop.chapter) === key && stop.at === rest.join(" "));
+  if (MYDB.includes(key)) return WORDS[word] === "Build" ? buildOf(MYDB.indexOf(key) + 1) : undefined;
   const isMeant = (stop) => stop.key === key && (stop.step === "Repair" || stop.step === WORDS[word]);
-  const isReached = (stop) => !stop.againAfter || has(lines, `${stop.chapter} at ${stop.at}`) || has(lines, `${stop.againAfter} build`);
+  const isReached = (stop) => !stop.againAfter || has(lines, `${stop.chapter} at ${stop.at}`) || isStopDone(buildOf(stop.againAfter), lines);
   return PATH.findLast((stop) => isMeant(stop) && isReached(stop));
 }
 
 /** Return the steps of a chapter. */
-export const stopsOf = (chapter) => PATH.filter((stop) => stop.chapter === chapter && !stop.againAfter);
+export const stopsOf = (chapter) => PATH.filter((stop) => stop.chapter === chapter && !stop.againAfter && stop !== FINALE);
 
 /** Return the step that the reader chose last, or to which their work has led them from there. */
 function place(lines) {
@@ -61,6 +66,6 @@ export function way(from, lines = progress()) {
 /** Note that the reader has chosen to go on at this step. At one that is done, they only look. */
 export function goTo(stop) {
   if (isStopDone(stop)) return;
-  const hasOnlyPlayed = progress().every((line) => line.split(" ")[1] === "break"); // then any other line would move the place
+  const hasOnlyPlayed = progress().every((line) => line.split(" ")[1] === "break" || !stopOf(line)); // then any other line would move the place
   if (hasOnlyPlayed || place(progress()) !== stop) notePlace(stop.chapter, "at", stop.at);
 }

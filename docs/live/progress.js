@@ -2,7 +2,7 @@
 // in its parts.
 import { ABOUT } from "./chapters.js";
 import { face } from "./figures/shapes.js";
-import { isStopDone, ROOT, way } from "./path.js";
+import { buildOf, isStopDone, ROOT, way } from "./path.js";
 import { PATH } from "./stops.js";
 import { nextLink, whenever } from "./ways.js";
 import { isDone, progress } from "./work.js";
@@ -26,7 +26,7 @@ const numberOf = (link) => Number(link.href.match(/\/chapters\/(\d\d)_/)?.[1]);
 export function showProgress() {
   for (const place of document.querySelectorAll("[data-parts]")) drawParts(place);
   if (!progress().length) return; // a new reader
-  const isFinished = (chapter) => isDone(chapter, "build");
+  const isFinished = (chapter) => isStopDone(buildOf(chapter));
   for (const lesson of document.querySelectorAll(".md-nav--primary a.md-nav__link"))
     if (lesson.pathname.endsWith("/lesson/") && isFinished(numberOf(lesson))) mark(lesson, "finished");
   for (const step of document.querySelectorAll(".kv-steps-of a"))

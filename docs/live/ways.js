@@ -1,10 +1,10 @@
 // The links of the path: one that goes on, and one that skips. And the bar that says where you are.
-import { goTo, ROOT, way } from "./path.js";
+import { FINALE, goTo, ROOT, way } from "./path.js";
 
-const LAST_LESSON = "dynamo/";
+const OWN_DESIGN = "your-own-design/";
 
 /** Return whether this way passes the end of a lesson. The reader sees that end first. */
-const leavesChapter = (here, to) => ["Build", "Repair"].includes(here.step) && !here.againAfter && to?.chapter !== here.chapter;
+const leavesChapter = (here, to) => ["Build", "Repair"].includes(here.step) && !here.againAfter && (to?.chapter !== here.chapter || to === FINALE);
 
 export function link(address, kind, text) {
   return Object.assign(document.createElement("a"), { href: new URL(address, ROOT), className: kind, textContent: text });
@@ -20,7 +20,7 @@ export function linkTo(stop, kind, text, address = stop.address) {
 /** Return the link from `start` to the step `to`. Without `start`, the reader is at the end of a lesson. */
 export function nextLink(start, to, kind = "kv-on") {
   if (start && leavesChapter(start, to)) return link(start.ending, kind, "Read how the chapter ends");
-  return to ? linkTo(to, kind, `Next: ${to.name}`) : link(LAST_LESSON, kind, "The last lesson: All of Dynamo on one page");
+  return to ? linkTo(to, kind, `Next: ${to.name}`) : link(OWN_DESIGN, kind, "Next: Your own design");
 }
 
 /** Return the link that leaves out the step to do now, or "" if nothing is left to skip. */
@@ -54,6 +54,7 @@ export function showBar(current) {
     const { stop, isPast } = current(), found = way(stop), { following, isDone } = found;
     const onward = isPast || isDone ? nextLink(isPast ? null : stop, following, "kv-skip") : skipLink(found);
     if (onward) onward.textContent = onward.textContent.replace(/ \((Chapter \d+).*/, (_, chapter) => (chapter === `Chapter ${stop.chapter}` ? "" : ` (${chapter})`));
+    if (onward) onward.textContent = onward.textContent.replace(FINALE.name, FINALE.step);
     if (onward?.href === new URL(stop.ending, ROOT).href && !isDone) onward.textContent = "Skip it";
     const title = `${stop.title}${isDone ? " ✓" : ""}`;
     if (shown === title + onward.outerHTML) return; // a link that has the focus must stay

@@ -1,13 +1,13 @@
 // What the reader did in the exercises. It's kept in this browser: for each chapter its work and its earlier versions,
 // and one entry for the progress.
-import { ABOUT, CASES, EXAMPLES, PROJECTS, UNFINISHED } from "./chapters.js";
+import { ABOUT, CASES, EXAMPLES, MYDB, PROJECTS, UNFINISHED } from "./chapters.js";
 
 const PROGRESS = "kvlab-progress", REPLACED = "kvlab-replaced";
 const entry = (chapter) => `kvlab-exercise-${chapter}`;
 const earlierEntry = (chapter) => `kvlab-earlier-${chapter}`;
 
 export const CHAPTERS = Object.keys(ABOUT).map(Number);
-export const EXERCISES = [...CHAPTERS, ...PROJECTS, ...CASES]; // a name stands wherever a chapter's number does
+export const EXERCISES = [...CHAPTERS, ...PROJECTS, ...CASES, ...MYDB]; // a name stands wherever a chapter's number does
 export const designKey = (name) => `design-${name}`; // each example of the workbench keeps its own text
 export const designOf = (key) => String(key).replace(/^design-/, "");
 export const DESIGNS = [...EXAMPLES, ...UNFINISHED].map(designKey);
@@ -59,7 +59,7 @@ function write(name, text) {
 
 /**
  * Return what is kept of a chapter: the `text` of its piece, the `scenario` of "Break it", and where the piece belongs in
- * a workspace: `folder` and `file`.
+ * a workspace: `folder` and `file`. A step of mydb also has its `origin`, and whether the reader `prefersOurs`: see mydb.js.
  */
 export const kept = (chapter) => JSON.parse(read(entry(chapter))) ?? {};
 
@@ -116,6 +116,21 @@ export function note(chapter, exercise, text = "") {
   const isStored = write(PROGRESS, withLine(chapter, exercise, text));
   dispatchEvent(new Event("kv-noted"));
   return isStored;
+}
+
+/** Return how many tips of each check a note counts, as in `mydb-5 hint one=2 other=1`. Of two numbers, the larger one holds. */
+function tipsIn(text) {
+  const seen = {};
+  for (const [, check, count] of text.matchAll(/(\w+)=(\d+)/g)) seen[check] = Math.max(Number(count), seen[check] ?? 0);
+  return seen;
+}
+
+export const tipsSeen = (key) => tipsIn(noteOf(key, "hint"));
+
+/** Add such a note to the tips that the reader has seen in a step of mydb. */
+export function noteTips(key, text) {
+  const seen = tipsIn(`${noteOf(key, "hint")} ${text}`);
+  note(key, "hint", Object.entries(seen).map(([check, count]) => `${check}=${count}`).join(" "));
 }
 
 /** Return what the reader has guessed in a chapter's lesson, or null. */
@@ -249,11 +264,12 @@ function whole(said, why, change) {
 export const add = ({ chapters, progress }, said) =>
   whole(said, "you loaded a file", () => {
     const done = (read(PROGRESS) ?? "").split("\n");
-    for (const { number, ...work } of chapters) keep(number, work);
+    for (const { number, ...work } of chapters) keep(number, work.text === kept(number).text ? work : { ...work, origin: undefined });
     for (const line of progress.filter((line) => !done.includes(line))) {
       const [chapter, exercise, ...text] = line.split(" ");
       const hasMoreTips = exercise === "hint" && Number(noteOf(chapter, exercise)) > Number(text[0]);
-      if (!hasMoreTips) note(chapter, exercise, text.join(" "));
+      if (exercise === "hint" && MYDB.includes(chapter)) noteTips(chapter, text.join(" "));
+      else if (!hasMoreTips) note(chapter, exercise, text.join(" "));
     }
   });
 

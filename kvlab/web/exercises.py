@@ -13,13 +13,17 @@ from pathlib import Path
 from typing import Any
 
 import msgspec
+from msgspec.structs import replace
 
 from kvlab.course import breaking, measuring, packed, pieces, predict
 from kvlab.course.chapters import ExerciseHint, rule_and_likely
-from kvlab.course.exercises import ProjectExercise, exercise, exercises
-from kvlab.course.progress.file import PROGRESS, done_in
+from kvlab.course.exercises import Exercise, ProjectExercise, exercise, exercises, our_mydb
+from kvlab.course.mydb.task import Task, task
+from kvlab.course.path import Noted
+from kvlab.course.progress.file import FROM, PROGRESS, done_in
 from kvlab.course.projects.counting import METER
-from kvlab.course.released import is_given
+from kvlab.course.projects.project import MYDB
+from kvlab.course.released import digest, is_given
 from kvlab.course.runner import grader
 from kvlab.course.runner.hints import hints_for
 from kvlab.course.runner.project_grader import grade_project
@@ -84,9 +88,29 @@ class Exercises:
         self.folder = folder
         folder.mkdir(parents=True, exist_ok=True)
 
-    def solution(self, number: int) -> str:
-        """Return the chapter's solution."""
+    def solution(self, number: Key) -> str:
+        """Return our piece of a chapter, or our file of a step of mydb."""
+        if isinstance(number, str):
+            return _task(number).solution_file.read_text(encoding="utf-8")
         return pieces.chapter(number).file("solution.py").read_text(encoding="utf-8")
+
+    def _saved(self, of: Exercise, text: str) -> Path:
+        path = self.folder / f"{of.module}.py"
+        path.write_text(text, encoding="utf-8")
+        return path
+
+    def bad_day(self, name: str, text: str) -> dict[str, str]:
+        """Run only the bad day of this step of mydb. Return how it ends, and its check for the board."""
+        of = our_mydb()[name]
+        verdict = grade_project(of, self._saved(of, text), only=[_task(name).bad_day])
+        if not verdict.checks or verdict.checks[0].outcome is CheckOutcome.TO_DO:
+            return {"said": "The chapter's bad day can't run on this file yet. Press Check to see why."}
+        [check] = verdict.checks
+        if check.passed:
+            said = "This file survives the chapter's bad day. Press Check for the other checks."
+        else:
+            said = f"This file doesn't survive the chapter's bad day yet. The goal: {check.rule}"
+        return {"said": said} | _for_the_board(check, "playable")
 
     def check(
         self,
@@ -102,11 +126,11 @@ class Exercises:
         project's checks can take a slow phone minutes, so `pulse` is called while it makes progress.
         """
         chapter = exercise(number)
-        path = self.folder / f"{chapter.module}.py"
-        path.write_text(text, encoding="utf-8")
+        path = self._saved(chapter, text)
 
         def hear(check: Check) -> None:
-            report(_in_list(check) | {"lines": _why(check, columns)})
+            measured = {"measurement": msgspec.to_builtins(check.measurement)} if check.measurement else {}
+            report(_in_list(check) | {"lines": _why(check, columns)} | measured)
 
         if isinstance(chapter, ProjectExercise):
             with METER.pulsing(pulse):
@@ -117,11 +141,7 @@ class Exercises:
         lines, film = _explained(verdict, columns), {}
         try:
             if isinstance(chapter, ProjectExercise):
-                film = (
-                    _for_the_board(verdict.first)
-                    if chapter.project.level
-                    else _film(verdict.first, self.folder)
-                )
+                film = self._to_watch(chapter, verdict)
         except Exception as error:  # the verdict is certain, also without its film
             lines.append((f"No film: kvlab couldn't play this run again ({described(error)}).", ""))
         return {
@@ -133,6 +153,15 @@ class Exercises:
             "hints": _shown(hints_for(chapter, verdict)),
             **film,
         }
+
+    def _to_watch(self, of: ProjectExercise, verdict: PieceVerdict) -> dict[str, str]:
+        """Return the run of the first failure, or the bad day that the reader's database has survived."""
+        project = of.project
+        if isinstance(project, Task) and verdict.passed:
+            return _for_the_board(verdict.checks[project.check_names.index(project.bad_day)], "survived")
+        if isinstance(project, Task) or project.level:
+            return _for_the_board(verdict.first, "failure")
+        return _film(verdict.first, self.folder)
 
     def predict(self, number: int) -> list[dict[str, Any]]:
         """Return the chapter's questions, with the answer to each choice. `told` explains what happened."""
@@ -206,32 +235,39 @@ class Exercises:
             raise UserError(f"{path.name} isn't a file of this course. They are {every}")
         else:
             files = packed.read(path)
-        found = []
+        found, done = [], done_in(text_of(files[PROGRESS]))
         for of in known:
             work = {"number": of.key, "file": of.piece, "folder": Path(of.place).name}
             has_level = not isinstance(of, ProjectExercise) or of.project.level
             names = {"text": of.piece} | ({"scenario": "break.scenario"} if has_level else {})
             for key, name in names.items():
                 place = f"{of.place}/{name}"
-                if place in files and not is_given(of, name, text := text_of(files[place])):
+                if place in files and _is_work(of, name, text := text_of(files[place]), done):
                     work[key] = text
             if "text" in work or "scenario" in work:
                 found.append(work)
         for name in (*EXAMPLES, *UNFINISHED):
             if (design := files.get(f"{packed.WORKBENCH}/{name}.py")) is not None:
                 found.append({"number": f"design-{name}", "text": text_of(design), "isExample": False})
-        done = done_in(text_of(files[PROGRESS]))
-        return {
-            "progress": [f"{number} {what} {note}".rstrip() for (number, what), note in done.items()],
-            "chapters": found,
-        }
+        lines = [f"{key} {word} {note}".rstrip() for (key, word), note in done.items() if word != FROM]
+        return {"progress": lines, "chapters": found}
 
 
-def _for_the_board(check: Check | None) -> dict[str, Any]:
-    """Return a case's failed check for the game's board (case_play.py), if it has a run to watch."""
+def _is_work(of: Exercise, name: str, text: str, noted: Noted) -> bool:
+    """Return whether the reader has written this file. A page makes its own copies for mydb."""
+    is_a_copy = f"file={digest(text)}" in noted.get((of.key, FROM), "").split()
+    return not is_given(of, name, text) and (not is_a_copy or (of.key, "build") in noted)
+
+
+def _task(name: str) -> Task:
+    return task(MYDB.index(name) + 1)
+
+
+def _for_the_board(check: Check | None, key: str) -> dict[str, str]:
+    """Return a check for the game's board under this key, if it has a run to watch."""
     from kvlab.game.yours.failure import can_be_played  # checking a piece doesn't wait for the game's imports
 
-    return {"failure": msgspec.json.encode(check).decode()} if can_be_played(check) else {}
+    return {key: msgspec.json.encode(check).decode()} if can_be_played(check) else {}
 
 
 def _film(check: Check | None, folder: Path) -> dict[str, Any]:
@@ -261,5 +297,6 @@ def _explained(verdict: PieceVerdict, columns: int) -> list[Line]:
 
 
 def _why(check: Check, columns: int) -> list[Line]:
-    """A page scrolls, so narrow lines leave out no step."""
+    """A page scrolls, so narrow lines leave out no step. It draws a measurement itself."""
+    check = replace(check, measurement=None)
     return list(failure_lines(check, "", 1, columns, rows=ROWS * COLUMNS // columns)) if check.failure else []

@@ -8,9 +8,11 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections.abc import Callable, Iterable
+from pathlib import Path
 from typing import Any, ClassVar
 
 import msgspec
+from msgspec.structs import replace
 from textual import events
 from textual._xterm_parser import XTermParser
 from textual.app import App
@@ -18,6 +20,9 @@ from textual.driver import Driver
 from textual.geometry import Size
 from textual.message import Message
 
+from kvlab.config import ClusterConfig
+from kvlab.course.mydb.task import task
+from kvlab.design.declaring import declared
 from kvlab.lab.app import LabApp, run_lab
 from kvlab.lab.crash import LabCrashed
 from kvlab.lab.defaults import default_config
@@ -84,13 +89,29 @@ async def open_lab(stage: int, texts: str = "{}") -> None:
 
     `texts`: the reader's pieces for all nodes, a JSON object with the text of each one, by chapter.
     """
+    code = own_code(stage, msgspec.json.decode(texts, type=dict[int, str]))
+    await _run(default_config(stage, code))
+
+
+async def open_mydb(chapter: int, text: str) -> None:
+    """Run the lab with this text as the reader's database, on as many servers as its chapter has."""
+    of = task(chapter)
+    config = default_config(declared(_saved(of.piece, text)))
+    await _run(replace(config, nodes=of.nodes, timeout_ms=of.timeout_ms))
+
+
+def _saved(name: str, text: str) -> Path:
+    path = Path(name).absolute()
+    path.write_text(text, encoding="utf-8")
+    return path
+
+
+async def _run(config: ClusterConfig) -> None:
     loop = asyncio.get_running_loop()
     with contextlib.suppress(
         AttributeError
     ):  # Textual asks for eager tasks, which the browser's loop can't make
         loop.set_task_factory = lambda factory: None  # type: ignore[method-assign]
-    code = own_code(stage, msgspec.json.decode(texts, type=dict[int, str]))
-    config = default_config(stage, code)
     try:
         await run_lab(LabApp(SimDriver(SimWorld(config)), theme_for(ascii=False)))
     except LabCrashed as crash:

@@ -1,7 +1,7 @@
 """The workbench: run the node that a reader has typed into the page, and let the fuzzer try it.
 
 The page calls `save`, and then `begin` and `act` as for any figure, or `fuzz` for one seed after the other,
-or `day` for a bad day of the last lesson.
+or `day` for one of the seven bad days of dynamo.py.
 """
 
 from __future__ import annotations

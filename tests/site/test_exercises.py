@@ -199,12 +199,6 @@ def test_keyboard_users_pass_the_editor_and_can_leave_it(page: Page) -> None:
     assert written(page) == before.replace("raise", "    raise", 1), "the cursor is where you begin"
 
 
-def test_a_lesson_links_to_its_exercise(quiet_page: Page) -> None:
-    quiet_page.goto("chapters/03_ring/lesson/")
-    link = quiet_page.get_by_role("link", name="Write the code")
-    expect(link).to_have_attribute("href", re.compile(r"/exercises/\?chapter=3$"))
-
-
 def test_hints_follow_the_part_that_fails(page: Page) -> None:
     open_exercise(page, 7)
     button(page, "Tip").click()

@@ -7,8 +7,7 @@ from itertools import groupby, product
 import pytest
 from playwright.sync_api import expect
 
-from kvlab.course.chapters import chapter
-from kvlab.course.exercises import our_cases
+from kvlab.course.exercises import mydb, our_cases
 from kvlab.course.packed import unpack
 from kvlab.course.path import Step, Stop, path, way
 from kvlab.course.progress.file import done_in
@@ -62,6 +61,8 @@ def test_site_and_python_find_the_same_way(phone):
             for name in ("stale-cache", "all-gone", "zombie", "too-big")
             for word in ("break", "build")
         ),
+        *(f"mydb-{number} {word}" for number in (1, 2, 9) for word in ("build", "hint", "from")),
+        *("9 finale", "9 at finale", "build with pieces"),
         *("1 at repair again", "1 at repair", "2 at build", "9 at learn", "3 at nowhere"),
     ]
     chance = random.Random(65)
@@ -95,12 +96,16 @@ def test_reader_does_the_steps_of_chapter_1_and_goes_on_in_a_terminal(phone, tmp
     follow(page, "Write the code")
     says(page, "Ready")
     is_at(page, build)
-    write(page, chapter(1).file("solution.py").read_text())
+    write(page, solution := mydb(1).project.solution_file.read_text())
     button(page, "Check").click()
+    expect(page.locator(".kv-banner")).to_contain_text("bad day", timeout=PATIENCE_MS)
+    button(page, "Back to the editor").click()
+    expect(page.locator(".kv-to-lab a")).to_have_attribute("href", re.compile(r"try/\?mydb=1$"))
     expect(page.locator(".kv-next")).to_contain_text(f"{build.title} is done.", timeout=PATIENCE_MS)
     expect(page.locator(".kv-next")).to_contain_text("Download a copy of my work")
-    assert Reader(unpack(downloaded(page).path(), tmp_path / "kv")).way().on == repair
-    assert "format 4" in (tmp_path / "kv" / "kvlab.txt").read_text()
+    mine = unpack(downloaded(page).path(), tmp_path / "kv")
+    assert (Reader(mine).way().on, mine.piece(mydb(1)).read_text()) == (repair, solution)
+    assert "format 5" in (tmp_path / "kv" / "kvlab.txt").read_text()
     follow(page, f"Next: {repair.name}")
     is_at(page, repair)
     expect(page.locator(".kv-advice").first).to_contain_text("three servers and a race")
@@ -125,10 +130,10 @@ def test_offered_way_leads_through_all_chapters(phone):
         ends = re.search("chapter ends|Skip it", onward.text_content())
         onward.dispatch_event("click")  # at a game, the bar gives way
         if ends:
-            expect(onward).to_contain_text(re.compile("Next: |The last lesson"))
+            expect(onward).to_contain_text("Next: ")
             page.locator(".kv-way-out .kv-on").click()
     assert [title for title, _ in groupby(met)] == [stop.title for stop in path()]
-    expect(page.locator("h1")).to_contain_text("All of Dynamo on one page")
+    expect(page.locator("h1")).to_contain_text("Your own design")
 
 
 def test_lessons_guess_is_not_asked_again(phone):

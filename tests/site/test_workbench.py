@@ -128,8 +128,7 @@ def test_code_that_wants_a_keyboard_hears_why_it_has_none(line: str, said: str, 
 
 def test_reader_grows_the_dictionary_until_its_first_day_passes(page: Page) -> None:
     page.emulate_media(reduced_motion="reduce")
-    page.goto("dynamo/")
-    page.get_by_role("link", name="Try day 1 in the workbench").click()
+    page.goto("workbench/?from=dynamo_0&day=1")
     says(page, "n1 stores it")
     button(page, "Try this day").click()
     says(page, "Day 1 fails. Ann wrote 'milk'")

@@ -6,12 +6,14 @@ import asyncio
 import re
 import signal
 import sys
+from pathlib import Path
 from threading import Thread
 
 import pytest
 from textual import constants
 
-from kvlab.web.terminal import PageDriver, open_lab
+from kvlab.course.mydb.task import task
+from kvlab.web.terminal import PageDriver, open_lab, open_mydb
 
 ESCAPES = re.compile(r"\x1b\[[\d;?]*[a-zA-Z]")
 PATIENCE_S = 30
@@ -27,7 +29,7 @@ class PageLoop(asyncio.SelectorEventLoop):
 
 
 @pytest.mark.long
-def test_lab_runs_in_a_page_without_threads(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_lab_runs_in_a_page_without_threads(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     def refuse(self: Thread) -> None:
         raise RuntimeError("can't start new thread")  # as Pyodide says it
 
@@ -47,6 +49,13 @@ def test_lab_runs_in_a_page_without_threads(monkeypatch: pytest.MonkeyPatch) -> 
             PageDriver.current.receive(key)
         await lab
 
+        lab = asyncio.create_task(open_mydb(2, task(2).solution_file.read_text(encoding="utf-8")))
+        for text, key in ("3/3 up", "k2"), ("2/3 up", "q"):
+            await shows(text)
+            PageDriver.current.receive(key)
+        await lab
+
+    monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(sys, "platform", "emscripten")
     monkeypatch.setattr(signal, "signal", lambda *_: None)  # these tests go on afterward
     monkeypatch.setattr(constants, "DRIVER", "kvlab.web.terminal:PageDriver")

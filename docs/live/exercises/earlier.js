@@ -36,9 +36,9 @@ class Earlier extends HTMLElement {
     this.choice.hidden = this.versions.length < 2;
   }
 
-  /** Put a text into the editor, and keep the one that was there. Return whether that worked. */
-  replace(text, why) {
-    const done = replace(this.chapter, { [this.field]: text, ...this.place }, why, this.starter);
+  /** Put a text into the editor, and keep the one that was there, unless it's the `starter`. Return whether that worked. */
+  replace(text, why, starter = this.starter) {
+    const done = replace(this.chapter, { [this.field]: text, ...this.place }, why, starter);
     if (done) this.show(text);
     else this.say(NO_ROOM);
     this.list();

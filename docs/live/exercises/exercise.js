@@ -7,27 +7,39 @@ import "./experiments.js";
 import "./running.js";
 import { screen } from "../figures/film.js";
 import { escapeHtml, inColors, linked, megabytes, paragraph } from "../text.js";
-import { CASES, PROJECTS } from "../chapters.js";
+import { CASES, MYDB, PROJECTS } from "../chapters.js";
 import { backupOffer } from "./backup.js";
-import { goTo, stopOf, way } from "../path.js";
+import { buildOf, goTo, isStopDone, stopOf, way } from "../path.js";
+import { buildKey, chosenTrack, keepDefaultTrack } from "../track.js";
 import { afterStep, showBar, skipLink, whenever } from "../ways.js";
-import { CHAPTERS, EXERCISES, isDone, keep, kept, NOT_SAVED, note, noteOf, watch } from "../work.js";
+import { CHAPTERS, isDone, keep, kept, NOT_SAVED, note, noteOf, watch } from "../work.js";
 import "./workspace.js";
 
 const live = new URL("../", import.meta.url);
 const PARTS = { write: "Build", predict: "Guess", break: "Type an attack", measure: "Measure" };
-const FURTHER = "break"; // this part and those after it are no step of the path
+const PARTS_BESIDE_MYDB = { predict: PARTS.predict, write: "The piece", break: PARTS.break, measure: PARTS.measure };
 const SIDE_BY_SIDE = matchMedia("(min-width: 1100px)"); // as in exercises.css
 
-/** A case goes by the number of its chapter. */
-const shortName = (key) => (CASES.includes(key) ? CASES.indexOf(key) + 1 : key);
+/** A case and a step of mydb go by the number of their chapter. */
+const shortName = (key) => CASES.indexOf(key) + 1 || MYDB.indexOf(key) + 1 || key;
 
-class Exercise extends HTMLElement {
+/** Return whether the address leads to the editor, and to no other part of a chapter's page. */
+export const opensEditor = () => !["#predict", "#break", "#measure"].includes(location.hash);
+
+/** A piece that has passed also counts for that chapter of mydb. */
+const hasPassed = (key) => (MYDB.includes(key) ? isStopDone(buildOf(shortName(key))) : isDone(key, "build"));
+
+export class Exercise extends HTMLElement {
   checks = []; // the results so far
 
   /** A project has a letter in place of a lesson, no solution, and only the part "Write it". */
   get isProject() {
-    return PROJECTS.includes(this.chapter) || this.isCase;
+    return PROJECTS.includes(this.chapter) || this.hasTask;
+  }
+
+  /** A case and a step of mydb are projects on the path, with a short task and an afterword. */
+  get hasTask() {
+    return this.isCase || MYDB.includes(this.chapter);
   }
 
   /** A case is a project with a starter to repair, and a story in place of its letter. */
@@ -41,17 +53,27 @@ class Exercise extends HTMLElement {
     return { text: "lesson", page: (folder) => `../chapters/${folder}/lesson/` };
   }
 
+  /** Return the exercise that the list of chapters has for this one. From a piece, it leads to the other pieces. */
+  listed(number) {
+    if (MYDB.includes(this.chapter)) return MYDB[number - 1] ?? number;
+    const isAtPiece = MYDB[this.chapter - 1] && opensEditor();
+    return isAtPiece || number === this.chapter ? number : buildKey(number);
+  }
+
   async connectedCallback() {
+    // A piece is no step for a reader with mydb. But a teacher's link may lead a new reader straight to one.
+    this.isFurther = !this.isProject && buildKey(this.chapter) !== this.chapter && Boolean(chosenTrack() || !opensEditor());
     const { chapter } = this,
+      further = this.isFurther ? "write" : "break", // this part and those after it are no step of the path
       others = this.isCase ? "Case" : "Project",
       link = (number) =>
-        `<a href="?chapter=${number}" ${number === chapter ? 'aria-current="page"' : ""}>${shortName(number)}${isDone(number, "build") ? " ✓" : ""}</a>`;
+        `<a href="?chapter=${number}" ${number === chapter ? 'aria-current="page"' : ""}>${shortName(number)}${hasPassed(number) ? " ✓" : ""}</a>`;
     this.innerHTML = `
-      <div class="kv-lists"><nav class="kv-chapters" aria-label="Chapters"><span>Chapter</span> ${CHAPTERS.map(link).join("")}</nav>
+      <div class="kv-lists"><nav class="kv-chapters" aria-label="Chapters"><span>Chapter</span> ${CHAPTERS.map((number) => link(this.listed(number))).join("")}</nav>
       <nav class="kv-chapters kv-projects" aria-label="${others}s"><span>${others}</span> ${(this.isCase ? CASES : PROJECTS).map(link).join("")}</nav></div>
       <div class="kv-heading"><h2 class="kv-task"></h2>
-      <div class="kv-choice kv-parts" role="radiogroup" aria-label="What to do">${Object.entries(PARTS)
-        .map(([part, name]) => `${part === FURTHER ? "<span>Go further:</span>" : ""}<label><input type="radio" name="part" value="${part}">${name}</label>`)
+      <div class="kv-choice kv-parts" role="radiogroup" aria-label="What to do">${Object.entries(this.isFurther ? PARTS_BESIDE_MYDB : PARTS)
+        .map(([part, name]) => `${part === further ? "<span>Go further:</span>" : ""}<label><input type="radio" name="part" value="${part}">${name}</label>`)
         .join("")}</div></div>
       <section data-part="write" class="kv-split"><div>
       <p class="kv-how"><kbd>Ctrl</kbd> <kbd>Enter</kbd> checks your code.
@@ -83,10 +105,7 @@ class Exercise extends HTMLElement {
     fitToScreen(this.$(".kv-split"));
     for (const [button, act] of Object.entries({
       ".kv-main": () => (this.checking ? this.checker.stop("You stopped it.") : this.check()),
-      ".kv-hint": () => {
-        this.showHints(this.hintsShown + 1);
-        this.$(".kv-hints").lastElementChild.scrollIntoView({ block: "nearest" });
-      },
+      ".kv-hint": () => this.nextHint(),
       ".kv-solve": () => this.solve(),
       ".kv-over": () => this.startOver(),
     }))
@@ -109,7 +128,7 @@ class Exercise extends HTMLElement {
     showBar(() => ({ stop: this.stopShown ?? stop }));
     whenever(() => {
       const found = way(stop);
-      this.$(".kv-skips").replaceChildren(found.isDone ? "" : skipLink(found));
+      this.$(".kv-skips").replaceChildren(found.isDone || this.isFurther ? "" : skipLink(found));
     });
   }
 
@@ -122,21 +141,21 @@ class Exercise extends HTMLElement {
 
   /** All that is to read stands next to the code: the letter, the run of a failure with its explanation, and the hints. */
   arrangeProject() {
-    for (const part of this.isCase ? [".kv-parts"] : [".kv-parts", ".kv-solve"]) this.$(part).style.display = "none";
+    for (const part of this.hasTask ? [".kv-parts"] : [".kv-parts", ".kv-solve"]) this.$(part).style.display = "none";
     this.$(".kv-runs").textContent = "It works! Is it homework? Then download your work, and hand in the zip.";
     this.$("kv-running").outerHTML = `<div class="kv-result-side">
-      <details class="kv-brief" open><summary>${this.isCase ? "Your task" : "The letter"}</summary></details>
+      <details class="kv-brief" open><summary>${this.hasTask ? "Your task" : "The letter"}</summary></details>
       <div class="kv-after" tabindex="-1" hidden></div><div class="kv-room"></div></div>`;
     this.$(".kv-result-side").append(this.$(".kv-explained"), this.$(".kv-hints"));
     this.$(".kv-split > div").prepend(this.$(".kv-heading"));
     this.$(".kv-split > div > .kv-controls").append(this.$(".kv-hint"), this.$(".kv-over"));
     this.$(".kv-split").classList.add("kv-fitted");
-    if (!this.isCase) return;
+    if (!this.hasTask) return;
     SIDE_BY_SIDE.addEventListener("change", () => this.placeTask());
     this.placeTask();
   }
 
-  /** If a case's task has no room next to the code, it stands above the code. */
+  /** If the task has no room next to the code, it stands above the code. */
   placeTask() {
     if (SIDE_BY_SIDE.matches) this.$(".kv-result-side").prepend(this.$(".kv-brief"));
     else this.$(".kv-heading").after(this.$(".kv-brief"));
@@ -160,6 +179,10 @@ class Exercise extends HTMLElement {
     this.$(`[value=${part}]`).checked = true;
     for (const other of this.querySelectorAll("[data-part]")) other.hidden = other.dataset.part !== part;
     this.stopShown = stopOf(`${this.chapter} ${part === "write" ? "build" : part}`);
+    if (this.isFurther && part === "write") {
+      this.stopShown = undefined;
+      keepDefaultTrack();
+    }
     this.showHeading();
     dispatchEvent(new Event("kv-noted")); // the bar follows
     if (asked) history.replaceState(null, "", `#${part}`);
@@ -172,16 +195,36 @@ class Exercise extends HTMLElement {
 
   openEditor() {
     this.editor = editorIn(this.$(".kv-editor"), () => this.checking || this.check());
-    if (!this.isProject || this.isCase) fitFont(this.editor, this.starter);
-    this.write(kept(this.chapter).text ?? this.starter);
+    if (!this.isProject || this.hasTask) fitFont(this.editor, this.starter);
+    this.write(this.storedText());
     this.editor.session.getUndoManager().reset();
-    if (!this.isCase) this.turnToWork();
+    if (!this.hasTask) this.turnToWork();
     this.editor.on("change", () => {
       if (this.writing) return;
-      this.keep({ text: this.editor.getValue(), ...this.place });
-      if (this.stop) goTo(this.stop);
+      this.keepText();
+      if (this.stop && !this.isFurther) goTo(this.stop);
     });
-    watch(this.chapter, ({ text = this.starter }) => text !== this.editor.getValue() && this.write(text));
+    watch(this.chapter, () => this.followStorage());
+  }
+
+  storedText() {
+    return kept(this.chapter).text ?? this.starter;
+  }
+
+  /** Show what another page has stored. */
+  followStorage() {
+    const text = this.storedText();
+    if (text !== this.editor.getValue()) this.write(text);
+  }
+
+  keepText() {
+    this.keep({ text: this.editor.getValue(), ...this.place });
+  }
+
+  /** Show the text that a reset or an earlier version has put in place of the reader's. */
+  showReplaced(text) {
+    this.write(text);
+    this.keep({});
   }
 
   /** Fold what the file says at its top, and go to an unwritten function: the one to start with, or the first. */
@@ -231,8 +274,8 @@ class Exercise extends HTMLElement {
     this.list([]);
     this.called = title;
     this.showHeading();
-    const lesson = new URL(this.kind.page(folder), live);
-    Object.assign(this.$(".kv-lesson"), { href: this.isProject ? lesson : new URL("#build-it", lesson), hidden: false });
+    const lesson = new URL(this.kind.page(folder), live), section = MYDB[this.chapter - 1] ? "#inside-our-database" : "#build-it";
+    Object.assign(this.$(".kv-lesson"), { href: this.isProject ? lesson : new URL(section, lesson), hidden: false });
     for (const button of this.querySelectorAll(".kv-controls button")) button.disabled = false;
     if (this.isProject) this.showLetter(lesson);
     else {
@@ -242,14 +285,11 @@ class Exercise extends HTMLElement {
     this.$("kv-earlier").open({
       chapter: this.chapter, field: "text", name: "code", starter, place: this.place,
       now: () => this.editor.getValue(),
-      show: (text) => {
-        this.write(text);
-        this.keep({});
-      },
+      show: (text) => this.showReplaced(text),
       say: (text) => this.say(text),
     });
     if (isDone(this.chapter, "build")) this.passed();
-    this.showHints(Number(noteOf(this.chapter, "hint")));
+    this.showHints(this.hintsSeen);
   }
 
   hear({ state, loaded, total, check, told, failed }) {
@@ -278,25 +318,12 @@ class Exercise extends HTMLElement {
     this.explain([]);
     this.list([]);
     this.say("Checking …");
-    const room = this.isProject ? this.$(".kv-room") : null;
-    room?.replaceChildren();
+    if (this.isProject) this.$(".kv-room").replaceChildren();
     try {
       const asked = { chapter: this.chapter, text: this.checked, columns: columnsOf(this.$(".kv-explained")) };
-      const { passed, said, line, lines, checks, hints, film, failure } = await this.checker.ask("check", asked, (text) => this.say(text));
-      this.list(checks);
-      this.fitHints(hints);
-      if (film) room.append(screen(JSON.parse(film)));
-      if (failure) room.append(this.boardButton("Watch it go wrong", () => asked.text, { failure }));
-      this.explain(lines);
-      if (line) mark(this.editor, line, lines.map(([text]) => text).join("\n").trim());
-      this.say(`${said[0].toUpperCase()}${said.slice(1)}.`);
-      if (this.isProject && !passed) this.$(".kv-next").hidden = true;
-      if (this.isCase && !passed) this.$(".kv-after").hidden = true;
-      if (passed) {
-        note(this.chapter, "build");
-        this.passed();
-        this.$(this.isCase ? ".kv-after" : ".kv-next").scrollIntoView({ block: "nearest" });
-      }
+      const verdict = await this.checker.ask("check", asked, (text) => this.say(text));
+      this.checking = false; // the board needs Python
+      this.showVerdict(verdict, asked.text);
     } catch (error) {
       this.stopped = error.message;
       this.say(error.message);
@@ -305,10 +332,26 @@ class Exercise extends HTMLElement {
     button.textContent = "Check";
   }
 
+  showVerdict({ passed, said, line, lines, checks, hints, film, failure }, checked) {
+    this.list(checks);
+    this.fitHints(hints);
+    if (film) this.$(".kv-room").append(screen(JSON.parse(film)));
+    if (failure) this.$(".kv-room").append(this.boardButton("Watch it go wrong", () => checked, { failure }));
+    this.explain(lines);
+    if (line) mark(this.editor, line, lines.map(([text]) => text).join("\n").trim());
+    this.say(`${said[0].toUpperCase()}${said.slice(1)}.`);
+    if (this.isProject && !passed) this.$(".kv-next").hidden = true;
+    if (this.isCase && !passed) this.$(".kv-after").hidden = true;
+    if (!passed) return;
+    note(this.chapter, "build");
+    this.passed();
+    this.$(this.isCase ? ".kv-after" : ".kv-next").scrollIntoView({ block: "nearest" });
+  }
+
   /** Offer what a reader can do once the piece passes. */
   passed() {
     this.$(".kv-next").hidden = false;
-    this.$(".kv-ways").replaceChildren(...(this.stop ? afterStep(this.stop) : []), backupOffer());
+    this.$(".kv-next > :last-child").replaceChildren(...(this.stop ? afterStep(this.stop) : []), backupOffer());
     this.$(".kv-solve").textContent = "Our solution";
     this.$("[aria-current]").textContent = `${shortName(this.chapter)} ✓`;
     if (!this.isCase) return;
@@ -317,7 +360,7 @@ class Exercise extends HTMLElement {
     this.$(".kv-after").prepend(this.boardButton("Try your attack on your repair", () => this.editor.getValue(), { attack: true }));
   }
 
-  /** Return a button that runs a `text` of this case on the game's board. */
+  /** Return a button that runs a `text` on the game's board. */
   boardButton(label, text, begins) {
     const onclick = async () => {
       if (this.checking || !this.checker) return;
@@ -328,7 +371,7 @@ class Exercise extends HTMLElement {
     return Object.assign(document.createElement("button"), { type: "button", className: "kv-reset kv-to-board", textContent: label, onclick });
   }
 
-  /** Show what the real engineers did. */
+  /** Show the afterword. A case's says what the real engineers did. */
   showAfter() {
     const after = this.$(".kv-after");
     after.innerHTML = linked(this.after.split(/\n\n+/).map(paragraph).join(""));
@@ -365,14 +408,27 @@ class Exercise extends HTMLElement {
     this.showHints(this.hintsShown);
   }
 
+  get hintsSeen() {
+    return Number(noteOf(this.chapter, "hint"));
+  }
+
+  noteHints(count) {
+    note(this.chapter, "hint", count);
+  }
+
+  nextHint() {
+    this.showHints(this.hintsShown + 1);
+    this.$(".kv-hints").lastElementChild.scrollIntoView({ block: "nearest" });
+  }
+
   showHints(count) {
     const { hints } = this,
       shown = Math.min(count, hints.length);
     this.$(".kv-hints").innerHTML = hints
       .slice(0, shown)
-      .map(({ title, text }, at) => `<h3>Tip ${at + 1} of ${hints.length}: ${escapeHtml(title)}</h3>${text.split(/\n\n+/).map(paragraph).join("")}`)
+      .map(({ title, text, html }, at) => `<h3>Tip ${at + 1} of ${hints.length}: ${escapeHtml(title)}</h3>${html ?? text.split(/\n\n+/).map(paragraph).join("")}`)
       .join("");
-    if (shown > this.hintsShown) note(this.chapter, "hint", shown);
+    if (shown > this.hintsShown) this.noteHints(shown);
     this.hintsShown = shown;
     this.$(".kv-hint").disabled = shown === hints.length;
     this.$(".kv-hint").textContent = shown ? "Next tip" : "Tip";
@@ -414,11 +470,3 @@ class Exercise extends HTMLElement {
     if (this.$("kv-earlier").replace(this.starter, "a reset")) this.say("This is the starter again.");
   }
 }
-customElements.define("kv-exercise", Exercise);
-
-const place = document.querySelector("[data-exercise]");
-const exercise = document.createElement("kv-exercise");
-const asked = new URLSearchParams(location.search).get("chapter");
-exercise.chapter = EXERCISES.find((key) => key === asked || key === Number(asked)) ?? 1;
-exercise.classList.add("kv-figure");
-place.replaceChildren(exercise);

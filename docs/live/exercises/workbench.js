@@ -13,9 +13,15 @@ import { megabytes } from "../text.js";
 import { designKey, keep, kept, NOT_SAVED, watch } from "../work.js";
 
 const EXAMPLES = [...FINISHED, ...UNFINISHED];
-const DAYS = UNFINISHED.map((_, before) => before + 1); // of the last lesson
+const DAYS = UNFINISHED.map((_, before) => before + 1); // one for each unfinished file
 const SEEDS = 30;
 const PATIENCE_MS = 4000; // for the last request, before its worker is ended
+
+/** Only an old link or old work leads to the seven days. A new reader grows that file in the chapters. */
+function offersDays() {
+  const query = new URLSearchParams(location.search);
+  return query.has("day") || UNFINISHED.some((name) => name === query.get("from") || kept(designKey(name)).text !== undefined);
+}
 
 /** Return the example that the reader has changed last. Work from older releases has no time. */
 function lastChanged() {
@@ -26,12 +32,13 @@ function lastChanged() {
 
 class Workbench extends HTMLElement {
   engine = new Engine({});
+  hasDays = offersDays();
   turn = 0; // counts what the reader has begun. Only the last one may go on
 
   async connectedCallback() {
     this.innerHTML = `<section class="kv-split kv-fitted"><div>
       <div class="kv-controls">
-        <label class="kv-example">Begin with <select>${EXAMPLES.map((name) => `<option value="${name}">${name}</option>`).join("")}</select></label>
+        <label class="kv-example">Begin with <select>${(this.hasDays ? EXAMPLES : FINISHED).map((name) => `<option value="${name}">${name}</option>`).join("")}</select></label>
         <button type="button" class="kv-reset kv-over" disabled>Reset my code</button>
         <button type="button" class="kv-reset kv-download" disabled>Download</button>
         <kv-earlier hidden></kv-earlier></div>
@@ -89,14 +96,14 @@ class Workbench extends HTMLElement {
 
   // -- the text ----------------------------------------------------------------------------------
 
-  /** Show an example, or what the reader has made of it. A step of the last lesson begins at this `day`. */
+  /** Show an example, or what the reader has made of it. A file of the seven days begins at this `day`. */
   async open(name, day) {
     const found = await fetch(new URL(`../../designs/${name}.py`, import.meta.url)).catch(() => null),
       example = found?.ok && (await found.text());
     if (name !== this.$(".kv-example select").value) return;
     if (!example) return this.say(`The example ${name} didn't load. Reload the page to try again.`);
     Object.assign(this, { name, example, entry: designKey(name) });
-    this.$(".kv-day").hidden = !name.startsWith("dynamo");
+    this.$(".kv-day").hidden = !this.hasDays || !name.startsWith("dynamo");
     this.$(".kv-day select").value = DAYS.includes(day) ? day : (DAYS[UNFINISHED.indexOf(name)] ?? DAYS.at(-1));
     this.noteInAddress();
     const { text = example } = kept(this.entry);

@@ -8,7 +8,7 @@ self.onmessage = ({ data }) => {
   else if (data.size) terminal?.resize(...data.size);
 };
 
-async function open({ stage, size, pieces }) {
+async function open({ stage, size, pieces, mydb }) {
   try {
     const env = { COLORTERM: "truecolor", HOME: "/tmp", LANG: "C.UTF-8", TERM: "xterm-256color" };
     env.TEXTUAL_DRIVER = "kvlab.web.terminal:PageDriver";
@@ -21,7 +21,7 @@ async function open({ stage, size, pieces }) {
       resize: (columns, rows) => lab.PageDriver.current?.resize(columns, rows),
     };
     self.postMessage({ state: "ready" });
-    await lab.open_lab(stage, JSON.stringify(pieces));
+    await (mydb ? lab.open_mydb(mydb.chapter, mydb.text) : lab.open_lab(stage, JSON.stringify(pieces)));
     self.postMessage({ state: "ended" });
   } catch (error) {
     console.info(error.message);

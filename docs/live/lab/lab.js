@@ -1,10 +1,23 @@
 // <kv-lab>: the whole lab in a terminal on the page. It's the same program as `kvlab lab N`, on the simulator.
 import { startWorker } from "../engine/start-worker.js";
+import { buildKey } from "../track.js";
+import { ownFile } from "../mydb.js";
 import { megabytes } from "../text.js";
 import { CHAPTERS, ownCode, whose } from "../work.js";
 
 const live = new URL("../", import.meta.url);
 const TAPS = { "Next step": "\r", "Write": "w", "Read": "g", "Stop time": " " }; // for a phone, which has no keys
+
+const inWords = (code) =>
+  code.mydb ? `All servers run <a href="../exercises/?chapter=${code.mydb.key}">your file of chapter ${code.mydb.chapter}</a>.` : whose(code);
+
+/** Return the reader's code for this stage, or null: their own database, or their pieces in ours. The address may say which. */
+function codeFor(stage, asked) {
+  const mydb = ownFile(stage) ? { mydb: ownFile(stage) } : null;
+  if (asked.has("mydb")) return mydb;
+  const wantsPieces = asked.has("mine") || buildKey(stage) === stage;
+  return wantsPieces ? ownCode(stage) : (mydb ?? ownCode(stage));
+}
 
 class Lab extends HTMLElement {
   async connectedCallback() {
@@ -18,7 +31,7 @@ class Lab extends HTMLElement {
         .map(([name, keys]) => `<button type="button" class="kv-reset" data-keys="${keys}">${name}</button>`)
         .join("")}</div>`;
     this.querySelector(".kv-taps").addEventListener("click", ({ target }) => this.worker?.postMessage({ keys: target.dataset.keys }));
-    const mine = this.querySelector(".kv-switch input"), code = ownCode(this.stage);
+    const mine = this.querySelector(".kv-switch input"), { code } = this;
     Object.assign(mine, { checked: this.mine && code !== null, disabled: code === null });
     mine.addEventListener("change", () => this.open(mine.checked ? code : null));
     const [{ Terminal }, { FitAddon }] = await Promise.all([
@@ -50,14 +63,14 @@ class Lab extends HTMLElement {
 
   /** Start the lab with the reader's `code`, or with our own if it's null. Say whose it is. */
   open(code) {
-    const passing = ownCode(this.stage) ? "" : ` <a href="../exercises/?chapter=${this.stage}">Write some</a>, and yours runs here.`;
-    this.querySelector(".kv-whose").innerHTML = code ? whose(code) : `All servers run kvlab's code.${passing}`;
+    const passing = this.code ? "" : ` <a href="../exercises/?chapter=${buildKey(this.stage)}">Write some</a>, and yours runs here.`;
+    this.querySelector(".kv-whose").innerHTML = code ? inWords(code) : `All servers run kvlab's code.${passing}`;
     this.worker?.terminate();
     this.terminal.reset();
     const fail = (error) => this.say(`The lab ended: ${error}. Reload the page to try again.`);
     this.worker = startWorker("../lab/lab-worker.js", (data) => this.hear(data), fail, () => location.reload());
     const { cols, rows } = this.terminal;
-    this.worker.postMessage({ open: { stage: this.stage, pieces: code?.pieces ?? {}, size: [cols, rows] } });
+    this.worker.postMessage({ open: { stage: this.stage, pieces: code?.pieces ?? {}, mydb: code?.mydb, size: [cols, rows] } });
     this.terminal.focus();
   }
 
@@ -84,7 +97,8 @@ const place = document.querySelector("[data-lab]");
 if (place) {
   const lab = document.createElement("kv-lab");
   const asked = new URLSearchParams(location.search);
-  lab.stage = Number(asked.get("stage")) || 8;
-  lab.mine = asked.has("mine");
+  lab.stage = Number(asked.get("mydb") ?? asked.get("stage")) || 8;
+  lab.mine = asked.has("mine") || asked.has("mydb");
+  lab.code = codeFor(lab.stage, asked);
   place.replaceChildren(lab);
 }

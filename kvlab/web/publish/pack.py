@@ -32,12 +32,15 @@ from importlib.util import find_spec
 from pathlib import Path
 
 from kvlab.course import pieces
+from kvlab.course.exercises import ProjectExercise
 from kvlab.course.exercises import exercises as every_exercise
 from kvlab.course.finale.card import LETTERS
-from kvlab.design.examples import EXAMPLES, example, growth_folder
+from kvlab.course.mydb.task import Task
+from kvlab.design.examples import AFTER_CHAPTER, EXAMPLES, example, growth_folder
 from kvlab.web import exercises
 from kvlab.web.publish import openings, small_library
 from kvlab.web.publish.in_pyodide import run_in_pyodide
+from kvlab.web.publish.mydb_tasks import task_for_page
 from kvlab.web.publish.offline import PACKED
 
 PYODIDE = "314.0.8"
@@ -221,6 +224,7 @@ def files_of(name: str) -> dict[str, bytes]:
         beside += [*chapters.glob("*/chapter.toml"), *chapters.glob("*/*level.toml")]  # for the game
         beside += [*chapters.glob("projects/*.toml"), *chapters.glob("cases/*/*.toml")]
         beside += chapters.glob("cases/*/*.py")
+        beside += [*chapters.glob("mydb/*.toml"), *map(example, AFTER_CHAPTER)]
     if name == "source":  # the reader's code must fit these
         beside += [chapter.starter for chapter in pieces.chapters().values()]
         beside += chapters.glob("projects/released/*.toml")
@@ -309,9 +313,11 @@ def pack(site: Path) -> int:
     version = hashlib.sha256(json.dumps(found).encode() + scripts).hexdigest()[:12]
     about = {"files": found, "lock": lock, "version": version}
     (live / "engine.json").write_text(json.dumps(about), encoding="utf-8")
-    for number in every_exercise():  # the editor shows them before Python is there
-        text = json.dumps(exercises.about(number))
-        (live / "exercises" / f"{number}.json").write_text(text, encoding="utf-8")
+    for number, of in every_exercise().items():  # the editor shows them before Python is there
+        shown = exercises.about(number)
+        if isinstance(of, ProjectExercise) and isinstance(of.project, Task):
+            shown |= task_for_page(of.project)
+        (live / "exercises" / f"{number}.json").write_text(json.dumps(shown), encoding="utf-8")
     store = files_of("store").values()  # all that a level runs
     recorder = Path(openings.__file__).read_bytes()
     shutil.copytree(cached("levels", [recorder, *store], openings.write_levels), live, dirs_exist_ok=True)

@@ -7,7 +7,19 @@ from collections.abc import Iterator
 
 from kvlab.course.chapters import chapter, chapters
 from kvlab.course.exercises import exercise
-from kvlab.course.path import SECTIONS, WORDS, Step, Stop, ending_of, path, steps_of
+from kvlab.course.path import (
+    FINALE,
+    FINALE_PAGE,
+    SECTIONS,
+    TRACKS,
+    WHICH_TRACK,
+    WORDS,
+    Step,
+    Stop,
+    ending_of,
+    path,
+    steps_of,
+)
 
 STEPS = {
     Step.LEARN: "You read the lesson, make a guess, and watch the servers on their tour.",
@@ -15,7 +27,7 @@ STEPS = {
         "You play the network, and make our store break its promise. "
         "Then you choose its settings, and kvlab attacks."
     ),
-    Step.BUILD: "You write the chapter's code, and then the servers run it.",
+    Step.BUILD: "You add the chapter's idea to your own database, and watch it survive the bad day.",
     Step.REPAIR: "You cause a bug of the kind that a real system had, and repair it. This step is optional.",
 }
 
@@ -42,6 +54,8 @@ def _row(stop: Stop) -> dict[str, object]:
     }
     if stop.again and of.hard_case is not None:
         row |= {"address": f"chapters/cases/{stop.key}/story/", "againAfter": of.hard_case.again_after}
+    if stop == FINALE:
+        row |= dict.fromkeys(("address", "ending"), f"{FINALE_PAGE.page}/")
     return row
 
 
@@ -49,6 +63,8 @@ def path_script() -> Iterator[str]:
     yield "// The steps of kvlab/course/path.py. `python -m kvlab.web.publish.reference` writes this file."
     yield "\n".join(["export const PATH = [", *(f"  {json.dumps(_row(stop))}," for stop in path()), "];"])
     yield f"export const WORDS = {json.dumps(WORDS)};"
+    yield f"export const TRACKS = {json.dumps(TRACKS)};"
+    yield f"export const WHICH_TRACK = {json.dumps(WHICH_TRACK)};"
 
 
 def _link(stop: Stop) -> str:
@@ -67,7 +83,8 @@ def chapters_page() -> Iterator[str]:
         yield of.bad_day
         steps = " · ".join(_link(Stop(number, step)) for step in steps_of(number))
         yield f'<p markdown class="kv-steps-of">{steps}</p>'
-    yield (
-        "After chapter 9 comes [the finale](your-database.md). "
-        "Then try [your own design](your-own-design.md)."
-    )
+        if number == FINALE.chapter:
+            yield f"## {FINALE_PAGE.title}"
+            yield FINALE_PAGE.about
+            yield f'<p markdown class="kv-steps-of">[{FINALE.step}]({FINALE_PAGE.page}.md)</p>'
+    yield "After that, try [your own design](your-own-design.md)."

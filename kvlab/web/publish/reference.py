@@ -20,7 +20,7 @@ from kvlab.config import NODES_MAX, ClusterConfig
 from kvlab.core import ledger
 from kvlab.course import packed
 from kvlab.course.chapters import chapters
-from kvlab.course.exercises import our_cases, our_projects
+from kvlab.course.exercises import our_cases, our_mydb, our_projects
 from kvlab.course.grade import archives
 from kvlab.design import calling, node_host, tasks
 from kvlab.design.contexts import checking
@@ -349,6 +349,7 @@ def chapters_script() -> Iterator[str]:
     yield f"export const UNFINISHED = {json.dumps(UNFINISHED)}; // the same: the file before each bad day"
     yield f"export const PROJECTS = {json.dumps(list(our_projects()))}; // from chapters/projects"
     yield f"export const CASES = {json.dumps(list(our_cases()))}; // from chapters/cases"
+    yield f"export const MYDB = {json.dumps(list(our_mydb()))}; // from chapters/mydb"
 
 
 def letter(name: str) -> Iterator[str]:

@@ -1,0 +1,91 @@
+"""The reader's own database in a browser. test_path.py does its first chapter from the lesson to the zip."""
+
+import re
+
+import pytest
+from playwright.sync_api import expect
+
+from kvlab.course import packed
+from kvlab.course.exercises import mydb
+from tests.site.exercise_page import PATIENCE_MS, button, downloaded, open_page, says, write, written
+from tests.web.test_mydb import FORGETFUL
+
+
+def open_step(page, number):
+    open_page(page, f"exercises/?chapter=mydb-{number}")
+
+
+def leads_to(page, key):
+    link = page.get_by_role("link", name="Write the code")
+    expect(link).to_have_attribute("href", re.compile(rf"\?chapter={key}$"))
+
+
+@pytest.mark.usefixtures("without_python")
+def test_chapter_follows_the_file_before_it_until_the_reader_changes_it(context):
+    before, page = context.new_page(), context.new_page()
+    origin = page.locator(".kv-origin")
+    open_step(page, 3)
+    assert written(page) == mydb(3).starter_text
+    expect(origin).to_contain_text("kvlab's file of chapter 2, because this browser has none of yours")
+    open_step(before, 2)
+    write(before, "two = 1")
+    expect(origin).to_contain_text("your file of chapter 2, which hasn't passed yet")
+    expect(page.locator(".kv-editor")).to_contain_text("two = 1")
+    assert set(packed.read(downloaded(page).path())) == {"kvlab.txt", "mydb/mydb-2/mydb_2.py"}
+
+    write(page, "three = 1")
+    write(before, "two = 2")
+    expect(origin).to_contain_text("which has changed since")
+    assert written(page) == "three = 1"
+    button(page, "Begin with kvlab's file of chapter 2").click()
+    button(page, "Start over").click()
+    expect(origin).to_contain_text("a copy of kvlab's file")
+    page.reload()
+    assert written(page) == mydb(3).starter_text
+    button(page, "Begin with my file of chapter 2").click()
+    assert written(page) == "two = 2"
+    button(page, "Bring my code back").click()
+    assert (written(page), written(before)) == ("three = 1", "two = 2")
+    expect(origin).to_contain_text("This is your file of chapter 3.")
+
+
+def test_reader_watches_the_bad_day_and_gets_tips_for_the_check_that_fails(page):
+    open_step(page, 1)
+    write(page, FORGETFUL)
+    page.reload()
+    button(page, "Watch the bad day").click(timeout=PATIENCE_MS)
+    expect(page.locator("kv-game")).to_contain_text("self.carts", timeout=PATIENCE_MS)
+    button(page, "Back to the editor").click()
+    button(page, "Tip").click()
+    expect(page.locator(".kv-hints h3")).to_have_count(1, timeout=PATIENCE_MS)
+    expect(button(page, "Watch it go wrong")).to_be_visible()
+    assert f"mydb-1 hint {mydb(1).project.bad_day}=1" in page.evaluate("localStorage['kvlab-progress']")
+    write(page, FORGETFUL.replace("self.carts = {}", "pass").replace("carts", "store"))
+    button(page, "Check").click()
+    says(page, "Check 3 of")
+    expect(page.locator(".kv-hints")).to_be_empty()
+
+
+@pytest.mark.usefixtures("without_python")
+def test_reader_with_pieces_is_asked_once_and_a_teachers_link_chooses(quiet_page):
+    page, question = quiet_page, quiet_page.locator(".kv-tracks")
+    open_page(page, "exercises/?chapter=1")
+    write(page, "begun = 1")
+    page.goto("chapters/03_ring/lesson/")
+    question.get_by_role("button", name="Your own database").click()
+    page.reload()
+    leads_to(page, "mydb-3")
+    expect(question).to_be_hidden()
+    page.goto("chapters/03_ring/lesson/?build=pieces")
+    leads_to(page, 3)
+
+
+@pytest.mark.usefixtures("without_python")
+def test_new_reader_who_goes_further_with_a_piece_is_not_asked(quiet_page):
+    page = quiet_page
+    page.goto("chapters/03_ring/lesson/")
+    page.get_by_role("link", name="Write this piece").click()
+    expect(page.locator("h2.kv-task")).to_contain_text("Chapter 3: Go further")
+    write(page, "begun = 1")
+    page.go_back()
+    leads_to(page, "mydb-3")

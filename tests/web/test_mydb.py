@@ -1,0 +1,73 @@
+"""What the site's editor asks Python about the reader's own database."""
+
+import json
+import shutil
+
+import pytest
+
+from kvlab.course import workspace
+from kvlab.course.exercises import mydb
+from kvlab.course.mydb.task import task
+from kvlab.course.progress import mydb_files
+from kvlab.web.exercises import Exercises
+from kvlab.web.publish.mydb_tasks import task_for_page
+
+pytestmark = pytest.mark.long
+
+FORGETFUL = """import kvlab
+
+class Mine(kvlab.Node):
+    def __init__(self):
+        self.carts = {}
+
+    async def put(self, key, value):
+        self.carts[key] = value
+
+    async def get(self, key):
+        return self.carts.get(key)
+"""
+
+
+@pytest.fixture
+def exercises(tmp_path):
+    return Exercises(tmp_path / "exercises")
+
+
+def test_bad_day_says_how_it_ends_on_this_file(exercises):
+    for text, said in (FORGETFUL, "doesn't survive"), (exercises.solution("mydb-1"), "file survives"):
+        found = exercises.bad_day("mydb-1", text)
+        assert said in found["said"]
+        assert json.loads(found["playable"])["name"] == task(1).bad_day
+    assert "can't run" in exercises.bad_day("mydb-1", "def (")["said"]
+
+
+def test_board_gets_the_first_failure_or_else_the_survived_day(exercises):
+    failed, passed = (exercises.check("mydb-1", text) for text in (FORGETFUL, exercises.solution("mydb-1")))
+    assert json.loads(failed["failure"])["outcome"] == "failed"
+    assert json.loads(passed["survived"])["name"] == task(1).bad_day
+    assert "survived" not in failed
+    assert "failure" not in passed
+
+
+def test_page_gets_each_check_with_its_own_tips():
+    shown = task_for_page(task(3))
+    assert "<table>" in shown["task"]
+    assert [check["name"] for check in shown["checks"] if check["isFuzzer"]] == task(3).check_names[-1:]
+    assert all("<pre>" in check["tips"][-1]["html"] for check in shown["checks"])
+
+
+def test_copy_that_a_reader_only_looked_at_in_a_terminal_is_not_loaded(exercises, tmp_path):
+    mine = workspace.begin(tmp_path / "kv")
+
+    def loaded():
+        return exercises.unpack(shutil.make_archive(str(tmp_path / "work"), "zip", mine.folder))
+
+    mydb_files.begin(mine, mydb(1))
+    mine.piece(mydb(1)).write_text(FORGETFUL)
+    mydb_files.begin(mine, mydb(2))
+    found = loaded()
+    assert [(one["number"], one["text"]) for one in found["chapters"]] == [("mydb-1", FORGETFUL)]
+    assert "build with mydb" in found["progress"]
+    assert not [line for line in found["progress"] if " from " in line]
+    mine.note("mydb-2", "build")
+    assert [one["number"] for one in loaded()["chapters"]] == ["mydb-1", "mydb-2"]
