@@ -7,6 +7,7 @@ Events are folded into a model as they arrive, which takes a microsecond and dra
 from __future__ import annotations
 
 import asyncio
+import sys
 import time
 from typing import ClassVar
 
@@ -70,7 +71,8 @@ class ClusterPane(Widget, can_focus=True):
     def on_mount(self) -> None:
         self.set_interval(1 / FRAME_HZ, self._tick)
         driver = self.controls.driver
-        if stages.find(driver.config.stage).calls and driver.mode != "replay":
+        can_be_edited = driver.mode != "replay" and sys.platform != "emscripten"  # a page runs a copy
+        if stages.find(driver.config.stage).calls and can_be_edited:
             from kvlab.lab.design.editing import Editing  # the ten stages don't wait for the fuzzer's code
 
             self.controls.begin(Editing(self.controls).follow())
