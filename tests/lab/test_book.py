@@ -135,7 +135,7 @@ def test_the_mouse_in_a_page() -> None:
         await pilot.click(offset=(70, 1))
         await until(pilot, app, lambda: "Search this page" not in text(app), "the line to close")
         await click_on(pilot, app, "Build")
-        await shows(pilot, app, "You write this store", "[Build]")
+        await shows(pilot, app, "Build it", "[Build]")
         await pilot.press("shift+tab")
         await shows(pilot, app, "1/1 up")
 

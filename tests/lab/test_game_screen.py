@@ -302,7 +302,7 @@ def test_the_typed_way_leads_with_the_game(tmp_path, monkeypatch):
     async def read(pilot, app):
         await shows(pilot, app, "Esc chapters")
         app.book.turn("exercise")
-        await shows(pilot, app, "Show a tip")
+        await shows(pilot, app, "Watch the bad day")
         app.book.follow(OpenPage("break"))
         await shows(pilot, app, "Edit break.scenario")
         assert "--play" not in text(app).partition("Edit")[0]

@@ -39,7 +39,6 @@ class MydbPage(ProjectPage):
         self._step, self._task = of, of.project
         self._letter = markdown.blocks_of(of.letter, of.checks.parent)
         self._bad_day = CallPage(self._watch_bad_day, label="watch")
-        del self.keys["a"]  # the footer has no room for it, and it has a button
         self.keys |= {"t": ("task", self._show_task), "d": ("bad day", self._watch_bad_day)}
         try:
             mydb_files.begin(mine, of)

@@ -29,7 +29,7 @@ ROOMY = 66
 LOOKALIKES = ASCII | dict(zip("•┃≈\N{MINUS SIGN}\N{EN DASH}\N{MULTIPLICATION SIGN}", "*|~--x", strict=True))
 SHOWN = {"enter": "Enter", "tab": "Tab", "escape": "Esc", "slash": "/", "question_mark": "?"}
 """Keys that the footer doesn't show by their name in Textual."""
-SPARE = ("question_mark", "f", "slash", "d", "r", "c", "e", "w", "t")
+SPARE = ("question_mark", "f", "slash", "d", "r", "c", "e", "a", "w", "t")
 """Keys that a narrow footer leaves out, in this order."""
 
 
