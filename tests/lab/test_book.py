@@ -542,6 +542,27 @@ def test_from_no_folder_to_the_last_green_check(tmp_path: Path, monkeypatch: pyt
 
 
 @pytest.mark.processes
+def test_save_of_your_database_leads_to_its_failure_its_tips_and_a_fresh_start(tmp_path, monkeypatch):
+    monkeypatch.chdir((mine := workspace.begin(tmp_path / "kv")).folder)
+    of = mydb(1)
+
+    async def build(pilot, app):
+        await shows(pilot, app, "Watch the bad day")
+        mine.piece(of).write_text(f"{of.starter_text}# mine\n")
+        for key, words in (("w", "Back to your code"), ("h", "Tip 1 of"), ("t", "Esc back")):
+            await shows(pilot, app, "Watch it go wrong")
+            await pilot.press(key)
+            await shows(pilot, app, words)
+            await pilot.press("escape")
+        await pilot.press("end")
+        await click_on(pilot, app, "Start over")
+        await shows(pilot, app, "Watch the bad day", "mydb_1.1.bak")
+
+    book(build, 1, "exercise")
+    assert mine.hints_seen(of.key, of.check_names[0]) == 1
+
+
+@pytest.mark.processes
 def test_you_can_watch_your_code_fail_a_check(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     mine, leader = workspace.begin(tmp_path / "kv"), chapter(10)
     monkeypatch.chdir(mine.folder)
