@@ -177,8 +177,9 @@ def exercise(typed: Key) -> Exercise:
     if found := (our_projects() | our_cases() | our_mydb()).get(typed.lower().replace("_", "-")):
         return found
     raise UserError(
-        f"there is nothing called {typed}. Give the number of a chapter, a project ({listed(OURS, 'or')}), a "
-        f"case ({listed(CASES, 'or')}), or a project's file, such as rush-hour{PROJECT_ENDING}"
+        f"there is nothing called {typed}. Give the number of a chapter, {MYDB[0]} to {MYDB[-1]}, "
+        f"a project ({listed(OURS, 'or')}), "
+        f"a case ({listed(CASES, 'or')}), or a project's file, such as rush-hour{PROJECT_ENDING}"
     )
 
 

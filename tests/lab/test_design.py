@@ -231,3 +231,8 @@ def test_picture_of_the_page_has_siblings_and_none_of_our_clocks():
     lines = "put cart:42 milk as ann", "put cart:42 eggs as ben"
     assert "and also" in (last := frames(declared(example("dynamo")), *lines, nodes=5)[-1])
     assert "clocks" not in last
+
+
+def test_step_of_mydb_is_not_judged_by_the_promises_in_its_class(mine):
+    (found,) = hunt.searching(mine.rename(mine.with_name("mydb_6.py")))
+    assert (found.kind, found.sentence.endswith("kvlab check mydb-6")) == ("skipped", True)

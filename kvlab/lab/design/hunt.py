@@ -19,6 +19,7 @@ from typing import Literal
 import msgspec
 
 from kvlab import stages
+from kvlab.course.projects.project import MYDB
 from kvlab.design.declaring import WARNINGS, declared
 from kvlab.errors import KvlabError, listed
 from kvlab.fuzz.hunting import hunt
@@ -42,7 +43,7 @@ REST_S = 0.05
 class HuntResult(msgspec.Struct, frozen=True):
     """What came of a search. `unusable`: the file doesn't load. `unsure`: there is no run to watch."""
 
-    kind: Literal["nothing", "failure", "unusable", "unsure"]
+    kind: Literal["nothing", "failure", "unusable", "unsure", "skipped"]
     sentence: str
     scenario: str = ""  # of a failure. Its first line stands for any file
     why: Explanation | None = None
@@ -62,6 +63,9 @@ def _searching(path: Path, elsewhere: bool) -> Iterator[HuntResult | None]:
     passed, sizes = 0, set[int]()
     try:
         config = hurried(declared(path))
+        if (step := path.stem.replace("_", "-")) in MYDB:  # its task has the promises, and its class needn't
+            yield HuntResult("skipped", f"To check this file against its task, type: kvlab check {step}")
+            return
         tally = FuzzTally(stages.find(config.stage))
         for run in hunt(
             search(config, SEEDS, until=time.time() + SEARCH_S),

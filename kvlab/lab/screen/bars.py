@@ -18,6 +18,7 @@ FUZZER = {
     "failure": ("fuzzer: it fails", BAD),
     "unusable": ("doesn't load", BAD),
     "unsure": ("fuzzer: not sure", ACCENT),
+    "skipped": ("", DIM),
 }
 """What the header says about a design, by what the fuzzer has found."""
 
