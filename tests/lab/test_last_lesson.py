@@ -72,3 +72,18 @@ def test_finale_stands_between_chapters_9_and_10_and_can_be_skipped():
         await shows(pilot, app, "Chapter 10, step 1")
 
     lab(read, lambda stage: sim(stage, 1), with_book=True, size=(80, 24))
+
+
+@pytest.mark.processes
+def test_finale_s_button_runs_the_attack(tmp_path, monkeypatch):
+    (tmp_path / "kvlab.txt").touch()
+    monkeypatch.chdir(tmp_path)
+
+    async def attack(pilot, app):
+        await shows(pilot, app, "+  The finale")
+        await pilot.press("9", "down", "enter")
+        await shows(pilot, app, "Attack my database")
+        await pilot.press("enter")
+        await shows(pilot, app, "The fuzzer attacks your database", "Error: ", "Done")  # there is no file
+
+    lab(attack, lambda stage: sim(stage, 1), with_book=True, size=(80, 24))

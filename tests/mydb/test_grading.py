@@ -57,7 +57,7 @@ def test_each_student_gets_points_for_what_they_have_written(grade, options):
 def test_work_of_the_other_way_is_a_question_and_next_to_other_work_a_note(grade, key, question, note):
     done = grade(MIXED, "", *only(key))
     assert (done.exit_code, asked()) == (1, [question])
-    assert f"Cy Doe: {note} isn't graded" in said(done)
+    assert f"Cy Doe: {note} doesn't count" in said(done)
     answer("ignore")
     assert grade(MIXED, "", *only(key)).exit_code == 0
 
@@ -131,6 +131,7 @@ def test_zip_of_a_workspace_has_all_steps_of_one_student(grade):
     work = {f"kv/mydb/mydb-{number}/mydb_{number}.py": design(2) for number in (1, 2)}
     done = grade({"ann.zip": packed(work)}, "", "--chapter", "mydb")
     assert rows(OUT / "mydb/table.csv")[1][:5] == ["ann", "", "2", "2", ""]
+    assert "First, a question" in (OUT / "mydb/class.html").read_text(encoding="utf-8")
     assert "the file of mydb-2 is the same as that of mydb-1" in said(done)
 
 
@@ -147,7 +148,7 @@ def test_autograder_takes_either_way_and_names_a_file_that_it_leaves_out():
     either = one_submission.grade(Path(), one_submission.Settings("github", (3, "mydb-3")))
     assert (either.scores, either.faults) == ({"mydb-3": 2}, [])
     piece = one_submission.grade(Path(), one_submission.Settings("gradescope", (3,)))
-    assert piece.faults == ["mydb_3.py isn't graded, because this assignment asks for ring.py"]
+    assert piece.faults == ["mydb_3.py doesn't count, because this assignment asks for ring.py"]
     with pytest.raises(UserError, match="an assignment for each"):
         write_autograder("gradescope", [RING, mydb(3)], 1, Path())
 

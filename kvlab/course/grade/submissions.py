@@ -156,7 +156,7 @@ def _note_other_way(
         if not is_begun(one.file.content, other):
             one.result = "not begun" if other in named else one.result
         elif other not in named:
-            said = f"{one.inside[-1]} isn't graded, because this assignment asks for {chapter.piece}"
+            said = f"{one.inside[-1]} doesn't count, because this assignment asks for {chapter.piece}"
             one.result = f"counts only with --chapter {other.key}"
             if has_work:
                 mine.notes.append(said)

@@ -10,11 +10,12 @@ from pathlib import Path
 
 import msgspec
 
-from kvlab.course.chapters import Chapter
+from kvlab.course.chapters import Chapter, chapters
 from kvlab.course.exercises import Exercise
 from kvlab.course.grade.batch import Graded
 from kvlab.course.grade.exam import Asked, question, templates
 from kvlab.course.grade.output.html import choices, sentence, write_page
+from kvlab.course.mydb.task import Task
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
 
 EXAMPLES = 2
@@ -144,7 +145,12 @@ def _chapter(found: Understood) -> Iterator[str]:
     yield f"<h2>{found.chapter.label.capitalize()}: {escape(found.chapter.title)}</h2>"
     points = f"{found.passed} with all points, and {found.without_points} with none"
     yield f"<p>{found.handed_in} handed in <code>{found.chapter.piece}</code>: {points}.</p>"
-    yield from _question(found.chapter, found) if isinstance(found.chapter, Chapter) else _designs(found)
+    if isinstance(found.chapter, Chapter):
+        yield from _question(found.chapter, found)
+    elif isinstance(found.chapter.project, Task):
+        yield from _question(chapters()[found.chapter.project.chapter], found)
+    else:
+        yield from _designs(found)
     if found.first is None:
         return
     yield f"<h3>Where most went wrong first</h3><p>{sentence(found.first.rule)}</p>"
