@@ -7,9 +7,12 @@ import { addButtons } from "./figures/run.js";
 import { takeTrackFromAddress } from "./track.js";
 
 const here = new URL("./", import.meta.url);
+const finale = document.querySelector("[data-finale]") && import("./exercises/finale.js");
 
 /** Put the live element into a figure. If anything fails, the still picture stays. */
 async function enliven(figure) {
+  await finale; // it may put the reader's own shop in the figure's place
+  if (!figure.isConnected) return;
   const name = figure.dataset.figure;
   const response = await fetch(new URL(`figures/recordings/${name}.json`, here));
   if (!response.ok) throw new Error(`there is no recording of the figure "${name}"`);
@@ -41,7 +44,6 @@ if (document.querySelector("[data-lab]")) {
 if (document.querySelector("[data-exercise]")) import("./exercises/exercise-page.js");
 if (document.querySelector("[data-workbench]")) import("./exercises/workbench.js");
 if (document.querySelector(".kv-days")) import("./figures/days.js");
-if (document.querySelector("[data-finale]")) import("./exercises/finale.js");
 showProgress();
 addButtons(document.querySelector("article"));
 Promise.allSettled(alive).then(offline); // it downloads the whole book, and would delay the figures

@@ -98,6 +98,8 @@ class Student:
             await self.pilot.press(*digits(desk.exercise.key))
         elif desk and desk.project and not self.repairs:
             await self.pilot.press("s")
+        elif "▶ Attack my database" in screen:
+            await self.pilot.press("end")  # the attack takes a minute
         elif "▶ Edit " in screen:
             of = exercise(desk.here().key_on(desk.reader.track))
             desk.workspace.piece(of).write_text(solution_of(of))

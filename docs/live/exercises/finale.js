@@ -4,16 +4,18 @@ import "./own-cluster.js";
 import { Engine } from "../engine/engine.js";
 import { screen } from "../figures/film.js";
 import { stepsOf } from "../figures/steps.js";
+import { ownFile } from "../mydb.js";
 import { megabytes } from "../text.js";
-import { kept, note, ownCode } from "../work.js";
+import { buildKey, track } from "../track.js";
+import { note, ownCode } from "../work.js";
 
-const CHAPTER = 9, STEP = "mydb-9", EDITOR = `../exercises/?chapter=${STEP}`;
+const CHAPTER = 9, EDITOR = `../exercises/?chapter=${buildKey(CHAPTER)}`;
 const place = (name) => document.querySelector(`[data-finale=${name}]`);
 
-/** Return what the reader has built: the `text` of their last file, or else their `pieces`, or nothing. */
+/** Return what the reader has built: the `text` of their last file, their `pieces`, or nothing. Of both, their track decides. */
 function built() {
-  const { text } = kept(STEP), pieces = ownCode(CHAPTER)?.pieces;
-  if (text !== undefined) return { text };
+  const file = ownFile(CHAPTER), pieces = ownCode(CHAPTER)?.pieces;
+  if (file && !(pieces && track() === "pieces")) return { text: file.text };
   return pieces && { pieces };
 }
 
@@ -56,7 +58,7 @@ async function attack({ ask, say, room }) {
     if (headline) {
       say(headline);
       showFailure(room, failure);
-      if (!mine.pieces) room.insertAdjacentHTML("beforeend", `<p><a href="${EDITOR}">Fix it in your file</a>, and attack again.</p>`);
+      if (!mine.pieces) room.insertAdjacentHTML("beforeend", `<p><a href="../exercises/?chapter=${ownFile(CHAPTER).key}">Fix it in your file</a>, and attack again.</p>`);
       return;
     }
     survived = days;
