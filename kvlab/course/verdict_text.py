@@ -259,6 +259,8 @@ def failure_lines(
     if check.measurement is not None:
         end = [("", ""), *measurement_lines(check.measurement, columns), *end]
         found = replace(found, why=found.why.removesuffix(check.measurement.what))  # the picture says that
+        if check.measurement.value > check.measurement.goal:
+            found = replace(found, expected="")  # and the goal
     if found.is_of_a_design:
         yield from _of_a_design(found, columns, rows - len(rule) - len(end))
     else:

@@ -50,12 +50,10 @@ class Role(NamedTuple):
 class Board:
     """Starts the level's cluster, or another one, and runs the level's setup. Raises UserError.
 
-    `pieces` are the reader's, and run in each server. An `opening` replaces all lines before the first move.
+    `pieces` are the reader's, and run in each server.
     """
 
-    def __init__(
-        self, level: Level, cluster: str = "", *, pieces: OwnCode | None = None, opening: Sequence[str] = ()
-    ) -> None:
+    def __init__(self, level: Level, cluster: str = "", *, pieces: OwnCode | None = None) -> None:
         self.level = level
         self.errands = {name: errands_of(name, lines) for name, lines in level.customers.items()}
         """For each customer and each of their errands, the ways that the player can choose from."""
@@ -65,7 +63,7 @@ class Board:
         self.is_the_cure = bool(cluster)
         self.is_hidden = level.hidden and not self.is_the_cure
         """Whether the cards still hide what they store."""
-        self.lines = list(opening) or level.opening(cluster)
+        self.lines = level.opening(cluster)
         """The scenario so far."""
         scenario = rehearsed("\n".join(self.lines), level.title, folder=Path(level.folder))
         self.attempt = Attempt(level.breaks, scenario, replace(config_of(scenario), own_code=pieces))

@@ -98,7 +98,8 @@ class Ran(msgspec.Struct, frozen=True):
 
     @property
     def sentence(self) -> str:
-        return f"{self.node} has just run line {self.line}" if self.node else f"Look at line {self.line}"
+        subject = f"{self.node} has just run" if self.node else "This step is about"
+        return f"{subject} line {self.line}"
 
 
 class Picture(msgspec.Struct, frozen=True):

@@ -40,7 +40,3 @@ class Focus:
         """Return whether this step works for a client of the key, or its node saves the key just then."""
         is_about_the_key = step.op in self._ops or (step.node, step.ms) in self._saving
         return is_about_the_key or step.is_start or step.ms >= self._last_from_ms
-
-
-NO_FOCUS = Focus(b"", (), (), end_ms=0)
-"""It has all steps."""
