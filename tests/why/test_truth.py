@@ -16,7 +16,7 @@ from kvlab.course.exercises import our_cases
 from kvlab.course.projects import budgets
 from kvlab.course.projects.project import Rung, find
 from kvlab.course.verdict import CheckOutcome
-from kvlab.design.examples import STEPS
+from kvlab.design.examples import AFTER_CHAPTER, STEPS
 from kvlab.script.rehearsal import rehearsed
 from kvlab.why.explaining import explain
 from kvlab.why.explanation import Explanation
@@ -49,7 +49,7 @@ NO_EXPLANATION = {
     ("shards", "fits_on_the_disks"): "a budget",
 }
 RIGHT = ["docs/designs/abd.py", "docs/designs/chain.py", "bench/one_ballot.py"]
-RIGHT += [f"docs/designs/{name}.py" for name in STEPS]
+RIGHT += [f"docs/designs/{name}.py" for name in {*STEPS, *AFTER_CHAPTER}]
 """The right designs that aren't in a folder called right."""
 
 
