@@ -198,3 +198,9 @@ def test_commands_lead_from_the_empty_class_to_a_pass(mine):
     said = kvlab("check")
     assert all(words in said for words in ("Build is done", "kvlab check mydb-1 --play"))
     assert kvlab("solution mydb-1") == " ".join(OURS.split())
+
+
+def test_file_that_reset_has_made_also_settles_your_track(mine):
+    kvlab("reset mydb-2")
+    mine.note(2, "hint", "1")
+    assert mine.track() is Track.MYDB

@@ -2,7 +2,7 @@
 
 book.py        which chapter is open, which side is in front, and where each key and link leads
 pane.py        the widget: a header, the page, and a footer
-lesson.py, guess.py, exercise.py, project.py, mydb.py, track.py, commands.py    the pages
+lesson.py, guess.py, exercise.py, project.py, mydb/, commands.py    the pages
 desk.py        what pages work with: the chapter, your folder, the notice, and the page on top
 runs.py        a lesson's scenario in the picture, while your own cluster waits
 games.py       a chapter's game, on top of the book

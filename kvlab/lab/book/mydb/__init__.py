@@ -1,0 +1,1 @@
+"""The pages of your own database: its Build, and the choice between it and the pieces."""
