@@ -73,8 +73,7 @@ def start_of(findings: Findings) -> Position:
 
 
 def end_of(findings: Findings) -> Position:
-    ms = findings.wrong.end_ms if findings.wrong else findings.record.until_ms
-    return _position(findings, ms, findings.end)
+    return _position(findings, findings.record.until_ms, findings.end)
 
 
 def _story(findings: Findings) -> Iterator[Statement]:

@@ -54,6 +54,7 @@ def test_bad_day_fails_on_the_file_before_and_ends_well_on_ours(chapter):
     assert (views[-1].banner, views[-1].picture.broken) == ("Your code survives this day.", "")
     assert not any(map(wrong_errands, views))
     assert any(view.picture.ran for view in views)
+    assert "disk[" not in told(views)  # only a failure needs its causes
     for line in check.scenario.splitlines():
         assert not line.startswith("say ") or line.removeprefix("say ").strip('"') in told(views)
 
