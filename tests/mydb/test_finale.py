@@ -7,6 +7,7 @@ from xml.etree import ElementTree
 
 import pytest
 from click.testing import CliRunner
+from msgspec.structs import replace
 
 from kvlab.cli import fuzz, main
 from kvlab.course.exercises import exercise, mydb
@@ -70,6 +71,9 @@ def test_terminal_and_site_draw_the_same_card_from_the_runs_with_faults(runs):
     assert is_done()
     calm, bad = runs
     assert not calm.plan.faults
+    unchecked = attack.Survived()
+    unchecked.add(replace(bad, plan=replace(bad.plan, checks=())))
+    assert unchecked.days == 0
     assert bad.plan.config().nodes == 5
     assert {*mydb(9).project.promises} <= {*bad.plan.checks}
     shown = texts(svg := Path("card.svg").read_text(encoding="utf-8"))

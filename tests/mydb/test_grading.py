@@ -84,6 +84,9 @@ def test_moodle_s_one_grade_counts_a_chapter_once(grade):
         sheet += f"Participant {at},{name},Submitted,,100.00,Yes\n"
     grade(MIXED, sheet, *BOTH)
     assert [*points("moodle.csv", 3).values()] == ["100"] * 3
+    grade(MIXED, sheet, *BOTH, "--chapter", "mydb-4")
+    share = 100 * RING.points / (RING.points + mydb(4).points)
+    assert float(points("moodle.csv", 3)["Participant 102"]) == pytest.approx(share, abs=0.01)
 
 
 @pytest.mark.parametrize(

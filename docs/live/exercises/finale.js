@@ -16,7 +16,7 @@ const place = (name) => document.querySelector(`[data-finale=${name}]`);
 function built() {
   const file = ownFile(CHAPTER), pieces = ownCode(CHAPTER)?.pieces;
   if (file && !(pieces && track() === "pieces")) return { text: file.text };
-  return pieces && { pieces };
+  return pieces && track() !== "mydb" ? { pieces } : undefined;
 }
 
 /** Put a button here that runs `work`, with a line for its news and room for its result. */
@@ -96,11 +96,11 @@ async function openShop({ ask, say, room, engine }) {
 }
 
 const mine = built();
+if (ownCode(CHAPTER)) document.querySelector("[data-parts]").closest("details").open = true;
 if (mine) {
   offer(place("attack"), "Attack my database", attack);
   showNoCard();
-  if (mine.pieces) document.querySelector("[data-parts]").closest("details").open = true;
-  else offer(place("shop"), "Open the shop", openShop);
+  if (!mine.pieces) offer(place("shop"), "Open the shop", openShop);
 } else {
   place("attack").innerHTML = `<p>This browser has no file of yours for chapter 9 yet. <a href="${EDITOR}">Write it</a>, and come back.
     Until then, the picture below runs kvlab's database.</p>`;

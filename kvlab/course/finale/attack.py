@@ -21,7 +21,7 @@ from kvlab.usercode.files import PieceError
 LAST_CHAPTER = len(MYDB)
 LAST_STEP = MYDB[-1]
 SEEDS = range(1, 11)
-"""No clock ends the attack, so each machine tries the same runs."""
+"""No clock ends the attack, so a slow machine tries as many runs as a fast one."""
 
 
 def cluster_of(path: Path) -> ClusterConfig:
