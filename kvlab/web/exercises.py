@@ -104,12 +104,12 @@ class Exercises:
         of = our_mydb()[name]
         verdict = grade_project(of, self._saved(of, text), only=[_task(name).bad_day])
         if not verdict.checks or verdict.checks[0].outcome is CheckOutcome.TO_DO:
-            return {"said": "The chapter's bad day can't run on this file yet. Press Check to see why."}
+            return {"said": "The bad day can't run on the file that you opened. Press Check to see why."}
         [check] = verdict.checks
         if check.passed:
-            said = "This file survives the chapter's bad day. Press Check for the other checks."
+            said = "The file that you opened survives the bad day. Press Check for the other checks."
         else:
-            said = f"This file doesn't survive the chapter's bad day yet. The goal: {check.rule}"
+            said = f"The file that you opened doesn't survive the bad day. The goal: {check.rule}"
         return {"said": said} | _for_the_board(check, "playable")
 
     def check(

@@ -34,7 +34,7 @@ def exercises(tmp_path):
 
 
 def test_bad_day_says_how_it_ends_on_this_file(exercises):
-    for text, said in (FORGETFUL, "doesn't survive"), (exercises.solution("mydb-1"), "file survives"):
+    for text, said in (FORGETFUL, "doesn't survive"), (exercises.solution("mydb-1"), "survives"):
         found = exercises.bad_day("mydb-1", text)
         assert said in found["said"]
         assert json.loads(found["playable"])["name"] == task(1).bad_day

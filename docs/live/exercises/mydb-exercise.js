@@ -148,7 +148,7 @@ export class MydbExercise extends Exercise {
   hear(news) {
     super.hear(news);
     const { measurement, outcome } = news.check ?? {}, count = this.checks.length;
-    if (measurement) this.$(outcome === "passed" ? ".kv-measured" : ".kv-room").append(drawMeasurement(measurement));
+    if (measurement) this.$(outcome === "passed" ? ".kv-measured" : ".kv-room").prepend(drawMeasurement(measurement));
     if (outcome === "passed" && this.about.checks[count]?.isFuzzer)
       this.say(`${count} of ${this.rules.length} checks pass so far. Now the fuzzer attacks your file, which takes longer …`);
   }

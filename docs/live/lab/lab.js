@@ -63,6 +63,7 @@ class Lab extends HTMLElement {
 
   /** Start the lab with the reader's `code`, or with our own if it's null. Say whose it is. */
   open(code) {
+    this.firstKeys = code?.mydb ? "w to write a cart and g to read it" : "Enter for the next step";
     const passing = this.code ? "" : ` <a href="../exercises/?chapter=${buildKey(this.stage)}">Write some</a>, and yours runs here.`;
     this.querySelector(".kv-whose").innerHTML = code ? inWords(code) : `All servers run kvlab's code.${passing}`;
     this.worker?.terminate();
@@ -81,7 +82,7 @@ class Lab extends HTMLElement {
       {
         loading: `Loading the lab: ${megabytes(loaded)} of ${megabytes(total)} MB`,
         starting: "Starting the lab …",
-        ready: "Click into the lab, and press Enter for the next step. A click on a server kills it. ? shows the keys.",
+        ready: `Click into the lab, and press ${this.firstKeys}. A click on a server kills it. ? shows the keys.`,
         ended: "The lab has ended. Reload the page to open it again.",
       }[state],
     );
