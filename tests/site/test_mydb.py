@@ -26,7 +26,7 @@ def test_chapter_follows_the_file_before_it_until_the_reader_changes_it(context)
     origin = page.locator(".kv-origin")
     open_step(page, 3)
     assert written(page) == mydb(3).starter_text
-    expect(origin).to_contain_text("kvlab's file of chapter 2, because this browser has none of yours")
+    expect(origin).to_contain_text("kvlab's file of chapter 2, because yours isn't in this browser")
     open_step(before, 2)
     write(before, "two = 1")
     expect(origin).to_contain_text("your file of chapter 2, which hasn't passed yet")

@@ -92,7 +92,7 @@ export class MydbExercise extends Exercise {
   originInWords(origin, own) {
     if (!origin) return `This is your file of chapter ${this.number}.`;
     const copy = `You ${ownFile(this.number) ? "began" : "begin"} with a copy of ${origin.isOurs ? "kvlab's" : "your"} file of chapter ${this.number - 1}`;
-    if (origin.isOurs) return own ? `${copy}.` : `${copy}, because this browser has none of yours.`;
+    if (origin.isOurs) return own ? `${copy}.` : `${copy}, because yours isn't in this browser.`;
     if (own?.text !== origin.text) return `${copy}, which has changed since.`;
     return isDone(own.key, "build") ? `${copy}.` : `${copy}, which hasn't passed yet.`;
   }
