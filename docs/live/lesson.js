@@ -90,6 +90,11 @@ function watchLearn(learn, nextHeading) {
   for (const part of [guess, end]) watcher.observe(part);
 }
 
+/** Return whether a reader who writes the pieces is at their task, which stands after the lesson's end. */
+function isAtOwnPiece() {
+  return track() === "pieces" && [...article.querySelectorAll(":scope > :is(h2, h3)")].findLast(isReached)?.id === "inside-our-database";
+}
+
 export function leadThroughLesson(chapter) {
   keepPlace(article);
   const stops = stopsOf(chapter), [learn, breakIt, build, repair] = stops, last = stops.at(-1);
@@ -100,7 +105,7 @@ export function leadThroughLesson(chapter) {
   offerWayOut(last);
   watchLearn(learn, headingAt(breakIt.address));
   const current = () => ({ stop: stops.findLast(({ address }) => isReached(headingAt(address))) ?? learn, isPast: isReached(headingAt(last.ending)) });
-  showBar(current);
+  showBar(() => (isAtOwnPiece() ? { stop: build } : current()));
 }
 
 export function leadThroughCase(name) {

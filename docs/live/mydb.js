@@ -11,9 +11,6 @@ export function ownFile(chapter) {
   return text === undefined || isOnlyACopy ? undefined : { chapter, key, text };
 }
 
-/** Return their file of the latest chapter that has one. */
-export const lastOwnFile = () => MYDB.map((_, before) => ownFile(before + 1)).findLast(Boolean);
-
 /** Return what this chapter would begin with now: {text, isOurs}. `ours` is our file of the chapter before. */
 export function originOf(chapter, ours, prefersOurs = kept(MYDB[chapter - 1]).prefersOurs) {
   const own = prefersOurs ? undefined : ownFile(chapter - 1);

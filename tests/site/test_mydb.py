@@ -8,7 +8,7 @@ from playwright.sync_api import expect
 from kvlab.course import packed
 from kvlab.course.exercises import mydb
 from tests.site.exercise_page import PATIENCE_MS, button, downloaded, open_page, says, write, written
-from tests.web.test_mydb import FORGETFUL
+from tests.web.forgetful import FORGETFUL
 
 
 def open_step(page, number):
@@ -78,6 +78,8 @@ def test_reader_with_pieces_is_asked_once_and_a_teachers_link_chooses(quiet_page
     expect(question).to_be_hidden()
     page.goto("chapters/03_ring/lesson/?build=pieces")
     leads_to(page, 3)
+    page.locator("article").get_by_role("link", name="Inside our database").first.click()
+    expect(page.locator(".kv-path .kv-where")).to_contain_text("Build")
 
 
 @pytest.mark.usefixtures("without_python")
