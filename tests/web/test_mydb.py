@@ -11,21 +11,10 @@ from kvlab.course.mydb.task import task
 from kvlab.course.progress import mydb_files
 from kvlab.web.exercises import Exercises
 from kvlab.web.publish.mydb_tasks import task_for_page
+from tests.mydb.edits import MODULO, edited
+from tests.web.forgetful import FORGETFUL
 
 pytestmark = pytest.mark.long
-
-FORGETFUL = """import kvlab
-
-class Mine(kvlab.Node):
-    def __init__(self):
-        self.carts = {}
-
-    async def put(self, key, value):
-        self.carts[key] = value
-
-    async def get(self, key):
-        return self.carts.get(key)
-"""
 
 
 @pytest.fixture
@@ -47,6 +36,14 @@ def test_board_gets_the_first_failure_or_else_the_survived_day(exercises):
     assert json.loads(passed["survived"])["name"] == task(1).bad_day
     assert "survived" not in failed
     assert "failure" not in passed
+
+
+def test_measurement_comes_with_its_check(exercises, tmp_path):
+    reported = []
+    exercises.check("mydb-3", edited(3, {"": MODULO}, tmp_path).read_text(), report=reported.append)
+    measured = {check["outcome"]: check["measurement"] for check in reported if "measurement" in check}
+    assert measured["passed"]["bars"]
+    assert measured["failed"]["ring"]
 
 
 def test_page_gets_each_check_with_its_own_tips():
