@@ -1,4 +1,4 @@
-"""Designs in a page: the figures of the last lesson, and the workbench for the reader's own."""
+"""Designs in a page: the figures of Dynamo on one page, and the workbench for the reader's own."""
 
 import json
 

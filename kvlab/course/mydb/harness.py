@@ -84,7 +84,7 @@ class Harness:
         self.measurement = measurement
         if measurement.value > measurement.goal:
             unit = measurement.unit if measurement.unit == "%" else f" {measurement.unit}"
-            raise Complaint(f"at most {measurement.goal:g}{unit}", got, measurement.what, ())
+            raise Complaint(f"at most {measurement.goal:g}{unit}", got, "", ())
 
 
 def to_do(what: str) -> Complaint:

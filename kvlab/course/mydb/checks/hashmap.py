@@ -15,7 +15,7 @@ SERVER = "n1"
 def finds_a_cart(harness: Harness) -> None:
     other, unknown = harness.carts(2)
     with harness.cluster() as run:
-        run.say("Ann and Ben each save a cart, and open it again.")
+        run.say("Ann and Ben each save a cart. Then each cart is read.")
         run.put("milk", SERVER)
         run.expect_read(SERVER, "milk")
         run.put("eggs", SERVER, other, by="ben")

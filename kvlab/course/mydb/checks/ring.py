@@ -47,8 +47,8 @@ def stores_at_the_owner(harness: Harness) -> None:
         owner, *others = run.places(replicas=1)
         run.expect_stored([owner], "milk")
         run.expect_stored(others, within_ms=0)
-        run.say("Ben opens it at another server.")
-        run.expect_read(others[-1], "milk", by="ben")
+        run.say("A customer opens it at another server.")
+        run.expect_read(others[-1], "milk")
     expect_copies_in_place(harness, replicas=1)
 
 
@@ -106,11 +106,11 @@ def moves_few_carts(harness: Harness) -> None:
     measurement = Measurement(what, _percent(moved), MOVED_PERCENT, "%", ring=ring)
     harness.measured(measurement, f"{moved} of {len(CARTS)} carts get a new owner")
     if not moved:
-        raise Complaint(f"{newcomer} gets some carts", "it gets none. Do you use `self.nodes`?", what, ())
+        raise Complaint(f"{newcomer} gets some carts", "it gets none. Do you use `self.nodes`?", "", ())
     for cart, old, new in changes:
         if not set(new) <= {*old, newcomer}:
             got = f"{cart} moves from {listed(old)} to {listed(new)}"
-            raise Complaint(f"only {newcomer} gets carts that it didn't have", got, what, ())
+            raise Complaint(f"only {newcomer} gets carts that it didn't have", got, "", ())
 
 
 def _percent(carts: int) -> float:
