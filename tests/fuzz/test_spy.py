@@ -156,6 +156,9 @@ def test_an_error_in_what_hears_a_signal_ends_the_run_and_is_no_bug_of_the_node(
     [
         ("TIMES = 99; A = 100; B = 60_000; C = 60_001; D = '500'", [100, 60_000]),
         ("def wait(self, seconds=None): return (seconds or 0.25) * 1000", [250, 1000]),
+        ("A = 200 if True else 300", [200, 300]),  # what a compiler keeps depends on its version
+        ("A = (400 + 200) // 3 - 50; B = -700; C = 2**9; D = 1 << 8; E = A * 900", [150, 256, 512, 900]),
+        ("def never(): return 200 / 0, 9**9**9, 200 << 0.5, 200 << -1, (-200) ** 0.5, 200 @ 300", []),
     ],
 )
 def test_a_timer_is_a_number_from_a_tenth_of_a_second_to_a_minute(tmp_path, line, timers):

@@ -1,18 +1,24 @@
 """Numbers: guess a design's waits and counts from its file, so a run can go beyond them.
 
 A wrong guess only costs time.
+
+Invariant: each Python finds the same numbers, because a seed's runs depend on them. So they come from the
+syntax tree. The constants of compiled code differ: Python 3.14 leaves out most integers below 256.
 """
 
 from __future__ import annotations
 
+import ast
+import math
+import operator
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable
+from contextlib import suppress
+from functools import lru_cache
 from pathlib import Path
-from types import CodeType
 
 from kvlab.stage import Stage
 from kvlab.text.textfile import read_text
-from kvlab.usercode.files import compiled
 
 TIMER_MS_MIN, TIMER_MS_MAX = 100, 60_000
 """The waits that may set the pace of a run."""
@@ -22,6 +28,19 @@ COUNT_MIN, COUNT_MAX = 3, 500
 """The numbers that may be the size of a batch, or how often a node tries again."""
 
 _USES_SECONDS = re.compile(r"\b(time|asyncio|1_?000)\b *[.*/]|[*/] *1_?000\b")
+
+_ARITHMETIC: dict[type[ast.AST], Callable[..., float]] = {
+    ast.USub: operator.neg,
+    ast.Add: operator.add,
+    ast.Sub: operator.sub,
+    ast.Mult: operator.mul,
+    ast.Div: operator.truediv,
+    ast.FloorDiv: operator.floordiv,
+    ast.Pow: operator.pow,
+    ast.LShift: operator.lshift,
+}
+_POWER_MAX = 1024
+"""The largest base, exponent or shift that we compute. `9**9**9` would take hours."""
 
 
 def timers_of(stage: Stage, longest_ms: int = TIMER_MS_MAX) -> list[int]:
@@ -47,14 +66,28 @@ def waits_of(stage: Stage, timeout_ms: int) -> list[int]:
 def _numbers_of(stage: Stage) -> list[float]:
     if not stage.file:
         return []
-    return [*_numbers_in(compiled(read_text(Path(stage.file)), stage.file).co_consts)]
+    return [*_numbers_in(read_text(Path(stage.file)), stage.file)]
 
 
-def _numbers_in(constants: Iterable[object]) -> Iterator[float]:
-    for constant in constants:
-        if isinstance(constant, CodeType):
-            yield from _numbers_in(constant.co_consts)
-        elif isinstance(constant, tuple):  # such as the defaults of a function
-            yield from _numbers_in(constant)
-        elif isinstance(constant, int | float) and not isinstance(constant, bool):
-            yield constant
+@lru_cache(maxsize=16)
+def _numbers_in(text: str, file: str) -> tuple[float, ...]:
+    numbers: dict[ast.AST, float] = {}
+    for node in reversed([*ast.walk(ast.parse(text, file))]):  # children first
+        match node:
+            case ast.Constant(int() | float() as number) if not isinstance(number, bool):
+                numbers[node] = number
+            case ast.UnaryOp(op, operand) if operand in numbers:
+                numbers[node] = _computed(op, numbers.pop(operand))
+            case ast.BinOp(left, op, right) if left in numbers and right in numbers:
+                numbers[node] = _computed(op, numbers.pop(left), numbers.pop(right))
+    return tuple(numbers.values())
+
+
+def _computed(op: ast.AST, *operands: float) -> float:
+    """Return the value of an expression such as `2 * 1500`. Without one, return NaN, which is in no range."""
+    is_huge = isinstance(op, ast.Pow | ast.LShift) and max(map(abs, operands)) > _POWER_MAX
+    if type(op) in _ARITHMETIC and not is_huge:
+        with suppress(ArithmeticError, TypeError, ValueError):  # the design raises it if it gets there
+            if isinstance(value := _ARITHMETIC[type(op)](*operands), int | float):
+                return value
+    return math.nan
