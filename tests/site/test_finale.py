@@ -1,8 +1,13 @@
 """The finale in a browser: the attack, the shop and the card."""
 
-from playwright.sync_api import Page, expect
+from unittest.mock import patch
+from urllib.parse import unquote
+
+import pytest
+from playwright.sync_api import expect
 
 from kvlab.design.examples import example
+from kvlab.web import finale
 from tests.site.exercise_page import PATIENCE_MS, button
 
 OURS = example("dynamo").read_text(encoding="utf-8")
@@ -10,24 +15,43 @@ FORGETFUL = f"{OURS}\n    async def put(self, key, value, context): ...\n"
 
 KEEP = "async (text) => (await import('../live/work.js')).keep('mydb-9', { text })"
 IS_DONE = "async () => (await import('../live/work.js')).isDone(9, 'finale')"
-ONE_SEED = """async () => {
-  const { prototype } = (await import('../live/engine/engine.js')).Engine, { ask } = prototype;
-  prototype.ask = async function (...request) {
-    const answer = await ask.apply(this, request);
-    return answer.seeds ? { seeds: [1] } : answer;
-  };
-}"""
+
+SHORTEN = """
+from itertools import islice
+from kvlab.fuzz.search import search
+from kvlab.web import finale
+finale.SEEDS = [1]
+finale.search = lambda *arguments, **options: (run for run in islice(search(*arguments, **options), 3))
+"""
+"""Leaves three runs of the attack. The third one depends on the numbers in the file."""
 
 
-def test_only_a_file_that_survives_gets_a_card_and_the_shop_runs_on_it(quiet_page: Page) -> None:
+def shorten(route):
+    script, last_line = route.fetch().text(), "return python;"
+    assert script.count(last_line) == 1
+    body = script.replace(last_line, f"if (runsReadersCode) python.runPython(`{SHORTEN}`); {last_line}")
+    route.fulfill(body=body, content_type="text/javascript")
+
+
+@pytest.fixture
+def native_card(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    with patch.dict(vars(finale)):
+        exec(SHORTEN, {})
+        native = finale.Finale()
+        native.attack(*native.start(OURS)["seeds"])
+        return native.card()["svg"]
+
+
+def test_only_a_file_that_survives_gets_a_card_and_the_shop_runs_on_it(quiet_page, native_card):
     page = quiet_page
     attack, shop, card = (page.locator(f"[data-finale={name}]") for name in ("attack", "shop", "card"))
+    page.context.route("**/engine/python.js", shorten)
     page.emulate_media(reduced_motion="reduce")
     page.goto("your-database/")
     expect(attack).to_contain_text("no file of yours")
     page.evaluate(KEEP, FORGETFUL)
     page.reload()
-    page.evaluate(ONE_SEED)
     button(page, "Attack my database").click()
     expect(attack).to_contain_text("Fix it in your file", timeout=PATIENCE_MS)
     attack.locator(".kv-why button").first.click()
@@ -36,8 +60,9 @@ def test_only_a_file_that_survives_gets_a_card_and_the_shop_runs_on_it(quiet_pag
 
     page.evaluate(KEEP, OURS)
     button(page, "Attack my database").click()
-    expect(card.get_by_role("img", name="My database survived")).to_be_visible(timeout=3 * PATIENCE_MS)
+    expect(card.get_by_role("img", name="My database survived")).to_be_visible(timeout=PATIENCE_MS)
     assert page.evaluate(IS_DONE)
+    assert unquote(card.locator("img").get_attribute("src").partition(",")[2]) == native_card
 
     button(page, "Open the shop").click()
     expect(shop.locator("[data-node]")).to_have_count(5, timeout=PATIENCE_MS)
