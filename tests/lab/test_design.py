@@ -119,14 +119,16 @@ def test_the_tour_ends_for_any_design(mine, code, nodes):
 
 
 @pytest.fixture
-def in_slices(monkeypatch):
-    monkeypatch.setattr(hunt, "in_a_process", hunt.in_slices)
+def in_this_process(monkeypatch):
+    async def search(path):
+        return next(filter(None, hunt.searching(path)))
+
+    monkeypatch.setattr(hunt, "in_a_process", search)
     monkeypatch.setattr(hunt, "SEEDS", range(1, 2))
-    monkeypatch.setattr(hunt, "REST_S", 0)
 
 
 @pytest.mark.long
-def test_save_then_watch_the_failure_then_load_the_repair(mine, in_slices):
+def test_save_then_watch_the_failure_then_load_the_repair(mine, in_this_process):
     mine.write_text(source("one_server").replace("self.store[key] = value", "pass"), encoding="utf-8")
 
     async def test(pilot, app):

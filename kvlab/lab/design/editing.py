@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import sys
 from collections.abc import Awaitable, Callable
 from pathlib import Path
 
@@ -38,7 +37,6 @@ class Editing:
 
     def __init__(self, controls: Controls) -> None:
         self._controls, self._runner = controls, controls.runner
-        self._fuzz = hunt.in_slices if sys.platform == "emscripten" else hunt.in_a_process
         self.path = Path(stages.find(controls.driver.config.stage).file)
         self.finding: HuntResult | None = None  # None: the fuzzer still runs
         self._loaded = self._saved = file_state(self.path)  # what your cluster runs, and the last save
@@ -75,7 +73,7 @@ class Editing:
 
     async def _look(self, saved: object) -> None:
         gone = HuntResult("unusable", f"{self.path.name} is gone. When you save it again, the fuzzer runs.")
-        found = gone if saved is None else await self._fuzz(self.path)
+        found = gone if saved is None else await hunt.in_a_process(self.path)
         if file_state(self.path) == saved:
             self.finding, self._watched, self._runner.dirty = found, False, True
             await self._controls.touring.settled(skip=False)  # or its next line would push the sentence aside

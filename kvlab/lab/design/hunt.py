@@ -1,4 +1,4 @@
-"""Fuzz a design while the lab goes on: in a process of its own, or in slices where there are no processes.
+"""Fuzz a design while the lab goes on, in a process of its own.
 
 That process is `python -m kvlab.lab.design.hunt FILE`. It prints one HuntResult, and ends with its input.
 """
@@ -36,8 +36,6 @@ SEEDS = range(1, 21)
 SEARCH_S = 60.0
 SPARE_S = 90.0
 """Seconds after the search, until we give up on the process. A slow laptop needs them to shrink a run."""
-REST_S = 0.05
-"""Seconds for the keys and the picture between two slices."""
 
 
 class HuntResult(msgspec.Struct, frozen=True):
@@ -105,16 +103,6 @@ def _failure(small: Judged) -> HuntResult:
         return HuntResult("unsure", sentence)
     commands = [StartCluster("mine.py", small.plan.cluster.given), *small.plan.commands()[1:]]
     return HuntResult("failure", sentence, "".join(f"{command}\n" for command in commands), small.why)
-
-
-async def in_slices(path: Path) -> HuntResult:
-    """Search here, one run at a time."""
-    for found in searching(path):
-        if found is not None:
-            break
-        await asyncio.sleep(REST_S)
-    assert found is not None, "each search ends with one"
-    return found
 
 
 async def in_a_process(path: Path) -> HuntResult:
