@@ -84,7 +84,7 @@ WRONG = {
         {"pop(0)": "pop(1)"},
     ],
     (1, "remembers_the_order"): [IN_MEMORY | {'"order", []': '"order", list(self.store)'}],
-    (2, "copies_to_all"): [{"self.peers": "self.peers[:1]"}],
+    (2, "copies_to_all"): [{"self.peers": "self.peers[:1]"}, {"self.now()": "1"}],
     (2, "keeps_its_promise_in_a_cut"): [
         {"key, self.disk[key])": "key, self.disk[key], need=1)"},
         {"convergence": "linearizable"},
@@ -127,6 +127,7 @@ WRONG = {
     (6, "keeps_concurrent_writes"): [{"(self.me, count)": '("all", count)'}],
     (6, "tells_writers_at_one_server_apart"): [{"({}, [dot])": "(dict([dot]), [])"}],
     (6, "merges_different_copies"): [
+        {"        return context\n": "        return {}, [dot]\n"},
         {"merged(*answers.values())": "max(answers.values(), key=repr)"},
         {"values()), context": "values()), (context[0] | dict(context[1]), [])"},
     ],
@@ -151,12 +152,14 @@ WRONG = {
     ],
     (8, "uses_stand_ins"): [
         {"servers[:N]": "servers[:2]"},
+        {"answers.keys().isdisjoint(replicas)": "False"},
         {"return self.walk(key)[:N]": "return sorted(self.walk(key), key=self.alive, reverse=True)[:N]"},
     ],
     (8, "hands_back"): [
         {"await self.hand_back(peer)": "pass"},
         {"if not self.hints[key]": "if False"},
         {"if not self.hints[key]": "if len(owed) < N"},
+        {"if not self.hints[key]": "if len(owed) < 2"},
     ],
     (8, "keeps_hints_through_a_restart"): [{"for key in self.store": "for key in []"}],
     (8, "repeats_a_lost_handoff"): [{"await self.call(peer, self.keep": "self.send(peer, self.keep"}],

@@ -227,8 +227,8 @@ class Run:
         have = [node for node in self.running() if value in self.stored(node)]
         where = f'"{value}" is in the store of {listed(have) if have else "no server"}'
         if outcome is Outcome.OK and len(have) < copies:
-            needed = f"{copies} servers have" if copies > 1 else "its owner has"
-            raise self.wrong(f"no ok before {needed} the cart", f"{via} said ok, but {where}", "result != ok")
+            expected = f"no ok before {copies} servers have the cart"
+            raise self.wrong(expected, f"{via} said ok, but {where}", "result != ok")
         if outcome is Outcome.FAILED and have:
             expected = "unknown. Failed means that no server has the write"
             raise self.wrong(expected, f"{via} said failed, but {where}", "result != failed")

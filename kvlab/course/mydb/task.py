@@ -23,7 +23,7 @@ EARLIER = "keeps_earlier_promises"
 STEPS = 100_000_000
 TIMEOUT_MS = 200
 
-_TIMES = f"A call waits {TIMEOUT_MS} ms for its answer, and a customer {4 * TIMEOUT_MS} ms. "
+_TIMES = f"A message takes about 2 ms. A call waits {TIMEOUT_MS} ms, and a customer {4 * TIMEOUT_MS} ms. "
 _STEPS = (
     f"kvlab stops a run after {STEPS // 10**6} million steps of your code, or "
     f"{STEPS // STRETCHES // 10**6} million without an `await`."

@@ -84,6 +84,14 @@ def merges_different_copies(harness: Harness) -> None:
         run.put("eggs", a)
         run.expect_read(x, "eggs")
     with harness.cluster() as run:
+        run.say(f"Ann writes milk, bread and eggs, and {a} misses the bread. Her context must keep the milk.")
+        run.put("milk", x)
+        run.wait()
+        with run.cut_off(a):
+            run.put("bread", b)
+        run.put("eggs", c)
+        run.expect_stored([a], "eggs")
+    with harness.cluster() as run:
         run.say("Ann's milk is on its way, while Ben writes, reads and writes. He has never seen the milk.")
         run.do(f"hold all from {x} for {HOPS_MS}ms as late", f"begin put {CART} milk via {x} as ann")
         run.wait()

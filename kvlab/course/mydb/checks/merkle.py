@@ -48,6 +48,30 @@ def repairs_again_and_again(harness: Harness) -> None:
             run.put("bread", c, by="ben")
         run.kill(c)
         run.expect_stored([a, b], "milk", "bread", within_ms=REPAIR_MS)
+    with harness.cluster() as run:
+        _repair_several(run, "n1", [f"cart:{number}" for number in range(1, 251)])
+
+
+def _repair_several(run: Run, replica: str, carts: Sequence[str]) -> None:
+    """With many carts, some share a bucket. The replica must get only its own."""
+    servers = dict(zip(carts, run.placement(carts), strict=True))
+    own = [cart for cart in carts if replica in servers[cart]][:20]
+    foreign = [cart for cart in carts if replica not in servers[cart]]
+    _fill(run, foreign)
+    run.say(f"{replica} misses {len(own)} new carts. It must get those, and none that it isn't a replica of.")
+    with run.cut_off(replica):
+        for cart in own:
+            run.put("bread", "n2", cart)
+        run.restart("n2")
+
+    def is_repaired() -> bool:
+        for cart in foreign:
+            run.expect_stored([replica], key=cart, within_ms=0)
+        return all(run.stored(replica, cart) for cart in own)
+
+    run.until(is_repaired, REPAIR_MS)
+    for cart in own:
+        run.expect_stored([replica], "bread", key=cart, within_ms=0)
 
 
 def repairs_after_a_restart(harness: Harness) -> None:

@@ -10,7 +10,7 @@ from kvlab.course.mydb.harness import CART, Harness
 from kvlab.course.mydb.limits import AGREE_S, MOVED_PERCENT, PLACED_CARTS, SHARE_PERCENT
 from kvlab.course.projects.shop import Complaint
 from kvlab.course.verdict import Measurement, RingKey
-from kvlab.errors import listed
+from kvlab.errors import Outcome, listed
 
 CARTS = [f"cart:{number}" for number in range(1, PLACED_CARTS + 1)]
 """The same for each seed, so a hash has no good or bad day."""
@@ -81,8 +81,8 @@ def waits_for_the_owner(harness: Harness) -> None:
         run.expect_read(other, "milk")
         run.say("The owner is dead again, so it can't store Ann's bread.")
         run.kill(owner)
-        run.try_put("bread", other)
-        run.do("expect result != ok")
+        if run.try_put("bread", other).outcome is Outcome.OK:
+            raise run.wrong("an error", f"{other} said ok, but {owner} is dead", "result != ok")
 
 
 def shares_fairly(harness: Harness) -> None:

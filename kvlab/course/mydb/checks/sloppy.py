@@ -21,6 +21,14 @@ def uses_stand_ins(harness: Harness) -> None:
         run.expect_read(y, "bread", by="ben")
         run.expect_quick()
     with harness.cluster() as run:
+        run.put("milk", x)
+        run.wait()
+        run.say(f"Two replicas die after the write. {c} has the milk, but the empty stand-ins answer first.")
+        run.kill(a, b)
+        run.do(f"slow {c} 20ms")
+        run.settle(dead=[a, b])
+        run.expect_read(x, "milk")
+    with harness.cluster() as run:
         run.say("Only one server is left, so a write can't get two copies.")
         run.kill(a, b, c, x)
         run.settle(dead=[a, b, c, x])
@@ -31,6 +39,16 @@ def uses_stand_ins(harness: Harness) -> None:
 
 
 def hands_back(harness: Harness) -> None:
+    with harness.cluster() as run:
+        a, b, _c, x, y = run.places()
+        run.say(f"{a} is dead when Ann writes, and comes back some seconds later. No customer reads.")
+        run.kill(a)
+        run.settle(dead=[a])
+        run.put("milk", b)
+        run.wait(4000)
+        run.restart(a)
+        run.expect_stored([a], "milk", within_ms=HANDOFF_MS)
+        run.expect_stored([x, y], within_ms=HANDOFF_MS)
     with harness.cluster() as run:
         a, b, c, x, y = _leave_hints(run)
         run.put("eggs", y, by="ben")
@@ -82,8 +100,14 @@ def repeats_a_lost_handoff(harness: Harness) -> None:
 
 
 def keeps_a_write_during_the_handoff(harness: Harness) -> None:
+    """Some designs delete a hint only while all replicas live. In others, a replica hides the loss."""
+    _write_during_the_handoff(harness, others_die=False)
+    _write_during_the_handoff(harness, others_die=True)
+
+
+def _write_during_the_handoff(harness: Harness, *, others_die: bool) -> None:
     with harness.cluster() as run:
-        a, b, _c, x, y = run.places()
+        a, b, c, x, y = run.places()
         run.say(f"{x} stands in for {a}. Ann writes milk, and then bread, which is slow on its way to {x}.")
         run.kill(a, y)
         run.settle(dead=[a, y])
@@ -92,6 +116,8 @@ def keeps_a_write_during_the_handoff(harness: Harness) -> None:
         run.do(f"hold all from {b} to {x} for {HOPS_MS}ms as late")
         run.put("bread", b)
         run.wait()
+        if others_die:
+            run.kill(b, c)
         run.say(f"{a} comes back. While {x} waits for it to confirm the milk, Ann's newer bread reaches {x}.")
         run.restart(a)
         run.do(f"slow {x} {a} 50ms")
@@ -102,13 +128,20 @@ def keeps_a_write_during_the_handoff(harness: Harness) -> None:
 
 def goes_around_cut_cables(harness: Harness) -> None:
     with harness.cluster() as run:
-        a, b, c, _x, _y = run.places()
+        a, b, c, x, _y = run.places()
         run.say(f"The cables from {c} to the other two replicas are cut. Gossip says that both are alive.")
         run.cut_cable(c, a)
         run.cut_cable(c, b)
         run.expect_honest_put("milk", c, copies=2)
         run.do("expect result = ok")
         run.expect_read(c, "milk", by="ann")
+    with harness.cluster() as run:
+        run.put("milk", x)
+        run.wait()
+        run.say(f"Two replicas have just died. {c} has the milk, but two empty servers can answer sooner.")
+        run.kill(a, b)
+        run.do(f"slow {c} 20ms")
+        run.expect_read(x, "milk")
 
 
 def _leave_hints(run: Run) -> list[str]:
