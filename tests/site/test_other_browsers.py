@@ -51,6 +51,7 @@ def test_code_passes_and_the_back_button_never_brings_back_old_code(browser: Bro
     browser.run(WRITE, "newer = 1\n")
     browser.back()
     browser.back()
+    browser.says(".ace_content", "")  # if the page loads anew, its editor comes last
     browser.click(".ace_content")
     browser.type("#")
     assert "newer = 1" in browser.run(STORED)
