@@ -204,3 +204,13 @@ def test_file_that_reset_has_made_also_settles_your_track(mine):
     kvlab("reset mydb-2")
     mine.note(2, "hint", "1")
     assert mine.track() is Track.MYDB
+
+
+def test_last_step_comes_with_the_shop_and_never_overwrites_it(mine):
+    begun_with(mine, 9)
+    shop = mine.piece(mydb(9)).with_name("shop.py")
+    assert "import redis" in shop.read_text()
+    shop.write_text("mine")
+    mydb_files.reset(mine, mydb(9))
+    mine.update()
+    assert shop.read_text() == "mine"
