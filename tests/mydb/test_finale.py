@@ -89,7 +89,8 @@ def test_terminal_and_site_draw_the_same_card_from_the_runs_with_faults(runs):
 
 
 def test_wrong_file_gets_no_card_although_it_promises_nothing():
-    assert attacked(FORGETFUL).exit_code == 1
+    assert (done := attacked(FORGETFUL)).exit_code == 1
+    assert done.output.startswith("The fuzzer attacks mydb_9.py.")
     assert not Path("card.svg").exists()
     assert not is_done()
     page = finale.Finale()
