@@ -139,14 +139,24 @@ def hint_command(chapter: str | None, again: bool) -> None:
     In a step of your own database, such as mydb-5, the tips are about the first check that fails.
     """
     mine = your_workspace()
-    of = opened(mine, chapter)
+    show_fitting_hint(mine, opened(mine, chapter), again=again)
+
+
+def show_fitting_hint(mine: Workspace, of: Exercise, *, again: bool = False, key: str = "") -> None:
+    """Show a tip for the file as it is now. `key`: the one that has asked for it. Raises UserError."""
     if not of.hints:
         raise UserError(f"{of.label} has no tips. `kvlab check {of.key}` shows a run that goes wrong")
-    show_hint(mine, of, *_fitting_hints(mine, of), again=again)
+    show_hint(mine, of, *_fitting_hints(mine, of), again=again, key=key)
 
 
 def show_hint(
-    mine: Workspace, of: Exercise, known: list[ExerciseHint], check: Check | None, *, again: bool = False
+    mine: Workspace,
+    of: Exercise,
+    known: list[ExerciseHint],
+    check: Check | None,
+    *,
+    again: bool = False,
+    key: str = "",
 ) -> None:
     """Show one more of these tips, which may be those of one check. `again`: show those that you've seen."""
     name = check.name if check else ""
@@ -163,7 +173,7 @@ def show_hint(
     if upto > had:
         mine.note_hints(of.key, upto, name)
     if upto < len(known):
-        say(f"`kvlab hint {of.key}` shows the next one.")
+        say(f"Press {key} for the next one." if key else f"`kvlab hint {of.key}` shows the next one.")
     elif isinstance(of, ProjectExercise) and check is None:
         say("That was the last tip.")
     else:

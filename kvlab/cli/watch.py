@@ -16,7 +16,7 @@ from msgspec.structs import replace
 
 from kvlab.cli import keyboard
 from kvlab.cli.check import saved_failure, showing_progress, way_to_the_board
-from kvlab.cli.course import hint_command, show_hint, solution_command
+from kvlab.cli.course import show_fitting_hint, show_hint, solution_command
 from kvlab.cli.path.folder import reader_in, your_workspace
 from kvlab.cli.path.mydb import origin_and_choice
 from kvlab.cli.path.track import ask_once
@@ -284,10 +284,11 @@ def _show_text(key: str, mine: Workspace, now: Progress) -> None:
         click.clear()
         Console(width=min(width(), WIDTH_MAX), no_color=True).print(Markdown(of.letter))
     elif key == "h" and first and isinstance(of, ProjectExercise) and isinstance(of.project, Task):
-        show_hint(mine, of, of.project.tips(first.name), first)
+        show_hint(mine, of, of.project.tips(first.name), first, key=key)
+    elif key == "h":
+        show_fitting_hint(mine, of, key=key)
     else:
-        command = hint_command if key == "h" else solution_command
-        command.main([str(of.found_by)], standalone_mode=False)
+        solution_command.main([str(of.found_by)], standalone_mode=False)
 
 
 def _checked(watcher: PieceWatcher, *, whole: bool = False) -> Progress | None:
