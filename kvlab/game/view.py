@@ -52,7 +52,7 @@ class Card(msgspec.Struct, frozen=True):
     """What the player has done to its cables: "cut off", "slow"."""
     inbox: tuple[Message, ...] = ()
     changed: bool = False
-    """The last move has changed it, apart from its inbox."""
+    """The last move has changed it, apart from its inbox. Or a failed check ends with a look into it."""
     empty: str = "empty"
     """What stands for no value, right next to the notes."""
     hidden: bool = False

@@ -22,7 +22,7 @@ from kvlab.game.yours.customers import Customers
 from kvlab.game.yours.film import Ending, Film
 from kvlab.script.commands import Check as CheckLine
 from kvlab.script.commands import Expect, Say, StartCluster, WaitUntil
-from kvlab.script.conditions import GetIs
+from kvlab.script.conditions import GetIs, HeldIs, KeysAre, Sees
 from kvlab.script.parse import Scenario, parse
 from kvlab.text.cells import without_controls
 from kvlab.why import times
@@ -87,6 +87,8 @@ def film_of_check(check: Check, file: Path, frame: View, starter: str, level: Le
     else:
         pictures[0] = replace(pictures[0], said=_background(check.failure, scenario) + pictures[0].said)
         pictures[-1] = replace(pictures[-1], broken=_contradiction(findings, check.failure.got))
+        if findings.wrong is None and isinstance(findings.condition, Sees | HeldIs | KeysAre):
+            pictures[-1] = _ending_at(str(findings.condition.node), pictures)
         text = f"Expected: {check.failure.expected}. {_origin(findings, pictures)}"
         ending = Ending("Your code fails this check.", text.strip(), has_failed=True)
     return Film(frame, pictures, ending)
@@ -96,7 +98,7 @@ def frame_for(check: Check, title: str, code: Code, banner: str, way_out: Offer)
     """Return what stays the same in each step."""
     return View(
         title=title,
-        goal=check.rule,
+        goal=check.rule.replace("`", ""),
         rule=f"These are the main steps of the check {check.name}.",
         phase="replay",
         picture=Picture((), (), ""),
@@ -162,6 +164,13 @@ def _with_changes_marked(pictures: Sequence[Picture]) -> list[Picture]:
         replace(picture, servers=tuple(map(marked, before.servers, picture.servers)))
         for before, picture in zip([pictures[0], *pictures], pictures, strict=False)
     ]
+
+
+def _ending_at(node: str, pictures: Sequence[Picture]) -> Picture:
+    """Let the last picture point at the server that the check looks into, and at its last change."""
+    lines = [replace(one.ran, node="") for one in pictures if one.ran and one.ran.node == node]
+    servers = tuple(replace(card, changed=card.name == node) for card in pictures[-1].servers)
+    return replace(pictures[-1], servers=servers, ran=lines[-1] if lines else None)
 
 
 def _background(failure: Failure, scenario: Scenario) -> str:
