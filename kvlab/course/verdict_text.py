@@ -290,6 +290,8 @@ def _of_a_design(found: Failure, columns: int, rows: int) -> list[Line]:
         head = replace(brief, why=found.why if found.needs_why else "", printed=())
         if brief.got != found.got:  # the other lines are operations, and the headline names those
             head = replace(head, expected="", got="")
+        if found.line and head.got and head.got in why.headline:  # both have the same error
+            why = replace(why, headline="")
         around = list(_details(head, columns))
         around += [("", "")] if around[-1][0] else []
         after = list(_printed(brief))

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+from kvlab.why.explanation import fits_whole
 from kvlab.why.findings import Findings
 from kvlab.why.presence import Presence
-from kvlab.why.steps import LABEL, LOG, Variable
+from kvlab.why.steps import LABEL, LOG, StepKind, Variable
 from kvlab.why.values import MISSING, UNSEEN, contains
 from kvlab.why.words import name_of, short
 
@@ -32,18 +33,24 @@ def ending_of(findings: Findings) -> tuple[tuple[str, ...], ...]:
         cells = []
     if len(set(cells)) > 1:
         rows.append((name_of(LOG), *cells))
-    for variable in _of_the_reader(findings):
-        rows.append((name_of(variable), *(_cell(own.get(variable, MISSING)) for own in state.values())))
     heading = ("At the end", *(f"{node} (dead)" if node in down else node for node in state))
-    return (heading, *rows) if rows else ()
+    rows_max = len(rows) + OWN_ROWS_MAX
+    for variable in _of_the_reader(findings):
+        row = (name_of(variable), *(_cell(own.get(variable, MISSING)) for own in state.values()))
+        if (findings.kept and findings.kept.variable == variable) or fits_whole([heading, *rows, row]):
+            rows.append(row)
+    return (heading, *rows[:rows_max]) if rows else ()
 
 
 def _of_the_reader(findings: Findings) -> list[Variable]:
-    """Return the attribute with the wrong answer, and then what a repair adds, the causes first."""
-    added = [change for change in reversed(findings.changes) if findings.added.has(change.variable)]
+    """Return the attribute with the wrong answer. Then, for a repair, the key's row of the disk, and the new
+    variables that have changed since the first start, the causes first."""
+    later = [change for change in reversed(findings.changes) if change.step.kind is not StepKind.FIRST_START]
+    added = [change for change in later if findings.added.has(change.variable)]
     added.sort(key=lambda change: not findings.is_cause(change))
-    changes = [findings.kept, *added] if findings.kept else added
-    return [*dict.fromkeys(change.variable for change in changes)][:OWN_ROWS_MAX]
+    row = Variable("disk", findings.place.key)
+    saved = [change for change in later if findings.has_a_starter and change.variable == row]
+    return [*dict.fromkeys(change.variable for change in (findings.kept, *saved, *added) if change)]
 
 
 def _cell(value: object) -> str:

@@ -59,6 +59,8 @@ class KeyMoment(msgspec.Struct, frozen=True):
     A dead node has only its `store` and `disk`."""
     rank: int = 0
     """Where there is too little room, the moments with the highest numbers go first."""
+    others_without: str = ""
+    """If it tells of restarts: what the explanation's `others` becomes when it has to go."""
 
 
 class Explanation(msgspec.Struct, frozen=True):
@@ -79,9 +81,10 @@ class Explanation(msgspec.Struct, frozen=True):
 
     def lines(self, columns: int = COLUMNS, rows: int = ROWS, encoding: str = "utf-8") -> list[str]:
         """Lay it out. Leave out the least important moments until it fits."""
-        moments = list(self.moments)
-        while len(lines := self.laid_out(moments, columns, encoding)) > rows and len(moments) > 1:
-            moments.remove(max(moments, key=lambda moment: moment.rank))
+        page, moments = self, list(self.moments)
+        while len(lines := page.laid_out(moments, columns, encoding)) > rows and len(moments) > 1:
+            moments.remove(least := max(moments, key=lambda moment: moment.rank))
+            page = msgspec.structs.replace(page, others=least.others_without or page.others)
         return lines
 
     def laid_out(self, moments: Sequence[KeyMoment], columns: int, encoding: str = "utf-8") -> list[str]:
@@ -93,7 +96,7 @@ class Explanation(msgspec.Struct, frozen=True):
         moments_ms = [0.0, *(moment.at_ms for moment in moments)]
         times = [f"{in_a_column(ms, above_ms)}{_GAP}" for above_ms, ms in pairwise(moments_ms)]
         margin = " " * max([_TIME, *map(len, times)])
-        lines = [*wrapped(self.headline, "", ""), ""]
+        lines = [*wrapped(self.headline, "", ""), ""] if self.headline else []
         lines += wrapped(self.legend, f"ms{_GAP}".rjust(len(margin)), margin)
         for moment, time in zip(moments, times, strict=True):
             lines += wrapped(moment.text, time.rjust(len(margin)), margin + _GAP)
@@ -111,9 +114,18 @@ class Explanation(msgspec.Struct, frozen=True):
         return [{field: getattr(moment, field) for field in fields} for moment in self.moments]
 
 
+def fits_whole(rows: Sequence[Sequence[str]]) -> bool:
+    """Return whether a page has room for this table, without a cut cell."""
+    return sum(_widths(rows)) + len(_GAP) * (len(rows[0]) - 1) <= COLUMNS
+
+
+def _widths(rows: Sequence[Sequence[str]]) -> list[int]:
+    return [max(map(columns_of, column)) for column in zip(*rows, strict=True)]
+
+
 def _table(rows: Sequence[Sequence[str]], columns: int) -> list[str]:
     """Narrow the widest column until the table fits."""
-    widths = [max(map(columns_of, column)) for column in zip(*rows, strict=True)]
+    widths = _widths(rows)
     while sum(widths) + len(_GAP) * (len(widths) - 1) > columns and max(widths) > len(_CUT) + 1:
         widths[widths.index(max(widths))] -= 1
 

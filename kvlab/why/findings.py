@@ -68,6 +68,7 @@ class Findings:
         self.nodes = [*self.record.watches]
         design = read_text(Path(self.record.file))
         self.added, self.has_data_elsewhere = additions(design, starter), has_data_elsewhere(design)
+        self.has_a_starter = bool(starter)
         inboxes = [command for command in replay.scenario.commands if isinstance(command, Inbox)]
         self.inbox = {kind for inbox in inboxes for kind in inbox.messages}
 

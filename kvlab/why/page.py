@@ -25,10 +25,15 @@ HELD_ROOM = 200
 
 
 def page_of(findings: Findings) -> Explanation:
-    taken = statements_on_the_page(findings)
-    moments = [_with_variables(moment_of(group, taken), group[0], findings) for group in groups_of(taken)]
-    others = in_brief(_untold([*_all_faults(findings)], taken))
-    return replace(_frame(findings), others=others, moments=tuple(moments))
+    taken = left = statements_on_the_page(findings)
+    groups = groups_of(taken)
+    moments = [_with_variables(moment_of(group, taken), group[0], findings) for group in groups]
+    faults = [*_all_faults(findings)]
+    for at in sorted(range(len(groups)), key=lambda at: -moments[at].rank):
+        if groups[at][0].restarts:
+            left = [statement for statement in left if statement not in groups[at]]
+            moments[at] = replace(moments[at], others_without=in_brief(_untold(faults, left)))
+    return replace(_frame(findings), others=in_brief(_untold(faults, taken)), moments=tuple(moments))
 
 
 def statements_on_the_page(findings: Findings) -> list[Statement]:
@@ -56,6 +61,8 @@ def _frame(findings: Findings) -> Explanation:
 
 def tell_the_same(statement: Statement, other: Statement) -> bool:
     """Several faults can begin between the same two steps."""
+    if statement.step in other.restarts and statement.order.phase is StepPhase.STEP:
+        return True
     is_same_place = (statement.node, statement.order) == (other.node, other.order)
     return is_same_place and statement.fault is other.fault and statement.scenario_line == other.scenario_line
 
@@ -96,7 +103,7 @@ def _with_variables(moment: KeyMoment, statement: Statement, findings: Findings)
     """Add what the lab shows of a moment: all variables, and which of them the step has changed."""
     held = {
         node: {name_of(variable): short(value, HELD_ROOM) for variable, value in variables.items()}
-        for node, variables in findings.state(statement.order).items()
+        for node, variables in findings.state(statement.last_order).items()
     }
     changes = [*statement.changes]
     if statement.step is not None and statement.step.node == statement.node:
@@ -119,5 +126,6 @@ def _all_faults(findings: Findings) -> Iterator[FaultSpan]:
 def _untold(faults: Sequence[FaultSpan], statements: Sequence[Statement]) -> list[FaultSpan]:
     told_faults = {statement.fault for statement in statements}
     told_steps = {statement.step for statement in statements if statement.order.phase is StepPhase.STEP}
+    told_steps.update(start for statement in statements for start in statement.restarts)
     told_steps.discard(None)
     return [fault for fault in faults if fault not in told_faults and fault.step not in told_steps]

@@ -33,6 +33,12 @@ class Statement:
     fault: FaultSpan | None = None
     scenario_line: int | None = None
     """If it tells a line of the scenario: its index in `lines_run`."""
+    restarts: Sequence[NodeStep] = ()
+    """All restarts that the text names. `order` is that of the first one."""
+
+    @property
+    def last_order(self) -> StepOrder:
+        return StepOrder(self.restarts[-1].index) if self.restarts else self.order
 
 
 def about_step(step: NodeStep, words: str, *stacks: Stack, changes: Sequence[Assignment] = ()) -> Statement:

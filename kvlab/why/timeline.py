@@ -93,7 +93,7 @@ def _up_to_the_end(findings: Findings, statements: Iterable[Statement]) -> list[
 
 def _after(findings: Findings, statement: Statement) -> Position:
     """A line of the scenario has had its effect when the next one begins."""
-    position = _position(findings, statement.ms, statement.order)
+    position = _position(findings, statement.ms, statement.last_order)
     if statement.scenario_line is None or statement.scenario_line not in findings.event_of_line:
         return position
     for index in range(findings.event_of_line[statement.scenario_line] + 1, position.events):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from collections import defaultdict, deque
 from collections.abc import Iterable, Sequence
 from itertools import groupby
@@ -167,7 +168,7 @@ def deeds(changes: Sequence[Assignment], value: str | None) -> str:
 
 def was_and_is(change: Assignment) -> str:
     """Two long values can differ only in the part that we leave out."""
-    old, new = short(change.old), short(change.new)
+    old, new = _differing(change.old, change.new), _differing(change.new, change.old)
     return "has changed" if old == new else f"was {old}, and is now {new}"
 
 
@@ -188,7 +189,16 @@ def _deed(change: Assignment, value: str | None) -> str:
     old_matters |= change.variable.place == "self" and contains(old, value) and not contains(new, value)
     if old is not MISSING and old_matters and short(old) != short(new):
         return f"changes {name} from {short(old)} to {short(new)}"
-    return f"sets {name} = {short(new, MORE_ROOM)}"
+    return f"sets {name} = {_differing(new, old, MORE_ROOM)}"
+
+
+def _differing(value: object, other: object, room: int = ROOM) -> str:
+    """Write a value. Of a dict that has no room, keep the entries in which it differs from the other one."""
+    if isinstance(value, dict) and isinstance(other, dict):
+        entries = {key: part for key, part in value.items() if other.get(key, MISSING) != part}
+        if 0 < len(entries) < len(value) and short(value, room) != short(value, sys.maxsize):
+            return short({UNSEEN: UNSEEN} | entries, room)
+    return short(value, room)
 
 
 def _entries(entries: Sequence[object], value: str | None) -> str:

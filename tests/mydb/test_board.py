@@ -90,6 +90,36 @@ def test_wrong_belief_shows_what_each_server_has_about_that_peer(tmp_path):
     assert f"sets self.heard['{dead.name}']" in told(views)
     assert "sets self.heard =" not in told(views)
     assert all(f"heard[{dead.name}]: " in str(card.notes) for card in running)
+    last = views[-1].picture
+    (marked,) = [card.name for card in last.servers if card.changed]
+    assert marked in last.broken
+    assert "self.heard" in str(views[-1].code.lines[last.ran.line - 1])
+
+
+@pytest.mark.long
+def test_restarts_of_one_moment_share_a_row_and_are_named_on_any_page(tmp_path):
+    check, _ = failure_of(
+        9, {"for key in self.store": "for key in []"}, tmp_path, ["repairs_after_a_restart"]
+    )
+    why = check.failure.explanation
+    (row,) = [moment.text for moment in why.moments if "restarts" in moment.text]
+    assert all(f"n{number}" in row for number in range(1, 6))
+    assert "restarts" not in why.others
+    assert "restarts (n1 n2 n3 n4 n5 at" in " ".join(" ".join(why.lines(rows=1)).split())
+
+
+@pytest.mark.long
+def test_table_has_the_disk_and_no_attribute_that_never_changes(tmp_path):
+    edits = {", need=need": "", "self.ring =": "self.fixed = 1\n        self.ring ="}
+    names = [row[0] for row in failure_of(5, edits, tmp_path)[0].failure.explanation.ending]
+    assert "disk['cart:42']" in names
+    assert "self.fixed" not in names
+
+
+@pytest.mark.long
+def test_error_is_printed_once(tmp_path):
+    check = bad_day(exercise("mydb-1"), edited(1, {"store[key] = value": "store[key] = 1 / 0"}, tmp_path))
+    assert str([*failure_lines(check, "", 1)]).count("ZeroDivisionError") == 1
 
 
 @pytest.mark.long

@@ -221,6 +221,11 @@ def _fits(said, value):
         case ast.Dict(keys, values):
             if isinstance(value, set):
                 return not keys and not value
+            if isinstance(value, dict) and keys and _is_gap(keys[0]):
+                return len(keys) <= len(value) and all(
+                    any(_fits(key, name) and _fits(part, value[name]) for name in value)
+                    for key, part in zip(keys[1:], values[1:], strict=True)
+                )
             return (
                 isinstance(value, dict) and _all_fit(keys, [*value]) and _all_fit(values, [*value.values()])
             )

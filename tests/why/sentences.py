@@ -694,6 +694,16 @@ class Claims:
         for word, said in (("empty", empty), ("backup", backup)):
             need(any(word in line for line in lines) == bool(said), f"the script says {lines}")
 
+    @form(rf"({NODES}) restarts? too\.")
+    def restart_too(self, nodes):
+        for node in nodes_in(nodes):
+            need(self.run.of(events.NodeStarting, node, self.ms), f"{node} doesn't")
+
+    @form(rf"(?!.* too\.)({VARIABLE}) also changes on ({NODES})\.")
+    def forget_too(self, name, nodes):
+        for node in nodes_in(nodes):
+            Claims(self.whole, node, self.ms).forgets(name, None, None, None, None)
+
     @form(rf"({VARIABLE}) (?:has changed|was (.*?), and is now (.*?))(?:{LINE})?\.(?= |$)")
     def forgets(self, name, old, new, line, caller):
         before = value_in(self.run.restarts[self.ms, self.node], name)

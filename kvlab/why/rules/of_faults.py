@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import math
 from bisect import bisect_left, bisect_right
 from collections import defaultdict
 from collections.abc import Iterator
+from itertools import groupby
 
+from kvlab.errors import listed
 from kvlab.script.commands import Restart
 from kvlab.trace import events
 from kvlab.why import times
@@ -59,17 +62,58 @@ def rot(findings: Findings) -> Iterator[Statement]:
 
 
 def restarts(findings: Findings) -> Iterator[Statement]:
-    """Tell each restart, the last one first, with what the node has forgotten.
+    """Tell the restarts of each moment, the last first, with what the main node has forgotten.
 
     n1 restarts from its backup. store['k'] was 'eggs', and is now 'milk'.
     """
-    for step in reversed(findings.steps):
-        if step.kind is StepKind.RESTART:
-            changes = _forgotten(findings, step)
-            words = f"restarts{_with_which_disk(findings, step)}."
-            for change in changes:
-                words += f" {name_of(change.variable)} {was_and_is(change)}{where(change.stack)}."
-            yield about_step(step, words, *(change.stack for change in changes), changes=changes)
+    for starts in reversed(_restarts_by_moment(findings)):
+        each = [_about_restart(findings, start) for start in starts]
+        told = max(each, key=lambda statement: _weight(findings, statement))
+        if others := sorted({start.node for start in starts} - {told.node}):
+            told.text += f" {listed(others)} {'restart' if len(others) > 1 else 'restarts'} too."
+            told.text += _same_loss(told, each)
+        told.order, told.restarts = each[0].order, starts
+        yield told
+
+
+def _restarts_by_moment(findings: Findings) -> list[list[NodeStep]]:
+    """Restarts belong together if they are of one kind, and neither time nor a request lies between them."""
+    steps = (step for step in findings.steps if step.kind is StepKind.RESTART or step.op)
+
+    def moment(step: NodeStep) -> tuple[float, str] | None:
+        return (step.ms, _with_which_disk(findings, step)) if step.is_start else None
+
+    return [[*starts] for shared, starts in groupby(steps, moment) if shared]
+
+
+def _about_restart(findings: Findings, start: NodeStep) -> Statement:
+    changes = _forgotten(findings, start)
+    words = f"restarts{_with_which_disk(findings, start)}."
+    for change in changes:
+        words += f" {name_of(change.variable)} {was_and_is(change)}{where(change.stack)}."
+    return about_step(start, words, *(change.stack for change in changes), changes=changes)
+
+
+def _same_loss(told: Statement, each: list[Statement]) -> str:
+    """Name the other nodes whose restart changes the variable that is told first."""
+    if not told.changes or is_timer(told.changes[0]):
+        return ""
+    variable = told.changes[0].variable
+    nodes = {one.node for one in each for change in one.changes if change.variable == variable} - {told.node}
+    return f" {name_of(variable)} also changes on {listed(sorted(nodes))}." if nodes else ""
+
+
+def _weight(findings: Findings, restart: Statement) -> tuple[bool, float, bool, bool]:
+    """First comes a node that forgets the value, then a near cause, then anything while it has the value."""
+    changes = [one for one in restart.changes if findings.had_the_value(one) or not is_timer(one)]
+    nearest = min(map(findings.distance, filter(findings.is_cause, changes)), default=math.inf)
+    stored = findings.state(restart.order)[restart.node].get(findings.place) if changes else None
+    return (
+        any(map(findings.had_the_value, changes)),
+        -nearest,
+        contains(stored, findings.value),
+        bool(restart.changes),
+    )
 
 
 def _forgotten(findings: Findings, start: NodeStep) -> list[Assignment]:
@@ -84,7 +128,10 @@ def _forgotten(findings: Findings, start: NodeStep) -> list[Assignment]:
     lost.sort(
         key=lambda change: (not findings.had_the_value(change), is_timer(change), findings.distance(change))
     )
-    return [*dict.fromkeys([*by_a_line[:1], *lost])][:FORGOTTEN_MAX]
+    added = [
+        change for change in changes if change.old is not MISSING and findings.added.has(change.variable)
+    ]
+    return [*dict.fromkeys([*by_a_line[:1], *(lost or added[:1])])][:FORGOTTEN_MAX]
 
 
 def _with_which_disk(findings: Findings, start: NodeStep) -> str:
