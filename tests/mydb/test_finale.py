@@ -77,7 +77,8 @@ def test_terminal_and_site_draw_the_same_card_from_the_runs_with_faults(runs):
     assert bad.plan.config().nodes == 5
     assert {*mydb(9).project.promises} <= {*bad.plan.checks}
     shown = texts(svg := Path("card.svg").read_text(encoding="utf-8"))
-    assert {"1", "bad day.", f"{len(text.splitlines())} lines", "1 not from the book"} <= shown
+    written = [line for line in text.splitlines() if line]
+    assert {"1", "bad day.", f"{len(written)} lines", "1 not in the book"} <= shown
     assert {one for one in shown if one.startswith("server")} == {f"server n{n}" for n in range(1, 6)}
     counts = [int(one.split()[0]) for one in shown if re.match(r"\d+ (server|network|clock)", one)]
     assert sorted(counts) == sorted(bad.struck.values())

@@ -63,9 +63,10 @@ class Card(msgspec.Struct, frozen=True):
 def design_card(survived: Survived, text: str, nodes: int, command: str) -> Card:
     """Return the card of a file. No run shows which ideas are in it, so the ring has only its servers."""
     ours = "\n".join(example(name).read_text(encoding="utf-8") for name in AFTER_CHAPTER)
-    known, lines = {"", *map(str.strip, ours.splitlines())}, text.splitlines()
-    own = sum(line.strip() not in known for line in lines)
-    whose = f"{own:,} not from the book" if own else "all from the book"
+    known = {line.strip() for line in ours.splitlines()}
+    lines = [line.strip() for line in text.splitlines() if line.strip()]
+    own = len([line for line in lines if line not in known])
+    whose = f"{own:,} not in the book" if own else "all from the book"
     servers = {f"server n{number}": "mine" for number in range(1, nodes + 1)}
     return Card(survived.days, survived.struck, servers, command, (f"{len(lines):,} lines", whose))
 
