@@ -16,6 +16,7 @@ def edited(chapter, edits, folder):
 IN_MEMORY = {"self.disk": "MEMORY", "import kvlab": "import kvlab\nMEMORY = {}"}
 TIE_KEEPS_MINE = {"NEVER), version)": "NEVER), version, key=lambda one: one[0])"}
 FRESH_TIMESTAMP = {"key, newest)": "key, (self.now(), newest[1]))"}
+SKIPS_THE_SAME_VALUE = "if self.store.get(key) == value: return\n        self.store[key] = value"
 BANK = """
     promises = ["linearizable"]
 
@@ -82,6 +83,7 @@ WRONG = {
         {"if key in self.store:": "if False:"},
         {"order.remove(key)": "return"},
         {"pop(0)": "pop(1)"},
+        {"self.store[key] = value": SKIPS_THE_SAME_VALUE},
     ],
     (1, "remembers_the_order"): [IN_MEMORY | {'"order", []': '"order", list(self.store)'}],
     (2, "copies_to_all"): [{"self.peers": "self.peers[:1]"}, {"self.now()": "1"}],
@@ -120,9 +122,13 @@ WRONG = {
         {"max(self.disk.get(key, NEVER), version)": "version"},
         IN_MEMORY,
         {"self.now()": "self.uptime()"},
+        {"self.disk[key] = max": "if self.store.get(key) != version[1]: self.disk[key] = max"},
     ],
     (5, "repairs_on_a_read"): [{"!= newest": "not in (newest, NEVER)"}, FRESH_TIMESTAMP],
-    (5, "agrees_on_a_tie"): [TIE_KEEPS_MINE],
+    (5, "agrees_on_a_tie"): [
+        TIE_KEEPS_MINE,
+        TIE_KEEPS_MINE | {"self.now()": "(self.now(), self.me)", "(0, None)": "((), None)"},
+    ],
     (6, "replaces_what_was_seen"): [{"        return context\n": ""}, {"()), context": "()), NOTHING"}],
     (6, "keeps_concurrent_writes"): [{"(self.me, count)": '("all", count)'}],
     (6, "tells_writers_at_one_server_apart"): [{"({}, [dot])": "(dict([dot]), [])"}],

@@ -22,6 +22,9 @@ def finds_a_cart(harness: Harness) -> None:
         run.put("bread", SERVER)
         run.expect_read(SERVER, "bread")
         run.expect_read(SERVER, "eggs", key=other)
+        run.say("Ann takes everything out. Her cart is an empty string now.")
+        run.put("", SERVER)
+        run.expect_read(SERVER, "")
         run.say("A customer opens a cart that was never saved.")
         run.expect_read(SERVER, key=unknown)
 
@@ -54,6 +57,7 @@ def evicts_the_least_recently_used(harness: Harness) -> None:
     _compare(harness, "A fourth cart comes.", "put b, put a, put c, put d, put e")
     _compare(harness, "A customer reads the oldest cart.", "put a, put b, put c, get a, put d, put e")
     _compare(harness, "A customer changes the oldest cart.", "put a, put b, put c, put a, put d, put e")
+    _compare(harness, "A customer saves the oldest cart as it is.", "put a, put b, put c, repeat a, put d")
     _compare(harness, "A customer asks for a missing cart.", "put a, get e, put b, put c, put d, put f")
     _compare(harness, "One cart was read often, but long ago.", "put a, get a, get a, put b, put c, put d")
     _compare(harness, "An evicted cart comes back.", "put a, put b, put c, put d, get a, put a, put e, put f")
@@ -75,6 +79,8 @@ def _compare(harness: Harness, story: str, steps: str) -> None:
             match step.split():
                 case ["put", letter]:
                     _put(run, model, carts[letter], GROCERIES[number % len(GROCERIES)])
+                case ["repeat", letter]:
+                    _put(run, model, carts[letter], model[carts[letter]])
                 case ["get", letter]:
                     _get(run, model, carts[letter])
                 case _:

@@ -79,6 +79,18 @@ def ignores_late_messages(harness: Harness) -> None:
             run.say("Ann writes again. That is the newest write now.")
             run.put("eggs", b)
             run.expect_read(c, "eggs")
+    with harness.cluster() as run:
+        run.say(f"Ann writes milk, bread, and milk again. The bread reaches {a} last.")
+        run.put("milk", b)
+        run.wait()
+        run.do(f"hold all to {a} for {HOPS_MS}ms as late")
+        run.put("bread", b)
+        run.wait()
+        run.put("milk", c)
+        run.wait()
+        run.do("release late")
+        run.wait()
+        run.expect_stored([a], "milk", within_ms=0)
 
 
 def repairs_on_a_read(harness: Harness) -> None:
@@ -110,6 +122,13 @@ def agrees_on_a_tie(harness: Harness) -> None:
         run.do(f"begin put {CART} milk via {a} as ann", f"begin put {CART} eggs via {b} as ben")
         run.wait(COPY_MS)
         run.expect_stored([a, b], *(run.stored(c) or ["milk"]), within_ms=0)
+    with harness.cluster() as run:
+        run.say(f"Ann and Ben write at {a} in the same millisecond. The messages overtake each other.")
+        run.do(f"slow {a} 20ms+-20ms")
+        for _ in range(8):
+            run.do(f"begin put {CART} milk via {a} as ann", f"begin put {CART} eggs via {a} as ben")
+            run.wait(COPY_MS)
+            run.expect_stored([a, b], *run.stored(c), within_ms=0)
 
 
 def _miss(run: Run, replica: str, value: str, via: str) -> None:

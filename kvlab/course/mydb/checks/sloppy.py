@@ -108,14 +108,18 @@ def keeps_a_write_during_the_handoff(harness: Harness) -> None:
 def _write_during_the_handoff(harness: Harness, *, others_die: bool) -> None:
     with harness.cluster() as run:
         a, b, c, x, y = run.places()
-        run.say(f"{x} stands in for {a}. Ann writes milk, and then bread, which is slow on its way to {x}.")
-        run.kill(a, y)
-        run.settle(dead=[a, y])
+        run.say(f"{a} is dead, so a stand-in takes Ann's milk.")
+        run.kill(a)
+        run.settle(dead=[a])
         run.put("milk", b)
         run.wait(1000)
-        run.do(f"hold all from {b} to {x} for {HOPS_MS}ms as late")
-        run.put("bread", b)
+        if not run.stored(x):
+            x, y = y, x
+        run.say(f"Ann writes bread at {y}, which then dies. The bread is slow on its way to {x}.")
+        run.do(f"hold all from {y} to {x} for {HOPS_MS}ms as late")
+        run.put("bread", y)
         run.wait()
+        run.kill(y)
         if others_die:
             run.kill(b, c)
         run.say(f"{a} comes back. While {x} waits for it to confirm the milk, Ann's newer bread reaches {x}.")
