@@ -162,6 +162,7 @@ WRONG = {
         {"return self.walk(key)[:N]": "return sorted(self.walk(key), key=self.alive, reverse=True)[:N]"},
     ],
     (8, "hands_back"): [
+        {"self.beats[self.me] += 1": "self.beats[self.me] += 1; await self.sleep(200 * len(self.hints))"},
         {"await self.hand_back(peer)": "pass"},
         {"if not self.hints[key]": "if False"},
         {"if not self.hints[key]": "if len(owed) < N"},

@@ -210,7 +210,8 @@ class Run:
         if (found := _texts(read.values)) != sorted(values):
             self.shop.lines.pop()  # the `expect` is that read. A second one might find it repaired
             key = read.key.decode()
-            got = f"a customer asked {read.via} for {key} and found {shown(found)}"
+            only = "only " if found and set(found) < set(values) else ""
+            got = f"a customer asked {read.via} for {key} and found {only}{shown(found)}"
             raise self.wrong(shown(values), got, f"get {key} via {read.via} = {_typed(values)}")
 
     def expect_quick(self) -> None:
@@ -225,13 +226,14 @@ class Run:
         """Write. After an ok, so many servers have the value. After a "failed", none has."""
         outcome = self.try_put(value, via).outcome
         have = [node for node in self.running() if value in self.stored(node)]
-        where = f'"{value}" is in the store of {listed(have) if have else "no server"}'
         if outcome is Outcome.OK and len(have) < copies:
+            where = f"only on {listed(have)}" if have else "on no server"
             expected = f"no ok before {copies} servers have the cart"
-            raise self.wrong(expected, f"{via} said ok, but {where}", "result != ok")
+            raise self.wrong(expected, f'{via} said ok, but "{value}" is {where}', "result != ok")
         if outcome is Outcome.FAILED and have:
             expected = "unknown. Failed means that no server has the write"
-            raise self.wrong(expected, f"{via} said failed, but {where}", "result != failed")
+            got = f'{via} said failed, but "{value}" is on {listed(have)}'
+            raise self.wrong(expected, got, "result != failed")
 
     # -- copies ----------------------------------------------------------------------------------
 

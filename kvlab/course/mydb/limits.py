@@ -26,6 +26,8 @@ FEW_SERVERS, MANY_SERVERS = 4, 12
 
 HANDOFF_S = 10
 """The time from a replica's return until it has its hints. It includes the time to notice the return."""
+HINTED_CARTS = 50
+"""The carts that customers save during one outage."""
 
 REPAIR_S = 10
 FEW_CARTS, MANY_CARTS = 30, 300

@@ -18,10 +18,10 @@ def knows_the_living(harness: Harness) -> None:
     _require_the_mark(harness)
     with harness.cluster() as run:
         run.say("All servers run, and no customer comes.")
-        _expect_steady(run)
+        expect_steady(run)
         run.say("All servers run, but the clock of n2 jumps ahead.")
         run.do("skew n2 +1m")
-        _expect_steady(run, for_ms=1000)
+        expect_steady(run, for_ms=1000)
 
 
 def notices_a_death(harness: Harness) -> None:
@@ -31,7 +31,7 @@ def notices_a_death(harness: Harness) -> None:
         run.say("n1 dies. The others still have its last heartbeat.")
         run.kill("n1")
         took_s = _time_to_settle(run, dead=["n1"])
-        _expect_steady(run, dead=["n1"], for_ms=2000)
+        expect_steady(run, dead=["n1"], for_ms=2000)
     harness.measurement = Measurement("the time until all know of a death", took_s, NOTICE_S, "s")
 
 
@@ -56,7 +56,7 @@ def hears_around_a_cut_cable(harness: Harness) -> None:
     with harness.cluster() as run:
         run.say("The cable between n1 and n2 is cut. Both still reach the other three.")
         run.cut_cable("n1", "n2")
-        _expect_steady(run)
+        expect_steady(run)
 
 
 def sends_few_messages(harness: Harness) -> None:
@@ -106,7 +106,7 @@ def _require_the_mark(harness: Harness) -> None:
         raise to_do("Write a method such as `def alive(self, node)`, and put `@kvlab.alive` above it")
 
 
-def _expect_steady(run: Run, dead: Sequence[str] = (), for_ms: int = WATCH_MS) -> None:
+def expect_steady(run: Run, dead: Sequence[str] = (), for_ms: int = WATCH_MS) -> None:
     run.until(lambda: run.wrong_belief(dead) is not None, for_ms, step_ms=250)
     if complaint := run.wrong_belief(dead):
         raise complaint

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from kvlab.course.mydb.checks.gossip import expect_refusal
+from kvlab.course.mydb.checks.gossip import expect_refusal, expect_steady
 from kvlab.course.mydb.harness import CART, HOPS_MS, Harness, Run
-from kvlab.course.mydb.limits import HANDOFF_S
+from kvlab.course.mydb.limits import HANDOFF_S, HINTED_CARTS
 
 HANDOFF_MS = 1000 * HANDOFF_S
 
@@ -66,6 +66,24 @@ def hands_back(harness: Harness) -> None:
         run.settle()
         run.put("bread", x)
         run.expect_read(a, "bread", "eggs")
+    with harness.cluster() as run:
+        _hand_back_many(run, dead=[a, b], via=x)
+
+
+def _hand_back_many(run: Run, dead: list[str], via: str) -> None:
+    carts = [f"cart:{number}" for number in range(1, HINTED_CARTS + 1)]
+    run.say(f"Two servers are dead, and customers save {len(carts)} carts. Many hints mustn't delay gossip.")
+    run.kill(*dead)
+    run.settle(dead)
+    for cart in carts:
+        run.put("milk", via, cart)
+    expect_steady(run, dead)
+    run.say("The two servers come back, and must get all their carts.")
+    run.restart(*dead)
+    replicas = dict(zip(carts, run.placement(carts), strict=True))
+    run.until(lambda: all(run.stored(node, cart) for cart in carts for node in replicas[cart]), HANDOFF_MS)
+    for cart in carts:
+        run.expect_stored(replicas[cart], "milk", key=cart, within_ms=0)
 
 
 def keeps_hints_through_a_restart(harness: Harness) -> None:
