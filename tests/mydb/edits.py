@@ -17,6 +17,7 @@ IN_MEMORY = {"self.disk": "MEMORY", "import kvlab": "import kvlab\nMEMORY = {}"}
 TIE_KEEPS_MINE = {"NEVER), version)": "NEVER), version, key=lambda one: one[0])"}
 FRESH_TIMESTAMP = {"key, newest)": "key, (self.now(), newest[1]))"}
 SKIPS_THE_SAME_VALUE = "if self.store.get(key) == value: return\n        self.store[key] = value"
+PUT_WAITS_FOR_NOTHING = {"await self.each(self.peers, self.keep,": "#"}
 BANK = """
     promises = ["linearizable"]
 
@@ -95,7 +96,7 @@ WRONG = {
     ],
     (2, "recovers_after_a_cut"): [{"while True": "for _ in range(20)"}, {"self.now()": "1"}],
     (2, "recovers_after_a_restart"): [IN_MEMORY],
-    (2, "agrees_on_a_tie"): [TIE_KEEPS_MINE],
+    (2, "agrees_on_a_tie"): [TIE_KEEPS_MINE, TIE_KEEPS_MINE | PUT_WAITS_FOR_NOTHING],
     (2, "survives_the_fuzzer"): [{"while True": "while False"}],
     (3, "names_an_owner"): [{"{node}#": "{self.me}{node}#"}, {" + self.ring[:start]": ""}, {"[:1]": "[:2]"}],
     (3, "stores_at_the_owner"): [

@@ -188,6 +188,11 @@ class Run:
     def put(self, value: str, via: str, key: str = CART, by: str = "ann") -> Result:
         return self._answered(self.try_put(value, via, key, by))
 
+    def put_at_once(self, ann_via: str, ben_via: str) -> None:
+        """Ann and Ben begin to write at one moment. Their messages may overtake each other."""
+        self.do(f"slow {ann_via} 20ms+-15ms")
+        self.do(f"begin put {CART} milk via {ann_via} as ann", f"begin put {CART} eggs via {ben_via} as ben")
+
     def get(self, via: str, key: str = CART, by: str | None = None) -> list[str]:
         return _texts(self._answered(self.try_get(via, key, by)).values)
 

@@ -86,8 +86,10 @@ def recovers_after_a_restart(harness: Harness) -> None:
 def agrees_on_a_tie(harness: Harness) -> None:
     for one, other in _sides(harness):
         with harness.cluster() as run:
-            run.say("Ann and Ben write at two servers, in the same millisecond.")
-            run.do(f"begin put {CART} milk via {one} as ann", f"begin put {CART} eggs via {other} as ben")
+            run.say("Ann and Ben write at two servers, whose clocks show exactly the same time.")
+            # A shop's write can end at once, which moves all clocks by a microsecond. So we set one back.
+            run.do(f"slow {one} 20ms", f"begin put {CART} milk via {one} as ann", "wait 1ms")
+            run.do(f"skew {other} -1ms", f"begin put {CART} eggs via {other} as ben")
             run.wait(1000 * AGREE_S)
             if chosen_promise(harness) == SHOP:
                 run.do(f"check {SHOP}")

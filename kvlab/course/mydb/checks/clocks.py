@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from kvlab.course.mydb.harness import CART, HOPS_MS, Harness, Run, to_do
-from kvlab.course.mydb.limits import FEW_WRITES, GROWTH, MANY_WRITES
+from kvlab.course.mydb.limits import COPY_MS, FEW_WRITES, GROWTH, MANY_WRITES
 from kvlab.course.verdict import Measurement
 
 
@@ -65,9 +65,9 @@ def tells_writers_at_one_server_apart(harness: Harness) -> None:
             run.put("eggs", via)
             run.expect_read(via, "eggs", "butter")
             run.say(f"Both write at {via} at the same moment.")
-            run.do(f"begin put {CART} milk via {via} as ann", f"begin put {CART} bread via {via} as ben")
-            run.wait(100)
-            run.expect_read(via, "milk", "bread")
+            run.put_at_once(via, via)
+            run.wait(COPY_MS)
+            run.expect_read(via, "milk", "eggs")
 
 
 def merges_different_copies(harness: Harness) -> None:

@@ -119,14 +119,13 @@ def agrees_on_a_tie(harness: Harness) -> None:
     with harness.cluster() as run:
         a, b, c, _x, _y = run.places()
         run.say("Ann and Ben write at two replicas, in the same millisecond.")
-        run.do(f"begin put {CART} milk via {a} as ann", f"begin put {CART} eggs via {b} as ben")
+        run.put_at_once(a, b)
         run.wait(COPY_MS)
         run.expect_stored([a, b], *(run.stored(c) or ["milk"]), within_ms=0)
     with harness.cluster() as run:
         run.say(f"Ann and Ben write at {a} in the same millisecond. The messages overtake each other.")
-        run.do(f"slow {a} 20ms+-20ms")
         for _ in range(8):
-            run.do(f"begin put {CART} milk via {a} as ann", f"begin put {CART} eggs via {a} as ben")
+            run.put_at_once(a, a)
             run.wait(COPY_MS)
             run.expect_stored([a, b], *run.stored(c), within_ms=0)
 
