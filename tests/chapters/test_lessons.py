@@ -62,8 +62,8 @@ def console_output(lesson: Path) -> list[tuple[str, str]]:
         for part in re.split(r"^\$ ", text, flags=re.MULTILINE)[1:]:
             command, _, output = part.partition("\n")
             words = command.split()
-            if "--mine" in words:
-                continue  # the reader's own pieces print what the reader wrote
+            if "--mine" in words or "mydb-9" in words:
+                continue  # the reader's own files print what the reader wrote
             if words[:2] in (["kvlab", "stages"], ["kvlab", "diff"], ["kvlab", "fuzz"]) or (
                 words[:2] == ["kvlab", "run"] and "--world sim" in command
             ):

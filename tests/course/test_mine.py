@@ -22,6 +22,7 @@ from click.testing import CliRunner
 
 from kvlab.cli import main
 from kvlab.course import pieces, workspace
+from kvlab.course.path import Track
 from kvlab.course.workspace import Workspace
 from tests.resp.port import wait_until
 
@@ -120,7 +121,8 @@ def test_installed_package_has_the_whole_course(tmp_path: Path) -> None:
 
     kvlab("init", "kv")
     mine = Workspace(tmp_path / "kv")
-    assert "0 of 16 checks pass" in kvlab("check", folder=mine.folder)
+    assert "mydb-1: One server" in kvlab("check", folder=mine.folder)
+    assert "0 of 16 checks pass" in kvlab("check", "1", folder=mine.folder)
     given_up = kvlab("solution", "1", "--give-up", folder=mine.folder)
     mine.piece(CHAPTERS[1]).write_text(given_up, encoding="utf-8")
     reports = mine.folder / "store.xml", mine.folder / "results.json"
@@ -182,6 +184,7 @@ class Watching:
 
 @pytest.fixture
 def watching(mine: Workspace) -> Iterator[Watching]:
+    mine.choose_track(Track.PIECES)
     watching = Watching(mine)
     yield watching
     watching.kill()

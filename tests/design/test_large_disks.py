@@ -49,7 +49,7 @@ def test_dynamo_page_restarts_though_its_index_takes_longer_than_an_empty_node_m
 class Slow(Dynamo):
     async def put(self, key, value, context):
         for key in map(str, range(1000)):
-            self.disk[key], self.store[key] = [({"n1.1": 1}, value)], (value,)
+            self.disk[key], self.store[key] = ({("n1", 1): value}, ({"n1": 1}, [])), (value,)
 
     def index(self, key):
         if int(key) % 200 == 0:

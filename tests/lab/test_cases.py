@@ -17,7 +17,7 @@ from kvlab.lab.game.yours import Yours
 from tests.cases.repairs import RIGHT, repaired
 from tests.helpers.sweeping import each_seed
 from tests.lab.game_layout import SMALLEST, busiest, check_whole, clickable, draw, guided
-from tests.lab.pilot import click_on, lab, shows, sim, text
+from tests.lab.pilot import click_on, lab, shows, sim, text, until
 from tests.lab.playing import digits, opened, random_views
 
 PUT = "def put(self, key, value):  # mine"
@@ -144,7 +144,8 @@ def test_book_leads_from_the_lesson_through_the_game_and_the_repair_back_to_the_
         await pilot.press("enter")
         await shows(pilot, app, "check 2 of 5")
         mine.piece(case).write_text(repaired(case.key, RIGHT[case.key]["counts the forgets"]))
-        await shows(pilot, app, "What the real engineers did")
+        passed = "What the real engineers did"
+        await until(pilot, app, lambda: passed in text(app), passed, case.limit_s)  # all checks take seconds
         await click_on(pilot, app, "Try your attack on your repair")
         await shows(pilot, app, "Your attack on your repair: step 0")
         await pilot.press("2", "2", "m")
