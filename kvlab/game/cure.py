@@ -19,7 +19,8 @@ from kvlab.game.board import Board, Role
 from kvlab.game.code import code_of
 from kvlab.game.game import Game, Position, ended_since, running_errands, sent_names
 from kvlab.game.level import Cure
-from kvlab.game.moves import BY_HAND, Move, errands_on
+from kvlab.game.level.kinds import KINDS
+from kvlab.game.moves import Move, errands_on, message_line
 from kvlab.game.picture import picture_of
 from kvlab.game.telling import ending, told, told_at_rest
 from kvlab.game.view import Code, Picture
@@ -108,18 +109,19 @@ def _again(
 ) -> tuple[str, list[AnyEvent]]:
     """Make a move of the attack, if it can be made here. Return what to say, and what happened."""
     running, leftovers = running_errands(board), position.handled
+    declared = KINDS[move.kind]
     if move.message is not None:
         role, leftovers = position.handled[0], position.handled[1:]
         if (sent := _waiting_as(board, role)) is None:
             return f"{move.label}? This time, there is no such message.", []
-        move = msgspec.structs.replace(move, message=sent, lines=(board.line_for(BY_HAND[move.kind], sent),))
+        move = msgspec.structs.replace(move, message=sent, lines=(message_line(board, move.kind, sent),))
     elif move.kind == "errand":  # what a customer adds to can differ, so its line can
         if (same := next((one for one in errands_on(board) if one.label == move.label), None)) is None:
             return f"{move.label}? This time, {move.about.capitalize()} is still waiting.", []
         move = same
-    elif move.kind == "restart" and board.is_up(move.about):  # in the attack, it had stopped by itself
+    elif declared.needs == "stopped" and board.is_up(move.about):  # in the attack, it had stopped by itself
         return f"{move.label}? This time, it's still running.", []
-    elif move.kind in ("kill", "wipe", "elect") and not board.is_up(move.about):
+    elif declared.needs == "running" and not declared.harms_cables and not board.is_up(move.about):
         return f"{move.label}? This time, it has stopped by itself.", []
     happened = board.run(move.lines) + board.wait_for_answers() + _deliver_all_but(board, known)
     for role in leftovers:

@@ -5,28 +5,18 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from itertools import combinations
-from typing import Literal, TypeAlias
 
 import msgspec
 
 from kvlab.facts.message_words import asks_for
 from kvlab.facts.servers import cut_cables
-from kvlab.game.board import Board, ByHand
-from kvlab.game.level import Allowed, May
+from kvlab.game.board import Board
+from kvlab.game.level import May
+from kvlab.game.level.kinds import KINDS, Kind
 from kvlab.game.variables import with_short_times
 from kvlab.messages import NodeId
-from kvlab.script.commands import Begin, Deliver, LoseOne, Repeat
+from kvlab.script.commands import Begin
 from kvlab.trace.events import Sent
-
-Kind: TypeAlias = Literal[
-    "errand", "deliver", "lose", "repeat", "wait",
-    "kill", "restart", "wipe", "cut", "slow", "heal", "add", "elect", "snip", "look",
-]  # fmt: skip
-
-BY_HAND: dict[Kind, ByHand] = {"deliver": Deliver, "lose": LoseOne, "repeat": Repeat}
-
-SLOW_S = 5
-"""How long the messages of a slow server take. That's longer than gossip waits."""
 
 
 class Move(msgspec.Struct, frozen=True):
@@ -52,7 +42,7 @@ def moves_on(board: Board, made: Sequence[Move]) -> list[Move]:
     if used["repeat"] < may.repeat:
         moves += _with_messages(board, "repeat")
     if used["wait"] < may.wait:
-        moves.append(Move("wait", "Let a second pass", ("wait 1s",)))
+        moves.append(_move("wait"))
     if not may.later and not used["errand"]:  # what has to come first stands first
         moves = [*_faults(board, used), *moves]
     elif may.later:
@@ -64,8 +54,14 @@ def moves_on(board: Board, made: Sequence[Move]) -> list[Move]:
 
 def times_left(may: May, kind: Kind, made: Sequence[Move]) -> int:
     """Return how many more moves of this kind the level allows. It must be a kind that `may` has."""
-    allowed: Allowed | int = getattr(may, kind)
-    return (allowed if isinstance(allowed, int) else allowed.times) - sum(move.kind == kind for move in made)
+    return may.times(kind) - sum(move.kind == kind for move in made)
+
+
+def message_line(board: Board, kind: Kind, sent: Sent) -> str:
+    """Return the line of a move with this message."""
+    command = KINDS[kind].command
+    assert command is not None
+    return board.line_for(command, sent)
 
 
 def snip_line(one: str, other: str) -> str:
@@ -109,40 +105,48 @@ def _with_messages(board: Board, kind: Kind) -> Iterator[Move]:
     for sent, words, _ in messages:
         whose = f" from {sent.node}" if alike[sent.to, words] > 1 else ""
         label = f'{kind.capitalize()} "{words}"{whose} {"to" if kind == "deliver" else "at"} {sent.to}'
-        yield Move(kind, label, (board.line_for(BY_HAND[kind], sent),), sent.to, sent)
+        yield Move(kind, label, (message_line(board, kind, sent),), sent.to, sent)
+
+
+def _move(kind: Kind, about: str = "") -> Move:
+    declared = KINDS[kind]
+    lines = tuple(line.format(about) for line in declared.lines)
+    return Move(kind, declared.label.format(about), lines, about)
 
 
 def _faults(board: Board, used: Counter[Kind]) -> Iterator[Move]:
-    may, model = board.level.may, board.model
+    may = board.level.may
+    for kind, declared in KINDS.items():
+        if used[kind] >= may.times(kind):
+            continue
+        if declared.about == "cable":
+            yield from _snips(board)
+        for node in may.servers(kind):
+            if _is_possible(board, kind, node):
+                yield _move(kind, node)
 
-    def running(kind: Kind, allowed: Allowed) -> list[str]:
-        return [node for node in allowed.nodes if board.is_up(node) and used[kind] < allowed.times]
 
-    for node in running("kill", may.kill):
-        yield Move("kill", f"Kill {node}", (f"kill {node}",), node)
-    for node in running("wipe", may.wipe):
-        yield Move("wipe", f"Wipe the disk of {node}", (f"kill {node}", f"restart {node} empty"), node)
-    for node in running("elect", may.elect):
-        if model.nodes[NodeId(node)].role != "leader":
-            yield Move("elect", f"Let {node} ask for votes", (f"elect {node}",), node)
-    if used["add"] < may.add.times and all(map(board.is_up, model.nodes)):  # a join waits for all servers
-        for node in may.add.nodes:
-            if node not in model.nodes:
-                yield Move("add", f"Add the server {node}", (f"add {node}",), node)
-    if used["snip"] < may.snip:
-        for one, other in combinations(model.nodes, 2):
-            if {one, other} not in cut_cables(model):
-                yield Move("snip", f"Cut {one}-{other}", (snip_line(one, other),), f"{one} and {other}")
-    if not model.groups and not model.links:
-        for node in running("cut", may.cut):
-            yield Move("cut", f"Cut {node} off", (f"partition {node} | others",), node)
-        for node in running("slow", may.slow):
-            yield Move("slow", f"Make {node} slow", (f"slow {node} {SLOW_S}s",), node)
+def _is_possible(board: Board, kind: Kind, node: str) -> bool:
+    declared, model = KINDS[kind], board.model
+    if declared.needs == "absent":
+        return node not in model.nodes and all(map(board.is_up, model.nodes))  # a join waits for all servers
+    if not board.is_up(node):
+        return False
+    if declared.harms_cables:
+        return not model.groups and not model.links
+    return kind != "elect" or model.nodes[NodeId(node)].role != "leader"
+
+
+def _snips(board: Board) -> Iterator[Move]:
+    cut = cut_cables(board.model)
+    for one, other in combinations(board.model.nodes, 2):
+        if {one, other} not in cut:
+            yield Move("snip", f"Cut {one}-{other}", (snip_line(one, other),), f"{one} and {other}")
 
 
 def _repairs(board: Board) -> Iterator[Move]:
     for name, node in board.model.nodes.items():
         if node.state == "down":
-            yield Move("restart", f"Restart {name}", (f"restart {name}",), name)
+            yield _move("restart", name)
     if board.model.groups or board.model.links:
-        yield Move("heal", "Heal the network", ("heal",))
+        yield _move("heal")

@@ -16,22 +16,12 @@ from kvlab.game.defense.choice import Choice
 from kvlab.game.defense.desk import Desk
 from kvlab.game.game import Game
 from kvlab.game.level import Level
-from kvlab.game.moves import Kind, Move, times_left
+from kvlab.game.level.kinds import KINDS, Kind
+from kvlab.game.moves import Move, times_left
 from kvlab.game.show import Show
 from kvlab.game.sketches import Heartbeats, Ring, Trees
 from kvlab.game.view import Offer, Picture, View
 from kvlab.script.parse import ScriptError
-
-MENUS: dict[Kind, str] = {
-    "lose": "Lose a message",
-    "repeat": "Repeat a message",
-    "kill": "Kill a server",
-    "wipe": "Wipe a disk",
-    "cut": "Cut a server off",
-    "slow": "Make a server slow",
-    "elect": "Start an election",
-}
-"""Several moves of one of these kinds are one offer, which leads to them."""
 
 Choices = dict[Offer, Callable[[], Show | None]]
 """What each offer does. It may return something to watch."""
@@ -244,10 +234,8 @@ class Play:
             return offers | {Offer("close", "Back"): partial(self._open, None)}
         offers = {}
         for move in moves:
-            if move.kind in MENUS and sum(other.kind == move.kind for other in moves) > 1:
-                label = (
-                    f"{MENUS[move.kind]} ({times_left(self.level.may, move.kind, self.game.made)} left)..."
-                )
+            if (menu := KINDS[move.kind].menu) and sum(other.kind == move.kind for other in moves) > 1:
+                label = f"{menu} ({times_left(self.level.may, move.kind, self.game.made)} left)..."
                 offers[Offer(f"menu {move.kind}", label)] = partial(self._open, move.kind)
             else:
                 offers[Offer(move.line, move.label)] = partial(self._make, move)

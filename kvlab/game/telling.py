@@ -11,7 +11,8 @@ from kvlab.errors import listed
 from kvlab.facts.message_words import shown, values_shown
 from kvlab.game.board import Board
 from kvlab.game.changes import RAISED, on_the_cards, together
-from kvlab.game.moves import SLOW_S, Kind, Move, words_on
+from kvlab.game.level.kinds import KINDS
+from kvlab.game.moves import Move, words_on
 from kvlab.game.variables import with_short_times
 from kvlab.text.cells import without_controls
 from kvlab.trace import events as e
@@ -26,27 +27,12 @@ REASON_MAX = 80
 AT_REST = "Then the network works for ten seconds."
 LEFTOVERS = "Then the other messages of that request arrive."
 
-OPENINGS: dict[Kind, str] = {
-    "wait": "A second passes.",
-    "kill": "{node} is dead, and its memory is gone.",
-    "restart": "{node} runs again.",
-    "wipe": "{node} starts again, with an empty disk.",
-    "cut": "No message gets to {node} now, or from it.",
-    "slow": f"Each message from or to {{node}} now takes {SLOW_S} seconds.",
-    "heal": "The network works again.",
-    "add": "{node} joins the ring, and takes over some keys.",
-    "elect": "{node} begins a new term, and asks for votes.",
-    "snip": "The cable between {node} is cut.",
-    "look": "You ask the trees what is below {node}.",
-}
-STARTS = ("restart", "wipe")
-
 
 def told(board: Board, move: Move, happened: Sequence[e.AnyEvent], ended: Iterable[TracedOperation]) -> str:
     """`ended` are the errands that have got their answer by this move."""
     opening = _opening(board, move, happened)
     endings = [ending(operation) + _reason(board, operation, happened) for operation in ended]
-    started = move.about if move.kind in STARTS else ""
+    started = move.about if KINDS[move.kind].starts_server else ""
     causes = [*_errors(happened), *_passed_on(happened), *_pruned(board, happened)]
     changes = on_the_cards(board, happened, started, move.about if move.kind == "elect" else "")
     extras = [
@@ -112,12 +98,10 @@ def _opening(board: Board, move: Move, happened: Sequence[e.AnyEvent]) -> str:
             return f"{move.about.capitalize()} asks {at_once.via}."
         return f"{move.label}."
     if move.message is None:
-        return OPENINGS[move.kind].format(node=move.about)
+        return KINDS[move.kind].told.format(move.about)
     words = words_on(move.message, board)
-    if move.kind == "lose":
-        return f'{move.about} will never get "{words}".'
-    if move.kind == "repeat":
-        return f'Now {move.about} has "{words}" twice in its inbox.'
+    if opening := KINDS[move.kind].told:
+        return opening.format(move.about, message=words)
     reply = _reply(move.message, _reply_to(move.message, happened))
     # A design may change what no card shows. Only changes.py can tell that it hasn't.
     return f'{move.about} gets "{words}".' if board.design and not reply else reply

@@ -14,6 +14,7 @@ from kvlab.course.projects.reading import Mistake, Place
 from kvlab.design.calling import words
 from kvlab.errors import listed
 from kvlab.game.errands import as_command
+from kvlab.game.level.kinds import KINDS
 from kvlab.game.level.tables import (
     Defense,
     Dial,
@@ -106,8 +107,7 @@ def _check_wins(wins: Wins, level: Level) -> None:
 
 def check_servers(level: Level, servers: Sequence[str]) -> None:
     named = [("roles", node) for node in level.roles]
-    for allowed in (level.may.kill, level.may.wipe, level.may.cut, level.may.slow):
-        named += [("may", node) for node in allowed.nodes]
+    named += [("may", node) for kind in KINDS for node in level.may.servers(kind)]
     lines = [("setup", line) for line in level.setup]
     for errand in chain.from_iterable(level.customers.values()):
         lines += [

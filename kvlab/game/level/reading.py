@@ -15,6 +15,7 @@ from kvlab.course.projects.project import Project
 from kvlab.course.projects.reading import Mistake, read_file
 from kvlab.errors import UserError
 from kvlab.game.level.checking import check_messages, check_servers, checked, command_in
+from kvlab.game.level.kinds import KINDS
 from kvlab.game.level.tables import (
     Cure,
     Level,
@@ -23,8 +24,8 @@ from kvlab.promises import GUARANTEES
 from kvlab.script.commands import StartCluster
 from kvlab.text.quoting import quoted
 
-FORMAT = 3
-"""A file may name it: `format = 3`. One that doesn't has the first, which only lacks some settings."""
+FORMAT = 4
+"""A file may name it: `format = 4`. One that doesn't has the first, which only lacks some settings."""
 
 
 def level_of(of: Exercise, *, second: bool = False) -> Level:
@@ -61,8 +62,8 @@ def _on_the_starter(project: Project, level: Level) -> Level:
         raise Mistake(("breaks", "guarantee"), f"expected one of {', '.join(GUARANTEES)}")
     if "stage=" in level.cluster:
         raise Mistake(("cluster",), "leave out `stage=`. The servers run the starter")
-    for move, allowed in (("add", level.may.add), ("elect", level.may.elect)):
-        if allowed.nodes:
+    for move, declared in KINDS.items():
+        if declared.only_in_stages and level.may.times(move):
             raise Mistake(
                 ("may", move), "only a chapter's level can have this move, not a design. Leave it out"
             )

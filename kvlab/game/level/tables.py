@@ -9,6 +9,7 @@ import msgspec
 from msgspec.structs import replace
 
 from kvlab.course.chapters import Break
+from kvlab.game.level.kinds import KINDS, Kind
 from kvlab.script.commands import StartCluster
 from kvlab.script.guarantees import OF_THE_NODES
 from kvlab.script.parse import parse_line
@@ -37,6 +38,8 @@ class May(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """The server dies, and starts again with an empty disk."""
     cut: Allowed = Allowed()
     slow: Allowed = Allowed()
+    skew: Allowed = Allowed()
+    """The server's clock goes one second back."""
     add: Allowed = Allowed()
     elect: Allowed = Allowed()
     snip: int = 0
@@ -47,6 +50,18 @@ class May(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """They may restart a dead server, and heal the network."""
     later: bool = True
     """False: once a customer has begun, it's too late to harm a server, or to add one."""
+
+    def servers(self, kind: Kind) -> tuple[str, ...]:
+        """Return those that the level names for this kind of move."""
+        allowed = getattr(self, kind, None)
+        return allowed.nodes if isinstance(allowed, Allowed) else ()
+
+    def times(self, kind: Kind) -> int:
+        """Return how many such moves are allowed. 0 for a kind that isn't counted."""
+        allowed: Allowed | int = getattr(self, kind) if KINDS[kind].counted_as else 0
+        if isinstance(allowed, int):
+            return allowed
+        return allowed.times if allowed.nodes else 0
 
 
 class Wins(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
