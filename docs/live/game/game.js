@@ -10,10 +10,10 @@ import { listen, TOOL_KEYS } from "./game-input.js";
 import { showFailure, showProgress, showWaiting } from "./game-loading.js";
 import { linksBelow, waysOn } from "./game-ways.js";
 import { ROOT, stopOf, stopsOf } from "../path.js";
-import { storedRepair } from "./repair.js";
-import { Session, WORK } from "./session.js";
+import { storedRepair } from "./state/repair.js";
+import { Session, WORK } from "./state/session.js";
 import { whenever } from "../ways.js";
-import { storeWin } from "./wins.js";
+import { storeWin } from "./state/wins.js";
 import { watch } from "../work.js";
 
 const THINKING_MS = 150; // after this long without a choice, Python prepares the next one

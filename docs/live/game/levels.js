@@ -7,7 +7,7 @@ import { element, shape } from "./game-drawing.js";
 import { addressOf, storyOf } from "./game-address.js";
 import { link } from "./elements.js";
 import { loadLevels } from "./game.js";
-import { isSecondWon, isWon } from "./wins.js";
+import { isSecondWon, isWon } from "./state/wins.js";
 import { isDone } from "../work.js";
 import { downloadWork, storageWarning } from "../exercises/backup.js";
 

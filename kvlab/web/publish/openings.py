@@ -1,6 +1,7 @@
 """Record how each level begins, so a page can answer the first choices before Python has loaded.
 
-An opening has the turns nearest to the start, as the real game gave them. docs/live/game/opening.js reads it.
+An opening has the turns nearest to the start, as the real game gave them.
+docs/live/game/state/opening.js reads it.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 // The reader's repair of a case, for the game on the page of its story.
-import { Engine } from "../engine/engine.js";
-import { kept } from "../work.js";
+import { Engine } from "../../engine/engine.js";
+import { kept } from "../../work.js";
 
 let engine = null;
 

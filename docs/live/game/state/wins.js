@@ -1,5 +1,5 @@
 // Stores a win as the page of the exercises stores a typed one: as the chapter's scenario, and a line of the progress.
-import { isDone, keep, kept, NOT_SAVED, note, replace } from "../work.js";
+import { isDone, keep, kept, NOT_SAVED, note, replace } from "../../work.js";
 
 const NO_BACKUP = "Not saved: this browser has no room for a copy of your earlier scenario, so that one stays.";
 const BACKUP = 'The scenario before it is on the page Build, under "Bring my scenario back".';

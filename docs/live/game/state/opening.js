@@ -19,7 +19,7 @@ export function turnAfter({ after, parts }, moves, choices) {
 /** Return the opening of a level. Without it, the game still works: each choice waits for Python. */
 export async function loadOpening({ name }) {
   try {
-    const found = await fetch(new URL(`../openings/${name}.json`, import.meta.url));
+    const found = await fetch(new URL(`../../openings/${name}.json`, import.meta.url));
     if (!found.ok) throw new Error(`the server answered ${found.status}`);
     return await found.json();
   } catch (error) {

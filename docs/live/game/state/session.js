@@ -1,7 +1,7 @@
 // One visit to a level. Returns the turn for each choice: from the level's recorded opening until Python is there,
 // and then from Python (kvlab/web/game.py).
-import { shared } from "../engine/engine.js";
-import { kept } from "../work.js";
+import { shared } from "../../engine/engine.js";
+import { kept } from "../../work.js";
 import { loadOpening, turnAfter } from "./opening.js";
 
 /** The choice that lets kvlab's search go on for a moment, as in kvlab/web/game.py. */
