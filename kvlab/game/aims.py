@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from itertools import chain
 
 from kvlab.course.breaking.attempt import Became, Broken
+from kvlab.facts.copies import copies_of
 from kvlab.facts.message_words import values_shown
+from kvlab.facts.servers import servers_of
 from kvlab.game.level import Wins
 from kvlab.trace.model import Model
 from kvlab.trace.operation import TracedOperation
@@ -28,6 +31,9 @@ def verdict_on(wins: Wins, model: Model, begun: Begun, *, is_over: bool) -> Brok
     for customer in wins.refused:
         if all(errand.outcome in ("", "ok") for errand in begun[customer]):
             return Broken(Became.ASTRAY, f"for the goal, {customer.capitalize()} must get no ok")
+    for customer in wins.lost:
+        if not _has_lost_a_write(begun[customer], model):
+            return Broken(Became.ASTRAY, f"for the goal, a write of {customer.capitalize()} must get lost")
     for customer in (*wins.reads, *wins.errors):
         wanted = wins.reads.get(customer)
         if not is_over or not _ends_with(begun[customer], wanted):
@@ -49,6 +55,17 @@ def _ends_with(errands: Sequence[TracedOperation], wanted: str | None) -> bool:
 def _has_heard_ok(errands: Sequence[TracedOperation], before: TracedOperation) -> bool:
     written = [errand for errand in errands if errand.kind != "get" and errand.outcome == "ok"]
     return any(round(write.started_ms + write.took_ms, 3) <= before.started_ms for write in written)
+
+
+def _has_lost_a_write(errands: Sequence[TracedOperation], model: Model) -> bool:
+    """Return whether no living server has the last value for which this customer has heard ok."""
+    written = [errand for errand in errands if errand.kind == "put" and errand.outcome == "ok"]
+    if not written:
+        return False
+    for server in servers_of(model, copies_of(model, written[-1].key)):
+        if written[-1].value in chain(server.values, *(hint.values for hint in server.hints)):
+            return False
+    return True
 
 
 def _living_but_failed(model: Model) -> Iterator[str]:

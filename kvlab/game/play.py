@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from kvlab.config import OwnCode
 from kvlab.course.breaking import Became
 from kvlab.errors import KvlabError, UserError
+from kvlab.game.checkpoint import FORMAT, Checkpoint
 from kvlab.game.cure import with_cure
 from kvlab.game.defense.choice import Choice
 from kvlab.game.defense.desk import Desk
@@ -18,13 +19,11 @@ from kvlab.game.game import Game
 from kvlab.game.level import Level
 from kvlab.game.level.kinds import KINDS, Kind
 from kvlab.game.moves import Move, times_left
+from kvlab.game.show import Choices as Choices
 from kvlab.game.show import Show
 from kvlab.game.sketches import Heartbeats, Ring, Trees
 from kvlab.game.view import Offer, Picture, View
 from kvlab.script.parse import ScriptError
-
-Choices = dict[Offer, Callable[[], Show | None]]
-"""What each offer does. It may return something to watch."""
 
 
 class Play:
@@ -52,7 +51,7 @@ class Play:
 
     def choose(self, offer: str) -> None:
         """Do what the offer with this id says. Ignore an id that isn't offered now: a second click."""
-        for choice, do in (self._offers() | self._tools() | self._dials()).items():
+        for choice, do in (self._offers() | self._tools() | self._cells()).items():
             if choice.id == offer and choice.enabled:
                 self._try(do)
                 return
@@ -62,7 +61,7 @@ class Play:
         if (desk := self._open_desk()) is not None:
             self._try(desk.work)
             if self._mistake:
-                desk.close()
+                desk.cancel()
 
     def _try(self, do: Callable[[], Show | None]) -> None:
         """A mistake in a teacher's level must not end a student's game."""
@@ -108,8 +107,35 @@ class Play:
         self.close()  # two games can't share a cluster
         other, game = copy(self), copy(self.game)
         other.game, game.made, game.positions = game, list(game.made), list(game.positions)
-        other._desk = copy(self._desk)
+        other._desk = None if self._desk is None else self._desk.fork()
         return other
+
+    def checkpoint(self) -> str:
+        """Return what `restore` needs. "": the player hasn't made a move."""
+        if not self.game.made:
+            return ""
+        defense = None if self._desk is None else self._desk.state()
+        if defense and self._show and self._show.leads_on and self._place < self._show.steps:
+            defense = replace(defense, extras_seen=defense.extras_seen - 1)  # not to its end
+        return Checkpoint(FORMAT, tuple(self.moves()), self.hints_seen, defense, self._defends).text()
+
+    def restore(self, text: str) -> None:
+        """Go on from a checkpoint. A win in it isn't saved again. Raises UserError, and starts again."""
+        self._start_again()
+        kept = Checkpoint.read(text)
+        try:
+            for number, line in enumerate(kept.moves, start=1):
+                if (move := self.game.find(line)) is None:
+                    raise UserError(f"the level no longer offers its move {number}")
+                self.game.make(move)
+        except KvlabError as error:
+            self._start_again()
+            raise UserError(reason_of(error)) from error
+        self.has_won |= self.game.position.won
+        self.hints_seen = min(kept.hints_seen, len(self.level.hints))
+        if self._desk is not None and kept.defense is not None:
+            self._desk.restore(kept.defense)
+            self._defends = kept.is_at_the_desk and self.game.position.won
 
     # -- what the player sees --------------------------------------------------------------------
 
@@ -125,16 +151,20 @@ class Play:
             par=level.par,
             code=game.code,
             offers=offers,
+            main=self._main(offers),
+            is_finished=self._is_finished(),
             tools=tuple(self._tools()),
         )
         if self._show is not None:
-            view = self._watching(view, self._show)
+            view = self._show.view(view, self._place)
         elif (desk := self._open_desk()) is not None:
             view = desk.view(view)
         elif game.position.won:
-            view = replace(view, phase="won", banner=self._praise(), text=self._why(), saved=self._saved)
+            view = replace(
+                view, phase="won", outcome="win", banner=self._praise(), text=self._why(), saved=self._saved
+            )
         elif game.position.verdict is not None:
-            view = replace(view, phase="lost", banner="Not this time.", text=self._why_not())
+            view = replace(view, phase="lost", outcome="loss", banner="Not this time.", text=self._why_not())
         if self._hint_is_open:
             hint = f"Tip {self.hints_seen} of {len(level.hints)}: {level.hints[self.hints_seen - 1]}"
             view = replace(view, hint=hint)
@@ -148,16 +178,19 @@ class Play:
         """Return the desk, if it's on the screen."""
         return self._desk if self._defends and self._show is None else None
 
-    def _watching(self, view: View, show: Show) -> View:
-        steps = len(show.pictures) - 1
-        view = replace(view, phase=show.phase, picture=show.pictures[self._place])
-        if show.phase == "solution":
-            view = replace(view, moves=self._place)
-        else:
-            view = replace(view, goal=show.goal or view.goal, rule=show.rule, code=show.code)
-        if self._place < steps:
-            return replace(view, banner=f"{show.banner}: step {self._place} of {steps}")
-        return replace(view, banner=show.last_banner, text=show.last_text)
+    def _is_finished(self) -> bool:
+        if (show := self._show) is not None:
+            return show.leads_on and self._place == show.steps and (self._desk is None or self._desk.is_done)
+        if (desk := self._open_desk()) is not None:
+            return desk.is_done
+        return self.game.position.won and self._desk is None and not self.level.can_run_cure
+
+    def _main(self, offers: Sequence[Offer]) -> str:
+        """Return the id of the offer that stands out. No move does, and no cell of a grid."""
+        if (desk := self._open_desk()) is not None:
+            return next((offer.id for offer in desk.onward()), "")
+        is_playing = self._show is None and self.game.position.verdict is None
+        return "" if is_playing or self._is_finished() else offers[0].id
 
     def _praise(self) -> str:
         moves, par = len(self.game.made), self.level.par
@@ -204,7 +237,7 @@ class Play:
         if self._show is not None:
             return self._offers_in(self._show)
         if (desk := self._open_desk()) is not None:
-            return desk.offers(self.game)
+            return desk.offers()
         if position.verdict is None:
             return self._moves(position.moves)
         if not position.won:
@@ -220,12 +253,15 @@ class Play:
         return offers | {Offer("retry", "Play again"): self._start_again}
 
     def _offers_in(self, show: Show) -> Choices:
-        leave = show.leave
-        if self._place < len(show.pictures) - 1:
-            return {Offer("next", "Next step"): self._step, leave: self._leave}
+        back: Choices = {show.leave: self._leave}
+        if self._place < show.steps:
+            step, end = partial(self._go_to, self._place + 1), partial(self._go_to, show.steps)
+            return {Offer("next", "Next step"): step, Offer("last", "Go to the end"): end, **back}
         if show.phase == "solution":
-            return {Offer("retry", "Now do it yourself"): self._start_again, leave: self._leave}
-        return {leave: self._leave}
+            return {Offer("retry", "Now do it yourself"): self._start_again, **back}
+        if show.leads_on and self._desk is not None:
+            return {offer: partial(self._leave_for, do) for offer, do in self._desk.onward().items()} | back
+        return back
 
     def _moves(self, moves: Sequence[Move]) -> Choices:
         if self._menu is not None:
@@ -241,15 +277,15 @@ class Play:
                 offers[Offer(move.line, move.label)] = partial(self._make, move)
         return offers
 
-    def _dials(self) -> Choices:
+    def _cells(self) -> Choices:
         desk = self._open_desk()
-        return {} if desk is None else desk.options()
+        return {} if desk is None else desk.cells()
 
     def _tools(self) -> Choices:
         watching, begun = self._show is not None, bool(self.game.made)
         return {
             Offer("undo", "Undo", begun or watching or self._menu is not None): self._undo,
-            Offer("again", "Start again", begun or watching): self._start_again,
+            Offer("again", "Start again", begun or watching): self._again,
             Offer("hint", self._next_help(), not watching and not self.game.position.won): self._help,
         }
 
@@ -286,6 +322,16 @@ class Play:
         else:
             self.game.go_back_to(len(self.game.made) - 1)
 
+    def _again(self) -> None:
+        """Start again what is on the screen: kvlab's attack, the defense, or the game."""
+        if not self._defends:
+            self._start_again()
+        elif (desk := self._open_desk()) is None:
+            self._go_to(0)
+        else:
+            desk.close()
+            self._desk = Desk(self.level)
+
     def _start_again(self) -> None:
         self._leave()
         self._leave_the_desk()
@@ -295,7 +341,7 @@ class Play:
         self._defends = True
 
     def _leave_the_desk(self) -> None:
-        """Its table stays for the next win."""
+        """Its grid stays for the next win."""
         self._defends = False
         if self._desk is not None:
             self._desk.close()
@@ -303,8 +349,12 @@ class Play:
     def _leave(self) -> None:
         self._show = self._menu = None
 
-    def _step(self) -> None:
-        self._place += 1
+    def _leave_for(self, do: Callable[[], Show | None]) -> Show | None:
+        self._leave()
+        return do()
+
+    def _go_to(self, step: int) -> None:
+        self._place = step
 
     def _help(self) -> None:
         if self.hints_seen and not self._hint_is_open:
@@ -322,11 +372,13 @@ class Play:
         else:
             banner, text = f"With {cure.name}, your attack fails.", cure.text
         title = f"Your attack on {cure.name}"
-        self._watch(Show("cure", title, replay.pictures, banner, text, replay.code, rule=cure.rule))
+        self._watch(
+            Show("cure", title, replay.pictures, banner, text, replay.code, rule=cure.rule, leads_on=True)
+        )
 
     def _watch(self, show: Show) -> None:
         self._show, self._menu, self._hint_is_open = show, None, False
-        self._place = len(show.pictures) - 1 if show.begins_at_the_end else 0
+        self._place = 0
 
 
 def _can_defend(level: Level) -> bool:

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
-from kvlab.game.view import Code, Offer, Phase, Picture
+from msgspec.structs import replace
+
+from kvlab.game.view import Code, FaultModel, Offer, Outcome, Phase, Picture, View
 
 
 class Show(NamedTuple):
@@ -21,5 +23,27 @@ class Show(NamedTuple):
     rule: str = ""
     """They stand in for the level's."""
     leave: Offer = Offer("resume", "Back to your game")
-    begins_at_the_end: bool = False
-    """The player has seen the same moves before. Undo leads back through them."""
+    outcome: Outcome = ""
+    fault_models: tuple[FaultModel, ...] = ()
+    leads_on: bool = False
+    """After it, the player goes on, and not back."""
+    leads_to: str = ""
+
+    @property
+    def steps(self) -> int:
+        return len(self.pictures) - 1
+
+    def view(self, of_the_game: View, step: int) -> View:
+        view = replace(of_the_game, phase=self.phase, picture=self.pictures[step])
+        if self.phase == "solution":
+            view = replace(view, moves=step)
+        else:
+            view = replace(view, goal=self.goal or view.goal, rule=self.rule, code=self.code)
+        if step < self.steps:
+            return replace(view, banner=f"{self.banner}: step {step} of {self.steps}")
+        view = replace(view, banner=self.last_banner, text=self.last_text, outcome=self.outcome)
+        return replace(view, fault_models=self.fault_models, leads_to=self.leads_to)
+
+
+Choices = dict[Offer, Callable[[], Show | None]]
+"""What each offer does. It may return something to watch."""

@@ -13,6 +13,7 @@ Phase: TypeAlias = Literal[
 ]  # fmt: skip
 """In a solution, a cure and a replay, the player only watches. failed: their own code has just failed.
 In the last two, the view has a `defense`."""
+Outcome: TypeAlias = Literal["win", "loss", ""]
 WordKind: TypeAlias = Literal["plain", "keyword", "name", "comment"]
 
 
@@ -124,6 +125,14 @@ class Offer(msgspec.Struct, frozen=True):
     enabled: bool = True
 
 
+class Mark(msgspec.Struct, frozen=True):
+    """What became of one wish under some settings."""
+
+    state: Literal["broken", "held", "open"]
+    """held: kvlab has tried all moves. open: it has stopped before that."""
+    words: str
+
+
 class Dial(msgspec.Struct, frozen=True):
     """One setting that the defender chooses."""
 
@@ -133,14 +142,6 @@ class Dial(msgspec.Struct, frozen=True):
     chosen: int
     means: str = ""
     """What it decides, in a few words."""
-
-
-class Mark(msgspec.Struct, frozen=True):
-    """What became of one wish under some settings."""
-
-    state: Literal["broken", "held", "open"]
-    """held: kvlab has tried all moves. open: it has stopped before that."""
-    words: str
 
 
 class Tried(msgspec.Struct, frozen=True):
@@ -156,16 +157,39 @@ class Tried(msgspec.Struct, frozen=True):
     """The settings again, for a table with a column for each dial."""
 
 
-class Defending(msgspec.Struct, frozen=True, kw_only=True):
-    """The defender's desk. The view's goal says what the boss wants."""
+class FaultModel(msgspec.Struct, frozen=True):
+    """What kvlab may do against one requirement. No screen shows a result without it."""
 
-    wishes: tuple[str, ...]
-    prices: tuple[str, ...]
-    """The heads of the table's last columns."""
-    dials: tuple[Dial, ...]
-    table: tuple[Tried, ...]
-    is_done: bool = False
-    """The last boss is content. The offers lack their first one then: a screen puts its way on there."""
+    requirement: str
+    words: str
+    mark: Mark | None = None
+    """For the chosen settings. None: there is no result yet."""
+
+
+class Cell(msgspec.Struct, frozen=True):
+    """One combination of settings."""
+
+    offer: Offer
+    """It lets kvlab attack them. Its label names them all."""
+    mark: Mark | None
+    """None: they haven't been tried."""
+    price: tuple[str, ...]
+    """Each with its unit. Only what differs between the cells that were tried."""
+    is_chosen: bool
+
+
+class GridRow(msgspec.Struct, frozen=True):
+    label: str
+    cells: tuple[Cell, ...]
+
+
+class Defending(msgspec.Struct, frozen=True, kw_only=True):
+    """The defender's grid. The view's goal says what the boss wants."""
+
+    columns: tuple[str, ...]
+    """Their heads. ("",): the labels of the rows say it all."""
+    rows: tuple[GridRow, ...]
+    legend: str
 
 
 class View(msgspec.Struct, frozen=True, kw_only=True):
@@ -186,6 +210,9 @@ class View(msgspec.Struct, frozen=True, kw_only=True):
     """None: the servers run a stage."""
     defense: Defending | None = None
     """It stands in for the picture's servers and customers."""
+    fault_models: tuple[FaultModel, ...] = ()
+    outcome: Outcome = ""
+    """For the player, whether they attack or defend."""
     banner: str = ""
     """A headline: the verdict, or what the player is watching."""
     text: str = ""
@@ -198,5 +225,11 @@ class View(msgspec.Struct, frozen=True, kw_only=True):
     """The hint that the player has asked for, with its number."""
     offers: tuple[Offer, ...] = ()
     """The moves, or the ways to go on. To be numbered from 1."""
+    main: str = ""
+    """The id of the one offer that stands out. "": none does."""
+    is_finished: bool = False
+    """The level has nothing more to show, so the screen's own way on stands out."""
+    leads_to: str = ""
+    """The name of a level that the text points to, such as 5b."""
     tools: tuple[Offer, ...] = ()
     """Those with the ids "undo" and "again". A game adds "hint", and a case "mine". Their labels change."""

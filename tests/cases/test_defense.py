@@ -5,6 +5,8 @@ from pathlib import Path
 import pytest
 
 from kvlab.errors import UserError
+from kvlab.game.defense.choice import Choice
+from kvlab.game.defense.trial import findings_on
 from kvlab.game.level import level_of
 from kvlab.game.play import Play
 from kvlab.game.proofreading import proofread_level
@@ -29,6 +31,15 @@ harm = "ghost"
 goal = "The boss wants no ghost."
 text = "Well done."
 """
+
+
+EXTRA = """Well done."
+
+[[defense.rounds.extras]]
+power = "nothing new"
+text = "No ghost"
+harm = "ghost"
+why = "It can't."""
 
 
 def with_defense(old="", new="", *, fixed=SOLUTION):
@@ -59,7 +70,24 @@ def test_defense_that_no_one_can_win_fails_the_check():
 @pytest.mark.long
 def test_check_warns_of_a_wish_that_nothing_breaks():
     harmless = 'harm = "x"\nwins = { refused = ["ann"], broken = "No ok." }'
-    assert 'No setting breaks "No ghost".' in proofread_level(with_defense('harm = "ghost"', harmless))[0]
+    said, _ = proofread_level(with_defense('harm = "ghost"', harmless))
+    assert 'No setting breaks "No ghost".' in said
+    assert "begins with delete = here, which wins already" in said
+
+
+@pytest.mark.long
+def test_check_warns_of_an_extra_power_that_beats_nothing():
+    said, is_fit = proofread_level(with_defense("Well done.", EXTRA))
+    assert ("With nothing new, kvlab doesn't beat delete = everywhere." in said, is_fit) == (True, True)
+    assert "beat delete = here" not in said
+
+
+def test_design_that_crashes_gets_no_green_mark():
+    never = 'harm = "x"\nwins = { reads = { ann = "caviar" }, broken = "Caviar."}'
+    crashing = SOLUTION.replace("self.store.pop(key, None)", "1 / 0")
+    level = level_of(with_defense('harm = "ghost"', never, fixed=crashing))
+    with pytest.raises(UserError, match="ZeroDivisionError"):
+        findings_on(Choice(level, ("everywhere",)))
 
 
 @pytest.mark.long
@@ -99,6 +127,7 @@ DIAL = DEFENSE[DEFENSE.index("[[defense.dials]]") : DEFENSE.index("[[defense.wis
         ('harm = "ghost"', 'harm = "x"\ninbx = []', "Did you mean `inbox`"),
         ('harm = "ghost"', 'harm = "x"\nbreaks = { guarantee = "fun" }', "breaks: expected a guarantee"),
         ('harm = "ghost"', 'harm = "x"\nwins = { refused = ["cat"] }', "wins: there is no customer cat"),
+        ("Well done.", f'{EXTRA}"\nwins.lost = ["cat"]\nwins.broken = "x', "there is no customer cat"),
         ('text = "Well', 'wants = ["Ghosts"]\ntext = "Well', 'no wish has the text "Ghosts"'),
     ],
 )
@@ -123,9 +152,10 @@ def test_mistake_in_a_wish_is_named_with_its_own_line():
 def test_search_goes_on_in_a_game_that_also_has_the_students_file():
     of = with_defense()
     play = RepairPlay(Play(level_of(of)), of.project.starter_file)
-    for offer in (*play.starter.level.solution, "cure", "turn delete", "attack", "defend"):
+    for offer in (*play.starter.level.solution, "cure", "try delete = everywhere"):
         play.choose(offer)
-    while play.view().phase == "searching":
-        play.work()
+        while play.view().phase == "searching":
+            play.work()
+    assert play.view().fault_models[0].words.endswith("; no other fault")
     assert play.view().banner == "With delete = everywhere, kvlab found no attack. Your boss is happy."
     assert play.view().whose == "the design that you chose"

@@ -7,14 +7,14 @@ import pytest
 from kvlab.course.chapters import Break
 from kvlab.errors import UserError
 from kvlab.game.game import MOVES_MAX
-from kvlab.game.level import Allowed, BossWish, Cure, Defense, Dial, Level, May, Round, Wins, level_of
+from kvlab.game.level import Allowed, BossWish, Cure, Defense, Dial, Extra, Level, May, Round, Wins, level_of
 from kvlab.game.play import Play
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.game.compose import Focus, compose
 from tests.cases.seats import LEVEL, STARTER, WITH_LEVEL, kvlab, teachers
 from tests.cases.seats import mine as mine
 
-TABLES = (Level, May, Allowed, Cure, Break, Wins, Defense, Dial, BossWish, Round)
+TABLES = (Level, May, Allowed, Cure, Break, Wins, Defense, Dial, BossWish, Round, Extra)
 
 
 def test_files_that_name_no_format_have_the_first():
@@ -27,7 +27,7 @@ def test_files_that_name_no_format_have_the_first():
 @pytest.mark.long
 @pytest.mark.parametrize("file", ["project", "level"])
 @pytest.mark.parametrize(
-    ("number", "why"), [("9", "from a newer kvlab"), ("0", "expected [1-3]"), ('"1"', "expected [1-3]")]
+    ("number", "why"), [("9", "from a newer kvlab"), ("0", "expected [1-4]"), ('"1"', "expected [1-4]")]
 )
 def test_another_format_is_named_before_the_settings_that_we_dont_know(file, number, why):
     texts = {"project": WITH_LEVEL, "level": LEVEL}

@@ -14,16 +14,11 @@ OF_CHAPTERS = [*FIRST, *SECOND]
 ALL = [*OF_CHAPTERS, *our_cases()]
 
 ANSWERS = {
-    "1": [[("on",)]],
     "2": [[("two (CP)",)], [("one (AP)",)]],
-    "3": [[("2",)]],
     "4": [[("4", "one"), ("6", "one")]],
     "5": [[("2", "2")]],
-    "6": [[("siblings",)]],
     "7": [[("4 s", "200 ms"), ("4 s", "500 ms")]],
-    "8": [[("on", "2")]],
-    "9": [[("2",)]],
-    "10": [[("on",)]],
+    "8": [[("off", "2")], [("on", "1")]],
 }
 """For each boss of a defense, all settings with which kvlab finds no attack."""
 

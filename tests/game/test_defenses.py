@@ -1,14 +1,16 @@
 """The defenses of our chapters: which settings content each boss, and what they cost."""
 
+import re
 from functools import cache
+from itertools import product
 
 import pytest
 
 from kvlab.course.breaking import Became
 from kvlab.game.cure import with_cure
 from kvlab.game.defense.choice import Choice
-from kvlab.game.defense.price import price_of
-from kvlab.game.defense.trial import findings_on, is_content, played
+from kvlab.game.defense.price import differences, price_of
+from kvlab.game.defense.trial import finding_on, findings_on, is_content, played
 from kvlab.game.level import Cure
 from kvlab.game.play import solved
 from tests.game.ours import ANSWERS, FIRST, level
@@ -29,7 +31,7 @@ def broken(name):
     }
 
 
-@pytest.mark.parametrize("name", FIRST)
+@pytest.mark.parametrize("name", ANSWERS)
 def test_only_the_known_answers_content_each_boss(name):
     for boss, answers in zip(level(name).defense.rounds, ANSWERS[name], strict=True):
         assert [choice.options for choice, found in table(name) if is_content(boss, found)] == answers
@@ -38,16 +40,40 @@ def test_only_the_known_answers_content_each_boss(name):
         assert all(played(choice, one).position.won for one in findings if one.attack is not None)
 
 
-@pytest.mark.parametrize("name", ["2", "4", "5", "7", "8"])
-def test_turning_everything_up_loses(name):
-    highest = {
-        "2": ("all (CP)",),
-        "4": ("6", "all"),
-        "5": ("3", "3"),
-        "7": ("10 s", "200 ms"),
-        "8": ("on", "3"),
-    }
-    assert any(finding.attack for finding in findings_on(Choice(level(name), highest[name])))
+def test_only_five_chapters_have_a_defense():
+    assert [name for name in FIRST if level(name).defense] == ["2", "4", "5", "7", "8"]
+
+
+@pytest.mark.parametrize("name", ANSWERS)
+def test_each_boss_begins_with_a_setting_that_loses(name):
+    before = [Choice.first(level(name)).options]
+    for answers in ANSWERS[name]:
+        assert not set(before) & set(answers)
+        before += answers
+
+
+@pytest.mark.parametrize("name", ANSWERS)
+def test_each_extra_power_beats_each_answer_in_a_few_moves(name):
+    rounds = level(name).defense.rounds
+    assert rounds[-1].extras
+    for boss, answers in zip(rounds, ANSWERS[name], strict=True):
+        for extra, options in product(boss.extras, answers):
+            choice = Choice(level(name), options)
+            game = played(choice, finding_on(choice, extra))
+            assert game.position.seen
+            assert len(game.made) <= 6
+            assert re.search(r"[Cc]hapter \d|No chapter can|5b", extra.why)
+
+
+def test_each_attack_of_chapter_2_cuts_a_cable():
+    attacks = [one.attack for _, findings in table("2") for one in findings if one.attack]
+    assert [attack[0].kind for attack in attacks] == ["cut"] * 4
+
+
+def test_text_before_the_grid_does_not_give_its_pattern_away():
+    of = level("5")
+    before = [of.goal, of.rule, *of.hints, of.why, of.defense.rule, of.defense.rounds[0].goal]
+    assert "+" not in "".join(before)
 
 
 def test_no_setting_of_chapter_2_grants_both_wishes():
@@ -73,25 +99,28 @@ def test_stand_ins_keep_the_shop_open_and_the_players_attack_alive():
     assert "Ann gets no ok for bread." in without.pictures[2].said
 
 
-def test_price_of_more_copies_is_more_messages():
-    assert [price_of(Choice(level("4"), (n, "all")))[:2] for n in "346"] == [
-        ("3", "8"),
-        ("4", "8"),
-        ("6", "12"),
-    ]
+def prices(name, *choices):
+    measured = {options: price_of(Choice(level(name), options)) for options in choices}
+    return list(differences(level(name).defense, measured).values())
+
+
+def test_price_is_an_average_over_all_coordinators():
+    # Each copy and the one read take two messages, unless the coordinator has that copy: once in six times.
+    expected = [(f"{n} copies", f"{2 * (n + 1) * 5 / 6:.1f} messages") for n in (3, 4, 6)]
+    assert prices("4", ("3", "all"), ("4", "all"), ("6", "all")) == expected
 
 
 def test_price_of_a_larger_quorum_is_a_longer_wait_for_that_request_alone():
-    (write, read), (longer, same) = (
-        price_of(Choice(level("5"), (w, "2")))[2].removesuffix(" ms").split(" + ") for w in "13"
-    )
-    assert float(longer) > 1.5 * float(write)
-    assert float(same) == pytest.approx(float(read), abs=0.3)
+    [short], [longer] = prices("5", ("1", "2"), ("3", "2"))
+    assert short.startswith("write ")
+    assert float(longer.split()[1]) > 2 * float(short.split()[1])
+
+
+def test_request_without_a_message_gets_no_time():
+    assert prices("2", ("one (AP)",), ("two (CP)",))[0] == ("4 messages", "local write", "local read")
 
 
 def test_price_of_gossip_is_its_messages_and_the_time_until_a_death_is_noticed():
-    often, seldom = (
-        price_of(Choice(level("7"), options)) for options in [("2 s", "200 ms"), ("10 s", "500 ms")]
-    )
-    assert (often[0], seldom[0]) == ("100", "40")  # five servers, two peers each, and their answers
-    assert [round(float(price[1].removesuffix(" s"))) for price in (often, seldom)] == [2, 10]
+    often, seldom = prices("7", ("2 s", "200 ms"), ("10 s", "500 ms"))
+    assert often == ("100 messages/s", "death seen in 2.0 s")  # five servers, two peers each, and answers
+    assert seldom == ("40 messages/s", "death seen in 10.1 s")

@@ -1,171 +1,215 @@
 """The defense, as a player goes through it."""
 
+import json
+
 import pytest
 from msgspec.structs import replace
 
+from kvlab.errors import UserError
+from kvlab.game.level import Dial, May
 from kvlab.game.play import Play
-from kvlab.lab.drawing.theme import Theme
-from kvlab.lab.game.compose import Focus, compose
 from tests.game.ours import level
 
+ANSWER = "try W = 2, R = 2"
 
-def defending(name, of=None):
-    play = Play(of or level(name))
+
+def after(play, *offers):
+    """Choose these, and let each search end."""
+    for offer in offers or ["nothing"]:
+        play.choose(offer)
+        while play.view().phase == "searching":
+            play.work()
+    return play.view()
+
+
+def defending(name="5", **changes):
+    """Prices take most of the time, so only a test that asks for them has any."""
+    play = Play(replace(level(name), defense=replace(level(name).defense, **{"prices": (), **changes})))
     play.follow(play.level.solution)
-    play.choose("cure")
+    after(play, "cure")
     return play
 
 
-def to_the_end(play):
-    while any(offer.id == "next" for offer in play.view().offers):
-        play.choose("next")
-    return play.view()
+def marks(view):
+    return [[cell.mark and cell.mark.words for cell in row.cells] for row in view.defense.rows]
 
 
-def searched(play, *settings):
-    """Set these, skip the player's own attack, and let the search end."""
-    for setting in settings:
-        play.choose(f"set {setting}")
-    play.choose("attack")
-    play.choose("defend")
-    while play.view().phase == "searching":
-        play.work()
-    return play.view()
+def main(view):
+    return next((offer.label for offer in view.offers if offer.id == view.main), None)
 
 
-def tried(play, *settings):
-    searched(play, *settings)
-    play.choose("defend")
-    return play.view()
+def restored(play):
+    other = Play(play.level, on_win=pytest.fail)
+    other.restore(play.checkpoint())
+    after(other)
+    return other
 
 
-def labels(view):
-    return [offer.label for offer in view.offers]
+def test_grid_begins_with_the_setting_that_the_player_has_broken():
+    view = defending().view()
+    assert view.defense.columns == ("R = 1", "R = 2", "R = 3")
+    assert [row.label for row in view.defense.rows] == ["W = 1", "W = 2", "W = 3"]
+    assert marks(view) == [[None, "old cart", None], [None] * 3, [None] * 3]
+    assert [cell.is_chosen for cell in view.defense.rows[0].cells] == [False, True, False]
+    assert (view.outcome, view.main, view.is_finished) == ("loss", "", False)
+    assert [offer.id for offer in view.offers] == ["watch"]
+    assert [model.mark.state for model in view.fault_models] == ["broken", "held"]
 
 
-def test_dials_begin_as_the_level_has_them_and_go_round():
-    play = defending("5")
-    assert labels(play.view()) == ["Let kvlab attack", "Set W = 2", "Set R = 3"]
-    play.choose("turn R")
-    play.choose("turn R")
-    assert [dial.options[dial.chosen].label for dial in play.view().defense.dials] == ["1", "1"]
-
-
-def test_own_attack_runs_first_and_then_kvlab_plays_the_shortest_that_it_finds():
-    play = defending("5")
-    for offer in ("set W = 2", "set R = 1", "attack"):
-        play.choose(offer)
-    assert play.view().banner.startswith("Your attack on W = 2, R = 1: step 0 of")
-    play.work()  # not while the player watches
-    assert to_the_end(play).banner == "With W = 2, R = 1, your attack fails."
-    play.choose("defend")
-    assert (play.view().text, labels(play.view())) == (
-        '"No old cart": 0 positions so far.',
-        ["Stop the search"],
-    )
-    while play.view().phase == "searching":
-        play.work()
-    assert play.view().banner == "kvlab's attack on W = 2, R = 1: step 0 of 3"
-    view = to_the_end(play)
-    assert view.banner == 'With W = 2, R = 1, kvlab breaks "No old cart" in 3 moves.'
+def test_one_choice_leads_to_the_shortest_attack_and_one_leads_back():
+    play = defending()
+    assert after(play, "try W = 2, R = 1").banner == "kvlab's attack on W = 2, R = 1: step 0 of 3"
+    view = after(play, "last")
     assert view.picture.broken == "Ann heard ok for bread, but then read milk."
-    assert labels(view) == ["Change your settings"]
+    assert (view.outcome, main(view), view.is_finished) == ("loss", "Try another setting", False)
+    assert "clocks are right" in view.fault_models[0].words
+    assert after(play, "again").banner.endswith("step 0 of 3")
+    assert marks(after(play, "defend"))[1] == ["old cart", None, None]
 
 
-def test_table_fills_in_the_order_of_the_dials_until_kvlab_finds_no_attack():
-    play = defending("5")
-    view = tried(play, "W = 3", "R = 3")
-    assert view.banner == 'With W = 3, R = 3, kvlab breaks "Open with one dead".'
-    assert (view.defense.is_done, labels(view)[0]) == (False, "Let kvlab attack again")
-    view = tried(play, "W = 2", "R = 2")
-    assert [
-        (row.settings, [mark.words for mark in row.marks], row.is_chosen) for row in view.defense.table
-    ] == [
-        ("W = 2, R = 2", ["no attack", "no attack"], True),
-        ("W = 3, R = 3", ["no attack", "error"], False),
+def test_full_grid_shows_the_pattern_and_a_later_loss_takes_no_win_away():
+    play = defending()
+    assert marks(after(play, ANSWER, "fill")) == [
+        ["old cart", "old cart", "closed"],
+        ["old cart", "no attack", "closed"],
+        ["closed", "closed", "closed"],
     ]
-    assert (view.defense.is_done, view.banner) == (
-        True,
-        "With W = 2, R = 2, kvlab found no attack. Your boss is happy.",
-    )
-    assert view.text.startswith("It tried all moves that it has here: 40 positions. 2 + 2 is more than 3")
-    play.choose("turn W")
-    assert not play.view().defense.is_done
+    view = after(play, "try W = 3, R = 3", "defend")
+    assert view.text == "Your win with W = 2, R = 2 stays."
+    assert [offer.id for offer in view.offers] == ["extra", "watch"]
+    assert after(play, "extra").banner.startswith("kvlab's attack on W = 2, R = 2")
 
 
-def test_own_attack_that_works_says_so_and_the_second_time_shows_its_end_at_once():
-    play = defending("1")
-    tried(play)
-    play.choose("attack")
-    assert play.view().banner == "With durable = off, your attack still works."
+def test_kvlab_beats_the_winner_with_one_extra_power_after_the_other():
+    play = defending()
+    view = after(play, ANSWER)
+    assert (view.outcome, main(view), view.is_finished) == ("win", "Give kvlab a second reader", False)
+    view = after(play, "extra", "last")
+    assert (view.picture.broken, view.leads_to) == ("Ben read bread, but then read milk.", "5b")
+    assert (view.outcome, main(view), view.is_finished) == ("", "Give kvlab a wrong clock", False)
+    assert not after(play, "extra").is_finished
+    view = after(play, "last")
+    assert (view.leads_to, view.main, view.is_finished) == ("6", "", True)
+    assert "one wrong clock" in view.fault_models[0].words
+    view = after(play, "defend")
+    assert (marks(view)[1][1], view.outcome, view.is_finished) == ("no attack", "win", True)
+    assert view.text.endswith("But kvlab beats it with a second reader or a wrong clock.")
 
 
-def test_each_boss_counts_only_their_own_wish():
-    play = defending("2")
-    view = searched(play, "write = two (CP)")
-    assert (view.phase, view.defense.is_done, labels(view)[0]) == ("defending", False, "Meet your next boss")
-    assert view.banner == 'kvlab found no attack on "No old balance". That\'s all that this boss wants.'
-    assert [mark.state for mark in view.defense.table[0].marks] == ["held", "broken"]
-    play.choose("next boss")
-    assert "shop" in play.view().goal
-    assert play.view().banner == 'With write = two (CP), kvlab breaks "Open during a cut".'
-    assert searched(play, "write = one (AP)").defense.is_done
+def test_extra_power_that_does_not_help_kvlab_is_said_not_to():
+    [boss] = level("5").defense.rounds
+    play = defending(rounds=(replace(boss, extras=(replace(boss.extras[1], may=May()),)),))
+    view = after(play, ANSWER, "extra")
+    assert (view.text, view.is_finished) == (f"With a wrong clock, it found none either. {boss.text}", True)
+
+
+def test_next_boss_has_a_new_grid_in_which_the_last_answer_loses():
+    play = defending("2", rounds=tuple(replace(boss, extras=()) for boss in level("2").defense.rounds))
+    assert main(after(play, "try write = two (CP)")) == "Meet your next boss"
+    view = after(play, "next boss")
+    assert (view.defense.columns, marks(view)) == (("",), [[None], [None], ["no ok"]])
+    assert restored(play).view() == view
+    assert after(play, "try write = one (AP)").is_finished
+
+
+def test_price_appears_once_it_differs():
+    play = defending(prices=("copies", "waiting"))
+    grid = play.view().defense
+    assert (grid.rows[0].cells[1].price, "average" in grid.legend) == ((), False)
+    grid = after(play, ANSWER).defense
+    assert [[price.split()[0] for price in row.cells[1].price] for row in grid.rows] == [
+        ["write"],
+        ["write"],
+        [],
+    ]
+    assert "average" in grid.legend
+
+
+@pytest.mark.parametrize(("seeds", "columns", "label"), [(6, 6, "W = 1"), (7, 1, "W = 1, seed = 0")])
+def test_dial_with_many_options_gets_rows(seeds, columns, label):
+    dial = Dial("seed", {str(seed): f"seed={seed}" for seed in range(seeds)})
+    grid = defending(dials=(level("5").defense.dials[0], dial)).view().defense
+    assert (len(grid.columns), grid.rows[0].label) == (columns, label)
 
 
 def test_search_that_reaches_its_limit_says_that_it_has_stopped(monkeypatch):
-    monkeypatch.setattr("kvlab.game.defense.trial.POSITIONS_MAX", 3)
-    view = searched(defending("1"), "durable = on")
-    assert view.text.startswith("It stopped after 3 positions, so there may still be one.")
-    assert view.defense.table[0].marks[0].state == "open"
+    monkeypatch.setattr("kvlab.game.defense.trial.POSITIONS_MAX", 20)
+    view = after(defending(), ANSWER)
+    assert view.text.startswith("It stopped after 20 positions, so there may still be one.")
+    assert view.defense.rows[1].cells[1].mark.state == "open"
 
 
-@pytest.mark.parametrize("way", [["stop"], ["undo", "cure"]])
-def test_search_that_the_player_ends_leaves_no_row(way):
-    play = defending("1")
-    for offer in ("set durable = on", "attack", "defend"):
-        play.choose(offer)
-    play.work()
-    play.choose("set durable = off")  # the dials don't turn during a search
-    for offer in way:
-        play.choose(offer)
-    play.work()
-    view = play.view()
-    assert (view.phase, view.defense.table, view.defense.dials[0].chosen) == ("defending", (), 1)
+def test_search_that_the_player_stops_leaves_no_mark():
+    play = defending()
+    before = marks(play.view())
+    play.choose(ANSWER)
+    while "Open" not in play.view().text:  # the first wish has held
+        play.work()
+    play.choose("try W = 3, R = 3")  # not during a search
+    view = after(play, "stop")
+    assert (marks(view), view.defense.rows[1].cells[1].is_chosen, view.outcome) == (before, True, "")
+    assert [model.mark for model in view.fault_models] == [None, None]
 
 
-def test_table_stays_for_the_next_win_and_a_fork_has_its_own():
-    play = defending("1")
-    tried(play)
-    tried(play.fork(), "durable = on")
-    play.choose("again")
-    assert play.view().phase == "playing"
+def test_grid_stays_until_the_defense_starts_again_and_a_fork_has_its_own():
+    play = defending()
+    first, won = play.view(), after(play, ANSWER)
+    after(play.fork(), "try W = 1, R = 1")
+    assert after(play, "undo", "again").phase == "playing"
     play.follow(play.level.solution)
-    play.choose("cure")
-    assert [row.settings for row in play.view().defense.table] == ["durable = off"]
+    assert after(play, "cure") == won
+    assert after(play, "again") == first
 
 
 def test_mistake_in_a_wish_ends_the_search_but_not_the_game():
-    defense = level("1").defense
-    wish = replace(defense.wishes[0], setup=("kill n7",))
-    view = searched(defending("1", replace(level("1"), defense=replace(defense, wishes=(wish,)))))
+    view = defending(wishes=(replace(level("5").defense.wishes[0], setup=("kill n7",)),)).view()
     assert view.phase == "defending"
     assert view.text.startswith("Nothing has changed, because the level has a mistake")
     assert "n7" in view.text
 
 
-def test_customer_who_was_still_waiting_reads_in_the_end():
-    play = defending("5")
-    play.choose("set W = 2")
-    play.choose("attack")
-    picture = to_the_end(play).picture
-    assert (picture.said, bool(picture.sketch.both)) == ("Ann asks n2. Ann reads bread.", True)
-
-
 def test_board_of_gossip_shows_which_server_is_dead():
-    searched(play := defending("7"), "limit = 10 s")
-    view = to_the_end(play)
-    assert (view.picture.sketch.dead, view.picture.said) == (
-        ("n4",),
-        "A second passes, and no server changes its mind.",
-    )
-    assert "n4 is dead" in "".join(compose(view, (80, 24), Theme(), Focus()).canvas.text())
+    play = defending("7", wishes=level("7").defense.wishes[1:])
+    assert after(play, "try limit = 10 s, period = 500 ms", "last").picture.sketch.dead == ("n4",)
+
+
+# -- checkpoints -----------------------------------------------------------------------------------
+
+
+def test_half_played_game_comes_back_with_its_tips():
+    play = Play(level("5"))
+    assert play.checkpoint() == ""
+    after(play, *play.level.solution[:2], "hint")
+    other = restored(play)
+    assert (other.view().picture, other.hints_seen, other.has_won) == (play.view().picture, 1, False)
+
+
+def test_defense_comes_back_with_its_grid_and_with_an_extra_power_that_was_not_watched_to_its_end():
+    play = defending()
+    won = after(play, "try W = 1, R = 1", "defend", ANSWER)
+    after(play, "extra", "next")
+    assert restored(play).view() == won
+    after(play, "last")
+    other = restored(play)
+    assert (other.view(), other.has_won) == (after(play, "defend"), True)
+
+
+@pytest.mark.parametrize("change", [{"round": 1}, {"chosen": "W = 9"}])
+def test_defense_that_the_level_no_longer_has_begins_again(change):
+    play = defending()
+    first, kept = play.view(), json.loads(play.checkpoint())
+    kept["defense"] |= change
+    play.restore(json.dumps(kept))
+    assert after(play) == first
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "why"),
+    [('"format":1', '"format":2', "newer kvlab"), ("}", "", "damaged"), ("deliver", "lose", "its move 2")],
+)
+def test_checkpoint_that_does_not_fit_leaves_a_new_game(old, new, why):
+    play = Play(level("5"))
+    play.follow(play.level.solution[:2])
+    with pytest.raises(UserError, match=why):
+        play.restore(play.checkpoint().replace(old, new))
+    assert play.moves() == []

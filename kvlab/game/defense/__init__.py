@@ -1,5 +1,6 @@
 """The defense: after a win, you choose the settings, and kvlab attacks them.
 
-desk.py has the dials and the table. choice.py turns the dials into a cluster, and each wish into a level.
-trial.py lets opponent.py play those levels, and price.py measures what the settings cost.
+desk.py leads the player from boss to boss. choice.py turns settings into a cluster, and a wish into a level.
+trial.py lets opponent.py play such a level, and fault_model.py says what it may do there.
+results.py collects the findings and the prices (price.py), and grid.py lays them out.
 """

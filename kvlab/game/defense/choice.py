@@ -14,12 +14,14 @@ from kvlab.script.commands import StartCluster
 from kvlab.script.parse import parse_line
 from kvlab.text.quoting import quoted
 
+Options = tuple[str, ...]
+"""One of each dial, in their order."""
+
 
 @dataclass(frozen=True)
 class Choice:
     level: Level
-    options: tuple[str, ...]
-    """In the order of the dials."""
+    options: Options
 
     @classmethod
     def first(cls, level: Level) -> Choice:
@@ -38,12 +40,13 @@ class Choice:
     def by_dial(self) -> list[tuple[Dial, str]]:
         return list(zip(defense_of(self.level).dials, self.options, strict=True))
 
-    def turned(self, dial: Dial, option: str) -> Choice:
-        return Choice(self.level, tuple(option if one is dial else own for one, own in self.by_dial()))
+    @property
+    def settings(self) -> list[str]:
+        return [f"{dial.name} = {option}" for dial, option in self.by_dial()]
 
     @property
     def name(self) -> str:
-        return ", ".join(f"{dial.name} = {option}" for dial, option in self.by_dial())
+        return ", ".join(self.settings)
 
     @property
     def cluster(self) -> str:

@@ -1,225 +1,228 @@
-"""Desk: where the player defends. It has the dials, the table of what they have tried, and the boss."""
+"""Desk: where the player defends.
+
+Each boss has three parts. kvlab breaks the present setting. The player finds one that holds. Then kvlab
+asks for extra powers, one at a time, and beats that one too.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from copy import copy
 from functools import partial
-from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from kvlab.course.breaking import Became
 from kvlab.errors import listed
-from kvlab.game import view as shown
-from kvlab.game.cure import with_cure
+from kvlab.game.checkpoint import DefenseState
+from kvlab.game.defense.attacks import DEFEND as DEFEND
+from kvlab.game.defense.attacks import attack_on_a_wish, attack_with_an_extra
 from kvlab.game.defense.choice import Choice, defense_of
-from kvlab.game.defense.price import PRICES, price_of
-from kvlab.game.defense.trial import Finding, Trial, is_content, played, wanted_by
-from kvlab.game.game import Game
-from kvlab.game.level import Cure, Dial, Level, Round
-from kvlab.game.show import Show
-from kvlab.game.view import Defending, Offer, Tried, View
+from kvlab.game.defense.grid import grid_of, offer_of
+from kvlab.game.defense.results import Results
+from kvlab.game.defense.trial import Finding
+from kvlab.game.level import Extra, Level
+from kvlab.game.show import Choices, Show
+from kvlab.game.view import FaultModel, Offer, Outcome, View
 
-ATTACK, STOP, NEXT_BOSS = "attack", "stop", "next boss"
-DEFEND = "defend"
-"""The id of the offer that leads from an attack back to the desk."""
-
-
-Choices = dict[Offer, Callable[[], Show | None]]
-
-
-class Row(NamedTuple):
-    findings: Sequence[Finding]
-    price: tuple[str, ...]
+WATCH, STOP, FILL, EXTRA, NEXT_BOSS = "watch", "stop", "fill", "extra", "next boss"
 
 
 class Desk:
-    """What a choice does may return an attack to show on the board. After that, the desk is back."""
+    """A choice, or the end of a search, may return an attack to show. After that, the desk is back."""
 
     def __init__(self, level: Level) -> None:
-        self._defense = defense_of(level)
-        self._choice = Choice.first(level)
-        self._table: dict[tuple[str, ...], Row] = {}  # by the options
-        self._round = 0
-        self._trial: Trial | None = None
+        self._level, self._defense = level, defense_of(level)
+        self._begin_round(0, Choice.first(level))
+
+    def _begin_round(self, number: int, choice: Choice) -> None:
+        self._round, self._choice = number, choice
+        self._results = Results(self._level, self._defense.rounds[number])
+        self._results.ask(choice, self._results.wishes)
+        self._extras_seen = 0
+        self._after_search: Callable[[Desk], Show | None] | None = None
         self._notice = ""
-        self._has_attacked = False
 
     @property
     def is_searching(self) -> bool:
-        return self._trial is not None
+        return bool(self._results.waiting)
 
     @property
     def is_done(self) -> bool:
-        """Return whether the last boss is content with the chosen settings."""
-        return self._round == len(self._defense.rounds) - 1 and self._is_granted()
+        """Return whether the last boss is content, and kvlab has used all its extra powers."""
+        return not self.is_searching and self._winner() is not None and not self.onward()
 
-    @property
-    def _boss(self) -> Round:
-        return self._defense.rounds[self._round]
+    def _winner(self) -> Choice | None:
+        """Return the chosen setting if it holds, or else another one that does."""
+        return next(filter(self._results.holds, (self._choice, *Choice.each(self._level))), None)
 
-    def _is_granted(self) -> bool:
-        row = self._table.get(self._choice.options)
-        return row is not None and is_content(self._boss, row.findings)
+    def _broken(self) -> list[Finding]:
+        return [finding for finding in self._results.of(self._choice) if finding.attack is not None]
+
+    def _next_extra(self) -> Extra | None:
+        return next(iter(self._results.boss.extras[self._extras_seen :]), None)
 
     # -- what the player sees --------------------------------------------------------------------
 
     def view(self, of_the_game: View) -> View:
-        banner, text = self._words()
+        outcome, banner, text = self._words()
         return replace(
             of_the_game,
             phase="searching" if self.is_searching else "defending",
-            goal=self._boss.goal,
+            goal=self._results.boss.goal,
             rule=self._defense.rule,
-            defense=self._desk(),
+            defense=grid_of(self._results, self._choice),
+            fault_models=self._fault_models(),
             code=None,
+            outcome=outcome,
             banner=banner,
             text=f"{self._notice} {text}".strip(),
         )
 
-    def _desk(self) -> Defending:
-        dials = []
-        for dial, chosen in self._choice.by_dial():
-            options = tuple(_option(dial, option) for option in dial.options)
-            dials.append(shown.Dial(dial.name, options, list(dial.options).index(chosen), dial.means))
-        table = []
-        for choice in Choice.each(self._choice.level):  # in this order, a pattern is easy to see
-            if (row := self._table.get(choice.options)) is not None:
-                marks = tuple(finding.mark for finding in row.findings)
-                is_chosen = choice.options == self._choice.options
-                table.append(Tried(choice.name, marks, row.price, is_chosen, choice.options))
-        return Defending(
-            wishes=tuple(wish.text for wish in self._defense.wishes),
-            prices=tuple(PRICES[price][0] for price in self._defense.prices),
-            dials=tuple(dials),
-            table=tuple(table),
-            is_done=self.is_done and not self.is_searching,
-        )
+    def _fault_models(self) -> tuple[FaultModel, ...]:
+        """While the chosen setting has no result, return those of the results in the grid."""
+        if not self.is_searching and (findings := self._results.of(self._choice)):
+            return tuple(FaultModel(one.wish.text, one.fault_model, one.mark) for one in findings)
+        others = (self._results.of(choice) for choice in Choice.each(self._level))
+        return tuple(FaultModel(one.wish.text, one.fault_model) for one in max(others, key=len))
 
-    def _words(self) -> tuple[str, str]:
-        """Return the banner, and the text below it."""
-        name = self._choice.name
-        if (trial := self._trial) is not None:
-            return f"kvlab attacks {name}...", f'"{trial.wish.text}": {trial.search.tried} positions so far.'
-        if (row := self._table.get(self._choice.options)) is None:
-            return (
-                "Now you defend.",
-                "Choose your settings. Then your own attack runs again, and kvlab looks for another.",
-            )
-        wanted = wanted_by(self._boss, row.findings)
-        if broken := [finding for finding in wanted if finding.attack is not None]:
-            return (
-                f"With {name}, kvlab breaks {_named(broken)}.",
-                "Change your settings, and let it try again.",
-            )
-        text = f"{_effort(wanted)} {self._boss.text}"
-        if len(wanted) < len(row.findings):
-            return f"kvlab found no attack on {_named(wanted)}. That's all that this boss wants.", text
-        return f"With {name}, kvlab found no attack. Your boss is happy.", text
+    def _words(self) -> tuple[Outcome, str, str]:
+        """Return the outcome, the banner, and the text below it."""
+        results, name = self._results, self._choice.name
+        if self.is_searching:
+            choice, wish = results.waiting[0]
+            progress = f'"{wish.text}": {results.positions} positions so far.'
+            return "", f"kvlab attacks {choice.name}...", progress
+        if results.holds(self._choice):
+            parts = [_doubt(results.of(self._choice)), results.boss.text, self._limits()]
+            banner = f"With {name}, kvlab found no attack. Your boss is happy."
+            return "win", banner, " ".join(filter(None, parts))
+        winner = self._winner()
+        text = f"Your win with {winner.name} stays." if winner else "Choose a setting, and kvlab attacks it."
+        if broken := [f'"{finding.wish.text}"' for finding in self._broken()]:
+            return "loss", f"With {name}, kvlab breaks {listed(broken)}.", text
+        return "", "Now you defend.", text
+
+    def _limits(self) -> str:
+        """Name the extra powers that have beaten the chosen setting."""
+        powers = []
+        for extra in self._results.boss.extras:
+            if (finding := self._results.finding(self._choice, extra)) and finding.attack is not None:
+                powers.append(extra.power)
+        return f"But kvlab beats it with {listed(powers, 'or')}." if powers else ""
 
     # -- what the player can choose --------------------------------------------------------------
 
-    def offers(self, won: Game) -> Choices:
-        """Return those for a numbered list. `won` has the player's own attack."""
+    def onward(self) -> Choices:
+        """Return the one way on, once this boss is content. The last boss has none."""
+        if self.is_searching or (winner := self._winner()) is None:
+            return {}
+        if (extra := self._next_extra()) is not None:
+            return {Offer(EXTRA, f"Give kvlab {extra.power}"): partial(self._allow, winner, extra)}
+        if self._round + 1 < len(self._defense.rounds):
+            return {
+                Offer(NEXT_BOSS, "Meet your next boss"): partial(self._begin_round, self._round + 1, winner)
+            }
+        return {}
+
+    def offers(self) -> Choices:
+        """Return all but the cells of the grid."""
         if self.is_searching:
             return {Offer(STOP, "Stop the search"): self._stop}
-        offers: Choices = {}
-        if not self._is_granted():
-            again = " again" if self._choice.options in self._table else ""
-            offers[Offer(ATTACK, f"Let kvlab attack{again}")] = partial(self._attack, won)
-        elif not self.is_done:
-            offers[Offer(NEXT_BOSS, "Meet your next boss")] = self._next_round
-        for dial, chosen in self._choice.by_dial():
-            options = list(dial.options)
-            following = options[(options.index(chosen) + 1) % len(options)]
-            turn = Offer(f"turn {dial.name}", f"Set {dial.name} = {following}")
-            offers[turn] = partial(self._set, dial, following)
+        offers = self.onward()
+        if self._broken():
+            offers[Offer(WATCH, "Watch that attack")] = self._shortest_attack
+        if self._winner() and not all(map(self._results.of, Choice.each(self._level))):
+            offers[Offer(FILL, "Fill the grid")] = self._fill
         return offers
 
-    def options(self) -> Choices:
-        """Return those that a click on a dial chooses."""
-        options: Choices = {}
-        if not self.is_searching:
-            for dial in self._defense.dials:
-                options |= {_option(dial, one): partial(self._set, dial, one) for one in dial.options}
-        return options
+    def cells(self) -> Choices:
+        return {
+            offer_of(choice, enabled=not self.is_searching): partial(self._try, choice)
+            for choice in Choice.each(self._level)
+        }
 
     # -- what a choice does ----------------------------------------------------------------------
 
-    def _set(self, dial: Dial, option: str) -> None:
-        self._choice, self._notice = self._choice.turned(dial, option), ""
+    def _try(self, choice: Choice) -> Show | None:
+        self._results.ask(choice, self._results.wishes)
+        self._choice, self._notice, self._after_search = choice, "", Desk._shortest_attack
+        return self._if_searched()
 
-    def _next_round(self) -> None:
-        self._round += 1
+    def _allow(self, winner: Choice, extra: Extra) -> Show | None:
+        self._results.ask(winner, [extra])
+        self._choice, self._notice, self._after_search = winner, "", Desk._extra_attack
+        return self._if_searched()
 
-    def _attack(self, won: Game) -> Show:
-        """Play the player's own attack. The search waits until they have seen that."""
-        name = self._choice.name
-        replay = with_cure(won, Cure("", name, cluster=self._choice.cluster))
-        works = replay.verdict.became is Became.BROKEN
-        is_known, self._has_attacked = self._has_attacked, True
-        self._trial, self._notice = Trial(self._choice), ""
-        return Show(
-            "cure",
-            f"Your attack on {name}",
-            replay.pictures,
-            f"With {name}, your attack {'still works' if works else 'fails'}.",
-            code=replay.code,
-            rule=self._defense.rule,
-            leave=Offer(DEFEND, "Let kvlab look for another attack"),
-            begins_at_the_end=is_known,
-        )
+    def _fill(self) -> None:
+        self._notice = ""
+        for choice in Choice.each(self._level):
+            self._results.ask(choice, self._results.wishes)
 
     def work(self) -> Show | None:
         """Search for a moment. In the end, return the attack that kvlab has found. Raises UserError."""
-        trial = self._trial
-        if trial is None:
-            return None
-        trial.step()
-        if not trial.is_over:
-            return None
-        row, self._trial = Row(trial.findings, price_of(self._choice)), None
-        self._table = {**self._table, self._choice.options: row}  # a copy of the desk keeps its own
-        found = [finding for finding in wanted_by(self._boss, row.findings) if finding.attack is not None]
-        return self._show(min(found, key=lambda finding: len(finding.attack or ()))) if found else None
+        if self.is_searching:
+            self._results.work()
+        return self._if_searched()
 
-    def _show(self, finding: Finding) -> Show:
-        game, name = played(self._choice, finding), self._choice.name
-        first, *others = [position.picture for position in game.positions]
-        first = replace(first, said=f"The start, with {name}. Now kvlab is the network.")
-        return Show(
-            "cure",
-            f"kvlab's attack on {name}",
-            [first, *others],
-            f'With {name}, kvlab breaks "{finding.wish.text}" in {finding.length}.',
-            code=game.code,
-            goal=f'kvlab attacks the wish "{finding.wish.text}".',
-            rule=self._defense.rule,
-            leave=Offer(DEFEND, "Change your settings"),
-        )
+    def _if_searched(self) -> Show | None:
+        if self.is_searching or self._after_search is None:
+            return None
+        show, self._after_search = self._after_search, None
+        return show(self)
 
-    def close(self) -> None:
-        """End a search, if there is one. It leaves no row."""
-        if self._trial is not None:
-            self._trial.close()
-            self._trial = None
+    def _shortest_attack(self) -> Show | None:
+        shortest = min(self._broken(), key=lambda finding: len(finding.attack or ()), default=None)
+        return None if shortest is None else attack_on_a_wish(self._choice, shortest)
+
+    def _extra_attack(self) -> Show | None:
+        extra = self._results.boss.extras[self._extras_seen]
+        finding = self._results.finding(self._choice, extra)
+        assert finding is not None
+        self._extras_seen += 1
+        if finding.attack is not None:
+            return attack_with_an_extra(self._choice, finding, extra)
+        self._notice = f"With {extra.power}, it found none either. {_doubt([finding])}".strip()
+        return None
 
     def _stop(self) -> None:
-        self.close()
+        self.cancel()
         self._notice = "You have stopped the search, so it shows nothing."
 
+    def cancel(self) -> None:
+        """Drop all searches that haven't ended."""
+        self.close()
+        self._results.waiting.clear()
+        self._after_search = None
 
-def _option(dial: Dial, option: str) -> Offer:
-    return Offer(f"set {dial.name} = {option}", option)
+    def close(self) -> None:
+        self._results.close()
+
+    # -- keeping it ------------------------------------------------------------------------------
+
+    def fork(self) -> Desk:
+        other = copy(self)
+        other._results = self._results.fork()
+        return other
+
+    def state(self) -> DefenseState:
+        tried = tuple(choice.name for choice in Choice.each(self._level) if self._results.is_asked(choice))
+        return DefenseState(self._round, self._choice.name, tried, self._extras_seen)
+
+    def restore(self, state: DefenseState) -> None:
+        """Search again for each setting that was tried, as far as the level still has it."""
+        choices = {choice.name: choice for choice in Choice.each(self._level)}
+        if state.round >= len(self._defense.rounds) or state.chosen not in choices:
+            return
+        self.close()
+        self._begin_round(state.round, choices[state.chosen])
+        self._extras_seen = state.extras_seen
+        for name, choice in choices.items():
+            if name in state.tried:
+                self._results.ask(choice, self._results.wishes)
+        self._results.ask(self._choice, self._results.boss.extras[: state.extras_seen])
 
 
-def _named(findings: Sequence[Finding]) -> str:
-    return listed(f'"{finding.wish.text}"' for finding in findings)
-
-
-def _effort(findings: Sequence[Finding]) -> str:
-    """Say how far the search has come. It only knows the moves of this level, so it never proves anything."""
-    positions = sum(finding.tried for finding in findings)
-    if all(finding.is_done for finding in findings):
-        return f"It tried all moves that it has here: {positions:,} positions."
-    return f"It stopped after {positions:,} positions, so there may still be one."
+def _doubt(findings: Sequence[Finding]) -> str:
+    """Say so if a search has stopped before it had tried all its moves."""
+    positions = sum(finding.tried for finding in findings if not finding.is_done)
+    return f"It stopped after {positions:,} positions, so there may still be one." if positions else ""

@@ -24,6 +24,10 @@ class LevelTable:
 
     def __init__(self, level: Level) -> None:
         self._level = level
+        self.servers: Sequence[str] = ()
+        """Those that each game begins with."""
+        self.error = ""
+        """The first one that the code of a server has raised, in any game."""
         self._board: Board | None = None
         self._made: list[Move] = []
         self._setup = 0  # events
@@ -44,12 +48,14 @@ class LevelTable:
         self.close()
         self._board, self._made, self._is_proven = Board(self._level), [], False
         self._games += 1
+        self.servers = list(self._board.model.nodes)
         self._setup = len(self._board.attempt.events)
 
     def make(self, move: Move) -> None:
         board = self.board
         board.run(move.lines)
         board.wait_for_answers()
+        self.error = self.error or board.error
         self._made.append(move)
         self._is_proven = board.proof_so_far() is not None
         while not self._is_proven and (leftovers := board.leftovers()):

@@ -2,23 +2,28 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections import Counter
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import closing
+from functools import cached_property
 from itertools import chain
-from statistics import mean
+from math import ceil, inf
+from statistics import fmean
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from kvlab.course.chapters import Break
 from kvlab.game.board import Board
-from kvlab.game.defense.choice import Choice, defense_of
-from kvlab.game.level import Price
-from kvlab.script.commands import Get, Put
+from kvlab.game.defense.choice import Choice, Options, defense_of
+from kvlab.game.level import Defense, Price
 from kvlab.text.quoting import quoted
 from kvlab.trace import events as e
 
-VISITS = 10
-"""How often Ann writes and reads. A message takes 0.5 to 3 ms, so one visit says little."""
+VISITS = 60
+"""How often Ann writes and reads, at least. A message takes 0.5 to 3 ms, so one visit says little."""
+
+METHOD = "Prices are averages over all coordinators, without faults. Times leave out Ann's own connection."
 
 WARMING_S = 3
 """By then, the servers have heard of each other, and have a leader if they need one."""
@@ -29,34 +34,51 @@ KEY = "cart:42"
 """For a level whose customers name no key."""
 
 
+Costs = tuple[float, ...]
+"""One for each column. Infinite: what it waits for didn't happen."""
+
+
 class GoodDay:
-    """A run in which Ann writes a key and reads it, again and again. Then the cluster is idle."""
+    """A run in which Ann writes a key and reads it, equally often at each server. Then it's idle."""
 
     def __init__(self, board: Board) -> None:
         self.board = board
-        key = quoted(board.key if board.has_cards else KEY)
-        writes_at, reads_at = _first_server(board, Put), _first_server(board, Get)
-        visit = [f"put {key} bread via {writes_at} as ann", f"get {key} via {reads_at} as ann", "wait 10ms"]
-        self.visits = board.run(visit * VISITS)
 
-    def copies(self) -> str:
-        return str(len({event.node for event in self.visits if isinstance(event, e.Stored)}))
+    @cached_property
+    def _visits(self) -> list[list[e.AnyEvent]]:
+        """Return what has happened with each coordinator."""
+        key, servers = quoted(self.board.key if self.board.has_cards else KEY), list(self.board.model.nodes)
+        visits = []
+        for server in servers:
+            visit = [f"put {key} bread via {server} as ann", f"get {key} via {server} as ann", "wait 10ms"]
+            visits.append(self.board.run(visit * ceil(VISITS / len(servers))))
+        return visits
 
-    def messages(self) -> str:
+    def _answered(self, kind: str) -> list[e.OpEnded]:
+        """Leave out errors. In a design, some servers may refuse all requests."""
+        ended = (event for event in chain(*self._visits) if isinstance(event, e.OpEnded))
+        return [one for one in ended if one.kind == kind and one.outcome == "ok"]
+
+    def copies(self) -> float:
+        holders = ({one.node for one in events if isinstance(one, e.Stored)} for events in self._visits)
+        return _mean([len(nodes) for nodes in holders if nodes])
+
+    def messages(self) -> float:
         """Count those of one write and one read."""
-        sent = [event for event in self.visits if isinstance(event, e.Sent) and event.op]
-        return f"{len(sent) / VISITS:g}"
+        sent = Counter(event.op for event in chain(*self._visits) if isinstance(event, e.Sent))
+        return sum(_mean([sent[one.op] for one in self._answered(kind)]) for kind in ("put", "get"))
 
-    def waiting(self) -> str:
-        ended = [event for event in self.visits if isinstance(event, e.OpEnded)]
-        write, read = (mean(one.took_ms for one in ended if one.kind == kind) for kind in ("put", "get"))
-        return f"{write:.1f} + {read:.1f} ms"
+    def write_ms(self) -> float:
+        return _mean([write.took_ms for write in self._answered("put")])
 
-    def background(self) -> str:
+    def read_ms(self) -> float:
+        return _mean([read.took_ms for read in self._answered("get")])
+
+    def background(self) -> float:
         """Count the messages of an idle second."""
-        return str(sum(isinstance(event, e.Sent) for event in self.board.run(["wait 1s"])))
+        return sum(isinstance(event, e.Sent) for event in self.board.run(["wait 1s"]))
 
-    def noticing(self) -> str:
+    def noticing_s(self) -> float:
         """Kill a server, and return how long it takes until all others have marked it as failed."""
         model = self.board.model
         *others, victim = model.nodes
@@ -66,33 +88,62 @@ class GoodDay:
             self.board.run(["wait 1s"])
             nodes = [model.nodes[name] for name in others]
             if nodes and all(node.beliefs.get(victim) == "failed" for node in nodes):
-                return f"{(max(node.believed_ms[victim] for node in nodes) - killed_ms) / 1000:.1f} s"
-        return f"over {NOTICING_S_MAX} s"
+                return (max(node.believed_ms[victim] for node in nodes) - killed_ms) / 1000
+        return inf
 
 
-def _first_server(board: Board, request: type[Put | Get]) -> str:
-    """Return the first one that the level's customers ask for this, or else for anything."""
-    commands = [wish.command for errand in chain(*board.errands.values()) for wish in errand]
-    fitting = [command for command in commands if isinstance(command, request)]
-    return next((str(command.via) for command in (*fitting, *commands) if command.via), "n1")
+def _mean(numbers: Sequence[float]) -> float:
+    return fmean(numbers) if numbers else inf
 
 
-PRICES: dict[Price, tuple[str, Callable[[GoodDay], str]]] = {
-    "copies": ("copies", GoodDay.copies),
-    "messages": ("messages", GoodDay.messages),
-    "waiting": ("write + read", GoodDay.waiting),
-    "background": ("messages/s", GoodDay.background),
-    "noticing": ("death noticed", GoodDay.noticing),
-}
-"""The head of each column, and what measures it. The last one kills a server, so it must stay the last."""
+class Column(NamedTuple):
+    price: Price
+    measure: Callable[[GoodDay], float]
+    words: str
+    special: dict[float, str]
+    """The words for some costs. The simulator doesn't time a server's own work, so 0 ms would be false."""
+    noise: float = 0
+    """A difference up to this comes from chance."""
+
+    def shown(self, cost: float) -> str:
+        return self.special.get(cost) or self.words.format(cost)
 
 
-def price_of(choice: Choice) -> tuple[str, ...]:
-    """Return the columns that the defense names. Raises UserError."""
-    defense = defense_of(choice.level)
+COLUMNS = (
+    Column("copies", GoodDay.copies, "{:g} copies", {1: "1 copy", inf: "no copy"}),
+    Column("messages", GoodDay.messages, "{:g} messages", {1: "1 message", inf: "no answer"}),
+    Column("waiting", GoodDay.write_ms, "write {:.1f} ms", {0: "local write", inf: "no write"}, noise=0.45),
+    Column("waiting", GoodDay.read_ms, "read {:.1f} ms", {0: "local read", inf: "no read"}, noise=0.45),
+    Column("background", GoodDay.background, "{:g} messages/s", {}),
+    Column(
+        "noticing",
+        GoodDay.noticing_s,
+        "death seen in {:.1f} s",
+        {inf: f"death unseen for {NOTICING_S_MAX} s"},
+    ),
+)
+"""The last one kills a server, so it must stay the last."""
+
+
+def _columns_of(defense: Defense) -> list[Column]:
+    return [column for column in COLUMNS if column.price in defense.prices]
+
+
+def price_of(choice: Choice) -> Costs:
+    """Measure the columns that the defense names. Raises UserError."""
     level = replace(choice.level, cluster=choice.cluster, setup=(f"wait {WARMING_S}s",), inbox=())
     level = replace(level, breaks=Break(level.breaks.guarantee))  # without its rules
     with closing(Board(level)) as board:
         day = GoodDay(board)
-        found = {price: measure(day) for price, (_, measure) in PRICES.items() if price in defense.prices}
-    return tuple(found[price] for price in defense.prices)
+        return tuple(round(column.measure(day), 1) for column in _columns_of(defense_of(level)))
+
+
+def differences(defense: Defense, prices: Mapping[Options, Costs]) -> dict[Options, tuple[str, ...]]:
+    """Put each price into words, without the columns in which all are alike."""
+    words: dict[Options, tuple[str, ...]] = dict.fromkeys(prices, ())
+    for place, column in enumerate(_columns_of(defense)):
+        costs = {options: price[place] for options, price in prices.items()}
+        if costs and max(costs.values()) > min(costs.values()) + column.noise:
+            for options, cost in costs.items():
+                words[options] += (column.shown(cost),)
+    return words

@@ -9,7 +9,7 @@ from kvlab.errors import UserError, listed
 from kvlab.game.cure import with_cure
 from kvlab.game.defense.choice import Choice
 from kvlab.game.defense.price import price_of
-from kvlab.game.defense.trial import Finding, findings_on, is_content, wanted_by
+from kvlab.game.defense.trial import Finding, finding_on, findings_on, is_content, wanted_by
 from kvlab.game.game import Game
 from kvlab.game.level import Cure, Defense, Round
 from kvlab.game.play import reason_of
@@ -25,11 +25,13 @@ def proofread_defense(won: Game, project: Project) -> tuple[list[str], bool]:
     table = [(choice, _tried(won, choice)) for choice in Choice.each(won.level)]
     said = [_of_round(number, boss, table) for number, boss in enumerate(defense.rounds, start=1)]
     can_be_won = all(any(is_content(boss, findings) for _, findings in table) for boss in defense.rounds)
-    return [*said, *_warnings(defense, table), *_of_the_handout(table, project)], can_be_won
+    models = [f'Against "{one.wish.text}", kvlab has: {one.fault_model}.' for one in table[0][1]]
+    warnings = [*_warnings(defense, table), *_too_easy(defense, table)]
+    return [*models, *said, *warnings, *_of_the_handout(table, project)], can_be_won
 
 
 def _tried(won: Game, choice: Choice) -> list[Finding]:
-    """Do all that a player's choice does."""
+    """Do all that a player's choice does. The solution comes first: it meets an endless loop only once."""
     try:
         with_cure(won, Cure("", choice.name, cluster=choice.cluster))
         price_of(choice)
@@ -54,6 +56,16 @@ def _warnings(defense: Defense, table: Table) -> Iterator[str]:
             yield f'No setting breaks "{wish.text}". Does it lack a fault in `may`, or `inbox = []`?'
         if unfinished := [choice.name for choice, findings in table if not findings[place].is_done]:
             yield f'kvlab can\'t try all moves of "{wish.text}" with {"; ".join(unfinished)}.'
+
+
+def _too_easy(defense: Defense, table: Table) -> Iterator[str]:
+    for choice, findings in table:
+        if choice == Choice.first(choice.level) and is_content(defense.rounds[0], findings):
+            yield f"The defense begins with {choice.name}, which wins already. Begin with one that loses."
+        for boss in defense.rounds:
+            for extra in boss.extras:
+                if is_content(boss, findings) and finding_on(choice, extra).attack is None:
+                    yield f"With {extra.power}, kvlab doesn't beat {choice.name}."
 
 
 def _of_the_handout(table: Table, project: Project) -> Iterator[str]:

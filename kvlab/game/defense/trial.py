@@ -1,4 +1,4 @@
-"""Trial: kvlab attacks each wish of the boss under one choice, in small steps."""
+"""Trial: kvlab attacks one wish under one choice, in small steps."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from kvlab.errors import UserError
 from kvlab.game.defense.choice import Choice, defense_of
+from kvlab.game.defense.fault_model import fault_model_of
 from kvlab.game.defense.opponent import LevelTable, search_on
 from kvlab.game.game import Game
 from kvlab.game.level import BossWish, Round
@@ -30,6 +31,7 @@ class Finding(NamedTuple):
     """Positions."""
     is_done: bool
     """It has tried all moves, or all that could make its attack shorter."""
+    fault_model: str
 
     @property
     def length(self) -> str:
@@ -44,50 +46,46 @@ class Finding(NamedTuple):
 
 
 class Trial:
-    """Call `step` until it `is_over`. Close it if you stop earlier."""
+    """Call `step` until it returns a finding. Close it if you stop earlier."""
 
-    def __init__(self, choice: Choice) -> None:
-        self.choice = choice
-        self.findings: list[Finding] = []
-        self._wishes = defense_of(choice.level).wishes
-        self._begin()
-
-    def _begin(self) -> None:
-        self.wish = self._wishes[len(self.findings)]
-        self._table = LevelTable(self.choice.level_for(self.wish))
+    def __init__(self, choice: Choice, wish: BossWish) -> None:
+        self._wish, self._level = wish, choice.level_for(wish)
+        self._table = LevelTable(self._level)
         self.search = search_on(self._table)
 
-    @property
-    def is_over(self) -> bool:
-        return len(self.findings) == len(self._wishes)
-
-    def step(self) -> None:
+    def step(self) -> Finding | None:
         """Raises UserError if the level has a mistake."""
         search = self.search
         for _ in range(POSITIONS_PER_STEP):
             search.try_one()
             if search.is_done or search.tried == POSITIONS_MAX:
                 self.close()
-                self.findings.append(Finding(self.wish, search.shortest, search.tried, search.is_done))
-                if not self.is_over:
-                    self._begin()
-                return
+                if search.shortest is None and self._table.error:  # a crash isn't a defense
+                    raise UserError(self._table.error)
+                fault_model = fault_model_of(self._level, self._table.servers)
+                return Finding(self._wish, search.shortest, search.tried, search.is_done, fault_model)
+        return None
 
     def close(self) -> None:
         self._table.close()
 
 
-def findings_on(choice: Choice) -> list[Finding]:
+def finding_on(choice: Choice, wish: BossWish) -> Finding:
     """Run a whole trial. Raises UserError."""
-    with closing(Trial(choice)) as trial:
-        while not trial.is_over:
-            trial.step()
-    return trial.findings
+    with closing(Trial(choice, wish)) as trial:
+        while True:
+            if (finding := trial.step()) is not None:
+                return finding
+
+
+def findings_on(choice: Choice) -> list[Finding]:
+    """Return one for each wish of the defense. Raises UserError."""
+    return [finding_on(choice, wish) for wish in defense_of(choice.level).wishes]
 
 
 def wanted_by(boss: Round, findings: Sequence[Finding]) -> list[Finding]:
     """Return those for the wishes of this boss."""
-    return [finding for finding in findings if not boss.wants or finding.wish.text in boss.wants]
+    return [finding for finding in findings if boss.cares_for(finding.wish)]
 
 
 def is_content(boss: Round, findings: Sequence[Finding]) -> bool:

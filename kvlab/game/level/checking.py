@@ -16,6 +16,7 @@ from kvlab.errors import listed
 from kvlab.game.errands import as_command
 from kvlab.game.level.kinds import KINDS
 from kvlab.game.level.tables import (
+    BossWish,
     Defense,
     Dial,
     Level,
@@ -65,18 +66,23 @@ def _check_defense(defense: Defense, level: Level) -> None:
     for index, dial in enumerate(defense.dials):
         _check_options(dial, ("defense", "dials", index, "options"))
     for index, wish in enumerate(defense.wishes):
-        place = ("defense", "wishes", index)
-        if wish.breaks is not None and wish.breaks.guarantee not in GUARANTEES:
-            raise Mistake((*place, "breaks"), f"expected a guarantee, one of {', '.join(GUARANTEES)}")
-        try:
-            checked(level.of_wish(wish))
-        except Mistake as mistake:
-            raise Mistake((*place, *mistake.place), mistake.what) from None
+        _check_wish(wish, level, ("defense", "wishes", index))
     texts = [wish.text for wish in defense.wishes]
     for index, boss in enumerate(defense.rounds):
+        for at, extra in enumerate(boss.extras):
+            _check_wish(extra, level, ("defense", "rounds", index, "extras", at))
         for wanted in boss.wants:
             if wanted not in texts:
                 raise Mistake(("defense", "rounds", index, "wants"), f'no wish has the text "{wanted}"')
+
+
+def _check_wish(wish: BossWish, level: Level, place: Place) -> None:
+    if wish.breaks is not None and wish.breaks.guarantee not in GUARANTEES:
+        raise Mistake((*place, "breaks"), f"expected a guarantee, one of {', '.join(GUARANTEES)}")
+    try:
+        checked(level.of_wish(wish))
+    except Mistake as mistake:
+        raise Mistake((*place, *mistake.place), mistake.what) from None
 
 
 def _check_options(dial: Dial, place: Place) -> None:
@@ -92,7 +98,7 @@ def _check_options(dial: Dial, place: Place) -> None:
 
 
 def _check_wins(wins: Wins, level: Level) -> None:
-    named = [*wins.reads, *wins.errors, *wins.refused, *wins.after_ok]
+    named = [*wins.reads, *wins.errors, *wins.refused, *wins.after_ok, *wins.lost]
     for name in named:
         if name not in level.customers:
             raise Mistake(
@@ -100,7 +106,9 @@ def _check_wins(wins: Wins, level: Level) -> None:
             )
     is_about_servers = wins.marked_as_failed or wins.unnoticed_s > 0
     if not named and not is_about_servers:
-        raise Mistake(("wins",), "say what wins: reads, errors, refused, marked_as_failed or unnoticed_s")
+        raise Mistake(
+            ("wins",), "say what wins: reads, errors, refused, lost, marked_as_failed or unnoticed_s"
+        )
     if not wins.broken and not is_about_servers:
         raise Mistake(("wins",), "add `broken`: a sentence on the promise that a win breaks")
 

@@ -75,6 +75,8 @@ class Wins(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """The customers who must have heard ok for a write before those reads begin."""
     refused: tuple[str, ...] = ()
     """The customers who must get no ok for one of their errands."""
+    lost: tuple[str, ...] = ()
+    """The customers who must have heard ok for a value that no living server has, not even as a hint."""
     unnoticed_s: int = 0
     """A server must have been dead for so long, and a living one hasn't marked it as failed."""
     broken: str = ""
@@ -118,6 +120,17 @@ class BossWish(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=
     wins: Wins | None = None
 
 
+class Extra(BossWish, frozen=True, kw_only=True):
+    """One more power that kvlab asks for, once a boss is content."""
+
+    power: str
+    """It follows "Give kvlab"."""
+    why: str
+    """Why its attack works, and what answers it."""
+    leads_to: str = ""
+    """The name of one of our levels."""
+
+
 class Round(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """One boss."""
 
@@ -126,6 +139,10 @@ class Round(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """What the player reads when kvlab finds no attack. It must fit all settings that get there."""
     wants: tuple[str, ...] = ()
     """The `text` of some wishes. (): all of them."""
+    extras: tuple[Extra, ...] = ()
+
+    def cares_for(self, wish: BossWish) -> bool:
+        return not self.wants or wish.text in self.wants
 
 
 class Defense(msgspec.Struct, frozen=True, forbid_unknown_fields=True):

@@ -1,0 +1,48 @@
+"""Checkpoint: a half-played game, as a screen stores it.
+
+It has the player's choices, and no result. So after an update, each mark is still true.
+"""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+import msgspec
+
+from kvlab.errors import UserError
+
+FORMAT = 1
+
+Count = Annotated[int, msgspec.Meta(ge=0)]
+
+
+class DefenseState(msgspec.Struct, frozen=True):
+    round: Count
+    chosen: str
+    tried: tuple[str, ...]
+    """The `name` of each choice."""
+    extras_seen: Count
+
+
+class Versioned(msgspec.Struct, frozen=True):
+    format: int
+
+
+class Checkpoint(Versioned, frozen=True):
+    moves: tuple[str, ...]
+    hints_seen: Count
+    defense: DefenseState | None
+    is_at_the_desk: bool
+
+    def text(self) -> str:
+        return msgspec.json.encode(self).decode()
+
+    @classmethod
+    def read(cls, text: str) -> Checkpoint:
+        """Raises UserError."""
+        try:
+            if msgspec.json.decode(text, type=Versioned).format > FORMAT:
+                raise UserError("a newer kvlab has stored it")
+            return msgspec.json.decode(text, type=cls)
+        except (msgspec.DecodeError, UnicodeError) as error:
+            raise UserError("what was stored is damaged") from error

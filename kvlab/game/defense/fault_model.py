@@ -1,0 +1,83 @@
+"""Fault model: say what kvlab may do in a level.
+
+The words come from the same settings and the same table as the moves, so an author can't promise more.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Sequence
+
+from kvlab.errors import listed
+from kvlab.game.errands import Wish, errands_of
+from kvlab.game.level import Level
+from kvlab.game.level.kinds import KINDS
+from kvlab.script import commands as c
+from kvlab.script.parse import parse_line
+
+NUMBERS = {1: "one", 2: "two", 3: "three", 4: "four", 5: "five", 6: "six", 7: "seven", 8: "eight"}
+REQUESTS = {c.Put: "write", c.Get: "read", c.Delete: "delete"}
+
+TO_REPLICAS = {"Keep", "Fetch"}
+"""The messages that carry a stage's writes and reads."""
+
+HARMLESS = (c.Put, c.Get, c.Delete, c.Wait, c.WaitUntil, c.WaitFor, c.Expect, c.Say)
+"""Lines of a setup that leave no fault behind."""
+
+
+def fault_model_of(level: Level, servers: Collection[str]) -> str:
+    """`servers` are all that the cluster has. A move that may only use some of them names those."""
+    parts = [*_requests(level, servers), *_faults(level, servers), *_repairs(level), _messages(level)]
+    if prepared := [line for line in level.setup if not isinstance(parse_line(line), HARMLESS)]:
+        return "; ".join([f"after `{', '.join(prepared)}`", *parts, "no other fault"])
+    if not level.may.times("skew"):
+        parts.append("clocks are right")
+    return "; ".join([*parts, "no other fault"])
+
+
+def _requests(level: Level, servers: Collection[str]) -> Iterator[str]:
+    for name, lines in level.customers.items():
+        requests = ", then ".join(_request(ways, servers) for ways in errands_of(name, lines))
+        yield requests if len(level.customers) == 1 else f"{name.capitalize()}: {requests}"
+
+
+def _request(ways: Sequence[Wish], servers: Collection[str]) -> str:
+    what = dict.fromkeys(REQUESTS[type(way.command)] for way in ways)
+    where = dict.fromkeys(str(way.command.via or "the first living server") for way in ways)
+    request = f"one {listed(what, 'or')}"
+    return request if set(where) >= set(servers) else f"{request} at {listed(where, 'or')}"
+
+
+def _faults(level: Level, servers: Collection[str]) -> Iterator[str]:
+    for kind, declared in KINDS.items():
+        times, named = level.may.times(kind), level.may.servers(kind)
+        if declared.counted_as is not None and times:
+            one, several = declared.counted_as
+            where = f" ({listed(named, 'or')})" if named and not set(named) >= set(servers) else ""
+            when = _when(level) if declared.about in ("server", "cable") else ""
+            yield f"{NUMBERS.get(times, times)} {one if times == 1 else several}{where}{when}"
+
+
+def _when(level: Level) -> str:
+    """Without an inbox, a request runs within one move. So no fault can catch it halfway."""
+    if not level.customers:
+        return ""
+    if not level.may.later:
+        return " before that"
+    return "" if level.inbox else " between requests"
+
+
+def _repairs(level: Level) -> Iterator[str]:
+    if not level.may.repair:
+        return
+    allowed = [declared for kind, declared in KINDS.items() if level.may.times(kind)]
+    if level.may.times("kill"):
+        yield "restarts"
+    if any(declared.harms_cables or declared.about == "cable" for declared in allowed):
+        yield "the network may heal"
+
+
+def _messages(level: Level) -> str:
+    if not level.inbox:
+        return "no other late message" if level.may.times("slow") else "no late message"
+    which = "messages" if set(level.inbox) >= TO_REPLICAS else f"{listed(level.inbox)} messages"
+    return f"{which} in any order" if level.may.wait else f"{which} in any order, but no timeout"

@@ -1,0 +1,48 @@
+"""Grid: a cell for each choice. The last dial has the columns, and all others have the rows."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from kvlab.game.defense.choice import Choice, defense_of
+from kvlab.game.defense.price import METHOD, differences
+from kvlab.game.defense.results import Results
+from kvlab.game.defense.trial import Finding
+from kvlab.game.view import Cell, Defending, GridRow, Mark, Offer
+
+COLUMNS_MAX = 6
+"""A dial with more options gets rows too."""
+
+
+def offer_of(choice: Choice, *, enabled: bool = True) -> Offer:
+    return Offer(f"try {choice.name}", choice.name, enabled)
+
+
+def grid_of(results: Results, chosen: Choice) -> Defending:
+    defense = defense_of(chosen.level)
+    *others, last = defense.dials
+    has_columns = bool(others) and len(last.options) <= COLUMNS_MAX
+    prices = differences(defense, results.prices)
+    rows: dict[str, list[Cell]] = {}
+    for choice in Choice.each(chosen.level):
+        offer, mark = offer_of(choice, enabled=not results.waiting), _mark(results.of(choice))
+        label = ", ".join(choice.settings[:-1]) if has_columns else choice.name
+        cell = Cell(offer, mark, prices[choice.options] if mark else (), choice == chosen)
+        rows.setdefault(label, []).append(cell)
+    legend = [f"{dial.name}: {dial.means}." for dial in defense.dials if dial.means]
+    if any(prices.values()):
+        legend.append(METHOD)
+    return Defending(
+        columns=tuple(f"{last.name} = {option}" for option in last.options) if has_columns else ("",),
+        rows=tuple(GridRow(label, tuple(cells)) for label, cells in rows.items()),
+        legend=" ".join(legend),
+    )
+
+
+def _mark(findings: Sequence[Finding]) -> Mark | None:
+    """Return the worst of their marks."""
+    marks = [finding.mark for finding in findings]
+    for state in ("broken", "open", "held"):
+        if words := dict.fromkeys(mark.words for mark in marks if mark.state == state):
+            return Mark(state, ", ".join(words))
+    return None

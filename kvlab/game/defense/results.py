@@ -1,0 +1,77 @@
+"""Results: what kvlab has found for one boss, and the searches that it still has to do."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from copy import copy
+from typing import NamedTuple
+
+from kvlab.game.defense.choice import Choice, Options, defense_of
+from kvlab.game.defense.price import Costs, price_of
+from kvlab.game.defense.trial import Finding, Trial
+from kvlab.game.level import BossWish, Level, Round
+
+
+class Job(NamedTuple):
+    choice: Choice
+    wish: BossWish
+
+
+class Results:
+    """`ask` for findings, and call `work` until no job is `waiting`."""
+
+    def __init__(self, level: Level, boss: Round) -> None:
+        self.boss = boss
+        self.wishes = [wish for wish in defense_of(level).wishes if boss.cares_for(wish)]
+        self.waiting: list[Job] = []
+        self.prices: dict[Options, Costs] = {}
+        self._found: list[tuple[Job, Finding]] = []
+        self._trial: Trial | None = None
+
+    def finding(self, choice: Choice, wish: BossWish) -> Finding | None:
+        return next((finding for job, finding in self._found if job == (choice, wish)), None)
+
+    def of(self, choice: Choice) -> list[Finding]:
+        """Return a finding for each wish of the boss. []: one of them is missing."""
+        found = [finding for wish in self.wishes if (finding := self.finding(choice, wish))]
+        return found if len(found) == len(self.wishes) else []
+
+    def holds(self, choice: Choice) -> bool:
+        findings = self.of(choice)
+        return bool(findings) and all(finding.attack is None for finding in findings)
+
+    def is_asked(self, choice: Choice) -> bool:
+        return bool(self.of(choice)) or any(job.choice == choice for job in self.waiting)
+
+    @property
+    def positions(self) -> int:
+        """Return how many the present search has tried."""
+        return 0 if self._trial is None else self._trial.search.tried
+
+    def ask(self, choice: Choice, wishes: Iterable[BossWish]) -> None:
+        for wish in wishes:
+            if self.finding(choice, wish) is None and (choice, wish) not in self.waiting:
+                self.waiting.append(Job(choice, wish))
+
+    def work(self) -> None:
+        """Search for a moment. Raises UserError."""
+        job = self.waiting[0]
+        if job.choice.options not in self.prices:
+            self.prices[job.choice.options] = price_of(job.choice)
+            return
+        self._trial = self._trial or Trial(*job)
+        if (finding := self._trial.step()) is not None:
+            self._found.append((self.waiting.pop(0), finding))
+            self._trial = None
+
+    def close(self) -> None:
+        """Free the cluster of the present search. The next `work` begins that search again."""
+        if self._trial is not None:
+            self._trial.close()
+            self._trial = None
+
+    def fork(self) -> Results:
+        self.close()
+        other = copy(self)
+        other.waiting, other.prices, other._found = list(self.waiting), dict(self.prices), list(self._found)
+        return other
