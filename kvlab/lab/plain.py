@@ -93,7 +93,8 @@ class Plain:
             now_s = time.monotonic()
             self.driver.tick(now_s - before_s)
             behind = time.monotonic() - now_s >= BUDGET_S
-            self._print_all(self._narrator.until(self.driver.shown_ms()))
+            if self.driver.follows_wall_clock:  # if not, the moment of a tick must not change a sentence
+                self._print_all(self._narrator.until(self.driver.shown_ms()))
             before_s = now_s
 
     async def work(self) -> None:
@@ -176,7 +177,7 @@ class Plain:
     async def _settle(self) -> None:
         """Wait for the last events, and print all sentences."""
         if self._narrator.waiting:
-            await asyncio.sleep(SETTLE_MS / 1000)
+            await self.driver.sleep(SETTLE_MS / 1000)
             self._print_all(self._narrator.rest())
 
 

@@ -8,11 +8,16 @@ import os
 import signal
 import subprocess
 import sys
+from itertools import count
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
+from click.testing import CliRunner
 
+from kvlab.cli import main
 from kvlab.lab.crash import LabCrashed
+from kvlab.lab.drivers.scripted import ScriptedDriver
 from kvlab.lab.drivers.simulated import SimDriver
 from kvlab.lab.plain import Narrator, Plain, run_plain
 from kvlab.messages import NodeId, OpId
@@ -29,7 +34,7 @@ pytestmark = pytest.mark.long
 def printed(*lines: str, stage: int = 4) -> list[str]:
     """Run these commands. Return what the lab prints, without the times."""
     sink = io.StringIO()
-    plain = Plain(SimDriver(SimWorld(config(stage))), io.StringIO("\n".join(lines)), sink)
+    plain = Plain(ScriptedDriver(SimWorld(config(stage))), io.StringIO("\n".join(lines)), sink)
     asyncio.run(plain.run())
     return [line.partition(" s: ")[2] or line for line in sink.getvalue().splitlines()]
 
@@ -40,6 +45,19 @@ def test_each_important_event_is_one_sentence() -> None:
     assert [line for line in lines if line.startswith("n3 is dead")]
     assert [line for line in lines if line.startswith("Ann gets 1 for k")]
     assert not [line for line in lines if "comment" in line]
+
+
+def test_piped_lines_give_the_same_run_on_a_busy_machine(monkeypatch: pytest.MonkeyPatch) -> None:
+    def output() -> str:
+        typed = "put k 1\nkill n2\nwait 2s\nget k\nnext\nnext\n"
+        return CliRunner().invoke(main, "lab 7 --world sim --plain", input=typed).output
+
+    usual = output()
+    assert "Ann gets 1 for k" in usual
+    busy = SimpleNamespace(monotonic=count().__next__, perf_counter=count().__next__)  # a second per reading
+    monkeypatch.setattr("kvlab.lab.plain.time", busy)
+    monkeypatch.setattr("kvlab.lab.drivers.scripted.time", busy)
+    assert output() == usual
 
 
 def test_links_that_slow_down_at_the_same_time_get_one_sentence() -> None:

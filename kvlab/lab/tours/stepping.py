@@ -126,7 +126,7 @@ class Stepper(ABC):
                 raise Interrupted
             if driver.shown_ms() > until_ms:
                 return mismatch
-            await asyncio.sleep(POLL_S)
+            await driver.sleep(POLL_S)
         return error
 
 
