@@ -17,9 +17,9 @@ from kvlab.game.board import Board
 from kvlab.game.ideas import sketch_of
 from kvlab.game.moves import messages_on
 from kvlab.game.telling import write_in_words
-from kvlab.game.view import Card, Customer, Errand, Message, Picture, Variable
+from kvlab.game.view import Card, Customer, Errand, Message, Picture, Uplink, Variable
 from kvlab.messages import NodeId
-from kvlab.script.commands import Deliver
+from kvlab.script.commands import Deliver, Heal
 from kvlab.trace.model import Model, TracedNode
 from kvlab.trace.operation import TracedOperation
 
@@ -52,7 +52,7 @@ def _face(card: Card) -> Card:
 
 def _card(board: Board, server: Server) -> Card:
     card = Card(server.name, server.state != "down", _role(board, server), ())
-    card = replace(card, trouble=_trouble(board.model, server))
+    card = _with_faults(card, board.model, server)
     if board.level.hidden:
         return _with_carts(board, card)
     card = replace(card, values=tuple(map(shown, server.values)), notes=tuple(_notes(board, server)))
@@ -86,10 +86,12 @@ def _role(board: Board, server: Server) -> str:
     return "replica" if server.replica else "no replica"
 
 
-def _trouble(model: Model, server: Server) -> str:
+def _with_faults(card: Card, model: Model, server: Server) -> Card:
+    if card.up and server.node.skew_ms:
+        card = replace(card, clock=f"clock {server.node.skew_ms / 1000:+g} s")
     if (server.name,) in model.groups:
-        return "cut off"
-    return "slow" if server.slow else ""
+        return replace(card, trouble="cut off", uplink=Uplink(cut=True, offer=str(Heal())))
+    return replace(card, trouble="slow", uplink=Uplink(offer=str(Heal()))) if server.slow else card
 
 
 def _notes(board: Board, server: Server) -> Iterator[str]:

@@ -12,17 +12,18 @@ from kvlab.config import OwnCode
 from kvlab.course.breaking import Became
 from kvlab.errors import KvlabError, UserError
 from kvlab.game.checkpoint import FORMAT, Checkpoint
+from kvlab.game.clicks import Clicks, in_menu
 from kvlab.game.cure import with_cure
 from kvlab.game.defense.choice import Choice
 from kvlab.game.defense.desk import Desk
 from kvlab.game.game import Game
 from kvlab.game.level import Level
-from kvlab.game.level.kinds import KINDS, Kind
+from kvlab.game.level.kinds import KINDS
 from kvlab.game.moves import Move, times_left
 from kvlab.game.show import Choices as Choices
 from kvlab.game.show import Show
-from kvlab.game.sketches import Heartbeats, Ring, Trees
-from kvlab.game.view import Offer, Picture, View
+from kvlab.game.sketches import Ring
+from kvlab.game.view import Offer, View
 from kvlab.script.parse import ScriptError
 
 
@@ -41,7 +42,7 @@ class Play:
         """At any time, also if the player has gone back since."""
         self.hints_seen = 0
         self._hint_is_open = False
-        self._menu: Kind | None = None
+        self._menu: str | None = None
         self._saved = ""
         self._mistake = ""  # of the level, if the last choice has met one
         self._show: Show | None = None
@@ -51,7 +52,8 @@ class Play:
 
     def choose(self, offer: str) -> None:
         """Do what the offer with this id says. Ignore an id that isn't offered now: a second click."""
-        for choice, do in (self._offers() | self._tools() | self._cells()).items():
+        clicks = self._clicks().choices(self._make, self._open)
+        for choice, do in (clicks | self._offers() | self._tools() | self._cells()).items():
             if choice.id == offer and choice.enabled:
                 self._try(do)
                 return
@@ -172,7 +174,11 @@ class Play:
             view = replace(view, text=self._mistake)
         elif self._mistake:
             view = replace(view, picture=replace(view.picture, said=self._mistake))
-        return replace(view, picture=_clickable(view.picture, {offer.id for offer in offers}))
+        return replace(view, picture=self._clicks().clickable(view.picture, offers))
+
+    def _clicks(self) -> Clicks:
+        is_playing = self._show is None and self._open_desk() is None
+        return Clicks(self.game.position.moves if is_playing else (), self._menu)
 
     def _open_desk(self) -> Desk | None:
         """Return the desk, if it's on the screen."""
@@ -265,7 +271,7 @@ class Play:
 
     def _moves(self, moves: Sequence[Move]) -> Choices:
         if self._menu is not None:
-            chosen = [move for move in moves if move.kind == self._menu]
+            chosen = in_menu(moves, self._menu)
             offers: Choices = {Offer(move.line, move.label): partial(self._make, move) for move in chosen}
             return offers | {Offer("close", "Back"): partial(self._open, None)}
         offers = {}
@@ -309,7 +315,7 @@ class Play:
             except (KvlabError, OSError) as error:
                 self._saved = f"Your win isn't saved: {error}"
 
-    def _open(self, menu: Kind | None) -> None:
+    def _open(self, menu: str | None) -> None:
         self._menu = menu
 
     def _undo(self) -> None:
@@ -400,23 +406,3 @@ def solved(level: Level) -> Game:
         game.make(move)
     game.close()
     return game
-
-
-def _clickable(picture: Picture, offered: set[str]) -> Picture:
-    """Let a click on a message, a cable or a hash make its move only while that is offered."""
-    cards = []
-    for card in picture.servers:
-        inbox = (
-            message if message.offer in offered else replace(message, offer="") for message in card.inbox
-        )
-        cards.append(replace(card, inbox=tuple(inbox)))
-    sketch = picture.sketch
-    if isinstance(sketch, Heartbeats):
-        cables = (cable if cable.offer in offered else replace(cable, offer="") for cable in sketch.cables)
-        sketch = replace(sketch, cables=tuple(cables))
-    elif isinstance(sketch, Trees):
-        last = (
-            branch if branch.offer in offered else replace(branch, offer="") for branch in sketch.rows[-1]
-        )
-        sketch = replace(sketch, rows=(*sketch.rows[:-1], tuple(last)))
-    return replace(picture, servers=tuple(cards), sketch=sketch)

@@ -46,6 +46,8 @@ class Ring(Sketch, frozen=True, kw_only=True):
     """The data center of each server. {}: there is only one."""
     dead: tuple[str, ...]
     carts: tuple[Cart, ...]
+    offers: dict[str, str] = {}
+    """By server: the id of the offer that a click on its token chooses."""
 
 
 # -- quorums -------------------------------------------------------------------------------------
@@ -61,6 +63,8 @@ class Overlap(Sketch, frozen=True, kw_only=True):
     answered: tuple[str, ...]
     both: tuple[str, ...] | None
     """None until the write and the read have ended."""
+    caption: str = ""
+    """Which write and which read these are. "": there are no others."""
 
 
 # -- vector clocks -------------------------------------------------------------------------------
@@ -116,6 +120,8 @@ class Heartbeats(Sketch, frozen=True, kw_only=True):
     suspect_ms: int
     fail_ms: int
     dead: tuple[str, ...] = ()
+    offers: dict[str, str] = {}
+    """By server: the id of the offer that a click on it chooses."""
 
 
 # -- hints ---------------------------------------------------------------------------------------

@@ -38,6 +38,14 @@ class Variable(msgspec.Struct, frozen=True):
     """"": it's empty."""
 
 
+class Uplink(msgspec.Struct, frozen=True):
+    """The cable from a server to all others."""
+
+    cut: bool = False
+    offer: str = ""
+    """The id of the offer that heals it, while there is one."""
+
+
 class Card(msgspec.Struct, frozen=True):
     """One server."""
 
@@ -60,6 +68,11 @@ class Card(msgspec.Struct, frozen=True):
     """What it stores is for the player to find out. So no values doesn't mean that it has none."""
     decides: Variable | None = None
     """What matters more than its values. It isn't among the notes."""
+    uplink: Uplink = Uplink()
+    clock: str = ""
+    """How wrong its clock is: "clock -1 s". "": it's right."""
+    offer: Offer | None = None
+    """What a click on it chooses."""
 
 
 class Errand(msgspec.Struct, frozen=True):
@@ -115,6 +128,8 @@ class Picture(msgspec.Struct, frozen=True):
     """The picture of the chapter's idea."""
     broken: str = ""
     """Once a promise is broken: what was promised, and what contradicts it."""
+    clicks: tuple[Offer, ...] = ()
+    """What a click on a server or its token can choose. The view's offers may have these only in a menu."""
 
 
 class Offer(msgspec.Struct, frozen=True):

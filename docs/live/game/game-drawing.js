@@ -19,8 +19,8 @@ const MOTION = { duration: 360 };
 const SKETCHES = { ring: drawRing, overlap: drawOverlap, clocks: drawClocks, heartbeats: drawHeartbeats, hints: drawHints, trees: drawTrees };
 
 /** Return the elements of a picture. */
-export function drawPicture({ sketch, servers, customers, broken }, offers) {
-  const draw = SKETCHES[sketch?.kind];
+export function drawPicture({ sketch, servers, customers, broken, clicks = [] }, listed) {
+  const draw = SKETCHES[sketch?.kind], offers = [...listed, ...clicks];
   const parts = draw ? [spoken(sketch.in_words.join(" ")), ...draw(sketch, servers, offers)] : drawServers(servers, offers);
   const board = element("div", "kv-board", ...parts);
   if (draw) board.dataset.sketch = sketch.kind;

@@ -33,7 +33,8 @@ function ignoreSecondTaps(game) {
       const { timeStamp, clientX, clientY } = event, offer = event.target.closest("[data-offer]")?.dataset.offer;
       const isNear = last && timeStamp - last.timeStamp < DOUBLE_TAP_MS && Math.hypot(clientX - last.clientX, clientY - last.clientY) < DOUBLE_TAP_PX;
       const isSecond = isTouch ? isNear : event.detail > 1; // not all phones count taps
-      if (isSecond && last?.offer && offer !== last.offer) {
+      const isOnServer = event.target.closest(".kv-on-server"); // one wipe, and not two
+      if (isSecond && last?.offer && (offer !== last.offer || isOnServer)) {
         event.stopPropagation();
         event.preventDefault();
       } else last = { timeStamp, clientX, clientY, offer };

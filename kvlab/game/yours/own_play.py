@@ -7,6 +7,7 @@ from msgspec.structs import replace
 from kvlab.config import OwnCode
 from kvlab.course.pieces import named_parts
 from kvlab.errors import UserError
+from kvlab.game.clicks import Clicks
 from kvlab.game.level import Level
 from kvlab.game.play import Choices, Play
 from kvlab.game.view import Offer, View
@@ -46,6 +47,9 @@ class OwnPlay(Play):
         if error:
             return replace(view, phase="failed", banner="Your code has an error.", text=error, saved="")
         return view
+
+    def _clicks(self) -> Clicks:
+        return Clicks((), None) if self.game.position.error else super()._clicks()
 
     def _offers(self) -> Choices:
         """An error ends the game. It would stop each attack, and an endless loop takes seconds each time."""

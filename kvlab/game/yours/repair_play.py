@@ -79,7 +79,8 @@ class RepairPlay:
         """Do what the offer with this id says. Ignore an id that isn't offered now."""
         view = self.view()
         cells = [cell.offer for row in view.defense.rows for cell in row.cells] if view.defense else []
-        if not any(one.id == offer and one.enabled for one in (*view.offers, *view.tools, *cells)):
+        offered = *view.offers, *view.tools, *cells, *view.picture.clicks
+        if not any(one.id == offer and one.enabled for one in offered):
             return
         self._notice = ""
         if self._film is not None and offer == RESUME:

@@ -197,7 +197,7 @@ def _text_of(code: Code, number: int) -> str:
 
 
 def _server(card: Card) -> str:
-    about = [word for word in (card.role or ("" if card.up else "dead"), card.trouble) if word]
+    about = [word for word in (card.role or ("" if card.up else "dead"), card.trouble, card.clock) if word]
     name = f"{card.name} ({', '.join(about)})" if about else card.name
     sentences = [f"{name} has {' and '.join(card.values) or 'nothing'}", *card.notes]
     if card.hidden:

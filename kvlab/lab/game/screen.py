@@ -96,7 +96,7 @@ class GameScreen(Screen[str]):
     def _choose(self, offer: str) -> None:
         """Do what this id stands for, or say why that doesn't work now."""
         view = self._view
-        known = {other.id: other for other in (*view.offers, *view.tools)}
+        known = {other.id: other for other in (*view.offers, *view.tools, *view.picture.clicks)}
         if view.defense is not None:
             known |= {option.id: option for dial in view.defense.dials for option in dial.options}
         if offer == LEAVE:
@@ -205,7 +205,8 @@ class GameScreen(Screen[str]):
     def on_click(self, event: ui.Click) -> None:
         """Choose what is under the mouse, unless the first half of a double click has just put it there."""
         offer = self._offer_at(event)
-        if event.chain > 1 and offer != self._clicked:
+        is_fault = any(click.id == offer for click in self._view.picture.clicks)  # one wipe, and not two
+        if event.chain > 1 and (offer != self._clicked or is_fault):
             return
         self._clicked = offer
         if offer:

@@ -64,7 +64,7 @@ def record(start: Play, budget: int = BUDGET) -> bytes:
         view = play.view()  # without a case's switch to your repair: that waits for Python
         if view.defense is not None:  # its search needs Python
             return
-        for offer in (*view.tools, *view.offers):
+        for offer in dict.fromkeys((*view.tools, *view.offers, *view.picture.clicks)):
             is_free = offer.id in WAYS_BACK or offer.id.startswith("menu ")  # it makes no move
             if offer.enabled:
                 (at_once if is_free else later).append((place, play, offer.id))
