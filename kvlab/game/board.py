@@ -20,6 +20,7 @@ from kvlab.game import aims
 from kvlab.game.code import LineWatch
 from kvlab.game.errands import FOUND, Wish, errands_of
 from kvlab.game.level import Level
+from kvlab.game.level.snapshot import run_setup
 from kvlab.game.trees import Forest
 from kvlab.game.variables import Inspector, Variables
 from kvlab.messages import OpId
@@ -76,7 +77,10 @@ class Board:
         self._errand_of: dict[OpId, tuple[str, int]] = {}
         self._alike: Counter[Role] = Counter()
         self._seen = 0  # events
-        self.attempt.run(scenario.lines)
+        if level.wins is not None and not self.has_cards:
+            run_setup(self.attempt, scenario)
+        else:  # the checker and the cards need each write
+            self.attempt.run(scenario.lines)
         if (failure := self.attempt.failure) is not None:
             found = f"line {failure.line} expects {failure.expected}, but finds {failure.found}"
             raise UserError(f"the level's setup fails: {found}")
@@ -205,6 +209,10 @@ class Board:
 
     def is_up(self, node: str) -> bool:
         return node in self.attempt.world.up()
+
+    def errands_so_far(self) -> list[TracedOperation]:
+        """Return those of all customers, in the order in which they began."""
+        return [self.begun[customer][place] for customer, place in self._errand_of.values()]
 
     def next_errands(self, customer: str) -> list[Wish]:
         """Return what this customer can begin now, with its key, its value and its server."""
