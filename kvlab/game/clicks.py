@@ -75,7 +75,7 @@ class Clicks:
 
 def _offer_of(server: str, moves: Sequence[Move]) -> Offer:
     if len(moves) > 1:
-        return Offer(f"menu {server}", f"{len(moves)} moves for {server}...")
+        return Offer(f"menu {server}", f"Pick a move for {server}...")
     return Offer(moves[0].line, moves[0].label)
 
 

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
-from itertools import chain, combinations, pairwise
+from collections.abc import Callable, Iterator, Sequence
+from itertools import combinations, pairwise, product
 
 from kvlab.core.clocks import node_of
 from kvlab.errors import UserError, listed
@@ -19,9 +19,11 @@ from kvlab.game.board import Board
 from kvlab.game.level import Idea
 from kvlab.game.moves import snip_line
 from kvlab.game.sketches import AnySketch, Token
+from kvlab.game.telling import write_in_words
 from kvlab.messages import Member, NodeId, RingSpec
 from kvlab.stage import Feature
 from kvlab.stages import Stage
+from kvlab.trace.operation import TracedOperation
 
 PLACE_DIGITS = 3
 
@@ -83,11 +85,14 @@ def _carts(board: Board) -> Iterator[sketches.Cart]:
 
 
 def _overlap(board: Board) -> sketches.Overlap:
-    found = overlap_of(board.model, board.key, among=chain(*board.begun.values()))
+    errands = board.errands_so_far()
+    found = overlap_of(board.model, board.key, among=errands)
+    caption = _caption([group.op for group in (found.write, found.read) if group], errands)
     confirmed = found.write.counted if found.write else ()
     answered = found.read.counted if found.read else ()
     n, r, w = found.quorums
     words = [f"N = {n}, W = {w}, R = {r}."]
+    words += [caption] if caption else []
     words += [f"Counted for the write: {listed(confirmed)}."] if confirmed else []
     words += [f"Counted for the read: {listed(answered)}."] if answered else []
     if found.both is not None:
@@ -99,7 +104,24 @@ def _overlap(board: Board) -> sketches.Overlap:
         confirmed=confirmed,
         answered=answered,
         both=found.both,
+        caption=caption,
     )
+
+
+def _caption(marked: Sequence[TracedOperation], errands: Sequence[TracedOperation]) -> str:
+    """Name the errands that have marks, if there are others."""
+    if len(marked) in (0, len(errands)):
+        return ""
+    names = []
+    for errand in marked:
+        what = {"get": "read", "delete": "delete"}.get(errand.kind) or f"write of {write_in_words(errand)}"
+        alike = [
+            one
+            for one in errands
+            if (one.client, one.kind, one.value) == (errand.client, errand.kind, errand.value)
+        ]
+        names.append(f"{errand.client.capitalize()}'s {'last ' if len(alike) > 1 else ''}{what}")
+    return f"The marks are for {listed(names)}."
 
 
 # -- vector clocks -------------------------------------------------------------------------------
@@ -148,7 +170,8 @@ def _heartbeats(board: Board) -> sketches.Heartbeats:
         words.append(f"The age of {about}'s last heartbeat: {', '.join(heard)}.")
     if dead := tuple(name for name, node in model.nodes.items() if node.state == "down"):
         words.append(f"Dead: {listed(dead)}.")
-    cut = cut_cables(model)
+    across = (ends for sides in combinations(model.groups, 2) for ends in product(*sides))
+    cut = cut_cables(model) | set(map(frozenset, across))
     cables = tuple(
         sketches.Cable(ends, frozenset(ends) in cut, snip_line(*ends))
         for ends in combinations(model.nodes, 2)

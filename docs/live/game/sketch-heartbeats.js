@@ -52,13 +52,20 @@ function drawScissors({ ends, offer: id }, plan, offers) {
   return offer && buttonOver(plan, at, offer, "kv-scissors", shape(16, 16, SCISSORS));
 }
 
+/** Make the button over a server, if it has a move. */
+function drawButton(node, sketch, plan, offers) {
+  const offer = offers.find(({ id }) => id === sketch.offers[node]);
+  return offer && Object.assign(buttonOver(plan, { ...plan.places[node], ...CARD }, offer, "kv-server-action kv-on-server"), { title: offer.label });
+}
+
 export function drawHeartbeats(sketch, cards, offers) {
   const plan = planOf(sketch.nodes), isUp = (node) => !sketch.dead.includes(node);
   const cables = sketch.cables.map((one) => drawCable(one, plan));
   const servers = sketch.nodes.map((node) => drawServer(node, sketch, plan.places[node], isUp(node)));
   const scissors = sketch.cables.map((one) => drawScissors(one, plan, offers));
+  const buttons = sketch.nodes.map((node) => drawButton(node, sketch, plan, offers));
   return [
-    fitted(plan, cards.length ? "kv-small-net" : "kv-large-net", [...cables, ...servers].join(""), scissors),
+    fitted(plan, cards.length ? "kv-small-net" : "kv-large-net", [...cables, ...servers].join(""), [...buttons, ...scissors]),
     element("p", "kv-caption", "Age of the last heartbeat, in seconds. On a bar: ? suspected, ✕ failed"),
     ...drawServers(cards, offers),
   ];

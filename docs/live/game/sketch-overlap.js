@@ -21,7 +21,9 @@ function drawVerdict(both) {
   return verdict;
 }
 
-export function drawOverlap({ replicas, quorums: [n, r, w], confirmed, answered, both }, cards, offers) {
+const drawCaption = (words) => Object.assign(element("p", "kv-caption", words), { ariaHidden: "true" });
+
+export function drawOverlap({ replicas, quorums: [n, r, w], confirmed, answered, both, caption }, cards, offers) {
   const stickersOf = ({ name }) =>
     replicas.includes(name) &&
     element("span", "kv-stickers", drawSticker("bread", "confirmed", confirmed.includes(name)), drawSticker("phone", "answered", answered.includes(name)));
@@ -32,5 +34,5 @@ export function drawOverlap({ replicas, quorums: [n, r, w], confirmed, answered,
     drawNumber("kv-of-write", `W = ${w}`, "must confirm"),
     drawNumber("kv-of-read", `R = ${r}`, "must answer"),
   );
-  return [numbers, ...drawServers(cards, offers, stickersOf), both && drawVerdict(both)];
+  return [numbers, ...drawServers(cards, offers, stickersOf), both && drawVerdict(both), caption && drawCaption(caption)];
 }

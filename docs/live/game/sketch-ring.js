@@ -29,9 +29,10 @@ function labeled({ tokens, spare, carts }) {
 const badge = (text, x, kind) =>
   `<g class="kv-badge ${kind}" transform="translate(${x} -15)"><circle r="8"/><text y="4" text-anchor="middle">${text}</text></g>`;
 
-function drawToken({ node, copy, isSpare }, { zones, dead, carts }) {
+function drawToken({ node, copy, isSpare }, { zones, dead, carts, offers }) {
   const caption = isSpare ? "add?" : zones[node], hasSeveralCopies = carts.some(({ replicas }) => replicas.length > 1);
   return [
+    offers[node] ? `<circle r="${LABEL + 5}" class="kv-halo"/>` : "",
     disc(node, isSpare ? LABEL + 2 : LABEL),
     `<text y="${caption ? -1 : 5}" text-anchor="middle" class="kv-name">${escapeHtml(node)}</text>`,
     caption ? `<text y="11" text-anchor="middle" class="kv-below-name">${escapeHtml(caption)}</text>` : "",
@@ -40,14 +41,25 @@ function drawToken({ node, copy, isSpare }, { zones, dead, carts }) {
   ].join("");
 }
 
-function drawTokens(sketch, { x, y, r }) {
-  const apart = (2 * LABEL + 6) / (2 * Math.PI * (r + OUTSIDE));
+/** Return the labeled tokens, each with the middle of its label. */
+function placed(sketch, { x, y, r }) {
+  const apart = (2 * LABEL + 12) / (2 * Math.PI * (r + OUTSIDE));
   let last = -1;
   return labeled(sketch).map((token) => {
     last = Math.max(token.turn, last + apart); // tokens that lie close together get labels side by side
-    const at = onCircle(x, y, r + OUTSIDE, last), kind = token.isSpare ? "kv-token-label kv-spare" : "kv-token-label";
-    return `<g class="${kind}">${lead(x, y, r, token.turn, at)}<g transform="translate(${at})">${drawToken(token, sketch)}</g></g>`;
+    return { ...token, at: onCircle(x, y, r + OUTSIDE, last) };
   });
+}
+
+function drawLabel(token, sketch, { x, y, r }) {
+  const kind = token.isSpare ? "kv-token-label kv-spare" : "kv-token-label";
+  return `<g class="${kind}">${lead(x, y, r, token.turn, token.at)}<g transform="translate(${token.at})">${drawToken(token, sketch)}</g></g>`;
+}
+
+/** Make the button over a token's label, if its server has a move. */
+function drawButton({ node, at: [x, y] }, sketch, plan, offers) {
+  const offer = offers.find(({ id }) => id === sketch.offers[node]), size = 2 * LABEL + 10;
+  return offer && Object.assign(buttonOver(plan, { x, y, w: size, h: size }, offer, "kv-token-action kv-on-server"), { title: offer.label });
 }
 
 /** Draw a cart, with its name towards the middle of the ring, and its walk if the player may see that. */
@@ -83,10 +95,11 @@ function drawZones(zones, cards, offers) {
 }
 
 export function drawRing(sketch, cards, offers) {
-  const plan = planOf(sketch), { tokens, carts, zones } = sketch;
-  const parts = [band(plan.x, plan.y, plan.r, tokens), drawZero(plan), ...drawTokens(sketch, plan), ...carts.map((cart) => drawCart(cart, plan))];
+  const plan = planOf(sketch), { tokens, carts, zones } = sketch, named = placed(sketch, plan);
+  const labels = named.map((token) => drawLabel(token, sketch, plan)), buttons = named.map((token) => drawButton(token, sketch, plan, offers));
+  const parts = [band(plan.x, plan.y, plan.r, tokens), drawZero(plan), ...labels, ...carts.map((cart) => drawCart(cart, plan))];
   return [
-    fitted(plan, plan === LARGE ? "kv-large-ring" : "kv-small-ring", parts.join("")),
+    fitted(plan, plan === LARGE ? "kv-large-ring" : "kv-small-ring", parts.join(""), buttons),
     ...(Object.keys(zones).length ? drawZones(zones, cards, offers) : drawServers(cards, offers)),
   ];
 }

@@ -5,13 +5,34 @@ from __future__ import annotations
 from collections.abc import Sequence
 from enum import Enum, auto
 
-from kvlab.game.view import Card
+from kvlab.game.view import Card, Offer
 from kvlab.lab.drawing import font
 from kvlab.lab.drawing.spans import Span, length
 from kvlab.lab.drawing.text import wrapped
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DEAD, DIM, node_color
-from kvlab.lab.game.lines import Line, blank, broken, centered, flowed, padded, paragraph, with_foods
-from kvlab.lab.picture.shapes import DASHED, FOODS, GOLD, HEAVY, NOTE, ROUND, in_a_row, items_of, tint
+from kvlab.lab.game.lines import (
+    Line,
+    blank,
+    broken,
+    centered,
+    clickable,
+    flowed,
+    padded,
+    paragraph,
+    with_foods,
+)
+from kvlab.lab.picture.shapes import (
+    DASHED,
+    FOODS,
+    GOLD,
+    HEAVY,
+    NOTE,
+    ROUND,
+    first_that_fits,
+    in_a_row,
+    items_of,
+    tint,
+)
 
 FRAME_COLUMNS = 4
 """Columns that a frame and its margins take."""
@@ -29,22 +50,31 @@ class Letters(Enum):
 
 
 def title(card: Card) -> Line:
-    return [_name(card), *(span for label in _labels(card) for span in (Span(" "), label))]
+    labels = (span for label in _labels(card) for span in (Span(" "), label))
+    return clickable([_name(card), *labels], _offer_id(card))
+
+
+def _offer_id(card: Card) -> str:
+    return "" if card.offer is None else card.offer.id
 
 
 def _name(card: Card) -> Span:
-    return Span(card.name, node_color(card.name, "up" if card.up else "down"), bold=True)
+    """Brackets mark a server that you can click, here and in the sketches."""
+    text = card.name if card.offer is None else f"[{card.name}]"
+    return Span(text, node_color(card.name, "up" if card.up else "down"), bold=True)
 
 
 def _labels(card: Card) -> list[Span]:
-    """Return the role and the trouble, as far as the card has them."""
+    """Return the role, the trouble and the wrong clock, as far as the card has them."""
     labels = []
     if not card.up:
         labels.append(Span(f"✗ {card.role or 'dead'}", BAD, bold=True))
     elif card.role:
         labels.append(Span(card.role, GOLD if card.role == "leader" else DIM))
     if card.trouble:
-        labels.append(Span(f" {card.trouble} ", BACKGROUND, BAD, True))
+        labels.append(Span(f" {card.trouble} ", BACKGROUND, BAD, True, card.uplink.offer))
+    if card.clock:
+        labels.append(Span(f" {card.clock} ", BACKGROUND, BAD, True))
     return labels
 
 
@@ -164,11 +194,18 @@ def framed(card: Card, lines: list[Line], width: int, rows: int) -> list[Line]:
     last: Line = []
     if len(lines) > rows - 2:
         *lines, last = lines
+    elif card.offer is not None and (words := _click_words(card.offer, inner)):
+        last = [Span(words, ACCENT)]
     above = (rows - 2 - len(lines)) // 2
     middle = [*blank(above), *lines, *blank(rows - 2 - len(lines) - above)]
     side = Span(down, color)
-    return [
+    frame = [
         border(corners[0], _split_title(card, width)[0], corners[1]),
         *([side, *padded(centered(line, width - 2), width - 2), side] for line in middle),
         border(corners[2], last, corners[3], indent=max(0, inner - length(last)) // 2),
     ]
+    return [clickable(line, _offer_id(card)) for line in frame]
+
+
+def _click_words(offer: Offer, width: int) -> str:
+    return first_that_fits(width, f"click: {offer.label}", offer.label, f"click: {offer.label.split()[0]}")

@@ -35,6 +35,11 @@ def band(lines: Iterable[Line], width: int) -> list[Line]:
     return [padded([part._replace(bg=BAR) for part in line], width, BAR) for line in lines]
 
 
+def clickable(line: Line, offer: str) -> Line:
+    """Let a click anywhere on the line choose this offer, except on a part that has its own."""
+    return [span if span.offer else Span(*span[:4], offer) for span in line] if offer else line
+
+
 def broken(text: str, width: int) -> list[str]:
     """Wrap a text. A word that is too long, such as a path, goes on in the next line."""
     return [piece for line in wrapped(text, width) for piece in chop_cells(line, max(2, width))]

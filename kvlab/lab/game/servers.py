@@ -17,6 +17,7 @@ from kvlab.lab.game import cards, inboxes
 from kvlab.lab.game.cards import Letters
 from kvlab.lab.game.lines import Line, beside, flowed, in_columns, in_the_middle, widest
 from kvlab.lab.game.room import Room
+from kvlab.lab.game.sketches import network
 
 PITCH_MIN, GAP_FROM, PITCH_ROOMY = 15, 17, 22
 """Columns from one card to the next: the fewest, enough for a gap, and enough for wide letters."""
@@ -93,6 +94,7 @@ class Shelf:
         self._cards, self._pitch, self._width = group, pitch, width_of(pitch)
         width = self._width
         letters = cards.largest_letters(group, width) if large and room.theme.blocks else Letters.SMALL
+        self._network, self._is_large = network.draw(group, pitch), large
         self._insides = [cards.inside(card, width, letters) for card in group]
         self._footers = [footer(card, width - cards.FRAME_COLUMNS) for card in group]
         self._lines = max(font.ROWS if large else 1, *map(len, self._insides))
@@ -111,13 +113,17 @@ class Shelf:
     def _inboxes(self, *, tight: bool) -> list[list[Line]]:
         return self._slips if tight else self._postcards
 
+    def cables(self, *, tight: bool) -> list[Line]:
+        """Return the rows above the cards. Only the lowest shelf does without, and just says "cut off"."""
+        return [] if tight and not self._is_large else self._network
+
     @property
     def least_rows(self) -> int:
         """The rows of a card whose last line stands in its frame."""
         return 1 + self._lines + max(map(len, self._footers))
 
     def needs(self, *, tight: bool) -> int:
-        return self.least_rows + max(map(len, self._inboxes(tight=tight)))
+        return len(self.cables(tight=tight)) + self.least_rows + max(map(len, self._inboxes(tight=tight)))
 
     def card_rows(self, spare: int, rows: int) -> int:
         """Return the height of the cards. They take spare rows for their frames, and then up to `rows`."""
@@ -131,7 +137,7 @@ class Shelf:
             if footer:
                 lines = [*in_the_middle(lines, max(self._lines, height - 2 - len(footer))), *footer]
             columns.append([*cards.framed(card, lines, self._width, height), *inbox])
-        return in_columns(columns, self._pitch)
+        return [*self.cables(tight=tight), *in_columns(columns, self._pitch)]
 
 
 def listed(all_cards: Sequence[Card], room: Room) -> list[Line]:

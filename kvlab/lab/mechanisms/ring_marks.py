@@ -45,10 +45,15 @@ def band(
 def token(labels: Labels, ring: Circle, at: Token, *, dead: bool, chosen: bool, zone: str = "") -> None:
     """Mark a token on the ring, and write its server's name outside."""
     place, node = at
+    named_mark(labels, ring, place, *token_spans(node, dead=dead, chosen=chosen, zone=zone))
+
+
+def token_spans(node: NodeId, *, dead: bool, chosen: bool, zone: str) -> tuple[Span, Span]:
+    """Return a token's mark and its label."""
     name, color = (f"{node}✗", BAD) if dead else (node, node_color(node))
     text = f" {name} {zone} " if zone else f" {name} "
     label = Span(text, BACKGROUND, color, bold=True) if chosen else Span(text, color, bold=True)
-    named_mark(labels, ring, place, Span(TOKEN, TEXT, faded(color), bold=True), label)
+    return Span(TOKEN, TEXT, faded(color), bold=True), label
 
 
 def named_mark(labels: Labels, ring: Circle, place: float, mark: Span, label: Span) -> None:

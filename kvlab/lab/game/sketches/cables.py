@@ -8,7 +8,7 @@ from itertools import groupby
 from math import cos, sin, tau
 from typing import TypeAlias
 
-from kvlab.game.sketches import Cable
+from kvlab.game.sketches import Cable, Heartbeats
 from kvlab.lab.drawing.canvas import Size
 from kvlab.lab.drawing.spans import Span
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, FAINT, TEXT, faded, node_color
@@ -28,9 +28,10 @@ LABEL_ON_DIAGONAL = 0.27
 CUT = Span("✗", BAD, bold=True)
 
 
-def draw(nodes: Sequence[str], cables: Sequence[Cable], room: Room) -> list[Line]:
+def draw(sketch: Heartbeats, room: Room) -> list[Line]:
     """Return the servers and their cables. One that you may cut shows its key."""
-    spots = _spots(tuple(nodes), (room.width, room.height))
+    nodes, cables = sketch.nodes, sketch.cables
+    spots = _spots(nodes, (room.width, room.height))
     cells: dict[Point, Span] = {}
     for cable in sorted(cables, key=lambda cable: cable.offer == room.chosen):
         if not cable.cut:
@@ -41,7 +42,9 @@ def draw(nodes: Sequence[str], cables: Sequence[Cable], room: Room) -> list[Line
     for cable in cables:
         _label(cells, cable, nodes, spots, room)
     for node, (x, y) in spots.items():
-        name = Span(node.center(NAME_COLUMNS), BACKGROUND, node_color(node), True)
+        offer = sketch.offers.get(node, "")
+        text = f"[{node}]" if offer else node.center(NAME_COLUMNS)
+        name = Span(text, BACKGROUND, node_color(node), True, offer)
         _put(cells, (int(x) - NAME_COLUMNS // 2, int(y)), name)
     return [_row(cells, y, room.width) for y in range(room.height)]
 

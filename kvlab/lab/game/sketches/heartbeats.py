@@ -52,7 +52,7 @@ def _with_cables(sketch: Heartbeats, room: Room) -> list[Line]:
         return table
     rows = min(room.height, left // 2 + 1)
     drawn, height = (
-        cables.draw(sketch.nodes, sketch.cables, room.sized(left - 1, rows)),
+        cables.draw(sketch, room.sized(left - 1, rows)),
         max(rows, len(table)),
     )
     return beside(in_the_middle(drawn, height), in_the_middle(table, height), left + 1)

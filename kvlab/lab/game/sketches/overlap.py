@@ -9,9 +9,9 @@ from itertools import product
 from kvlab.game.sketches import Overlap
 from kvlab.game.view import Card
 from kvlab.lab.drawing.spans import Span
-from kvlab.lab.drawing.theme import TEXT
+from kvlab.lab.drawing.theme import DIM, TEXT
 from kvlab.lab.game import servers
-from kvlab.lab.game.lines import Line, beside, blank, flowed
+from kvlab.lab.game.lines import Line, beside, blank, flowed, paragraph
 from kvlab.lab.game.room import Room
 from kvlab.lab.game.servers import LARGE_ROWS, Shelf
 from kvlab.lab.mechanisms import quorum_marks, quorum_rule
@@ -21,11 +21,14 @@ MARK_ROWS = 2
 
 
 def board(sketch: Overlap, cards: Sequence[Card], room: Room) -> list[Line]:
+    caption = paragraph(sketch.caption, room.width, DIM)
+    room = room.lower(len(caption))
     tables = (
         _table(sketch, cards, room, large=large, tight=tight)
         for large, tight in product((True, False), (False, True))
     )
-    return room.first_fit(tables) or _in_words(sketch, cards, room)
+    drawn = room.first_fit(tables) or _in_words(sketch, cards, room)
+    return [*drawn, *caption] if drawn else []
 
 
 def _table(sketch: Overlap, cards: Sequence[Card], room: Room, *, large: bool, tight: bool) -> list[Line]:
@@ -39,7 +42,7 @@ def _table(sketch: Overlap, cards: Sequence[Card], room: Room, *, large: bool, t
     if not shelf.suits or spare < 0:
         return []
     rows = shelf.card_rows(spare, LARGE_ROWS)
-    above = max(rows - 1, shelf.least_rows) - MARK_ROWS
+    above = len(shelf.cables(tight=tight)) + max(rows - 1, shelf.least_rows) - MARK_ROWS
     corner = (
         servers.servers(others, room.sized(LABEL_COLUMNS - 1, above), rows=servers.SMALL_ROWS)
         if others

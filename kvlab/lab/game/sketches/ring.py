@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from functools import lru_cache
+from itertools import groupby
 from typing import NamedTuple
 
 from rich.style import Style
@@ -18,7 +19,7 @@ from kvlab.lab.game.room import Room
 from kvlab.lab.mechanisms import ring_marks
 from kvlab.lab.mechanisms.ring_marks import FOLLOWED, LANES, NAMED_MAX
 from kvlab.lab.picture.circle import WHOLE, Circle
-from kvlab.lab.picture.shapes import Box, Labels
+from kvlab.lab.picture.shapes import Box, Labels, Point
 from kvlab.messages import NodeId, RingSpec
 
 SPARE = "○"
@@ -41,6 +42,7 @@ class Marks(NamedTuple):
     zones: tuple[tuple[str, str], ...]
     dead: frozenset[NodeId]
     carts: tuple[Cart, ...]
+    offers: tuple[tuple[str, str], ...]
 
 
 def is_crowded(sketch: Ring) -> bool:
@@ -55,7 +57,8 @@ def circles(sketch: Ring, room: Room) -> Iterator[tuple[list[Line], int]]:
         margin, share = CROWDED_MARGIN, CROWDED_SHARE
         named = tuple(token for cart in sketch.carts for token in _with_a_copy(cart))
     dead = frozenset(map(NodeId, sketch.dead))
-    marks = Marks(sketch.spec, named, sketch.spare, tuple(sketch.zones.items()), dead, sketch.carts)
+    zones, offers = tuple(sketch.zones.items()), tuple(sketch.offers.items())
+    marks = Marks(sketch.spec, named, sketch.spare, zones, dead, sketch.carts, offers)
     most = min(room.height - 2, int(share * room.width) // 2 - margin)
     for rows in range(most, ROWS_MIN - 1, -2):
         yield _drawn(marks, rows, margin, room.theme), 2 * (rows + margin)
@@ -71,7 +74,7 @@ def _drawn(marks: Marks, rows: int, margin: int, theme: Theme) -> list[Line]:
     canvas, ring = Canvas((2 * (rows + margin), rows + 2), theme), Circle(Box(margin, 1, 2 * rows, rows))
     ways = tuple(Arc(cart.place, (cart.walk[-1].place - cart.place) % 1) for cart in marks.carts if cart.walk)
     labels = ring_marks.band(canvas, ring, marks.spec, marks.dead, WHOLE)
-    _tokens(labels, ring, marks)
+    clicks = _tokens(labels, ring, marks)
     for cart in marks.carts:
         _cart(labels, ring, cart)
     for way in ways:
@@ -79,9 +82,11 @@ def _drawn(marks: Marks, rows: int, margin: int, theme: Theme) -> list[Line]:
     legend = [[Span(ring_marks.TOKEN, TEXT, bold=True), Span(" a token")], [FOLLOWED, Span(" a cart")]]
     if marks.spare:
         legend.append([Span(SPARE, TEXT, bold=True), Span(" if added")])
+    if clicks:
+        legend.append([Span("[ ]", TEXT, bold=True), Span(" click it")])
     if rows >= LEGEND_FROM:
         ring_marks.middle(labels, ring, legend, lower=-1)
-    return [[_span(segment.text, segment.style or Style()) for segment in row] for row in canvas.rows()]
+    return [_line(canvas, y, clicks) for y in range(canvas.height)]
 
 
 def _cart(labels: Labels, ring: Circle, cart: Cart) -> None:
@@ -96,21 +101,38 @@ def _cart(labels: Labels, ring: Circle, cart: Cart) -> None:
     labels.write((left, row, name) for row in free)
 
 
-def _tokens(labels: Labels, ring: Circle, marks: Marks) -> None:
-    """Draw them clockwise, so a label that has to move keeps its place in the order."""
+def _tokens(labels: Labels, ring: Circle, marks: Marks) -> dict[Point, str]:
+    """Draw them clockwise, so a label that has to move keeps its place. Return the offer of each cell."""
     chosen, zones = [token for cart in marks.carts for token in _with_a_copy(cart)], dict(marks.zones)
+    offers, clicks = dict(marks.offers), dict[Point, str]()
     for token in sorted([*marks.named, *marks.spare]):
-        place, node = token.place, NodeId(token.node)
+        node, written = NodeId(token.node), len(labels.taken)
         if token in marks.spare:
-            label = Span(f" +{node} ", node_color(node))
-            ring_marks.named_mark(labels, ring, place, Span(SPARE, TEXT, bold=True), label)
+            mark, label = Span(SPARE, TEXT, bold=True), Span(f" +{node} ", node_color(node))
         else:
             dead, zone = node in marks.dead, zones.get(node, "")
-            ring_marks.token(labels, ring, (place, node), dead=dead, chosen=token in chosen, zone=zone)
+            mark, label = ring_marks.token_spans(node, dead=dead, chosen=token in chosen, zone=zone)
+        if node in offers:
+            label = label._replace(text=f"[{label.text.strip()}]")
+        ring_marks.named_mark(labels, ring, token.place, mark, label)
+        if node in offers:
+            for box in labels.taken[written:]:
+                clicks |= {(x, box.y): offers[node] for x in range(box.x, box.right)}
+    return clicks
 
 
-def _span(text: str, style: Style) -> Span:
+def _line(canvas: Canvas, y: int, clicks: dict[Point, str]) -> Line:
+    """Join the cells of a row that have the same style and offer. Equal styles are the same object."""
+    chars, styles, line = canvas.chars[y], canvas.styles[y], []
+    for (_, offer), run in groupby(range(canvas.width), lambda x: (id(styles[x]), clicks.get((x, y), ""))):
+        columns = list(run)
+        line.append(_span("".join(chars[columns[0] : columns[-1] + 1]), styles[columns[0]], offer))
+    return line
+
+
+def _span(text: str, style: Style, offer: str) -> Span:
     """Return a span that its theme draws in this style."""
     if style.color and style.bgcolor:
-        return Span(text, style.color.name, style.bgcolor.name, bool(style.bold))
-    return Span(text, DIM if style.dim else TEXT, TEXT if style.reverse else BACKGROUND, bool(style.bold))
+        return Span(text, style.color.name, style.bgcolor.name, bool(style.bold), offer)
+    fg, bg = DIM if style.dim else TEXT, TEXT if style.reverse else BACKGROUND
+    return Span(text, fg, bg, bool(style.bold), offer)

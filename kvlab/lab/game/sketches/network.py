@@ -1,0 +1,30 @@
+"""The network above a shelf of cards, with a cable down to each. It's only drawn while one is cut."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from kvlab.game.view import Card
+from kvlab.lab.drawing.spans import Span
+from kvlab.lab.drawing.theme import ACCENT, BAD, TEXT
+from kvlab.lab.game.lines import Line, clickable, in_columns
+from kvlab.lab.picture.shapes import first_that_fits
+
+
+def draw(cards: Sequence[Card], pitch: int) -> list[Line]:
+    if not any(card.uplink.cut for card in cards):
+        return []
+    middle = pitch // 2
+    across = (f"{'─' * middle}┬".ljust(pitch, "─") * len(cards))[:-1]
+    name = first_that_fits(middle, "network ", "net ")
+    cables = [[_cable(card, middle, pitch - middle - 1)] for card in cards]
+    return [[Span(name), Span(across[len(name) :], TEXT)], *in_columns(cables, pitch)]
+
+
+def _cable(card: Card, left: int, right: int) -> Line:
+    """Return a cable with so many columns before it, and so many from it on."""
+    if not card.uplink.cut:
+        return [Span(" " * left), Span("│", TEXT)]
+    heal = first_that_fits(left, "click: Heal ", "[Heal] ") if card.uplink.offer else ""
+    cut = Span(first_that_fits(right, "✗ cut cable", "✗ cut"), BAD, bold=True)
+    return clickable([Span(heal.rjust(left), ACCENT), cut], card.uplink.offer)
