@@ -2,7 +2,7 @@
 import { onCircle } from "../figures/shapes.js";
 import { arrow, band, BAND, diamond, disc, lead, MARKED } from "../figures/tokens-drawing.js";
 import { escapeHtml } from "../text.js";
-import { element, fitted } from "./elements.js";
+import { buttonOver, element, fitted } from "./elements.js";
 import { drawGroup, drawServers } from "./servers.js";
 
 const LABEL = 18; // the radius of a token's label
