@@ -20,7 +20,7 @@ from kvlab.game.code import code_of
 from kvlab.game.game import Game, Position, ended_since, running_errands, sent_names
 from kvlab.game.level import Cure
 from kvlab.game.level.kinds import KINDS
-from kvlab.game.moves import Move, errands_on, message_line
+from kvlab.game.moves import Move, errands_on, message_line, moves_on
 from kvlab.game.picture import picture_of
 from kvlab.game.telling import ending, told, told_at_rest
 from kvlab.game.view import Code, Picture
@@ -119,6 +119,8 @@ def _again(
         if (same := next((one for one in errands_on(board) if one.label == move.label), None)) is None:
             return f"{move.label}? This time, {move.about.capitalize()} is still waiting.", []
         move = same
+    elif declared.about == "hashes":  # another timestamp is enough to change them
+        move = next((one for one in moves_on(board, []) if one.line == move.line), move)
     elif declared.needs == "stopped" and board.is_up(move.about):  # in the attack, it had stopped by itself
         return f"{move.label}? This time, it's still running.", []
     elif declared.needs == "running" and not declared.harms_cables and not board.is_up(move.about):
