@@ -67,10 +67,10 @@ def film_of_attack(attack: Attack, repair: Repair) -> Film:
 
 def _ending(name: str, replay: Replay) -> Ending:
     if replay.verdict.became is Became.BROKEN:
-        return Ending(f"{name} also works on your repair.", "Step back, and watch your lines.", True)
+        return Ending(f"{name} also works on your repair.", "Step back, and watch your lines.", "loss")
     if replay.verdict.became is not Became.HELD:
-        return Ending("This run doesn't show whether it works.", f"Why: {replay.verdict.sentence}.", False)
+        return Ending("This run doesn't show whether it works.", f"Why: {replay.verdict.sentence}.", "")
     text = "That was only one attack. The checks try more, and so can you."
     if replay.skipped:
         text = f"{replay.skipped} of its moves didn't fit your code. Another order of moves may still work."
-    return Ending(f"With your repair, {name.lower()} fails.", text, False)
+    return Ending(f"With your repair, {name.lower()} fails.", text, "" if replay.skipped else "win")

@@ -41,9 +41,9 @@ GAP = "(Some steps are left out.)"
 ANOTHER_WAY = Ending(
     "This time, the run went another way.",
     "Have you changed your file since the check? Or does your code loop over a set? Check it again.",
-    has_failed=False,
+    outcome="",
 )
-SURVIVED = Ending("Your code survives this day.", "All went as the check expects.", has_failed=False)
+SURVIVED = Ending("Your code survives this day.", "All went as the check expects.", outcome="win")
 
 
 def can_be_played(check: Check | None) -> bool:
@@ -90,7 +90,7 @@ def film_of_check(check: Check, file: Path, frame: View, starter: str, level: Le
         if findings.wrong is None and isinstance(findings.condition, Sees | HeldIs | KeysAre):
             pictures[-1] = _ending_at(str(findings.condition.node), pictures)
         text = f"Expected: {check.failure.expected}. {_origin(findings, pictures)}"
-        ending = Ending("Your code fails this check.", text.strip(), has_failed=True)
+        ending = Ending("Your code fails this check.", text.strip(), outcome="loss")
     return Film(frame, pictures, ending)
 
 

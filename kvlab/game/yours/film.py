@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from kvlab.game.view import Offer, Picture, View
+from kvlab.game.view import Offer, Outcome, Picture, View
 
 NEXT, LAST, RESUME = "next", "last", "resume"
 """The ids of a film's offers. The one who shows the film knows where RESUME leads."""
@@ -18,7 +18,8 @@ class Ending(NamedTuple):
 
     banner: str
     text: str
-    has_failed: bool
+    outcome: Outcome
+    """"": the run shows neither that your code works, nor that it fails."""
 
 
 class Film:
@@ -35,9 +36,13 @@ class Film:
         view = replace(frame, picture=self._pictures[self._place], moves=self._place, tools=tools)
         if self._place < steps:
             offers = Offer(NEXT, "Next step"), Offer(LAST, "Go to the end"), *frame.offers
-            return replace(view, banner=f"{frame.banner}: step {self._place} of {steps}", offers=offers)
-        banner, text, has_failed = self._ending
-        return replace(view, phase="failed" if has_failed else frame.phase, banner=banner, text=text)
+            banner = f"{frame.banner}: step {self._place} of {steps}"
+            return replace(view, banner=banner, offers=offers, main=NEXT)
+        banner, text, outcome = self._ending
+        view = replace(view, banner=banner, text=text, outcome=outcome)
+        main = next((offer.id for offer in frame.offers if offer.id != RESUME), "")
+        phase = "failed" if outcome == "loss" else frame.phase
+        return replace(view, phase=phase, main=main, is_finished=not main)
 
     def choose(self, offer: str) -> None:
         """Go to another step. Any other id does nothing."""

@@ -45,6 +45,7 @@ class OwnPlay(Play):
             return replace(view, whose="kvlab's")
         view = replace(view, whose=self._whose)
         if error:
+            view = replace(view, outcome="loss", main="back", is_finished=False)
             return replace(view, phase="failed", banner="Your code has an error.", text=error, saved="")
         return view
 

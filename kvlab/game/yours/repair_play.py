@@ -72,7 +72,8 @@ class RepairPlay:
             return replace(view, code=self._yours[0].code(), tools=(*tools, Offer(MINE, "Original")))
         view = replace(view, whose=which_of_ours(view), tools=(*view.tools, Offer(MINE, "My code")))
         if view.phase == "won" and self.has_repair():
-            return replace(view, offers=(Offer(ATTACK, TRY_ATTACK), *view.offers))
+            offers = Offer(ATTACK, TRY_ATTACK), *view.offers
+            return replace(view, offers=offers, main=ATTACK, is_finished=False)
         return view
 
     def choose(self, offer: str) -> None:
@@ -89,7 +90,7 @@ class RepairPlay:
             self._film.choose(offer)
         elif offer == MINE:
             self.show(yours=self._play is self.starter)
-        elif offer == ATTACK and view.defense is None:
+        elif offer == ATTACK:
             self.try_attack()
         elif self._play is not self.starter and self._is_outdated():
             self._try(self._reload)
