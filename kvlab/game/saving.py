@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 
 from kvlab.course.exercises import Exercise
+from kvlab.course.released import given_files
 from kvlab.course.workspace import Workspace, free_name
 from kvlab.errors import UserError
 
@@ -12,18 +13,16 @@ FILE = "break.scenario"
 
 
 def save_win(workspace: Workspace, chapter: Exercise, scenario: str) -> str:
-    """Keep a backup of the file that was there. Return a sentence. Raises UserError or OSError."""
+    """Back up the old file, unless it's the starter. Return a sentence. Raises UserError or OSError."""
     workspace.noted()  # a progress file with a mistake stops this before any file has changed
     target, data = workspace.existing_folder(chapter) / FILE, scenario.encode()
     if not target.parent.is_dir():
         raise UserError(f"your workspace doesn't have {chapter.label}. `kvlab reset {chapter.key}` adds it")
-    said = f"Saved as {target.relative_to(workspace.folder).as_posix()}."
-    if target.exists() and (before := target.read_bytes()) != data:
-        backup = free_name(target)
-        backup.write_bytes(before)
-        said += f" What that file had is now in {backup.name}."
+    starter = dict(given_files(chapter)).get(FILE, "").encode()
+    if target.exists() and (before := target.read_bytes()) not in (data, starter):
+        free_name(target).write_bytes(before)
     part = target.with_suffix(f".{os.getpid()}.part")
     part.write_bytes(data)
     part.replace(target)  # in one step, so an interrupted write can't damage the file
     workspace.note(chapter.key, "break", FILE)
-    return said
+    return f"Saved as {target.relative_to(workspace.folder).as_posix()}."

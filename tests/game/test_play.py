@@ -221,7 +221,7 @@ def test_win_becomes_the_scenario_and_keeps_a_backup(tmp_path):
     file.write_bytes(b"# mine \xff\r\n")
     play = begun(1, on_win=partial(save_win, mine, chapter(1)))
     saved = "Saved as chapters/01_hashmap/break.scenario."
-    assert pick(play, *WIN).saved == f"{saved} What that file had is now in break.1.bak."
+    assert pick(play, *WIN).saved == saved
     assert file.with_name("break.1.bak").read_bytes() == b"# mine \xff\r\n"
     assert (file.read_text(), mine.done()[1, "break"]) == (play.game.scenario(), "break.scenario")
     assert pick(play, "Play again", *WIN).saved == saved
