@@ -23,6 +23,7 @@ from kvlab.game.yours.check_play import CheckPlay
 from kvlab.game.yours.failure import check_to_play
 from kvlab.game.yours.repair import text_in
 from kvlab.game.yours.repair_play import RepairPlay
+from kvlab.lab.game.checkpoints import Checkpoints
 from kvlab.lab.game.levels import SKIP, Levels
 from kvlab.lab.game.plain import play_plain
 from kvlab.lab.game.yours import Begin, Yours
@@ -43,8 +44,10 @@ def play_level(
 ) -> bool:
     """Play until you quit. Returns whether you have won."""
     you, yours = reader_in(mine), yours or Yours.of_case(of, mine)
+    # The numbers in a pipe are meant for a new game, and must not replace the one that you play by hand.
+    checkpoints = Checkpoints(lambda: you.mine) if sys.stdin and sys.stdin.isatty() else None
     with contextlib.closing(
-        Levels(of, you.save_win, lambda: you.noted, second=second, yours=yours)
+        Levels(of, you.save_win, lambda: you.noted, second=second, yours=yours, checkpoints=checkpoints)
     ) as levels:
         if begin is not None:
             levels.begin(begin)

@@ -148,30 +148,6 @@ class Mark(msgspec.Struct, frozen=True):
     words: str
 
 
-class Dial(msgspec.Struct, frozen=True):
-    """One setting that the defender chooses."""
-
-    name: str
-    options: tuple[Offer, ...]
-    """Each one's id sets it. A numbered list has only one offer for a dial, which turns it to the next."""
-    chosen: int
-    means: str = ""
-    """What it decides, in a few words."""
-
-
-class Tried(msgspec.Struct, frozen=True):
-    """A row of the defender's table."""
-
-    settings: str
-    marks: tuple[Mark, ...]
-    """One for each wish."""
-    price: tuple[str, ...]
-    """One for each of the table's `prices`."""
-    is_chosen: bool = False
-    options: tuple[str, ...] = ()
-    """The settings again, for a table with a column for each dial."""
-
-
 class FaultModel(msgspec.Struct, frozen=True):
     """What kvlab may do against one requirement. No screen shows a result without it."""
 

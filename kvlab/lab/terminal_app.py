@@ -71,6 +71,7 @@ class TerminalApp(App[T]):
     def __init__(self) -> None:
         super().__init__()
         self.failure: BaseException | None = None  # the unexpected error that ended it, if one did
+        self.slow_motion = True  # False: nothing on the screen moves by itself
         self._tasks: set[asyncio.Task[None]] = set()
         self._lending: asyncio.Task[None] | None = None  # the last time that an editor got the terminal
         if sys.platform != "emscripten":

@@ -9,8 +9,9 @@ from kvlab.game.sketches import Clocks, Heartbeats, Hints, Overlap, Ring, Trees
 from kvlab.game.view import Picture
 from kvlab.lab.drawing import font
 from kvlab.lab.drawing.theme import Theme
-from kvlab.lab.game.body import TOO_SMALL
+from kvlab.lab.game import cursor
 from kvlab.lab.game.compose import Focus, compose
+from kvlab.lab.game.levels import short_title, shown_tools
 from kvlab.lab.game.room import keys_of
 from tests.lab.playing import guided_views
 
@@ -44,7 +45,7 @@ def busiest(number, second=False):
 
 
 def draw(view, size=SMALLEST, theme=None, chosen=None, **focus):
-    return compose(view, size, theme or Theme(), Focus(chosen or view.offers[0].id, **focus))
+    return compose(view, size, theme or Theme(), Focus(chosen or cursor.start(view), **focus))
 
 
 def words(*texts):
@@ -71,13 +72,14 @@ def check_whole(view, size, theme=None):
         picture = Picture((), (), "")
     rows = drawn.canvas.text()
     screen = "\n".join(rows)
-    assert TOO_SMALL not in screen, screen
+    assert "A part is hidden" not in screen, screen
     assert picture.sketch is None or re.search(SIGNS_OF[type(picture.sketch)], screen), screen
-    title = view.title.split(": ", 1)[-1] if view.whose else view.title
+    title = view.title if view.title in rows[0] else short_title(view.title)
     prose = [title, view.whose, view.banner, view.text, view.saved, view.notice, view.hint]
     prose += [] if drawn.canvas.theme.blocks and size != SMALLEST else [view.goal]
     if not (view.banner or view.hint or view.notice):
         prose.append(view.rule)
+    prose += [model.words for model in view.fault_models]
     has_moves = view.par and view.phase not in ("cure", "defending", "searching")
     texts = [*prose, picture.said, picture.broken, f"moves {view.moves} par {view.par}" if has_moves else ""]
     texts += [] if view.defense is None else _texts_on_the_desk(view.defense)
@@ -89,14 +91,16 @@ def check_whole(view, size, theme=None):
     if size == SMALLEST:
         assert all(" ".join(text.split()) in " ".join(screen.split()) for text in prose), screen
     _check_offers(view, drawn)
-    assert all(tool.label in rows[-1] and tool.label in clickable(drawn, tool.id) for tool in view.tools)
+    assert all(
+        tool.label in rows[-1] and tool.label in clickable(drawn, tool.id) for tool in shown_tools(view)
+    )
 
 
 def _texts_on_the_desk(defense):
-    texts = [*defense.wishes, *defense.prices]
-    for dial in defense.dials:
-        texts += [dial.name, dial.means, *(option.label for option in dial.options)]
-    return [*texts, *(price for tried in defense.table if tried.is_chosen for price in tried.price)]
+    texts = [*defense.columns, *(row.label for row in defense.rows)]
+    for cell in (cell for row in defense.rows for cell in row.cells):
+        texts += [cell.mark.words if cell.mark else "try", *(cell.price if cell.is_chosen else ())]
+    return texts
 
 
 def _texts_of(card, sketch, drawn):

@@ -7,7 +7,7 @@ from random import Random
 from kvlab.course.exercises import exercise
 from kvlab.game.level import level_of
 from kvlab.game.play import Play
-from kvlab.lab.game.levels import EXITS, NEXT_LEVEL, SECOND_LEVEL, Levels
+from kvlab.lab.game.levels import EXITS, SECOND_LEVEL, Levels
 from kvlab.lab.game.room import OFFER_KEYS
 from kvlab.lab.path.reader import NOT_KEPT
 
@@ -46,6 +46,19 @@ def solved_views(number, second=False):
     return views
 
 
+def after(levels, *offers):
+    """Choose each offer, and let kvlab finish its searches. Returns the view."""
+    for offer in offers:
+        levels.choose(offer)
+        while levels.view().phase == "searching":
+            levels.work()
+    return levels.view()
+
+
+def win(levels, second=False):
+    return after(levels, *(offer for offer, _ in solution(levels.chapter.key, second)))
+
+
 def _to_the_last_step(levels):
     yield (view := levels.view())
     while "next" in [offer.id for offer in view.offers]:
@@ -64,6 +77,8 @@ def guided_views(number, second=False):
             if not hints:  # a cure never shows one
                 levels.choose("cure")
                 yield from _to_the_last_step(levels)
+                if levels.view().defense is not None:
+                    levels.choose("undo")
             levels.choose("again")
             if hints:
                 levels.choose("hint")  # the one that the win has closed comes first
@@ -77,5 +92,5 @@ def random_views(number, seed, choices=40, second=False):
     with opened(number, second) as levels:
         for _ in range(choices):
             yield (view := levels.view())
-            offers = [offer.id for offer in view.offers if offer.id not in (NEXT_LEVEL, SECOND_LEVEL, *EXITS)]
-            levels.choose("hint" if random.random() < 0.08 else random.choice(offers))
+            offers = [offer.id for offer in view.offers if offer.id not in (SECOND_LEVEL, *EXITS)]
+            levels.choose("hint" if random.random() < 0.08 else random.choice(offers or ["undo"]))

@@ -112,6 +112,7 @@ def test_screen_says_whose_code_runs_and_marks_your_lines():
             check_whole(levels.view(), SMALLEST)
             screens.append(draw(levels.view()).canvas.text())
     assert ["Code: the original" in rows[0] for rows in screens] == [True, False, True]
+    assert all("Chapter 1" in rows[0] for rows in screens)
     assert "Code: your repair" in screens[1][0]
     assert [f"20+    async {PUT}" in "".join(rows) for rows in screens] == [False, True, False]
 
@@ -133,7 +134,7 @@ def test_book_leads_from_the_lesson_through_the_game_and_the_repair_back_to_the_
         await click_on(pilot, app, "Open the case")
         await shows(pilot, app, "Lettuce is a Java library")
         await pilot.press("slash", *"Play the game", "enter", "enter")
-        await shows(pilot, app, "Repair - The cache that stayed old")
+        await shows(pilot, app, "Chapter 1: The cache that stayed old")
         await pilot.press(*digits(case.key), "enter")
         await shows(pilot, app, "check 2 of 5")
         assert "engineers" not in text(app)

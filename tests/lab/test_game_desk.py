@@ -2,35 +2,33 @@
 
 import io
 import signal
-from itertools import product
+from functools import reduce
 
 import pytest
 from msgspec.structs import replace
 
-from kvlab.course.exercises import exercise
-from kvlab.game.level import level_of
-from kvlab.game.view import Defending, Dial, Mark, Offer, Picture, Tried, View
+from kvlab.game.view import Cell, Defending, FaultModel, GridRow, Mark, Offer, Picture, View
 from kvlab.lab.drawing.theme import Theme
-from kvlab.lab.game.compose import Focus, compose
-from kvlab.lab.game.levels import Levels
-from kvlab.lab.game.plain import described, play_plain
+from kvlab.lab.game import cursor
+from kvlab.lab.game.levels import GO_ON, SECOND_LEVEL, shown_tools
+from kvlab.lab.game.plain import chosen, described, play_plain
+from tests.lab.game_layout import SMALLEST, check_whole, clickable, draw
+from tests.lab.playing import after, opened, win
 
-MARKS = (Mark("broken", "old cart in 5 moves"), Mark("held", "no attack"), Mark("open", "none found yet"))
-WISHES = ("No old cart", "The shop is open with one server dead")
+MARKS = (Mark("broken", "old cart"), Mark("held", "no attack"), Mark("open", "none yet"), None)
+FAULTS = "one write, then one read; messages in any order; " * 4 + "no other fault"
 
 
-def a_view(rows, chosen=0, dials=2):
-    table = []
-    for at in range(rows):
-        w, r = str(at // 3 + 1), str(at % 3 + 1)
-        marks, price = (MARKS[at % 3], MARKS[1]), ("3", "12", f"{at}.5 ms")
-        table.append(Tried(f"W = {w}, R = {r}", marks, price, at == chosen, (w, r, "3")[:dials]))
-    options = {name: tuple(Offer(f"set {name} = {one}", one) for one in "123") for name in "WRN"[:dials]}
-    defense = Defending(
-        wishes=WISHES,
-        prices=("copies", "messages", "waiting"),
-        dials=tuple(Dial(name, its, 1, "replicas take part") for name, its in options.items()),
-        table=tuple(table),
+def a_view(rows=3, columns=3):
+    def cell(w, r):
+        mark = MARKS[(w + r) % 4]
+        price = ("4 copies", f"write {w}.{r} ms") if mark else ()
+        return Cell(Offer(f"{w} {r}", f"W = {w}, R = {r}"), mark, price, (w, r) == (1, 0))
+
+    grid = Defending(
+        columns=tuple(f"R = {r}" for r in range(columns)) if columns > 1 else ("",),
+        rows=tuple(GridRow(f"W = {w}", tuple(cell(w, r) for r in range(columns))) for w in range(rows)),
+        legend="W: replicas that confirm.",
     )
     return View(
         title="Chapter 5",
@@ -40,97 +38,114 @@ def a_view(rows, chosen=0, dials=2):
         picture=Picture((), (), "An old sentence."),
         moves=4,
         par=5,
-        defense=defense,
-        banner="Now you defend.",
-        text="Choose your settings. Then your own attack runs again, and kvlab looks for another one.",
-        offers=(Offer("attack", "Let kvlab attack"), *(Offer(name, f"Set {name} = 3") for name in options)),
+        defense=grid,
+        fault_models=(FaultModel("No old cart", FAULTS, MARKS[1]), FaultModel("Open", FAULTS)),
+        banner="The result.",
+        text="Choose a setting.",
+        offers=(Offer("watch", "Watch that attack"), Offer("fill", "Fill the grid")),
     )
 
 
-def drawn(view, size=(80, 24), *, ascii=False):
-    return compose(view, size, Theme(color=False, ascii=ascii), Focus("attack"))
+def text(*arguments, **options):
+    return " ".join(" ".join(draw(*arguments, **options).canvas.text()).split())
 
 
-def text(view, size=(80, 24), *, ascii=False):
-    return "\n".join(drawn(view, size, ascii=ascii).canvas.text())
+@pytest.mark.long
+@pytest.mark.parametrize("size", [SMALLEST, (120, 40)])
+@pytest.mark.parametrize("shape", [(3, 3), (3, 1), (6, 6), (12, 3), (36, 1)])
+def test_each_cell_shows_its_mark_and_its_price_with_the_fault_models(shape, size):
+    view = a_view(*shape)
+    for cell in cursor.cells_of(view)[::5]:
+        screen = text(view, size, chosen=cell.offer.id)
+        assert "▶" in clickable(draw(view, size, chosen=cell.offer.id), cell.offer.id)
+        assert all(part in screen for part in (*cell.price, cell.mark.words if cell.mark else "try"))
+        assert f"What kvlab may do: ✓ No old cart: {FAULTS}. · Open: {FAULTS}." in screen
+        assert view.goal in screen
 
 
-@pytest.mark.parametrize(("size", "dials", "rows"), [*product([(80, 24), (120, 40)], (1, 3), (0, 9))])
-def test_the_desk_shows_all_rows_and_no_moves(size, dials, rows):
-    screen = text(a_view(rows, dials=dials), size)
-    for part in (
-        "Your boss wants both.",
-        "replicas take part",
-        "Now you defend.",
-        "Let kvlab attack",
-        "waiting",
-    ):
-        assert part in screen
-    assert [f"{at}.5 ms" in screen for at in range(rows)] == [True] * rows
-    assert "par 5" not in screen
-    assert "An old sentence" not in screen
-    assert ("Nothing tried yet" in screen) is (rows == 0)
+def test_a_large_window_has_all_prices_and_the_legend():
+    view = a_view()
+    drawn = draw(view, (120, 40))
+    assert all(", ".join(cell.price) in clickable(drawn, cell.offer.id) for cell in cursor.cells_of(view))
+    assert view.defense.legend in text(view, (120, 40))
 
 
-def test_without_color_and_unicode_each_mark_and_each_choice_has_its_sign():
-    lines = [" ".join(line.split()) for line in text(a_view(3, chosen=1), (120, 40), ascii=True).splitlines()]
-    assert "W o 1 * 2 o 3 replicas take part" in lines
-    assert "1 1 X old cart in 5 moves + no attack 3 12 0.5 ms" in lines
-    assert "> 1 2 + no attack + no attack 3 12 1.5 ms" in lines
-    assert "1 3 ? none found yet + no attack 3 12 2.5 ms" in lines
+def test_a_long_grid_counts_the_rows_that_it_leaves_out():
+    screen = text(a_view(36, 1), chosen="20 0")
+    shown = [w for w in range(36) if f"W = {w} " in screen]
+    assert f"{shown[0]} more above, {35 - shown[-1]} more below" in screen
 
 
-@pytest.mark.parametrize("chosen", [0, 13, 26])
-def test_a_long_table_keeps_the_chosen_row_and_counts_the_others(chosen):
-    lines = text(a_view(27, chosen)).splitlines()
-    shown = [at for at in range(27) if any(f" {at}.5 ms" in line for line in lines)]
-    (counts,) = [line for line in lines if " more " in line]
-    assert any(line.startswith(" ▶ ") and f" {chosen}.5 ms" in line for line in lines)
-    assert (f"{shown[0]} more above" in counts) is (shown[0] > 0)
-    assert (f"{26 - shown[-1]} more below" in counts) is (shown[-1] < 26)
+@pytest.mark.parametrize(("outcome", "sign"), [("win", "+"), ("loss", "X")])
+def test_marks_and_outcomes_need_neither_color_nor_unicode(outcome, sign):
+    screen = text(replace(a_view(), outcome=outcome), theme=Theme(color=False, ascii=True))
+    assert "W = 0 X old cart + no attack ? none yet W = 1 > + no attack < ? none yet try" in screen
+    assert f"{sign} The result." in screen
 
 
 @pytest.mark.parametrize("size", [(60, 20), (40, 24), (30, 12), (20, 8)])
-def test_a_small_window_keeps_the_offers(size):
-    assert "attack" in {offer for *_, offer in drawn(a_view(9), size).places}
+def test_a_small_window_keeps_the_offers_and_has_no_result_without_its_fault_models(size):
+    assert clickable(draw(a_view(), size), "watch")
+    assert "no attack" not in text(a_view(), size) or text(a_view(), size).count(FAULTS) == 2
 
 
-def test_a_click_on_an_option_chooses_it():
-    screen = drawn(a_view(0))
-    y, line = next((y, line) for y, line in enumerate(screen.canvas.text()) if line.startswith(" R "))
-    assert [screen.offer_at(line.index(label), y) for label in "13"] == ["set R = 1", "set R = 3"]
+@pytest.mark.parametrize(
+    ("arrows", "end"),
+    [
+        ("up up left", "0 0"),
+        ("right right right down", "2 2"),
+        ("right down down down", "watch"),
+        ("down down right", "fill"),
+        ("down down up", "2 0"),
+    ],
+)
+def test_the_arrows_stop_at_the_edges_and_reach_the_offers(arrows, end):
+    view = a_view()
+    assert reduce(lambda at, arrow: cursor.moved(view, at, arrow), arrows.split(), cursor.start(view)) == end
 
 
-def test_plain_words_have_the_table_but_not_after_each_turn_of_a_dial():
-    view = a_view(1)
-    row = (
-        "  W = 1, R = 1. No old cart: old cart in 5 moves. The shop is open with one server dead: no attack. "
-        "The price: copies: 3, messages: 12, waiting: 0.5 ms."
-    )
-    attack = replace(view, defense=None, phase="cure", goal="kvlab attacks.")
-    lines = [*described(view, attack)]
-    assert {"Goal: Your boss wants both.", row, "  W = 2 (replicas take part). It can be 1, 2 or 3."} < {
-        *lines
-    }
-    assert not any("Moves" in line or "An old sentence" in line for line in lines)
-    assert not any("Moves" in line for line in described(attack))
-    assert row not in described(view, view)
-    assert row in described(view, a_view(0))
+def test_the_list_numbers_the_cells_and_repeats_the_fault_models():
+    view = a_view()
+    assert {
+        "  1. W = 0, R = 0: broken (old cart). The price: 4 copies, write 0.0 ms.",
+        "  6. W = 1, R = 2: not tried yet.",
+        "  10. Watch that attack",
+        f'What kvlab may do against "No old cart": {FAULTS}. Result: no attack.',
+    } < set(described(view, view))
+    assert [chosen(view, line) for line in ("6", "10")] == ["1 2", "watch"]
+
+
+def test_a_win_has_one_main_action_and_says_nothing_twice():
+    with opened(5) as levels:
+        view = win(levels)
+    assert (view.main, [offer.id for offer in view.offers]) == ("cure", ["cure", SECOND_LEVEL])
+    assert [tool.label for tool in shown_tools(view)] == ["Undo", "Start again", "Skip to Build"]
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("number", [2, 4, 5, 7, 8])
+def test_nothing_is_cut_on_the_way_through_a_defense(number):
+    with opened(number) as levels:
+        view = win(levels)
+        while not view.is_finished:
+            assert GO_ON not in [offer.id for offer in view.offers]
+            untried = [cell.offer.id for cell in cursor.cells_of(view) if cell.mark is None]
+            view = after(levels, view.main or untried[len(untried) // 2 - 1])
+            check_whole(view, SMALLEST)
+            assert view.leads_to != "5b" or view.offers[-1].id == SECOND_LEVEL
+        assert view.main == view.offers[0].id == GO_ON
+        for size in (SMALLEST, (120, 40)):
+            check_whole(after(levels, "defend"), size)
 
 
 def test_ctrl_c_stops_a_plain_search_and_the_game_goes_on(monkeypatch):
-    levels, out = Levels(exercise(5), lambda *_: ""), io.StringIO()
-    for line in level_of(exercise(5)).solution:
-        levels.choose(line)
-    for offer in ("cure", "attack"):
-        levels.choose(offer)
-    number = [offer.id for offer in levels.view().offers].index("defend") + 1
-    handler = signal.getsignal(signal.SIGINT)
-    monkeypatch.setattr(levels, "work", lambda: signal.raise_signal(signal.SIGINT))
-    play_plain(levels, io.StringIO(f"{number}\n2\nq\n"), out)
+    out, handler = io.StringIO(), signal.getsignal(signal.SIGINT)
+    with opened(5) as levels:
+        win(levels)
+        monkeypatch.setattr(levels, "work", lambda: signal.raise_signal(signal.SIGINT))
+        play_plain(levels, io.StringIO("1\nq\n"), out)
     said = " ".join(out.getvalue().split())
     assert "Ctrl-C stops the search. " in said
     assert "You have stopped the search" in said
     assert said.endswith("Your choice: q")
     assert signal.getsignal(signal.SIGINT) is handler
-    levels.close()

@@ -44,10 +44,10 @@ def test_each_level_can_be_won_with_numbers_and_without_a_terminal(number):
 
 def test_a_win_counts_as_a_typed_one(mine):
     file = mine.chapter_folder(chapter(5)) / "break.scenario"
-    starter, before = file.read_text(), kvlab("progress").stdout
+    before = kvlab("progress").stdout
     done = kvlab("break", 5, "--play", "--plain", typed=digits(5))
     assert (done.exit_code, "Saved as chapters/05_quorum/break.scenario" in done.stdout) == (0, True)
-    assert [backup.read_text() for backup in file.parent.glob("break*bak*")] == [starter]
+    assert not list(file.parent.glob("break*bak*")), "the starter needs no backup"
     assert (5, "break") in mine.done()
     after = kvlab("progress").stdout
     assert after != before
@@ -115,16 +115,22 @@ def test_the_tools_have_letters_and_an_empty_line_repeats_everything():
     assert all(words in repeated for words in ("Chapter 1, step 2 of 4", "Servers:", "Tip 1 of 3"))
 
 
-def test_after_a_win_the_first_choice_leads_through_the_defense_to_the_next_step():
-    done = kvlab("break", 1, "--play", typed=[*digits(1), "1", "2", *["1"] * 15])
-    news = ["your attack fails", "kvlab found no attack", "step 3 of 4): kvlab watch mydb-1"]
+def test_after_a_win_the_first_choice_leads_through_the_cure_to_the_next_step():
+    done = kvlab("break", 1, "--play", typed=[*digits(1), "1", "1"])
+    news = ["step 0 of", "step 1 of", "step 2 of", "your attack fails", "step 3 of 4): kvlab watch mydb-1"]
     assert sorted(news, key=done.stdout.index) == news
     assert done.exit_code == 0
 
 
+def test_a_step_back_waits_for_you():
+    done = kvlab("break", 1, "--play", typed=[*digits(1), "1", "u", "u", "1"])
+    assert done.stdout.count("your attack fails") == 1
+    assert done.stdout.count("1. Next step") == 3
+
+
 def test_the_last_level_has_no_next_one():
     last = max(chapters())
-    assert "Next level" not in kvlab("break", last, "--play", typed=digits(last)).stdout
+    assert "Next level" not in kvlab("break", last, "--play", typed=[*digits(last), "1"]).stdout
 
 
 def test_ctrl_c_ends_the_list_and_keeps_the_win():

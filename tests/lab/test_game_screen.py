@@ -4,6 +4,7 @@ import asyncio
 import sys
 
 import pytest
+from msgspec.structs import replace
 from textual.events import MouseDown, MouseUp
 
 from kvlab.course import workspace
@@ -11,9 +12,10 @@ from kvlab.course.path import Step, Stop
 from kvlab.course.progress import state
 from kvlab.lab.book.links import BeginStep, OpenPage, PlayLevel, UseFolder
 from kvlab.lab.drawing.theme import Theme
+from kvlab.lab.game.autoplay import Autoplay
 from kvlab.lab.game.screen import GameApp, GameScreen
 from tests.lab.pilot import click_on, lab, shows, sim, text
-from tests.lab.playing import digits, opened
+from tests.lab.playing import after, digits, opened, win
 from tests.lab.tmux import check_terminal
 
 
@@ -47,7 +49,7 @@ def test_digits_win_a_level_and_n_goes_to_the_next():
         await pilot.press("n")
         await shows(pilot, app, "That key does nothing")
         await pilot.press(*digits(4))
-        await shows(pilot, app, "You broke it", "n Next level", "isn't saved")
+        await shows(pilot, app, "You broke it", "s Skip to Build", "isn't saved")
         await pilot.press("n")
         await shows(pilot, app, "Chapter 5, step 2 of ", "moves 0")
         assert "Next level" not in text(app)
@@ -55,53 +57,89 @@ def test_digits_win_a_level_and_n_goes_to_the_next():
     game(4, play)
 
 
-def test_undo_leads_from_the_defense_back_to_your_win():
+@pytest.mark.long
+def test_the_arrows_and_the_mouse_try_a_cell_and_undo_leads_back_to_your_win():
     async def play(pilot, app):
-        await pilot.press(*digits(1), "1")
-        await shows(pilot, app, "Now you defend")
-        await pilot.press("u")
-        await shows(pilot, app, "You broke it")
-        assert app.return_code is None
+        await pilot.press(*digits(5), "enter")
+        await shows(pilot, app, "✗ With W = 1, R = 2")
+        await pilot.press("left", "enter")
+        await shows(pilot, app, "W = 1, R = 1: step 0")
+        await pilot.press("2", "enter")
+        await click_on(pilot, app, "try")
+        await shows(pilot, app, "W = 3, R = 1: step 0")
+        await pilot.press("3", "u")
+        await shows(pilot, app, "✓ You broke it")
 
-    game(1, play)
+    game(5, play)
 
 
-def test_search_runs_by_itself_and_enter_leads_on_when_it_finds_nothing():
+@pytest.mark.long
+def test_enter_doesnt_repeat_an_attack_that_has_worked_and_asks_before_it_skips():
     async def play(pilot, app):
-        await pilot.press(*digits(1), "enter", "2", "1", "2")
-        await shows(pilot, app, "kvlab found no attack")
-        await pilot.press("enter")
+        await pilot.press(*digits(2), "enter")
+        for words in ("What kvlab may do", "Choose another one", "To skip the defense"):
+            await shows(pilot, app, words)
+            await pilot.press("enter")
+        assert app.return_value == "skip"
+
+    game(2, play)
+
+
+def test_esc_stops_the_search(monkeypatch):
+    monkeypatch.setattr("kvlab.lab.game.levels.Levels.work", lambda _: None)  # so it never ends
+
+    async def play(pilot, app):
+        await pilot.press(*digits(2), "enter", "1", "enter")
+        await shows(pilot, app, "0 positions so far")
+        await pilot.press("escape")
+        await shows(pilot, app, "You have stopped the search")
+
+    game(2, play)
+
+
+@pytest.mark.long
+def test_a_cure_pauses_steps_and_plays_to_its_end_where_a_late_press_does_nothing(monkeypatch):
+    async def play(pilot, app):
+        await pilot.press(*digits(1), "enter", "left")
+        await shows(pilot, app, "step 0 of", "Space Pause")
+        await pilot.press("space")
+        await shows(pilot, app, "step 0 of", "Space Play")
+        await pilot.press("space", "right", "right", "left")
+        await shows(pilot, app, "step 1 of", "Space Play")
+        for name, seconds in (("LOOK_S", 0.001), ("WORD_S", 0), ("LATE_S", 3600)):
+            monkeypatch.setattr(f"kvlab.lab.game.autoplay.{name}", seconds)
+        await click_on(pilot, app, "Play")
+        await shows(pilot, app, "your attack fails", "▶ 1 Next: Build")
+        await pilot.press("enter", "space", "1", "right")
+        await click_on(pilot, app, "Next: Build")
+        assert app.return_value is None
+        await pilot.press("down", "up", "enter")
         assert app.return_value == "go on"
 
     game(1, play)
 
 
-def test_enter_doesnt_repeat_an_attack_that_has_worked_and_asks_before_it_skips():
-    async def play(pilot, app):
-        await pilot.press(*digits(1), "enter", "enter", "2")
-        await shows(pilot, app, "kvlab's attack")
-        await pilot.press("2")
-        for words in ("Change one: press its number", "To skip the defense"):
-            await pilot.press("enter")
-            await shows(pilot, app, words)
-        await pilot.press("enter")
-        assert app.return_value == "skip"
-
-    game(1, play)
+def test_a_step_stays_until_its_sentence_is_read_unless_nothing_may_move():
+    with opened(1) as levels:
+        won, step = win(levels), after(levels, "cure")
+    longer = replace(step, picture=replace(step.picture, said=f"{step.picture.said} And more."))
+    on, off = Autoplay(is_on=True), Autoplay(is_on=False)
+    assert on.delay_s(step) < on.delay_s(longer)
+    assert on.delay_s(won) is off.delay_s(step) is None
+    off.note_choice("cure")
+    assert off.delay_s(step) is None
 
 
-def test_esc_stops_the_search(monkeypatch):
-    monkeypatch.setattr("kvlab.game.defense.trial.POSITIONS_PER_STEP", 0)  # so it never ends
-
-    async def play(pilot, app):
-        await pilot.press(*digits(1), "enter", "1", "2")
-        await shows(pilot, app, "0 positions so far")
-        await pilot.press("1", "enter")
-        await shows(pilot, app, "0 positions so far")
-        await pilot.press("escape")
-        await shows(pilot, app, "You have stopped the search")
-
-    game(1, play)
+@pytest.mark.processes
+def test_a_game_goes_on_after_ctrl_c(terminal):
+    terminal.start("1", "--play", name="break")
+    terminal.shows("moves 0")
+    terminal.press("1")
+    terminal.shows("moves 1")
+    terminal.press("C-c")
+    terminal.shows("ended=1")
+    terminal.tmux("respawn-pane", "-k")
+    terminal.shows("moves 1", "as you left it")
 
 
 def test_q_ends_the_game():
@@ -260,6 +298,10 @@ def test_esc_comes_back_to_the_same_place_and_the_game_waits():
         await shows(pilot, app, "Esc chapters")
         app.book.follow(PlayLevel(2))
         await shows(pilot, app, "Chapter 2, step 2 of ", "moves 0")
+        await pilot.press("escape")
+        await shows(pilot, app, "Esc chapters")
+        app.book.follow(PlayLevel(1))
+        await shows(pilot, app, "moves 1", "as you left it")
 
     book(1, read)
 

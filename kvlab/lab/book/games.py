@@ -22,8 +22,9 @@ class Games:
         self._levels: Levels | None = None  # what you played last
 
     def open(self, of: Exercise, begin: Begin | None = None) -> None:
-        """Show this level, as you left it if you have played no other since."""
+        """Show this level, as you left it."""
         from kvlab.game.yours.repair_play import RepairPlay  # a lesson doesn't wait for the game's imports
+        from kvlab.lab.game.checkpoints import Checkpoints
         from kvlab.lab.game.levels import Levels
         from kvlab.lab.game.screen import GameScreen
         from kvlab.lab.game.yours import Yours
@@ -34,9 +35,13 @@ class Games:
         yours = Yours.of_case(of, desk.workspace)
         if self._levels is None or (self._levels.chapter, self._levels.yours) != (of, yours):
             self.close()
-            self._levels = Levels(of, desk.reader.save_win, lambda: desk.reader.noted, yours=yours)
+            checkpoints = Checkpoints(lambda: desk.reader.mine)
+            self._levels = Levels(
+                of, desk.reader.save_win, lambda: desk.reader.noted, yours=yours, checkpoints=checkpoints
+            )
         self._levels.begin(begin or RepairPlay.end_film)
-        desk.app.push_screen(GameScreen(self._levels, desk.look, in_book=True), self._come_back)
+        screen = GameScreen(self._levels, desk.look, in_book=True, animate=desk.app.slow_motion)
+        desk.app.push_screen(screen, self._come_back)
 
     def _come_back(self, offer: str | None) -> None:
         from kvlab.lab.game.levels import REPAIR  # as above

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from functools import cached_property
 from typing import NamedTuple
 
@@ -40,7 +40,7 @@ class Body:
     def __init__(self, view: View, chosen: str, size: Size, theme: Theme) -> None:
         self._view, self._room = view, Room(*size, theme, keys_of(view), chosen)
         self._verdict = panel.verdict(view, size[0])
-        self._packed = panel.offers(self._listed_offers(), self._room, packed=True)
+        self._packed = self._offers(self._listed_offers(), packed=True)
 
     def fits(self, *, with_rule: bool = False) -> bool:
         """Return whether a layout fits. `with_rule`: only a hint or a verdict may take the rule's place."""
@@ -53,10 +53,15 @@ class Body:
         if self._layout is not None:
             return self._layout.lines
         view, room = self._view, self._room
-        offers = panel.offers(view.offers, room, packed=True)
+        offers = self._offers(view.offers, packed=True)
         top = [[Span(TOO_SMALL, BAD)], *panel.goal(view, room.width)][: max(0, room.height - len(offers))]
         lines = [*board.smallest(view.picture, room), *self._verdict, *offers]
         return [*top, *lines[max(0, len(lines) - room.height + len(top)) :]]
+
+    def _offers(self, moves: Sequence[Offer], *, packed: bool) -> list[Line]:
+        if self._view.phase != "playing":
+            return panel.actions(self._view, self._room)
+        return panel.offers(moves, self._room, packed=packed)
 
     def _listed_offers(self) -> list[Offer]:
         """Return the offers for the list. Of those in a tree, it has the chosen one, or the first."""
@@ -114,7 +119,7 @@ class Body:
 
     def _words(self, rows: int) -> list[Line]:
         """Return the verdict and the offers, with empty rows and in one column if these rows allow it."""
-        listed = panel.offers(self._listed_offers(), self._room)
+        listed = self._offers(self._listed_offers(), packed=False)
         offers = listed if len(self._verdict) + len(listed) <= rows else self._packed
         blocks = [block for block in (self._verdict, offers) if block]
         gap = 1 if sum(map(len, blocks)) + len(blocks) <= rows else 0

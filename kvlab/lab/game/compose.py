@@ -11,9 +11,10 @@ from kvlab.lab.drawing.spans import Span, length
 from kvlab.lab.drawing.text import fit
 from kvlab.lab.drawing.theme import ACCENT, BAD, BAR, DEAD, DIM, TEXT, Theme
 from kvlab.lab.game import panel
+from kvlab.lab.game.autoplay import PAUSE, has_next_step
 from kvlab.lab.game.body import Body
 from kvlab.lab.game.desk import desk
-from kvlab.lab.game.levels import NEXT_LEVEL, TOOL_KEYS
+from kvlab.lab.game.levels import TOOL_KEYS, short_title, shown_tools
 from kvlab.lab.game.lines import Line, beside, blank, flowed
 from kvlab.lab.game.listing import columns_for, listing
 from kvlab.lab.game.room import OFFER_KEYS, Room, keys_of
@@ -39,6 +40,7 @@ class Focus(NamedTuple):
     leave: tuple[str, str] = ("q", "Quit")
     only_code: bool = False
     code_top: int | None = None  # the lines that you have scrolled past. None: follow the line that runs
+    is_paused: bool = False
 
 
 class Drawn(NamedTuple):
@@ -117,16 +119,15 @@ def _header(view: View, focus: Focus, width: int) -> Line:
     if view.whose:
         count = [Span(fit(f" Code: {view.whose} ", width // 2), ACCENT, bold=True), Span(" "), *count]
     room = width - length(count)
-    is_tight = bool(view.whose) and len(view.title) > room - 2
-    title = view.title.split(": ", 1)[-1] if is_tight else view.title  # without its place in the book
+    title = short_title(view.title) if len(view.title) > room - 2 else view.title
     return beside([[Span(fit(title, room - 2), bold=True)]], [count], room)[0]
 
 
 def _footer(view: View, focus: Focus, width: int, theme: Theme) -> list[Line]:
     """Return the keys. Those for the offers go first if there is no room, because they have their numbers."""
-    keys = [_key(TOOL_KEYS[tool.id], tool.label, tool.id, usable=tool.enabled) for tool in view.tools]
-    if any(offer.id == NEXT_LEVEL for offer in view.offers):
-        keys.append(_key("n", "Next level", NEXT_LEVEL))
+    keys = [_key(TOOL_KEYS[tool.id], tool.label, tool.id, usable=tool.enabled) for tool in shown_tools(view)]
+    if has_next_step(view):
+        keys.insert(0, _key("Space", "Play " if focus.is_paused else "Pause", PAUSE))
     if focus.only_code:
         scroll = _key("up down" if theme.ascii else "↑↓", "Scroll", "")
         return flowed([scroll, _key("c", "Back to the game", CODE)], width)
@@ -136,11 +137,20 @@ def _footer(view: View, focus: Focus, width: int, theme: Theme) -> list[Line]:
         keys.append(_key("Esc", "Stop", STOP))
     if view.phase != "searching" or focus.leave[0] != "Esc":
         keys.append(_key(*focus.leave, LEAVE))
-    arrows = _key("Enter" if theme.ascii else "↑↓ Enter", "Choose", focus.chosen)
-    if not focus.chosen and view.offers:
-        arrows = _key(f"1-{OFFER_KEYS[: len(view.offers)][-1]}", "Choose", "")
-    with_arrows = flowed([arrows, *keys], width)
+    with_arrows = flowed([*_arrows(view, focus, theme), *keys], width)
     return with_arrows if len(with_arrows) == 1 else flowed(keys, width)
+
+
+def _arrows(view: View, focus: Focus, theme: Theme) -> list[Line]:
+    if view.phase == "searching":
+        return []
+    if has_next_step(view):
+        return [_key("left right" if theme.ascii else "←→", "Step", "")]
+    if view.defense is not None:
+        return [_key("arrows Enter" if theme.ascii else "←↑↓→ Enter", "Choose", focus.chosen)]
+    if not focus.chosen and view.offers:
+        return [_key(f"1-{OFFER_KEYS[: len(view.offers)][-1]}", "Choose", "")]
+    return [_key("Enter" if theme.ascii else "↑↓ Enter", "Choose", focus.chosen)]
 
 
 def _key(key: str, label: str, offer: str, *, usable: bool = True) -> Line:

@@ -11,26 +11,52 @@ from kvlab.course.chapters import Chapter, chapters
 from kvlab.course.exercises import Exercise
 from kvlab.course.path import Noted, Stop, Way, stop_of, way
 from kvlab.course.verdict import Key
-from kvlab.game.defense.desk import DEFEND
+from kvlab.errors import KvlabError
 from kvlab.game.level import level_of
 from kvlab.game.view import Offer, View
 from kvlab.game.yours import check_play
-from kvlab.game.yours.film import NEXT
 from kvlab.game.yours.own_play import OwnPlay
-from kvlab.game.yours.repair_play import ATTACK, MINE, RepairPlay, which_of_ours
+from kvlab.game.yours.repair_play import MINE, RepairPlay, which_of_ours
+from kvlab.lab.game.autoplay import BACK, has_next_step, is_watched
+from kvlab.lab.game.checkpoints import Checkpoints
 from kvlab.lab.game.yours import Begin, Yours
 
 Save: TypeAlias = Callable[[Exercise, str], str]
 """Takes the scenario of a win, and says what became of it."""
 
-NEXT_LEVEL, SECOND_LEVEL = "next level", "second level"
+NEXT_LEVEL, FIRST_LEVEL, SECOND_LEVEL = "next level", "first level", "second level"
 GO_ON, SKIP = "go on", "skip"
 REPAIR = check_play.REPAIR
 EXITS = REPAIR, GO_ON, SKIP
 """The ids of the offers that the game itself doesn't have. The last three end it."""
-ONWARD = ("cure", "next")
-"""The offers that come before them. So after a win, Enter leads through the defense to the next step."""
-TOOL_KEYS = {"undo": "u", "again": "r", "hint": "h", MINE: "m", SKIP: "s"}
+TOOL_KEYS = {"undo": "u", "again": "r", "hint": "h", MINE: "m", SKIP: "s", NEXT_LEVEL: "n"}
+SAME_AS = {"again": "retry", "undo": "back"}
+"""The offer that does what a tool does."""
+RESUMED = "This is your game as you left it. To start again, choose r."
+RESUMED_DEFENSE = "This is your defense as you left it. To start it again, choose r."
+
+
+def shown_tools(view: View) -> list[Offer]:
+    """Return the tools that a screen names. The keys of the others work too."""
+    if view.phase == "searching":
+        return []
+    if view.phase == "playing":
+        return list(view.tools)
+    offered = {offer.id for offer in view.offers}
+    hidden = {tool for tool, offer in SAME_AS.items() if offer in offered}
+    hidden.add(SKIP if view.is_finished else NEXT_LEVEL)
+    if is_watched(view):
+        hidden.add("again")
+    if has_next_step(view):
+        hidden |= {SKIP, MINE}
+    tools = [tool for tool in view.tools if tool.enabled and tool.id not in hidden]
+    return [Offer(BACK, "Step back") if tool.id == BACK and is_watched(view) else tool for tool in tools]
+
+
+def short_title(title: str) -> str:
+    """Leave the step out of a title that `Levels` has made. The chapter stays."""
+    place, dash, name = title.partition(" - ")
+    return f"{place.partition(',')[0]}: {name}" if dash else title
 
 
 def level_name(key: Key) -> str:
@@ -48,15 +74,65 @@ class Levels:
         *,
         second: bool = False,
         yours: Yours | None = None,
+        checkpoints: Checkpoints | None = None,
     ) -> None:
-        """`noted` returns the reader's progress."""
+        """`noted` returns the reader's progress. Without `checkpoints`, each level begins at its start."""
         self._save, self._noted, self.yours = save, noted, yours or Yours()
+        self._checkpoints = checkpoints if self.yours.pieces is None else None
         self.won: dict[Key, str] = {}  # by exercise: what became of the last win
         self._open(first, second=second)
 
     def _open(self, of: Exercise, *, second: bool = False) -> None:
         self.chapter, self._is_second = of, second
         self._play = self.yours.play(level_of(of, second=second), self._note_win)
+        self._ours = self._play.starter if isinstance(self._play, RepairPlay) else self._play
+        self._notice = ""  # about the checkpoint, until the next choice
+        try:
+            self._resume()
+        except (KvlabError, OSError) as error:
+            self._notice = f"This is a new game. Your last one can't go on: {error}."
+        self._kept = self._ours.checkpoint()
+        self._has_warned = False
+
+    def _name(self, *, second: bool) -> str:
+        return f"{self.chapter.key}{'b' if second else ''}"
+
+    def _resume(self) -> None:
+        """Go on from the level's checkpoint, if it has one. Raises KvlabError or OSError."""
+        if self._checkpoints is None or not (
+            text := self._checkpoints.read(self._name(second=self._is_second))
+        ):
+            return
+        self._ours.restore(text)
+        self._notice = RESUMED if self._ours.view().defense is None else RESUMED_DEFENSE
+        if not self._ours.has_won:
+            return
+        if (self.chapter.key, "break") in self._noted():  # you may have edited its file since
+            self.won.setdefault(self.chapter.key, "That was in an earlier game.")
+            return
+        try:
+            self._note_win(self._ours.game.scenario())
+        except (KvlabError, OSError) as error:
+            self._notice += f" Your win isn't saved: {error}"
+
+    def _keep(self) -> None:
+        """Store each change at once, as a kill gives no warning. A window that only looks writes nothing."""
+        if self._checkpoints is None:
+            return
+        text = "" if self._ours.view().is_finished else self._ours.checkpoint()
+        if text == self._kept:
+            return
+        try:
+            self._checkpoints.write(self._name(second=self._is_second), text)
+            self._kept = text
+        except OSError as error:
+            if not self._has_warned:
+                self._notice = f"If you quit, this game is lost. kvlab can't store it: {error.strerror}."
+            self._has_warned = True
+
+    def _other_level_waits(self) -> bool:
+        """Return whether the chapter's other level is half played."""
+        return self._checkpoints is not None and self._checkpoints.has(self._name(second=not self._is_second))
 
     def begin(self, begin: Begin) -> None:
         """Let a case's game show something of your file first. Without one, this does nothing."""
@@ -100,56 +176,63 @@ class Levels:
         return found.beyond if offer == SKIP and self._can_go_on(self._play.view()) else found.following
 
     def _can_go_on(self, view: View) -> bool:
-        if not isinstance(self.chapter, Chapter) or self.chapter.key not in self.won:
-            return False
-        if view.defense is not None:
-            return view.defense.is_done
-        return view.phase in ("won", "cure") and all(offer.id != DEFEND for offer in view.offers)
+        return isinstance(self.chapter, Chapter) and self.chapter.key in self.won and view.is_finished
 
     def view(self) -> View:
         """Return what to show now."""
         view, found = self._play.view(), self.way()
-        if found is None:
-            view = replace(view, title=f"Case: {view.title}")
-        else:
-            skip = [Offer(SKIP, "Skip")] if view.par else []  # a film is no step of the path
-            view = replace(view, title=f"{found.here.title} - {view.title}", tools=(*view.tools, *skip))
+        view = replace(view, title=f"{found.here.title} - {view.title}" if found else f"Case: {view.title}")
+        if view.par:  # a film is neither your game, nor a step of the path
+            view = replace(view, notice=f"{self._notice} {view.notice}".strip())
+            if found is not None:
+                view = replace(view, tools=(*view.tools, Offer(SKIP, self._skip_label(view, found))))
+        if view.phase == "won":
+            view = replace(view, offers=tuple(one for one in view.offers if one.id != SAME_AS["again"]))
         if not isinstance(self.chapter, Chapter):
             return self._of_a_case(view)
-        if found is None or not self._can_go_on(view):
+        view = replace(view, offers=(*view.offers, *self._other_levels(view)))
+        if (view.phase == "won" or view.is_finished) and self._following() is not None:
+            view = replace(view, tools=(*view.tools, Offer(NEXT_LEVEL, "Next level")))
+        if not view.is_finished:
             return view
-        onward = [offer for offer in view.offers if offer.id in ONWARD]
-        onward.append(Offer(GO_ON, f"Next: {found.on.name}" if found.on else "Leave the game"))
-        if view.defense is not None:  # the dials keep their numbers
-            return replace(view, offers=(*onward, *view.offers, *self._other_levels()))
-        others = (offer for offer in view.offers if offer.id not in ONWARD)
-        return replace(view, offers=(*onward, *self._other_levels(), *others))
+        label = "Leave the game"
+        if found is not None and (on := found.on) is not None and self._can_go_on(view):
+            label = f"Next: {on.step if on.chapter == found.here.chapter else on.name}"
+        return replace(view, offers=(Offer(GO_ON, label), *view.offers), main=GO_ON)
 
-    def _other_levels(self) -> Iterator[Offer]:
+    def _skip_label(self, view: View, found: Way) -> str:
+        stop = found.beyond if self._can_go_on(view) else found.following
+        return f"Skip to {stop.step}" if stop is not None and isinstance(self.chapter, Chapter) else "Skip"
+
+    def _other_levels(self, view: View) -> Iterator[Offer]:
+        is_won = view.phase == "won" or view.is_finished
         if self._has_harder_level():
-            yield Offer(SECOND_LEVEL, "A harder level")
-        if self._following() is not None:
-            yield Offer(NEXT_LEVEL, "Next level")
+            if is_won or view.leads_to == self._name(second=True):
+                yield Offer(SECOND_LEVEL, "A harder level")
+            elif view.phase == "playing" and not view.moves and self._other_level_waits():
+                yield Offer(SECOND_LEVEL, "Back to the harder level")
+        elif is_won and self._is_second and self._other_level_waits():
+            yield Offer(FIRST_LEVEL, "Back to the first level")
 
     def _of_a_case(self, view: View) -> View:
         """Add the way to your file, once a game is won or a film has ended."""
         if self.yours.repair is None:
             view = replace(view, whose=which_of_ours(view))
-        if view.phase not in ("won", "replay", "failed") or any(offer.id == NEXT for offer in view.offers):
-            return view
         repair = Offer(REPAIR, "Back to your code" if self._has_repair() else "Now repair it")
-        attack = [offer for offer in view.offers if offer.id == ATTACK]
-        return replace(
-            view, offers=(*attack, repair, *(offer for offer in view.offers if offer.id != ATTACK))
-        )
+        if view.is_finished or view.phase == "failed":
+            return replace(view, offers=(repair, *view.offers), main=REPAIR)
+        return replace(view, offers=(*view.offers, repair)) if view.phase == "won" else view
 
     def choose(self, offer: str) -> None:
         """Do what the offer with this id says. One that isn't offered does nothing."""
-        if offer == SECOND_LEVEL and self._has_harder_level():
+        if (offer == SECOND_LEVEL and self._has_harder_level()) or (offer == FIRST_LEVEL and self._is_second):
             self._play.close()
-            self._open(self.chapter, second=True)
+            self._open(self.chapter, second=offer == SECOND_LEVEL)
         elif offer != NEXT_LEVEL:
+            if self._notice and self._play.view().par:  # a film hasn't shown it
+                self._notice = ""
             self._play.choose(offer)
+            self._keep()
         elif following := self._following():
             self._play.close()
             self._open(following)
@@ -167,6 +250,7 @@ class Levels:
     def work(self) -> None:
         """Let kvlab search for a moment."""
         self._play.work()
+        self._keep()
 
     def prepare(self) -> None:
         """Use a moment in which the player only looks."""

@@ -7,13 +7,15 @@ from collections.abc import Sequence
 from kvlab.game.view import Offer, Picture, View
 from kvlab.lab.drawing import font
 from kvlab.lab.drawing.spans import Span, length
-from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DEAD, GOOD, MARK, TEXT
+from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DEAD, DIM, GOOD, MARK, TEXT
 from kvlab.lab.game.lines import Line, band, beside, broken, flowed, padded, paragraph, widest, with_foods
 from kvlab.lab.game.room import Room
 from kvlab.lab.picture.shapes import NOTE, PHONE
 
-BANNERS = {"playing": ACCENT, "won": GOOD, "lost": BAD, "solution": PHONE, "cure": PHONE}
-BANNERS |= {"replay": PHONE, "failed": BAD, "defending": ACCENT, "searching": ACCENT}
+OUTCOMES = {"win": ("✓ ", GOOD), "loss": ("✗ ", BAD), "": ("", PHONE)}
+MARKS = {"broken": ("✗", BAD), "held": ("✓", GOOD), "open": ("?", ACCENT)}
+"""The sign and the color of each outcome, and of each state of a mark."""
+MAY_DO = "What kvlab may do"
 WON = "You broke it!"
 NUMBER_COLUMNS = 5
 """Columns before the label of an offer: the arrow, the number and a space."""
@@ -47,16 +49,59 @@ def said(picture: Picture, width: int) -> list[Line]:
 
 
 def verdict(view: View, width: int) -> list[Line]:
-    """Return the banner with its text, and the hint. While you play without a hint, that's nothing."""
-    color = GOOD if view.defense is not None and view.defense.is_done else BANNERS[view.phase]
-    banner = [[Span(f" {line}", BACKGROUND, color, True)] for line in broken(view.banner, width - 2)]
+    """Return all words below the board. While you play without a hint, that's nothing."""
+    return [*result(view, width), *fault_models(view, width)]
+
+
+def banner(view: View, width: int) -> list[Line]:
+    sign, color = OUTCOMES[view.outcome]
+    lines = broken(sign + view.banner, width - 2)
+    return [padded([Span(f" {line}", BACKGROUND, color, True)], width, color) for line in lines]
+
+
+def result(view: View, width: int) -> list[Line]:
+    """Return the banner with its text, and the hint."""
     return [
-        *(padded(line, width, color) for line in banner),
+        *banner(view, width),
         *paragraph(view.text, width),
-        *paragraph(view.saved, width, GOOD),
+        *paragraph(view.saved, width, NOTE),
         *paragraph(view.notice, width, NOTE),
         *paragraph(view.hint, width, NOTE),
     ]
+
+
+def fault_models(view: View, width: int) -> list[Line]:
+    """Return what kvlab may do against each requirement. Below an attack, the goal names the only one."""
+    if view.defense is None and len(view.fault_models) == 1:
+        return _labeled(f"{MAY_DO}:", ACCENT, f"{view.fault_models[0].words}.", width)
+    lines = paragraph(f"{MAY_DO}:", width, ACCENT, bold=True) if view.fault_models else []
+    for model in view.fault_models:
+        sign, color = ("·", TEXT) if model.mark is None else MARKS[model.mark.state]
+        words = _labeled(f"{model.requirement}:", color, f"{model.words}.", width - 2)
+        lines += beside([[Span(sign, color, bold=True)]], words, 2)
+    return lines
+
+
+def _labeled(label: str, color: str, text: str, width: int) -> list[Line]:
+    """Return a paragraph that begins with a bold label."""
+    first, *others = broken(f"{label} {text}", width)
+    head = [Span(first[: len(label)], color, bold=True), Span(first[len(label) :], TEXT)]
+    return [head, *([Span(line, TEXT)] for line in others)]
+
+
+def actions(view: View, room: Room) -> list[Line]:
+    """Return offers that aren't moves: the main one as a button, and the others as quiet links."""
+    items = []
+    for offer in view.offers:
+        is_chosen, is_main = offer.id == room.chosen, offer.id == view.main
+        pointer = Span("▶" if is_chosen else " ", ACCENT, bold=True, offer=offer.id)
+        for text in broken(f"{room.keys.get(offer.id, '')} {offer.label}".strip(), room.width - 3):
+            if is_main:
+                items.append([pointer, Span(f" {text} ", BACKGROUND, ACCENT, True, offer.id)])
+            else:
+                fg, bg = (TEXT, MARK) if is_chosen else (DIM, BACKGROUND)
+                items.append([pointer, Span(text, fg, bg, offer=offer.id)])
+    return flowed(items, room.width, gap=1)
 
 
 def offers(offered: Sequence[Offer], room: Room, *, packed: bool = False) -> list[Line]:

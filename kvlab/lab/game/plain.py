@@ -9,13 +9,16 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from typing import TextIO
 
-from kvlab.errors import UserError, listed
+from kvlab.errors import UserError
 from kvlab.game.defense.desk import STOP
-from kvlab.game.view import Card, Code, Customer, Defending, Message, Picture, View
+from kvlab.game.view import Card, Cell, Code, Customer, Message, Picture, View
 from kvlab.game.yours.check_play import CheckPlay
+from kvlab.game.yours.film import NEXT
 from kvlab.lab.drawing.text import printable
-from kvlab.lab.game.levels import EXITS, TOOL_KEYS, Levels
-from kvlab.lab.game.panel import counts_moves
+from kvlab.lab.game.autoplay import BACK, has_next_step
+from kvlab.lab.game.cursor import cells_of, choices_of
+from kvlab.lab.game.levels import EXITS, TOOL_KEYS, Levels, shown_tools
+from kvlab.lab.game.panel import MAY_DO, counts_moves
 from kvlab.text.wrapping import width, wrapped
 
 QUIT, AGAIN = ("q", "quit"), ("", "?")
@@ -27,9 +30,9 @@ STATES = {"later": " (later)", "waiting": " (waiting)", "ok": "", "no ok": " (no
 
 def play_plain(levels: Levels | CheckPlay, typed: TextIO, out: TextIO) -> str:
     """Print each view and read a choice, until you quit or the input ends. Returns the last offer, if any."""
-    view = levels.view()
-    _say(described(view), out)
     try:
+        _search(levels, out)
+        view = _print_news(levels, None, out)
         while (line := _read(typed, out)).lower() not in QUIT:
             if line in AGAIN:
                 _say(["", *described(view)], out)
@@ -47,13 +50,26 @@ def play_plain(levels: Levels | CheckPlay, typed: TextIO, out: TextIO) -> str:
             except UserError as error:
                 _say([str(error)], out)
                 continue
-            before, view = view, levels.view()
-            _say(["", *described(view, before)], out)
+            _say([""], out)
+            view = _print_news(levels, view, out, plays=offer not in (NEXT, BACK))
     except EOFError:
         _say(["", "The input has ended, and so has the game."], out)
     except KeyboardInterrupt:  # like q, so a win keeps its exit code
         _say([""], out)
     return ""
+
+
+def _print_news(levels: Levels | CheckPlay, before: View | None, out: TextIO, *, plays: bool = True) -> View:
+    """Print the view, and return it. If it `plays`, first print each step up to the last one."""
+    view = levels.view()
+    if plays and has_next_step(view):
+        _say([*_heading(view, before), view.banner, *_step(view), *_board(view.picture)], out)
+        while has_next_step(view):
+            levels.choose(NEXT)
+            before, view = view, levels.view()
+            _say([view.banner, *_step(view)] if has_next_step(view) else ["The last step:"], out)
+    _say(described(view, before), out)
+    return view
 
 
 def _search(levels: Levels | CheckPlay, out: TextIO) -> None:
@@ -110,7 +126,7 @@ def _read(typed: TextIO, out: TextIO) -> str:
 def chosen(view: View, line: str) -> str:
     """Return the id of the offer that this line chooses. Raises UserError."""
     word = line.lower()
-    offers = {str(number): offer for number, offer in enumerate(view.offers, start=1)}
+    offers = {str(number): offer for number, offer in enumerate(choices_of(view), start=1)}
     for tool in view.tools:
         offers |= {TOOL_KEYS[tool.id]: tool, tool.id: tool, tool.label.split()[0].lower(): tool}
     if word not in offers:
@@ -122,8 +138,8 @@ def chosen(view: View, line: str) -> str:
 
 def _how(view: View) -> str:
     """Say what you can type."""
-    count = len(view.offers)
-    ways = [f"{TOOL_KEYS[tool.id]}: {tool.label}" for tool in view.tools if tool.enabled]
+    count = len(choices_of(view))
+    ways = [f"{TOOL_KEYS[tool.id]}: {tool.label}" for tool in shown_tools(view) if tool.enabled]
     if view.code is not None:
         ways.append("c: the code")
     if count:
@@ -133,48 +149,54 @@ def _how(view: View) -> str:
 
 def described(view: View, before: View | None = None) -> Iterator[str]:
     """Yield the lines of a view, the news first. Leave out long parts that `before` had too."""
-    if before is None or before.title != view.title:
+    if before is not None and before.title != view.title:
         before = None
-        yield from (view.title, f"Goal: {view.goal}", view.rule, "")
-    elif (before.goal, before.rule) != (view.goal, view.rule):
-        yield from (f"Goal: {view.goal}", view.rule) if before.rule != view.rule else [f"Goal: {view.goal}"]
+    yield from _heading(view, before)
     if view.defense is not None:
-        yield from _desk(view.defense, None if before is None else before.defense)
+        yield from filter(None, [view.defense.legend])
     elif before is None or before.defense or (before.picture, before.moves) != (view.picture, view.moves):
-        if view.picture.said:
-            yield view.picture.said
-        if view.code is not None and (ran := view.picture.ran) is not None:
-            yield f"{ran.sentence}: {_text_of(view.code, ran.line).strip()}"
-        yield from _board(view.picture)
+        yield from (*_step(view), *_board(view.picture))
     if view.banner:
         yield view.banner
     if view.text and (before is None or before.text != view.text):
         yield view.text
+    for model in view.fault_models:
+        result = "" if model.mark is None else f" Result: {model.mark.words}."
+        yield f'{MAY_DO} against "{model.requirement}": {model.words}.{result}'
     yield from filter(None, (view.saved, view.notice, view.hint))
     count = f"Moves: {view.moves}, par: {view.par}."
     if view.whose:
         yield f"Code: {view.whose}."
     if counts_moves(view):
         yield f"{count} Goal: {view.goal}" if before is not None and view.phase == "playing" else count
-    for number, offer in enumerate(view.offers, start=1):
+    cells = cells_of(view)
+    for number, cell in enumerate(cells, start=1):
+        yield f"  {number}. {_cell(cell)}"
+    for number, offer in enumerate(view.offers, start=len(cells) + 1):
         yield f"  {number}. {offer.label}{'' if offer.enabled else ' (not now)'}"
     yield _how(view)
 
 
-def _desk(defense: Defending, before: Defending | None) -> Iterator[str]:
-    """Yield the table as sentences, and the dials. After you have turned a dial, you know the table."""
-    if defense.table and (before is None or len(before.table) != len(defense.table)):
-        yield "You have tried:"
-        for tried in defense.table:
-            marks = [f"{wish}: {mark.words}." for wish, mark in zip(defense.wishes, tried.marks, strict=True)]
-            prices = [f"{head}: {price}" for head, price in zip(defense.prices, tried.price, strict=True)]
-            cost = f" The price: {', '.join(prices)}." if prices else ""
-            yield f"  {tried.settings}. {' '.join(marks)}{cost}"
-    yield "Your settings:"
-    for dial in defense.dials:
-        choices = listed((option.label for option in dial.options), "or")
-        about = f" ({dial.means}). It can be {choices}" if dial.means else f". It can be {choices}"
-        yield f"  {dial.name} = {dial.options[dial.chosen].label}{about if before is None else ''}."
+def _heading(view: View, before: View | None) -> Iterator[str]:
+    if before is None or before.title != view.title:
+        yield from (view.title, f"Goal: {view.goal}", view.rule, "")
+    elif (before.goal, before.rule) != (view.goal, view.rule):
+        yield from (f"Goal: {view.goal}", view.rule) if before.rule != view.rule else [f"Goal: {view.goal}"]
+
+
+def _step(view: View) -> Iterator[str]:
+    if view.picture.said:
+        yield view.picture.said
+    if view.code is not None and (ran := view.picture.ran) is not None:
+        yield f"{ran.sentence}: {_text_of(view.code, ran.line).strip()}"
+
+
+def _cell(cell: Cell) -> str:
+    if cell.mark is None:
+        return f"{cell.offer.label}: not tried yet."
+    result = f"broken ({cell.mark.words})" if cell.mark.state == "broken" else cell.mark.words
+    price = f" The price: {', '.join(cell.price)}." if cell.price else ""
+    return f"{cell.offer.label}: {result}.{price}"
 
 
 def _board(picture: Picture) -> Iterator[str]:

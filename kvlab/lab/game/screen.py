@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from typing import ClassVar
 
 from textual import events as ui
@@ -10,22 +11,24 @@ from textual.binding import Binding, BindingType
 from textual.screen import Screen
 from textual.timer import Timer
 
-from kvlab.game.defense.desk import ATTACK, STOP
-from kvlab.game.view import View
+from kvlab.game.defense.desk import STOP
 from kvlab.game.yours.check_play import CheckPlay
+from kvlab.game.yours.film import NEXT
 from kvlab.lab.drawing.theme import BACKGROUND, Theme
+from kvlab.lab.game import cursor
+from kvlab.lab.game.autoplay import BACK, PAUSE, Autoplay, has_next_step, is_watched
 from kvlab.lab.game.compose import CODE, LEAVE, Drawn, Focus, compose
-from kvlab.lab.game.levels import EXITS, NEXT_LEVEL, SKIP, TOOL_KEYS, Levels
+from kvlab.lab.game.levels import EXITS, SKIP, TOOL_KEYS, Levels
 from kvlab.lab.game.room import keys_of
 from kvlab.lab.terminal_app import TerminalApp
 from kvlab.lab.widgets import LabCanvas
 
-STEPS = {"up": -1, "left": -1, "k": -1, "down": 1, "right": 1, "j": 1}
+ENTER = ("enter", "ctrl+j", "space")
 SCROLLS = {"pageup": -10, "pagedown": 10}
 """By how many lines these keys scroll the code."""
 WHEEL_LINES = 3
 KEYS = {key: tool for tool, key in TOOL_KEYS.items()}
-KEYS |= {"backspace": "undo", "question_mark": "hint", "n": NEXT_LEVEL, "c": CODE, "S": SKIP}
+KEYS |= {"backspace": "undo", "question_mark": "hint", "p": PAUSE, "c": CODE, "S": SKIP}
 """The id that each key chooses, besides the keys of the offers."""
 PREPARE_AFTER_S = 0.04
 """Seconds from a choice to the work that an undo has put off. Any sooner, and it delays the picture."""
@@ -37,18 +40,12 @@ CHOOSE = (
     "To play, press a move's number. To skip this game, press Enter again.",
 )
 """What Enter says, one after the other, if you have come with Enter and haven't chosen anything."""
-TURN = (
-    "kvlab has broken these settings. Change one: press its number.",
-    "To defend, press a setting's number. To skip the defense, press Enter again.",
+DEFEND = (
+    "kvlab has broken this setting. Choose another one with the arrows.",
+    "To defend, use the arrows. To skip the defense, press Enter again.",
 )
 """The same, if Enter would only repeat an attack."""
 NOT_LATIN = "The keys are Latin letters: switch the layout of your keyboard."
-
-
-def _has_lost(view: View) -> bool:
-    """Return whether kvlab has broken the settings that the defender has chosen."""
-    is_tried = view.defense is not None and any(row.is_chosen for row in view.defense.table)
-    return is_tried and any(offer.id == ATTACK for offer in view.offers)
 
 
 class GameScreen(Screen[str]):
@@ -60,11 +57,15 @@ class GameScreen(Screen[str]):
     GameScreen LabCanvas {{ width: 100%; height: 100%; }}
     """
 
-    def __init__(self, levels: Levels | CheckPlay, theme: Theme, *, in_book: bool = False) -> None:
+    def __init__(
+        self, levels: Levels | CheckPlay, theme: Theme, *, in_book: bool = False, animate: bool = True
+    ) -> None:
         super().__init__()
         self.levels, self._look, self._in_book = levels, theme, in_book
         self._view = levels.view()
-        self._at = 0  # the offer that Enter would choose
+        self._at = cursor.start(self._view)  # the id that Enter would choose
+        self._autoplay = Autoplay(is_on=animate)
+        self._timer: Timer | None = None  # for the next step of a replay or a search
         # In the book, Enter has led you here. It must not make your first move for you.
         self._waits = in_book and self._view.phase == "playing" and not self._view.moves
         self._notice = ""
@@ -78,13 +79,16 @@ class GameScreen(Screen[str]):
     def compose(self) -> ComposeResult:
         yield self._canvas
 
+    def on_mount(self) -> None:
+        self._schedule()
+
     def on_resize(self) -> None:
         self._draw()
 
     def _draw(self) -> None:
-        chosen = self._view.offers[self._at].id if self._view.offers and not self._waits else ""
+        chosen = "" if self._waits and self._view.defense is None else self._at
         leave = ("Esc", "Back") if self._in_book else ("q", "Quit")
-        focus = Focus(chosen, self._notice, leave, self._only_code, self._code_top)
+        focus = Focus(chosen, self._notice, leave, self._only_code, self._code_top, self._autoplay.is_paused)
         self._drawn = compose(self._view, self.app.size, self._look, focus)
         self._canvas.show(self._drawn.canvas.rows())
 
@@ -96,14 +100,14 @@ class GameScreen(Screen[str]):
     def _choose(self, offer: str) -> None:
         """Do what this id stands for, or say why that doesn't work now."""
         view = self._view
-        known = {other.id: other for other in (*view.offers, *view.tools, *view.picture.clicks)}
-        if view.defense is not None:
-            known |= {option.id: option for dial in view.defense.dials for option in dial.options}
+        known = {other.id: other for other in (*cursor.choices_of(view), *view.tools, *view.picture.clicks)}
         if offer == LEAVE:
             self._leave()
         elif offer == CODE and view.code is not None:
             self._only_code, self._code_top = not self._only_code, None
-            self.say("")
+            self._pause(is_paused=True)
+        elif offer == PAUSE and has_next_step(view):
+            self._pause(is_paused=not self._autoplay.is_paused)
         elif offer not in known:
             self.say(NO_KEY)
         elif offer in EXITS:
@@ -113,31 +117,71 @@ class GameScreen(Screen[str]):
         else:
             self.levels.choose(offer)
             self._waits = self._waits and offer in TOOL_KEYS and view.defense is None
-            self._view, self._code_top = self.levels.view(), None
-            self._show_news(view)
+            self._autoplay.note_choice(offer)
+            self._show_news()
             self._prepare_soon()
 
-    def _show_news(self, before: View) -> None:
-        """Draw a new view. A search goes on in small steps, so keys get their turn."""
-        now = self._view
-        has_turned_a_dial = before.phase == now.phase == "defending" and before.goal == now.goal
-        if now.offers != before.offers and not (has_turned_a_dial and self._at < len(now.offers)):
-            self._at = 0
+    def _show_news(self) -> None:
+        before, now = self._view, self.levels.view()
+        self._view, self._code_top = now, None
+        self._autoplay.note_change(before, now, time.monotonic())
+        if now.offers != before.offers or now.defense != before.defense:
+            self._at = cursor.start(now)
         if now.defense is not None:
-            self._waits = _has_lost(now)
+            self._waits = now.outcome == "loss" and not now.main
+        elif now.phase != "playing":
+            self._waits = False
         self.say("")
-        if now.phase == "searching":
-            self.set_timer(SEARCH_AFTER_S, self._search)
+        self._schedule()
 
-    def _search(self) -> None:
-        before = self._view
-        if before.phase == "searching":
+    def _schedule(self) -> None:
+        """Set the timer for what goes on by itself. A search takes small steps, so keys get their turn."""
+        if self._timer is not None:
+            self._timer.stop()
+        delay_s = SEARCH_AFTER_S if self._view.phase == "searching" else self._autoplay.delay_s(self._view)
+        self._timer = None if delay_s is None else self.set_timer(delay_s, self._go_on)
+
+    def _go_on(self) -> None:
+        if self._view.phase == "searching":
             self.levels.work()
-            self._view = self.levels.view()
-            self._show_news(before)
+            self._show_news()
+        elif self._autoplay.delay_s(self._view) is not None:  # a key may have come just before the timer
+            self.levels.choose(NEXT)
+            self._show_news()
+
+    def _pause(self, *, is_paused: bool) -> None:
+        self._autoplay.is_paused = is_paused
+        self._schedule()
+        self.say("")
+
+    def _follow_arrow(self, key: str) -> None:
+        view = self._view
+        if is_watched(view) and key == "right":
+            if has_next_step(view):
+                self._choose(NEXT)
+        elif is_watched(view) and key == "left":
+            if self._autoplay.can_step_back(view):
+                self._choose(BACK)
+        elif self._at:
+            only_appears = self._waits and view.defense is None and sum(cursor.ARROWS[key]) > 0
+            self._at = self._at if only_appears else cursor.moved(view, self._at, key)
+            self._waits = False
+            self._autoplay.accept_presses()
+            self.say("")
+
+    def _press(self, key: str, offer: str) -> None:
+        """Choose by Enter, by Space or by the key of an offer."""
+        if key == "space" and has_next_step(self._view):
+            self._choose(PAUSE)
+        elif self._autoplay.swallows_press(time.monotonic()):
+            return
+        elif key in ENTER and self._waits:
+            self._ask_for_a_move()
+        else:
+            self._choose(offer)
 
     def _ask_for_a_move(self) -> None:
-        first, second = CHOOSE if self._view.defense is None else TURN
+        first, second = CHOOSE if self._view.defense is None else DEFEND
         if self._notice == second:
             self._choose(SKIP)
         else:
@@ -152,7 +196,7 @@ class GameScreen(Screen[str]):
     def _scroll_code(self, lines: int) -> None:
         if self._drawn is not None and self._view.code is not None:
             self._code_top = self._drawn.code_top + lines
-            self.say("")
+            self._pause(is_paused=True)
 
     def _leave(self, offer: str = "") -> None:
         if not self._in_book:
@@ -171,8 +215,8 @@ class GameScreen(Screen[str]):
             self.app.exit()
         elif key in SCROLLS and self._view.code is not None:
             self._scroll_code(SCROLLS[key])
-        elif self._only_code and key in STEPS:
-            self._scroll_code(STEPS[key])
+        elif self._only_code and key in cursor.ARROWS:
+            self._scroll_code(sum(cursor.ARROWS[key]))
         elif self._only_code:  # no key makes a move that you can't see
             self._choose(CODE)
         elif key == "escape" and any(offer.id == CLOSE_MENU for offer in offers):
@@ -182,18 +226,12 @@ class GameScreen(Screen[str]):
                 self._choose(STOP)
         elif key == "escape" and self._in_book:
             self._leave()
-        elif key in by_key:
-            self._choose(by_key[key])
+        elif key in by_key or key in ENTER:
+            self._press(key, by_key.get(key, self._at))
         elif key in KEYS:
             self._choose(KEYS[key])
-        elif key in STEPS and offers:
-            self._at = 0 if self._waits and STEPS[key] > 0 else (self._at + STEPS[key]) % len(offers)
-            self._waits = False
-            self.say("")
-        elif key in ("enter", "ctrl+j", "space") and self._waits:
-            self._ask_for_a_move()
-        elif key in ("enter", "ctrl+j", "space") and offers:
-            self._choose(offers[self._at].id)
+        elif key in cursor.ARROWS:
+            self._follow_arrow(key)
         elif typed.isalpha() and not typed.isascii():
             self.say(NOT_LATIN)
         else:
@@ -209,7 +247,8 @@ class GameScreen(Screen[str]):
         if event.chain > 1 and (offer != self._clicked or is_fault):
             return
         self._clicked = offer
-        if offer:
+        is_a_cell = any(cell.offer.id == offer for cell in cursor.cells_of(self._view))
+        if offer and (is_a_cell or not self._autoplay.swallows_press(time.monotonic())):
             self._choose(offer)
 
     def on_mouse_scroll_down(self) -> None:
@@ -219,9 +258,9 @@ class GameScreen(Screen[str]):
         self._scroll_code(-WHEEL_LINES)
 
     def on_mouse_move(self, event: ui.MouseMove) -> None:
-        ids, offer = [offer.id for offer in self._view.offers], self._offer_at(event)
-        if offer in ids and (ids.index(offer) != self._at or self._waits):
-            self._at, self._waits = ids.index(offer), False
+        ids, offer = [offer.id for offer in cursor.choices_of(self._view)], self._offer_at(event)
+        if offer in ids and (offer != self._at or self._waits):
+            self._at, self._waits = offer, False
             self._draw()
 
 

@@ -181,7 +181,9 @@ class MydbPage(ProjectPage):
     def _play(self, check: Check, text: str) -> None:
         desk = self._desk
         if not isinstance(desk.app.screen, GameScreen):  # a second key may have been on its way
-            screen = GameScreen(CheckPlay(self._step, text, check), desk.look, in_book=True)
+            screen = GameScreen(
+                CheckPlay(self._step, text, check), desk.look, in_book=True, animate=desk.app.slow_motion
+            )
             desk.app.push_screen(screen, lambda _: desk.redraw())
 
     def _reset(self, *, ours: bool = False) -> None:

@@ -1,0 +1,48 @@
+"""Checkpoints: the files of half-played games, one for each workspace and level.
+
+They are in kvlab's state folder, because a workspace is handed in, and merged by git.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import os
+from collections.abc import Callable
+from pathlib import Path
+
+from kvlab.course.progress import state
+from kvlab.course.workspace import Workspace
+
+
+class Checkpoints:
+    """`workspace` returns yours. If you make one in the middle of a game, that game goes on in it."""
+
+    def __init__(self, workspace: Callable[[], Workspace | None]) -> None:
+        self._workspace = workspace
+
+    def _files(self, level: str) -> list[Path]:
+        """Return the level's file. In a workspace, the file from the time without one follows."""
+        mine = self._workspace()
+        owners = [""] if mine is None else [str(mine.folder.resolve()), ""]
+        digests = (hashlib.sha256(os.fsencode(f"{owner}\n{level}")).hexdigest() for owner in owners)
+        return [state.folder() / "games" / f"{digest[:16]}.json" for digest in digests]
+
+    def has(self, level: str) -> bool:
+        return any(map(os.path.isfile, self._files(level)))
+
+    def read(self, level: str) -> str:
+        """Return the level's checkpoint, or "". Raises OSError."""
+        file = next(filter(os.path.isfile, self._files(level)), None)
+        return "" if file is None else file.read_text(encoding="utf-8", errors="replace")
+
+    def write(self, level: str, text: str) -> None:
+        """Replace the level's checkpoint. "" removes it. Raises OSError."""
+        files = self._files(level)
+        if text:
+            file = files.pop(0)
+            file.parent.mkdir(parents=True, exist_ok=True)
+            part = file.with_suffix(f".{os.getpid()}.part")
+            part.write_text(text, encoding="utf-8")
+            part.replace(file)  # in one step, so neither a kill nor a second window can damage it
+        for outdated in files:
+            outdated.unlink(missing_ok=True)
