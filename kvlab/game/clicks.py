@@ -57,7 +57,8 @@ class Clicks:
     def _card(self, card: Card, offered: set[str]) -> Card:
         inbox = tuple(_if_offered(message, offered) for message in card.inbox)
         uplink = _if_offered(card.uplink, offered)
-        return replace(card, inbox=inbox, uplink=uplink, offer=self._offers.get(card.name))
+        action = " or ".join(move.kind for move in self._moves.get(card.name, ()))
+        return replace(card, inbox=inbox, uplink=uplink, offer=self._offers.get(card.name), action=action)
 
     def _sketch(self, sketch: AnySketch | None, offered: set[str]) -> AnySketch | None:
         ids = {server: offer.id for server, offer in self._offers.items()}

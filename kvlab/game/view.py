@@ -73,6 +73,8 @@ class Card(msgspec.Struct, frozen=True):
     """How wrong its clock is: "clock -1 s". "": it's right."""
     offer: Offer | None = None
     """What a click on it chooses."""
+    action: str = ""
+    """The same in a word or three: "kill", "wipe or elect"."""
 
 
 class Errand(msgspec.Struct, frozen=True):

@@ -16,15 +16,15 @@ function drawValues({ values, empty }) {
 }
 
 /** Draw a card's move, and the button for it, which covers the whole card. A double click on `kv-on-server` counts once. */
-const drawAction = (offer) => [
-  Object.assign(element("span", "kv-move", offer.label), { ariaHidden: "true" }),
+const drawAction = ({ offer, action }) => [
+  Object.assign(element("span", "kv-move", action), { ariaHidden: "true" }),
   button(offer, "kv-card-action kv-on-server", spoken(offer.label)),
 ];
 
 /** Draw the cable from a server up to the network. If there's an offer that heals it, it's a button. */
 function drawUplink({ cut, offer: id }, offers) {
   const offer = cut && offers.find((one) => one.id === id), wire = shape(40, 44, cut ? CUT_WIRE : WIRE), kind = cut ? "kv-uplink kv-is-cut" : "kv-uplink";
-  return offer ? button(offer, kind, wire, element("span", "kv-move", "Heal"), spoken(`: ${offer.label}`)) : element("span", kind, wire);
+  return offer ? button(offer, kind, wire, element("span", "kv-move", "heal"), spoken(`: ${offer.label}`)) : element("span", kind, wire);
 }
 
 function drawCard(card, extra) {
@@ -40,7 +40,7 @@ function drawCard(card, extra) {
     showsValues && drawValues(card),
     notes.length > 0 && element("span", "kv-notes", ...notes.map((note) => element("span", "", note, " "))),
     extra,
-    ...(offer ? drawAction(offer) : []),
+    ...(offer ? drawAction(card) : []),
   );
   made.classList.toggle("kv-is-down", !up);
   made.classList.toggle("kv-is-changed", changed);

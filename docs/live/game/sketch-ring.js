@@ -32,7 +32,7 @@ const badge = (text, x, kind) =>
 function drawToken({ node, copy, isSpare }, { zones, dead, carts, offers }) {
   const caption = isSpare ? "add?" : zones[node], hasSeveralCopies = carts.some(({ replicas }) => replicas.length > 1);
   return [
-    offers[node] ? `<circle r="${LABEL + 5}" class="kv-halo"/>` : "",
+    offers[node] ? `<circle r="${LABEL + 4}" class="kv-halo"/>` : "",
     disc(node, isSpare ? LABEL + 2 : LABEL),
     `<text y="${caption ? -1 : 5}" text-anchor="middle" class="kv-name">${escapeHtml(node)}</text>`,
     caption ? `<text y="11" text-anchor="middle" class="kv-below-name">${escapeHtml(caption)}</text>` : "",
@@ -43,7 +43,7 @@ function drawToken({ node, copy, isSpare }, { zones, dead, carts, offers }) {
 
 /** Return the labeled tokens, each with the middle of its label. */
 function placed(sketch, { x, y, r }) {
-  const apart = (2 * LABEL + 12) / (2 * Math.PI * (r + OUTSIDE));
+  const apart = (2 * LABEL + 10) / (2 * Math.PI * (r + OUTSIDE));
   let last = -1;
   return labeled(sketch).map((token) => {
     last = Math.max(token.turn, last + apart); // tokens that lie close together get labels side by side

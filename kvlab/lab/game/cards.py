@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from enum import Enum, auto
 
-from kvlab.game.view import Card, Offer
+from kvlab.game.view import Card
 from kvlab.lab.drawing import font
 from kvlab.lab.drawing.spans import Span, length
 from kvlab.lab.drawing.text import wrapped
@@ -194,8 +194,8 @@ def framed(card: Card, lines: list[Line], width: int, rows: int) -> list[Line]:
     last: Line = []
     if len(lines) > rows - 2:
         *lines, last = lines
-    elif card.offer is not None and (words := _click_words(card.offer, inner)):
-        last = [Span(words, ACCENT)]
+    elif card.action:
+        last = [Span(first_that_fits(inner, f"click: {card.action}", card.action, "click"), ACCENT)]
     above = (rows - 2 - len(lines)) // 2
     middle = [*blank(above), *lines, *blank(rows - 2 - len(lines) - above)]
     side = Span(down, color)
@@ -205,7 +205,3 @@ def framed(card: Card, lines: list[Line], width: int, rows: int) -> list[Line]:
         border(corners[2], last, corners[3], indent=max(0, inner - length(last)) // 2),
     ]
     return [clickable(line, _offer_id(card)) for line in frame]
-
-
-def _click_words(offer: Offer, width: int) -> str:
-    return first_that_fits(width, f"click: {offer.label}", offer.label, f"click: {offer.label.split()[0]}")

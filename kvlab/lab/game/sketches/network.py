@@ -25,6 +25,6 @@ def _cable(card: Card, left: int, right: int) -> Line:
     """Return a cable with so many columns before it, and so many from it on."""
     if not card.uplink.cut:
         return [Span(" " * left), Span("│", TEXT)]
-    heal = first_that_fits(left, "click: Heal ", "[Heal] ") if card.uplink.offer else ""
+    heal = first_that_fits(left, "click: heal ", "[heal] ") if card.uplink.offer else ""
     cut = Span(first_that_fits(right, "✗ cut cable", "✗ cut"), BAD, bold=True)
     return clickable([Span(heal.rjust(left), ACCENT), cut], card.uplink.offer)
