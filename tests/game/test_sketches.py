@@ -6,6 +6,7 @@ from msgspec.structs import replace
 from kvlab.core.hashing import RING_SIZE
 from kvlab.game.game import Game
 from kvlab.game.play import Play, solved
+from tests.game.faulty import CUT, faulty_view, view_after
 from tests.game.ours import ALL, after, level
 
 
@@ -166,3 +167,28 @@ def test_heartbeats_in_words_have_each_age_and_the_cut_cables():
 def test_two_carts_on_one_server_are_called_siblings():
     said = after("6", *level("6").solution[:6]).position.picture.said
     assert said == "n1 stores milk and bread,eggs,milk as siblings."
+
+
+def test_a_partition_cuts_the_cables_between_its_sides():
+    cables = faulty_view("7b", CUT).picture.sketch.cables
+    assert [cable.ends for cable in cables if cable.cut] == [("n1", "n3"), ("n2", "n3"), ("n3", "n4")]
+
+
+def test_the_overlap_names_its_write_and_its_read_if_there_are_others():
+    assert view_after("5", *level("5").solution).picture.sketch.caption == ""
+    sketch = view_after("5b", *level("5b").solution).picture.sketch
+    assert sketch.caption == "The marks are for Ann's write of bread and Ben's last read."
+    assert sketch.caption in sketch.in_words
+
+
+def test_a_second_write_takes_the_marks_of_the_first_away():
+    customers = {
+        "ann": ("put cart:42 eggs via n2", "get cart:42 via n2"),
+        "ben": ("put cart:42 bread via n2",),
+    }
+    first = "begin put cart:42 bread via n2 as ben", "deliver Keep from n2 to n1"
+    assert view_after("5", *first, customers=customers).picture.sketch.confirmed == ("n1",)
+    sketch = view_after(
+        "5", *first, "begin put cart:42 eggs via n2 as ann", customers=customers
+    ).picture.sketch
+    assert (sketch.confirmed, sketch.caption) == ((), "The marks are for Ann's write of eggs.")

@@ -16,6 +16,7 @@ from kvlab.course.exercises import exercise
 from kvlab.course.verdict import Key
 from kvlab.game.level import level_of
 from kvlab.game.play import Play
+from tests.game.faulty import CUT, SKEW, faulty_view
 from tests.site.game_page import PHONE
 from tests.site.visit import visit
 
@@ -137,3 +138,31 @@ def test_whatever_python_says_in_a_sketch_stays_text(phone: Page) -> None:
         for view in views(number)[1], views(number)[-1]:
             show(phone, view | {"picture": marked(view["picture"])})
             expect(phone.locator(".markup")).to_have_count(0)
+
+
+@pytest.mark.parametrize(
+    ("key", "part", "offer"),
+    [
+        (3, ".kv-token-label text:text-is('n8')", "add n8"),
+        (4, "[data-server=n2] .kv-machine-name b", "kill n2"),
+        (10, "[data-server=n2] .kv-values", "menu n2"),
+        ("two-disks", "[data-server=n1] .kv-move", "restart n1 empty"),
+    ],
+)
+def test_double_click_on_a_server_or_token_chooses_its_move_once(
+    key: Key, part: str, offer: str, phone: Page
+) -> None:
+    show(phone, views(key)[0] | {"code": None})
+    game = phone.locator("kv-game")
+    game.evaluate("game => { game.pressed = []; game.press = (one) => game.pressed.push(one.dataset.offer) }")
+    phone.locator(part).dblclick(force=True)
+    assert game.evaluate("game => { delete game.press; return game.pressed }") == [offer]
+
+
+@pytest.mark.parametrize("name", ["2", "4", "5", "8"])
+def test_cut_cable_and_wrong_clock_are_drawn_at_their_servers(name: str, phone: Page) -> None:
+    show(phone, json.loads(msgspec.json.encode(faulty_view(name, CUT, SKEW))))
+    expect(phone.locator(".kv-is-cut")).to_have_attribute("data-offer", "heal")
+    expect(phone.locator("[data-server=n3] .kv-is-cut")).to_be_in_viewport()
+    expect(phone.locator("[data-server=n2] .kv-wrong-clock")).to_have_text("clock -1 s")
+    assert not phone.evaluate(OUT_OF_REACH)
