@@ -24,10 +24,11 @@ from kvlab.course.grade.exam import write_exam
     help="Write the pages to this folder.",
 )  # fmt: skip
 def exam_command(numbers: tuple[int, ...], seed: int | None, group: str, out: Path) -> None:
-    """Write an exam about these chapters, with five or six questions each, and a key with the answers.
+    """Write an exam about these chapters, with five to seven questions each, and a key with the answers.
 
     Print both pages from your browser. Another seed gives other numbers and other answers, so each group can
-    have its own exam. The answers come from runs in the simulator.
+    have its own exam. The answers come from runs in the simulator, and from kvlab's vector clocks and its
+    checker of histories.
     """
     chapters = [pieces.chapter(number) for number in dict.fromkeys(numbers)]
     seed = seed or random.randrange(1000, 10_000)

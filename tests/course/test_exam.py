@@ -3,6 +3,9 @@
 from __future__ import annotations
 
 import re
+from collections import Counter
+from itertools import combinations, permutations
+from math import inf
 from pathlib import Path
 from string import Template
 
@@ -12,6 +15,7 @@ from click.testing import CliRunner
 from kvlab.cli import main
 from kvlab.course import pieces
 from kvlab.course.grade import exam
+from kvlab.course.grade.exam_theory import theory_questions
 from kvlab.errors import KvlabError
 
 pytestmark = pytest.mark.long
@@ -109,9 +113,9 @@ def test_exam_has_no_answers_and_the_key_has_runs_that_prove_them(tmp_path: Path
         return tuple((out / name).read_text(encoding="utf-8") for name in ("exam.html", "key.html"))
 
     paper, key = write(7, "a")
-    assert paper.count('class="question"') == key.count('class="question"') == 10
+    assert paper.count('class="question"') == key.count('class="question"') == 11
     assert "cluster stage" not in paper
-    assert re.findall("<h2>(.*)</h2>", paper) == [CHAPTERS[1].title, CHAPTERS[5].title]
+    assert re.findall("<h2>(.*)</h2>", paper) == [CHAPTERS[1].title, CHAPTERS[5].title, "Work it out"]
     assert write(7, "b") == (paper, key)
     assert write(8, "c")[0] != paper, "another group gets other numbers"
     runs = re.findall(r"<pre>(.+?)</pre>", key, re.DOTALL)
@@ -123,3 +127,74 @@ def test_question_without_a_right_choice_is_refused() -> None:
     asked = exam.Asked("?", "cluster stage=1\nput a 1", "{result}: failed | unknown", "", [{}])
     with pytest.raises(KvlabError, match="not exactly one right choice"):
         exam.fill(CHAPTERS[1], asked, {}, 11)
+
+
+def test_the_key_fits_a_paper_of_the_last_release_and_goes_on_with_clocks_and_a_history(tmp_path):
+    paper, key = (
+        path.read_text("utf-8") for path in exam.write_exam(tmp_path, [CHAPTERS[5], CHAPTERS[6]], 7)
+    )
+    letters = " ".join(map("".join, re.findall(r"<b>(\d+)\. (\w):", key)))
+    released = "1C 2B 3A 4B 5C 6A 7C 8A 9C 10C"
+    assert letters == f"{released} 11B 12A 13G"
+    assert re.findall(r'"question">(\d+)', paper) == [str(number) for number in range(1, 14)]
+    assert re.findall("<table.*?</table>", paper) == re.findall("<table.*?</table>", key)
+    assert "<td>milk<td>{n2: 1, n3: 5}" in paper
+    assert "<td>read 2<td>120 ms<td>130 ms<td>eggs<tr>" in paper
+    for reason in ("dominates", "must find"):
+        assert (reason in paper, reason in key) == (False, True)
+
+
+@pytest.mark.parametrize("chapter", [5, 6])
+def test_no_letter_is_a_good_guess_for_clocks_or_histories(chapter):
+    for of_a_kind in zip(*(theory_questions(chapter, seed) for seed in range(100)), strict=True):
+        wins = Counter(one.right for one in of_a_kind)
+        assert len(wins) == len(of_a_kind[0].choices)
+        assert max(wins.values()) < 100 / len(wins) + 12
+
+
+def test_the_printed_clocks_decide_which_values_stay():
+    def kept(question):
+        seen = {
+            value: {
+                (node, write)
+                for node, count in re.findall(r"(n.): (.)", clock)
+                for write in range(int(count))
+            }
+            for value, clock in question.table[1:]
+        }
+        assert all(one != other for one, other in combinations(seen.values(), 2))
+        for newer, older in permutations(seen, 2):
+            assert (f"{newer} dominates that of the {older}" in question.why) == (seen[newer] > seen[older])
+        return [value for value in seen if not any(seen[value] < other for other in seen.values())]
+
+    for seed in range(60):
+        two, three = theory_questions(6, seed)
+        assert two.choices[two.right].startswith("both" if len(kept(two)) == 2 else f"the {kept(two)[0]}")
+        assert re.findall("milk|bread|eggs", three.choices[three.right]) == kept(three)
+
+
+def is_possible(rows):
+    """Return whether the requests of a printed history can take effect in this order."""
+    value, now = "milk", 0
+    for _, request, begins, ends, answer in rows:
+        now = max(now, int(begins.split()[0]))
+        if now > (inf if answer == "unknown" else int(ends.split()[0])):
+            return False
+        if request.startswith("write"):
+            value = request.split()[1]
+        elif answer != value:
+            return False
+    return True
+
+
+def test_the_printed_history_decides_which_read_is_impossible():
+    for seed in range(100):
+        [question] = theory_questions(10, seed)
+        rows = question.table[1:]
+        assert len({time for row in rows for time in row[2:4]}) == 10
+        impossible = []
+        for last in (1, 2, 3):
+            so_far = [row for row in rows if row[1].startswith("write") or row[1] <= f"read {last}"]
+            if not any(map(is_possible, permutations(so_far))):
+                impossible.append(last)
+        assert question.right == min(impossible, default=0), rows

@@ -2,6 +2,7 @@
 
 A chapter's exam.toml has a template for each question: a text, the scenario behind it, and cases. A case says
 what stands in place of $name. The seed chooses the cases, so two groups get different papers.
+exam_theory.py adds questions about clocks and histories.
 
 Invariant: exactly one choice is right, and the paper says all that decides which.
 """
@@ -18,7 +19,8 @@ import msgspec
 
 from kvlab.core.hashing import RING_SIZE, token
 from kvlab.course.chapters import read_toml
-from kvlab.course.grade.output.html import choices, sentence, write_page
+from kvlab.course.grade.exam_theory import theory_questions
+from kvlab.course.grade.output.html import choices, sentence, small_table, write_page
 from kvlab.course.pieces import Chapter
 from kvlab.course.predict import ask_all
 from kvlab.errors import KvlabError
@@ -130,8 +132,8 @@ def write_exam(out: Path, chapters: Sequence[Chapter], seed: int, group: str = "
         "nothing was written. <b>Unknown</b> means that it can't tell.</p>",
     ]
     answers = [
-        "<p>A run in the simulator has answered each question. To see it, save its lines as a file, and ",
-        "type <code>kvlab run FILE --world sim</code>.</p>",
+        "<p>A run in the simulator has answered each question about a cluster. To see it, save its lines ",
+        "as a file, and type <code>kvlab run FILE --world sim</code>.</p>",
     ]
     places = count(1)
     for chapter in chapters:
@@ -145,6 +147,19 @@ def write_exam(out: Path, chapters: Sequence[Chapter], seed: int, group: str = "
                 f"{escape(one.choices[one.right])}</b><br>{sentence(one.text)}<br>{sentence(one.why)}",
                 f"<details><summary>The run</summary><pre>{escape(one.run)}</pre></details></div>",
             ]
+    # These come last. So a paper that was printed without them has the same numbers as today's key.
+    theory = [one for chapter in chapters for one in theory_questions(chapter.number, seed)]
+    if theory:
+        for page in (paper, answers):
+            page.append("<h2>Work it out</h2>")
+        answers.append("<p>A paper from an older kvlab ends before this part. Its answers are above.</p>")
+    for place, task in zip(places, theory, strict=False):
+        given = f"{sentence(task.text)}{small_table(task.table)}"
+        paper.append(f'<div class="question">{place}. {given}{choices(task.choices)}</div>')
+        answers += [
+            f'<div class="question"><b>{place}. {chr(ord("A") + task.right)}: ',
+            f"{escape(task.choices[task.right])}</b><br>{given}{sentence(task.why)}</div>",
+        ]
     exam, key = out / "exam.html", out / "key.html"
     write_page(exam, f"Exam, group {group}", paper)
     write_page(key, f"Key to the exam of group {group}, with seed {seed}", answers)

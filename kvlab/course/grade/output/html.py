@@ -1,7 +1,7 @@
 """HTML: a page that looks good on a projector and on paper, and needs no other file."""
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from html import escape
 from pathlib import Path
 
@@ -21,6 +21,8 @@ td[style] { white-space: nowrap; background:
 td + td { padding-left: 1rem; }
 .designs { display: block; overflow-x: auto; } .designs td { width: 11%; white-space: nowrap; }
 th { padding: 0.35rem 0.6rem 0.35rem 1rem; text-align: left; vertical-align: bottom; font-size: 0.8em; }
+.small { width: auto; margin: 0.6rem 0; }
+table.small :is(td, th) { width: auto; padding: 0.2em 0.8em; }
 ol.choices { list-style: upper-alpha; }
 summary { cursor: pointer; color: var(--blue); }
 .question { break-inside: avoid; margin: 1.8rem 0; }
@@ -43,6 +45,13 @@ def write_page(path: Path, title: str, body: Iterable[str]) -> None:
 def sentence(text: str) -> str:
     """Format a sentence with `code` in it."""
     return re.sub(r"`([^`]+)`", r"<code>\1</code>", escape(text))
+
+
+def small_table(rows: Sequence[Sequence[str]]) -> str:
+    """Format a table that is only as wide as its texts. The first row has the heads."""
+    lines = ["".join(f"<th>{escape(head)}" for head in rows[0])]
+    lines += ["".join(f"<td>{escape(cell)}" for cell in row) for row in rows[1:]]
+    return f'<table class="small"><tr>{"<tr>".join(lines)}</table>'
 
 
 def choices(texts: Iterable[str]) -> str:
