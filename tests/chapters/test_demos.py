@@ -55,7 +55,7 @@ def test_every_stage_has_a_demo_of_its_own() -> None:
 @pytest.mark.parametrize(
     ("stage", "seen"),
     [
-        (5, "n2 **dead** · n3 **milk** · n4 **dead**"),  # in the order of the picture, not of the ring
+        (5, "n2 **butter** · n3 **milk** · n4 **butter**"),  # in the order of the picture, not of the ring
         (5, "answered the read: no replica is in both"),
         (10, "n1 (1 in pencil) **100** · n2 **30** · n3 (leader) **30**"),
     ],
@@ -202,7 +202,7 @@ def test_the_page_of_a_demo_has_all_texts_in_their_order(stage: int) -> None:
 def test_the_page_of_demo_5_shows_that_the_eggs_are_ok_and_then_gone() -> None:
     steps = "\n".join(demo_page(5)).split("\n## ")
     eggs = next(i for i, step in enumerate(steps) if "`put cart:42 = eggs` → **eggs: ok**" in step)
-    assert "`get cart:42` → **butter**" in steps[eggs + 2]
+    assert "`get cart:42` → **butter**" in steps[eggs + 1]
 
 
 # -- the command ---------------------------------------------------------------------------------
