@@ -8,7 +8,7 @@ from kvlab.game.defense.choice import Choice
 from kvlab.game.defense.opponent import LevelTable, search_on
 from kvlab.game.game import MOVES_MAX, Game
 from kvlab.opponent.search import Search
-from tests.game.ours import ALL, FIRST, after, level
+from tests.game.ours import ALL, ANSWERS, after, level
 from tests.helpers import sweeping
 
 QUICK = ["1", "2", "3b", "stale-cache"]
@@ -76,7 +76,7 @@ def test_merging_hides_no_shorter_win(name):
 
 
 @pytest.mark.long
-@in_the_sweep(FIRST, ["1", "9"])
+@in_the_sweep(ANSWERS, ["2"])
 def test_merging_hides_no_attack_on_a_defense(name):
     for choice in Choice.each(level(name)):
         for wish in level(name).defense.wishes:
