@@ -46,7 +46,7 @@ RULES = {
         lambda f, w, n, r: (int(r), int(w), int(n)) == (*chosen(f), f.config.n),
     r"R \+ W > N is false, so a read can miss a write\. That's weak(, or eventual with repair)?":
         lambda f, repairs: not overlaps(f) and bool(repairs) == f.config.read_repair,
-    r"R \+ W > N, so a read meets the last write\. To be strong, reads must also write back":
+    r"R \+ W > N, so a read meets the last ok\. To be strong, reads must also write back":
         lambda f: overlaps(f) and not f.config.read_write_back,
     r"A read needs R = (\d+) answers": lambda f, r: int(r) == f.needs(),
     rf"(Ann|Ben) hears ok as soon as {NODES} ha(?:s|ve) confirmed":

@@ -13,7 +13,7 @@ from kvlab.lab.picture.shapes import Ranked, first_that_fits
 MEANINGS: dict[Consistency, str] = {
     "weak": "a read may miss a write (R = W = 1)",
     "eventual": "weak, but reads repair old copies",
-    "overlap": "R + W > N: a read meets the last write",
+    "overlap": "R + W > N: a read meets the last ok",
     "strong": "overlap, plus write-back (preset=strong)",
 }
 KEYS = (

@@ -14,7 +14,7 @@ from kvlab.trace.operation import TracedOperation
 PROMISES: dict[Consistency, str] = {
     "weak": "R + W > N is false, so a read can miss a write. That's weak.",
     "eventual": "R + W > N is false, so a read can miss a write. That's weak, or eventual with repair.",
-    "overlap": "R + W > N, so a read meets the last write. To be strong, reads must also write back.",
+    "overlap": "R + W > N, so a read meets the last ok. To be strong, reads must also write back.",
     "strong": "R + W > N, and reads write back. That's strong.",
 }
 

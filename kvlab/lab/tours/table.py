@@ -245,7 +245,7 @@ TOURS: dict[int, TourPlan] = {
             step("Ben looks again. Does Plum warn him?", "get cart:42 via {b} as ben",
                 expects=(reads(b"milk,bread", who="Ben"),)),
         ),
-        fixed="with R + W > N, a read meets the last write, and a server can die.",
+        fixed="with R + W > N, a read meets the last ok, and a server can die.",
         broken="clocks pick the winner, so a wrong clock loses a write.",
     ),
     6: TourPlan(
