@@ -271,3 +271,12 @@ def test_demos_are_found_inside_a_wheel(monkeypatch: pytest.MonkeyPatch, tmp_pat
 def test_demo_10_shows_the_old_leader_as_a_follower_when_it_says_so() -> None:
     ends = [step for said, step in demo_steps(10, DemoProofreader) if "and follows" in said]
     assert [step.servers[0].node.role for step in ends] == ["follower"]
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(("stage", "last_seen", "old"), [(5, "milk", "butter"), (8, "butter: ok", "bread")])
+def test_the_class_votes_on_an_old_read_with_r_and_w_of_2(stage: int, last_seen: str, old: str) -> None:
+    steps = "\n".join(demo_page(stage)).split("\n## ")
+    [(before, vote)] = [pair for pair in pairwise(steps) if "**Ask:** R = W = 2" in pair[1]]
+    assert f"→ **{last_seen}**" in before
+    assert f"`get cart:42` → **{old}**" in vote
