@@ -7,19 +7,23 @@ Then it lets kvlab attack each setting of each defense, and compares the time of
 from __future__ import annotations
 
 import contextlib
+import os
 import tempfile
 import time
 from collections.abc import Iterator
+from itertools import product
 from statistics import median, quantiles
+from unittest.mock import patch
 
 from bench.figure import Figure, Ratio, divided
-from bench.lab import AT_REST, Terminal, key_to_paint
+from bench.lab import AT_REST, QUIET_S, Terminal, key_to_paint
 from kvlab.course.chapters import Chapter, chapters
-from kvlab.game.defense.choice import Choice
-from kvlab.game.defense.desk import ATTACK, DEFEND
+from kvlab.game.defense.attacks import DEFEND
 from kvlab.game.level import level_of
 from kvlab.game.play import Play
 from kvlab.game.view import View
+from kvlab.lab.game import cursor
+from kvlab.lab.game.autoplay import LATE_S
 from kvlab.lab.game.levels import Levels
 from kvlab.lab.game.room import OFFER_KEYS, keys_of
 
@@ -28,6 +32,9 @@ AT_MOST = 2
 """Times a key in the lab."""
 ANSWER_AT_MOST = 100
 """Times a move."""
+ARROW_KEYS = {"up": "\x1b[A", "down": "\x1b[B", "right": "\x1b[C", "left": "\x1b[D"}
+BANNER_CHARS = 70
+"""Of a banner, to know it by. A longer part could wrap."""
 
 
 def measure() -> Iterator[Figure]:
@@ -37,8 +44,10 @@ def measure() -> Iterator[Figure]:
         for _ in range(ROUNDS):
             took_ms: dict[str, list[float]] = {"key": _in_the_lab(), "move": [], "undo": [], "answer": []}
             for number, keys in solutions.items():
-                _play(number, keys, took_ms)
-                took_ms["answer"] += _defend(number, keys)
+                with _new_game(number) as game:
+                    _play(game, number, keys, took_ms)
+                if level_of(chapters()[number]).defense is not None:
+                    took_ms["answer"] += _defend(number, keys)
             rounds.append(took_ms)
     for name, of_all in (("median", median), ("p95", _p95)):
         key_ms = [of_all(took_ms["key"]) for took_ms in rounds]
@@ -88,11 +97,21 @@ def _keys(of: Chapter) -> list[str]:
     return keys
 
 
-def _play(number: int, keys: list[str], took_ms: dict[str, list[float]]) -> None:
+@contextlib.contextmanager
+def _new_game(number: int) -> Iterator[Terminal]:
+    """Open a level with an empty state folder, so it doesn't go on from an earlier game."""
+    with (
+        tempfile.TemporaryDirectory() as folder,
+        patch.dict(os.environ, XDG_STATE_HOME=folder),
+        contextlib.closing(Terminal("break", str(number), "--play")) as game,
+    ):
+        game.wait_for("Undo", game.started)
+        game.watch(0.5)
+        yield game
+
+
+def _play(game: Terminal, number: int, keys: list[str], took_ms: dict[str, list[float]]) -> None:
     """Make each move, take it back, and make it again."""
-    game = Terminal("break", str(number), "--play")
-    game.wait_for("Undo", game.started)
-    game.watch(0.5)
 
     def press(typed: str) -> float:
         for key in typed:
@@ -107,47 +126,46 @@ def _play(number: int, keys: list[str], took_ms: dict[str, list[float]]) -> None
         took_ms["move"].append(press(typed))
     game.press("q")
     game.wait_for(f"You won level {number}.", game.started)
-    game.close()
 
 
 def _defend(number: int, keys: list[str]) -> list[float]:
-    """Win, and try all settings. A second game in this process knows which key does what."""
-    game, took_ms = Terminal("break", str(number), "--play"), []
-    game.wait_for("Undo", game.started)
-    game.watch(0.5)
-    twin = Levels(chapters()[number], lambda *_: "")
-
-    def choose(offer: str) -> None:
-        pressed = time.perf_counter()
-        game.press(keys_of(twin.view())[offer])
-        game.last_output(pressed)
-        twin.choose(offer)
-
-    for key in "".join(keys):
-        choose(twin.view().offers[OFFER_KEYS.index(key)].id)
-    choose("cure")
-    for choice in Choice.each(level_of(twin.chapter)):
-        for place, (dial, option) in enumerate(choice.by_dial()):
-            while _chosen(twin.view(), place) != option:
-                choose(f"turn {dial.name}")
-        choose(ATTACK)
-        key = keys_of(twin.view())[DEFEND]
-        twin.choose(DEFEND)
-        while twin.view().phase == "searching":
-            twin.work()
-        has_found = twin.view().defense is None
-        pressed = time.perf_counter()
-        game.press(key)
-        took_ms.append(1000 * game.wait_for("kvlab's attack" if has_found else "found no attack", pressed))
-        game.watch(0.1)
-        if has_found:
-            choose(DEFEND)
-    game.close()
-    twin.close()
+    """Win, and then try each setting and each extra power of each boss."""
+    with _new_game(number) as game, contextlib.closing(Levels(chapters()[number], lambda *_: "")) as twin:
+        for key in "".join(keys):
+            game.press(key)
+            game.last_output(game.started)
+            twin.choose(twin.view().offers[OFFER_KEYS.index(key)].id)
+        took_ms = []
+        while not twin.view().is_finished:
+            took_ms.append(_answer(game, twin, twin.view().main))
+            untried = [cell.offer.id for cell in cursor.cells_of(twin.view()) if cell.mark is None]
+            took_ms += [_answer(game, twin, offer) for offer in untried]
     return took_ms
 
 
-def _chosen(view: View, dial: int) -> str:
-    assert view.defense is not None
-    shown = view.defense.dials[dial]
-    return shown.options[shown.chosen].label
+def _answer(game: Terminal, twin: Levels, offer: str) -> float:
+    """Return the ms from a choice to kvlab's answer. The `twin` is the same game, and knows that answer."""
+    for arrow in _arrows_to(twin.view(), offer):
+        game.press(ARROW_KEYS[arrow])
+        game.last_output(game.started)
+    twin.choose(offer)
+    while (view := twin.view()).phase == "searching":
+        twin.work()
+    pressed = time.perf_counter()
+    game.press("\r")
+    took_ms = 1000 * game.wait_for(view.banner[:BANNER_CHARS], pressed)
+    game.watch(LATE_S + QUIET_S)  # until then, the game ignores keys
+    if view.defense is None:
+        game.press(keys_of(view)[DEFEND])
+        game.last_output(game.started)
+        twin.choose(DEFEND)
+    return took_ms
+
+
+def _arrows_to(view: View, offer: str) -> list[str]:
+    """Return the fewest arrows that lead the cursor to this offer."""
+    ways: dict[str, list[str]] = {cursor.start(view): []}
+    for _ in cursor.choices_of(view):
+        for at, arrow in product(list(ways), ARROW_KEYS):
+            ways.setdefault(cursor.moved(view, at, arrow), [*ways[at], arrow])
+    return ways[offer]
