@@ -97,7 +97,7 @@ def test_the_board_uses_the_whole_width(level):
 def test_the_servers_stay_in_their_places_from_move_to_move(level):
     def places_of_cards(view):
         rows = enumerate(draw(view).canvas.text())
-        return tuple((y, found.start()) for y, row in rows for found in re.finditer(r"[╭┏┌] ?n\d", row))
+        return tuple((y, found.start()) for y, row in rows for found in re.finditer(r"[╭┏┌] ?\[?n\d", row))
 
     playing = solved_views(*level)[:-1]
     [places] = set(map(places_of_cards, playing))
@@ -163,7 +163,7 @@ def test_large_letters_have_their_notes_below_them():
     view = solved_views(10)[0]
     card = view.picture.servers[0]
     rows = draw(view, (100, 28)).canvas.text()
-    top = next(y for y, row in enumerate(rows) if f"{card.name} {card.role}" in row)
+    top = next(y for y, row in enumerate(rows) if f"{card.name} {card.role}" in row.replace("]", ""))
     assert font.large(card.values[0], 22)[0] in rows[top + 1]
     assert all(note in rows[top + 1 + font.ROWS] for note in card.notes)
 
