@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import asyncio
 import codecs
+import gc
 import os
 import select
 import signal
@@ -31,6 +32,8 @@ T = TypeVar("T")
 
 GRACE_S = 8.0
 """Seconds to wait until all nodes have ended. On a busy machine, that takes a while."""
+GARBAGE_MIN = 20_000
+"""New objects before Python looks for garbage."""
 OTHER_BUTTONS = (2, 3)
 """The middle and the right one. They are for pasting or a menu, but Textual makes a click of each."""
 
@@ -97,6 +100,12 @@ class TerminalApp(App[T]):
             self.set_interval(1.0, lambda: self._leave_without(server))
         elif not self.is_headless and sys.platform != "emscripten":  # a page has no terminal, and no threads
             threading.Thread(target=_hang_up, daemon=True).start()
+
+    def collect_garbage_rarely(self) -> None:
+        """Call this after the start. Looking for garbage in imported code and in events makes keys wait."""
+        if not self.is_headless:
+            gc.freeze()
+            gc.set_threshold(GARBAGE_MIN)
 
     def say(self, notice: str) -> None:
         """Show this for a while."""

@@ -275,6 +275,9 @@ class GameApp(TerminalApp[str]):
         super().__init__()
         self._game = GameScreen(levels, theme)
 
+    def on_ready(self) -> None:
+        self.collect_garbage_rarely()
+
     def get_default_screen(self) -> GameScreen:
         return self._game
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from functools import lru_cache
+from functools import cache, lru_cache
 from math import atan2, cos, hypot, sin, tau
 from typing import NamedTuple
 
@@ -69,9 +69,12 @@ def _arcs(
         return any(arc.has(place) for arc in lit)
 
     def color(place: float) -> str:
-        owner = owner_at(ring, place)
+        return color_of(owner_at(ring, place), lit == WHOLE or is_lit(place))
+
+    @cache
+    def color_of(owner: NodeId, is_bright: bool) -> str:
         full = node_color(owner, "down" if owner in dead else "up")
-        return full if is_lit(place) and owner not in dead else faded(full)
+        return full if is_bright and owner not in dead else faded(full)
 
     if theme.blocks:
         pixels = {at: color(place) for at, place in _pixels(across).items()}

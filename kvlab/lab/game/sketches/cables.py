@@ -6,12 +6,12 @@ from collections.abc import Iterator, Sequence
 from functools import lru_cache
 from itertools import groupby
 from math import cos, sin, tau
-from typing import TypeAlias
+from typing import NamedTuple, TypeAlias
 
 from kvlab.game.sketches import Cable, Heartbeats
 from kvlab.lab.drawing.canvas import Size
 from kvlab.lab.drawing.spans import Span
-from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, FAINT, TEXT, faded, node_color
+from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, FAINT, TEXT, Theme, faded, node_color
 from kvlab.lab.game.lines import Line
 from kvlab.lab.game.room import Room
 from kvlab.lab.picture.shapes import Point
@@ -28,10 +28,30 @@ LABEL_ON_DIAGONAL = 0.27
 CUT = Span("✗", BAD, bold=True)
 
 
+class Marks(NamedTuple):
+    """All that the drawing depends on. It stays the same while time passes, so it's the key of a cache."""
+
+    nodes: tuple[str, ...]
+    offers: tuple[str, ...]  # of each node
+    cables: tuple[Cable, ...]
+    keys: tuple[tuple[str, str], ...]  # each cable's offer, and its key
+    chosen: str
+
+
 def draw(sketch: Heartbeats, room: Room) -> list[Line]:
     """Return the servers and their cables. One that you may cut shows its key."""
-    nodes, cables = sketch.nodes, sketch.cables
-    spots = _spots(nodes, (room.width, room.height))
+    keys = tuple((cable.offer, room.keys.get(cable.offer, "")) for cable in sketch.cables)
+    chosen = room.chosen if room.chosen in dict(keys) else ""
+    offers = tuple(sketch.offers.get(node, "") for node in sketch.nodes)
+    return _drawn(
+        Marks(sketch.nodes, offers, sketch.cables, keys, chosen), (room.width, room.height), room.theme
+    )
+
+
+@lru_cache(maxsize=16)
+def _drawn(marks: Marks, size: Size, theme: Theme) -> list[Line]:
+    nodes, cables, room = marks.nodes, marks.cables, Room(*size, theme, dict(marks.keys), marks.chosen)
+    spots = _spots(nodes, size)
     cells: dict[Point, Span] = {}
     for cable in sorted(cables, key=lambda cable: cable.offer == room.chosen):
         if not cable.cut:
@@ -41,8 +61,7 @@ def draw(sketch: Heartbeats, room: Room) -> list[Line]:
             cells = _trace(cable, spots, room) | cells
     for cable in cables:
         _label(cells, cable, nodes, spots, room)
-    for node, (x, y) in spots.items():
-        offer = sketch.offers.get(node, "")
+    for (node, (x, y)), offer in zip(spots.items(), marks.offers, strict=True):
         text = f"[{node}]" if offer else node.center(NAME_COLUMNS)
         name = Span(text, BACKGROUND, node_color(node), True, offer)
         _put(cells, (int(x) - NAME_COLUMNS // 2, int(y)), name)

@@ -7,11 +7,12 @@ from functools import lru_cache
 from itertools import groupby
 from typing import NamedTuple
 
+from rich.cells import cell_len
 from rich.style import Style
 
 from kvlab.facts.ring import Arc
 from kvlab.game.sketches import Cart, Ring, Token
-from kvlab.lab.drawing.canvas import Canvas
+from kvlab.lab.drawing.canvas import Canvas, Row
 from kvlab.lab.drawing.spans import Span, length
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, DIM, TEXT, Theme, node_color
 from kvlab.lab.game.lines import Line
@@ -86,7 +87,7 @@ def _drawn(marks: Marks, rows: int, margin: int, theme: Theme) -> list[Line]:
         legend.append([Span("[ ]", TEXT, bold=True), Span(" click it")])
     if rows >= LEGEND_FROM:
         ring_marks.middle(labels, ring, legend, lower=-1)
-    return [_line(canvas, y, clicks) for y in range(canvas.height)]
+    return [_line(row, y, clicks) for y, row in enumerate(canvas.rows())]
 
 
 def _cart(labels: Labels, ring: Circle, cart: Cart) -> None:
@@ -121,15 +122,20 @@ def _tokens(labels: Labels, ring: Circle, marks: Marks) -> dict[Point, str]:
     return clicks
 
 
-def _line(canvas: Canvas, y: int, clicks: dict[Point, str]) -> Line:
-    """Join the cells of a row that have the same style and offer. Equal styles are the same object."""
-    chars, styles, line = canvas.chars[y], canvas.styles[y], []
-    for (_, offer), run in groupby(range(canvas.width), lambda x: (id(styles[x]), clicks.get((x, y), ""))):
-        columns = list(run)
-        line.append(_span("".join(chars[columns[0] : columns[-1] + 1]), styles[columns[0]], offer))
+def _line(row: Row, y: int, clicks: dict[Point, str]) -> Line:
+    """Return the spans of a row. Two marks side by side can share a segment, but not their offers."""
+    line, x = [], 0
+    for text, style, _ in row:
+        if (x, y) in clicks or (x + len(text) - 1, y) in clicks:
+            for offer, run in groupby(enumerate(text, x), lambda cell: clicks.get((cell[0], y), "")):
+                line.append(_span("".join(char for _, char in run), style or Style(), offer))
+        else:
+            line.append(_span(text, style or Style(), ""))
+        x += cell_len(text)
     return line
 
 
+@lru_cache(maxsize=512)
 def _span(text: str, style: Style, offer: str) -> Span:
     """Return a span that its theme draws in this style."""
     if style.color and style.bgcolor:
