@@ -171,6 +171,7 @@ def test_the_printed_clocks_decide_which_values_stay():
         two, three = theory_questions(6, seed)
         assert two.choices[two.right].startswith("both" if len(kept(two)) == 2 else f"the {kept(two)[0]}")
         assert re.findall("milk|bread|eggs", three.choices[three.right]) == kept(three)
+        assert three.choices[three.right].startswith("only") == (len(kept(three)) == 1)
 
 
 def is_possible(rows):
