@@ -22,7 +22,8 @@ from bench.ports import missing_tools
 from bench.slow_line import Line, serving_over
 from kvlab.course import pieces
 from kvlab.game.defense.choice import Choice
-from kvlab.game.defense.desk import ATTACK, DEFEND
+from kvlab.game.defense.desk import DEFEND
+from kvlab.game.defense.grid import offer_of
 from kvlab.game.level import level_of
 from kvlab.web.publish.pack import FOR_FIGURES
 from kvlab.web.publish.serve import serving
@@ -86,9 +87,9 @@ MS_TO_SHOW_A_CHOICE = f"""([offer, moment]) => {{
     return ({TIMED})(press, game, () => game.view !== before, moment);
 }}"""
 
-MS_TO_ANSWER = f"""() => {{
+MS_TO_ANSWER = f"""(offer) => {{
     const game = document.querySelector("kv-game"), before = game.view;
-    const press = () => game.querySelector('[data-offer="{DEFEND}"]').click();
+    const press = () => game.querySelector(`[data-offer="${{offer}}"]`).click();
     return ({TIMED})(press, game, () => game.view !== before && game.view.phase !== "searching", 0);
 }}"""
 """Let kvlab search, and return how long it takes until its attack shows, or that it has found none."""
@@ -183,11 +184,12 @@ def ms_to_answer(page: Page, number: int) -> list[float]:
 
     page.locator(f".kv-levels a[href$='={number}']").click()
     page.wait_for_function("document.querySelector('kv-game').ready")
-    choose(*way_to_win(number), "cure")
+    choose(*way_to_win(number))
+    level = level_of(pieces.chapter(number))
+    others = [offer_of(choice).id for choice in Choice.each(level) if choice != Choice.first(level)]
     took_ms = []
-    for choice in Choice.each(level_of(pieces.chapter(number))):
-        choose(*(f"set {dial.name} = {option}" for dial, option in choice.by_dial()), ATTACK)
-        took_ms.append(float(page.evaluate(MS_TO_ANSWER)))
+    for offer in "cure", *others:  # a defense begins with the search for its first choice
+        took_ms.append(float(page.evaluate(MS_TO_ANSWER, offer)))
         if page.locator(f'[data-offer="{DEFEND}"]').count():  # it has found an attack
             choose(DEFEND)
     return took_ms
@@ -198,7 +200,8 @@ def ms_to_all_answers(browser: Browser, address: str) -> list[float]:
         page = reader.new_page()
         page.goto("game/", wait_until="networkidle")
         page.evaluate(BOOK_IS_STORED)
-        return [ms for number in pieces.chapters() for ms in ms_to_answer(page, number)]
+        defended = [number for number, chapter in pieces.chapters().items() if level_of(chapter).defense]
+        return [ms for number in defended for ms in ms_to_answer(page, number)]
 
 
 def measure() -> Iterator[Figure]:

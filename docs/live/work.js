@@ -19,7 +19,7 @@ export const NO_ROOM = "This browser can't store that much, so nothing has chang
 const unsaved = new Map();
 const warn = (event) => event.preventDefault(); // the browser asks before it closes the page
 
-function stored(name) {
+export function stored(name) {
   try {
     return localStorage.getItem(name);
   } catch {
@@ -146,11 +146,14 @@ export function notePlace(chapter, word, text = "") {
   dispatchEvent(new Event("kv-noted"));
 }
 
-function tryToWrite(name, text) {
+/** Store a text whose loss needn't keep the page from closing. Return whether the browser has done so. */
+export function tryToWrite(name, text) {
   try {
     localStorage.setItem(name, text);
+    return true;
   } catch (error) {
     console.info(`${name} was not kept: ${error.message}`);
+    return false;
   }
 }
 

@@ -17,14 +17,11 @@ from kvlab.errors import UserError
 from kvlab.game import game as rules
 from kvlab.game.level import level_of
 from kvlab.game.play import Play
-from kvlab.game.view import View
+from kvlab.game.view import Offer, View
 
 if TYPE_CHECKING:
     from kvlab.game.yours.check_play import CheckPlay
     from kvlab.web.case_play import CasePlay
-
-SAVED = "Your win is saved in this browser."
-"""What becomes of a win. If the browser can't store it, the page says that instead."""
 
 WORK = "work"
 """The choice that lets kvlab's search go on for a moment. Its work is counted, so the same choices lead to
@@ -40,9 +37,13 @@ class Turn(msgspec.Struct, frozen=True):
     win: str = ""
     """The scenario to store, if this choice has won the level."""
     refusal: str = ""
-    """Why the game in the page's address didn't open."""
+    """Why the stored game didn't open, or that in the page's address."""
     is_on_repair: bool = False
     """The view shows a game against the player's own code, so `moves` aren't its moves."""
+    checkpoint: str = ""
+    """The player's game against our code, for the page to store."""
+    is_shared: bool = False
+    """The view shows the game of a link."""
 
 
 class Game:
@@ -51,6 +52,7 @@ class Game:
     def __init__(self) -> None:
         self._play: Play | CasePlay | None = None
         self._check: CheckPlay | None = None  # in place of a level
+        self._shows_link = False
 
     def open(
         self,
@@ -59,6 +61,7 @@ class Game:
         second: bool = False,
         moves: Sequence[str] = (),
         shared: bool = False,
+        checkpoint: str = "",
         choices: Sequence[str] = (),
         repair: str | None = None,
         saved_win: str = "",
@@ -68,6 +71,7 @@ class Game:
         """Leave the open level, and begin the first or `second` one of this chapter, or that of a case.
 
         `moves` come from the page's address. If they are `shared`, the player only watches them.
+        The player's own game goes on from the `checkpoint`, if there is one.
         `choices` are the offers that the player has chosen since, before Python was there.
 
         A case also gets the `repair` and the `saved_win` that the browser has stored. The repair runs when
@@ -79,7 +83,13 @@ class Game:
             return self._open_check(of, repair, failure, choices)
         ours = new_play(number, second=second)
         self.close()
-        refusal = _follow_address(ours, moves, shared=shared)
+        refusal = _restore(ours, checkpoint)
+        is_own_bookmark = ours.moves() == list(moves) and not ours.game.position.won
+        if shared and not is_own_bookmark:
+            refusal = _follow_address(ours, moves, shared=True) or refusal
+        elif not ours.moves():
+            refusal = _follow_address(ours, moves, shared=False) or refusal
+        self._shows_link = shared and ours.view().phase == "solution"
         self._play = play = on_a_page(ours, saved_win)
         if not isinstance(play, Play) and repair is not None:
             play.edit(repair)
@@ -89,7 +99,21 @@ class Game:
                 play.watch_check(failure)
         for offer in choices:
             _choose(play, offer)
-        return replace(turn_of(play), refusal=refusal)
+            self._shows_link = self._shows_link and play.view().phase == "solution"
+        return replace(self._with_link(turn_of(play)), refusal=refusal)
+
+    def _with_link(self, turn: Turn) -> Turn:
+        """While a link plays, its one way out leads to the player's own game, and never starts that again."""
+        view = turn.view
+        self._shows_link = self._shows_link and view.phase == "solution"
+        if not self._shows_link:
+            return turn
+        leave = Offer("resume", "Back to your own game" if turn.moves else "Play it yourself")
+        offers = (*(offer for offer in view.offers if offer.id in ("next", "last")), leave)
+        tools = (Offer("undo", "Step back", view.moves > 0),)
+        return replace(
+            turn, view=replace(view, offers=offers, main=offers[0].id, tools=tools), is_shared=True
+        )
 
     def _open_check(self, of: ProjectExercise, text: str, check: str, choices: Sequence[str]) -> Turn:
         from kvlab.game.yours.check_play import CheckPlay  # a chapter's level shouldn't wait for its imports
@@ -108,7 +132,7 @@ class Game:
         play = self._opened()
         if not isinstance(play, Play) and repair is not None:
             play.edit(repair)
-        return turn_after(play, offer)
+        return self._with_link(turn_after(play, offer))
 
     def prepare(self) -> None:
         """Do what an undo has put off, while the player thinks."""
@@ -127,7 +151,7 @@ class Game:
 
 
 def new_play(number: Key, *, second: bool = False) -> Play:
-    return Play(level_of(exercise(number), second=second), on_win=lambda scenario: SAVED)
+    return Play(level_of(exercise(number), second=second))
 
 
 def on_a_page(play: Play, saved_win: str = "") -> Play | CasePlay:
@@ -141,7 +165,8 @@ def on_a_page(play: Play, saved_win: str = "") -> Play | CasePlay:
 
 def turn_of(play: Play | CasePlay) -> Turn:
     is_on_repair = not isinstance(play, Play) and play.is_on_repair
-    return Turn(play.view(), tuple(_ours(play).moves()), is_on_repair=is_on_repair)
+    ours = _ours(play)
+    return Turn(play.view(), tuple(ours.moves()), is_on_repair=is_on_repair, checkpoint=ours.checkpoint())
 
 
 def turn_after(play: Play | CasePlay, offer: str) -> Turn:
@@ -165,6 +190,16 @@ def _choose(play: Play | CasePlay, offer: str) -> None:
         play.choose(offer)
 
 
+def _restore(play: Play, checkpoint: str) -> str:
+    """Go on from a checkpoint, if there is one. Return why that didn't work, or ""."""
+    try:
+        if checkpoint:
+            play.restore(checkpoint)
+    except UserError as error:
+        return f"Your half-played game didn't open: {error}. Your next move replaces it."
+    return ""
+
+
 def _follow_address(play: Play, moves: Sequence[str], *, shared: bool) -> str:
     """Make or show the moves of an address. Return why that didn't work, or ""."""
     try:
@@ -175,8 +210,10 @@ def _follow_address(play: Play, moves: Sequence[str], *, shared: bool) -> str:
         else:
             _make(play.game, moves)
     except UserError as error:
-        play.game.go_back_to(0)
-        return f"The game in this link didn't open: {error}. You can play the level from its start."
+        if not shared:
+            play.game.go_back_to(0)
+        instead = "Here is your own game" if play.moves() else "You can play the level from its start"
+        return f"The game in this link didn't open: {error}. {instead}."
     return ""
 
 

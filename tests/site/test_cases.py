@@ -20,6 +20,7 @@ def win(page, case):
 
 
 def watch_to_the_end(page, film, ending):
+    page.emulate_media(reduced_motion="reduce")  # so it waits at its first step
     button(page, film).click()
     expect(page.locator(".kv-banner")).to_contain_text("step 0 of", timeout=PATIENCE_MS)
     page.keyboard.press("2")
@@ -53,7 +54,7 @@ def test_one_key_puts_your_repair_on_the_board_and_one_that_hangs_can_be_stopped
     assert "scenario" not in page.evaluate("entry => localStorage[entry]", entry)
 
     store(case.starter_text + "x = 10 ** 10 ** 10\n")
-    offer(page, "again").click()
+    offer(page, "retry").click()
     page.clock.run_for(5_000)
     button(page, "Stop").click()
     expect(whose).to_have_text("Code: the original")
@@ -68,7 +69,7 @@ def test_reader_goes_from_the_lesson_to_a_repair_and_downloads_it(page, tmp_path
     win(page, case.key)
     expect(page.locator(".kv-is-last")).to_contain_text("return self.cache[key]")
     expect(page.locator(".kv-has-run")).to_have_count(3)
-    page.get_by_role("link", name="Now repair it").click()
+    page.get_by_role("link", name="Skip to Repair").click()
     says(page, "Ready")
     expect(page.locator(".kv-brief")).to_contain_text("await waits for an answer")
     button(page, "Check").click()
@@ -120,7 +121,8 @@ def test_phone_shows_the_line_that_ran_together_with_the_goal(page):
     page.goto("chapters/cases/zombie/story/")
     page.locator(".kv-offers [data-offer^=begin]").first.click()
     page.locator("kv-game").evaluate("game => game.scrollIntoView()")
-    for shown in ".kv-goal", ".kv-is-last i", ".kv-tools":
+    expect(page.locator(".kv-level a")).to_have_text("Chapter 9, step 4 of 4: Repair")
+    for shown in ".kv-level", ".kv-goal", ".kv-is-last i", ".kv-tools":
         expect(page.locator(shown)).to_be_in_viewport(ratio=0.95)
 
 

@@ -1,15 +1,17 @@
-"""The defense on the site: the dials, kvlab's search, and the table."""
+"""The defense on the site: the grid, kvlab's search, its fault models and its extra powers."""
 
 from playwright.sync_api import expect
 
 from tests.site.exercise_page import PATIENCE_MS
-from tests.site.game_page import PHONE, choose, offer
+from tests.site.game_page import PHONE, choose, offer, skip_to_the_end, wait
 from tests.site.pages import CHECK
 from tests.web.playing import way_to_win
 
-SEARCH_AND_ESCAPE = """async () => {
+LOSES, HOLDS = "try W = 1, R = 1", "try W = 2, R = 2"
+
+SEARCH_AND_ESCAPE = """async (cell) => {
     const game = document.querySelector("kv-game");
-    await game.press(game.querySelector('[data-offer="defend"]'));
+    await game.press(cell);
     const { phase } = game.view;
     game.dispatchEvent(new KeyboardEvent("keydown", { key: "Escape", bubbles: true }));
     return phase;
@@ -17,34 +19,53 @@ SEARCH_AND_ESCAPE = """async () => {
 """The key comes before the search's first answer, however fast the machine is."""
 
 
-def test_a_phone_stops_a_search_loses_with_one_setting_and_wins_with_another(page, axe):
+def shows_result(page, outcome):
+    """A result has its fault models and one main action in view."""
+    expect(page.locator(".kv-game")).to_have_attribute("data-outcome", outcome, timeout=PATIENCE_MS)
+    models = page.evaluate("document.querySelector('kv-game').view.fault_models")
+    assert models
+    for model in models:
+        expect(page.locator(".kv-fault-models")).to_contain_text(model["words"])
+        expect(page.locator(".kv-news")).to_contain_text(model["words"])
+    for part in ".kv-banner", ".kv-fault-models", ".kv-main-action":
+        expect(page.locator(part)).to_be_in_viewport(ratio=0.99)
+
+
+def test_a_phone_loses_wins_comes_back_to_its_grid_and_gives_kvlab_each_extra_power(page, axe):
     page.emulate_media(reduced_motion="reduce")
     page.set_viewport_size(PHONE)
+    page.clock.install()
     page.goto("game/?level=5")
-    outcome, rows = page.locator(".kv-outcome"), page.locator(".kv-tried tbody tr:has(th)")
-    choose(page, *way_to_win(5), "cure", "attack")
-    assert page.evaluate(SEARCH_AND_ESCAPE) == "searching"
-    expect(outcome).to_contain_text("You have stopped the search", timeout=PATIENCE_MS)
-    expect(rows).to_have_count(0)
+    choose(page, *way_to_win(5), "cure")
+    wait(page)
+    assert offer(page, LOSES).evaluate(SEARCH_AND_ESCAPE) == "searching"
+    wait(page)
+    assert offer(page, LOSES).get_attribute("data-state") is None
 
-    choose(page, "attack", "defend")
-    expect(outcome).to_contain_text("kvlab's attack", timeout=PATIENCE_MS)
+    choose(page, LOSES)
+    skip_to_the_end(page)
+    shows_result(page, "loss")
     choose(page, "defend")
-    expect(page.locator(".kv-way-on")).to_be_hidden()
-    page.keyboard.press("2")
-    expect(offer(page, "set W = 2")).to_have_attribute("aria-pressed", "true")
-    expect(page.locator(".kv-news")).to_contain_text("W: 2.")
-    choose(page, "set R = 2", "attack", "defend")
-    expect(outcome).to_contain_text("found no attack", timeout=PATIENCE_MS)
-    expect(page.locator(".kv-way-on")).to_be_visible()
-    expect(page.locator(".kv-dial-name").first).to_have_attribute("data-key", "2")
-    marks = rows.locator(".kv-wish").evaluate_all("all => all.map((mark) => mark.dataset.state)")
-    assert marks == ["broken", "held", "held", "held"]
-    assert page.locator(".kv-game-table").evaluate("table => table.scrollWidth <= table.clientWidth")
+    expect(offer(page, LOSES)).to_be_focused()
+    choose(page, HOLDS)
+    shows_result(page, "win")
 
+    page.goto("game/?level=5")  # as in a new tab, neither the address nor the history has the game
+    shows_result(page, "win")
+    expect(offer(page, LOSES)).to_have_attribute("data-state", "broken")
+    expect(offer(page, HOLDS)).to_have_attribute("data-state", "held")
+    expect(page.locator(".kv-settings")).to_be_in_viewport(ratio=0.99)
     page.add_script_tag(path=axe)
-    page.evaluate("scrollTo(0, 0)")
     for scheme in "slate", "default":
         page.evaluate("scheme => document.body.dataset.mdColorScheme = scheme", scheme)
         found = page.evaluate(CHECK.replace("run(", "run('kv-game', "))["violations"]
         assert not [(problem["id"], problem["nodes"][0]["html"]) for problem in found], scheme
+
+    for level in "5b", "6":
+        choose(page, "extra")
+        skip_to_the_end(page)
+        shows_result(page, "")
+        expect(page.locator(f".kv-tools a[href$='level={level}']")).to_be_visible()
+    page.keyboard.press("1")
+    page.wait_for_url("**/05_quorum/lesson/#build-it")
+    assert not page.evaluate("localStorage['kvlab-game-5']")

@@ -46,7 +46,8 @@ def phone(running: Page) -> Page:
 def open_level(page: Page, name: int | str) -> None:
     page.locator(f".kv-levels a[href$='={name}']").click()
     wait(page)
-    choose(page, "again")
+    page.keyboard.press("r")
+    wait(page)
 
 
 def stored(page: Page, name: str) -> str:
@@ -65,10 +66,12 @@ def test_a_thumb_wins_a_level_without_scrolling_and_the_tools_stay_in_place(numb
             assert box["bottom"] <= PHONE["height"]
         for shown in phone.locator(".kv-goal, .kv-server-row, .kv-sentence").all():
             expect(shown).to_be_in_viewport(ratio=0.95)
-        choose(phone, name)
         assert phone.locator(".kv-tools button").evaluate_all(BOXES) == tools
+        choose(phone, name)
     expect(phone.locator(".kv-banner")).to_contain_text("You broke it")
-    for shown in phone.locator(".kv-way-on, .kv-extra, .kv-customers > :last-child").all():
+    expect(phone.locator(".kv-offers > *")).to_have_count(1)
+    assert phone.locator(".kv-tools > :visible").count() <= 4
+    for shown in phone.locator(".kv-main-action, .kv-tools, .kv-board, .kv-customers > :last-child").all():
         expect(shown).to_be_in_viewport(ratio=0.95)
     expect(phone.locator(".kv-levels .kv-is-won")).to_contain_text([f"{number}. "])
     assert phone.evaluate("document.documentElement.scrollWidth") <= PHONE["width"]
@@ -92,13 +95,13 @@ def test_a_keyboard_wins_and_goes_on_and_each_move_is_read_aloud(phone: Page) ->
         press(offer(phone, name))
         expect(phone.locator("kv-game [aria-live]")).to_contain_text(phone.inner_text(".kv-sentence"))
     expect(phone.locator("kv-game [aria-live]")).to_contain_text("You broke it")
-    press(phone.get_by_role("link", name="Next level"))
-    assert phone.url.endswith("game/?level=6")
+    press(phone.get_by_role("link", name="Harder level"))
+    assert phone.url.endswith("game/?level=5b")
     expect(phone.locator(".kv-goal")).to_be_focused()
     phone.keyboard.press("1")
     expect(phone.locator(".kv-score")).to_contain_text("1 move ")
     phone.go_back()
-    expect(phone.locator(".kv-level")).to_contain_text("Chapter 5, step 2 of 4")
+    expect(phone.locator(".kv-level")).to_contain_text(f"Break · {level_of(pieces.chapter(5)).title}")
 
 
 def test_no_phase_shuts_anybody_out(phone: Page, axe: Path) -> None:
@@ -155,7 +158,7 @@ def test_a_win_keeps_all_released_work_and_counts_in_a_terminal(
     phone.evaluate(STORE, released | {"kvlab-exercise-3": json.dumps(ring)})
     open_level(phone, 3)
     choose(phone, *way_to_win(3))
-    expect(phone.locator(".kv-outcome")).to_contain_text("Bring my scenario back")
+    expect(phone.locator(".kv-unsaved")).to_be_empty()
     for name in released.keys() - {"kvlab-exercise-3", "kvlab-earlier-3", "kvlab-progress"}:
         assert stored(phone, name) == released[name]
     assert set(released["kvlab-progress"].splitlines()) <= set(stored(phone, "kvlab-progress").splitlines())
@@ -182,9 +185,9 @@ def test_a_first_level_leads_to_its_second_one_and_either_win_counts_for_the_cha
     choose(phone, *way_to_win(5))
     won = phone.locator(".kv-levels .kv-is-won b")
     expect(won).to_contain_text(["5. "])
-    expect(phone.locator(".kv-offers a")).to_contain_text(["Next: Build", "A harder level", "Next level"])
+    expect(phone.locator(".kv-tools a")).to_have_text(["Skip to Build", "Harder level"])
     phone.evaluate("localStorage.clear()")
-    phone.get_by_role("link", name="A harder level").click()
+    phone.get_by_role("link", name="Harder level").click()
     assert phone.url.endswith("game/?level=5b")
     choose(phone, *way_to_win(5, second=True))
     expect(won).to_contain_text(["5. ", "5b. "])

@@ -7,16 +7,16 @@ from pathlib import Path
 from urllib.parse import parse_qs, urlsplit
 
 import pytest
-from playwright.sync_api import Browser, Page, expect
+from playwright.sync_api import Browser, BrowserContext, Page, expect
 
 from kvlab.course import pieces
 from kvlab.game.level import level_of
 from kvlab.web.publish.openings import BUDGET
-from tests.site.exercise_page import PATIENCE_MS, button
+from tests.site.exercise_page import FILL, PATIENCE_MS, button
 from tests.site.game_page import PHONE, choose, offer, wait
 from tests.site.pages import CHECK
 from tests.web.playing import way_to_win
-from tests.web.recorded import choices_in
+from tests.web.recorded import turn_after
 
 LEVEL = 2
 SOLUTION = list(level_of(pieces.chapter(LEVEL)).solution)
@@ -50,15 +50,15 @@ def test_each_opening_is_small_and_has_all_first_moves_with_their_undo(site: Pat
     for level in listed[0] + listed[1]:
         data = (site / "live" / "openings" / f"{level['name']}.json").read_bytes()
         assert len(data) < 1.25 * BUDGET
-        turns = {tuple(way): turn for way, turn in choices_in(json.loads(data))}
+        opening = json.loads(data)
         starts = [((), level["first"])]
         for way, view in starts:  # it grows by the menus
             for chosen in (one["id"] for one in view["offers"] if one["id"] != "close"):
-                after = turns[*way, chosen]
-                assert turns[*way, chosen, "undo"]["moves"] == []
+                after = turn_after(opening, *way, chosen)
+                assert turn_after(opening, *way, chosen, "undo")["moves"] == []
                 if not after["moves"]:
                     starts.append(((*way, chosen), after["view"]))
-        assert turns["hint",]["view"]["hint"]
+        assert turn_after(opening, "hint")["view"]["hint"]
 
 
 def test_keys_play_without_a_click_and_without_python(quiet_page: Page) -> None:
@@ -124,12 +124,16 @@ def test_reloaded_game_is_won_and_its_link_plays_for_a_friend_who_wins_nothing(q
     link = page.evaluate("navigator.clipboard.readText()")
 
     page.evaluate("localStorage.clear()")
-    page.goto("glossary/")
+    page.goto(f"game/?level={LEVEL}")
+    choose(page, first)
+    own = page.evaluate("({ ...localStorage })")
+    page.emulate_media(reduced_motion="reduce")
     page.goto(link)
     expect(page.locator(".kv-banner")).to_contain_text("A shared game: step 0", timeout=PATIENCE_MS)
+    expect(page.locator(".kv-about-link")).to_contain_text(level_of(pieces.chapter(LEVEL)).title)
     choose(page, *["next"] * len(SOLUTION), "undo", "next")
     expect(page.locator(".kv-banner")).to_have_text("That breaks it.")
-    assert page.evaluate("localStorage.getItem('kvlab-progress')") is None
+    assert page.evaluate("({ ...localStorage })") == own
     page.reload()
     expect(page.locator(".kv-game-load")).to_contain_text("This shared game")
 
@@ -160,3 +164,36 @@ def test_python_catches_up_with_moves_that_were_made_while_it_loaded(page: Page)
     wait(page)
     choose(page, *rest)
     expect(page.locator(".kv-banner")).to_contain_text("You broke it")
+
+
+def new_tab(context: BrowserContext) -> Page:
+    page = context.new_page()
+    page.goto(f"game/?level={LEVEL}")
+    return page
+
+
+@pytest.mark.usefixtures("without_python")
+def test_each_tab_reloads_its_own_game_and_a_new_tab_gets_the_last_one_played(
+    context: BrowserContext,
+) -> None:
+    one = new_tab(context)
+    choose(one, SOLUTION[0])
+    other = new_tab(context)
+    expect(other.locator(".kv-score")).to_contain_text("1 move ")
+    choose(other, SOLUTION[1])
+    other.close()
+    one.reload()
+    has_moves(one, SOLUTION[:1])
+    expect(new_tab(context).locator(".kv-score")).to_contain_text("2 moves")
+
+
+@pytest.mark.usefixtures("without_python")
+def test_a_full_browser_says_that_the_game_is_not_saved_and_a_reload_keeps_it(
+    context: BrowserContext,
+) -> None:
+    page = new_tab(context)
+    page.evaluate(FILL)
+    choose(page, SOLUTION[0])
+    expect(page.locator(".kv-game-notice")).to_contain_text("Not saved")
+    page.reload()
+    has_moves(page, SOLUTION[:1])

@@ -91,7 +91,7 @@ def test_reader_does_the_steps_of_chapter_1_and_goes_on_in_a_terminal(phone, tmp
     is_at(page, game)
     page.locator("kv-game").scroll_into_view_if_needed()
     choose(page, *way_to_win(1))
-    follow(page, f"Next: {build.name}")
+    page.locator(".kv-game").get_by_role("link", name="Build").click()
     is_at(page, build)
     follow(page, "Write the code")
     says(page, "Ready")

@@ -8,6 +8,14 @@ def value_at(parts, place):
     return [value_at(parts, inner) for inner in part] if isinstance(part, list) else part
 
 
+def turn_after(opening, *offers):
+    parts, after = opening["parts"], opening["after"]
+    place = next(iter(after))
+    for offer in offers:
+        place = after[str(place)][str(parts.index(offer))]
+    return value_at(parts, place)
+
+
 def choices_in(opening):
     """Yield each recorded choice, as the offers from the start up to it, with the turn that it leads to."""
     parts, after = opening["parts"], opening["after"]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from functools import partial
 
 import pytest
 
@@ -13,7 +14,7 @@ from kvlab.game.level import level_of
 from kvlab.web import engine
 from kvlab.web.exercises import Exercises
 from kvlab.web.exercises import about as about_exercise
-from kvlab.web.game import SAVED, WORK, Game, about
+from kvlab.web.game import WORK, Game, about
 from tests.web.playing import way_to_win
 
 
@@ -31,7 +32,7 @@ def test_only_the_winning_choice_brings_a_scenario_and_it_passes_as_a_typed_one(
     ask("open", number=5)
     *before, last = [ask("choose", offer=offer) for offer in way_to_win(5)]
     assert {turn["win"] for turn in before} == {""}
-    assert (last["view"]["phase"], last["view"]["saved"]) == ("won", SAVED)
+    assert (last["view"]["phase"], last["view"]["saved"]) == ("won", "")
     assert Exercises(tmp_path).break_it(5, last["win"])["broken"]
     assert ask("choose", offer="no such offer") == last | {"win": ""}
 
@@ -122,7 +123,7 @@ def test_a_win_against_a_repair_is_stored_only_once_it_also_beats_the_starter():
 
 
 def test_a_new_python_catches_up_in_the_middle_of_a_search():
-    choices = [*way_to_win(5), "cure", "attack", "defend", WORK]
+    choices = [*way_to_win(5), "cure", WORK, WORK]
     ask("open", number=5)
     *_, before, after = [ask("choose", offer=offer) for offer in choices]
     assert (after["view"]["phase"], after != before) == ("searching", True)
@@ -135,3 +136,38 @@ def test_a_case_begins_with_the_film_of_its_failed_check_or_of_an_attack(tmp_pat
     for begins, banner in ({"failure": failure}, "The check that fails"), ({"attack": True}, "Our attack"):
         assert banner in ask("open", number="stale-cache", repair=text, **begins)["view"]["banner"]
         assert ask("choose", offer="last")["view"]["phase"] == "failed"
+
+
+def test_a_checkpoint_brings_the_game_back_and_does_not_win_again():
+    won = ask("open", number=2, choices=way_to_win(2))
+    for moves in [], won["moves"]:
+        assert ask("open", number=2, moves=moves, checkpoint=won["checkpoint"]) == won | {"win": ""}
+
+
+@pytest.mark.parametrize("damaged", ["{", "null", '{"format": 99}'])
+def test_a_damaged_checkpoint_says_so_and_the_moves_in_the_address_still_count(damaged):
+    moves = moves_to_win(2)[:1]
+    turn = ask("open", number=2, moves=moves, checkpoint=damaged)
+    assert "half-played game didn't open" in turn["refusal"]
+    assert turn["moves"] == moves
+
+
+def test_no_link_changes_the_players_own_game():
+    moves = moves_to_win(2)
+    own = ask("open", number=2, moves=moves[:1])
+    link = partial(ask, "open", number=2, shared=True, checkpoint=own["checkpoint"])
+    assert not any(tool["enabled"] for tool in link(moves=moves)["view"]["tools"])
+    end = link(moves=moves, choices=["last"])
+    assert (end["is_shared"], end["checkpoint"]) == (True, own["checkpoint"])
+    assert [one["id"] for one in end["view"]["offers"] + end["view"]["tools"]] == ["resume", "undo"]
+    assert ask("choose", offer=end["view"]["main"]) == own
+    assert link(moves=["no such move"]) | {"refusal": ""} == own
+    assert link(moves=own["moves"]) == own
+
+
+def test_a_link_plays_for_a_player_with_the_same_win_and_our_solution_is_no_link():
+    won = ask("open", number=2, moves=moves_to_win(2))
+    link = partial(ask, "open", number=2, shared=True, moves=won["moves"])
+    assert link(checkpoint=won["checkpoint"])["is_shared"]
+    ours = link(choices=["resume", *["hint"] * 4])
+    assert (ours["view"]["phase"], ours["is_shared"]) == ("solution", False)

@@ -1,56 +1,45 @@
-// Draws the defender's desk (`Defending` in kvlab/game/view.py): the dials, and the table of what the player has tried.
+// Draws a defense (`Defending` in kvlab/game/view.py): the grid of settings, and the fault models of a result.
 import { button, element, spoken } from "./elements.js";
 
-/** The sign of each state of a wish, so that the table reads without its colors. */
+/** The sign of each state of a mark, so it reads without its color. */
 const SIGNS = { broken: "✗", held: "✓", open: "?" };
+const SPOKEN = { broken: "broken", held: "held", open: "undecided" };
+const COLUMNS_WITH_PRICES = 3; // more leave no room for a price in each cell
 
-/** Return whether an offer turns a dial to its next option. The dial stands for it, and shows its key. */
-export const isTurn = ({ id }) => id.startsWith("turn ");
-
-function drawDial({ name, options, chosen, means }, key, canTurn) {
-  const buttons = options.map((option, at) => {
-    const made = button({ ...option, enabled: option.enabled && canTurn }, "kv-option", option.label);
-    made.setAttribute("aria-pressed", at === chosen);
-    return made;
-  });
-  const title = element("p", "kv-dial-name", element("b", "", name), " ", means && element("small", "", means));
-  if (key) title.dataset.key = key;
-  const dial = element("div", "kv-dial", title, element("div", "kv-options", ...buttons));
-  dial.setAttribute("role", "group");
-  dial.setAttribute("aria-label", name);
-  return dial;
+function drawSign({ state }) {
+  return Object.assign(element("span", "", `${SIGNS[state]} `), { ariaHidden: "true" });
 }
 
-/** Return the key of a view's first offer. A content boss leaves nothing to attack, but each dial keeps its key. */
-export const firstKey = ({ defense }) => (defense?.is_done ? 2 : 1);
+const withRole = (role, kind, ...children) => Object.assign(element("div", kind, ...children), { role });
 
-export function drawDials(view) {
-  const { defense, offers, phase } = view, keys = offers.filter(isTurn).map((turn) => firstKey(view) + offers.indexOf(turn));
-  return element("div", "kv-dials", ...defense.dials.map((dial, at) => drawDial(dial, keys[at], phase === "defending")));
+function drawCell({ offer, mark, price, is_chosen }, showsPrice) {
+  const result = element("b", "", mark && drawSign(mark), mark?.words ?? "try");
+  const amounts = showsPrice && price.length > 0 && element("small", "", ...price.flatMap((amount) => [" ", element("span", "", amount)]));
+  const made = button(offer, "kv-setting", spoken(`${offer.label}: ${mark ? `${SPOKEN[mark.state]}, ` : ""}`), result, amounts);
+  if (mark) made.dataset.state = mark.state;
+  if (is_chosen) made.ariaCurrent = "true";
+  return withRole("cell", "", made);
 }
 
-/** Return how the dials stand, for a screen reader. */
-export const settingsOf = ({ dials }) => dials.map(({ name, options, chosen }) => `${name}: ${options[chosen].label}.`);
-
-const head = (scope, kind, ...children) => Object.assign(element("th", kind, ...children), { scope });
-
-function drawMark({ state, words }) {
-  const sign = element("b", "", SIGNS[state]), cell = element("td", "kv-wish", sign, " ", words);
-  sign.setAttribute("aria-hidden", "true");
-  cell.dataset.state = state;
-  return cell;
+/** Return the elements of the grid. It's made of divs, so `update` keeps each cell that hasn't changed, with its focus. */
+export function drawGrid({ columns, rows, legend }) {
+  const showsPrices = columns.length <= COLUMNS_WITH_PRICES;
+  const heads = columns.some(Boolean) && withRole("row", "", withRole("cell", ""), ...columns.map((head) => withRole("columnheader", "", head)));
+  const drawRow = ({ label, cells }) => withRole("row", "", withRole("rowheader", "", label), ...cells.map((cell) => drawCell(cell, showsPrices)));
+  const grid = withRole("table", "kv-settings", heads, ...rows.map(drawRow));
+  grid.ariaLabel = "Settings to try";
+  grid.style.setProperty("--kv-options", columns.length);
+  grid.classList.toggle("kv-is-dense", !showsPrices);
+  const chosen = rows.flatMap(({ cells }) => cells).find(({ is_chosen }) => is_chosen);
+  const price = !showsPrices && chosen?.price.length > 0 && element("p", "kv-chosen-price", `${chosen.offer.label}: ${chosen.price.join(", ")}`);
+  return [grid, price, legend && element("p", "kv-grid-legend", legend)].filter(Boolean);
 }
 
-function drawRow({ options, marks, price, is_chosen }) {
-  const names = options.map((option) => head("row", "kv-setting", option));
-  if (is_chosen) names.at(-1).append(spoken(" (your settings now)"));
-  return element("tr", is_chosen ? "kv-is-now" : "", ...names, ...marks.map(drawMark), ...price.map((amount) => element("td", "kv-price", amount)));
+function drawFaultModel({ requirement, words, mark }) {
+  const name = element("b", "", mark && drawSign(mark), requirement, mark && spoken(` (${SPOKEN[mark.state]})`), ": ");
+  if (mark) name.dataset.state = mark.state;
+  return element("p", "", name, `${words}. `);
 }
 
-export function drawTable({ dials, wishes, prices, table }) {
-  const columns = (kind, names) => names.map((name) => head("col", kind, name));
-  const heads = [...columns("kv-setting", dials.map(({ name }) => name)), ...columns("kv-wish", wishes), ...columns("kv-price", prices)];
-  const nothing = Object.assign(element("td", "kv-no-rows", "Nothing yet. Each attack adds a row."), { colSpan: heads.length });
-  const rows = table.length ? table.map(drawRow) : [element("tr", "", nothing)];
-  return element("table", "kv-tried", element("thead", "", element("tr", "", ...heads)), element("tbody", "", ...rows));
-}
+/** Return the elements that say what kvlab was allowed to do. */
+export const drawFaultModels = (models) => (models.length ? [element("p", "kv-may-title", "What kvlab may do", spoken(": ")), ...models.map(drawFaultModel)] : []);

@@ -1,7 +1,6 @@
 // Draws the board of the game (see kvlab/game/view.py): the sketch of the chapter's idea, the servers and the customers.
 import { icon, ICONS } from "../figures/shapes.js";
 import { drawCustomers } from "./customers.js";
-import { firstKey, isTurn } from "./defense.js";
 import { button, element, shape, spoken, update } from "./elements.js";
 import { drawServers } from "./servers.js";
 import { drawClocks } from "./sketch-clocks.js";
@@ -40,8 +39,7 @@ export function drawOffers(view, knowsMessages) {
   const draw = (offer, at) => {
     const made = button(offer, "kv-offer", offer.label);
     made.classList.toggle("kv-in-picture", messages.includes(offer));
-    made.classList.toggle("kv-turn", isTurn(offer));
-    made.dataset.key = firstKey(view) + at;
+    made.dataset.key = at + 1;
     return made;
   };
   return [

@@ -2,7 +2,7 @@
 import { element } from "./game-drawing.js";
 
 /** Return a button that copies this address. `said` shows what became of it. */
-export function shareButton(address, said) {
+export function shareButton(address, kind, said) {
   async function copy() {
     const field = Object.assign(element("input"), { readOnly: true, value: address, ariaLabel: "The link to your win" });
     try {
@@ -13,5 +13,5 @@ export function shareButton(address, said) {
       field.select();
     }
   }
-  return Object.assign(element("button", "kv-offer kv-extra", "Share your win"), { type: "button", onclick: copy });
+  return Object.assign(element("button", kind, "Share"), { ariaLabel: "Share your win", type: "button", onclick: copy });
 }

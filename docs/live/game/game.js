@@ -1,29 +1,34 @@
 // <kv-game>: one level of the game. Python has all its rules (kvlab/web/game.py). This shows each view that it gets,
 // and passes the id of the player's choice back.
 import { CASES } from "../chapters.js";
-import { drawDials, drawTable, settingsOf } from "./defense.js";
+import { Autoplay, BACK, hasNextStep, LAST, NEXT, PAUSE, reducedMotion } from "./autoplay.js";
+import { drawFaultModels, drawGrid } from "./defense.js";
 import { link } from "./elements.js";
+import { drawActions } from "./game-actions.js";
 import { gameInAddress, keepInAddress } from "./game-address.js";
 import { showCode } from "./game-code.js";
-import { animate, button, celebrate, drawOffers, drawPicture, element, update } from "./game-drawing.js";
-import { listen, TOOL_KEYS } from "./game-input.js";
+import { animate, celebrate, drawPicture, element, update } from "./game-drawing.js";
+import { listen } from "./game-input.js";
 import { showFailure, showProgress, showWaiting } from "./game-loading.js";
-import { linksBelow, waysOn } from "./game-ways.js";
+import { linksBelow, TO_YOUR_CODE } from "./game-ways.js";
 import { ROOT, stopOf, stopsOf } from "../path.js";
+import { storeCheckpoint, storedCheckpoint } from "./state/checkpoints.js";
 import { storedRepair } from "./state/repair.js";
 import { Session, WORK } from "./state/session.js";
 import { whenever } from "../ways.js";
-import { storeWin } from "./state/wins.js";
+import { isWon, storeWin } from "./state/wins.js";
 import { watch } from "../work.js";
 
 const THINKING_MS = 150; // after this long without a choice, Python prepares the next one
-const TO_YOUR_CODE = "repair"; // the offer that ends a film, as in kvlab/game/yours/check_play.py
+const NEW_GAME = { moves: [], isShared: false, checkpoint: "" };
+const GAME_NOT_SAVED = "Not saved: this browser can't store your game. It ends when you close this tab.";
+const WIN_NOT_SAVED = "Not saved: this browser doesn't have this win. Play again to save it.";
+const ABOUT_A_LINK = "kvlab is a textbook on databases that you can break. You're watching the moves of the player who shared this link. Then it's your turn.";
 /** What a film shows until Python has run it. */
 const BLANK = {
   title: "", goal: "Your code runs …", rule: "", phase: "replay", moves: 0, par: 0, banner: "", text: "", saved: "", hint: "",
-  picture: { servers: [], customers: [], said: "" }, offers: [], tools: [],
+  picture: { servers: [], customers: [], said: "" }, offers: [], tools: [], fault_models: [], outcome: "",
 };
-const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
 
 /**
  * Return the "levels" or the "cases", as `about` in kvlab/web/game.py describes each. If they don't load, say so in
@@ -39,7 +44,8 @@ export async function loadLevels(place, which = "levels") {
 /** Return what the picture shows, without what you can tap in it. */
 const stateOf = ({ picture }) => JSON.stringify(picture.servers, (field, value) => (field === "offer" ? undefined : value));
 
-const drawTool = (tool) => Object.assign(button(tool, "kv-tool"), { ariaKeyShortcuts: TOOL_KEYS[tool.id] });
+/** Keep a setting such as "W = 2" on one line. */
+const unbroken = (text) => text.replaceAll(" = ", "\u00a0=\u00a0");
 
 class Game extends HTMLElement {
   /** Whether it stands above a case's editor. That page has its own address, and its own ways on. */
@@ -49,22 +55,23 @@ class Game extends HTMLElement {
     if (this.$) return;
     this.$ = (what) => this.querySelector(what);
     this.innerHTML = `<section class="kv-game" aria-label="The game">
-      <div class="kv-game-head"><p class="kv-level"></p><p class="kv-score"></p><p class="kv-whose"></p><p class="kv-goal" tabindex="-1"></p></div>
+      <div class="kv-game-head"><p class="kv-level"></p><p class="kv-score"></p><p class="kv-about-link" hidden></p><p class="kv-whose"></p><p class="kv-goal" tabindex="-1"></p></div>
       <div class="kv-game-board">
         <div class="kv-scene" role="group" tabindex="0">
           <p class="kv-game-rule"></p><div class="kv-game-picture"></div></div>
         <p class="kv-sentence"></p></div>
       <div class="kv-game-hand">
         <div class="kv-outcome" role="group" aria-label="How it went" tabindex="0" hidden></div>
+        <div class="kv-fault-models"></div>
         <p class="kv-game-hint" tabindex="0" hidden></p>
         <p class="kv-game-notice" role="status"></p>
         <div class="kv-game-load" role="status"></div>
         <div class="kv-offers" role="group" aria-label="Your moves"></div>
         <div class="kv-tools"></div></div>
-      <div class="kv-game-table" role="group" aria-label="What you have tried" tabindex="0" hidden></div>
       <div class="kv-game-code" hidden></div>
       <div class="kv-spoken kv-news" aria-live="polite" aria-atomic="true"></div></section>
       <p class="kv-game-links"></p>`;
+    this.autoplay = new Autoplay(this.$(".kv-scene"), () => this.step());
     whenever(() => this.showLinks());
     listen(this, (pressed) => this.press(pressed));
   }
@@ -74,34 +81,37 @@ class Game extends HTMLElement {
     return Boolean(this.session?.ready);
   }
 
-  /** Show one of these `levels`, with the moves that the page's address has. `repair` is that of a Session. */
+  /** Show one of these `levels`, with the game of this tab, or else the stored one. `repair` is that of a Session. */
   open(level, levels, repair = storedRepair(level)) {
-    Object.assign(this, { level, levels, stop: stopOf(`${level.number} break`), stored: {} });
+    Object.assign(this, { level, levels, stop: stopOf(`${level.number} break`), winTrouble: "" });
     const lesson = new URL(stopsOf(this.stop.chapter).find(({ step }) => step === this.stop.step).address, ROOT);
     this.$(".kv-level").replaceChildren(link(lesson, "", this.stop.title), element("span", "kv-level-title", ` · ${level.second ? "Second level: " : ""}${level.first.title}`));
     this.showLinks();
-    this.begin(this.isAtEditor ? { moves: [], isShared: false } : gameInAddress(), repair);
+    if (this.isAtEditor) return this.begin(NEW_GAME, repair);
+    const start = gameInAddress(), hasOwnGame = !start.isShared && (start.checkpoint || start.moves.length > 0);
+    this.begin(hasOwnGame ? start : { ...start, checkpoint: storedCheckpoint(level) }, repair);
   }
 
   /** Show only the film that `repair` begins with, for an exercise without a level. The event "done" asks to close it. */
   openFilm(number, repair) {
-    Object.assign(this, { level: { number, second: false, first: BLANK }, stored: {}, isOnlyFilm: true });
-    this.begin({ moves: [], isShared: false }, repair);
+    Object.assign(this, { level: { number, second: false, first: BLANK }, isOnlyFilm: true });
+    this.begin(NEW_GAME, repair);
   }
 
   /** Begin a session at `start`. Its first turn comes with this `remark`. */
   begin(start, repair, remark = "") {
     this.leave();
     this.session = new Session(this.level, start, () => this.showLoading(), repair);
-    Object.assign(this, { inAddress: start, view: null });
+    Object.assign(this, { inAddress: start, moves: [], view: null, forNextVisit: "", isUnsaved: false });
     this.$(".kv-game-notice").replaceChildren(remark);
     this.show(this.level.first);
-    this.setResuming(start.moves.length > 0 || Boolean(repair?.begins));
+    this.setResuming(start.moves.length > 0 || Boolean(start.checkpoint || repair?.begins));
     if (this.isResuming) this.resume(remark);
   }
 
   /** End the session. */
   leave() {
+    this.autoplay.stop();
     this.session?.close();
   }
 
@@ -124,7 +134,7 @@ class Game extends HTMLElement {
     if (!navigator.connection?.saveData) session.begin();
   }
 
-  /** Show the game that the address has. */
+  /** Show the game that the session starts with. */
   async resume(remark = "") {
     const { session } = this, turn = await session.resume();
     if (!turn || session !== this.session) return;
@@ -132,7 +142,7 @@ class Game extends HTMLElement {
     this.take({ ...turn, refusal: turn.refusal || remark });
   }
 
-  /** Until the moves in the address are made, the offers on the screen aren't those of the game. */
+  /** Until that game is back, the offers on the screen aren't those of the game. */
   setResuming(isResuming) {
     this.isResuming = this.busy = isResuming;
     this.$(".kv-game").classList.toggle("kv-is-resuming", isResuming);
@@ -148,39 +158,81 @@ class Game extends HTMLElement {
 
   /** Choose the offer of this button. A choice is about the view that the player saw, so only one waits at a time. */
   async press(pressed) {
-    if (!pressed || pressed.hasAttribute("aria-disabled") || this.busy) return;
-    if (pressed.dataset.offer === TO_YOUR_CODE) return this.dispatchEvent(new Event("done"));
+    if (!pressed || pressed.hasAttribute("aria-disabled")) return;
+    const { offer } = pressed.dataset;
+    if (offer === PAUSE) return this.setPaused(!this.autoplay.isPaused);
+    if (hasNextStep(this.view) && [BACK, NEXT, LAST].includes(offer)) this.setPaused(true);
+    if (this.stepping && offer !== NEXT) await this.stepping; // the timer's step must not cost the player their press
+    if (this.busy) return;
+    if (offer === TO_YOUR_CODE) return this.dispatchEvent(new Event("done"));
+    this.knowsMessages ||= pressed.matches(".kv-mail");
+    await this.choose(offer, pressed);
+  }
+
+  /** Go to the next step of a replay that plays by itself. */
+  async step() {
+    if (this.busy) return;
+    this.stepping = this.choose(NEXT);
+    await this.stepping;
+    this.stepping = null;
+  }
+
+  setPaused(isPaused) {
+    this.autoplay.setPaused(isPaused);
+    this.keepingFocus(() => this.showActions());
+  }
+
+  async choose(offer, pressed) {
     const { session } = this;
     this.busy = true;
-    this.knowsMessages ||= pressed.matches(".kv-mail");
     clearTimeout(this.thinking);
-    pressed.classList.add("kv-is-chosen");
-    const turn = await session.choose(pressed.dataset.offer);
-    pressed.classList.remove("kv-is-chosen");
+    pressed?.classList.add("kv-is-chosen");
+    const turn = await session.choose(offer);
+    pressed?.classList.remove("kv-is-chosen");
     if (session !== this.session) return;
     this.busy = false;
-    if (!turn) return;
-    this.take(turn);
+    if (!turn) return this.setPaused(true);
+    this.take(turn, offer);
     this.thinking = setTimeout(() => session.prepare(), THINKING_MS);
   }
 
-  take({ view, moves, win, refusal, is_on_repair }) {
-    const watchesLink = this.inAddress.isShared && view.phase === "solution"; // a reload plays the link again
-    if (!watchesLink) this.inAddress = { moves, isShared: false };
-    this.remember();
-    this.isOnRepair = is_on_repair;
-    if (win) this.stored = storeWin(this.level, win);
-    update(this.$(".kv-game-notice"), ...[refusal || view.notice].filter(Boolean));
+  /** Show a turn. All but the first have an offer that was `chosen`. */
+  take(turn, chosen) {
+    const { view, moves, win, refusal, is_on_repair } = turn;
+    Object.assign(this, { moves, isOnRepair: is_on_repair });
+    if (win) this.winTrouble = storeWin(this.level, win); // before the checkpoint, which may take the last room
+    this.store(turn);
+    this.keep(turn);
+    const unsaved = this.isUnsaved && !this.whyUnsaved(view) && GAME_NOT_SAVED;
+    update(this.$(".kv-game-notice"), ...[refusal || view.notice || unsaved].filter(Boolean));
     this.showLoading();
+    this.autoplay.follow(view, chosen);
     this.show(view);
     if (win) this.won();
     if (view.phase === "searching") this.search();
   }
 
+  /** Keep the game for the next visit, unless it's finished. Opening a game or watching a link replaces nothing. */
+  store({ view, checkpoint }) {
+    const before = this.forNextVisit, hasPlayed = this.session.choices.some((offer) => offer !== WORK);
+    this.forNextVisit = view.is_finished ? "" : checkpoint;
+    if (this.isAtEditor || !hasPlayed || this.forNextVisit === before) return;
+    this.isUnsaved = !storeCheckpoint(this.level, this.forNextVisit) && Boolean(this.forNextVisit);
+  }
+
+  /** Keep the game for a reload of this tab. */
+  keep({ moves, checkpoint, is_shared }) {
+    const before = this.inAddress;
+    // A reload plays a link again. And a lesson keeps its plain address until the reader plays.
+    const keepsAddress = is_shared || (checkpoint === before.checkpoint && before.moves.length === 0);
+    this.inAddress = { moves: keepsAddress ? before.moves : moves, isShared: is_shared, checkpoint };
+    this.remember();
+  }
+
   /** Let kvlab search for a moment more. The player can choose meanwhile, and then the answer to that choice counts. */
   async search() {
     const { session, view } = this, turn = await session.choose(WORK);
-    if (turn && session === this.session && view === this.view && !this.busy) this.take(turn);
+    if (turn && session === this.session && view === this.view && !this.busy) this.take(turn, WORK);
   }
 
   retry() {
@@ -198,10 +250,17 @@ class Game extends HTMLElement {
   // -- showing -----------------------------------------------------------------------------------
 
   show(view) {
-    const before = this.view, focused = this.contains(document.activeElement) ? document.activeElement : null;
+    this.keepingFocus(() => this.draw(view));
+  }
+
+  draw(view) {
+    const before = this.view;
     this.view = view;
     this.keepRoomForOffers(view, before);
-    this.$(".kv-game").dataset.phase = view.phase;
+    Object.assign(this.$(".kv-game").dataset, { phase: view.phase, outcome: view.outcome });
+    this.$(".kv-game").classList.toggle("kv-has-ended", view.phase !== "playing" && !view.defense && !hasNextStep(view));
+    this.$(".kv-game").classList.toggle("kv-has-fault-models", view.fault_models.length > 0);
+    this.showAboutLink(view);
     update(this.$(".kv-score"), element("b", "", `${view.moves} ${view.moves === 1 ? "move" : "moves"}`), ` · par ${view.par}`);
     this.$(".kv-score").hidden = !view.par || view.phase === "cure" || Boolean(view.defense); // those aren't the player's moves
     update(this.$(".kv-whose"), ...(view.whose ? ["Code: ", element("b", "", view.whose)] : []));
@@ -213,12 +272,25 @@ class Game extends HTMLElement {
     this.$(".kv-game-hint").hidden = !view.hint;
     this.$(".kv-game-hint").classList.toggle("kv-is-read", view.hint === before?.hint);
     this.showOutcome(view);
-    this.showOffers(view);
+    update(this.$(".kv-fault-models"), ...drawFaultModels(view.fault_models));
+    this.showActions();
     if (before) this.announce(view, before);
-    this.showDesk(view);
+    this.showDesk(view, before);
     if (!view.defense) this.showPicture(view, before);
     this.$(".kv-game").classList.toggle("kv-has-code", Boolean(view.code));
     showCode(this.$(".kv-game-code"), view, before);
+  }
+
+  /** Tell a friend what they are watching. They may never have heard of kvlab. */
+  showAboutLink({ title }) {
+    const about = this.$(".kv-about-link");
+    about.hidden = !this.inAddress.isShared;
+    update(about, about.hidden ? "" : `${ABOUT_A_LINK} The goal in "${title}":`);
+  }
+
+  keepingFocus(change) {
+    const focused = this.contains(document.activeElement) ? document.activeElement : null;
+    change();
     if (focused && !focused.isConnected) this.refocus(focused);
   }
 
@@ -228,14 +300,15 @@ class Game extends HTMLElement {
     place.style.setProperty("--kv-most", `${goesOn ? place.offsetHeight : 0}px`);
   }
 
-  showDesk(view) {
+  showDesk(view, before) {
     const { defense } = view;
     this.$(".kv-game").classList.toggle("kv-at-desk", Boolean(defense));
     this.$(".kv-scene").setAttribute("aria-label", defense ? "Your settings" : "The servers and the customers");
-    this.$(".kv-game-table").hidden = !defense;
     if (!defense) return;
-    update(this.$(".kv-game-picture"), drawDials(view));
-    update(this.$(".kv-game-table"), drawTable(defense));
+    const picture = this.$(".kv-game-picture"), scene = this.$(".kv-scene");
+    update(picture, ...drawGrid(defense));
+    if (!before?.defense) scene.scrollTo(0, 0);
+    this.scrollSceneTo(this.$(".kv-settings").offsetHeight < scene.clientHeight ? ".kv-settings" : ".kv-setting[aria-current]");
   }
 
   showPicture(view, before) {
@@ -243,60 +316,57 @@ class Game extends HTMLElement {
     update(picture, ...drawPicture(view.picture, view.offers));
     if (!before) return scene.scrollTo(0, 0);
     scene.scrollTop = Math.max(scene.scrollTop, picture.offsetTop); // on a low screen, the rule gives way to the picture
-    if (view.text) this.showCustomers(scene);
+    if (view.text || view.outcome) this.scrollSceneTo(".kv-customers"); // the words at the end are about them
     if (stateOf(view) !== stateOf(before) && !reducedMotion.matches) animate(picture);
   }
 
-  /** The words at the end of a game take room from the picture. They are about the customers, so those stay in view. */
-  showCustomers(scene) {
-    scene.scrollTop += Math.max(0, this.$(".kv-customers").getBoundingClientRect().bottom + 4 - scene.getBoundingClientRect().bottom);
+  /** If the words below the scene leave too little room, scroll it down until this part of it is in view. */
+  scrollSceneTo(part) {
+    const scene = this.$(".kv-scene");
+    scene.scrollTop += Math.max(0, this.$(part).getBoundingClientRect().bottom + 4 - scene.getBoundingClientRect().bottom);
   }
 
-  /** Return what became of the win. Only the page knows whether the browser has stored it. */
-  saved({ saved }) {
-    const { trouble, backup } = this.stored;
-    return saved && (trouble ?? [saved, backup].filter(Boolean).join(" "));
+  /** Return why the win in this view isn't saved, or "". Only the page knows whether the browser has stored it. */
+  whyUnsaved({ phase, saved }) {
+    if (phase !== "won" || this.isOnRepair) return saved;
+    return this.winTrouble || (isWon(this.level.number) ? "" : WIN_NOT_SAVED);
   }
 
   showOutcome(view) {
-    const outcome = this.$(".kv-outcome"), saved = this.saved(view);
+    const outcome = this.$(".kv-outcome");
     outcome.hidden = !view.banner && !view.text;
-    outcome.classList.toggle("kv-is-short", !view.text);
-    update(
-      outcome,
-      element("p", "kv-banner", view.banner),
-      element("p", "", view.text),
-      element("p", this.stored.trouble ? "kv-unsaved" : "kv-stored", saved),
-    );
+    update(outcome, element("p", "kv-banner", unbroken(view.banner)), element("p", "", unbroken(view.text)), element("p", "kv-unsaved", this.whyUnsaved(view)));
   }
 
-  showOffers(view) {
-    const { tools } = view, place = this.$(".kv-tools"), shown = [...place.children].map(({ dataset }) => dataset.offer);
-    update(this.$(".kv-offers"), ...drawOffers(view, this.knowsMessages), ...waysOn(this));
-    if (String(shown) !== String(tools.map(({ id }) => id))) place.replaceChildren(...tools.map(drawTool));
-    for (const [at, { label, enabled }] of tools.entries()) {
-      const tool = place.children[at];
-      update(tool, label);
-      if (enabled) tool.removeAttribute("aria-disabled");
-      else tool.setAttribute("aria-disabled", "true");
-    }
+  showActions() {
+    const { offers, tools } = drawActions(this);
+    update(this.$(".kv-offers"), ...offers);
+    update(this.$(".kv-tools"), ...tools);
   }
 
-  /** Tell a screen reader what is new. */
+  /** Tell a screen reader what is new. A step that plays by itself leaves time only for its sentence. */
   announce(view, before) {
     if (view.phase === "searching" && before.phase === "searching") return; // or it would read out each number
-    const scene = ({ defense, picture }) => (defense ? settingsOf(defense) : [picture.said]);
-    const parts = (shown) => [shown.goal, shown.whose && `Code: ${shown.whose}.`, ...scene(shown), shown.banner, shown.text, this.saved(shown), shown.hint];
+    const plays = hasNextStep(view) && !this.autoplay.isPaused;
+    if (plays && hasNextStep(before)) return this.$(".kv-news").replaceChildren(view.picture.said);
+    const parts = (shown) => [shown.goal, shown.whose && `Code: ${shown.whose}.`, !shown.defense && shown.picture.said, shown.banner, shown.text, this.whyUnsaved(shown), shown.hint];
     const old = view.moves === before.moves ? parts(before) : parts(before).slice(0, 2);
-    this.$(".kv-news").replaceChildren(parts(view).filter((part) => part && !old.includes(part)).join(" "));
+    const faultModels = view.phase !== "searching" && this.$(".kv-fault-models").textContent;
+    const news = [plays && "It plays by itself. Space pauses.", ...parts(view), faultModels];
+    this.$(".kv-news").replaceChildren(news.filter((part) => part && !old.includes(part)).join(" "));
   }
 
-  /** The focused button is gone. Go to the same offer, or else to the first one of its kind. */
+  /**
+   * The focused button is gone. Go to the same offer, or else to the one that matters most. At the end of a replay, go
+   * to its result: one more Enter was meant for a step.
+   */
   refocus(gone) {
-    const shown = [...this.querySelectorAll(".kv-game-picture [data-offer], .kv-offer")].filter((choice) => choice.getClientRects().length);
+    const shown = [...this.querySelectorAll(".kv-game [data-offer], .kv-offer")].filter((choice) => choice.getClientRects().length);
     const alike = shown.filter((choice) => choice.classList[0] === gone.classList[0]);
     const same = alike.find((choice) => choice.dataset.offer === gone.dataset.offer);
-    (same ?? alike[0] ?? shown[0] ?? this.$(".kv-tool")).focus({ preventScroll: true });
+    const main = this.$(`[data-offer="${PAUSE}"], .kv-main-action`) ?? this.$(".kv-setting[aria-current]");
+    const result = this.autoplay.hasJustEnded ? this.$(".kv-outcome") : null;
+    (result ?? same ?? main ?? alike[0] ?? shown[0] ?? this.$(".kv-goal")).focus({ preventScroll: true });
   }
 
   showLoading() {

@@ -8,10 +8,14 @@ function valueAt(parts, place) {
   return Object.fromEntries(Object.entries(part).map(([name, inner]) => [name, valueAt(parts, inner)]));
 }
 
-/** Return the turn after these moves and then these choices of offers, or null if it isn't recorded. */
-export function turnAfter({ after, parts }, moves, choices) {
-  const hasMoves = (place) => JSON.stringify(valueAt(parts, parts[place].moves)) === JSON.stringify(moves);
-  const start = Object.keys(after).find(hasMoves); // the first such turn has no tip and no open menu
+/** Return the turn after these choices of offers, or null if it isn't recorded. They begin at the checkpoint, or else after the moves. */
+export function turnAfter({ after, parts }, { moves, checkpoint }, choices) {
+  const isStart = (place) => {
+    const turn = parts[place];
+    if (!checkpoint) return JSON.stringify(valueAt(parts, turn.moves)) === JSON.stringify(moves);
+    return parts[turn.checkpoint] === checkpoint && !parts[parts[turn.view].hint] && parts[parts[turn.view].phase] === "playing"; // as Python restores it
+  };
+  const start = Object.keys(after).find(isStart); // the first such turn has no tip and no open menu
   const place = choices.reduce((before, offer) => after[before]?.[parts.indexOf(offer)], start);
   return place === undefined ? null : valueAt(parts, place);
 }

@@ -22,7 +22,7 @@ export class Session {
   asked = 0;
 
   /**
-   * `start` is the game in the page's address: {moves, isShared}. `changed` hears when Python's state changes.
+   * `start` is the game to go on with: {moves, isShared, checkpoint}. `changed` hears when Python's state changes.
    * A case may have a `repair`: the `engine` for it, a function that returns its `text`, and maybe the film that it `begins` with.
    */
   constructor(level, start, changed, repair) {
@@ -47,10 +47,10 @@ export class Session {
 
   /** Load Python, and bring it to where the player is. Return that turn, or null after an error. */
   begin() {
-    const { number, second } = this.level, { moves, isShared } = this.start;
+    const { number, second } = this.level, { moves, isShared, checkpoint } = this.start;
     this.error = "";
     const yours = this.repair && { repair: this.repair.text(), saved_win: kept(number).scenario, ...this.repair.begins };
-    this.opened ??= this.ask("open", { number, second, moves, shared: isShared, choices: this.choices, ...yours }).then((turn) => {
+    this.opened ??= this.ask("open", { number, second, moves, shared: isShared, checkpoint, choices: this.choices, ...yours }).then((turn) => {
       this.ready = Boolean(turn);
       this.changed();
       return turn;
@@ -59,7 +59,7 @@ export class Session {
     return this.opened;
   }
 
-  /** Return the turn that the moves in the address lead to, or null after an error. */
+  /** Return the turn at the start, or null after an error. */
   async resume() {
     const recorded = await this.recorded([]);
     return recorded ? { ...recorded, win: "" } : this.begin(); // an earlier win must not replace what is stored by now
@@ -88,8 +88,8 @@ export class Session {
   }
 
   async recorded(choices) {
-    const opening = await this.preload(), { moves, isShared } = this.start;
-    return opening && !isShared ? turnAfter(opening, moves, choices) : null;
+    const opening = await this.preload();
+    return opening && !this.start.isShared ? turnAfter(opening, this.start, choices) : null;
   }
 
   async ask(method, details) {

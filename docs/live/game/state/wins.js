@@ -2,7 +2,6 @@
 import { isDone, keep, kept, NOT_SAVED, note, replace } from "../../work.js";
 
 const NO_BACKUP = "Not saved: this browser has no room for a copy of your earlier scenario, so that one stays.";
-const BACKUP = 'The scenario before it is on the page Build, under "Bring my scenario back".';
 
 /** The scenarios that this page has won with, by chapter. */
 const wonHere = new Map();
@@ -12,15 +11,14 @@ export const isWon = (chapter) => isDone(chapter, "break");
 export const isSecondWon = (chapter) => Boolean(kept(chapter).hasWonSecond);
 const count = (chapter) => note(chapter, "break", "break.scenario");
 
-/** Store the win of a level. Return `trouble` if that didn't work, and `backup` if it has replaced a scenario: sentences. */
+/** Store the win of a level. Return a sentence on why that didn't work, or "". */
 export function storeWin({ number, second, place, starter }, scenario) {
-  const isTyped = Boolean(starter), before = kept(number).scenario; // a case has only won scenarios, so none needs a copy
+  const isTyped = Boolean(starter); // a case has only won scenarios, so none needs a copy
   if (!isTyped) keep(number, { scenario, ...place });
-  else if (!replace(number, { scenario, ...place }, "you won the game", starter)) return { trouble: NO_BACKUP };
+  else if (!replace(number, { scenario, ...place }, "you won the game", starter)) return NO_BACKUP;
   wonHere.set(number, scenario);
   const stored = [keep(number, second ? { hasWonSecond: true } : {}), count(number)].every(Boolean);
-  if (!stored) return { trouble: NOT_SAVED };
-  return isTyped && before && ![starter, scenario].includes(before) ? { backup: BACKUP } : {};
+  return stored ? "" : NOT_SAVED;
 }
 
 // All chapters share one entry for the progress. A tab that writes it in the same moment hasn't seen our line yet.
