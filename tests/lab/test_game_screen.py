@@ -302,6 +302,8 @@ def test_esc_comes_back_to_the_same_place_and_the_game_waits():
         await shows(pilot, app, "Esc chapters")
         app.book.follow(PlayLevel(1))
         await shows(pilot, app, "moves 1", "as you left it")
+        await pilot.press("enter")
+        await shows(pilot, app, "Choose a move")
 
     book(1, read)
 

@@ -44,7 +44,8 @@ def shown_tools(view: View) -> list[Offer]:
         return list(view.tools)
     offered = {offer.id for offer in view.offers}
     hidden = {tool for tool, offer in SAME_AS.items() if offer in offered}
-    hidden.add(SKIP if view.is_finished else NEXT_LEVEL)
+    if not view.is_finished:
+        hidden.add(NEXT_LEVEL)
     if is_watched(view):
         hidden.add("again")
     if has_next_step(view):

@@ -66,8 +66,8 @@ class GameScreen(Screen[str]):
         self._at = cursor.start(self._view)  # the id that Enter would choose
         self._autoplay = Autoplay(is_on=animate)
         self._timer: Timer | None = None  # for the next step of a replay or a search
-        # In the book, Enter has led you here. It must not make your first move for you.
-        self._waits = in_book and self._view.phase == "playing" and not self._view.moves
+        # In the book, Enter has led you here. It must not make a move for you.
+        self._waits = in_book and self._view.phase == "playing"
         self._notice = ""
         self._only_code = False
         self._code_top: int | None = None  # None until you scroll
