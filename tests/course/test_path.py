@@ -234,9 +234,11 @@ def test_skipped_game_moves_your_place_and_is_not_done(mine):
     assert mine.noted() == {(5, "at"): "build"}
 
 
-def test_skip_after_a_win_leaves_out_the_next_step(mine):
-    kvlab("break 5 --play", "\n".join([*digits(5), "s", ""]))
-    assert Reader(mine).way().on == Stop(5, Step.REPAIR)
+@pytest.mark.parametrize(("cure", "step"), [([], Step.BUILD), (["1"], Step.REPAIR)])
+def test_skip_after_a_win_leaves_out_the_cure_or_else_the_next_step(mine, cure, step):
+    said = kvlab("break 1 --play", "\n".join([*digits(1), *cure, "s", ""]))
+    assert f"s: Skip to {step}" in said
+    assert Reader(mine).way().on == Stop(1, step)
 
 
 @pytest.mark.processes

@@ -179,7 +179,7 @@ def test_stranded_win_replaces_neither_a_win_in_the_folder_nor_the_place(mine):
     state.save(state.Bookmark(notes=notes, wins={"1": "other", "2": WIN}))
     assert (done("break"), next_step()) == ([1, 2], "4 build")
     folder = Path("chapters/01_hashmap")
-    assert [(folder / name).read_text() for name in ("break.scenario", "break.2.bak")] == [WIN, "other"]
+    assert [(folder / name).read_text() for name in ("break.scenario", "break.1.bak")] == [WIN, "other"]
 
 
 @pytest.mark.long

@@ -144,7 +144,9 @@ def test_tips_are_only_for_the_starter(table):
 def test_win_leads_to_your_attack_on_your_repair(table, edits, phase, banner, wrong):
     game = table(edits)
     assert ids(game.choose(*game.level.solution))[0] == "attack"
+    assert (game.choose().main, game.choose().is_finished) == ("attack", False)
     view = game.choose("attack", "last")
+    assert (view.outcome, view.main, view.is_finished) == ("loss" if wrong else "win", "", True)
     assert (view.whose, view.phase, view.banner, wrong_errands(view)) == ("your repair", phase, banner, wrong)
     assert game.choose("undo").banner == f"Your attack on your repair: step {view.moves - 1} of {view.moves}"
     assert (game.choose("resume").phase, len(game.wins)) == ("won", 1)

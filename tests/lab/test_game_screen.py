@@ -158,7 +158,7 @@ def test_the_arrows_choose_and_enter_does_it():
         await pilot.press("h")
         await shows(pilot, app, "Tip 1 of 3", "▶ 2  Kill n1")
         await pilot.press("enter")
-        await shows(pilot, app, "n1 ✗ dead", "moves 1", "▶ 1 ")
+        await shows(pilot, app, "✗ dead", "moves 1", "▶ 1 ")
 
     game(1, play)
 

@@ -50,6 +50,7 @@ def test_bad_day_fails_on_the_file_before_and_ends_well_on_ours(chapter):
     first, *_, last = views_of(of, before, bad_day(of, before))
     assert first.banner.startswith("The bad day")
     assert (last.phase, bool(last.picture.broken)) == ("failed", True)
+    assert (first.main, last.main, last.outcome) == ("next", "repair", "loss")
     views = views_of(of, ours, check := bad_day(of, ours))
     assert (views[-1].banner, views[-1].picture.broken) == ("Your code survives this day.", "")
     assert not any(map(wrong_errands, views))
