@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from itertools import chain
 
 from kvlab.course.breaking.attempt import Became, Broken
 from kvlab.facts.copies import copies_of
@@ -63,7 +62,7 @@ def _has_lost_a_write(errands: Sequence[TracedOperation], model: Model) -> bool:
     if not written:
         return False
     for server in servers_of(model, copies_of(model, written[-1].key)):
-        if written[-1].value in chain(server.values, *(hint.values for hint in server.hints)):
+        if written[-1].value in set(server.values).union(*(hint.values for hint in server.hints)):
             return False
     return True
 

@@ -36,7 +36,8 @@ def cure_of(name):
     """Return a level's cure, or the first answer to its defense in the place of one."""
     if level(name).defense is None:
         return level(name).cure
-    text = " ".join(boss.text for boss in level(name).defense.rounds)
+    rounds = level(name).defense.rounds
+    text = " ".join(text for boss in rounds for text in (boss.text, *(extra.why for extra in boss.extras)))
     answer = Choice(level(name), ANSWERS[name][0][0])
     return Cure(text, answer.name, cluster=answer.cluster)
 
