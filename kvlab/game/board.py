@@ -123,6 +123,11 @@ class Board:
         """Return whether the level names a key. If it doesn't, its picture is the whole board."""
         return self.keys != [FOUND]
 
+    @property
+    def has_writes(self) -> bool:
+        """Return whether a customer's errand changes a key."""
+        return any(not isinstance(choices[0].command, Get) for choices in chain(*self.errands.values()))
+
     def owners(self) -> dict[Key, str]:
         """Return the first customer of each key."""
         owners: dict[Key, str] = {}

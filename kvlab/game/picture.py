@@ -64,11 +64,13 @@ def _card(board: Board, server: Server) -> Card:
 
 
 def _with_carts(board: Board, card: Card) -> Card:
-    """Return a card that hides its carts, or in the end names them."""
+    """Return a card that hides its carts, or in the end names them. If one changes, its value matters."""
     if board.is_hidden:
         return replace(card, hidden=True)
     held = board.model.holdings(NodeId(card.name))
     carts = tuple(f"{owner.capitalize()}'s cart" for key, owner in board.owners().items() if held.values(key))
+    if len(board.keys) == 1 and board.has_writes:
+        carts = tuple(map(shown, held.values(board.key)))
     if card.up:
         return replace(card, values=carts, empty="no cart")
     return replace(card, notes=tuple(f"had {cart}" for cart in carts), empty="no cart")

@@ -192,3 +192,10 @@ def test_a_second_write_takes_the_marks_of_the_first_away():
         "5", *first, "begin put cart:42 eggs via n2 as ann", customers=customers
     ).picture.sketch
     assert (sketch.confirmed, sketch.caption) == ((), "The marks are for Ann's write of eggs.")
+
+
+def test_a_ring_whose_cart_is_written_shows_its_values_in_the_end():
+    customers = {"ann": ("put cart:42 bread via n1", "get cart:42 via n1")}
+    lines = [f"begin {errand} as ann" for errand in customers["ann"]]
+    cards = view_after("4", *lines, customers=customers).picture.servers
+    assert {card.values for card in cards} == {(), ("bread",)}

@@ -112,6 +112,8 @@ def _decisive(card: Card, width: int) -> list[Line]:
 def _values(card: Card, width: int) -> list[Line]:
     if card.hidden:
         return [[HIDDEN]]
+    if not card.up and card.notes and not card.values:  # those say what it had
+        return []
     values: list[Line] = []
     for value in card.values:
         chips = in_a_row([value.encode()], len(value) + 2 * len(items_of(value.encode())))

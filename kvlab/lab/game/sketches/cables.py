@@ -33,6 +33,7 @@ class Marks(NamedTuple):
 
     nodes: tuple[str, ...]
     offers: tuple[str, ...]  # of each node
+    dead: tuple[str, ...]
     cables: tuple[Cable, ...]
     keys: tuple[tuple[str, str], ...]  # each cable's offer, and its key
     chosen: str
@@ -44,7 +45,9 @@ def draw(sketch: Heartbeats, room: Room) -> list[Line]:
     chosen = room.chosen if room.chosen in dict(keys) else ""
     offers = tuple(sketch.offers.get(node, "") for node in sketch.nodes)
     return _drawn(
-        Marks(sketch.nodes, offers, sketch.cables, keys, chosen), (room.width, room.height), room.theme
+        Marks(sketch.nodes, offers, sketch.dead, sketch.cables, keys, chosen),
+        (room.width, room.height),
+        room.theme,
     )
 
 
@@ -62,8 +65,8 @@ def _drawn(marks: Marks, size: Size, theme: Theme) -> list[Line]:
     for cable in cables:
         _label(cells, cable, nodes, spots, room)
     for (node, (x, y)), offer in zip(spots.items(), marks.offers, strict=True):
-        text = f"[{node}]" if offer else node.center(NAME_COLUMNS)
-        name = Span(text, BACKGROUND, node_color(node), True, offer)
+        text, color = (f"{node}✗", BAD) if node in marks.dead else (node, node_color(node))
+        name = Span(f"[{node}]" if offer else text.center(NAME_COLUMNS), BACKGROUND, color, True, offer)
         _put(cells, (int(x) - NAME_COLUMNS // 2, int(y)), name)
     return [_row(cells, y, room.width) for y in range(room.height)]
 
