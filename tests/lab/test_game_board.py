@@ -3,6 +3,8 @@
 import pytest
 
 from kvlab.lab.drawing.theme import Theme
+from kvlab.lab.game.room import Room
+from kvlab.lab.game.servers import in_lines
 from tests.game.faulty import CUT, SKEW, faulty_view, view_after
 from tests.lab.game_layout import clickable, draw
 from tests.lab.pilot import text
@@ -28,6 +30,11 @@ def test_a_cut_cable_leads_to_its_server_and_a_wrong_clock_is_on_its_card(name):
     assert "n3" in rows[y + 1][x - 13 : x]
     assert drawn.offer_at(x, y) == "heal"
     assert "\n".join(rows).count("clock -1 s") == 1
+
+
+def test_a_list_of_servers_shows_the_cut_cable_too():
+    lines = in_lines(faulty_view("2", CUT).picture.servers, Room(80, 3, Theme(), {}, ""))
+    assert [line[0].text + line[1].text for line in lines] == ["├───n1", "├───[n2]", "├ ✗ n3"]
 
 
 @pytest.mark.long

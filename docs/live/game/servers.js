@@ -17,7 +17,7 @@ function drawValues({ values, empty }) {
 
 /** Draw a card's move, and the button for it, which covers the whole card. A double click on `kv-on-server` counts once. */
 const drawAction = ({ offer, action }) => [
-  Object.assign(element("span", "kv-move", action), { ariaHidden: "true" }),
+  Object.assign(element("span", "kv-move", `tap: ${action}`), { ariaHidden: "true" }),
   button(offer, "kv-card-action kv-on-server", spoken(offer.label)),
 ];
 

@@ -150,13 +150,17 @@ def in_lines(all_cards: Sequence[Card], room: Room) -> list[Line]:
     column = widest(map(cards.title, all_cards)) + 2
     if is_narrow := column > room.width // 3:
         column = 0
-    width, lines = room.width - column - 2, []
+    has_cut = any(card.uplink.cut for card in all_cards)
+    indent = network.BRANCH_COLUMNS if has_cut else 2
+    width, lines = room.width - column - indent, []
     for card in all_cards:
         mark = Span("┃ ", ACCENT) if card.changed else Span("│ ", FAINT)
+        if has_cut:
+            mark = network.branch(card)
         items = cards.contents(card, width)
         items += [line for message in card.inbox for line in inboxes.slip(message, room, width)]
         if is_narrow:
-            lines += beside([[mark]], flowed([cards.title(card), *items], width), 2)
+            lines += beside([[mark]], flowed([cards.title(card), *items], width), indent)
         else:
-            lines += beside([[mark, *cards.title(card)]], flowed(items, width), column + 2)
+            lines += beside([[mark, *cards.title(card)]], flowed(items, width), column + indent)
     return lines

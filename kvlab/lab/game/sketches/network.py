@@ -10,6 +10,8 @@ from kvlab.lab.drawing.theme import ACCENT, BAD, TEXT
 from kvlab.lab.game.lines import Line, clickable, in_columns
 from kvlab.lab.picture.shapes import first_that_fits
 
+BRANCH_COLUMNS = 4
+
 
 def draw(cards: Sequence[Card], pitch: int) -> list[Line]:
     if not any(card.uplink.cut for card in cards):
@@ -19,6 +21,13 @@ def draw(cards: Sequence[Card], pitch: int) -> list[Line]:
     name = first_that_fits(middle, "network ", "net ")
     cables = [[_cable(card, middle, pitch - middle - 1)] for card in cards]
     return [[Span(name), Span(across[len(name) :], TEXT)], *in_columns(cables, pitch)]
+
+
+def branch(card: Card) -> Span:
+    """Return the cable of a server in a list. There, the network runs down the left side."""
+    if card.uplink.cut:
+        return Span("├ ✗ ", BAD, bold=True, offer=card.uplink.offer)
+    return Span("├───", ACCENT if card.changed else TEXT)
 
 
 def _cable(card: Card, left: int, right: int) -> Line:
