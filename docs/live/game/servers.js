@@ -74,7 +74,7 @@ export function drawRow(cards, offers, extraOf = () => null) {
   const row = element("div", "kv-rack", ...cards.map((card) => drawServer(card, offers, extraOf(card))));
   if (cards.some(({ uplink }) => uplink.cut)) {
     row.classList.add("kv-has-cut");
-    cards.forEach(({ uplink }, at) => row.children[at].append(drawUplink(uplink, offers)));
+    for (const [at, { uplink }] of cards.entries()) row.children[at].append(drawUplink(uplink, offers));
   }
   row.dataset.count = cards.length;
   return row;
