@@ -8,7 +8,7 @@ import pytest
 from msgspec.structs import replace
 
 from kvlab.game.view import Cell, Defending, FaultModel, GridRow, Mark, Offer, Picture, View
-from kvlab.lab.drawing.theme import Theme
+from kvlab.lab.drawing.theme import GOOD, Theme
 from kvlab.lab.game import cursor
 from kvlab.lab.game.levels import GO_ON, SECOND_LEVEL, shown_tools
 from kvlab.lab.game.plain import chosen, described, play_plain
@@ -68,6 +68,15 @@ def test_a_large_window_has_all_prices_and_the_legend():
     drawn = draw(view, (120, 40))
     assert all(", ".join(cell.price) in clickable(drawn, cell.offer.id) for cell in cursor.cells_of(view))
     assert view.defense.legend in text(view, (120, 40))
+
+
+def test_only_a_cell_that_holds_is_green_and_each_stands_below_its_head():
+    canvas = draw(a_view()).canvas
+    green = {part.text.strip() for row in canvas.rows() for part in row if part.style.bgcolor.name == GOOD}
+    assert green == {"✓ no attack"}
+    head, _, row, _, details = canvas.text()[4:9]
+    assert head.index("R = 2") + 1 == row.index("try")
+    assert details.strip() == "W = 1, R = 0: 4 copies, write 1.0 ms"
 
 
 def test_a_long_grid_counts_the_rows_that_it_leaves_out():

@@ -117,7 +117,13 @@ def test_the_tools_have_letters_and_an_empty_line_repeats_everything():
 
 def test_after_a_win_the_first_choice_leads_through_the_cure_to_the_next_step():
     done = kvlab("break", 1, "--play", typed=[*digits(1), "1", "1"])
-    news = ["step 0 of", "step 1 of", "step 2 of", "your attack fails", "step 3 of 4): kvlab watch mydb-1"]
+    news = [
+        "step 0 of",
+        "step 1 of",
+        "The last step",
+        "your attack fails",
+        "step 3 of 4): kvlab watch mydb-1",
+    ]
     assert sorted(news, key=done.stdout.index) == news
     assert done.exit_code == 0
 

@@ -130,6 +130,18 @@ def test_a_step_stays_until_its_sentence_is_read_unless_nothing_may_move():
     assert off.delay_s(step) is None
 
 
+def test_only_the_last_step_of_a_film_swallows_presses_and_only_while_they_keep_coming(monkeypatch):
+    monkeypatch.setattr("kvlab.lab.game.autoplay.LATE_S", 2)
+    with opened(1) as levels:
+        win(levels)
+        step, last = (replace(after(levels, offer), phase="replay", par=0) for offer in ("cure", "last"))
+    autoplay = Autoplay(is_on=True)
+    autoplay.note_change(step, step, now_s=1)
+    assert not autoplay.swallows_press(1)
+    autoplay.note_change(step, last, now_s=1)
+    assert [autoplay.swallows_press(now_s) for now_s in (2, 3, 4, 6)] == [True, True, True, False]
+
+
 @pytest.mark.processes
 def test_a_game_goes_on_after_ctrl_c(terminal):
     terminal.start("1", "--play", name="break")
