@@ -69,7 +69,7 @@ def test_reader_goes_from_the_lesson_to_a_repair_and_downloads_it(page, tmp_path
     win(page, case.key)
     expect(page.locator(".kv-is-last")).to_contain_text("return self.cache[key]")
     expect(page.locator(".kv-has-run")).to_have_count(3)
-    page.get_by_role("link", name="Skip to Repair").click()
+    page.get_by_role("link", name="Now repair it").click()
     says(page, "Ready")
     expect(page.locator(".kv-brief")).to_contain_text("await waits for an answer")
     button(page, "Check").click()

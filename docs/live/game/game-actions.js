@@ -39,7 +39,7 @@ function drawMain(game) {
 
 /** A tool that the row has no need for is hidden, so its key still works. */
 function drawToolLink(tool, view) {
-  const back = view.defense ? "Your attack" : "Step back";
+  const back = view.defense ? "Your game" : "Step back";
   return Object.assign(drawTool(tool, LINK, tool.id === BACK ? back : tool.label), { hidden: !isNeeded(tool, view) });
 }
 
