@@ -27,6 +27,8 @@ WORK = "work"
 """The choice that lets kvlab's search go on for a moment. Its work is counted, so the same choices lead to
 the same turn, also in a search."""
 
+START_OF_A_LINK = "The player is the network, and chooses what happens to the servers and their messages."
+
 
 class Turn(msgspec.Struct, frozen=True):
     """What the page gets for a choice."""
@@ -108,6 +110,8 @@ class Game:
         self._shows_link = self._shows_link and view.phase == "solution"
         if not self._shows_link:
             return turn
+        if view.moves == 0:
+            view = replace(view, picture=replace(view.picture, said=START_OF_A_LINK))
         leave = Offer("resume", "Back to your own game" if turn.moves else "Play it yourself")
         offers = (*(offer for offer in view.offers if offer.id in ("next", "last")), leave)
         tools = (Offer("undo", "Step back", view.moves > 0),)

@@ -14,7 +14,7 @@ from kvlab.game.level import level_of
 from kvlab.web import engine
 from kvlab.web.exercises import Exercises
 from kvlab.web.exercises import about as about_exercise
-from kvlab.web.game import WORK, Game, about
+from kvlab.web.game import START_OF_A_LINK, WORK, Game, about
 from tests.web.playing import way_to_win
 
 
@@ -83,6 +83,7 @@ def test_shared_win_is_watched_step_by_step_and_is_never_the_players():
     turns = [ask("open", number=2, moves=moves, shared=True)]
     turns += [ask("choose", offer=offer) for offer in [*["next"] * len(moves), "undo", moves[-1], "next"]]
     assert turns[0]["view"]["banner"] == f"A shared game: step 0 of {len(moves)}"
+    assert [turn["view"]["picture"]["said"] == START_OF_A_LINK for turn in turns[:2]] == [True, False]
     assert turns[-1]["view"]["banner"] == "That breaks it."
     turns += [ask("choose", offer=offer) for offer in ["undo", "resume", moves[-1]]]
     assert turns[-1]["view"]["phase"] == "playing"

@@ -55,7 +55,7 @@ class Game extends HTMLElement {
     if (this.$) return;
     this.$ = (what) => this.querySelector(what);
     this.innerHTML = `<section class="kv-game" aria-label="The game">
-      <div class="kv-game-head"><p class="kv-level"></p><p class="kv-score"></p><p class="kv-about-link" hidden></p><p class="kv-whose"></p><p class="kv-goal" tabindex="-1"></p></div>
+      <div class="kv-game-head"><p class="kv-level"></p><p class="kv-score"></p><p class="kv-whose"></p><p class="kv-about-link" hidden></p><p class="kv-goal" tabindex="-1"></p></div>
       <div class="kv-game-board">
         <div class="kv-scene" role="group" tabindex="0">
           <p class="kv-game-rule"></p><div class="kv-game-picture"></div></div>
@@ -215,7 +215,7 @@ class Game extends HTMLElement {
   /** Keep the game for the next visit, unless it's finished. Opening a game or watching a link replaces nothing. */
   store({ view, checkpoint }) {
     const before = this.forNextVisit, hasPlayed = this.session.choices.some((offer) => offer !== WORK);
-    this.forNextVisit = view.is_finished ? "" : checkpoint;
+    this.forNextVisit = view.is_finished && !this.isOnRepair ? "" : checkpoint;
     if (this.isAtEditor || !hasPlayed || this.forNextVisit === before) return;
     this.isUnsaved = !storeCheckpoint(this.level, this.forNextVisit) && Boolean(this.forNextVisit);
   }
@@ -266,7 +266,7 @@ class Game extends HTMLElement {
     update(this.$(".kv-whose"), ...(view.whose ? ["Code: ", element("b", "", view.whose)] : []));
     if (this.isOnlyFilm) update(this.$(".kv-level"), view.title);
     update(this.$(".kv-goal"), view.goal);
-    update(this.$(".kv-game-rule"), view.rule);
+    update(this.$(".kv-game-rule"), unbroken(view.rule));
     update(this.$(".kv-sentence"), view.picture.said);
     update(this.$(".kv-game-hint"), view.hint);
     this.$(".kv-game-hint").hidden = !view.hint;
@@ -285,7 +285,7 @@ class Game extends HTMLElement {
   showAboutLink({ title }) {
     const about = this.$(".kv-about-link");
     about.hidden = !this.inAddress.isShared;
-    update(about, about.hidden ? "" : `${ABOUT_A_LINK} The goal in "${title}":`);
+    update(about, about.hidden ? "" : `${ABOUT_A_LINK} The goal of the level "${title}":`);
   }
 
   keepingFocus(change) {
