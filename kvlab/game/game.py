@@ -58,12 +58,15 @@ class Position(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Game:
-    """Raises UserError if the level has a mistake. `pieces` are the reader's, and run in each server."""
+    """Raises UserError if the level has a mistake. `pieces` are the reader's, and run in each server.
 
-    def __init__(self, level: Level, pieces: OwnCode | None = None) -> None:
-        self.level, self._pieces = level, pieces
+    A game that `is_watched` is no puzzle, so its cards hide nothing.
+    """
+
+    def __init__(self, level: Level, pieces: OwnCode | None = None, *, is_watched: bool = False) -> None:
+        self.level, self._pieces, self._is_watched = level, pieces, is_watched
         self.made: list[Move] = []
-        self._board: Board | None = Board(level, pieces=pieces)  # None: it has to be played again
+        self._board: Board | None = self._new_board()  # None: it has to be played again
         picture, moves = picture_of(self._board, FIRST_WORDS, None), tuple(moves_on(self._board, []))
         lines, error = tuple(self._board.lines), self._board.error
         self.positions = [Position(picture=picture, moves=moves, lines=lines, error=error)]
@@ -145,10 +148,16 @@ class Game:
     def board(self) -> Board:
         """Return the cluster in the present position."""
         if self._board is None:
-            board = Board(self.level, pieces=self._pieces)
+            board = self._new_board()
             board.run(self.position.lines[len(board.lines) :])
             self._board = board
         return self._board
+
+    def _new_board(self) -> Board:
+        board = Board(self.level, pieces=self._pieces)
+        if self._is_watched:
+            board.is_hidden = False
+        return board
 
     def close(self) -> None:
         if self._board is not None:

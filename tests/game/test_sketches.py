@@ -199,3 +199,10 @@ def test_a_ring_whose_cart_is_written_shows_its_values_in_the_end():
     lines = [f"begin {errand} as ann" for errand in customers["ann"]]
     cards = view_after("4", *lines, customers=customers).picture.servers
     assert {card.values for card in cards} == {(), ("bread",)}
+
+
+@pytest.mark.parametrize("is_watched", [False, True])
+def test_only_a_game_that_you_play_hides_its_carts(is_watched):
+    game = Game(level("4"), is_watched=is_watched)
+    game.close()
+    assert {card.hidden for card in game.position.picture.servers} == {not is_watched}

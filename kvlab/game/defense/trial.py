@@ -95,7 +95,7 @@ def is_content(boss: Round, findings: Sequence[Finding]) -> bool:
 def played(choice: Choice, finding: Finding) -> Game:
     """Make the moves of kvlab's attack in a game, which has their pictures. Raises UserError."""
     assert finding.attack is not None
-    with closing(Game(choice.level_for(finding.wish))) as game:
+    with closing(Game(choice.level_for(finding.wish), is_watched=True)) as game:
         for move in finding.attack:
             if (same := game.find(move.line)) is not None:
                 game.make(same)
