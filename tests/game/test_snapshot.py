@@ -56,6 +56,11 @@ def test_a_load_that_leaves_more_than_copies_behind_runs_each_time(settings):
     assert operations(of) == operations(of) == 20
 
 
+def test_a_load_that_also_reads_runs_each_time():
+    of = replace(level("9"), setup=("load 10000/s for 2ms",))
+    assert operations(of) == operations(of) == 20
+
+
 def test_the_cure_names_its_own_hashes_and_leaves_n2_with_the_old_cart():
     _, first, *_, last = with_cure(solved(level("9"))).pictures
     assert " and ".join(first.sketch.rows[0][0].hashes) in first.said

@@ -7,8 +7,6 @@ from kvlab.lab.game.room import Room
 from kvlab.lab.game.servers import in_lines
 from tests.game.faulty import CUT, SKEW, faulty_view, view_after
 from tests.lab.game_layout import clickable, draw
-from tests.lab.pilot import text
-from tests.lab.test_game_screen import _own_home, game  # noqa: F401
 
 
 @pytest.mark.parametrize("theme", [Theme(), Theme(color=False, ascii=True)])
@@ -35,14 +33,3 @@ def test_a_cut_cable_leads_to_its_server_and_a_wrong_clock_is_on_its_card(name):
 def test_a_list_of_servers_shows_the_cut_cable_too():
     lines = in_lines(faulty_view("2", CUT).picture.servers, Room(80, 3, Theme(), {}, ""))
     assert [line[0].text + line[1].text for line in lines] == ["├───n1", "├───[n2]", "├ ✗ n3"]
-
-
-@pytest.mark.long
-@pytest.mark.parametrize(("number", "second"), [(1, False), (9, True)])
-def test_a_double_click_on_a_server_neither_restarts_it_nor_wipes_it_twice(number, second):
-    async def play(pilot, app):
-        [at] = [(row.index("[n1]"), y) for y, row in enumerate(text(app).splitlines()) if "[n1]" in row]
-        await pilot.double_click(offset=at)
-        assert "moves 1" in text(app)
-
-    game(number, play, second=second)

@@ -366,3 +366,14 @@ def test_the_typed_way_leads_with_the_game(tmp_path, monkeypatch):
         await shows(pilot, app, "Chapter 1, step 2 of ")
 
     book(1, read)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(("number", "second"), [(1, False), (9, True)])
+def test_a_double_click_on_a_server_neither_restarts_it_nor_wipes_it_twice(number, second):
+    async def play(pilot, app):
+        [at] = [(row.index("[n1]"), y) for y, row in enumerate(text(app).splitlines()) if "[n1]" in row]
+        await pilot.double_click(offset=at)
+        assert "moves 1" in text(app)
+
+    game(number, play, second=second)
