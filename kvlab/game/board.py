@@ -21,7 +21,7 @@ from kvlab.game.code import LineWatch
 from kvlab.game.errands import FOUND, Wish, errands_of
 from kvlab.game.level import Level
 from kvlab.game.level.snapshot import run_setup
-from kvlab.game.trees import Forest
+from kvlab.game.sketches.trees import Forest
 from kvlab.game.variables import Inspector, Variables
 from kvlab.messages import OpId
 from kvlab.script.commands import Deliver, Get, LoseOne, Repeat

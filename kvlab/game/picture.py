@@ -14,8 +14,8 @@ from kvlab.facts.counts import count_of
 from kvlab.facts.message_words import entry_shown, shown, values_shown
 from kvlab.facts.servers import Server, servers_of
 from kvlab.game.board import Board
-from kvlab.game.ideas import sketch_of
 from kvlab.game.moves import messages_on
+from kvlab.game.sketches.ideas import sketch_of
 from kvlab.game.telling import write_in_words
 from kvlab.game.view import Card, Customer, Errand, Message, Picture, Uplink, Variable
 from kvlab.messages import NodeId
