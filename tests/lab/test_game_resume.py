@@ -80,6 +80,7 @@ def test_a_finished_level_opens_at_its_start(window):
 
 @pytest.mark.long
 def test_each_level_of_a_chapter_leads_back_to_the_other_half_played_one(window):
+    assert window(5).view().offers[-1].id != SECOND_LEVEL
     win(levels := window(5))
     after(levels, SECOND_LEVEL)
     assert win(levels, second=True).offers[-1].id == FIRST_LEVEL
