@@ -14,7 +14,10 @@ from typing import Generic
 from kvlab.copies import C
 from kvlab.env import Answer
 from kvlab.errors import OperationError, Outcome, PeerFailed, PeerSilent, ReplicasMissing, listed
-from kvlab.messages import Fetched, FoundHint, NodeId, Reply
+from kvlab.messages import Fetched, FoundHint, Kept, NodeId, Reply
+
+KEPT_AS_A_HINT = Kept()
+"""A coordinator counts this very object for a stand-in's confirmation, so an error can tell them apart."""
 
 
 class Tally:
@@ -53,7 +56,7 @@ class Tally:
         happened = [
             f"{listed(named)} {what}"
             for replicas, what in groups
-            if (named := [replica for replica in self.of if replica in replicas])
+            if (named := [self._who(replica) for replica in self.of if replica in replicas])
         ]
         verdict = "not confirmed" if if_maybe and self.maybe else "failed"
         sentences = [
@@ -66,6 +69,11 @@ class Tally:
         ]
         text = " ".join([f"{sentence.rstrip('.')}." for sentence in sentences if sentence])
         return error(text, Outcome.UNKNOWN if self.maybe else Outcome.FAILED)
+
+    def _who(self, replica: NodeId) -> str:
+        answer = self.heard.get(replica)
+        by_a_stand_in = answer is KEPT_AS_A_HINT or isinstance(answer, FoundHint)
+        return f"a stand-in for {replica}" if by_a_stand_in else replica
 
 
 WORDS = {

@@ -10,6 +10,7 @@ from typing import Any, cast
 import pytest
 import redis.asyncio
 
+from kvlab import Cluster
 from kvlab.config import ClusterConfig
 from kvlab.copies import Siblings
 from kvlab.core.clocks import highest
@@ -484,3 +485,10 @@ check all-siblings
             return await run_scenario(scenario, world)
 
     assert world.run(main()).holds
+
+
+def test_error_does_not_say_that_a_dead_replica_has_answered() -> None:
+    with Cluster(stage=8, nodes=5) as cluster:
+        cluster.run("kill n1\npartition n2 | others")
+        assert "a stand-in for n1 stored it" in str(cluster.put("cart:42", "bread", via="n2"))
+        assert "a stand-in for n1 answered" in str(cluster.get("cart:42", via="n2"))
