@@ -403,6 +403,12 @@ def test_in_a_plain_demo_the_answer_comes_after_its_lines() -> None:
     assert places == sorted(places)
 
 
+def test_plain_demo_prints_then_lines_in_the_order_in_which_they_ran() -> None:
+    _, output = printed('cluster stage=5\nsay "Go."\nthen expect get k via n1 = missing\nthen kill n1\n')
+    assert output.index("get k") < output.index("kill n1")
+    assert output.count("kill n1") == 1
+
+
 def test_in_a_plain_demo_a_failed_step_asks_what_to_do() -> None:
     wrong = 'cluster stage=4\nsay "What?"\nexpect get k = a\nsay "End."\n'
     passed, output = printed(wrong, "r", "", "c", "")

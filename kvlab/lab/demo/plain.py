@@ -7,6 +7,7 @@ itself.
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 from typing import Any, TextIO
 
 from kvlab.lab.demo.checkpoint import Checkpoint
@@ -17,6 +18,7 @@ from kvlab.lab.plain import Plain
 from kvlab.lab.sentences.quorum import last_request
 from kvlab.lab.sentences.ring import ring_shown
 from kvlab.lab.sentences.trees import trees_shown
+from kvlab.script.commands import Then
 from kvlab.script.parse import Line, Scenario
 from kvlab.script.run import play
 from kvlab.script.step import Step
@@ -45,16 +47,21 @@ class PlainDemo(Plain):
             if presenter.at != self._introduced and not presenter.restarting:
                 self._introduce()
             if presenter.due:
-                async for played in play([presenter.due], self._play_line):
+                # The driver returns sooner from a fault than from the read before it.
+                is_in_turn = all(isinstance(line.command, Then) for line in presenter.due)
+                async for played in play([presenter.due], partial(self._play_line, prints=not is_in_turn)):
+                    if is_in_turn and not presenter.restarting:
+                        for step in played.steps:
+                            self.print(self.result_of(step))
                     presenter.played(played.failure)
                     self.passed &= played.failure is None
             elif not await self._decided():
                 return
 
-    async def _play_line(self, line: Line) -> Step:
+    async def _play_line(self, line: Line, *, prints: bool) -> Step:
         """Run a line. The class has seen the lines that repeat."""
         step = await self.driver.do_at_once(line.command)
-        if not self.presenter.restarting:
+        if prints and not self.presenter.restarting:
             self.print(self.result_of(step))
         return step
 
