@@ -16,13 +16,12 @@ from kvlab.game.clicks import Clicks, in_menu
 from kvlab.game.cure import with_cure
 from kvlab.game.defense.choice import Choice
 from kvlab.game.defense.desk import Desk
+from kvlab.game.endings import after_a_loss, after_a_win
 from kvlab.game.game import Game
 from kvlab.game.level import Level
 from kvlab.game.level.kinds import KINDS
 from kvlab.game.moves import Move, times_left
-from kvlab.game.show import Choices as Choices
-from kvlab.game.show import Show
-from kvlab.game.sketches import Ring
+from kvlab.game.show import Choices, Show
 from kvlab.game.view import Offer, View
 from kvlab.script.parse import ScriptError
 
@@ -162,11 +161,9 @@ class Play:
         elif (desk := self._open_desk()) is not None:
             view = desk.view(view)
         elif game.position.won:
-            view = replace(
-                view, phase="won", outcome="win", banner=self._praise(), text=self._why(), saved=self._saved
-            )
+            view = replace(after_a_win(view, game), saved=self._saved)
         elif game.position.verdict is not None:
-            view = replace(view, phase="lost", outcome="loss", banner="Not this time.", text=self._why_not())
+            view = after_a_loss(view, game)
         if self._hint_is_open:
             hint = f"Tip {self.hints_seen} of {len(level.hints)}: {level.hints[self.hints_seen - 1]}"
             view = replace(view, hint=hint)
@@ -197,44 +194,6 @@ class Play:
             return next((offer.id for offer in desk.onward()), "")
         is_playing = self._show is None and self.game.position.verdict is None
         return "" if is_playing or self._is_finished() else offers[0].id
-
-    def _praise(self) -> str:
-        moves, par = len(self.game.made), self.level.par
-        if moves == par:
-            return f"You broke it in {moves} moves! That's par: ours takes {par} too."
-        return f"You broke it in {moves} moves! Our solution takes {par}: that's the par."
-
-    def _why(self) -> str:
-        position, cure = self.game.position, self.level.cure
-        assert position.verdict is not None
-        proof = "" if position.seen else f"A later read shows it: {position.verdict.sentence}."
-        has_more = self._desk is not None or self.level.can_run_cure
-        return " ".join(filter(None, [proof, self.level.why, "" if has_more else cure.text]))
-
-    def _why_not(self) -> str:
-        position = self.game.position
-        assert position.verdict is not None
-        told = [position.stopped] if position.stopped else []
-        for customer in position.picture.customers:
-            if done := [errand.text for errand in customer.errands if errand.state in ("ok", "no ok")]:
-                told.append(f"{customer.name} {', then '.join(done)}.")
-            if position.stopped and any(errand.state == "waiting" for errand in customer.errands):
-                told.append(f"{customer.name} is still waiting.")
-            elif self.level.piece and not position.stopped and not done:
-                told.append(
-                    f"{customer.name} hasn't heard ok yet, and until then, a read may find the old value."
-                )
-        if self.level.hidden and isinstance(ring := position.picture.sketch, Ring):
-            told += [cart.story for cart in ring.carts]
-        if self.level.wins is not None:
-            told.append(f"{position.verdict.sentence[0].upper()}{position.verdict.sentence[1:]}.")
-        elif position.verdict.became is not Became.HELD:
-            told.append("That doesn't show a broken promise.")
-        elif position.seen:
-            told.append("In the end, all replicas agree. So the store has kept its promise.")
-        else:
-            told.append("So the store has kept its promise.")
-        return " ".join([*told, "Undo a move, or start again."])
 
     # -- what the player can choose --------------------------------------------------------------
 

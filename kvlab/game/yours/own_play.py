@@ -9,7 +9,8 @@ from kvlab.course.pieces import named_parts
 from kvlab.errors import UserError
 from kvlab.game.clicks import Clicks
 from kvlab.game.level import Level
-from kvlab.game.play import Choices, Play
+from kvlab.game.play import Play
+from kvlab.game.show import Choices
 from kvlab.game.view import Offer, View
 
 NOT_SAVED = "This win isn't saved, because it's against your own code."
