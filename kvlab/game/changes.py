@@ -17,6 +17,7 @@ BELIEFS = {
     "suspect": "suspect{s} {peer}",
     "failed": "mark{s} {peer} as failed",
     "alive": "hear{s} {peer} again",
+    "brief doubt": "suspect{s} {peer} for a moment",
 }
 
 
@@ -165,9 +166,13 @@ def _roles(board: Board, told_already: str) -> Iterator[str]:
 
 def _beliefs(happened: Sequence[e.AnyEvent]) -> Iterator[str]:
     """Say how servers have changed their minds."""
-    last = {(event.node, event.peer): event.belief for event in happened if isinstance(event, e.Believed)}
+    changes: dict[tuple[str, str], list[str]] = {}
+    for event in happened:
+        if isinstance(event, e.Believed):
+            changes.setdefault((event.node, event.peer), []).append(event.belief)
     peers: dict[tuple[str, str], list[str]] = {}
-    for (node, peer), belief in sorted(last.items()):
+    for (node, peer), beliefs in sorted(changes.items()):
+        belief = "brief doubt" if beliefs == ["suspect", "alive"] else beliefs[-1]
         if belief in BELIEFS:
             peers.setdefault((node, belief), []).append(peer)
     return together(

@@ -50,7 +50,7 @@ def with_cure(game: Game, cure: Cure | None = None) -> Replay:
     if missing := sorted(needed - {*board.model.nodes, *level.may.add.nodes}):
         board.close()
         raise UserError(f"the customers use {listed(missing)}, which the cure's cluster doesn't have")
-    pictures = [picture_of(board, f"The same start, now with {level.cure.name}.", None)]
+    pictures = [picture_of(board, f"From the start, now with {level.cure.name}.", None)]
     skipped = 0
     for move, position in zip(game.made, game.positions[1:], strict=True):
         board.begin_move(move.message)

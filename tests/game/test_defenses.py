@@ -9,7 +9,7 @@ import pytest
 from kvlab.course.breaking import Became
 from kvlab.game.cure import with_cure
 from kvlab.game.defense.choice import Choice
-from kvlab.game.defense.price import differences, price_of
+from kvlab.game.defense.price import differences, method_of, price_of
 from kvlab.game.defense.trial import finding_on, findings_on, is_content, played
 from kvlab.game.level import Cure
 from kvlab.game.play import solved
@@ -124,3 +124,4 @@ def test_price_of_gossip_is_its_messages_and_the_time_until_a_death_is_noticed()
     often, seldom = prices("7", ("2 s", "200 ms"), ("10 s", "500 ms"))
     assert often == ("100 messages/s", "death seen in 2.0 s")  # five servers, two peers each, and answers
     assert seldom == ("40 messages/s", "death seen in 10.1 s")
+    assert not method_of(level("7").defense)  # it has no coordinator

@@ -171,6 +171,7 @@ def test_mistake_in_a_wish_ends_the_search_but_not_the_game():
 def test_board_of_gossip_shows_which_server_is_dead():
     play = defending("7", wishes=level("7").defense.wishes[1:])
     assert after(play, "try limit = 10 s, period = 500 ms", "last").picture.sketch.dead == ("n4",)
+    assert "n3 suspects n5 for a moment." in after(play, "undo").picture.said
 
 
 # -- checkpoints -----------------------------------------------------------------------------------

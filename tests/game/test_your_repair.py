@@ -167,7 +167,7 @@ def test_attack_is_the_saved_win_or_else_ours(table):
     ours = solved(table().level).scenario()
     n3 = "deliver forget from n1 to n3\n"
     for saved, banner, remark in [
-        (ours, "Your attack", "The same start"),
+        (ours, "Your attack", "From the start"),
         ("", "Our attack", "You have no saved win"),
         (ours.partition(n3)[0], "Our attack", "What you have saved isn't a win"),
         (ours.replace("stale_cache.py", "other.py"), "Our attack", "What you have saved isn't a win"),

@@ -14,7 +14,6 @@ from msgspec.structs import replace
 
 from kvlab.errors import listed
 from kvlab.game.checkpoint import DefenseState
-from kvlab.game.defense.attacks import DEFEND as DEFEND
 from kvlab.game.defense.attacks import attack_on_a_wish, attack_with_an_extra
 from kvlab.game.defense.choice import Choice, defense_of
 from kvlab.game.defense.grid import grid_of, offer_of

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from kvlab.game.defense.choice import Choice, defense_of
-from kvlab.game.defense.price import METHOD, differences
+from kvlab.game.defense.price import differences, method_of
 from kvlab.game.defense.results import Results
 from kvlab.game.defense.trial import Finding
 from kvlab.game.view import Cell, Defending, GridRow, Mark, Offer
@@ -30,8 +30,8 @@ def grid_of(results: Results, chosen: Choice) -> Defending:
         cell = Cell(offer, mark, prices[choice.options] if mark else (), choice == chosen)
         rows.setdefault(label, []).append(cell)
     legend = [f"{dial.name}: {dial.means}." for dial in defense.dials if dial.means]
-    if any(prices.values()):
-        legend.append(METHOD)
+    if any(prices.values()) and (method := method_of(defense)):
+        legend.append(method)
     return Defending(
         columns=tuple(f"{last.name} = {option}" for option in last.options) if has_columns else ("",),
         rows=tuple(GridRow(label, tuple(cells)) for label, cells in rows.items()),

@@ -23,8 +23,6 @@ from kvlab.trace import events as e
 VISITS = 60
 """How often Ann writes and reads, at least. A message takes 0.5 to 3 ms, so one visit says little."""
 
-METHOD = "Prices are averages over all coordinators, without faults. Times leave out Ann's own connection."
-
 WARMING_S = 3
 """By then, the servers have heard of each other, and have a leader if they need one."""
 
@@ -127,6 +125,14 @@ COLUMNS = (
 
 def _columns_of(defense: Defense) -> list[Column]:
     return [column for column in COLUMNS if column.price in defense.prices]
+
+
+def method_of(defense: Defense) -> str:
+    """Say how the prices of requests are measured, if the defense has any."""
+    if not {"copies", "messages", "waiting"} & set(defense.prices):
+        return ""
+    times = " Times are only those between servers." if "waiting" in defense.prices else ""
+    return f"Prices: one write and one read without faults, averaged over all coordinators.{times}"
 
 
 def price_of(choice: Choice) -> Costs:

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from kvlab.course.verdict import Check
 from kvlab.errors import KvlabError, UserError
-from kvlab.game.defense.desk import DEFEND
+from kvlab.game.defense.attacks import DEFEND
 from kvlab.game.play import Play, reason_of
 from kvlab.game.view import Offer, View
 from kvlab.game.yours.attack import Attack, film_of_attack, saved_attack
