@@ -111,6 +111,7 @@ def test_a_repair_runs_only_when_the_player_chooses_it_and_never_for_a_link():
     opened = ask("open", number="stale-cache", moves=moves, shared=True, repair="1 / 0")["view"]
     assert (opened["whose"], opened["notice"]) == ("the original", "")
     assert "ZeroDivisionError" in ask("choose", offer="mine")["view"]["notice"]
+    assert "NameError" in ask("choose", offer="mine", repair="edited_in_another_tab")["view"]["notice"]
 
 
 def test_a_win_against_a_repair_is_stored_only_once_it_also_beats_the_starter():
@@ -161,6 +162,7 @@ def test_no_link_changes_the_players_own_game():
     end = link(moves=moves, choices=["last"])
     assert (end["is_shared"], end["checkpoint"]) == (True, own["checkpoint"])
     assert [one["id"] for one in end["view"]["offers"] + end["view"]["tools"]] == ["resume", "undo"]
+    assert end["view"]["offers"][0]["label"] == "Back to your own game"
     assert ask("choose", offer=end["view"]["main"]) == own
     assert link(moves=["no such move"]) | {"refusal": ""} == own
     assert link(moves=own["moves"]) == own
