@@ -21,8 +21,8 @@ from bench.figure import Figure, Invariant, Ratio, divided
 from bench.ports import missing_tools
 from bench.slow_line import Line, serving_over
 from kvlab.course import pieces
-from kvlab.game.defense.choice import Choice
 from kvlab.game.defense.attacks import DEFEND
+from kvlab.game.defense.choice import Choice
 from kvlab.game.defense.grid import offer_of
 from kvlab.game.level import level_of
 from kvlab.web.publish.pack import FOR_FIGURES
