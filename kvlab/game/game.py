@@ -150,6 +150,8 @@ class Game:
         if self._board is None:
             board = self._new_board()
             board.run(self.position.lines[len(board.lines) :])
+            if self.level.may.look:  # let the trees hash their keys now, and not in the next move
+                board.forest().rows(may_look=False)
             self._board = board
         return self._board
 

@@ -76,8 +76,9 @@ def _along_the_row(ring: Circle, place: float, line: Line) -> list[tuple[int, in
 def _outside(ring: Circle, place: float, line: Line) -> tuple[int, int, Line]:
     """Return where to write about the token at this place: in its row, or else above or below the ring."""
     box, (x, y) = ring.box, ring.at(place, ring.band / 2)
-    arcs = [column for column in range(box.x, box.right) if ring.has_arc((column, y))]
-    edge = arcs[-1] if x >= box.middle else arcs[0]
+    columns = range(box.x, box.right)
+    inward = reversed(columns) if x >= box.middle else columns
+    edge = next(column for column in inward if ring.has_arc((column, y)))
     if y in (box.y, box.below - 1) or abs(edge - x) > 2 * ring.band:  # there, the ring runs along the row
         return x - length(line) // 2, box.y - 1 if y < box.y + box.height // 2 else box.below, line
     return edge + 1 if x >= box.middle else edge - length(line), y, line

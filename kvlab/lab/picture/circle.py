@@ -43,11 +43,6 @@ class Circle(NamedTuple):
         pixels = _pixels(self.box.width)
         return (x, 2 * y) in pixels or (x, 2 * y + 1) in pixels
 
-    def is_on_band(self, x: int, half_row: int) -> bool:
-        """Return whether this half cell, counted from the corner of the box, belongs to an arc."""
-        radius = self.box.width / 2
-        return radius - self.band <= hypot(x + 0.5 - radius, half_row + 0.5 - radius) <= radius
-
 
 def draw(
     canvas: Canvas, circle: Circle, ring: RingSpec, dead: frozenset[NodeId], lit: tuple[Arc, ...] = WHOLE
@@ -69,7 +64,7 @@ def _arcs(
         return any(arc.has(place) for arc in lit)
 
     def color(place: float) -> str:
-        return color_of(owner_at(ring, place), lit == WHOLE or is_lit(place))
+        return color_of(owner_at(ring, place), is_lit(place))
 
     @cache
     def color_of(owner: NodeId, is_bright: bool) -> str:
@@ -77,7 +72,10 @@ def _arcs(
         return full if is_bright and owner not in dead else faded(full)
 
     if theme.blocks:
-        pixels = {at: color(place) for at, place in _pixels(across).items()}
+        owners, is_whole = _owners(ring, across), lit == WHOLE
+        pixels = {
+            at: color_of(owners[at], is_whole or is_lit(place)) for at, place in _pixels(across).items()
+        }
         for x, row in {(x, y // 2) for x, y in pixels}:
             upper, lower = pixels.get((x, 2 * row), ""), pixels.get((x, 2 * row + 1), "")
             half = ("▀", upper, lower or BACKGROUND) if upper else ("▄", lower, BACKGROUND)
@@ -94,12 +92,19 @@ def _arcs(
 
 
 @lru_cache(maxsize=8)
+def _owners(ring: RingSpec, width: int) -> dict[Point, NodeId]:
+    """Return the server of each half cell. A death doesn't change that."""
+    return {at: owner_at(ring, place) for at, place in _pixels(width).items()}
+
+
+@lru_cache(maxsize=8)
 def _pixels(width: int) -> dict[Point, float]:
     """Return the place of each half cell of a ring that is so many columns wide."""
     circle, across, middle = Circle(Box(0, 0, width, width // 2)), range(width), width / 2 - 0.5
+    inner = width / 2 - circle.band
     return {
         (x, y): atan2(x - middle, middle - y) / tau % 1
         for x in across
         for y in across
-        if circle.is_on_band(x, y)
+        if inner <= hypot(x - middle, y - middle) <= width / 2
     }
