@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Sequence
 from contextlib import nullcontext
+from functools import lru_cache
 from itertools import chain
 from pathlib import Path
 from typing import NamedTuple
@@ -34,6 +35,9 @@ from kvlab.trace.model import Model
 from kvlab.trace.operation import TracedOperation
 
 ByHand = type[Deliver | LoseOne | Repeat]
+
+_parsed = lru_cache(maxsize=512)(parse_line)
+"""A search runs the same lines in each of its games."""
 
 
 class Role(NamedTuple):
@@ -155,7 +159,7 @@ class Board:
     def run(self, texts: Sequence[str]) -> list[events.AnyEvent]:
         """Run more lines of the scenario, and return what happened."""
         numbered = enumerate(texts, start=len(self.lines) + 1)
-        lines = [Line(number, text, parse_line(text)) for number, text in numbered]
+        lines = [Line(number, text, _parsed(text)) for number, text in numbered]
         with self.line_watch.watching() if self.design else nullcontext():
             self.attempt.run(lines)
         self.lines += texts

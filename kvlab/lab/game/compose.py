@@ -15,7 +15,7 @@ from kvlab.lab.game.autoplay import PAUSE, has_next_step
 from kvlab.lab.game.body import Body
 from kvlab.lab.game.desk import desk
 from kvlab.lab.game.levels import TOOL_KEYS, short_title, shown_tools
-from kvlab.lab.game.lines import Line, beside, blank, flowed
+from kvlab.lab.game.lines import Line, beside, blank, flowed, write
 from kvlab.lab.game.listing import columns_for, listing
 from kvlab.lab.game.room import OFFER_KEYS, Room, keys_of
 
@@ -99,10 +99,8 @@ def _with_code(view: View, code: Code, focus: Focus, room: Size, theme: Theme) -
 
 
 def _write(drawn: Drawn, x: int, y: int, line: Line) -> None:
-    for text, fg, bg, bold, offer in line:
-        start, x = x, drawn.canvas.put(x, y, text, fg, bg, bold=bold)
-        if offer:
-            drawn.places.append((y, start, x, offer))
+    places = write(drawn.canvas, x, y, line)
+    drawn.places.extend((y, x + start, x + end, offer) for start, end, offer in places)
 
 
 def _header(view: View, focus: Focus, width: int) -> Line:

@@ -4,20 +4,24 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Sequence
+from functools import lru_cache
 from itertools import zip_longest
 from typing import TypeAlias
 
 from rich.cells import chop_cells
 
+from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.spans import Span, length
 from kvlab.lab.drawing.text import wrapped
-from kvlab.lab.drawing.theme import BACKGROUND, BAR, TEXT
+from kvlab.lab.drawing.theme import BACKGROUND, BAR, TEXT, Theme
 from kvlab.lab.picture.shapes import FOODS
 
 FOOD = re.compile(rf"\b({b'|'.join(FOODS).decode()})\b")
 
 
 Line: TypeAlias = list[Span]
+Place: TypeAlias = tuple[int, int, str]
+"""Where you can click in a line: the first column, the column after the last, and an id."""
 
 
 def widest(lines: Iterable[Line]) -> int:
@@ -94,3 +98,22 @@ def in_the_middle(lines: list[Line], height: int) -> list[Line]:
     """Put empty rows above and below these lines, up to this height."""
     above = max(0, height - len(lines)) // 2
     return [*blank(above), *lines, *blank(height - len(lines) - above)]
+
+
+def write(canvas: Canvas, x: int, y: int, line: Line) -> list[Place]:
+    """Draw a line on a whole canvas. Most lines come again after the next move, so their cells are cached."""
+    cells, places = _cells(tuple(line), canvas.width - x, canvas.theme)
+    if 0 <= y < canvas.height:
+        columns = slice(x, x + cells.width)
+        canvas.chars[y][columns], canvas.styles[y][columns] = cells.chars[0], cells.styles[0]
+    return places
+
+
+@lru_cache(maxsize=512)
+def _cells(line: tuple[Span, ...], width: int, theme: Theme) -> tuple[Canvas, list[Place]]:
+    cells, places, x = Canvas((min(width, length(line)), 1), theme), [], 0
+    for text, fg, bg, bold, offer in line:
+        start, x = x, cells.put(x, 0, text, fg, bg, bold=bold)
+        if offer:
+            places.append((start, x, offer))
+    return cells, places
