@@ -47,6 +47,7 @@ class Play:
         self._show: Show | None = None
         self._place = 0  # in the show
         self._desk = Desk(level) if _can_defend(level) else None
+        self._has_cure = level.can_run_cure
         self._defends = False
 
     def choose(self, offer: str) -> None:
@@ -153,7 +154,7 @@ class Play:
             code=game.code,
             offers=offers,
             main=self._main(offers),
-            is_finished=self._is_finished(),
+            is_finished=self.is_finished(),
             tools=tuple(self._tools()),
         )
         if self._show is not None:
@@ -181,19 +182,20 @@ class Play:
         """Return the desk, if it's on the screen."""
         return self._desk if self._defends and self._show is None else None
 
-    def _is_finished(self) -> bool:
+    def is_finished(self) -> bool:
+        """Return whether the level has nothing more to show."""
         if (show := self._show) is not None:
             return show.leads_on and self._place == show.steps and (self._desk is None or self._desk.is_done)
         if (desk := self._open_desk()) is not None:
             return desk.is_done
-        return self.game.position.won and self._desk is None and not self.level.can_run_cure
+        return self.game.position.won and self._desk is None and not self._has_cure
 
     def _main(self, offers: Sequence[Offer]) -> str:
         """Return the id of the offer that stands out. No move does, and no cell of a grid."""
         if (desk := self._open_desk()) is not None:
             return next((offer.id for offer in desk.onward()), "")
         is_playing = self._show is None and self.game.position.verdict is None
-        return "" if is_playing or self._is_finished() else offers[0].id
+        return "" if is_playing or self.is_finished() else offers[0].id
 
     # -- what the player can choose --------------------------------------------------------------
 
@@ -213,7 +215,7 @@ class Play:
         offers: Choices = {}
         if self._desk is not None:
             offers[Offer("cure", "Now defend it against kvlab")] = self._defend
-        elif self.level.can_run_cure:
+        elif self._has_cure:
             offers[Offer("cure", f"Try your attack on the cure: {self.level.cure.name}")] = self._watch_cure
         return offers | {Offer("retry", "Play again"): self._start_again}
 

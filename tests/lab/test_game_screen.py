@@ -2,17 +2,21 @@
 
 import asyncio
 import sys
+from contextlib import closing
 
 import pytest
 from msgspec.structs import replace
 from textual.events import MouseDown, MouseUp
 
 from kvlab.course import workspace
+from kvlab.course.exercises import exercise
 from kvlab.course.path import Step, Stop
 from kvlab.course.progress import state
 from kvlab.lab.book.links import BeginStep, OpenPage, PlayLevel, UseFolder
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.game.autoplay import Autoplay
+from kvlab.lab.game.checkpoints import Checkpoints
+from kvlab.lab.game.levels import Levels
 from kvlab.lab.game.screen import GameApp, GameScreen
 from tests.lab.pilot import click_on, lab, shows, sim, text
 from tests.lab.playing import after, digits, opened, win
@@ -42,6 +46,25 @@ def game(number, test, *, second=False):
 def book(number, test):
     state.save(state.Bookmark(chapter=number, side="lesson"))
     lab(test, lambda stage: sim(stage, 1 if stage == 1 else 5), size=(80, 24), with_book=True)
+
+
+@pytest.mark.parametrize("quits", [True, False])
+def test_move_is_stored_soon_after_its_picture_and_also_if_you_quit_before_that(monkeypatch, quits):
+    monkeypatch.setattr("kvlab.lab.game.screen.PREPARE_AFTER_S", 1000 if quits else 0.001)
+    kept = Checkpoints(lambda: None)
+
+    async def run(app):
+        async with app.run_test(size=(80, 24)) as pilot:
+            await pilot.press("1")
+            await shows(pilot, app, "moves 1" if quits else "kvlab can't store it")
+            await pilot.press("q")
+
+    if not quits:
+        state.folder().mkdir(parents=True, exist_ok=True)
+        (state.folder() / "games").touch()
+    with closing(Levels(exercise(1), lambda *_: "", checkpoints=kept)) as levels:
+        asyncio.run(run(GameApp(levels, Theme())))
+    assert kept.has("1") is quits
 
 
 def test_digits_win_a_level_and_n_goes_to_the_next():

@@ -116,11 +116,11 @@ class Levels:
         except (KvlabError, OSError) as error:
             self._notice += f" Your win isn't saved: {error}"
 
-    def _keep(self) -> None:
-        """Store each change at once, as a kill gives no warning. A window that only looks writes nothing."""
+    def keep(self) -> None:
+        """Store the game if it has changed. A kill gives no warning, so this follows each choice."""
         if self._checkpoints is None:
             return
-        text = "" if self._ours.view().is_finished else self._ours.checkpoint()
+        text = "" if self._ours.is_finished() else self._ours.checkpoint()
         if text == self._kept:
             return
         try:
@@ -224,17 +224,23 @@ class Levels:
             return replace(view, offers=(repair, *view.offers), main=REPAIR)
         return replace(view, offers=(*view.offers, repair)) if view.phase == "won" else view
 
-    def choose(self, offer: str) -> None:
-        """Do what the offer with this id says. One that isn't offered does nothing."""
+    def choose(self, offer: str, *, keeps: bool = True) -> None:
+        """Do what the offer with this id says. One that isn't offered does nothing.
+
+        Without `keeps`, the picture doesn't wait for the disk. Then call `keep` or `prepare` soon.
+        """
         if (offer == SECOND_LEVEL and self._has_harder_level()) or (offer == FIRST_LEVEL and self._is_second):
+            self.keep()
             self._play.close()
             self._open(self.chapter, second=offer == SECOND_LEVEL)
         elif offer != NEXT_LEVEL:
             if self._notice and self._play.view().par:  # a film hasn't shown it
                 self._notice = ""
             self._play.choose(offer)
-            self._keep()
+            if keeps:
+                self.keep()
         elif following := self._following():
+            self.keep()
             self._play.close()
             self._open(following)
 
@@ -251,10 +257,11 @@ class Levels:
     def work(self) -> None:
         """Let kvlab search for a moment."""
         self._play.work()
-        self._keep()
+        self.keep()
 
     def prepare(self) -> None:
         """Use a moment in which the player only looks."""
+        self.keep()
         self._play.prepare()
 
     def close(self) -> None:

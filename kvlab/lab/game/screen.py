@@ -31,7 +31,7 @@ KEYS = {key: tool for tool, key in TOOL_KEYS.items()}
 KEYS |= {"backspace": "undo", "question_mark": "hint", "p": PAUSE, "c": CODE, "S": SKIP}
 """The id that each key chooses, besides the keys of the offers."""
 PREPARE_AFTER_S = 0.04
-"""Seconds from a choice to the work that an undo has put off. Any sooner, and it delays the picture."""
+"""Seconds from a choice to the work that it has put off. Any sooner, and that delays the picture."""
 SEARCH_AFTER_S = 0.001
 CLOSE_MENU = "close"
 NO_KEY = "That key does nothing here. Press the number of a choice, or a key below."
@@ -82,6 +82,10 @@ class GameScreen(Screen[str]):
     def on_mount(self) -> None:
         self._schedule()
 
+    def on_unmount(self) -> None:
+        if isinstance(self.levels, Levels):
+            self.levels.keep()
+
     def on_resize(self) -> None:
         self._draw()
 
@@ -115,7 +119,10 @@ class GameScreen(Screen[str]):
         elif not known[offer].enabled:
             self.say(f"{known[offer].label}: that doesn't work now.")
         else:
-            self.levels.choose(offer)
+            if isinstance(self.levels, Levels):
+                self.levels.choose(offer, keeps=False)
+            else:
+                self.levels.choose(offer)
             self._waits = self._waits and offer in TOOL_KEYS and view.defense is None
             self._autoplay.note_choice(offer)
             self._show_news()
@@ -191,7 +198,12 @@ class GameScreen(Screen[str]):
     def _prepare_soon(self) -> None:
         if self._preparing is not None:
             self._preparing.stop()
-        self._preparing = self.set_timer(PREPARE_AFTER_S, self.levels.prepare)
+        self._preparing = self.set_timer(PREPARE_AFTER_S, self._prepare)
+
+    def _prepare(self) -> None:
+        self.levels.prepare()
+        if self.levels.view().notice != self._view.notice:  # the game couldn't be stored
+            self._show_news()
 
     def _scroll_code(self, lines: int) -> None:
         if self._drawn is not None and self._view.code is not None:
