@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Hashable, Sequence
+from itertools import chain
 from random import Random
 
 from kvlab.course.breaking import Became
@@ -13,7 +14,7 @@ from kvlab.game.level import Level
 from kvlab.game.moves import Move, moves_on
 from kvlab.opponent.sameness import key_of
 from kvlab.opponent.search import Search
-from kvlab.script.commands import Deliver
+from kvlab.script.commands import Deliver, Get
 
 LOSS_COUNTS_AS = 4
 """More moves, in the order of the search."""
@@ -73,10 +74,25 @@ class LevelTable:
     def moves(self) -> Sequence[Move]:
         if self._board is None or self._board.is_decided() or len(self._made) == MOVES_MAX:
             return []
+        if self._lacks_its_ok():
+            return []
         moves = moves_on(self._board, self._made)
         if self._games > 1:  # the first takes the level's own order. If all did, they would end alike
             self._random.shuffle(moves)
         return sorted(moves, key=self._is_unlikely)
+
+    def _lacks_its_ok(self) -> bool:
+        """Return whether a win needs a customer's ok, and each of their writes has ended without one."""
+        wins = self._level.wins
+        if wins is None or not (wins.reads or wins.errors):
+            return False
+        for name in wins.after_ok:
+            begun = self.board.begun[name]
+            later = chain(*self.board.errands[name][len(begun) :])
+            may_be_ok = any(one.kind != "get" and one.outcome in ("", "ok") for one in begun)
+            if not may_be_ok and all(isinstance(way.command, Get) for way in later):
+                return True
+        return False
 
     def _is_unlikely(self, move: Move) -> bool:
         """Return whether it loses a message, or takes one of the hundreds of ways below two equal hashes."""

@@ -20,7 +20,7 @@ from kvlab.game.level import Defense, Price
 from kvlab.text.quoting import quoted
 from kvlab.trace import events as e
 
-VISITS = 60
+VISITS = 30
 """How often Ann writes and reads, at least. A message takes 0.5 to 3 ms, so one visit says little."""
 
 WARMING_S = 3
