@@ -23,6 +23,7 @@ MOVED = {
     **{f"kvlab.own.{name}": f"kvlab.design.{name}" for name in _DESIGN},
     **{f"kvlab.own.{name}": f"kvlab.usercode.{name}" for name in ("files", "guard", "host")},
     **{f"kvlab.{name}": f"kvlab.text.{name}" for name in ("quoting", "textfile", "wrapping")},
+    **{f"kvlab.game.{name}": f"kvlab.game.sketches.{name}" for name in ("ideas", "trees")},
     "kvlab.answer": "kvlab.cluster",
     "kvlab.cli.card": "kvlab.course.finale.card",
     "kvlab.design.placing": "kvlab.design.marks",
