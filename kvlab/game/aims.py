@@ -61,6 +61,9 @@ def _has_lost_a_write(errands: Sequence[TracedOperation], model: Model) -> bool:
     written = [errand for errand in errands if errand.kind == "put" and errand.outcome == "ok"]
     if not written:
         return False
+    changes = [one for one in model.operations.values() if one.kind != "get" and one.key == written[-1].key]
+    if changes[-1] is not written[-1]:  # a later write may have replaced it
+        return False
     for server in servers_of(model, copies_of(model, written[-1].key)):
         if written[-1].value in set(server.values).union(*(hint.values for hint in server.hints)):
             return False

@@ -22,6 +22,8 @@ class DefenseState(msgspec.Struct, frozen=True):
     tried: tuple[str, ...]
     """The `name` of each choice."""
     extras_seen: Count
+    challenged: str = ""
+    """The choice that the last of those has attacked."""
 
 
 class Versioned(msgspec.Struct, frozen=True):

@@ -86,8 +86,8 @@ def test_design_that_crashes_gets_no_green_mark():
     never = 'harm = "x"\nwins = { reads = { ann = "caviar" }, broken = "Caviar."}'
     crashing = SOLUTION.replace("self.store.pop(key, None)", "1 / 0")
     level = level_of(with_defense('harm = "ghost"', never, fixed=crashing))
-    with pytest.raises(UserError, match="ZeroDivisionError"):
-        findings_on(Choice(level, ("everywhere",)))
+    [finding] = findings_on(Choice(level, ("everywhere",)))
+    assert (finding.mark.state, "ZeroDivisionError" in finding.error) == ("open", True)
 
 
 @pytest.mark.long
@@ -128,6 +128,7 @@ DIAL = DEFENSE[DEFENSE.index("[[defense.dials]]") : DEFENSE.index("[[defense.wis
         ('harm = "ghost"', 'harm = "x"\nbreaks = { guarantee = "fun" }', "breaks: expected a guarantee"),
         ('harm = "ghost"', 'harm = "x"\nwins = { refused = ["cat"] }', "wins: there is no customer cat"),
         ("Well done.", f'{EXTRA}"\nwins.lost = ["cat"]\nwins.broken = "x', "there is no customer cat"),
+        ('harm = "ghost"', 'harm = "x"\nwins = { lost = ["ann"] }', "`lost` needs `reads`"),
         ('text = "Well', 'wants = ["Ghosts"]\ntext = "Well', 'no wish has the text "Ghosts"'),
     ],
 )

@@ -193,6 +193,16 @@ def test_defense_comes_back_with_its_grid_and_with_an_extra_power_that_was_not_w
     after(play, "last")
     other = restored(play)
     assert (other.view(), other.has_won) == (after(play, "defend"), True)
+    after(play, "try W = 1, R = 1", "defend")
+    assert after(restored(play), ANSWER).text.endswith("with a second reader.")
+
+
+def test_stopping_the_search_of_a_restored_defense_keeps_its_checkpoint():
+    play = defending()
+    after(play, ANSWER)
+    play.restore(kept := play.checkpoint())
+    play.choose("stop")
+    assert play.checkpoint() == kept
 
 
 @pytest.mark.parametrize("change", [{"round": 1}, {"chosen": "W = 9"}])

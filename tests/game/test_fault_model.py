@@ -7,6 +7,7 @@ from msgspec.structs import replace
 
 from kvlab.game.defense.choice import Choice
 from kvlab.game.defense.fault_model import fault_model_of
+from kvlab.game.defense.trial import finding_on
 from kvlab.game.game import Game
 from kvlab.game.level import Allowed, May
 from kvlab.game.level.kinds import KINDS
@@ -70,6 +71,20 @@ def test_sentence_names_exactly_the_faults_that_are_moves(name):
             kind for kind, one in KINDS.items() if any(noun in sentence for noun in one.counted_as or ())
         }
         assert named == {move.kind for move in game.position.moves} - {"errand"}
+
+
+def test_green_mark_names_no_fault_that_the_search_could_not_make():
+    may = May(lose=3, cut=Allowed(("n2", "n4"), 2), repair=False)
+    wish = replace(level("5").defense.wishes[0], inbox=(), may=may)
+    finding = finding_on(Choice.first(level("5")), wish)
+    assert finding.mark.state == "held"
+    assert "at n3; one server cut off (n2 or n4) between requests; no late" in finding.fault_model
+
+
+def test_write_that_a_later_one_has_replaced_is_not_lost():
+    [extra] = level("4").defense.rounds[0].extras
+    customers = {"ann": ("put cart:42 bread", "get cart:42"), "ben": ("put cart:42 milk",)}
+    assert finding_on(Choice.first(level("4")), replace(extra, customers=customers, may=May())).attack is None
 
 
 CUT, PUT = "partition n2 | others", "begin put cart:42 bread via n2 as ann"

@@ -37,7 +37,8 @@ class Desk:
         self._round, self._choice = number, choice
         self._results = Results(self._level, self._defense.rounds[number])
         self._results.ask(choice, self._results.wishes)
-        self._extras_seen = 0
+        self._extras_seen, self._challenged = 0, ""
+        self._restored: tuple[str, ...] = ()  # they stay in the checkpoint, even if their search is stopped
         self._after_search: Callable[[Desk], Show | None] | None = None
         self._notice = ""
 
@@ -177,7 +178,7 @@ class Desk:
         extra = self._results.boss.extras[self._extras_seen]
         finding = self._results.finding(self._choice, extra)
         assert finding is not None
-        self._extras_seen += 1
+        self._extras_seen, self._challenged = self._extras_seen + 1, self._choice.name
         if finding.attack is not None:
             return attack_with_an_extra(self._choice, finding, extra)
         self._notice = f"With {extra.power}, it found none either. {_doubt([finding])}".strip()
@@ -204,8 +205,9 @@ class Desk:
         return other
 
     def state(self) -> DefenseState:
-        tried = tuple(choice.name for choice in Choice.each(self._level) if self._results.is_asked(choice))
-        return DefenseState(self._round, self._choice.name, tried, self._extras_seen)
+        asked = {choice.name for choice in Choice.each(self._level) if self._results.is_asked(choice)}
+        tried = tuple(sorted(asked.union(self._restored)))
+        return DefenseState(self._round, self._choice.name, tried, self._extras_seen, self._challenged)
 
     def restore(self, state: DefenseState) -> None:
         """Search again for each setting that was tried, as far as the level still has it."""
@@ -214,14 +216,17 @@ class Desk:
             return
         self.close()
         self._begin_round(state.round, choices[state.chosen])
-        self._extras_seen = state.extras_seen
+        self._extras_seen, self._challenged, self._restored = state.extras_seen, state.challenged, state.tried
         for name, choice in choices.items():
             if name in state.tried:
                 self._results.ask(choice, self._results.wishes)
-        self._results.ask(self._choice, self._results.boss.extras[: state.extras_seen])
+            if name == state.challenged:
+                self._results.ask(choice, self._results.boss.extras[: state.extras_seen])
 
 
 def _doubt(findings: Sequence[Finding]) -> str:
-    """Say so if a search has stopped before it had tried all its moves."""
+    """Say so if a search has met an error, or has stopped before it had tried all its moves."""
+    if errors := [finding.error for finding in findings if finding.error]:
+        return f"But an error in the code may hide one: {errors[0].rstrip('.')}."
     positions = sum(finding.tried for finding in findings if not finding.is_done)
     return f"It stopped after {positions:,} positions, so there may still be one." if positions else ""

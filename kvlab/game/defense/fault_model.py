@@ -5,12 +5,13 @@ The words come from the same settings and the same table as the moves, so an aut
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 
 from kvlab.errors import listed
 from kvlab.game.errands import Wish, errands_of
 from kvlab.game.level import Level
-from kvlab.game.level.kinds import KINDS
+from kvlab.game.level.kinds import KINDS, Kind
 from kvlab.script import commands as c
 from kvlab.script.parse import parse_line
 
@@ -24,12 +25,17 @@ HARMLESS = (c.Put, c.Get, c.Delete, c.Wait, c.WaitUntil, c.WaitFor, c.Expect, c.
 """Lines of a setup that leave no fault behind."""
 
 
-def fault_model_of(level: Level, servers: Collection[str]) -> str:
-    """`servers` are all that the cluster has. A move that may only use some of them names those."""
-    parts = [*_requests(level, servers), *_faults(level, servers), *_repairs(level), _messages(level)]
+def fault_model_of(level: Level, servers: Collection[str], made: Counter[Kind] | None = None) -> str:
+    """`servers` are all that the cluster has. A move that may only use some of them names those.
+
+    `made` has the most moves of each kind in one game. That can be fewer than the level allows: without an
+    inbox, there is no message to lose.
+    """
+    most = Counter({kind: level.may.times(kind) for kind in KINDS}) if made is None else made
+    parts = [*_requests(level, servers), *_faults(level, servers, most), *_repairs(level), _messages(level)]
     if prepared := [line for line in level.setup if not isinstance(parse_line(line), HARMLESS)]:
         return "; ".join([f"after `{', '.join(prepared)}`", *parts, "no other fault"])
-    if not level.may.times("skew"):
+    if not most["skew"]:
         parts.append("clocks are right")
     return "; ".join([*parts, "no other fault"])
 
@@ -47,9 +53,9 @@ def _request(ways: Sequence[Wish], servers: Collection[str]) -> str:
     return request if set(where) >= set(servers) else f"{request} at {listed(where, 'or')}"
 
 
-def _faults(level: Level, servers: Collection[str]) -> Iterator[str]:
+def _faults(level: Level, servers: Collection[str], most: Counter[Kind]) -> Iterator[str]:
     for kind, declared in KINDS.items():
-        times, named = level.may.times(kind), level.may.servers(kind)
+        times, named = most[kind], level.may.servers(kind)
         if declared.counted_as is not None and times:
             one, several = declared.counted_as
             where = f" ({listed(named, 'or')})" if named and not set(named) >= set(servers) else ""

@@ -11,6 +11,7 @@ from kvlab.course.breaking import Became
 from kvlab.game.board import Board
 from kvlab.game.game import MOVES_MAX
 from kvlab.game.level import Level
+from kvlab.game.level.kinds import Kind
 from kvlab.game.moves import Move, moves_on
 from kvlab.opponent.sameness import key_of
 from kvlab.opponent.search import Search
@@ -27,6 +28,8 @@ class LevelTable:
         self._level = level
         self.servers: Sequence[str] = ()
         """Those that each game begins with."""
+        self.most: Counter[Kind] = Counter()
+        """Of each kind, the most moves in one game."""
         self.error = ""
         """The first one that the code of a server has raised, in any game."""
         self._board: Board | None = None
@@ -58,6 +61,7 @@ class LevelTable:
         board.wait_for_answers()
         self.error = self.error or board.error
         self._made.append(move)
+        self.most |= Counter(made.kind for made in self._made)
         self._is_proven = board.proof_so_far() is not None
         while not self._is_proven and (leftovers := board.leftovers()):
             board.run([board.line_for(Deliver, leftovers[0])])

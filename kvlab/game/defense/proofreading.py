@@ -54,6 +54,8 @@ def _warnings(defense: Defense, table: Table) -> Iterator[str]:
     for place, wish in enumerate(defense.wishes):
         if all(findings[place].attack is None for _, findings in table):
             yield f'No setting breaks "{wish.text}". Does it lack a fault in `may`, or `inbox = []`?'
+        if crashed := [choice.name for choice, findings in table if findings[place].error]:
+            yield f'Under "{wish.text}", the code raises an error with {"; ".join(crashed)}.'
         if unfinished := [choice.name for choice, findings in table if not findings[place].is_done]:
             yield f'kvlab can\'t try all moves of "{wish.text}" with {"; ".join(unfinished)}.'
 

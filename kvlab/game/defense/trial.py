@@ -32,6 +32,8 @@ class Finding(NamedTuple):
     is_done: bool
     """It has tried all moves, or all that could make its attack shorter."""
     fault_model: str
+    error: str
+    """The first one that the code of a server has raised. A crash can stop an attack, but is no defense."""
 
     @property
     def length(self) -> str:
@@ -42,6 +44,8 @@ class Finding(NamedTuple):
     def mark(self) -> Mark:
         if self.attack is not None:
             return Mark("broken", self.wish.harm)
+        if self.error:
+            return Mark("open", "code error")
         return Mark("held", "no attack") if self.is_done else Mark("open", "none found yet")
 
 
@@ -60,11 +64,16 @@ class Trial:
             search.try_one()
             if search.is_done or search.tried == POSITIONS_MAX:
                 self.close()
-                if search.shortest is None and self._table.error:  # a crash isn't a defense
-                    raise UserError(self._table.error)
-                fault_model = fault_model_of(self._level, self._table.servers)
-                return Finding(self._wish, search.shortest, search.tried, search.is_done, fault_model)
+                return self._finding()
         return None
+
+    def _finding(self) -> Finding:
+        """An attack cuts the search short. Without one, only the moves that came up count as tried."""
+        search, table = self.search, self._table
+        fault_model = fault_model_of(
+            self._level, table.servers, table.most if search.shortest is None else None
+        )
+        return Finding(self._wish, search.shortest, search.tried, search.is_done, fault_model, table.error)
 
     def close(self) -> None:
         self._table.close()

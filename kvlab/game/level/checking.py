@@ -106,9 +106,9 @@ def _check_wins(wins: Wins, level: Level) -> None:
             )
     is_about_servers = wins.marked_as_failed or wins.unnoticed_s > 0
     if not named and not is_about_servers:
-        raise Mistake(
-            ("wins",), "say what wins: reads, errors, refused, lost, marked_as_failed or unnoticed_s"
-        )
+        raise Mistake(("wins",), "say what wins: reads, errors, refused, marked_as_failed or unnoticed_s")
+    if wins.lost and not (wins.reads or wins.errors):
+        raise Mistake(("wins",), "`lost` needs `reads` or `errors`. Without a read, a game ends at the ok")
     if not wins.broken and not is_about_servers:
         raise Mistake(("wins",), "add `broken`: a sentence on the promise that a win breaks")
 
