@@ -145,8 +145,9 @@ class Offer(msgspec.Struct, frozen=True):
 class Mark(msgspec.Struct, frozen=True):
     """What became of one wish under some settings."""
 
-    state: Literal["broken", "held", "open"]
-    """held: kvlab has tried all moves. open: it has stopped before that."""
+    state: Literal["broken", "partly", "held", "open"]
+    """held: kvlab has tried all moves. open: it has stopped before that, or the code has raised an error.
+    partly: in a cell, the first wish has held, and another one is broken. So the first shows its pattern."""
     words: str
 
 

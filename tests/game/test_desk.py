@@ -74,6 +74,7 @@ def test_full_grid_shows_the_pattern_and_a_later_loss_takes_no_win_away():
         ["old cart", "no attack", "closed"],
         ["closed", "closed", "closed"],
     ]
+    assert [cell.mark.state for cell in play.view().defense.rows[1].cells] == ["broken", "held", "partly"]
     view = after(play, "try W = 3, R = 3", "defend")
     assert view.text == "Your win with W = 2, R = 2 stays."
     assert [offer.id for offer in view.offers] == ["extra", "watch"]

@@ -37,7 +37,7 @@ def test_level_without_faults_says_what_it_takes_for_granted():
         ({"may": May(lose=12, later=False)}, "; 12 lost messages;", "restarts"),
         ({"may": May(kill=Allowed(SERVERS, 2))}, "; two deaths; restarts;", "heal"),
         ({"may": May(kill=N1, repair=False, later=False)}, "one death (n1) before that;", "restarts"),
-        ({"may": May(cut=N1), "inbox": ()}, "(n1) between requests; the network may heal; no late", "order"),
+        ({"may": May(cut=N1), "inbox": ()}, "(n1) before a request; the network may heal; no late", "order"),
         ({"may": May(slow=N1), "inbox": ()}, "no other late message", "no late"),
         ({"may": May(snip=1), "inbox": (), "customers": {}}, "one cut cable; the network may", "request"),
         ({"may": May(skew=N1)}, "one wrong clock (n1)", "clocks are right"),
@@ -78,7 +78,7 @@ def test_green_mark_names_no_fault_that_the_search_could_not_make():
     wish = replace(level("5").defense.wishes[0], inbox=(), may=may)
     finding = finding_on(Choice.first(level("5")), wish)
     assert finding.mark.state == "held"
-    assert "at n3; one server cut off (n2 or n4) between requests; no late" in finding.fault_model
+    assert "at n3; one server cut off (n2 or n4) before a request; no late" in finding.fault_model
 
 
 def test_write_that_a_later_one_has_replaced_is_not_lost():

@@ -59,7 +59,7 @@ def test_each_cell_shows_its_mark_and_its_price_with_the_fault_models(shape, siz
         screen = text(view, size, chosen=cell.offer.id)
         assert "▶" in clickable(draw(view, size, chosen=cell.offer.id), cell.offer.id)
         assert all(part in screen for part in (*cell.price, cell.mark.words if cell.mark else "try"))
-        assert f"What kvlab may do: ✓ No old cart: {FAULTS}. · Open: {FAULTS}." in screen
+        assert f"How kvlab tested it: ✓ No old cart: {FAULTS}. · Open: {FAULTS}." in screen
         assert view.goal in screen
 
 
@@ -119,7 +119,7 @@ def test_the_list_numbers_the_cells_and_repeats_the_fault_models():
         "  1. W = 0, R = 0: broken (old cart). The price: 4 copies, write 0.0 ms.",
         "  6. W = 1, R = 2: not tried yet.",
         "  10. Watch that attack",
-        f'What kvlab may do against "No old cart": {FAULTS}. Result: no attack.',
+        f'How kvlab tested "No old cart": {FAULTS}. Result: no attack.',
     } < set(described(view, view))
     assert [chosen(view, line) for line in ("6", "10")] == ["1 2", "watch"]
 

@@ -100,7 +100,7 @@ def test_the_arrows_and_the_mouse_try_a_cell_and_undo_leads_back_to_your_win():
 def test_enter_doesnt_repeat_an_attack_that_has_worked_and_asks_before_it_skips():
     async def play(pilot, app):
         await pilot.press(*digits(2), "enter")
-        for words in ("What kvlab may do", "Choose another one", "To skip the defense"):
+        for words in ("How kvlab tested it", "Choose another one", "To skip the defense"):
             await shows(pilot, app, words)
             await pilot.press("enter")
         assert app.return_value == "skip"

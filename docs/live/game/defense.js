@@ -2,8 +2,8 @@
 import { button, element, spoken } from "./elements.js";
 
 /** The sign of each state of a mark, so it reads without its color. */
-const SIGNS = { broken: "✗", held: "✓", open: "?" };
-const SPOKEN = { broken: "broken", held: "held", open: "undecided" };
+const SIGNS = { broken: "✗", partly: "✗", held: "✓", open: "?" };
+const SPOKEN = { broken: "broken", partly: "partly broken", held: "held", open: "undecided" };
 const COLUMNS_WITH_PRICES = 3; // more leave no room for a price in each cell
 
 function drawSign({ state }) {
@@ -42,4 +42,4 @@ function drawFaultModel({ requirement, words, mark }) {
 }
 
 /** Return the elements that say what kvlab was allowed to do. */
-export const drawFaultModels = (models) => (models.length ? [element("p", "kv-may-title", "What kvlab may do", spoken(": ")), ...models.map(drawFaultModel)] : []);
+export const drawFaultModels = (models) => (models.length ? [element("p", "kv-may-title", "How kvlab tested it", spoken(": ")), ...models.map(drawFaultModel)] : []);

@@ -25,7 +25,7 @@ def attack_on_a_wish(choice: Choice, finding: Finding) -> Show:
         [first, *others],
         f'With {choice.name}, kvlab breaks "{wish}" in {finding.length}.',
         code=game.code,
-        goal=f'kvlab attacks the wish "{wish}".',
+        goal=f'kvlab tries to break "{wish}".',
         rule=defense_of(choice.level).rule,
         leave=Offer(DEFEND, "Try another setting"),
         outcome="loss",

@@ -97,7 +97,11 @@ class Desk:
             banner = f"With {name}, kvlab found no attack. Your boss is happy."
             return "win", banner, " ".join(filter(None, parts))
         winner = self._winner()
-        text = f"Your win with {winner.name} stays." if winner else "Choose a setting, and kvlab attacks it."
+        text = (
+            f"Your win with {winner.name} stays."
+            if winner
+            else "Your boss wants a better setting. Choose one."
+        )
         if broken := [f'"{finding.wish.text}"' for finding in self._broken()]:
             return "loss", f"With {name}, kvlab breaks {listed(broken)}.", text
         return "", "Now you defend.", text

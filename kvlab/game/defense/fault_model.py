@@ -69,7 +69,7 @@ def _when(level: Level) -> str:
         return ""
     if not level.may.later:
         return " before that"
-    return "" if level.inbox else " between requests"
+    return "" if level.inbox else " before a request"
 
 
 def _repairs(level: Level) -> Iterator[str]:

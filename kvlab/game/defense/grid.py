@@ -44,5 +44,6 @@ def _mark(findings: Sequence[Finding]) -> Mark | None:
     marks = [finding.mark for finding in findings]
     for state in ("broken", "open", "held"):
         if words := dict.fromkeys(mark.words for mark in marks if mark.state == state):
-            return Mark(state, ", ".join(words))
+            is_partly = state == "broken" and marks[0].state == "held"
+            return Mark("partly" if is_partly else state, ", ".join(words))
     return None

@@ -109,7 +109,7 @@ class Levels:
         if not self._ours.has_won:
             return
         if (self.chapter.key, "break") in self._noted():  # you may have edited its file since
-            self.won.setdefault(self.chapter.key, "That was in an earlier game.")
+            self.won.setdefault(self.chapter.key, "That win was saved before.")
             return
         try:
             self._note_win(self._ours.game.scenario())

@@ -13,9 +13,9 @@ from kvlab.lab.game.room import Room
 from kvlab.lab.picture.shapes import NOTE, PHONE
 
 OUTCOMES = {"win": ("✓ ", GOOD), "loss": ("✗ ", BAD), "": ("", PHONE)}
-MARKS = {"broken": ("✗", BAD), "held": ("✓", GOOD), "open": ("?", ACCENT)}
+MARKS = {"broken": ("✗", BAD), "partly": ("✗", ACCENT), "held": ("✓", GOOD), "open": ("?", ACCENT)}
 """The sign and the color of each outcome, and of each state of a mark."""
-MAY_DO = "What kvlab may do"
+TESTED = "How kvlab tested it"
 WON = "You broke it!"
 NUMBER_COLUMNS = 5
 """Columns before the label of an offer: the arrow, the number and a space."""
@@ -73,8 +73,8 @@ def result(view: View, width: int) -> list[Line]:
 def fault_models(view: View, width: int) -> list[Line]:
     """Return what kvlab may do against each requirement. Below an attack, the goal names the only one."""
     if view.defense is None and len(view.fault_models) == 1:
-        return _labeled(f"{MAY_DO}:", ACCENT, f"{view.fault_models[0].words}.", width)
-    lines = paragraph(f"{MAY_DO}:", width, ACCENT, bold=True) if view.fault_models else []
+        return _labeled(f"{TESTED}:", ACCENT, f"{view.fault_models[0].words}.", width)
+    lines = paragraph(f"{TESTED}:", width, ACCENT, bold=True) if view.fault_models else []
     for model in view.fault_models:
         sign, color = ("·", TEXT) if model.mark is None else MARKS[model.mark.state]
         words = _labeled(f"{model.requirement}:", color, f"{model.words}.", width - 2)

@@ -18,7 +18,7 @@ from kvlab.lab.drawing.text import printable
 from kvlab.lab.game.autoplay import BACK, has_next_step
 from kvlab.lab.game.cursor import cells_of, choices_of
 from kvlab.lab.game.levels import EXITS, TOOL_KEYS, Levels, shown_tools
-from kvlab.lab.game.panel import MAY_DO, counts_moves
+from kvlab.lab.game.panel import counts_moves
 from kvlab.text.wrapping import width, wrapped
 
 QUIT, AGAIN = ("q", "quit"), ("", "?")
@@ -162,7 +162,7 @@ def described(view: View, before: View | None = None) -> Iterator[str]:
         yield view.text
     for model in view.fault_models:
         result = "" if model.mark is None else f" Result: {model.mark.words}."
-        yield f'{MAY_DO} against "{model.requirement}": {model.words}.{result}'
+        yield f'How kvlab tested "{model.requirement}": {model.words}.{result}'
     yield from filter(None, (view.saved, view.notice, view.hint))
     count = f"Moves: {view.moves}, par: {view.par}."
     if view.whose:
@@ -194,7 +194,7 @@ def _step(view: View) -> Iterator[str]:
 def _cell(cell: Cell) -> str:
     if cell.mark is None:
         return f"{cell.offer.label}: not tried yet."
-    result = f"broken ({cell.mark.words})" if cell.mark.state == "broken" else cell.mark.words
+    result = f"broken ({cell.mark.words})" if cell.mark.state in ("broken", "partly") else cell.mark.words
     price = f" The price: {', '.join(cell.price)}." if cell.price else ""
     return f"{cell.offer.label}: {result}.{price}"
 
