@@ -1,15 +1,19 @@
 """The defenses of our chapters: which settings content each boss, and what they cost."""
 
 import re
+from contextlib import closing
 from functools import cache
 from itertools import product
+from math import inf
 
 import pytest
+from msgspec.structs import replace
 
 from kvlab.course.breaking import Became
+from kvlab.game.board import Board
 from kvlab.game.cure import with_cure
 from kvlab.game.defense.choice import Choice
-from kvlab.game.defense.price import differences, method_of, price_of
+from kvlab.game.defense.price import GoodDay, differences, method_of, price_of
 from kvlab.game.defense.trial import finding_on, findings_on, is_content, played
 from kvlab.game.level import Cure
 from kvlab.game.play import solved
@@ -114,6 +118,12 @@ def test_price_of_a_larger_quorum_is_a_longer_wait_for_that_request_alone():
     [short], [longer] = prices("5", ("1", "2"), ("3", "2"))
     assert short.startswith("write ")
     assert float(longer.split()[1]) > 2 * float(short.split()[1])
+
+
+def test_request_that_fails_has_no_price():
+    with closing(Board(replace(level("5"), setup=("partition n1 | n2 | n3 | n4",), inbox=()))) as board:
+        day = GoodDay(board)
+        assert (day.write_ms(), day.read_ms()) == (0, inf)  # a replica can still write alone, with W = 1
 
 
 def test_request_without_a_message_gets_no_time():
