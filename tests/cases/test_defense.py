@@ -7,7 +7,7 @@ import pytest
 from kvlab.errors import UserError
 from kvlab.game.defense.choice import Choice
 from kvlab.game.defense.trial import findings_on
-from kvlab.game.level import level_of
+from kvlab.game.level import level_of, read_level
 from kvlab.game.play import Play
 from kvlab.game.proofreading import proofread_level
 from kvlab.game.yours.repair_play import RepairPlay
@@ -160,3 +160,13 @@ def test_search_goes_on_in_a_game_that_also_has_the_students_file():
     assert play.view().fault_models[0].words.endswith("; no other fault")
     assert play.view().banner == "With delete = everywhere, kvlab found no attack. Your boss is happy."
     assert play.view().whose == "the design that you chose"
+
+
+@pytest.mark.parametrize(("name", "power"), [("5", "a wrong clock"), ("2", "a reader behind the cut")])
+def test_mistake_in_a_later_extra_power_is_named_with_its_own_line(name, power, tmp_path):
+    lines = Path(ours.level(name).folder, "level.toml").read_text(encoding="utf-8").splitlines()
+    at = lines.index(f'power = "{power}"')
+    lines[at] = 'powr = "x"'
+    (tmp_path / "level.toml").write_text("\n".join(lines), encoding="utf-8")
+    with pytest.raises(UserError, match=f"line {at + 1}: powr"):
+        read_level(tmp_path / "level.toml")

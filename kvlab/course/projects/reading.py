@@ -147,6 +147,9 @@ def _line(text: str, place: Place) -> int:
             if index < len(headings):
                 found, place = headings[index], rest
                 starts = found.end()
+                ends = headings[index + 1].start() if index + 1 < len(headings) else len(text)
+                if rest and f"[[{table}.{rest[0]}]]" in text[starts:ends]:  # it has a list of tables itself
+                    return text.count("\n", 0, starts) + (_line(text[starts:ends], (table, *rest)) or 1)
     if place:
         section = re.split(r"^[ \t]*\[\[", text[starts:], maxsplit=1, flags=re.MULTILINE)[0]
         setting = re.compile(rf"^[ \t]*{re.escape(str(place[0]))} *=", re.MULTILINE)
