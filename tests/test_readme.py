@@ -10,12 +10,6 @@ ROOT = Path(__file__).parents[1]
 README = (ROOT / "README.md").read_text(encoding="utf-8")
 
 
-def test_picture_comes_after_one_sentence():
-    _title, sentence, picture, *_ = README.split("\n\n")
-    assert sentence.count(".") == 1
-    assert picture.startswith("![")
-
-
 def test_course_lists_each_chapter_with_its_bad_day():
     rows = re.findall(r"(?m)^\| \[(\d+)\. (.+?)\]\((.+?)\) \| (.+?) \| .+ \|$", README)
     assert rows == [

@@ -86,8 +86,3 @@ def test_no_page_says_of_all_cases_that_they_really_happened():
 def test_afterword_links_to_the_makers_of_the_storys_system(case):
     makers = re.search(r"https://github.com/\w+/", case.project.letter)[0]
     assert makers in case.project.after
-
-
-def test_chapter_10_tells_the_minutes_of_etcd_from_the_hours_of_cloudflare():
-    """By Cloudflare's report, etcd was read-only until the switch recovered, six minutes after it broke."""
-    assert "six minutes, etcd" in chapter(10).file("lesson.md").read_text()

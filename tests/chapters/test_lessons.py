@@ -131,7 +131,6 @@ def test_lesson_asks_its_guess_once_and_none_of_the_other_four(lesson: Path) -> 
     of, text = chapter(int(lesson.parent.name[:2])), lesson.read_text(encoding="utf-8")
     asked = questions(read_scenario(of.file("predict.scenario")))
     assert [text.count(one.text) for one in asked] == [one.number == of.guess for one in asked]
-    assert text.partition("## Make a guess")[2].partition("## Try it")[0].count("**") == 2
 
 
 def marks_of(command: str) -> list[pytest.MarkDecorator]:

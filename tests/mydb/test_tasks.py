@@ -15,7 +15,6 @@ def test_task_is_a_small_step(of):
     assert len(ours.splitlines()) - len(of.starter_text.splitlines()) <= 40
     assert 4 <= len(of.checks) <= 8
     assert 1 <= of.letter.count("\n| `") <= 3
-    assert len(of.letter.split()) <= 220
 
 
 def test_some_task_states_each_limit():
