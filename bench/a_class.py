@@ -11,9 +11,9 @@ from pathlib import Path
 
 from bench.figure import Figure
 from kvlab.course.exercises import our_projects
-from kvlab.course.grade.batch import Limits, grade_all
-from kvlab.course.grade.names import Student
-from kvlab.course.grade.submissions import Submission
+from kvlab.grade.batch import Limits, grade_all
+from kvlab.grade.roster.lookup import Student
+from kvlab.grade.submissions import Submission
 from tests.projects.designs import RIGHT, design
 
 CLASS = 100

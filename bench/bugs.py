@@ -19,18 +19,18 @@ from msgspec.structs import replace
 
 from bench.figure import Figure, Invariant, report
 from kvlab.cli.fuzz import FOUND
-from kvlab.cli.fuzz_running import on_all_cores
+from kvlab.cli.fuzz_workers import on_all_cores
 from kvlab.config import ClusterConfig
 from kvlab.course.projects.project import Trial, find
-from kvlab.design.declaring import declared
 from kvlab.design.examples import example
+from kvlab.design.loader import declared
+from kvlab.explain.explanation import Explanation
+from kvlab.explain.pipeline import explain
 from kvlab.fuzz.judge import Kind
 from kvlab.fuzz.search import SIZES, hurried, search
 from kvlab.promises import DENIED, Promised
-from kvlab.script.rehearsal import read_scenario
+from kvlab.script.validate import read_scenario
 from kvlab.stages import find as find_stage
-from kvlab.why.explaining import explain
-from kvlab.why.explanation import Explanation
 from tests.pitfalls.designs import DESIGNS, MISTAKES, planted
 from tests.projects import designs
 from tests.real_bugs import cites_the_bug, cites_the_method

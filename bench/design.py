@@ -19,8 +19,8 @@ from bench.ports import missing_tools
 from bench.write import PATIENCE_MS, cost_us
 from kvlab import Cluster
 from kvlab.config import ClusterConfig
-from kvlab.design.declaring import declared
 from kvlab.design.examples import example
+from kvlab.design.loader import declared
 from kvlab.script.parse import parse_line
 from kvlab.script.session import ScriptSession
 from kvlab.trace.events import AnyEvent, Sent

@@ -13,8 +13,8 @@ from pathlib import Path
 import kvlab
 from bench.figure import Figure, Invariant, Ratio, divided, seconds
 from kvlab.config import ClusterConfig
-from kvlab.design.declaring import declared
 from kvlab.design.examples import example
+from kvlab.design.loader import declared
 from kvlab.errors import Outcome
 from kvlab.trace.events import AnyEvent, Sent
 from kvlab.world.sim import SimWorld

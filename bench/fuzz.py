@@ -13,10 +13,10 @@ from tempfile import TemporaryDirectory
 
 from bench.figure import Figure, seconds
 from kvlab.check.history import Operation
-from kvlab.check.linear import by_search
+from kvlab.check.linearizability import by_search
 from kvlab.check.zones import by_zones
 from kvlab.config import ClusterConfig
-from kvlab.design.declaring import declared
+from kvlab.design.loader import declared
 from kvlab.errors import Outcome
 from kvlab.fuzz.judge import judge
 from kvlab.fuzz.plan import SETTLE_MS, SPAN_MS, plan

@@ -9,11 +9,11 @@ from pathlib import Path
 
 from bench.figure import Figure, Ratio, seconds
 from kvlab.check.history import Operation
-from kvlab.check.linear import linearizable
+from kvlab.check.linearizability import linearizable
 from kvlab.config import ClusterConfig
 from kvlab.lab.drivers.replay import ReplayDriver
-from kvlab.script.rehearsal import rehearsed
 from kvlab.script.run import run_scenario
+from kvlab.script.validate import rehearsed
 from kvlab.trace.recording import Recorder, Recording
 from kvlab.world.sim import SimWorld
 

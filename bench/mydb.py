@@ -8,8 +8,8 @@ from tempfile import TemporaryDirectory
 
 from bench.figure import Figure, Ratio, divided, seconds
 from kvlab.course.mydb.task import task
-from kvlab.course.projects.judging import run_checks
 from kvlab.course.projects.project import CASES, MYDB, Project, Trial, find
+from kvlab.course.projects.run_checks import run_checks
 from tests.cases.repairs import RIGHT, repaired
 
 ROUNDS = 3

@@ -16,13 +16,13 @@ import click
 import msgspec
 
 from bench.figure import Figure, Invariant, Ratio
-from kvlab.design.declaring import declared
-from kvlab.fuzz.attempts import Attempts
+from kvlab.design.loader import declared
 from kvlab.fuzz.ddmin import blindly
-from kvlab.fuzz.episodes import Episode
+from kvlab.fuzz.fault_episodes import Episode
 from kvlab.fuzz.judge import Judged, judge
 from kvlab.fuzz.plan import Plan
 from kvlab.fuzz.shrink import BLIND_SHARE, WORK, shrink
+from kvlab.fuzz.shrink_budget import Attempts
 from kvlab.promises import Fault
 from kvlab.script.commands import At, StartCluster
 from kvlab.script.parse import parse_line

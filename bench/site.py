@@ -20,12 +20,12 @@ import click
 from bench.figure import Figure, Invariant, Ratio, divided
 from bench.ports import missing_tools
 from bench.slow_line import Line, serving_over
-from kvlab.course import pieces
-from kvlab.game.defense.attacks import DEFEND
-from kvlab.game.defense.choice import Choice
+from kvlab.course.pieces import loader
+from kvlab.game.defense.attack_replay import DEFEND
+from kvlab.game.defense.configuration import Choice
 from kvlab.game.defense.grid import offer_of
 from kvlab.game.level import level_of
-from kvlab.web.publish.pack import FOR_FIGURES
+from kvlab.web.publish.bundle.pack import FOR_FIGURES
 from kvlab.web.publish.serve import serving
 from tests.web.playing import way_to_win
 
@@ -198,7 +198,7 @@ def ms_to_answer(page: Page, number: int) -> list[float]:
     page.locator(f".kv-levels a[href$='={number}']").click()
     page.wait_for_function("document.querySelector('kv-game').ready")
     choose(*way_to_win(number))
-    level = level_of(pieces.chapter(number))
+    level = level_of(loader.chapter(number))
     others = [offer_of(choice).id for choice in Choice.each(level) if choice != Choice.first(level)]
     took_ms = []
     for offer in "cure", *others:  # a defense begins with the search for its first choice
@@ -212,7 +212,7 @@ def ms_to_all_answers(browser: Browser, address: str) -> list[float]:
     with browser.new_context(base_url=address) as reader:
         page = reader.new_page()
         page.goto("game/", wait_until="networkidle")
-        defended = [number for number, chapter in pieces.chapters().items() if level_of(chapter).defense]
+        defended = [number for number, chapter in loader.chapters().items() if level_of(chapter).defense]
         return [ms for number in defended for ms in ms_to_answer(page, number)]
 
 
@@ -305,7 +305,7 @@ def measure() -> Iterator[Figure]:
 
     def seconds_to_practice(browser: Browser, address: str) -> tuple[float, float, float]:
         """Return how long the exercises, the checks of chapter 3 and the lab take on a second visit."""
-        solution = pieces.chapter(3).file("solution.py").read_text(encoding="utf-8")
+        solution = loader.chapter(3).file("solution.py").read_text(encoding="utf-8")
         with browser.new_context(base_url=address) as reader:
             page = reader.new_page()
 

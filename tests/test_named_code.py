@@ -11,11 +11,11 @@ from click.testing import CliRunner
 
 from kvlab.cli import main
 from kvlab.config import ClusterConfig, OwnCode
-from kvlab.course import pieces
+from kvlab.course.pieces import loader
 from kvlab.lab.drivers.replay import ReplayDriver
-from kvlab.lab.lines import do_line
+from kvlab.lab.typed_commands import do_line
 from kvlab.script.parse import ScriptError
-from kvlab.script.rehearsal import read_scenario, rehearsed
+from kvlab.script.validate import read_scenario, rehearsed
 from kvlab.trace.events import NodeStarting
 from kvlab.trace.recording import Recorder, Recording
 from kvlab.web import run as page
@@ -90,7 +90,7 @@ def test_a_collected_file_never_stands_in_for_a_module_that_this_machine_lacks(c
     for name in ("msvcrt", "_winapi", "org", "numpy", "colorama", "attr", "attrs"):
         Path(f"{name}.py").write_text(MODULE + "raise ImportError")
     Path("class/Ann").mkdir(parents=True)
-    Path("class/Ann", pieces.chapter(4).piece).write_text("# not begun\n")
+    Path("class/Ann", loader.chapter(4).piece).write_text("# not begun\n")
     environment = {**os.environ, "PYTHONPATH": str(ROOT)}
     done = subprocess.run(
         [sys.executable, "-m", "kvlab", *command],

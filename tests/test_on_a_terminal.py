@@ -15,9 +15,10 @@ from pathlib import Path
 import pytest
 from rich.console import Console
 
-from kvlab.cli.status_line import LONG_S, StatusLine
+from kvlab.cli.terminal.status_line import LONG_S, StatusLine
 from kvlab.config import ClusterConfig
-from kvlab.course import pieces, workspace
+from kvlab.course import workspace
+from kvlab.course.pieces import loader
 from kvlab.script.parse import Line, parse_line
 from kvlab.world.sim import SimWorld
 from tests.helpers.forked import ForkedCommand
@@ -83,7 +84,7 @@ def test_no_word_is_split_and_paths_and_commands_stay_whole(folder: Path, words:
 
 @pytest.mark.processes
 def test_each_student_has_a_line_while_the_grader_counts(tmp_path: Path) -> None:
-    solution = pieces.chapter(1).file("solution.py").read_text()
+    solution = loader.chapter(1).file("solution.py").read_text()
     for name in ("ann", "ben", "cleo", "dana"):
         (tmp_path / "class" / name).mkdir(parents=True)
         (tmp_path / "class" / name / "store.py").write_text(f"{solution}\n# {name}")

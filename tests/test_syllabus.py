@@ -10,7 +10,7 @@ import pytest
 
 from kvlab import __version__
 from kvlab.course.exercises import mydb, our_cases, our_projects
-from kvlab.course.pieces import Chapter, chapters
+from kvlab.course.pieces.loader import Chapter, chapters
 
 ROOT = Path(__file__).parents[1]
 PAGE = (ROOT / "docs" / "syllabus.md").read_text(encoding="utf-8")

@@ -9,9 +9,10 @@ import pytest
 from click.testing import CliRunner, Result
 
 from kvlab.cli import main
-from kvlab.course import pieces, workspace
+from kvlab.course import workspace
+from kvlab.course.pieces import loader
 
-SOLUTION = pieces.chapter(1).file("solution.py")
+SOLUTION = loader.chapter(1).file("solution.py")
 SCRIPT = Path(__file__).parents[1] / "docs" / "examples" / "first.scenario"
 
 
@@ -62,7 +63,7 @@ def test_check_shows_its_verdict_when_it_cannot_save_your_progress(
 ) -> None:
     mine = workspace.begin(tmp_path / "kv")
     monkeypatch.chdir(mine.folder)
-    mine.piece(pieces.chapter(1)).write_bytes(SOLUTION.read_bytes())
+    mine.piece(loader.chapter(1)).write_bytes(SOLUTION.read_bytes())
     (mine.folder / f"kvlab.{os.getpid()}.part").mkdir()  # where the new progress is written first
     done = kvlab("check", "1", "--junit", "report.xml")
     assert done.exit_code == 2

@@ -20,7 +20,7 @@ jobs:
       - uses: actions/setup-python@v6
         with: { python-version: "3.13" }
       - uses: actions/cache@v5
-        with: { path: build/engine, key: "engine-${{ hashFiles('kvlab/web/publish/pack.py', 'constraints.txt') }}" }
+        with: { path: build/engine, key: "engine-${{ hashFiles('kvlab/web/publish/bundle/pack.py', 'constraints.txt') }}" }
       - id: pages
         uses: actions/configure-pages@v6
       - run: make site

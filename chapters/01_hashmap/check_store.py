@@ -22,8 +22,8 @@ from kvlab.course.checking import (
     wrong,
 )
 from kvlab.course.compare import agree, for_sequences, unwatched
+from kvlab.course.complexity import Key, work
 from kvlab.course.given import OVERHEAD_BYTES
-from kvlab.course.work import Key, work
 from kvlab.errors import ItemTooLarge
 
 A, B, C, D = b"a", b"b", b"c", b"d"

@@ -21,8 +21,8 @@ from statistics import mean
 
 from kvlab.course.measuring import Table
 from kvlab.errors import Outcome
-from kvlab.script.rehearsal import rehearsed
 from kvlab.script.run import Report, config_of, run_scenario
+from kvlab.script.validate import rehearsed
 from kvlab.trace import events
 from kvlab.world.sim import SimWorld
 

@@ -26,7 +26,7 @@ from kvlab.course.checking import (
     wrong,
 )
 from kvlab.course.compare import agree, for_sequences
-from kvlab.course.work import work
+from kvlab.course.complexity import work
 from kvlab.messages import Member, NodeId, RingSpec
 
 N1, N2, N3 = (NodeId(f"n{i}") for i in (1, 2, 3))

@@ -30,7 +30,7 @@ from kvlab.course.checking import (
     watch,
 )
 from kvlab.course.compare import PYTHONS_HASH, agree, for_sequences, other_hashes, unwatched
-from kvlab.course.work import work
+from kvlab.course.complexity import work
 
 N1, N2 = Actor("n1"), Actor("n2")
 D1, D2, D3 = b"A" * 16, b"B" * 16, b"C" * 16  # digests that can be read

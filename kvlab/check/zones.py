@@ -5,7 +5,7 @@ the last call among its write and its reads.
 Invariant: with unique values, a history is linearizable exactly if each read comes after its write started,
 and no two zones conflict. O(n log n): 10,000 operations take milliseconds.
 Deviation: an unknown write has no response. If its value was read, it counts as ending at infinity. If not,
-it's ignored, and so is an unknown read. If values repeat, check/linear.py searches instead.
+it's ignored, and so is an unknown read. If values repeat, check/linearizability.py searches instead.
 """
 
 from __future__ import annotations

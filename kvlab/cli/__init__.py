@@ -11,7 +11,7 @@ import sys
 
 import click
 
-from kvlab.cli.paths import HomePath
+from kvlab.cli.file_arguments import HomePath
 from kvlab.errors import KvlabError
 
 COMMANDS = {
@@ -91,7 +91,7 @@ class Commands(click.Group):
         try:
             return super().invoke(ctx)
         except (click.ClickException, KvlabError, OSError) as error:
-            from kvlab.cli.say import wrapped_error
+            from kvlab.cli.terminal.output import wrapped_error
 
             if isinstance(error, OSError) and error.filename is None and error.errno not in _NO_ROOM:
                 if isinstance(error, FileNotFoundError) and not _has_a_temporary_folder():

@@ -12,11 +12,11 @@ from pathlib import Path
 import click
 
 from kvlab.cli.options import FILE
-from kvlab.cli.path.folder import your_workspace
+from kvlab.cli.path.find_workspace import your_workspace
 from kvlab.cli.path.mydb import opened
-from kvlab.cli.path.way import way_after
-from kvlab.cli.say import no_piece, not_written, say, show_lines
-from kvlab.course import reports, workspace
+from kvlab.cli.path.next_step import way_after
+from kvlab.cli.terminal.output import no_piece, not_written, say, show_lines
+from kvlab.course import verdict_json, workspace
 from kvlab.course.exercises import Exercise, ProjectExercise, exercise, scenario_in
 from kvlab.course.progress import selection
 from kvlab.course.projects.project import MYDB
@@ -111,7 +111,7 @@ def check_command(
         sys.exit(2)
     progress = None if only else mine  # a part of the checks is no progress
     if as_json:
-        click.echo(reports.as_json(verdict))
+        click.echo(verdict_json.as_json(verdict))
     elif progress and verdict.passed:
         show_lines([*lines_of(verdict), ("", ""), *next_steps(of), *way_after(progress, of.key, "build")])
     else:
@@ -122,7 +122,7 @@ def check_command(
     if progress and verdict.is_grade:
         with _saving(unsaved):
             progress.note_checked(of, version, verdict.passed, f"seed={seed}")
-    for file, formatted in ((junit, reports.junit), (gradescope, reports.gradescope)):
+    for file, formatted in ((junit, verdict_json.junit), (gradescope, verdict_json.gradescope)):
         if file is not None:
             with _saving(unsaved):
                 file.write_text(formatted([verdict]), encoding="utf-8")
@@ -177,7 +177,7 @@ def _proofread(of: Exercise, seed: int) -> tuple[list[str], bool]:
     """For a teacher's case, say whether its starter fails and its level can be won. Also return that."""
     if not (isinstance(of, ProjectExercise) and of.is_teachers and of.project.starter):
         return [], True
-    from kvlab.game.proofreading import proofread  # a student's check doesn't wait for the game's imports
+    from kvlab.game.validate_case import proofread  # a student's check doesn't wait for the game's imports
 
     return proofread(of, seed)
 

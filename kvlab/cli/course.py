@@ -13,11 +13,11 @@ import click
 
 from kvlab.cli.check import showing_progress
 from kvlab.cli.options import FOLDER
-from kvlab.cli.path.folder import your_workspace
+from kvlab.cli.path.choose_track import choose, track_option
+from kvlab.cli.path.find_workspace import your_workspace
 from kvlab.cli.path.mydb import opened, origin_and_choice
-from kvlab.cli.path.track import choose, track_option
-from kvlab.cli.path.way import way_lines
-from kvlab.cli.say import no_piece, say, show_lines
+from kvlab.cli.path.next_step import way_lines
+from kvlab.cli.terminal.output import no_piece, say, show_lines
 from kvlab.course import workspace
 from kvlab.course.chapters import ExerciseHint, chapters
 from kvlab.course.exercises import (
@@ -28,7 +28,6 @@ from kvlab.course.exercises import (
     exercises,
 )
 from kvlab.course.mydb.task import Task
-from kvlab.course.packed import unpack
 from kvlab.course.path import Step, Stop, Track
 from kvlab.course.progress import mydb_files, selection, state
 from kvlab.course.progress.file import PROGRESS
@@ -36,9 +35,10 @@ from kvlab.course.projects.project import CASES, MYDB, OURS, find
 from kvlab.course.projects.starters import copied
 from kvlab.course.verdict import Check
 from kvlab.course.workspace import Workspace
+from kvlab.course.workspace_zip import unpack
 from kvlab.design.examples import DAYS, EXAMPLES, UNFINISHED, day_text, example
 from kvlab.errors import UserError, listed
-from kvlab.lab.path.reader import Reader
+from kvlab.lab.path.progress import Reader
 from kvlab.text.wrapping import rewrapped, short_path, width, with_command
 
 

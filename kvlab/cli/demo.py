@@ -14,13 +14,13 @@ from msgspec.structs import replace
 
 from kvlab.cli.lab import driver_for, on_screen
 from kvlab.cli.options import mine_of, mine_options, port_option, require_ports, world_option
-from kvlab.cli.say import say
+from kvlab.cli.terminal.output import say
 from kvlab.config_check import checked
 from kvlab.errors import KvlabError
 from kvlab.script.demos import about, demo, demos
 from kvlab.script.parse import Scenario
-from kvlab.script.rehearsal import read_scenario
 from kvlab.script.run import config_of
+from kvlab.script.validate import read_scenario
 
 if TYPE_CHECKING:
     from kvlab.lab.drivers.base import WorldDriver

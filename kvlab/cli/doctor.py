@@ -31,7 +31,7 @@ from packaging.requirements import Requirement
 from kvlab.config import NODES_MAX
 from kvlab.text.wrapping import wrapped
 from kvlab.version import exact_version
-from kvlab.world.folders import left_behind, remove
+from kvlab.world.log_folders import left_behind, remove
 from kvlab.world.process.loopback import open_port
 from kvlab.world.process.socket_owner import kernel_tells
 

@@ -8,9 +8,9 @@ from pathlib import Path
 import click
 
 from kvlab.cli.options import FOLDER
-from kvlab.cli.say import say
-from kvlab.course import pieces
-from kvlab.course.grade.exam import write_exam
+from kvlab.cli.terminal.output import say
+from kvlab.course.pieces import loader
+from kvlab.grade.exams.generate import write_exam
 
 
 @click.command("exam")
@@ -30,7 +30,7 @@ def exam_command(numbers: tuple[int, ...], seed: int | None, group: str, out: Pa
     have its own exam. The answers come from runs in the simulator, and from kvlab's vector clocks and its
     checker of histories.
     """
-    chapters = [pieces.chapter(number) for number in dict.fromkeys(numbers)]
+    chapters = [loader.chapter(number) for number in dict.fromkeys(numbers)]
     seed = seed or random.randrange(1000, 10_000)
     exam, key = write_exam(out, chapters, seed, group)
     say(f"{exam} is for your students, and {key} for you. You get both again with --seed {seed}.")

@@ -12,9 +12,9 @@ from pathlib import Path
 import click
 
 from kvlab.cli.options import FILE
-from kvlab.cli.path.folder import reader_in, your_workspace
-from kvlab.cli.path.way import way_after
-from kvlab.cli.say import no_piece, say, show_lines
+from kvlab.cli.path.find_workspace import reader_in, your_workspace
+from kvlab.cli.path.next_step import way_after
+from kvlab.cli.terminal.output import no_piece, say, show_lines
 from kvlab.course.breaking import Became, Broken, report_lines
 from kvlab.course.exercises import Exercise, ProjectExercise, chapter_with, exercise
 from kvlab.course.measuring import as_csv, as_lines, explained, measured
@@ -23,7 +23,7 @@ from kvlab.course.progress import selection, state
 from kvlab.course.workspace import Workspace
 from kvlab.errors import KvlabError, UserError
 from kvlab.script.parse import ScriptError, parse
-from kvlab.script.rehearsal import read_scenario, read_source
+from kvlab.script.validate import read_scenario, read_source
 from kvlab.text.wrapping import short_path, width, with_command, wrapped
 
 
@@ -215,7 +215,7 @@ def _scenario_of(of: Exercise, file: Path | None, mine: Workspace | None) -> Pat
 
 def _judged(of: Exercise, file: Path) -> Broken:
     from kvlab.game.level import level_of  # as above
-    from kvlab.game.wins import judge_scenario, replayed
+    from kvlab.game.saved.verify import judge_scenario, replayed
 
     if not isinstance(of, ProjectExercise):
         return judge_scenario(of, read_scenario(file))

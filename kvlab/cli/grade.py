@@ -20,27 +20,27 @@ from rich.console import Console
 from rich.progress import BarColumn, Progress, TextColumn, TimeRemainingColumn
 
 from kvlab.cli.options import FOLDER
-from kvlab.cli.say import say
+from kvlab.cli.terminal.output import say
 from kvlab.course.chapters import chapters
 from kvlab.course.exercises import Exercise, label, short_label
-from kvlab.course.grade import corrections
-from kvlab.course.grade.archives import VERDICTS
-from kvlab.course.grade.autograder import write_autograder
-from kvlab.course.grade.batch import Graded, Limits, grade_all
-from kvlab.course.grade.edited_results import Results
-from kvlab.course.grade.gathering import Gathered, chosen, gather
-from kvlab.course.grade.output import gradebook, table, wins_table
-from kvlab.course.grade.output.class_page import Understood, understood, write_class_page
-from kvlab.course.grade.output.feedback import KINDS, file_names, pack, write_feedback
-from kvlab.course.grade.sheet import Rows, as_table, read_rows
-from kvlab.course.grade.submissions import Submission
-from kvlab.course.grade.ways import ALL_OF_MYDB, required
-from kvlab.course.grade.wins import Win, replay_all, wins_in
 from kvlab.course.projects.project import MYDB
-from kvlab.course.reports import problem
 from kvlab.course.verdict import Check, Key
+from kvlab.course.verdict_json import problem
 from kvlab.course.workspace import free_name
 from kvlab.errors import KvlabError, UserError, listed
+from kvlab.grade import corrections
+from kvlab.grade.autograder import write_autograder
+from kvlab.grade.batch import Graded, Limits, grade_all
+from kvlab.grade.edited_results import Results
+from kvlab.grade.load_class import Gathered, chosen, gather
+from kvlab.grade.output import gradebook, table, wins_table
+from kvlab.grade.output.class_page import Understood, understood, write_class_page
+from kvlab.grade.output.feedback import KINDS, file_names, pack, write_feedback
+from kvlab.grade.saved_games import Win, replay_all, wins_in
+from kvlab.grade.spreadsheet import Rows, as_table, read_rows
+from kvlab.grade.submissions import Submission
+from kvlab.grade.tracks import ALL_OF_MYDB, required
+from kvlab.grade.uploads.archives import VERDICTS
 from kvlab.text.wrapping import wrapped
 
 NAME_MAX = 28

@@ -10,24 +10,24 @@ from functools import partial
 from pathlib import Path
 
 from kvlab.cli.options import mine_of
-from kvlab.cli.path.folder import reader_in, your_workspace
-from kvlab.cli.path.way import way_back, way_lines
-from kvlab.cli.say import say, show_lines
+from kvlab.cli.path.find_workspace import reader_in, your_workspace
+from kvlab.cli.path.next_step import way_back, way_lines
+from kvlab.cli.terminal.output import say, show_lines
 from kvlab.course.chapters import Chapter
 from kvlab.course.exercises import Exercise, ProjectExercise
 from kvlab.course.path import Step
 from kvlab.course.verdict import PieceVerdict
 from kvlab.course.workspace import Workspace
 from kvlab.errors import UserError
-from kvlab.game.yours.check_play import CheckPlay
-from kvlab.game.yours.failure import check_to_play
-from kvlab.game.yours.repair import text_in
-from kvlab.game.yours.repair_play import RepairPlay
+from kvlab.game.own_code.check_play import CheckPlay
+from kvlab.game.own_code.failure_playback import check_to_play
+from kvlab.game.own_code.repair import text_in
+from kvlab.game.own_code.repair_play import RepairPlay
 from kvlab.lab.game.checkpoints import Checkpoints
 from kvlab.lab.game.levels import SKIP, Levels
+from kvlab.lab.game.own_code import Begin, Yours
 from kvlab.lab.game.plain import play_plain
-from kvlab.lab.game.yours import Begin, Yours
-from kvlab.lab.path.reader import KEPT
+from kvlab.lab.path.progress import KEPT
 from kvlab.text.wrapping import width
 
 
@@ -120,7 +120,7 @@ def _on_screen(levels: Levels | CheckPlay, *, ascii_only: bool) -> str:
     # Textual takes 0.3 s to import, so the plain game doesn't.
     from kvlab.lab.drawing.theme import theme_for
     from kvlab.lab.game.screen import GameApp
-    from kvlab.lab.restore_terminal import guarded
+    from kvlab.lab.terminal.restore import guarded
 
     app = GameApp(levels, theme_for(ascii=ascii_only))
     with guarded():

@@ -11,7 +11,7 @@ import click
 
 from kvlab.cli.lab import on_screen, require_screen
 from kvlab.cli.options import FILE
-from kvlab.cli.say import say
+from kvlab.cli.terminal.output import say
 from kvlab.trace.recording import Recording
 
 LARGE_BYTES = 10_000_000

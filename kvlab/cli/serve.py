@@ -12,7 +12,7 @@ from kvlab import stages
 from kvlab.cli.options import StageOrFile, world_option
 from kvlab.errors import KvlabError
 from kvlab.stage import Stage
-from kvlab.world.imports import same_imports
+from kvlab.world.child_imports import same_imports
 
 
 @click.command("serve")

@@ -14,14 +14,14 @@ import click
 import msgspec
 from msgspec.structs import replace
 
-from kvlab.cli import keyboard
 from kvlab.cli.check import saved_failure, showing_progress, way_to_the_board
 from kvlab.cli.course import show_fitting_hint, show_hint, solution_command
-from kvlab.cli.path.folder import reader_in, your_workspace
+from kvlab.cli.path.choose_track import ask_once
+from kvlab.cli.path.find_workspace import reader_in, your_workspace
 from kvlab.cli.path.mydb import origin_and_choice
-from kvlab.cli.path.track import ask_once
-from kvlab.cli.path.way import way_lines
-from kvlab.cli.say import no_piece, say, show_lines
+from kvlab.cli.path.next_step import way_lines
+from kvlab.cli.terminal import keyboard
+from kvlab.cli.terminal.output import no_piece, say, show_lines
 from kvlab.course.exercises import LETTER, Exercise, ProjectExercise, exercise
 from kvlab.course.mydb.task import Task
 from kvlab.course.path import TRACK, Step, Stop, Way, stop_of, stop_of_code
@@ -32,7 +32,7 @@ from kvlab.course.verdict import CheckOutcome, PieceVerdict
 from kvlab.course.verdict_text import ROWS, Line, colored, next_steps, verdict_lines
 from kvlab.course.workspace import Workspace
 from kvlab.errors import listed
-from kvlab.lab.path.reader import Reader
+from kvlab.lab.path.progress import Reader
 from kvlab.text.wrapping import WIDTH_MAX, short_path, width, with_command, wrapped
 
 

@@ -16,9 +16,9 @@ import pytest
 from kvlab.course.exercises import PROJECT_ENDING, exercise
 from kvlab.course.projects import handouts
 from kvlab.course.released import checks_named
-from kvlab.course.reports import problem
 from kvlab.course.runner.debugging import run_here
 from kvlab.course.verdict import Key
+from kvlab.course.verdict_json import problem
 from kvlab.course.verdict_text import failure_lines, paste_line
 from kvlab.script.debugger import Quit
 from kvlab.text.wrapping import short_path

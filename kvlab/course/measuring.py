@@ -20,7 +20,7 @@ from typing import cast
 
 import msgspec
 
-from kvlab.course.pieces import Chapter
+from kvlab.course.pieces.loader import Chapter
 from kvlab.text.wrapping import WIDTH_MAX, item, wrapped
 from kvlab.usercode.files import execute
 

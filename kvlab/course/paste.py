@@ -11,8 +11,8 @@ import sys
 from pathlib import Path
 
 from kvlab import copies, errors, messages
-from kvlab.course import pieces
 from kvlab.course.checking import done
+from kvlab.course.pieces import loader
 from kvlab.course.progress import state
 from kvlab.usercode.files import execute
 
@@ -22,11 +22,11 @@ def names(chapter: int, piece: str | Path | None = None) -> None:
 
     Without `piece`, load the one in your workspace. Call it again after you have changed your file.
     """
-    of, caller = pieces.chapter(chapter), sys._getframe(1).f_globals
+    of, caller = loader.chapter(chapter), sys._getframe(1).f_globals
     path = Path(piece).resolve() if piece else state.find_workspace().piece(of)
     if Path(caller.get("__file__", "")).resolve() == path:
         raise errors.UserError(f"these lines load {path.name}. Paste them into python, or into another file")
-    module = pieces.load_answer(of, path)
+    module = loader.load_answer(of, path)
     checks = execute(of.checks, of.checks.stem)
     for source in (errors, messages, copies, module, checks):
         caller.update({name: value for name, value in vars(source).items() if not name.startswith("__")})

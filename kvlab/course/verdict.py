@@ -6,7 +6,7 @@ from enum import IntEnum, StrEnum
 
 import msgspec
 
-from kvlab.why.explanation import Explanation
+from kvlab.explain.explanation import Explanation
 
 Key = int | str
 """What stands for an exercise in commands and files: the number of a chapter, or the name of a project."""

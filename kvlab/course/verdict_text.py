@@ -18,9 +18,9 @@ from kvlab.course.chapters import Part, chapter
 from kvlab.course.exercises import Exercise, ProjectExercise, label
 from kvlab.course.projects.measurement_text import in_words, measurement_lines
 from kvlab.course.verdict import Check, CheckOutcome, Failure, Key, PieceVerdict, TrailKind
+from kvlab.explain.explanation import COLUMNS
 from kvlab.fuzz.report import narrowed
 from kvlab.text.wrapping import WIDTH_MAX, rewrapped, sentences, with_command, wrapped
-from kvlab.why.explanation import COLUMNS
 
 MARKS = {CheckOutcome.PASSED: "ok", CheckOutcome.TO_DO: "..", CheckOutcome.NOT_TRIED: "--"}
 COLORS = {CheckOutcome.PASSED: "green", CheckOutcome.TO_DO: "yellow", CheckOutcome.NOT_TRIED: "bright_black"}

@@ -35,8 +35,8 @@ from typing import TYPE_CHECKING, ClassVar, TypeVar, TypeVarTuple
 import mmh3
 
 if TYPE_CHECKING:
-    from kvlab.design.calling import Calls
-    from kvlab.design.saving import NodeDisk
+    from kvlab.design.disk.containers import NodeDisk
+    from kvlab.design.rpc import Calls
 
 A = TypeVarTuple("A")
 T = TypeVar("T")

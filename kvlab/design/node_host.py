@@ -16,15 +16,15 @@ from kvlab import messages
 from kvlab.config import ClusterConfig
 from kvlab.copies import Copy, Item, Key, Siblings
 from kvlab.core.store import Store
-from kvlab.design.alarms import may_thaw
-from kvlab.design.calling import NO_REPLY, Calls, Invoke, Invoked, came_from_a_call
-from kvlab.design.inspecting import node_in, writes
+from kvlab.design.class_checks import node_in, writes
+from kvlab.design.disk.containers import NodeDisk, Values, made
+from kvlab.design.disk.dirty_rows import Saver
+from kvlab.design.disk.serialize import MODULE, Packer, sendable
+from kvlab.design.disk.write_barrier import may_thaw
 from kvlab.design.node import Node, started
-from kvlab.design.packing import MODULE, Packer, sendable
 from kvlab.design.requests import Requests
-from kvlab.design.rows import Saver
-from kvlab.design.saving import NodeDisk, Values, made
-from kvlab.design.surroundings import builtins_for, compiled
+from kvlab.design.rpc import NO_REPLY, Calls, Invoke, Invoked, came_from_a_call
+from kvlab.design.stdlib_shims import builtins_for, compiled
 from kvlab.design.tasks import Tasks, crash_of, stop
 from kvlab.env import Handlers, Work
 from kvlab.errors import Failed, NotKept, OperationError, Unknown
@@ -117,7 +117,7 @@ class NodeHost(OwnHost):
     """
 
     tasks_class, calls_class, store_class, disk_class = Tasks, Calls, Values, NodeDisk
-    """To watch a node's steps, why/hooks.py puts subclasses here."""
+    """To watch a node's steps, explain/recording/hooks.py puts subclasses here."""
 
     def __init__(self, *arguments: Any, **more: Any) -> None:
         self._unsaved: dict[tuple[str, bytes], bytes | None] = {}

@@ -8,11 +8,11 @@ from collections.abc import Callable
 from typing import Any
 
 from kvlab.copies import NOTHING, Context, Item, Key, Siblings
-from kvlab.design.contexts.sealing import opened, sealed
-from kvlab.design.inspecting import takes_a_context
-from kvlab.design.marks import ALIVE, REPLICAS, marked, wrong_with
+from kvlab.design.class_checks import takes_a_context
+from kvlab.design.contexts.encoding import opened, sealed
+from kvlab.design.decorators import ALIVE, REPLICAS, marked, wrong_with
+from kvlab.design.disk.serialize import Packer, text_of
 from kvlab.design.node import Node
-from kvlab.design.packing import Packer, text_of
 from kvlab.design.siblings import siblings_of
 from kvlab.env import Work
 from kvlab.errors import NotInThisStage, ValueDiffers

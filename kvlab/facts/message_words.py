@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from kvlab.facts.cargo import Cargo, cargo_of
+from kvlab.facts.payloads import Cargo, cargo_of
 from kvlab.messages import Write
 from kvlab.text.quoting import quoted
 from kvlab.trace.events import LogEntry, RaftMessage, Sent

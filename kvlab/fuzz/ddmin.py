@@ -16,8 +16,8 @@ from typing import TypeVar
 from msgspec.structs import replace
 
 from kvlab import stages
-from kvlab.fuzz.attempts import Attempts
 from kvlab.fuzz.plan import Plan
+from kvlab.fuzz.shrink_budget import Attempts
 from kvlab.script.commands import LoseMessage
 from kvlab.script.noderef import NodeName
 from kvlab.trace.events import MessageDropped

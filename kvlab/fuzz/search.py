@@ -17,12 +17,12 @@ from typing import Any
 from msgspec.structs import replace
 
 from kvlab import stages
-from kvlab.check.claims import IN_FLIGHT_MS_MAX
+from kvlab.check.promises import IN_FLIGHT_MS_MAX
 from kvlab.config import ClusterConfig
 from kvlab.fuzz.adversary import Adversary
-from kvlab.fuzz.attack.numbers import counts_of, timers_of, waits_of
+from kvlab.fuzz.attack.design_constants import counts_of, timers_of, waits_of
 from kvlab.fuzz.attack.options import Habits, draw
-from kvlab.fuzz.attack.schedule import absences_chance, draw_schedule, for_absences
+from kvlab.fuzz.attack.outage_schedule import absences_chance, draw_schedule, for_absences
 from kvlab.fuzz.attack.workload import draw_workload
 from kvlab.fuzz.judge import Judged, Kind, judge
 from kvlab.fuzz.plan import (
@@ -37,7 +37,7 @@ from kvlab.fuzz.plan import (
 )
 from kvlab.promises import Fault
 from kvlab.script.commands import StartCluster
-from kvlab.script.rehearsal import Rehearsal
+from kvlab.script.validate import Rehearsal
 from kvlab.stage import Stage
 
 SIZES = (3, 5, 3)

@@ -1,6 +1,6 @@
 """Shrink a failing plan: leave out everything that the failure doesn't need.
 
-The blind passes (ddmin.py) come first. A design's failure then gets the aimed ones too (guesses.py).
+The blind passes (ddmin.py) come first. A design's failure then gets the aimed ones too (shrink_guided.py).
 Invariant: the result fails in the same way as the whole plan, and has no more lines than the blind passes
     leave. Don't begin with the guesses: in a design with elections, a lucky guess can lead to a dead end.
 """
@@ -12,16 +12,16 @@ from collections.abc import Callable, Iterable
 from msgspec.structs import replace
 
 from kvlab import stages
-from kvlab.fuzz import ddmin, guesses
-from kvlab.fuzz.attempts import Attempts
+from kvlab.fuzz import ddmin, shrink_guided
 from kvlab.fuzz.judge import Judged, MakeWorld, judge
 from kvlab.fuzz.plan import Plan
+from kvlab.fuzz.shrink_budget import Attempts
 from kvlab.world.sim import SimWorld
 
 Pass = Callable[[Plan, Attempts], Plan]
 
 WORK = 200_000
-"""The most work for one failure, if a person waits (attempts.py). No verdict depends on it."""
+"""The most work for one failure, if a person waits (shrink_budget.py). No verdict depends on it."""
 
 BLIND_SHARE, AIMED_SHARE, POLISH_SHARE = 0.5, 0.4, 0.1
 """The shares of the work. What one part doesn't use goes to the next."""
@@ -31,24 +31,24 @@ SMALL_LINES = 10
 
 AIMED: tuple[Pass, ...] = (
     ddmin.one_check,
-    guesses.shorter_ending,
-    guesses.to_the_witness,
-    guesses.without_faults,
-    guesses.without_gaps,
-    guesses.without_idle_holds,
-    guesses.fewer_keys,
-    guesses.fewer_kinds,
+    shrink_guided.shorter_ending,
+    shrink_guided.to_the_witness,
+    shrink_guided.without_faults,
+    shrink_guided.without_gaps,
+    shrink_guided.without_idle_holds,
+    shrink_guided.fewer_keys,
+    shrink_guided.fewer_kinds,
     ddmin.roughly,
-    guesses.to_the_witness,
+    shrink_guided.to_the_witness,
     ddmin.minimal,
-    guesses.later_start,
+    shrink_guided.later_start,
     ddmin.minimal,
 )
 POLISH: tuple[Pass, ...] = (
-    guesses.without_idle_holds,
-    guesses.fewer_heals,
-    guesses.without_gaps,
-    guesses.halved_gaps,
+    shrink_guided.without_idle_holds,
+    shrink_guided.fewer_heals,
+    shrink_guided.without_gaps,
+    shrink_guided.halved_gaps,
     ddmin.minimal,
 )
 
@@ -79,7 +79,7 @@ def _aimed(plan: Plan, attempts: Attempts) -> Plan:
     """
     whole = attempts.failing.plan
     plan = _through(AIMED, plan, attempts)
-    start = guesses.without_faults(whole, attempts) if plan.episodes or plan.losses else whole
+    start = shrink_guided.without_faults(whole, attempts) if plan.episodes or plan.losses else whole
     if start == whole and len(plan.commands()) <= SMALL_LINES:
         return plan
     return min(plan, _through(AIMED, start, attempts), key=_size)

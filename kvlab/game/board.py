@@ -15,21 +15,21 @@ from msgspec.structs import replace
 from kvlab.config import OwnCode
 from kvlab.copies import Key
 from kvlab.course.breaking.attempt import Attempt, Became, Broken
-from kvlab.design.packing import text_of
+from kvlab.design.disk.serialize import text_of
 from kvlab.errors import UserError
-from kvlab.game import aims
-from kvlab.game.code import LineWatch
-from kvlab.game.errands import FOUND, Wish, errands_of
+from kvlab.game import goals
 from kvlab.game.level import Level
 from kvlab.game.level.snapshot import run_setup
+from kvlab.game.node_variables import Inspector, Variables
+from kvlab.game.requests import FOUND, Wish, errands_of
 from kvlab.game.sketches.trees import Forest
-from kvlab.game.variables import Inspector, Variables
+from kvlab.game.source_view import LineWatch
 from kvlab.messages import OpId
 from kvlab.script.commands import Deliver, Get, LoseOne, Repeat
 from kvlab.script.noderef import NodeName
 from kvlab.script.parse import Line, parse_line
-from kvlab.script.rehearsal import rehearsed
 from kvlab.script.run import config_of
+from kvlab.script.validate import rehearsed
 from kvlab.trace import events
 from kvlab.trace.model import Model
 from kvlab.trace.operation import TracedOperation
@@ -106,13 +106,13 @@ class Board:
         """Return the verdict if the game is won already, and else None. This doesn't touch the cluster."""
         if self.level.wins is None:
             return self.attempt.proof_so_far()
-        verdict = aims.verdict_on(self.level.wins, self.model, self.begun, is_over=self.is_decided())
+        verdict = goals.verdict_on(self.level.wins, self.model, self.begun, is_over=self.is_decided())
         return verdict if verdict.became is Became.BROKEN else None
 
     def finish(self) -> Broken:
         """Judge the game. The checker's last reads need a server."""
         if self.level.wins is not None:
-            return aims.verdict_on(self.level.wins, self.model, self.begun, is_over=True)
+            return goals.verdict_on(self.level.wins, self.model, self.begun, is_over=True)
         if not self.attempt.world.up():
             return Broken(Became.UNDECIDED, "all servers are dead")
         return self.attempt.finish()

@@ -8,7 +8,7 @@ from typing import TypeVar
 
 from msgspec.structs import replace
 
-from kvlab.game.level.kinds import KINDS
+from kvlab.game.level.move_kinds import KINDS
 from kvlab.game.moves import Move
 from kvlab.game.sketches import AnySketch, Branch, Cable, Heartbeats, Ring, Trees
 from kvlab.game.view import Card, Message, Offer, Picture, Uplink

@@ -14,14 +14,14 @@ import msgspec
 from kvlab.config import OwnCode
 from kvlab.course.breaking import Became, Broken
 from kvlab.errors import NotInThisStage, UserError
-from kvlab.game.blame import with_the_broken_promise
 from kvlab.game.board import Board, Role
-from kvlab.game.code import code_of
 from kvlab.game.level import Level
 from kvlab.game.moves import Move, moves_on
+from kvlab.game.narration.moves import told, told_at_rest, told_of_leftovers
 from kvlab.game.picture import picture_of
-from kvlab.game.telling import told, told_at_rest, told_of_leftovers
+from kvlab.game.source_view import code_of
 from kvlab.game.view import Picture
+from kvlab.game.violation import with_the_broken_promise
 from kvlab.script.commands import Deliver, StartCluster
 from kvlab.script.parse import parse_line
 from kvlab.trace.events import AnyEvent, Sent

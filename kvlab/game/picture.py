@@ -10,13 +10,13 @@ from kvlab.copies import Context, Siblings
 from kvlab.core.clocks import node_of
 from kvlab.errors import listed
 from kvlab.facts.copies import copies_of
-from kvlab.facts.counts import count_of
 from kvlab.facts.message_words import entry_shown, shown, values_shown
+from kvlab.facts.quorum_counts import count_of
 from kvlab.facts.servers import Server, servers_of
 from kvlab.game.board import Board
 from kvlab.game.moves import messages_on
-from kvlab.game.sketches.ideas import sketch_of
-from kvlab.game.telling import write_in_words
+from kvlab.game.narration.moves import write_in_words
+from kvlab.game.sketches.from_facts import sketch_of
 from kvlab.game.view import Card, Customer, Errand, Message, Picture, Uplink, Variable
 from kvlab.messages import NodeId
 from kvlab.script.commands import Deliver, Heal

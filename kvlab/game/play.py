@@ -11,17 +11,17 @@ from msgspec.structs import replace
 from kvlab.config import OwnCode
 from kvlab.course.breaking import Became
 from kvlab.errors import KvlabError, UserError
-from kvlab.game.checkpoint import FORMAT, Checkpoint
 from kvlab.game.clicks import Clicks, in_menu
-from kvlab.game.cure import with_cure
-from kvlab.game.defense.choice import Choice
-from kvlab.game.defense.desk import Desk
-from kvlab.game.endings import after_a_loss, after_a_win
+from kvlab.game.defense.configuration import Choice
+from kvlab.game.defense.session import Desk
+from kvlab.game.fix_replay import with_cure
 from kvlab.game.game import Game
 from kvlab.game.level import Level
-from kvlab.game.level.kinds import KINDS
+from kvlab.game.level.move_kinds import KINDS
 from kvlab.game.moves import Move, times_left
-from kvlab.game.show import Choices, Show
+from kvlab.game.narration.endings import after_a_loss, after_a_win
+from kvlab.game.saved.checkpoint import FORMAT, Checkpoint
+from kvlab.game.scripted_moves import Choices, Show
 from kvlab.game.view import Offer, View
 from kvlab.script.parse import ScriptError
 

@@ -1,6 +1,6 @@
 """`kvlab lab N --plain`: the lab as plain text, for screen readers and pipes.
 
-Each important event becomes a sentence on stdout, the same as in the lab (sentences/tell.py). Commands come
+Each important event becomes a sentence on stdout, the same as in the lab (sentences/scene.py). Commands come
 from stdin, one per line. When the input ends, the cluster ends. demo/plain.py has the same for demos.
 """
 
@@ -16,16 +16,16 @@ from typing import Any, TextIO
 
 from kvlab.errors import KvlabError
 from kvlab.lab import actions
-from kvlab.lab.crash import crashed
+from kvlab.lab.crash_report import crashed
 from kvlab.lab.drivers.base import WorldDriver
 from kvlab.lab.drivers.simulated import BUDGET_S
-from kvlab.lab.lines import do_line, explained, result_of
 from kvlab.lab.sentences.narrator import SETTLE_MS
 from kvlab.lab.sentences.narrator import Narrator as Narrator
-from kvlab.lab.sentences.tell import crowd
-from kvlab.lab.signals import ending_signals
+from kvlab.lab.sentences.scene import crowd
+from kvlab.lab.terminal.signals import ending_signals
 from kvlab.lab.tours.stepping import Stepper, verb
 from kvlab.lab.tours.tour import Tour, check_command
+from kvlab.lab.typed_commands import do_line, explained, result_of
 from kvlab.script.commands import StartCluster
 from kvlab.script.help import help_on
 from kvlab.script.step import Step

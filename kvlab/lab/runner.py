@@ -8,9 +8,9 @@ from collections.abc import Callable, Sequence
 
 from kvlab.config import ClusterConfig
 from kvlab.lab.drivers.base import Driver
-from kvlab.lab.lines import do_line, failure_of, result_of
 from kvlab.lab.notices import Notices
 from kvlab.lab.player import Player, SimulationStopped
+from kvlab.lab.typed_commands import do_line, failure_of, result_of
 from kvlab.script.step import Step
 
 

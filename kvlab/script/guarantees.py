@@ -18,7 +18,7 @@ from kvlab.check.history import (
     known_to,
 )
 from kvlab.check.leaders import one_leader
-from kvlab.check.linear import linearizable
+from kvlab.check.linearizability import linearizable
 from kvlab.check.sessions import monotonic_reads, read_your_writes
 from kvlab.check.siblings import all_siblings
 from kvlab.check.writes import expired_is_gone, failed_is_failed, no_lost_writes, no_resurrection

@@ -4,7 +4,7 @@
     parse_line("kill n3")          one line, as typed in the lab -> Command. Raises ScriptError
 
 A file begins with `cluster`, and has only one. Whether a command makes sense in its stage is checked later,
-in script/rehearsal.py.
+in script/validate.py.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from kvlab import stages
 from kvlab.config import ClusterConfig
 from kvlab.errors import UserError
 from kvlab.script.commands import USAGE, Command, StartCluster, read_command
-from kvlab.script.reader import Reader
+from kvlab.script.token_reader import Reader
 from kvlab.settings import SETTINGS, require_settings
 from kvlab.text.quoting import Misread, split
 

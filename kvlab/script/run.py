@@ -13,10 +13,10 @@ from kvlab.check.history import Operation, Verdict
 from kvlab.config import ClusterConfig
 from kvlab.errors import KvlabError, OwnCodeFailed, UserError
 from kvlab.script.commands import At, Hold, StartCluster, Then
-from kvlab.script.idle import IdleFault
 from kvlab.script.parse import Line, Problem, Scenario, ScriptError
 from kvlab.script.session import ScriptSession
 from kvlab.script.step import Step, StepFailure
+from kvlab.script.unused_faults import IdleFault
 from kvlab.world.world import World
 
 LAST_SHOWN = 5

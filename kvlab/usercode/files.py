@@ -15,7 +15,7 @@ from types import CodeType, ModuleType
 
 from kvlab import errors
 from kvlab.text.textfile import read_text, source_of
-from kvlab.world.prints import with_own_logging
+from kvlab.world.print_capture import with_own_logging
 
 
 class PieceError(errors.OwnCodeFailed):

@@ -30,7 +30,7 @@ TICKS_MAX = 4
 PART_MIN = 0.2
 """On a busy machine, a tick counts as the part of it in which the process could compute, but at least as this
 much. If the process hardly computed at all, it was waiting, and the tick counts as a whole."""
-OWN_WORK = {"kvlab.design.saving", "kvlab.design.rows", "kvlab.design.packing"}
+OWN_WORK = {"kvlab.design.disk.containers", "kvlab.design.disk.dirty_rows", "kvlab.design.disk.serialize"}
 """Where kvlab works on a node's data. One call takes as long as it must: its ticks don't count. A tick that
 finds a new call counts as PART_MIN, so a loop of such calls still ends."""
 WORKLOAD = "__kvlab_workload__"

@@ -8,9 +8,9 @@ from tempfile import TemporaryDirectory
 import msgspec
 
 from kvlab.course.verdict import Check
+from kvlab.game.own_code.repair import starter_of
+from kvlab.game.own_code.repair_play import RepairPlay
 from kvlab.game.play import Play
-from kvlab.game.yours.repair import starter_of
-from kvlab.game.yours.repair_play import RepairPlay
 from kvlab.text.textfile import read_text
 
 

@@ -24,10 +24,10 @@ def run_pieces(stage: int, texts: str) -> None:
     `texts`: a JSON object with the text of each piece, by chapter. Only a worker with the part `source` can
     do that (pack.py).
     """
-    from kvlab.web import own
+    from kvlab.web import own_code
 
     global _make
-    _make = own.figures_with(stage, msgspec.json.decode(texts, type=dict[int, str])).make
+    _make = own_code.figures_with(stage, msgspec.json.decode(texts, type=dict[int, str])).make
     _figures.clear()
 
 

@@ -15,14 +15,15 @@ from typing import Any
 import msgspec
 from msgspec.structs import replace
 
-from kvlab.course import breaking, measuring, packed, pieces, predict
+from kvlab.course import breaking, measuring, predict, workspace_zip
 from kvlab.course.chapters import ExerciseHint, rule_and_likely
 from kvlab.course.exercises import Exercise, ProjectExercise, exercise, exercises, our_mydb
 from kvlab.course.mydb.task import Task, task
 from kvlab.course.path import Noted
+from kvlab.course.pieces import loader
 from kvlab.course.progress.file import FROM, PROGRESS, done_in
-from kvlab.course.projects.counting import METER
 from kvlab.course.projects.project import MYDB
+from kvlab.course.projects.step_budget import METER
 from kvlab.course.released import digest, is_given
 from kvlab.course.runner import grader
 from kvlab.course.runner.hints import hints_for
@@ -32,14 +33,14 @@ from kvlab.course.verdict_text import ROWS, Line, failure_lines, summary, verdic
 from kvlab.design.examples import EXAMPLES, UNFINISHED
 from kvlab.errors import KvlabError, UserError
 from kvlab.script.parse import ScriptError
-from kvlab.script.rehearsal import read_scenario, rehearsed
+from kvlab.script.validate import read_scenario, rehearsed
 from kvlab.text.textfile import text_of
 from kvlab.text.wrapping import UNBROKEN, rewrapped, sentences
 from kvlab.usercode.files import described
 from kvlab.web import run
-from kvlab.web.cluster.drawn import Sentence
-from kvlab.web.cluster.explained import film_of
-from kvlab.web.cluster.filming import ScenarioFilm
+from kvlab.web.cluster.failure_playback import film_of
+from kvlab.web.cluster.scenario_playback import ScenarioFilm
+from kvlab.web.cluster.scene_schema import Sentence
 
 FOLDER = Path("/exercises")
 """Where the reader's code is checked. These files are gone when the page closes."""
@@ -92,7 +93,7 @@ class Exercises:
         """Return our piece of a chapter, or our file of a step of mydb."""
         if isinstance(number, str):
             return _task(number).solution_file.read_text(encoding="utf-8")
-        return pieces.chapter(number).file("solution.py").read_text(encoding="utf-8")
+        return loader.chapter(number).file("solution.py").read_text(encoding="utf-8")
 
     def _saved(self, of: Exercise, text: str) -> Path:
         path = self.folder / f"{of.module}.py"
@@ -165,7 +166,7 @@ class Exercises:
 
     def predict(self, number: int) -> list[dict[str, Any]]:
         """Return the chapter's questions, with the answer to each choice. `told` explains what happened."""
-        chapter = pieces.chapter(number)
+        chapter = loader.chapter(number)
         asked: list[dict[str, Any]] = []
 
         def answer(found: predict.Answered) -> None:
@@ -183,9 +184,11 @@ class Exercises:
 
     def break_it(self, number: int, text: str, columns: int = COLUMNS) -> dict[str, Any]:
         """Run the reader's scenario, and say whether it breaks the chapter's promise."""
-        from kvlab.game.wins import judge_scenario  # checking a piece doesn't wait for the game's imports
+        from kvlab.game.saved.verify import (
+            judge_scenario,  # checking a piece doesn't wait for the game's imports
+        )
 
-        chapter = pieces.chapter(number)
+        chapter = loader.chapter(number)
         path = self.folder / "break.scenario"
         path.write_text(text, encoding="utf-8")
         try:
@@ -212,7 +215,7 @@ class Exercises:
 
         Return its tables and its plot as `lines`, and the numbers of the plot as `curve`.
         """
-        chapter = pieces.chapter(number)
+        chapter = loader.chapter(number)
         table = measuring.measured(chapter, quick=quick, tell=tell)
         lines = [*measuring.explained(chapter, columns), *measuring.as_lines(table, columns)]
         curve = {
@@ -234,7 +237,7 @@ class Exercises:
             every = ", ".join(of.piece for of in known)
             raise UserError(f"{path.name} isn't a file of this course. They are {every}")
         else:
-            files = packed.read(path)
+            files = workspace_zip.read(path)
         found, done = [], done_in(text_of(files[PROGRESS]))
         for of in known:
             work = {"number": of.key, "file": of.piece, "folder": Path(of.place).name}
@@ -247,7 +250,7 @@ class Exercises:
             if "text" in work or "scenario" in work:
                 found.append(work)
         for name in (*EXAMPLES, *UNFINISHED):
-            if (design := files.get(f"{packed.WORKBENCH}/{name}.py")) is not None:
+            if (design := files.get(f"{workspace_zip.WORKBENCH}/{name}.py")) is not None:
                 found.append({"number": f"design-{name}", "text": text_of(design), "isExample": False})
         lines = [f"{key} {word} {note}".rstrip() for (key, word), note in done.items() if word != FROM]
         return {"progress": lines, "chapters": found}
@@ -265,7 +268,9 @@ def _task(name: str) -> Task:
 
 def _for_the_board(check: Check | None, key: str) -> dict[str, str]:
     """Return a check for the game's board under this key, if it has a run to watch."""
-    from kvlab.game.yours.failure import can_be_played  # checking a piece doesn't wait for the game's imports
+    from kvlab.game.own_code.failure_playback import (
+        can_be_played,  # checking a piece doesn't wait for the game's imports
+    )
 
     return {key: msgspec.json.encode(check).decode()} if can_be_played(check) else {}
 

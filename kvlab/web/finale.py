@@ -17,11 +17,11 @@ from kvlab.course.finale.attack import LAST_CHAPTER, LAST_STEP, SEEDS, Survived,
 from kvlab.course.finale.card import Card, design_card, drawn, parts_of
 from kvlab.errors import KvlabError, UserError
 from kvlab.fuzz import report
-from kvlab.fuzz.hunting import hunt
 from kvlab.fuzz.judge import Kind
+from kvlab.fuzz.pipeline import hunt
 from kvlab.fuzz.search import hurried, search
-from kvlab.fuzz.tally import FuzzTally
-from kvlab.web.own import own_code
+from kvlab.fuzz.statistics import FuzzTally
+from kvlab.web.own_code import own_code
 from kvlab.web.workbench import PLAN, Workbench, failure_of, problem_of
 
 

@@ -20,7 +20,7 @@ from kvlab.game.play import Play
 from kvlab.game.view import Offer, View
 
 if TYPE_CHECKING:
-    from kvlab.game.yours.check_play import CheckPlay
+    from kvlab.game.own_code.check_play import CheckPlay
     from kvlab.web.case_play import CasePlay
 
 WORK = "work"
@@ -120,7 +120,9 @@ class Game:
         )
 
     def _open_check(self, of: ProjectExercise, text: str, check: str, choices: Sequence[str]) -> Turn:
-        from kvlab.game.yours.check_play import CheckPlay  # a chapter's level shouldn't wait for its imports
+        from kvlab.game.own_code.check_play import (
+            CheckPlay,  # a chapter's level shouldn't wait for its imports
+        )
 
         self.close()
         self._check = CheckPlay(of, text, msgspec.json.decode(check, type=Check))
@@ -241,7 +243,7 @@ def levels() -> list[dict[str, Any]]:
 def about(number: Key, *, second: bool = False) -> dict[str, Any]:
     """Return what a page shows of a level before Python is there, and where a win belongs.
 
-    `make site` writes it to a file (publish/openings.py).
+    `make site` writes it to a file (publish/bundle/game_openings.py).
     """
     of, game = exercise(number), Game()
     first = game.open(number, second=second).view

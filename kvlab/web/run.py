@@ -8,12 +8,12 @@ from typing import Any
 import kvlab
 from kvlab.errors import UserError
 from kvlab.script.commands import Predict, Say
-from kvlab.script.idle import warning
 from kvlab.script.parse import Scenario, ScriptError
-from kvlab.script.rehearsal import rehearsed
 from kvlab.script.run import Report, run_scenario
 from kvlab.script.step import Step
-from kvlab.web.cluster.filming import ScenarioFilm, mark
+from kvlab.script.unused_faults import warning
+from kvlab.script.validate import rehearsed
+from kvlab.web.cluster.scenario_playback import ScenarioFilm, mark
 from kvlab.world.sim import SimWorld
 from kvlab.world.world import World
 

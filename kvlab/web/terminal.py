@@ -22,13 +22,13 @@ from textual.message import Message
 
 from kvlab.config import ClusterConfig
 from kvlab.course.mydb.task import task
-from kvlab.design.declaring import declared
+from kvlab.design.loader import declared
 from kvlab.lab.app import LabApp, run_lab
-from kvlab.lab.crash import LabCrashed
+from kvlab.lab.crash_report import LabCrashed
 from kvlab.lab.defaults import default_config
 from kvlab.lab.drawing.theme import theme_for
 from kvlab.lab.drivers.simulated import SimDriver
-from kvlab.web.own import own_code
+from kvlab.web.own_code import own_code
 from kvlab.world.sim import SimWorld
 
 BEGIN = "\x1b[?1049h\x1b[?1000h\x1b[?1003h\x1b[?1006h\x1b[?25l\x1b[?2004h"

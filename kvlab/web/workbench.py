@@ -13,26 +13,26 @@ from typing import Any
 from msgspec.structs import replace
 
 from kvlab import stages
-from kvlab.design.declaring import WARNINGS, declared
 from kvlab.design.examples import day_text
+from kvlab.design.loader import WARNINGS, declared
 from kvlab.errors import KvlabError
+from kvlab.explain.explanation import Explanation, NoSteps
+from kvlab.explain.pipeline import explain
 from kvlab.fuzz import report
-from kvlab.fuzz.hunting import hunt
 from kvlab.fuzz.judge import Judged, Kind
+from kvlab.fuzz.pipeline import hunt
 from kvlab.fuzz.search import hurried, search
-from kvlab.fuzz.tally import FuzzTally
+from kvlab.fuzz.statistics import FuzzTally
 from kvlab.script.parse import Scenario, ScriptError
-from kvlab.script.rehearsal import rehearsed
 from kvlab.script.run import config_of
+from kvlab.script.validate import rehearsed
 from kvlab.trace import events as e
 from kvlab.usercode.files import PieceError
 from kvlab.usercode.guard import Guard
 from kvlab.web import run
 from kvlab.web.cluster.design import PHONES, DesignFigure
-from kvlab.web.cluster.explained import film_of, steps_of
+from kvlab.web.cluster.failure_playback import film_of, steps_of
 from kvlab.web.cluster.plan import FigurePlan
-from kvlab.why.explaining import explain
-from kvlab.why.explanation import Explanation, NoSteps
 from kvlab.world.sim import SimWorld
 
 FILE = Path("mine.py")

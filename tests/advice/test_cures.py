@@ -2,7 +2,7 @@
 
 import pytest
 
-from kvlab.game.cure import with_cure
+from kvlab.game.fix_replay import with_cure
 from kvlab.game.play import solved
 from tests.advice import assert_quoted, claims_in, each_run
 from tests.chapters.claims import assert_passes

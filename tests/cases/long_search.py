@@ -2,12 +2,12 @@
 
 from msgspec.structs import replace
 
-from kvlab.course.projects.casts.table import attack
-from kvlab.course.projects.counting import METER
-from kvlab.course.projects.judging import cluster_of
+from kvlab.course.projects.attacks.model import attack
+from kvlab.course.projects.fuzz_checks import random_runs
+from kvlab.course.projects.harness import Complaint, Visit
 from kvlab.course.projects.project import MOVES, Trial
-from kvlab.course.projects.random_runs import random_runs
-from kvlab.course.projects.shop import Complaint, Visit
+from kvlab.course.projects.run_checks import cluster_of
+from kvlab.course.projects.step_budget import METER
 
 MORE_GAMES, MORE_SEEDS = 4, 2
 

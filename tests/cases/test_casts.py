@@ -6,10 +6,10 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from kvlab.course.projects.casts import table
-from kvlab.course.projects.counting import METER
-from kvlab.course.projects.judging import run_checks
+from kvlab.course.projects.attacks import model
 from kvlab.course.projects.project import find
+from kvlab.course.projects.run_checks import run_checks
+from kvlab.course.projects.step_budget import METER
 from kvlab.errors import UserError
 from tests.cases.seats import kvlab
 
@@ -136,9 +136,9 @@ def test_opponent_stops_after_its_games(folder):
 
 
 def test_move_that_causes_no_new_message_gets_no_second_one(folder, monkeypatch):
-    games, play = [], table.play
+    games, play = [], model.play
     monkeypatch.setattr(
-        table, "play", lambda shop, lines, moves: games.append(moves) or play(shop, lines, moves)
+        model, "play", lambda shop, lines, moves: games.append(moves) or play(shop, lines, moves)
     )
     assert checked(folder, project(folder)).passed
     assert {len(moves) for moves in games} == {0, 1}

@@ -7,20 +7,20 @@ from pathlib import Path
 
 import pytest
 
-from kvlab.course import packed
+from kvlab.course import workspace_zip
 from kvlab.course.exercises import exercise, our_cases
-from kvlab.course.grade import batch
-from kvlab.course.grade.answers import SavedAnswers
-from kvlab.course.grade.archives import files_in
-from kvlab.course.grade.autograder import write_autograder
-from kvlab.course.grade.names import Student
-from kvlab.course.grade.same_code import is_begun, is_small_repair
-from kvlab.course.grade.submissions import SubmittedFile, submission
 from kvlab.course.progress import selection
-from kvlab.course.projects.judging import run_checks
+from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.runner.project_grader import grade_project
 from kvlab.errors import UserError
 from kvlab.game.level import level_of
+from kvlab.grade import batch
+from kvlab.grade.autograder import write_autograder
+from kvlab.grade.instructor_answers import SavedAnswers
+from kvlab.grade.roster.lookup import Student
+from kvlab.grade.similarity import is_begun, is_small_repair
+from kvlab.grade.submissions import SubmittedFile, submission
+from kvlab.grade.uploads.archives import files_in
 from kvlab.usercode.files import PieceError
 from kvlab.web.exercises import Exercises
 from tests.cases.seats import CACHE, LEVEL, REPAIR, SEATS, SOLUTION, STARTER, WITH_LEVEL, kvlab, put, teachers
@@ -120,7 +120,7 @@ def test_zip_brings_a_repair_and_a_win_to_a_workspace_and_to_the_site(mine, tmp_
     mine.piece(CACHE).write_text(REPAIR)
     put("cases/zombie/break.scenario", "won")
     made = Path(shutil.make_archive(str(tmp_path / "work"), "zip", mine.folder))
-    assert packed.unpack(made, tmp_path / "new").piece(CACHE).read_text() == REPAIR
+    assert workspace_zip.unpack(made, tmp_path / "new").piece(CACHE).read_text() == REPAIR
     found = Exercises(tmp_path / "page").unpack(str(made))["chapters"]
     assert [(work["number"], work.get("text"), work.get("scenario")) for work in found] == [
         ("stale-cache", REPAIR, None),

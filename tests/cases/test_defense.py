@@ -5,12 +5,12 @@ from pathlib import Path
 import pytest
 
 from kvlab.errors import UserError
-from kvlab.game.defense.choice import Choice
-from kvlab.game.defense.trial import findings_on
+from kvlab.game.defense.configuration import Choice
+from kvlab.game.defense.requirement_check import findings_on
 from kvlab.game.level import level_of, read_level
+from kvlab.game.own_code.repair_play import RepairPlay
 from kvlab.game.play import Play
-from kvlab.game.proofreading import proofread_level
-from kvlab.game.yours.repair_play import RepairPlay
+from kvlab.game.validate_case import proofread_level
 from tests.cases.seats import LEVEL, SOLUTION, WITH_LEVEL, teachers
 from tests.cases.seats import mine as mine
 from tests.game import ours
@@ -92,7 +92,7 @@ def test_design_that_crashes_gets_no_green_mark():
 
 @pytest.mark.long
 def test_check_says_where_the_search_stops(monkeypatch):
-    monkeypatch.setattr("kvlab.game.defense.trial.POSITIONS_MAX", 1)
+    monkeypatch.setattr("kvlab.game.defense.requirement_check.POSITIONS_MAX", 1)
     assert 'can\'t try all moves of "No ghost" with delete = here; d' in proofread_level(with_defense())[0]
 
 

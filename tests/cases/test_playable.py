@@ -7,7 +7,7 @@ import pytest
 from kvlab.course.exercises import exercise
 from kvlab.course.progress import selection
 from kvlab.errors import UserError
-from kvlab.game import proofreading
+from kvlab.game import validate_case
 from kvlab.game.level import level_of
 from kvlab.game.play import Play, solved
 from tests.cases.seats import LEVEL, SOLUTION, STARTER, WITH_LEVEL, kvlab, put, teachers
@@ -60,13 +60,13 @@ def test_level_that_cannot_work_is_refused_when_it_is_read(level, why):
     ids=["a move behind another", "an errand", "cure", "the cure's file"],
 )
 def test_check_tries_the_moves_that_the_solution_leaves_out(level, why):
-    said, is_fit = proofreading.proofread_level(teachers(WITH_LEVEL, level=level))
+    said, is_fit = validate_case.proofread_level(teachers(WITH_LEVEL, level=level))
     assert (is_fit, why in said) == (False, True), said
 
 
 def test_check_refuses_a_request_that_the_starter_has_no_method_for():
     starter = STARTER.replace("def delete", "def free")
-    said, is_fit = proofreading.proofread_level(teachers(WITH_LEVEL, starter))
+    said, is_fit = validate_case.proofread_level(teachers(WITH_LEVEL, starter))
     assert (is_fit, "has no `delete`" in said) == (False, True), said
 
 
@@ -89,7 +89,7 @@ def test_cure_without_a_stage_runs_the_starter_with_its_settings():
     of = teachers(WITH_LEVEL, level=with_cure("nodes=4"))
     view = played(of, *level_of(of).solution, "cure")
     assert (view.phase, len(view.picture.servers)) == ("cure", 4)
-    assert "also wins against the cure" in proofreading.proofread_level(of)[0]
+    assert "also wins against the cure" in validate_case.proofread_level(of)[0]
 
 
 @pytest.mark.long
@@ -98,7 +98,7 @@ def test_handout_without_the_cures_file_only_tells_of_the_cure():
     of = teachers(WITH_LEVEL, level=with_cure("stage=fixed.py nodes=3"))
     solution = level_of(of).solution
     assert played(of, *solution, "cure").phase == "cure"
-    said, is_fit = proofreading.proofread_level(of)
+    said, is_fit = validate_case.proofread_level(of)
     assert (is_fit, "doesn't have fixed.py" in said, "also wins" in said) == (True, True, False)
     kvlab("reset ../teacher/seats.toml")
     shutil.rmtree("../teacher")
@@ -112,7 +112,7 @@ def test_each_move_of_our_levels_works(key):
     """The trees have a thousand moves, which differ only in a number."""
     level = ours.level(key)
     offered = {move.line for position in solved(level).positions for move in position.moves}
-    assert proofreading.try_each_move(level) >= len(offered)
+    assert validate_case.try_each_move(level) >= len(offered)
 
 
 def test_message_that_the_setup_leaves_in_flight_can_be_delivered():
@@ -130,5 +130,5 @@ def test_cure_with_its_own_file_shows_that_code_on_the_servers_of_the_case():
 
 def test_cure_that_crashes_is_no_cure():
     put("../teacher/fixed.py", SOLUTION.replace("had = key", "had = kye"))
-    said, is_fit = proofreading.proofread_level(teachers(WITH_LEVEL, level=with_cure("stage=fixed.py")))
+    said, is_fit = validate_case.proofread_level(teachers(WITH_LEVEL, level=with_cure("stage=fixed.py")))
     assert (is_fit, "its cure fails" in said, "kye" in said) == (False, True, True)

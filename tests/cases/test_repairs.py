@@ -4,10 +4,10 @@ import pytest
 from msgspec.structs import replace
 
 from kvlab.course.exercises import our_cases
-from kvlab.course.grade.same_code import is_begun, is_small_repair
-from kvlab.course.projects.judging import cluster_of, run_checks
 from kvlab.course.projects.project import find
+from kvlab.course.projects.run_checks import cluster_of, run_checks
 from kvlab.course.verdict import CheckOutcome
+from kvlab.grade.similarity import is_begun, is_small_repair
 from tests.cases.repairs import FAILS_FIRST, RIGHT, WRONG, repaired
 from tests.helpers.sweeping import each_seed
 

@@ -5,8 +5,8 @@ from random import Random
 import mmh3
 import pytest
 
-from kvlab.course.projects.own_scenario import parsed, problem_in
-from kvlab.course.projects.varying import varied
+from kvlab.course.projects.scenario_variants import varied
+from kvlab.course.projects.teacher_scenario import parsed, problem_in
 
 LINES = """put seat:1 ann via n1
 at 5ms put seat:2 ben via n2

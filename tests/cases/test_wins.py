@@ -6,11 +6,11 @@ from pathlib import Path
 import pytest
 
 from kvlab.course.exercises import exercise, our_cases
-from kvlab.course.grade import batch, one_submission
-from kvlab.course.grade.gathering import gather
-from kvlab.course.grade.wins import wins_in
 from kvlab.game.level import level_of
 from kvlab.game.play import solved
+from kvlab.grade import batch, one_submission
+from kvlab.grade.load_class import gather
+from kvlab.grade.saved_games import wins_in
 from tests.cases.repairs import RIGHT, repaired
 from tests.cases.seats import CACHE, LEVEL, REPAIR, WITH_LEVEL, kvlab, put, teachers
 from tests.cases.seats import mine as mine

@@ -8,11 +8,11 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from kvlab.course import pieces
-from kvlab.course.grade import exam
+from kvlab.course.pieces import loader
 from kvlab.course.predict import ask_all, parts
+from kvlab.grade.exams import generate as exam
 from kvlab.script.commands import Predict, Say
-from kvlab.script.rehearsal import read_scenario
+from kvlab.script.validate import read_scenario
 from tests.chapters.claims import FOLDER, assert_breaks, assert_passes
 from tests.chapters.lessons import FENCE, LESSONS, ROOT, each_lesson
 from tests.helpers.sweeping import each_seed
@@ -23,7 +23,7 @@ REAL_SYSTEMS = re.compile(r"^## Real systems\n.*?(?=^## )", re.DOTALL | re.MULTI
 GUARDED_PAGES = ("lesson.md", "demo.scenario", "predict.scenario")
 EXAM_CART = 42
 each_chapter = pytest.mark.parametrize(
-    "chapter", pieces.chapters().values(), ids=lambda chapter: chapter.title
+    "chapter", loader.chapters().values(), ids=lambda chapter: chapter.title
 )
 
 

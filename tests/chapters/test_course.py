@@ -12,9 +12,10 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from kvlab.course import pieces, trail
+from kvlab.course import call_log
 from kvlab.course.chapters import Chapter
 from kvlab.course.checking import ROWS_DRAWN
+from kvlab.course.pieces import loader
 from kvlab.course.released import released
 from kvlab.course.runner import isolation, symptoms
 from kvlab.course.runner.debugging import run_here
@@ -25,7 +26,7 @@ from kvlab.course.verdict_text import verdict_lines
 from kvlab.usercode.files import execute
 from tests.helpers.pasting import isolated, not_shown
 
-CHAPTERS = pieces.chapters()
+CHAPTERS = loader.chapters()
 ROOT = Path(__file__).parents[2]
 WRONG_MIN = 6
 INHERITING = (1, 2, 5, 7, 8, 9)
@@ -89,7 +90,7 @@ def test_answer_without_the_main_idea_gets_less_than_half_of_the_points(number: 
     with isolated():
         verdict = run_here(chapter, piece, 1, chapter.idea, limited=True)
         name = verdict.missed_idea[0].name
-        about = isolation.functions(chapter, getattr(trail.setup.names[name], "about", ()))
+        about = isolation.functions(chapter, getattr(call_log.setup.names[name], "about", ()))
         assert not PieceRun(chapter, piece, fenced=False).passes_with_only(name, about), (
             "a second try excuses it"
         )
@@ -107,7 +108,7 @@ def test_each_wrong_answer_names_a_check_that_is_about_its_mistake(number: int) 
     """Any other check would pass at its second try."""
     chapter = CHAPTERS[number]
     with isolated():
-        pieces.load_piece(chapter, chapter.starter)
+        loader.load_piece(chapter, chapter.starter)
         checks = vars(execute(chapter.checks, chapter.checks.stem))
     for path in symptoms.wrong_answers(chapter):
         named = [getattr(checks[name], "about", ()) for name in symptoms.caught_by(path)]

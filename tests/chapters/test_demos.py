@@ -22,9 +22,9 @@ from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.tabs.view import Narration
 from kvlab.script.commands import Delete, Get, Put
 from kvlab.script.demos import about, chapters_folder, demo, demos
-from kvlab.script.rehearsal import read_scenario
 from kvlab.script.run import Report, config_of, play, run_scenario
 from kvlab.script.session import ScriptSession
+from kvlab.script.validate import read_scenario
 from kvlab.web.publish.demos import page
 from kvlab.world.process.supervisor import ProcessWorld
 from kvlab.world.sim import SimWorld

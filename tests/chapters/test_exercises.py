@@ -14,19 +14,20 @@ from random import Random
 import pytest
 from msgspec.structs import replace
 
-from kvlab.course import measuring, pieces
+from kvlab.course import measuring
 from kvlab.course.breaking import Became, try_to_break
 from kvlab.course.measuring import Table, as_csv, as_lines, explained, measured
+from kvlab.course.pieces import loader
 from kvlab.course.predict import COUNT, Answered, ask_all, with_answers
 from kvlab.course.runner.grader_process import run
 from kvlab.errors import UserError
 from kvlab.script.commands import Predict
 from kvlab.script.parse import ScriptError
-from kvlab.script.rehearsal import read_scenario, rehearsed
+from kvlab.script.validate import read_scenario, rehearsed
 from kvlab.usercode.files import execute
 from kvlab.web.exercises import Exercises
 
-CHAPTERS = pieces.chapters()
+CHAPTERS = loader.chapters()
 OTHER_STYLES = Path(__file__).with_name("other_styles")
 
 
@@ -152,7 +153,7 @@ def test_scenario_that_leaves_no_node_for_the_last_reads_is_told_what_to_add(
 
 
 def test_a_write_on_the_other_side_of_a_cut_is_not_lost() -> None:
-    chapter = replace(CHAPTERS[2], breaks=pieces.Break("no-lost-writes", "choice=ap"))
+    chapter = replace(CHAPTERS[2], breaks=loader.Break("no-lost-writes", "choice=ap"))
     cut = "cluster stage=2 choice=ap seed=2\npartition n1 | n2 n3\nput k v via n3\nget k via n1\n"
     tried = try_to_break(chapter, rehearsed(cut))
     assert tried.became is Became.HELD, tried.sentence

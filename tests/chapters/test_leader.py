@@ -11,16 +11,17 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab.cli import main
-from kvlab.course import pieces, workspace
-from kvlab.course.grade.gathering import gather
+from kvlab.course import workspace
+from kvlab.course.pieces import loader
 from kvlab.course.progress import selection
 from kvlab.course.progress.file import EXERCISES
 from kvlab.course.runner.grader_process import run
+from kvlab.grade.load_class import gather
 from tests.helpers.archives import AS_DATA
 
 pytestmark = pytest.mark.long
 
-LEADER = pieces.chapter(10)
+LEADER = loader.chapter(10)
 NINE = range(1, 10)
 
 
@@ -77,7 +78,7 @@ def test_the_obvious_commit_rule_tells_ann_and_ben_ok(mine):
 
 
 def test_stage_10_runs_your_store_and_your_rules_and_stage_9_the_rest(mine):
-    for chapter in pieces.chapters().values():
+    for chapter in loader.chapters().values():
         shutil.copyfile(chapter.file("solution.py"), mine.piece(chapter))
         mine.note(chapter.number, "build")
     assert list(mine.running(9)) == [1, 3, 4, 5, 6, 7, 8, 9]
@@ -95,7 +96,7 @@ def finished(mine, tmp_path):
     """A reader who has done all of the nine chapters that 53ca71a had."""
     with tarfile.open(Path(__file__).parents[1] / "released" / "pieces-53ca71a.txz") as archive:
         archive.extractall(released := tmp_path / "released", **AS_DATA)
-    for chapter in map(pieces.chapter, NINE):
+    for chapter in map(loader.chapter, NINE):
         shutil.copyfile(released / chapter.piece, mine.piece(chapter))
         for exercise in EXERCISES:
             mine.note(chapter.number, exercise)

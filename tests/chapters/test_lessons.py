@@ -18,7 +18,7 @@ from kvlab.cli import main
 from kvlab.course.chapters import chapter
 from kvlab.course.path import Step, steps_of
 from kvlab.course.predict import questions
-from kvlab.script.rehearsal import read_scenario
+from kvlab.script.validate import read_scenario
 from tests.chapters.lessons import FENCE, LESSONS, ROOT, each_lesson
 
 LATE_LESSONS = [ROOT / "docs" / "dynamo.md", ROOT / "docs" / "your-own-design.md"]

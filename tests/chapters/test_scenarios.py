@@ -8,7 +8,7 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab.cli.run import run_command
-from kvlab.script.rehearsal import read_scenario
+from kvlab.script.validate import read_scenario
 from tests.helpers.worlds import failures_on_processes
 
 CHAPTERS = Path(__file__).parents[2] / "chapters"

@@ -7,13 +7,13 @@ import re
 import msgspec
 import pytest
 
-from kvlab.check.claims import claims_of
+from kvlab.check.promises import claims_of
 from kvlab.config_check import checked
 from kvlab.promises import Fault
-from kvlab.script.rehearsal import rehearsed
 from kvlab.script.run import config_of
+from kvlab.script.validate import rehearsed
 from kvlab.stages import STAGES
-from kvlab.web.publish.faults import FIRST_STAGE, PLACE, WORDS, changes
+from kvlab.web.publish.fault_tables import FIRST_STAGE, PLACE, WORDS, changes
 from tests.chapters.claims import FOLDER, assert_breaks, assert_passes
 from tests.chapters.lessons import LESSONS
 from tests.helpers.sweeping import each_seed

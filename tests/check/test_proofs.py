@@ -10,7 +10,7 @@ import pytest
 from msgspec.structs import replace
 
 from kvlab.check.history import WITNESS_MAX, Verdict, known_to
-from kvlab.check.linear import by_glance, linearizable
+from kvlab.check.linearizability import by_glance, linearizable
 from kvlab.check.sessions import monotonic_reads, read_your_writes
 from kvlab.check.writes import failed_is_failed, no_lost_writes, no_resurrection
 from tests.check.histories import OK, UNKNOWN, cas, delete, get, has_an_order, put, repeating, unique

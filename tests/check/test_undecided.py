@@ -14,13 +14,13 @@ from kvlab.cli import main
 from kvlab.config import ClusterConfig
 from kvlab.course import checking
 from kvlab.course.exercises import our_cases
-from kvlab.course.projects.judging import run_checks
+from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.verdict import CheckOutcome
 from kvlab.fuzz.judge import Judged, Kind
 from kvlab.fuzz.plan import plan
 from kvlab.fuzz.search import hurried, search
-from kvlab.fuzz.tally import FuzzTally
-from kvlab.lab.design.hunt import searching
+from kvlab.fuzz.statistics import FuzzTally
+from kvlab.lab.design.background_fuzz import searching
 from kvlab.promises import BACK, DENIED, EXPIRED, LOST, SAME, SIBLINGS, TREES, Fault
 from kvlab.web.workbench import Workbench
 from tests.fuzz.searching import SOLO, written
@@ -115,7 +115,7 @@ def _checker_that_cannot_tell(monkeypatch):
 
 @pytest.mark.usefixtures("_checker_that_cannot_tell")
 def test_lab_and_site_name_the_promise_that_no_run_decides(tmp_path, monkeypatch):
-    monkeypatch.setattr("kvlab.lab.design.hunt.search", first_run)
+    monkeypatch.setattr("kvlab.lab.design.background_fuzz.search", first_run)
     monkeypatch.setattr("kvlab.web.workbench.search", first_run)
     *_, found = searching(written(tmp_path, PROMISING))
     assert found.kind == "unsure"
@@ -128,7 +128,7 @@ def test_random_runs_of_a_project_earn_no_point_if_they_decide_nothing(tmp_path,
     def undecided(config, seeds, **_):
         yield from first_run(config, [1])
 
-    monkeypatch.setattr("kvlab.course.projects.random_runs.search", undecided)
+    monkeypatch.setattr("kvlab.course.projects.fuzz_checks.search", undecided)
     project = replace(our_cases()["two-owners"].project, casts=())
     (check,) = run_checks(project, written(tmp_path, PROMISING), only=["survives_a_search"])
     assert check.outcome is CheckOutcome.FAILED

@@ -10,7 +10,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from kvlab.check.history import WITNESS_MAX, Operation, Verdict
-from kvlab.check.linear import linearizable
+from kvlab.check.linearizability import linearizable
 from kvlab.errors import Outcome
 
 OK, FAILED, UNKNOWN = Outcome.OK, Outcome.FAILED, Outcome.UNKNOWN

@@ -3,8 +3,8 @@
 import pytest
 
 from kvlab.course.chapters import chapter
-from kvlab.course.grade.gathering import gather
 from kvlab.errors import UserError
+from kvlab.grade.load_class import gather
 from tests.cases.seats import REPAIR, SOLUTION, put
 from tests.helpers.classes import OUT, answer
 

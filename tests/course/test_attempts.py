@@ -6,18 +6,18 @@ from pathlib import Path
 
 import pytest
 
-from kvlab.course import pieces
 from kvlab.course.exercises import exercise
-from kvlab.course.grade import same_code
-from kvlab.course.grade.gathering import gather
-from kvlab.course.grade.piece_names import is_design
-from kvlab.course.grade.submissions import Submission
+from kvlab.course.pieces import loader
 from kvlab.course.released import Released, digest
+from kvlab.grade import similarity
+from kvlab.grade.load_class import gather
+from kvlab.grade.submissions import Submission
+from kvlab.grade.uploads.piece_names import is_design
 from tests.helpers.classes import OUT, grade, points, rows, said
 
 __all__ = ["grade"]  # a fixture
 
-STARTER, CARD = pieces.chapter(1).starter_text, exercise("gift-card").starter_text
+STARTER, CARD = loader.chapter(1).starter_text, exercise("gift-card").starter_text
 GOOD, POOR = "a = 1 #16", "a = 2 #4"
 DESIGN = "import kvlab\nclass Shop(kvlab.Node):\n    async def put(self, key, value): ...\n"
 BETTER = f"{DESIGN}    async def get(self, key): ...\n"
@@ -46,7 +46,7 @@ def test_later_attempt_without_work_replaces_no_work(nothing, options, grade):
 
 def test_starter_of_an_earlier_version_replaces_no_work(grade, monkeypatch):
     old = "class Store:\n    pass\n"
-    monkeypatch.setattr(same_code, "released", lambda _: Released(files={"store.py": [digest(old)]}))
+    monkeypatch.setattr(similarity, "released", lambda _: Released(files={"store.py": [digest(old)]}))
     grade({on(1, "store.py"): GOOD, on(2, "store.py"): old})
     assert points() == {"Nora Vale": "16"}
 
@@ -138,7 +138,7 @@ def test_file_that_only_speaks_of_a_node_is_no_design(name, text):
 
 
 def test_no_piece_of_a_chapter_is_a_design():
-    texts = [of.file(name) for of in pieces.chapters().values() for name in (of.piece, "solution.py")]
+    texts = [of.file(name) for of in loader.chapters().values() for name in (of.piece, "solution.py")]
     assert [path for path in texts if is_design(path.name, path.read_bytes())] == []
 
 

@@ -20,15 +20,15 @@ import pytest
 from click.testing import CliRunner, Result
 
 from kvlab.cli import main
-from kvlab.course import pieces
-from kvlab.course.grade import autograder, batch, one_submission
-from kvlab.course.grade.one_submission import Settings
+from kvlab.course.pieces import loader
 from kvlab.course.verdict import PieceVerdict
-from kvlab.web.publish import pack
+from kvlab.grade import autograder, batch, one_submission
+from kvlab.grade.one_submission import Settings
+from kvlab.web.publish.bundle import pack
 from tests.helpers.classes import checked
 from tests.helpers.gradescope import Results
 
-STORE, CAP = pieces.chapter(1), pieces.chapter(2)
+STORE, CAP = loader.chapter(1), loader.chapter(2)
 SEED = "471147"
 GRADESCOPE_MB, OURS_MB = 768, 128
 """The memory that Gradescope gives to an autograder, and what we need next to the piece."""
@@ -110,7 +110,7 @@ def test_piece_that_uses_all_memory_hears_about_it_before_gradescope_ends_the_au
 ) -> None:
     limits = {}
 
-    def check_piece(chapter: pieces.Chapter, piece: Path, **given: float) -> PieceVerdict:
+    def check_piece(chapter: loader.Chapter, piece: Path, **given: float) -> PieceVerdict:
         limits.update(given)
         return PieceVerdict(1, "", str(piece), 1, ())
 

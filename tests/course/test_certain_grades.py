@@ -14,16 +14,17 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab.cli import main
-from kvlab.course import pieces
 from kvlab.course.exercises import unchecked
-from kvlab.course.grade import archives, batch, one_submission
-from kvlab.course.grade.gathering import gather
+from kvlab.course.pieces import loader
 from kvlab.course.verdict import Failure, PieceVerdict
+from kvlab.grade import batch, one_submission
+from kvlab.grade.load_class import gather
+from kvlab.grade.uploads import archives
 from tests.helpers.classes import OUT, answer, checked, grade, packed, points, rows, said, workbook
 
 __all__ = ["grade"]  # a fixture
 
-STORE = pieces.chapter(1)
+STORE = loader.chapter(1)
 GOOD, POOR = "a = 1 #16", "a = 2 #4"
 CANVAS = "Student,ID,Section,{}\n    Points Possible,,,{}\n"
 WORKSHEET = "Identifier,Full name,Status,Grade,Maximum grade\nParticipant 501,Nora Vale,Submitted,,16.00\n"
@@ -344,8 +345,8 @@ def test_whole_clone_of_kvlab_has_only_starters(tmp_path):
     with zipfile.ZipFile(tmp_path / "all.zip", "w", strict_timestamps=False) as into:
         for path in kept:
             into.write(path, f"ann/{path.relative_to(root)}")
-    (mine,) = gather([tmp_path / "all.zip"], [*pieces.chapters(), "gift-card"]).submissions
-    starters = [f"chapters/{one.folder.name}/{one.piece}" for one in pieces.chapters().values()]
+    (mine,) = gather([tmp_path / "all.zip"], [*loader.chapters(), "gift-card"]).submissions
+    starters = [f"chapters/{one.folder.name}/{one.piece}" for one in loader.chapters().values()]
     assert [name for found in mine.versions.values() for name in found.values()] == starters
     assert mine.unrecognized == mine.doubts == {}
 

@@ -15,16 +15,16 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab.cli import main
-from kvlab.course import pieces
-from kvlab.course.grade import batch
-from kvlab.course.grade.batch import Limits, grade_all
-from kvlab.course.grade.names import Student
-from kvlab.course.grade.output.feedback import file_names
-from kvlab.course.grade.submissions import Submission
+from kvlab.course.pieces import loader
 from kvlab.course.verdict import Check, CheckOutcome, PieceVerdict
+from kvlab.grade import batch
+from kvlab.grade.batch import Limits, grade_all
+from kvlab.grade.output.feedback import file_names
+from kvlab.grade.roster.lookup import Student
+from kvlab.grade.submissions import Submission
 from tests.helpers.gradescope import Results
 
-STORE = pieces.chapter(1)
+STORE = loader.chapter(1)
 RIGHT = STORE.file("solution.py").read_text(encoding="utf-8")
 GET = "        item = self.held.get(key)\n"
 
@@ -168,7 +168,7 @@ def handed_in(**texts: str) -> list[Submission]:
     ]
 
 
-def verdict_of(chapter: pieces.Chapter, piece: Path) -> PieceVerdict:
+def verdict_of(chapter: loader.Chapter, piece: Path) -> PieceVerdict:
     return PieceVerdict(
         chapter.number, chapter.title, str(piece), 1, (Check("check_a", "", CheckOutcome.PASSED),)
     )
@@ -178,7 +178,7 @@ def test_as_many_pieces_are_checked_at_once_as_asked(tmp_path: Path, monkeypatch
     """Each check waits for the other. One after the other, they would wait forever."""
     both = threading.Barrier(2, timeout=20)
 
-    def check_piece(chapter: pieces.Chapter, piece: Path, **_: object) -> PieceVerdict:
+    def check_piece(chapter: loader.Chapter, piece: Path, **_: object) -> PieceVerdict:
         both.wait()
         return verdict_of(chapter, piece)
 
@@ -191,7 +191,7 @@ def test_interrupted_run_continues_and_only_changed_pieces_are_checked_again(
 ) -> None:
     checked: list[str] = []
 
-    def check_piece(chapter: pieces.Chapter, piece: Path, **_: object) -> PieceVerdict:
+    def check_piece(chapter: loader.Chapter, piece: Path, **_: object) -> PieceVerdict:
         if (text := piece.read_text(encoding="utf-8")) == "ctrl-c":
             raise KeyboardInterrupt
         checked.append(text)

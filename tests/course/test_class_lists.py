@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from kvlab.course.grade.class_list import read_class
-from kvlab.course.grade.names import Student
 from kvlab.errors import UserError
+from kvlab.grade.roster.class_list import read_class
+from kvlab.grade.roster.lookup import Student
 from tests.helpers.classes import workbook
 
 ANN, JOSE = ("Ann Lee", "1236"), ("José Peña", "1237")

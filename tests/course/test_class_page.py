@@ -7,15 +7,15 @@ from pathlib import Path
 
 import pytest
 
-from kvlab.course import pieces
 from kvlab.course.exercises import exercise
-from kvlab.course.grade.batch import Graded
-from kvlab.course.grade.names import Student
-from kvlab.course.grade.output.class_page import FIGURES, understood, write_class_page
-from kvlab.course.grade.submissions import Submission
+from kvlab.course.pieces import loader
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
+from kvlab.grade.batch import Graded
+from kvlab.grade.output.class_page import FIGURES, understood, write_class_page
+from kvlab.grade.roster.lookup import Student
+from kvlab.grade.submissions import Submission
 
-RING = pieces.chapter(3)
+RING = loader.chapter(3)
 TRAIL = ("ring = Ring(spec)", "ring.owner(b'k8')")
 
 
@@ -67,7 +67,7 @@ def test_page_has_a_question_and_no_names(tmp_path: Path) -> None:
 def page_about(number: int, failed: str, folder: Path) -> str:
     checks = (Check(failed, "A rule.", CheckOutcome.FAILED, failure=Failure()),) if failed else ()
     one = Graded(Submission(Student("Ann")), {number: PieceVerdict(number, "", "piece.py", 1, checks)})
-    write_class_page(folder / "class.html", [understood(pieces.chapter(number), [one])])
+    write_class_page(folder / "class.html", [understood(loader.chapter(number), [one])])
     return (folder / "class.html").read_text(encoding="utf-8")
 
 

@@ -13,23 +13,23 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab.cli import main
-from kvlab.course import pieces
-from kvlab.course.grade import exam
-from kvlab.course.grade.exam_theory import theory_questions
+from kvlab.course.pieces import loader
 from kvlab.errors import KvlabError
+from kvlab.grade.exams import generate
+from kvlab.grade.exams.theory import theory_questions
 
 pytestmark = pytest.mark.long
 
-CHAPTERS = pieces.chapters()
+CHAPTERS = loader.chapters()
 
 
 @pytest.mark.parametrize("number", CHAPTERS)
 def test_other_numbers_give_other_answers(number: int) -> None:
     """Each case is run. `fill` refuses a question that has no right choice, or more than one."""
-    templates = exam.templates(CHAPTERS[number].file("exam.toml"))
+    templates = generate.templates(CHAPTERS[number].file("exam.toml"))
     assert len(templates) == (6 if number == 10 else 5)
     for asked in templates:
-        found = [exam.fill(CHAPTERS[number], asked, case, 57 + i) for i, case in enumerate(asked.cases)]
+        found = [generate.fill(CHAPTERS[number], asked, case, 57 + i) for i, case in enumerate(asked.cases)]
         assert len({one.choices[one.right] for one in found}) > 1, asked.text
         assert not [said for one in found for said in one.choices if re.match("missing$|[<>] ", said)]
         assert not [one.text for one in found if "$" in one.text or "  " in one.text]
@@ -37,15 +37,15 @@ def test_other_numbers_give_other_answers(number: int) -> None:
         assert set(asked.checks) <= set(re.findall(r"def (check_\w+)", CHAPTERS[number].checks.read_text()))
 
 
-def question_about(number: int, words: str) -> exam.Asked:
-    (asked,) = [one for one in exam.templates(CHAPTERS[number].file("exam.toml")) if words in one.text]
+def question_about(number: int, words: str) -> generate.Asked:
+    (asked,) = [one for one in generate.templates(CHAPTERS[number].file("exam.toml")) if words in one.text]
     return asked
 
 
 def test_the_degrees_on_the_paper_decide_who_stores_the_cart() -> None:
     asked = question_about(3, "360 degrees")
     for seed in range(1, 200):  # 57 drew a cart in the same degree as a token
-        one = exam.question(CHAPTERS[3], asked, seed)
+        one = generate.question(CHAPTERS[3], asked, seed)
         *tokens, cart = map(int, re.findall(r"(\d+)°", one.text))
         assert len({*tokens, cart}) == len(tokens) + 1, one.text
         assert one.right == tokens.index(min(tokens, key=lambda token: (token - cart) % 360))
@@ -53,19 +53,19 @@ def test_the_degrees_on_the_paper_decide_who_stores_the_cart() -> None:
 
 def test_the_answer_does_not_depend_on_a_race_that_the_paper_does_not_show() -> None:
     asked = question_about(5, "Its own answer comes first")
-    assert {exam.fill(CHAPTERS[5], asked, asked.cases[0], cart).right for cart in exam.CARTS} == {0}
+    assert {generate.fill(CHAPTERS[5], asked, asked.cases[0], cart).right for cart in generate.CARTS} == {0}
 
 
 def test_an_entry_of_an_older_term_is_safe_only_behind_one_of_the_leaders_term() -> None:
     asked = question_about(10, "n1 wins term 3")
-    found = [exam.fill(CHAPTERS[10], asked, case, 11) for case in asked.cases]
+    found = [generate.fill(CHAPTERS[10], asked, case, 11) for case in asked.cases]
     assert [one.choices[one.right] for one in found] == ["100", "100", "40", "40"]
     assert "check_the_card_never_pays_130" in asked.checks
 
 
 def test_no_question_says_one_times() -> None:
     for chapter in CHAPTERS.values():
-        for asked in exam.templates(chapter.file("exam.toml")):
+        for asked in generate.templates(chapter.file("exam.toml")):
             texts = [Template(asked.text).safe_substitute(case) for case in asked.cases]
             assert [text for text in texts if re.search(r"\b1 (times|copies|servers)", text)] == []
 
@@ -100,8 +100,8 @@ DRAWN = {
 def test_a_seed_gives_the_questions_that_it_gave_in_the_last_release() -> None:
     """A teacher prints the paper in October, and the key again in December."""
     for number, before in DRAWN.items():
-        every = exam.templates(CHAPTERS[number].file("exam.toml"))
-        drawn = [exam.draw(CHAPTERS[number], asked, 7) for asked in every]
+        every = generate.templates(CHAPTERS[number].file("exam.toml"))
+        drawn = [generate.draw(CHAPTERS[number], asked, 7) for asked in every]
         assert drawn == [(asked.cases[case], cart) for asked, (case, cart) in zip(every, before, strict=True)]
 
 
@@ -124,14 +124,14 @@ def test_exam_has_no_answers_and_the_key_has_runs_that_prove_them(tmp_path: Path
 
 
 def test_question_without_a_right_choice_is_refused() -> None:
-    asked = exam.Asked("?", "cluster stage=1\nput a 1", "{result}: failed | unknown", "", [{}])
+    asked = generate.Asked("?", "cluster stage=1\nput a 1", "{result}: failed | unknown", "", [{}])
     with pytest.raises(KvlabError, match="not exactly one right choice"):
-        exam.fill(CHAPTERS[1], asked, {}, 11)
+        generate.fill(CHAPTERS[1], asked, {}, 11)
 
 
 def test_the_key_fits_a_paper_of_the_last_release_and_goes_on_with_clocks_and_a_history(tmp_path):
     paper, key = (
-        path.read_text("utf-8") for path in exam.write_exam(tmp_path, [CHAPTERS[5], CHAPTERS[6]], 7)
+        path.read_text("utf-8") for path in generate.write_exam(tmp_path, [CHAPTERS[5], CHAPTERS[6]], 7)
     )
     letters = " ".join(map("".join, re.findall(r"<b>(\d+)\. (\w):", key)))
     released = "1C 2B 3A 4B 5C 6A 7C 8A 9C 10C"

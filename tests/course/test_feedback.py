@@ -12,8 +12,8 @@ from kvlab.cli import main
 from kvlab.course import workspace
 from kvlab.course.chapters import chapter, chapters, read_toml
 from kvlab.course.exercises import exercise, unchecked
-from kvlab.course.projects.figures import figures
-from kvlab.course.projects.judging import run_checks
+from kvlab.course.projects.metrics import figures
+from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.runner.hints import NUDGES, hints_for
 from kvlab.course.runner.project_grader import grade_project
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict

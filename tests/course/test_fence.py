@@ -12,17 +12,17 @@ from types import SimpleNamespace
 import psutil
 import pytest
 
-from kvlab.course import pieces
+from kvlab.course.pieces import loader
 from kvlab.course.runner import grader_process
 from kvlab.course.runner.grader_process import check_piece
 from kvlab.course.verdict_text import verdict_lines
-from kvlab.world.imports import same_imports
+from kvlab.world.child_imports import same_imports
 from tests.helpers.real_grader import RealGraders
 from tests.resp.port import wait_until
 
 pytestmark = pytest.mark.processes
 
-STORE, CAP = pieces.chapter(1), pieces.chapter(2)
+STORE, CAP = loader.chapter(1), loader.chapter(2)
 NOTHING = STORE.starter.read_text(encoding="utf-8")
 IMPORTED = "import importlib\ns = importlib.import_module('kvlab.core.store')\n"
 AGREEING = """
@@ -151,7 +151,7 @@ def test_piece_can_print_a_traceback_which_reads_its_lines(tmp_path: Path) -> No
     assert check_piece(STORE, path, only=["check_get_finds_what_you_put"]).passed
 
 
-def judged(text: str, folder: Path, chapter: pieces.Chapter = STORE, only: tuple[str, ...] = ()) -> str:
+def judged(text: str, folder: Path, chapter: loader.Chapter = STORE, only: tuple[str, ...] = ()) -> str:
     """Check a piece with this text, which must fail. Returns the printed verdict."""
     path = folder / chapter.piece
     path.write_text(text, encoding="utf-8")
@@ -288,10 +288,10 @@ def test_modules_that_python_keeps_compiled_in_another_folder_can_be_imported(tm
     """That's what PYTHONPYCACHEPREFIX asks for."""
     code = """
 import sys
-from kvlab.course.runner import fence
+from kvlab.course.runner import restrictions
 sys.pycache_prefix = sys.argv[1]
 for module in ("colorsys", "solution"):
-    with fence.around("<string>"):
+    with restrictions.around("<string>"):
         try:
             __import__(module)
         except Exception as error:
@@ -335,6 +335,8 @@ def test_endless_output_neither_passes_nor_fills_the_disk(tmp_path: Path) -> Non
 
 
 def test_a_python_that_must_not_write_bytecode_still_does_not_after_the_fence():
-    code = "import sys\nfrom kvlab.course.runner import fence\nwith fence.around('x.py'): pass\n"
+    code = (
+        "import sys\nfrom kvlab.course.runner import restrictions\nwith restrictions.around('x.py'): pass\n"
+    )
     code += "print(sys.dont_write_bytecode)"
     assert subprocess.check_output([sys.executable, "-B", "-c", code], text=True) == "True\n"

@@ -3,9 +3,9 @@
 import pytest
 
 from kvlab.course.chapters import chapter
-from kvlab.course.grade.archives import File
-from kvlab.course.grade.folders import read_folders
-from kvlab.course.grade.names import Names
+from kvlab.grade.roster.lookup import Names
+from kvlab.grade.uploads.archives import File
+from kvlab.grade.uploads.folders import read_folders
 
 
 def uploads(paths):

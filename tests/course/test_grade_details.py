@@ -9,22 +9,23 @@ from pathlib import Path
 
 import pytest
 
-from kvlab.course import pieces
 from kvlab.course.exercises import unchecked
-from kvlab.course.grade import archives, batch
-from kvlab.course.grade.archives import files_in
-from kvlab.course.grade.class_list import read_class, read_lists
-from kvlab.course.grade.gathering import gather
-from kvlab.course.grade.names import Names, Student
-from kvlab.course.grade.same_code import code_of, structure_of
-from kvlab.course.grade.sheet import is_sheet, read_rows
+from kvlab.course.pieces import loader
 from kvlab.course.verdict import Failure
 from kvlab.errors import KvlabError, UserError
+from kvlab.grade import batch
+from kvlab.grade.load_class import gather
+from kvlab.grade.roster.class_list import read_class, read_lists
+from kvlab.grade.roster.lookup import Names, Student
+from kvlab.grade.similarity import code_of, structure_of
+from kvlab.grade.spreadsheet import is_sheet, read_rows
+from kvlab.grade.uploads import archives
+from kvlab.grade.uploads.archives import files_in
 from tests.helpers.classes import OUT, answer, asked, checked, grade, packed, points, rows, said
 
 __all__ = ["grade"]  # a fixture
 
-STORE = pieces.chapter(1)
+STORE = loader.chapter(1)
 SOLUTION = STORE.file("solution.py").read_text(encoding="utf-8")
 GOOD, POOR = "a = 1 #16", "a = 2 #4"
 ONE = "--chapter=1", "--out=reports"

@@ -12,13 +12,13 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab.cli import main
-from kvlab.course import pieces
+from kvlab.course.pieces import loader
 from tests.helpers.classes import OUT, answer, asked, grade, packed, points, rows, said
 
 __all__ = ["grade"]  # a fixture
 
 GOOD, POOR = "a = 1 #16", "a = 2 #4"
-WRITTEN = pieces.chapter(1).file("solution.py").read_text(encoding="utf-8") + "#16"
+WRITTEN = loader.chapter(1).file("solution.py").read_text(encoding="utf-8") + "#16"
 """A piece that is recognized under any name."""
 ONE = "--chapter=1", "--out=reports"
 NAMES = "Ada Brook", "Bela Corvin", "Cora Dunmore", "Dario Esposti", "Eli Fenn", "Fay Gorse"
@@ -63,7 +63,7 @@ def test_one_grade_for_several_chapters_needs_their_names(grade):
 
 
 def test_chapter_that_another_student_has_begun_adds_no_number_to_a_row(grade):
-    files = {"ann/store.py": GOOD, "ann/cap.py": pieces.chapter(2).starter.read_text(), "bo/cap.py": POOR}
+    files = {"ann/store.py": GOOD, "ann/cap.py": loader.chapter(2).starter.read_text(), "bo/cap.py": POOR}
     assert "ann 16/16 - 16/16" in said(grade(files))
     assert list(points("files.csv", 3).values()) == ["graded", "not begun", "graded"]
     assert rows(OUT / "table.csv")[1] == ["ann", "", "16", "", "16", ""]

@@ -5,8 +5,8 @@ import pytest
 from msgspec.structs import replace
 
 from kvlab.course.chapters import chapters
-from kvlab.course.reports import gradescope
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
+from kvlab.course.verdict_json import gradescope
 from tests.helpers.classes import OUT
 from tests.helpers.classes import grade as grade
 from tests.helpers.gradescope import Results

@@ -13,8 +13,9 @@ import msgspec
 import pytest
 from hypothesis import settings
 
-from kvlab.course import checking, pieces, reports
-from kvlab.course.runner import examples, grader_process
+from kvlab.course import checking, verdict_json
+from kvlab.course.pieces import loader
+from kvlab.course.runner import grader_process, hypothesis_setup
 from kvlab.course.runner.debugging import run_here
 from kvlab.course.runner.grader_process import GraderOutput, PieceGone, check_piece
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
@@ -24,10 +25,10 @@ from tests.helpers.editors import saved
 from tests.helpers.pasting import isolated
 
 GOLDEN = Path(__file__).parent / "golden"
-STORE, PLACEMENT, QUORUM = pieces.chapter(1), pieces.chapter(4), pieces.chapter(5)
+STORE, PLACEMENT, QUORUM = loader.chapter(1), loader.chapter(4), loader.chapter(5)
 
 
-def piece(folder: Path, old: str, new: str, chapter: pieces.Chapter = STORE) -> Path:
+def piece(folder: Path, old: str, new: str, chapter: loader.Chapter = STORE) -> Path:
     """Write the solution with one change, as a reader's file."""
     text = chapter.file("solution.py").read_text(encoding="utf-8")
     assert old in text
@@ -118,7 +119,7 @@ ADVICE = {
 @pytest.mark.parametrize("name", ADVICE)
 def test_advice_names_the_real_mistake(name: str, tmp_path: Path) -> None:
     number, check, said, *changes = ADVICE[name]
-    chapter = pieces.chapter(number)
+    chapter = loader.chapter(number)
     text = chapter.file("solution.py").read_text(encoding="utf-8")
     for old, new in changes:
         assert old in text
@@ -133,7 +134,7 @@ def test_advice_names_the_real_mistake(name: str, tmp_path: Path) -> None:
 
 def test_long_piece_is_listed_part_by_part() -> None:
     """Parts that are done or not begun take a line, and the last one that's done has something to watch."""
-    gossip = pieces.chapter(7)
+    gossip = loader.chapter(7)
     unwritten = Failure(got="judge is not written yet")
     table, last = gossip.parts[0], gossip.check_names.index(gossip.parts[0].last)
 
@@ -177,7 +178,7 @@ def test_check_leaves_no_files_behind(tmp_path: Path, monkeypatch: pytest.Monkey
 )
 def test_what_fails_at_home_fails_with_every_seed(chapter: int, wrong: str, check: str) -> None:
     """Only some examples find these mistakes, and those of seed 2 don't."""
-    of = pieces.chapter(chapter)
+    of = loader.chapter(chapter)
     for seed in (1, 2):
         assert not check_piece(of, of.file(f"wrong/{wrong}.py"), seed=seed, only=[check]).passed
 
@@ -210,7 +211,7 @@ def test_a_later_scenario_that_fails_has_its_diagram_and_prints_once(tmp_path: P
 
 @pytest.mark.processes
 def test_every_check_explains_a_list_that_lacks_one_node() -> None:
-    of = pieces.chapter(4)
+    of = loader.chapter(4)
     found = check_piece(of, of.file("wrong/places_one_copy_too_few.py"))
     said = [check.failure.likely for check in found.failures if check.failure is not None]
     assert (len(said), sum("one node too short" in likely for likely in said)) == (6, 5)
@@ -338,8 +339,8 @@ def test_diagram_without_operations_shows_what_nodes_believe(tmp_path: Path) -> 
     living = (
         '        others = [n for n in self.membership.others() if self.membership.belief(n) == "alive"]\n'
     )
-    path = piece(tmp_path, others, living, pieces.chapter(7))
-    verdict = check_piece(pieces.chapter(7), path, only=["check_both_sides_of_a_partition_find_each_other"])
+    path = piece(tmp_path, others, living, loader.chapter(7))
+    verdict = check_piece(loader.chapter(7), path, only=["check_both_sides_of_a_partition_find_each_other"])
     assert re.search(r"^ +\d+  .*\|  +n1 sees n3 as failed$", text_of(verdict), re.MULTILINE)
 
 
@@ -355,7 +356,7 @@ def test_judged_part_of_a_result_is_named_after_the_call() -> None:
 @pytest.mark.processes
 def test_mistakes_are_shown_before_unwritten_functions(tmp_path: Path) -> None:
     begins = "def digest_of(copy: Siblings) -> Digest:\n"
-    merkle = pieces.chapter(9)
+    merkle = loader.chapter(9)
     path = piece(tmp_path, begins, f"{begins}    raise NotImplementedError\n", merkle)
     path.write_text(
         path.read_text(encoding="utf-8").replace("sorted({*one, *other})", "sorted(one)"), "utf-8"
@@ -415,7 +416,7 @@ def test_process_that_the_system_kills_is_an_accident_but_a_crash_is_a_fact(tmp_
     assert "SIGKILL" in killed.accident
     assert (killed.is_grade, crashed.is_grade) == (False, True)
     with pytest.raises(KvlabError, match="no points"):
-        reports.gradescope([killed])
+        verdict_json.gradescope([killed])
 
 
 @pytest.mark.processes
@@ -471,15 +472,15 @@ def check_wrong_once(number):
 def test_a_check_can_be_a_property_of_hypothesis(private_names: bool, tmp_path: Path, monkeypatch) -> None:
     """None of our chapters has one. A later version of hypothesis may lack the private names that we use."""
     if not private_names:
-        monkeypatch.setattr(examples, "PROVIDERS", "gone")
-        monkeypatch.setattr(examples, "SETTINGS", "gone")
+        monkeypatch.setattr(hypothesis_setup, "PROVIDERS", "gone")
+        monkeypatch.setattr(hypothesis_setup, "SETTINGS", "gone")
     chapter = msgspec.structs.replace(PLACEMENT, folder=tmp_path)
     chapter.starter.write_text(PLACEMENT.starter_text, encoding="utf-8")
     chapter.checks.write_text(PROPERTIES, encoding="utf-8")
     monkeypatch.chdir(tmp_path)
     with isolated():
         small, flaky = run_here(chapter, chapter.starter, 1, (), limited=True).checks
-        assert settings().max_examples == examples.EXAMPLES
+        assert settings().max_examples == hypothesis_setup.EXAMPLES
     assert (small.failure.got, flaky.failure.got) == ("1001", "different answers")
     assert {*tmp_path.iterdir()} == {chapter.starter, chapter.checks}
 
@@ -499,7 +500,7 @@ VERDICT = PieceVerdict(
 
 
 def test_junit_has_a_case_per_check_and_accepts_any_characters() -> None:
-    (suite,) = ET.fromstring(reports.junit([VERDICT]))
+    (suite,) = ET.fromstring(verdict_json.junit([VERDICT]))
     assert (suite.get("tests"), suite.get("failures"), suite.get("skipped")) == ("3", "1", "1")
     failure = suite.find("testcase[@name='check_b']/failure")
     assert failure is not None
@@ -508,7 +509,7 @@ def test_junit_has_a_case_per_check_and_accepts_any_characters() -> None:
 
 
 def test_gradescope_has_a_point_per_check() -> None:
-    found = json.loads(reports.gradescope([VERDICT]))
+    found = json.loads(verdict_json.gradescope([VERDICT]))
     assert [test["score"] for test in found["tests"]] == [1, 0, 0]
     assert all(test["max_score"] == 1 for test in found["tests"])
     assert "expected  2" in found["tests"][1]["output"]
@@ -517,21 +518,21 @@ def test_gradescope_has_a_point_per_check() -> None:
 def test_gradescope_gives_less_than_half_without_the_main_idea() -> None:
     done = tuple(Check(f"check_{i}", "", CheckOutcome.PASSED) for i in range(9))
     without = msgspec.structs.replace(VERDICT, checks=(*done, VERDICT.checks[1]), idea=("check_b",))
-    found = json.loads(reports.gradescope([without, VERDICT]))
+    found = json.loads(verdict_json.gradescope([without, VERDICT]))
     assert found["score"] == 4 + 1
     assert "The main idea of chapter 1 is missing" in found["output"]
 
 
 def test_gradescope_gets_no_points_if_the_checks_have_a_bug() -> None:
     with pytest.raises(KvlabError, match="no points for chapter 1"):
-        reports.gradescope([msgspec.structs.replace(VERDICT, broken="KeyError: 'n4'")])
+        verdict_json.gradescope([msgspec.structs.replace(VERDICT, broken="KeyError: 'n4'")])
 
 
 def test_file_that_cannot_be_read_is_an_error_in_every_report() -> None:
     broken = PieceVerdict(
         1, "A store", "store.py", 1, (), Failure(got="Python can't read this", file="store.py", line=3)
     )
-    assert "store.py, line 3: Python can't read this" in reports.junit([broken])
-    (test,) = json.loads(reports.gradescope([broken]))["tests"]
+    assert "store.py, line 3: Python can't read this" in verdict_json.junit([broken])
+    (test,) = json.loads(verdict_json.gradescope([broken]))["tests"]
     assert (test["score"], test["output"]) == (0, "store.py, line 3: Python can't read this")
-    assert json.loads(reports.as_json(broken))["passed"] is False
+    assert json.loads(verdict_json.as_json(broken))["passed"] is False

@@ -5,19 +5,19 @@ from random import Random
 
 import pytest
 
-from kvlab.course import pieces
 from kvlab.course.breaking import Became, report_lines, try_to_break
 from kvlab.course.breaking.attempt import Attempt
-from kvlab.course.breaking.inside import OPERATIONS_MAX, look_inside
+from kvlab.course.breaking.diagnostics import OPERATIONS_MAX, look_inside
 from kvlab.course.chapters import Break
+from kvlab.course.pieces import loader
 from kvlab.script.parse import parse_line
-from kvlab.script.rehearsal import rehearsed
+from kvlab.script.validate import rehearsed
 from kvlab.trace.model import ITEMS_MAX
 
 
 def tried(number, lines):
     """Add these lines to a chapter's starter, which writes milk or 100."""
-    chapter = pieces.chapter(number)
+    chapter = loader.chapter(number)
     starter = chapter.file("break.scenario").read_text(encoding="utf-8")
     return try_to_break(chapter, rehearsed(f"{starter}{lines}\n"))
 
@@ -112,7 +112,7 @@ def test_only_the_last_operations_are_told_and_a_long_value_is_cut():
 def test_the_report_fits_and_names_the_game(columns):
     failed = tried(5, HALFWAY)
     assert failed.became is Became.HELD
-    lines = [line for line, _ in report_lines(pieces.chapter(5), failed, columns)]
+    lines = [line for line, _ in report_lines(loader.chapter(5), failed, columns)]
     assert max(map(len, lines)) <= columns
     assert "When it ended: n1 had bread. n3 and n4 had milk." in " ".join(" ".join(lines).split())
     assert lines[-1].endswith(" kvlab break 5 --play --second")

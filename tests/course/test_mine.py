@@ -21,12 +21,13 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab.cli import main
-from kvlab.course import pieces, workspace
+from kvlab.course import workspace
 from kvlab.course.path import Track
+from kvlab.course.pieces import loader
 from kvlab.course.workspace import Workspace
 from tests.resp.port import wait_until
 
-CHAPTERS = pieces.chapters()
+CHAPTERS = loader.chapters()
 ROOT = Path(__file__).parents[2]
 LIMIT_S = 60.0
 NEEDED_TO_START = (1, 3, 7)

@@ -7,8 +7,8 @@ from types import ModuleType
 
 import pytest
 
-from kvlab.course.mistakes import likely, returned
-from kvlab.course.pieces import chapters
+from kvlab.course.error_hints import likely, returned
+from kvlab.course.pieces.loader import chapters
 from kvlab.course.runner.silent_mistakes import shared, uncalled
 from kvlab.usercode.files import execute
 

@@ -10,17 +10,18 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from click.testing import CliRunner
 
-from kvlab.cli import keyboard, main
-from kvlab.cli.path.track import ask_once
+from kvlab.cli import main
+from kvlab.cli.path.choose_track import ask_once
+from kvlab.cli.terminal import keyboard
 from kvlab.course import workspace
 from kvlab.course.chapters import chapter
 from kvlab.course.exercises import mydb
-from kvlab.course.packed import unpack
 from kvlab.course.path import FINALE, Step, Stop, Track, track_of
 from kvlab.course.progress import mydb_files, selection
 from kvlab.course.progress.file import done_in
+from kvlab.course.workspace_zip import unpack
 from kvlab.errors import UserError
-from kvlab.lab.path.reader import Reader
+from kvlab.lab.path.progress import Reader
 
 OURS = mydb(1).project.solution_file.read_text()
 WITHOUT_A_LIMIT = """import kvlab

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from kvlab.course.grade.class_list import read_class, read_lists
+from kvlab.grade.roster.class_list import read_class, read_lists
 from tests.helpers.classes import OUT, asked, grade, points, rows
 
 __all__ = ["grade"]  # a fixture

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from kvlab.course import checking, pieces
+from kvlab.course import checking
+from kvlab.course.pieces import loader
 from kvlab.course.runner.debugging import run_here
 from kvlab.course.verdict import Check, CheckOutcome
 from kvlab.course.verdict_text import failure_lines, verdict_lines
@@ -13,7 +14,7 @@ from tests.helpers.pasting import isolated
 
 def graded(tmp_path, number, *changes, only=()):
     """Check our solution, after each (old, new) was replaced in it."""
-    chapter = pieces.chapter(number)
+    chapter = loader.chapter(number)
     text = chapter.file("solution.py").read_text(encoding="utf-8")
     for old, new in changes:
         assert text.count(old) == 1

@@ -15,13 +15,14 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab.cli import main
-from kvlab.course import as_test, pieces, workspace
+from kvlab.course import as_test, workspace
+from kvlab.course.pieces import loader
 from tests.helpers.pasting import isolated
 
 pytestmark = pytest.mark.long
 
 ROOT = Path(__file__).parents[2]
-CHAPTERS = pieces.chapters()
+CHAPTERS = loader.chapters()
 
 
 @pytest.fixture

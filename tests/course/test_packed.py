@@ -9,12 +9,13 @@ import pytest
 from click.testing import CliRunner, Result
 
 from kvlab.cli import main
-from kvlab.course import pieces, workspace
-from kvlab.course.grade.gathering import gather
-from kvlab.course.packed import unpack
+from kvlab.course import workspace
+from kvlab.course.pieces import loader
+from kvlab.course.workspace_zip import unpack
 from kvlab.design.examples import example
+from kvlab.grade.load_class import gather
 
-RING = pieces.chapter(3)
+RING = loader.chapter(3)
 
 
 def make_zip(path: Path, files: dict[str, str]) -> Path:
@@ -42,8 +43,8 @@ def test_init_from_a_zip_adds_your_work_to_a_new_workspace(tmp_path: Path) -> No
     assert mine.done() == {(1, "build"): "", (2, "build"): "", (3, "predict"): "4/5"}
     assert {name: (mine.folder / name).read_text() for name in files} == files
     assert (mine.chapter_folder(RING) / "lesson.md").exists()
-    starter = pieces.chapter(4).starter
-    assert mine.piece(pieces.chapter(4)).read_bytes() == starter.read_bytes()
+    starter = loader.chapter(4).starter
+    assert mine.piece(loader.chapter(4)).read_bytes() == starter.read_bytes()
 
 
 def test_zip_of_a_whole_workspace_brings_your_own_files_and_leaves_new_lessons(tmp_path: Path) -> None:
@@ -115,7 +116,7 @@ def test_workbench_design_and_earlier_version_in_a_download_are_not_graded_unask
     files = {
         "kvlab.txt": "",
         "chapters/03_ring/ring.py": "mine = 1\n",
-        "chapters/03_ring/ring.1.bak": pieces.chapter(3).file("solution.py").read_text(),
+        "chapters/03_ring/ring.1.bak": loader.chapter(3).file("solution.py").read_text(),
         "workbench/abd.py": example("abd").read_text() + "ROOM = 3\n",
     }
     handed_in = [Path(make_zip(tmp_path / "ann.zip", files))]

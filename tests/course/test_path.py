@@ -14,11 +14,11 @@ from kvlab.cli import main
 from kvlab.course import workspace
 from kvlab.course.chapters import chapter, chapters
 from kvlab.course.exercises import case_of
-from kvlab.course.packed import unpack
 from kvlab.course.path import FINALE, Step, Stop, path, way
 from kvlab.course.progress import state
 from kvlab.course.progress.file import done_in
-from kvlab.lab.path.reader import Reader
+from kvlab.course.workspace_zip import unpack
+from kvlab.lab.path.progress import Reader
 from tests.lab.playing import digits
 
 AGAIN = Stop(1, Step.REPAIR, again=True)

@@ -15,15 +15,15 @@ from click.testing import CliRunner, Result
 
 from kvlab.cli import main
 from kvlab.cli.watch import Progress
-from kvlab.course import as_test, packed, workspace
+from kvlab.course import as_test, workspace, workspace_zip
 from kvlab.course.exercises import exercise
-from kvlab.course.grade import one_submission
-from kvlab.course.grade.gathering import gather
 from kvlab.course.runner.grader_process import check_piece
 from kvlab.course.runner.project_grader import grade_project
 from kvlab.course.runner.watcher import PieceWatcher
 from kvlab.design.examples import example
 from kvlab.errors import UserError
+from kvlab.grade import one_submission
+from kvlab.grade.load_class import gather
 from tests.projects.alone import ALONE
 
 RUSH = """
@@ -163,7 +163,7 @@ def test_hints_are_noted_in_a_file_with_a_number(mine: workspace.Workspace) -> N
 def test_a_zip_brings_the_design_along(mine: workspace.Workspace, tmp_path: Path) -> None:
     put("projects/too-big/too_big.py", ALONE)
     made = Path(shutil.make_archive(str(tmp_path / "work"), "zip", mine.folder))
-    assert packed.unpack(made, tmp_path / "new").piece(exercise("too-big")).read_text() == ALONE
+    assert workspace_zip.unpack(made, tmp_path / "new").piece(exercise("too-big")).read_text() == ALONE
 
 
 def test_two_windows_lose_no_note(mine: workspace.Workspace) -> None:
@@ -255,7 +255,7 @@ def test_no_report_has_the_seed_in_the_fuzzers_last_value() -> None:
 
 @pytest.mark.processes
 def test_an_autograder_brings_the_teachers_file(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("kvlab.course.grade.autograder.write_wheel", lambda to: put(f"{to}/k.whl", ""))
+    monkeypatch.setattr("kvlab.grade.autograder.write_wheel", lambda to: put(f"{to}/k.whl", ""))
     assert kvlab("grade --autograder gradescope --project rush.toml").exit_code == 0
     with zipfile.ZipFile("autograder.zip") as made:
         made.extractall("source")

@@ -9,9 +9,9 @@ from random import Random
 
 import pytest
 
-from kvlab.course import pieces
-from kvlab.course.grade.gathering import gather
-from kvlab.course.grade.sheet import as_csv
+from kvlab.course.pieces import loader
+from kvlab.grade.load_class import gather
+from kvlab.grade.spreadsheet import as_csv
 from tests.helpers.classes import OUT, answer, asked, grade, packed, rows
 
 pytestmark = pytest.mark.long
@@ -200,13 +200,13 @@ ALONE = [system for system in PATHS if system not in ("gradescope", "moodle with
 """The systems in which each student has files of their own."""
 AT = datetime(2026, 9, 30, 15, 40)
 SHAPES = ("{0.name}/ring.py", "{0.last}_{0.first}.py", "ring - {0.name}.py", "hw3_{0.registry}/kv/ring.py")
-RING = "".join(f"def {name}(): ...\n" for name in sorted(pieces.chapter(3).asked))
+RING = "".join(f"def {name}(): ...\n" for name in sorted(loader.chapter(3).asked))
 
 
 def work_of(system, one, random):
     """Return some pieces, also starters and that of the optional chapter."""
     path, files = PATHS[system](one, AT, "Lab"), {}
-    for chapter in map(pieces.chapter, [3, *random.sample([1, 2, 10], random.randint(0, 3))]):
+    for chapter in map(loader.chapter, [3, *random.sample([1, 2, 10], random.randint(0, 3))]):
         is_begun = chapter.number == 3 or random.random() < 0.5
         text = f"a = {one.number} #{random.randint(1, 9)}" if is_begun else chapter.starter.read_text("utf-8")
         files[path.replace("ring.py", chapter.piece)] = text

@@ -9,8 +9,8 @@ from kvlab.course.breaking import Became, try_to_break
 from kvlab.course.breaking.rules import is_kept
 from kvlab.course.chapters import Break, chapters
 from kvlab.errors import UserError
-from kvlab.script.rehearsal import rehearsed
 from kvlab.script.run import config_of
+from kvlab.script.validate import rehearsed
 from kvlab.web.run import play
 from kvlab.world.sim import SimWorld
 

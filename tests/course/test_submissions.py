@@ -17,22 +17,23 @@ from typing import Any
 import msgspec
 import pytest
 
-from kvlab.course import pieces
-from kvlab.course.grade import archives, batch
-from kvlab.course.grade.class_list import read_class
-from kvlab.course.grade.gathering import gather
-from kvlab.course.grade.names import Student
-from kvlab.course.grade.submissions import Submission
+from kvlab.course.pieces import loader
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
 from kvlab.errors import KvlabError, UserError
+from kvlab.grade import batch
+from kvlab.grade.load_class import gather
+from kvlab.grade.roster.class_list import read_class
+from kvlab.grade.roster.lookup import Student
+from kvlab.grade.submissions import Submission
+from kvlab.grade.uploads import archives
 from tests.helpers.classes import checked, grade, packed, rows
 
 __all__ = ["grade"]  # a fixture
 
-STORE, CAP = pieces.chapter(1), pieces.chapter(2)
-CHAPTERS = list(pieces.chapters().values())
+STORE, CAP = loader.chapter(1), loader.chapter(2)
+CHAPTERS = list(loader.chapters().values())
 SOLUTION = STORE.file("solution.py").read_text(encoding="utf-8")
-RING = pieces.chapter(3).file("solution.py").read_text(encoding="utf-8")
+RING = loader.chapter(3).file("solution.py").read_text(encoding="utf-8")
 
 
 def work(name: str) -> str:
@@ -848,7 +849,7 @@ def test_a_failure_of_the_grader_is_never_a_grade(
 ) -> None:
     """The student needs a person, and the others get their grades."""
 
-    def check_piece(chapter: pieces.Chapter, piece: Path, **_: object) -> PieceVerdict:
+    def check_piece(chapter: loader.Chapter, piece: Path, **_: object) -> PieceVerdict:
         return broken(piece, kind) if b"bug" in piece.read_bytes() else checked(chapter, piece)
 
     monkeypatch.setattr(batch, "check_piece", check_piece)

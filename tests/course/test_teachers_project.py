@@ -15,10 +15,10 @@ from click.testing import CliRunner, Result
 from kvlab.cli import check, main
 from kvlab.course import workspace
 from kvlab.course.exercises import exercise, unchecked
-from kvlab.course.grade import batch
-from kvlab.course.grade.gathering import gather
 from kvlab.course.projects import handouts
 from kvlab.design.examples import example
+from kvlab.grade import batch
+from kvlab.grade.load_class import gather
 from tests.helpers.classes import said
 
 pytestmark = pytest.mark.long

@@ -18,8 +18,8 @@ from kvlab.course import paste, workspace
 from kvlab.course.chapters import chapter
 from kvlab.course.path import Step, Stop
 from kvlab.course.progress import state
-from kvlab.lab.book.folder import make_or_use
-from kvlab.lab.path.reader import Reader
+from kvlab.lab.book.pages.folder import make_or_use
+from kvlab.lab.path.progress import Reader
 from tests.lab.playing import digits
 
 WIN = "kill n1\n"

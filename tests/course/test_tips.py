@@ -5,9 +5,9 @@ import re
 import pytest
 
 from kvlab.course.chapters import chapter, chapters
-from kvlab.course.mistakes import of_another_kind
+from kvlab.course.error_hints import of_another_kind
+from kvlab.course.pieces.fallbacks import unwritten
 from kvlab.course.runner.grader import PieceRun
-from kvlab.course.unwritten import unwritten
 from tests.helpers.pasting import isolated
 
 pytestmark = pytest.mark.long

@@ -6,16 +6,16 @@ from pathlib import Path
 
 import pytest
 
-from kvlab.course import pieces
 from kvlab.course.exercises import unchecked
-from kvlab.course.grade import batch
+from kvlab.course.pieces import loader
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
+from kvlab.grade import batch
 from tests.helpers.classes import OUT, grade, said
 
 __all__ = ["grade"]  # a fixture
 
 
-def checked(chapter: pieces.Chapter, piece: Path, **_: object) -> PieceVerdict:
+def checked(chapter: loader.Chapter, piece: Path, **_: object) -> PieceVerdict:
     """Stand in for two checks: the piece says what became of each."""
     if (text := piece.read_text()) == "broken":
         return unchecked(chapter, piece, 1, Failure(got="SyntaxError"))

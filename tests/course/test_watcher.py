@@ -7,13 +7,14 @@ import shutil
 import psutil
 import pytest
 
-from kvlab.course import pieces, workspace
+from kvlab.course import workspace
+from kvlab.course.pieces import loader
 from kvlab.course.runner import grader_process, watcher
 from kvlab.course.runner.watcher import PieceWatcher
 
 pytestmark = pytest.mark.processes
 
-PLACEMENT = pieces.chapter(4)
+PLACEMENT = loader.chapter(4)
 
 
 @pytest.fixture

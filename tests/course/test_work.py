@@ -8,7 +8,7 @@ import pytest
 
 from kvlab.course.checking import Wrong, watch
 from kvlab.course.compare import agree, for_sequences
-from kvlab.course.work import Key, work
+from kvlab.course.complexity import Key, work
 from kvlab.errors import ItemTooLarge
 from kvlab.usercode.guard import Guard
 

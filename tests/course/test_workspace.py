@@ -16,12 +16,13 @@ from click.testing import CliRunner, Result
 
 from kvlab.cli import main
 from kvlab.cli.watch import Progress
-from kvlab.course import pieces, workspace
+from kvlab.course import workspace
 from kvlab.course.path import TRACK, Step, Stop, Track, way
+from kvlab.course.pieces import loader
 from kvlab.course.progress import selection
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
 
-STORE = pieces.chapter(1)
+STORE = loader.chapter(1)
 REFERENCE = STORE.file("solution.py")
 
 
@@ -113,7 +114,7 @@ def test_check_saves_what_passes_and_goes_on_to_the_next_chapter(mine: workspace
 @pytest.mark.processes
 def test_check_goes_on_with_the_piece_that_was_saved_last(mine: workspace.Workspace) -> None:
     mine.choose_track(Track.PIECES)
-    ring = pieces.chapter(3)
+    ring = loader.chapter(3)
     assert "chapter 1: " in kvlab("check").output
     mine.piece(ring).write_text(ring.starter.read_text() + "\n")
     assert "chapter 3: " in kvlab("check").output
@@ -144,7 +145,7 @@ def test_init_names_the_python_that_has_kvlab(tmp_path: Path, monkeypatch: pytes
 
 @pytest.mark.processes
 def test_failing_cluster_is_saved_as_a_scenario(mine: workspace.Workspace) -> None:
-    of = pieces.chapter(5)
+    of = loader.chapter(5)
     text = of.file("solution.py").read_text(encoding="utf-8")
     mine.piece(of).write_text(text.replace('        raise too_few("the write", tally)', "        return"))
     done = kvlab("check", "5")
@@ -245,14 +246,14 @@ def test_progress_draws_the_store_and_marks_your_parts(mine: workspace.Workspace
     mine.choose_track(Track.PIECES)
     assert "0 of 8 are yours" in kvlab("progress").output
     for number in (1, 3):
-        of = pieces.chapter(number)
+        of = loader.chapter(number)
         shutil.copyfile(of.file("solution.py"), mine.piece(of))
     mine.note(1, "build")
     mine.note(9, "build")  # its file is a starter again
     shown = kvlab("progress").output
     assert "1 of 8 are yours" in shown
     assert re.findall(r"\[ +(\w+) +\]", shown) == ["store"]
-    assert all(of.module in shown for of in pieces.chapters().values() if of.runs_in(9))
+    assert all(of.module in shown for of in loader.chapters().values() if of.runs_in(9))
 
 
 def test_progress_tells_a_piece_that_is_begun_from_a_starter(mine):
@@ -351,7 +352,7 @@ def test_break_finds_the_broken_promise_or_says_why_not(mine: workspace.Workspac
     assert "Not broken: in this run, the store keeps its promise (linearizable)." in held
     assert re.search(r"What happened:\n  0 to \d+ ms  put cart:42 milk via n2  ok\n", held)
     assert "All commands: kvlab run --help" in held
-    of = pieces.chapter(5)
+    of = loader.chapter(5)
     done = kvlab("break", "5", str(of.file("break_solution.scenario")))
     assert done.exit_code == 0
     assert "linearizable is broken" in done.output
@@ -415,7 +416,7 @@ def test_first_screen_says_that_no_check_passes_yet() -> None:
     [([1], "Your code for chapter 1 passes."), ([1, 3], "Your code for chapters 1 and 3 passes.")],
 )
 def test_first_screen_of_a_later_chapter_says_what_is_done(done: list[int], said: str) -> None:
-    now = msgspec.structs.replace(stand(CheckOutcome.TO_DO), chapter=pieces.chapter(2), done=done)
+    now = msgspec.structs.replace(stand(CheckOutcome.TO_DO), chapter=loader.chapter(2), done=done)
     assert " ".join(line for line, _ in now.screen(Path("cap.py"))[1:]).startswith(said)
 
 

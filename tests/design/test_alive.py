@@ -3,7 +3,7 @@
 import pytest
 
 import kvlab
-from kvlab.design.declaring import declared
+from kvlab.design.loader import declared
 from kvlab.fuzz.search import hurried
 from kvlab.usercode.files import PieceError
 

@@ -14,9 +14,9 @@ import pytest
 from kvlab.config import ClusterConfig
 from kvlab.copies import Context, Dot
 from kvlab.core.contexts import context_in, context_of
-from kvlab.design import packing
-from kvlab.design.contexts.sealing import opened, sealed
-from kvlab.design.declaring import declared
+from kvlab.design.contexts.encoding import opened, sealed
+from kvlab.design.disk import serialize
+from kvlab.design.loader import declared
 from kvlab.errors import BadContext
 from kvlab.usercode.files import execute
 from kvlab.world.sim import SimWorld
@@ -55,7 +55,7 @@ def file(tmp_path_factory):
 
 @pytest.fixture
 def packer(file):
-    (made := packing.Packer()).use(execute(file, packing.MODULE))
+    (made := serialize.Packer()).use(execute(file, serialize.MODULE))
     return made
 
 
@@ -75,7 +75,7 @@ def forged(data):
 class Call:
     """Is packed as a call. `more` is what `__reduce__` can add: a state, items, and so on."""
 
-    __module__ = packing.MODULE
+    __module__ = serialize.MODULE
 
     def __init__(self, function, *arguments, more=()):
         self.reduced = function, arguments, *more
@@ -151,7 +151,7 @@ def test_context_of_one_node_works_at_another_and_so_does_the_next_one(world, ke
     ],
 )
 def test_context_that_is_more_than_data_is_refused_before_any_call(packer, value):
-    vars(packer.module).update(Call=Call, packing=packing)
+    vars(packer.module).update(Call=Call, packing=serialize)
     context = sealed(eval(value, vars(packer.module)), b"k", packer)
     with pytest.raises(BadContext, match="Nothing was written"):
         opened(context, b"k", packer)
@@ -185,7 +185,7 @@ def test_bytes_that_no_node_writes_are_refused(packer, data):
 
 
 def test_each_use_of_a_shared_part_counts_toward_the_size(packer, monkeypatch):
-    monkeypatch.setattr("kvlab.design.contexts.checking.PARTS_MAX", 100)
+    monkeypatch.setattr("kvlab.design.contexts.validate.PARTS_MAX", 100)
     assert opened(sealed([0] * 99, b"k", packer), b"k", packer) == [0] * 99
     doubled = reduce(lambda inner, _: (inner, inner), range(7), 1)
     (copies_itself := [0] * 20).extend(Call(tuple, copies_itself) for _ in range(5))

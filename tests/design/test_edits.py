@@ -10,7 +10,7 @@ import redis
 
 import kvlab
 from kvlab.config import ClusterConfig
-from kvlab.design.declaring import declared
+from kvlab.design.loader import declared
 from kvlab.trace.recording import Recorder
 from kvlab.world.process.supervisor import ProcessWorld
 from kvlab.world.sim import MemoryDisk, SimWorld

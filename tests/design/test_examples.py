@@ -10,9 +10,9 @@ from click.testing import CliRunner
 import kvlab
 from kvlab.cli import main
 from kvlab.course.projects.project import OURS, find
-from kvlab.design.declaring import declared
+from kvlab.design.class_checks import DECLARED
 from kvlab.design.examples import EXAMPLES, example
-from kvlab.design.inspecting import DECLARED
+from kvlab.design.loader import declared
 from kvlab.fuzz.search import hurried, search
 from kvlab.promises import Fault
 

@@ -2,8 +2,8 @@
 
 import pytest
 
-from kvlab.design.packing import Packer
-from kvlab.design.rows import HELD_MANY, SLOW_SAVES
+from kvlab.design.disk.dirty_rows import HELD_MANY, SLOW_SAVES
+from kvlab.design.disk.serialize import Packer
 
 ENTRY = """
 import dataclasses

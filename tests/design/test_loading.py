@@ -8,7 +8,7 @@ import pytest
 
 import kvlab
 from kvlab.design import examples
-from kvlab.design.declaring import declared
+from kvlab.design.loader import declared
 from kvlab.promises import Fault
 from kvlab.usercode.files import PieceError, execute
 

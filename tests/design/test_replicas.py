@@ -3,7 +3,7 @@
 import pytest
 
 import kvlab
-from kvlab.design.declaring import declared
+from kvlab.design.loader import declared
 from kvlab.facts.copies import copies_of
 from kvlab.facts.servers import servers_of
 from kvlab.trace.model import Model, summary_events

@@ -7,7 +7,7 @@ import pytest
 
 import kvlab
 from kvlab.config import ClusterConfig
-from kvlab.design.declaring import declared
+from kvlab.design.loader import declared
 from kvlab.world.sim import MemoryDisk, SimWorld
 
 TOP = """

@@ -6,7 +6,7 @@ from types import SimpleNamespace
 import pytest
 
 import kvlab
-from kvlab.design.packing import MODULE, Packer
+from kvlab.design.disk.serialize import MODULE, Packer
 
 TOP = "import dataclasses\n\n@dataclasses.dataclass\nclass Box:\n    n: int = 0\n"
 TOP += """

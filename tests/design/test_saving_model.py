@@ -124,13 +124,13 @@ REFUSED = one_of(
 NAMES = {"__name__": __name__}
 exec(CLASSES, NAMES)
 SAVING = (
-    "kvlab.design.saving",
-    "kvlab.design.rows",
-    "kvlab.design.parts",
-    "kvlab.design.packing",
-    "kvlab.design.alarms",
-    "kvlab.design.classes",
-    "kvlab.design.fields",
+    "kvlab.design.disk.containers",
+    "kvlab.design.disk.dirty_rows",
+    "kvlab.design.disk.aliases",
+    "kvlab.design.disk.serialize",
+    "kvlab.design.disk.write_barrier",
+    "kvlab.design.disk.object_layout",
+    "kvlab.design.disk.schema",
     "kvlab.core.store",
 )
 

@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 import kvlab
-from kvlab.script.rehearsal import read_scenario
 from kvlab.script.run import config_of, run_scenario
+from kvlab.script.validate import read_scenario
 from kvlab.world.sim import SimWorld
 
 PLANS = sorted(Path(__file__).parents[2].glob("bench/plans/*-short.scenario"))

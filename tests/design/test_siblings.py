@@ -4,9 +4,9 @@ import pytest
 
 import kvlab
 from kvlab.copies import NOTHING, Actor, Context
-from kvlab.design.contexts.sealing import opened, sealed
-from kvlab.design.declaring import declared
-from kvlab.design.packing import Packer
+from kvlab.design.contexts.encoding import opened, sealed
+from kvlab.design.disk.serialize import Packer
+from kvlab.design.loader import declared
 from kvlab.errors import BadContext
 from kvlab.facts.copies import copies_of
 from kvlab.lab.sentences.comparison import verdict

@@ -9,7 +9,7 @@ from itertools import count
 
 import pytest
 
-from kvlab.design.packing import MODULE, Packer
+from kvlab.design.disk.serialize import MODULE, Packer
 from kvlab.usercode.files import PieceFailed
 from kvlab.usercode.guard import TICKS_MAX, Endless, Guard, line_now
 

@@ -1,8 +1,8 @@
 """A guess about your code reaches you wherever the design runs, and never keeps it from running."""
 
-from kvlab.course.projects.judging import run_checks
 from kvlab.course.projects.project import find
-from kvlab.lab.design import hunt
+from kvlab.course.projects.run_checks import run_checks
+from kvlab.lab.design import background_fuzz
 from kvlab.web.workbench import Workbench
 
 DOUBTFUL = "async def Run(self):\n    pass"
@@ -10,7 +10,7 @@ WARNING = "mine.py, line 12: nothing uses `Run`. Did you mean `run`?"
 
 
 def test_the_lab_says_a_warning_before_what_the_fuzzer_found(design):
-    found = next(filter(None, hunt.searching(design(DOUBTFUL))))
+    found = next(filter(None, background_fuzz.searching(design(DOUBTFUL))))
     assert found.kind == "failure"
     assert found.sentence.startswith(f"Warning: {WARNING} {found.why.headline}")
 

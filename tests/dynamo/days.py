@@ -1,8 +1,8 @@
 """Run a bad day of the lesson on a design."""
 
 from kvlab.design.examples import day_text
-from kvlab.script.rehearsal import rehearsed
 from kvlab.script.run import config_of, run_scenario
+from kvlab.script.validate import rehearsed
 from kvlab.world.sim import SimWorld
 
 

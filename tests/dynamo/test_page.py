@@ -7,14 +7,14 @@ from itertools import islice, pairwise
 import pytest
 
 import kvlab
-from kvlab.design.declaring import declared
 from kvlab.design.examples import example
-from kvlab.fuzz.hunting import hunt
+from kvlab.design.loader import declared
+from kvlab.explain.explanation import ROWS
 from kvlab.fuzz.judge import Kind
+from kvlab.fuzz.pipeline import hunt
 from kvlab.fuzz.search import RUNS_WITH_MORE, hurried, search
 from kvlab.promises import LOST, SAME, SIBLINGS
 from kvlab.script.commands import Get, Put
-from kvlab.why.explanation import ROWS
 from tests.dynamo.days import failure_of
 from tests.dynamo.mistakes import MISTAKES
 from tests.helpers.sweeping import FIRST, each_seed

@@ -7,8 +7,8 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab.cli import main
-from kvlab.design.declaring import WARNINGS, declared
 from kvlab.design.examples import AFTER_CHAPTER, DAYS, STEPS, example
+from kvlab.design.loader import WARNINGS, declared
 from kvlab.fuzz.search import hurried, search
 from tests.dynamo.days import failure_of
 from tests.helpers.sweeping import each_seed

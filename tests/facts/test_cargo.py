@@ -3,7 +3,7 @@
 import pytest
 from msgspec.structs import replace
 
-from kvlab.facts.cargo import STORING_MS, Cargo, Deliveries, cargo_of
+from kvlab.facts.payloads import STORING_MS, Cargo, Deliveries, cargo_of
 from kvlab.trace import events as e
 from kvlab.trace.model import IN_FLIGHT_MAX
 

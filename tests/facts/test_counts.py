@@ -4,8 +4,8 @@ from pathlib import Path
 
 import pytest
 
-from kvlab.design.declaring import declared
-from kvlab.facts.counts import answers_needed, copies_of_entry, count_of, votes_for
+from kvlab.design.loader import declared
+from kvlab.facts.quorum_counts import answers_needed, copies_of_entry, count_of, votes_for
 from kvlab.trace import events as e
 from tests.facts.events import MILK, OP, asks, begins, model_of, stores
 

@@ -4,8 +4,8 @@ import pytest
 
 from kvlab import messages
 from kvlab.facts.message_words import asks_for, with_type
-from kvlab.script.rehearsal import rehearsed
 from kvlab.script.run import config_of, run_scenario
+from kvlab.script.validate import rehearsed
 from kvlab.trace.events import Hinted, RaftMessage, Sent
 from kvlab.trace.model import Model
 from kvlab.world.raft_messages import RAFT_KINDS

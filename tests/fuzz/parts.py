@@ -5,14 +5,14 @@ from __future__ import annotations
 from random import Random
 from textwrap import dedent, indent
 
-from kvlab.design.declaring import declared
-from kvlab.fuzz.attack.audit import Audit
+from kvlab.design.loader import declared
 from kvlab.fuzz.attack.clients import Clients
 from kvlab.fuzz.attack.faults import LiveFaults
+from kvlab.fuzz.attack.instrumentation import Spy
 from kvlab.fuzz.attack.options import Habits, Options
-from kvlab.fuzz.attack.reactions import Reactions
-from kvlab.fuzz.attack.spy import Spy
+from kvlab.fuzz.attack.targeted_reads import Audit
 from kvlab.fuzz.attack.timeline import Timeline, sleep
+from kvlab.fuzz.attack.triggered_faults import Reactions
 from kvlab.fuzz.plan import empty_plan
 from kvlab.fuzz.search import hurried, sized
 from kvlab.promises import Fault

@@ -2,10 +2,10 @@
 
 from pathlib import Path
 
-from kvlab.design.declaring import declared
+from kvlab.design.loader import declared
 from kvlab.fuzz.search import hurried, search
-from kvlab.script.rehearsal import rehearsed
 from kvlab.script.run import run_scenario
+from kvlab.script.validate import rehearsed
 from kvlab.world.sim import SimWorld
 
 REAL = Path(__file__).parents[1] / "real_bugs"

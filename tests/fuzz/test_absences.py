@@ -5,10 +5,10 @@ from random import Random
 import pytest
 
 from kvlab import stages
-from kvlab.fuzz.attack.absences import READ_ROUNDS, READS_MAX, Absences
-from kvlab.fuzz.attack.numbers import counts_of, waits_of
+from kvlab.fuzz.attack.design_constants import counts_of, waits_of
+from kvlab.fuzz.attack.long_outages import READ_ROUNDS, READS_MAX, Absences
 from kvlab.fuzz.attack.options import OUTAGES, Habits, Options, Outage
-from kvlab.fuzz.attack.schedule import (
+from kvlab.fuzz.attack.outage_schedule import (
     CHEAP_KEYS_MAX,
     MOST_WORK,
     NOTICE_MS_MAX,

@@ -9,12 +9,12 @@ from itertools import islice
 
 import pytest
 
-from kvlab.design.declaring import declared
 from kvlab.design.examples import example
+from kvlab.design.loader import declared
 from kvlab.fuzz import adversary
-from kvlab.fuzz.attack.numbers import timers_of
-from kvlab.fuzz.hunting import hunt
+from kvlab.fuzz.attack.design_constants import timers_of
 from kvlab.fuzz.judge import Judged, Kind, judge
+from kvlab.fuzz.pipeline import hunt
 from kvlab.fuzz.plan import calm_plan
 from kvlab.fuzz.search import hurried, played, search, sized
 from kvlab.script.commands import Cut, Get, Hold, Kill, Partition, Put
@@ -143,7 +143,7 @@ def test_a_seed_has_the_same_runs_in_each_python():
     """Or a project's grade would depend on more than its seed."""
     code = (
         "import sys; from itertools import islice; from kvlab.fuzz.search import *\n"
-        "from kvlab.design.declaring import declared\n"
+        "from kvlab.design.loader import declared\n"
         "for run in islice(search(hurried(declared(sys.argv[1])), [3]), 8): print(run.plan.text())"
     )
     command = [sys.executable, "-c", code, str(REAL / "right" / "vr.py")]

@@ -2,9 +2,9 @@
 
 import pytest
 
-from kvlab.fuzz.attack.audit import LOOKS
 from kvlab.fuzz.attack.clients import SPAN_MS_MAX
 from kvlab.fuzz.attack.options import Outage
+from kvlab.fuzz.attack.targeted_reads import LOOKS
 from kvlab.fuzz.attack.workload import Workload
 from kvlab.fuzz.plan import PATIENCE_MS
 from kvlab.script.commands import Get, Partition, Put

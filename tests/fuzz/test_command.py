@@ -12,7 +12,7 @@ from click.testing import CliRunner, Result
 from kvlab.cli import main
 from kvlab.course.chapters import chapter
 from kvlab.design.examples import example
-from kvlab.fuzz.tally import FuzzTally
+from kvlab.fuzz.statistics import FuzzTally
 
 
 @pytest.fixture(autouse=True)

@@ -4,8 +4,8 @@ from contextlib import contextmanager
 
 import pytest
 
-from kvlab.fuzz.hunting import hunt
 from kvlab.fuzz.judge import Judged, Kind, judge
+from kvlab.fuzz.pipeline import hunt
 from kvlab.fuzz.plan import calm_plan
 from tests.fuzz.parts import ALONE, plan_for
 

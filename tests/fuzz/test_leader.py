@@ -9,10 +9,11 @@ import sys
 import pytest
 from msgspec.structs import replace
 
-from kvlab.check import linear
-from kvlab.check.claims import Fault, held_to
-from kvlab.course import pieces, workspace
-from kvlab.fuzz.episodes import FORGETTING
+from kvlab.check import linearizability
+from kvlab.check.promises import Fault, held_to
+from kvlab.course import workspace
+from kvlab.course.pieces import loader
+from kvlab.fuzz.fault_episodes import FORGETTING
 from kvlab.fuzz.judge import Kind, judge
 from kvlab.fuzz.plan import plan
 from kvlab.fuzz.report import rows_of
@@ -41,14 +42,14 @@ def test_a_planting_that_crashes_does_not_count_as_found() -> None:
 
 @pytest.mark.parametrize("nodes", [3, 4, 5])
 def test_the_order_of_the_log_explains_a_run_without_a_search(nodes, monkeypatch) -> None:
-    monkeypatch.delattr(linear, "by_glance")
+    monkeypatch.delattr(linearizability, "by_glance")
     assert judge(plan(replace(HURRIED, nodes=nodes), 5)).kind is Kind.HOLDS
 
 
 @pytest.mark.processes
 def test_it_runs_the_readers_store_and_rules_in_a_process_that_has_imported_nothing(tmp_path) -> None:
     mine = workspace.begin(tmp_path / "kv")
-    for chapter in (pieces.chapter(1), pieces.chapter(10)):
+    for chapter in (loader.chapter(1), loader.chapter(10)):
         shutil.copyfile(chapter.file("solution.py"), mine.piece(chapter))
         mine.note(chapter.number, "build")
     command = [sys.executable, "-m", "kvlab", "fuzz", "10", "--mine", "--seeds", "1"]

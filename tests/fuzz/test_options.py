@@ -5,7 +5,7 @@ from random import Random
 import pytest
 
 from kvlab.fuzz.attack.options import EXTRAS, OUTAGES, Ending, Extra, Habits, Options, Outage, draw
-from kvlab.fuzz.episodes import FORGETTING
+from kvlab.fuzz.fault_episodes import FORGETTING
 from kvlab.fuzz.plan import PATIENCE_MS
 from kvlab.promises import Fault
 

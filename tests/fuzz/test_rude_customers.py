@@ -6,10 +6,10 @@ from textwrap import dedent, indent
 import pytest
 
 from kvlab import stages
-from kvlab.design.declaring import declared
+from kvlab.design.loader import declared
 from kvlab.fuzz.judge import Kind, judge
 from kvlab.fuzz.search import hurried, search
-from kvlab.fuzz.tally import FuzzTally
+from kvlab.fuzz.statistics import FuzzTally
 from tests.fuzz.searching import REAL, SOLO, first_failure, history_of, written
 
 OUTBOX = """import kvlab

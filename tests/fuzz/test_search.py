@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 from kvlab import scorecard
 from kvlab.cli.fuzz import fuzz_command
-from kvlab.design.declaring import declared
+from kvlab.design.loader import declared
 from kvlab.fuzz.judge import Judged, Kind, judge
 from kvlab.fuzz.plan import plan
 from kvlab.fuzz.report import counterexample, diagram
@@ -21,8 +21,8 @@ from kvlab.fuzz.search import hurried, search
 from kvlab.fuzz.shrink import shrink
 from kvlab.promises import Fault
 from kvlab.script.commands import Delete, Hold, Put
-from kvlab.script.rehearsal import read_scenario, rehearsed
 from kvlab.script.run import run_scenario
+from kvlab.script.validate import read_scenario, rehearsed
 from kvlab.trace import events
 from kvlab.world.sim import SimWorld
 from tests.fuzz.searching import SOLO

@@ -7,12 +7,12 @@ from itertools import count
 import pytest
 from msgspec.structs import replace
 
-from kvlab.fuzz import ddmin, guesses
-from kvlab.fuzz.attempts import GIVING_UP_WORK, Attempts, attempt
-from kvlab.fuzz.episodes import Episode
-from kvlab.fuzz.hunting import hunt
+from kvlab.fuzz import ddmin, shrink_guided
+from kvlab.fuzz.fault_episodes import Episode
 from kvlab.fuzz.judge import Kind, judge
+from kvlab.fuzz.pipeline import hunt
 from kvlab.fuzz.shrink import BLIND_SHARE, shrink
+from kvlab.fuzz.shrink_budget import GIVING_UP_WORK, Attempts, attempt
 from kvlab.promises import LINEAR, SAME, Fault
 from kvlab.script.parse import parse_line
 from kvlab.world.sim import SimWorld
@@ -90,16 +90,16 @@ def test_a_bug_that_needs_nine_keys_keeps_nine_and_the_read_that_fails(run):
 
 
 def test_only_the_keys_of_the_witness_stay(run):
-    assert after(guesses.fewer_keys, run(ALONE, STALE + writes(9)), work=1).operations == parsed(STALE)
+    assert after(shrink_guided.fewer_keys, run(ALONE, STALE + writes(9)), work=1).operations == parsed(STALE)
 
 
 def test_of_other_keys_that_are_needed_only_the_first_writes_stay(run):
     bad = run(FULL, ["at 1ms get k3 via n1 as r1", *writes(30)], ending=reads("k0"))
-    assert after(guesses.fewer_keys, bad).operations == parsed(writes(9))
+    assert after(shrink_guided.fewer_keys, bad).operations == parsed(writes(9))
 
 
 def test_a_run_and_its_faults_end_with_the_witness(run):
-    plan = after(guesses.to_the_witness, run("", STALE + writes(3), CUT))
+    plan = after(shrink_guided.to_the_witness, run("", STALE + writes(3), CUT))
     assert plan.operations == parsed(STALE)
     assert 100 < plan.fault_lines[-1].ms < 110
 
@@ -115,7 +115,7 @@ def test_without_faults_the_operations_may_take_turns(run):
     slow = "async def put(self, key, value): await self.sleep(20); await super().put(key, value)"
     together = [*writes(2), "at 215ms get k1 via n1 as r1"]
     bad = run(f"    {slow}{NO_REPEATS}", STALE + together, CUT)
-    assert after(guesses.without_faults, bad).episodes == ()
+    assert after(shrink_guided.without_faults, bad).episodes == ()
 
 
 def test_a_fault_that_only_chose_the_leader_goes_and_the_nodes_swap_roles(run):
@@ -132,7 +132,7 @@ def test_a_fault_that_only_chose_the_leader_goes_and_the_nodes_swap_roles(run):
             return "wrong" if self.me == self.leader else None
     """
     skew = (Fault.SKEW, "at 950ms skew n2 +5s")
-    plan = after(guesses.later_start, run(follows, ["at 1s get a via n2 as r1"], CUT, skew))
+    plan = after(shrink_guided.later_start, run(follows, ["at 1s get a via n2 as r1"], CUT, skew))
     assert (*plan.fault_lines, *plan.operations) == parsed(
         ["at 950ms skew n1 +5s", "at 1s get a via n1 as r1"]
     )
@@ -142,18 +142,20 @@ def test_a_hold_that_caught_nothing_goes(run):
     busy = (Fault.DELAY, "at 1ms hold keep as h1", "at 200ms release h1")
     idle = (Fault.DELAY, "at 50ms hold keep as h2", "at 60ms release h2")
     bad = run("", STALE, busy, idle, ending=reads("a"))
-    plan = after(lambda plan, tries: guesses.without_idle_holds(ddmin.one_check(plan, tries), tries), bad)
+    plan = after(
+        lambda plan, tries: shrink_guided.without_idle_holds(ddmin.one_check(plan, tries), tries), bad
+    )
     assert plan.episodes == bad.plan.episodes[:1]
 
 
 def test_a_kind_of_fault_goes_at_once(run):
     skews = [(Fault.SKEW, f"at 1ms skew {node} +5s") for node in ("n1", "n2")]
-    assert after(guesses.fewer_kinds, run("", STALE, *skews, CUT), work=1).faults == (Fault.PARTITION,)
+    assert after(shrink_guided.fewer_kinds, run("", STALE, *skews, CUT), work=1).faults == (Fault.PARTITION,)
 
 
 @pytest.mark.parametrize(("check", "lines"), [(LINEAR, 3), (SAME, 4)])
 def test_a_heal_goes_only_if_the_promise_holds_without_it_and_a_restart_stays(run, check, lines):
-    assert len(after(guesses.fewer_heals, run("", STALE, CUT, DOWN, check=check)).fault_lines) == lines
+    assert len(after(shrink_guided.fewer_heals, run("", STALE, CUT, DOWN, check=check)).fault_lines) == lines
 
 
 @pytest.mark.parametrize(("method", "read_ms"), [(ALONE, 1010), (FORGETS, 37_510)], ids=["idle", "timer"])
@@ -185,12 +187,12 @@ def test_a_slow_machine_gets_the_same_result(run, monkeypatch):
 
 
 def test_even_unlimited_work_ends_after_a_number_of_runs(run, monkeypatch):
-    monkeypatch.setattr("kvlab.fuzz.attempts.RUNS_MAX", 1)
+    monkeypatch.setattr("kvlab.fuzz.shrink_budget.RUNS_MAX", 1)
     bad = run(ALONE, STALE + writes(3))
     assert after(ddmin.minimal, bad) == bad.plan
 
 
 def test_a_checker_that_gives_up_counts_as_much_work(run, monkeypatch):
     undecided = replace(run("", STALE), kind=Kind.UNDECIDED)
-    monkeypatch.setattr("kvlab.fuzz.attempts.judge", lambda *_, **__: undecided)
+    monkeypatch.setattr("kvlab.fuzz.shrink_budget.judge", lambda *_, **__: undecided)
     assert attempt(undecided.plan, SimWorld).work > GIVING_UP_WORK

@@ -3,8 +3,8 @@
 import pytest
 
 from kvlab import stages
-from kvlab.fuzz.attack.numbers import timers_of
-from kvlab.fuzz.attack.spy import Signal, Verb
+from kvlab.fuzz.attack.design_constants import timers_of
+from kvlab.fuzz.attack.instrumentation import Signal, Verb
 from kvlab.script.commands import Delete, Get, Kill, Put, Restart
 from kvlab.script.noderef import NodeName
 from tests.fuzz.parts import ALONE, BEATS, DELETES, plan_for

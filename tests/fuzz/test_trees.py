@@ -9,7 +9,7 @@ from click.testing import CliRunner
 from msgspec.structs import replace
 
 from kvlab.cli.fuzz import fuzz_command
-from kvlab.course import pieces
+from kvlab.course.pieces import loader
 from kvlab.fuzz.judge import Judged, Kind, judge
 from kvlab.fuzz.plan import plan
 from kvlab.fuzz.report import counterexample
@@ -17,7 +17,7 @@ from kvlab.fuzz.search import hurried
 from kvlab.fuzz.shrink import shrink
 from tests.helpers.wrong import wrong_answer
 
-CHAPTERS = pieces.chapters()
+CHAPTERS = loader.chapters()
 DRILLED = plan(hurried(9), 6)
 ONLY_THE_DRILL = replace(DRILLED, operations=(), episodes=(), settle_ms=1500)
 
@@ -25,7 +25,7 @@ ONLY_THE_DRILL = replace(DRILLED, operations=(), episodes=(), settle_ms=1500)
 def drilled(name: str, folder: Path) -> Judged:
     piece = folder / "merkle.py"
     piece.write_text(wrong_answer(CHAPTERS[9], name))
-    return judge(replace(ONLY_THE_DRILL, own_code=pieces.own_code(9, piece)))
+    return judge(replace(ONLY_THE_DRILL, own_code=loader.own_code(9, piece)))
 
 
 @pytest.mark.long
@@ -33,7 +33,7 @@ def test_kvlabs_trees_are_exact_and_so_are_those_of_all_solutions_together() -> 
     solutions = {number: CHAPTERS[number].file("solution.py") for number in (1, *range(3, 10))}
     assert DRILLED.ending
     assert judge(ONLY_THE_DRILL).kind is Kind.HOLDS
-    assert judge(replace(ONLY_THE_DRILL, own_code=pieces.all_own_code(9, solutions))).kind is Kind.HOLDS
+    assert judge(replace(ONLY_THE_DRILL, own_code=loader.all_own_code(9, solutions))).kind is Kind.HOLDS
 
 
 @pytest.mark.long

@@ -4,7 +4,7 @@ from functools import cache
 
 from kvlab.course.chapters import chapters
 from kvlab.course.exercises import exercise, our_cases
-from kvlab.game.defense.choice import Choice
+from kvlab.game.defense.configuration import Choice
 from kvlab.game.game import Game
 from kvlab.game.level import Cure, level_of
 

@@ -4,7 +4,7 @@ from contextlib import closing
 
 import pytest
 
-from kvlab.game.level.kinds import KINDS
+from kvlab.game.level.move_kinds import KINDS
 from kvlab.game.play import Play
 from kvlab.game.view import Uplink
 from kvlab.web.game import on_a_page

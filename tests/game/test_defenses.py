@@ -11,10 +11,10 @@ from msgspec.structs import replace
 
 from kvlab.course.breaking import Became
 from kvlab.game.board import Board
-from kvlab.game.cure import with_cure
-from kvlab.game.defense.choice import Choice
-from kvlab.game.defense.price import GoodDay, differences, method_of, price_of
-from kvlab.game.defense.trial import finding_on, findings_on, is_content, played
+from kvlab.game.defense.configuration import Choice
+from kvlab.game.defense.cost import GoodDay, differences, method_of, price_of
+from kvlab.game.defense.requirement_check import finding_on, findings_on, is_content, played
+from kvlab.game.fix_replay import with_cure
 from kvlab.game.level import Cure
 from kvlab.game.play import solved
 from tests.game.ours import ANSWERS, FIRST, level

@@ -3,9 +3,9 @@
 import pytest
 
 from kvlab.course.exercises import our_cases
-from kvlab.course.projects.judging import run_checks
+from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.verdict import Check, CheckOutcome, Failure
-from kvlab.game.yours.failure import GAP
+from kvlab.game.own_code.failure_playback import GAP
 from tests.cases.repairs import RIGHT, WRONG
 from tests.game.repairing import table as table
 from tests.game.repairing import wrong_errands

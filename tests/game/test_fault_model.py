@@ -5,12 +5,12 @@ from contextlib import closing
 import pytest
 from msgspec.structs import replace
 
-from kvlab.game.defense.choice import Choice
+from kvlab.game.defense.configuration import Choice
 from kvlab.game.defense.fault_model import fault_model_of
-from kvlab.game.defense.trial import finding_on
+from kvlab.game.defense.requirement_check import finding_on
 from kvlab.game.game import Game
 from kvlab.game.level import Allowed, May
-from kvlab.game.level.kinds import KINDS
+from kvlab.game.level.move_kinds import KINDS
 from tests.game.ours import ANSWERS, level
 
 SERVERS = ("n1", "n2", "n3", "n4")

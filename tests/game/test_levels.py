@@ -4,11 +4,11 @@ import pytest
 from msgspec.structs import replace
 
 from kvlab.course.breaking import Became
-from kvlab.game.cure import with_cure
+from kvlab.game.fix_replay import with_cure
 from kvlab.game.game import Game
 from kvlab.game.play import solved
-from kvlab.game.wins import judge_scenario
-from kvlab.script.rehearsal import rehearsed
+from kvlab.game.saved.verify import judge_scenario
+from kvlab.script.validate import rehearsed
 from tests.game.ours import OF_CHAPTERS, cure_of, exercise_of, level
 from tests.game.random_games import random_game
 from tests.helpers.sweeping import each_seed
@@ -58,7 +58,7 @@ def test_messages_that_only_the_cure_sends_arrive_by_themselves():
 
 
 def test_sentence_that_is_too_long_keeps_the_cards_changes_and_what_the_customer_heard(monkeypatch):
-    monkeypatch.setattr("kvlab.game.telling.LENGTH_MAX", 100)
+    monkeypatch.setattr("kvlab.game.narration.moves.LENGTH_MAX", 100)
     assert solved(level("6b")).positions[3].picture.said == (
         "Ann writes bread at n5. The new clock forgets n4, because it's full. "
         "n3 and n5 store bread. Ann hears ok for bread."

@@ -14,7 +14,7 @@ from kvlab.errors import UserError
 from kvlab.game import game
 from kvlab.game.level import Cure, level_of, read_level
 from kvlab.game.play import Play, solved
-from kvlab.game.saving import save_win
+from kvlab.game.saved.write import save_win
 from tests.game.ours import level
 
 

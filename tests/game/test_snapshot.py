@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from kvlab.game import board
 from kvlab.game.board import Board
-from kvlab.game.cure import with_cure
+from kvlab.game.fix_replay import with_cure
 from kvlab.game.game import Game
 from kvlab.game.play import solved
 from tests.game.ours import level

@@ -6,9 +6,9 @@ from kvlab.course import workspace
 from kvlab.course.breaking import Became
 from kvlab.course.chapters import chapter
 from kvlab.game.play import solved
-from kvlab.game.wins import judge_scenario
+from kvlab.game.saved.verify import judge_scenario
 from kvlab.lab.game.levels import SECOND_LEVEL, Levels
-from kvlab.script.rehearsal import rehearsed
+from kvlab.script.validate import rehearsed
 from kvlab.web.exercises import Exercises
 from tests.cases.seats import kvlab, put
 from tests.game.ours import after, exercise_of, level

@@ -14,12 +14,12 @@ import pytest
 from click.testing import CliRunner, Result
 
 from kvlab.cli import main
-from kvlab.course import pieces
-from kvlab.course.grade import batch
-from kvlab.course.grade.exam import ExamQuestion
-from kvlab.course.grade.output import class_page
-from kvlab.course.grade.sheet import read_rows
+from kvlab.course.pieces import loader
 from kvlab.course.verdict import Check, CheckOutcome, PieceVerdict
+from kvlab.grade import batch
+from kvlab.grade.exams.generate import ExamQuestion
+from kvlab.grade.output import class_page
+from kvlab.grade.spreadsheet import read_rows
 
 OUT = Path("reports")
 
@@ -32,7 +32,7 @@ def packed(files: Mapping[str, str | bytes]) -> bytes:
     return buffer.getvalue()
 
 
-def checked(chapter: pieces.Chapter, piece: Path, **_: object) -> PieceVerdict:
+def checked(chapter: loader.Chapter, piece: Path, **_: object) -> PieceVerdict:
     """Stand in for the checks: as many pass as the piece says."""
     score = int((re.findall(r"#(\d+)$", piece.read_text(encoding="utf-8")) or ["0"])[0])
     outcomes = [CheckOutcome.PASSED] * score + [CheckOutcome.NOT_TRIED] * (chapter.points - score)

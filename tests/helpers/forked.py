@@ -21,7 +21,7 @@ from unittest import mock
 
 from kvlab import cli
 from kvlab.course.runner import grader_process
-from kvlab.world.imports import same_imports
+from kvlab.world.child_imports import same_imports
 from kvlab.world.process import child, node
 
 FORKS = multiprocessing.get_context("forkserver")

@@ -16,7 +16,8 @@ from unittest import mock
 import pytest
 from hypothesis import settings
 
-from kvlab.course import checking, pieces, trail
+from kvlab.course import call_log, checking
+from kvlab.course.pieces import loader
 from kvlab.course.verdict import CheckOutcome, TrailKind
 from kvlab.course.verdict_text import HEADINGS, failure_lines, paste_line
 from kvlab.usercode.files import execute
@@ -25,15 +26,15 @@ from kvlab.usercode.files import execute
 @contextlib.contextmanager
 def isolated():
     """Load pieces and checks in this process, and leave no trace of them."""
-    names = {name for of in pieces.chapters().values() for name in (of.module, of.checks.stem, "solution")}
+    names = {name for of in loader.chapters().values() for name in (of.module, of.checks.stem, "solution")}
     profile = settings.get_current_profile_name()
     with mock.patch.dict(os.environ), warnings.catch_warnings(action="ignore"):
         try:
             yield
         finally:
             settings.load_profile(profile)
-            trail.setup.piece, trail.setup.names = None, {}
-            trail.begin()
+            call_log.setup.piece, call_log.setup.names = None, {}
+            call_log.begin()
             for name in names:
                 sys.modules.pop(name, None)
             gc.collect()  # otherwise a later test hears of the coroutines that checks never run
@@ -44,7 +45,7 @@ def not_shown(chapter, piece: Path, check) -> str:
     failure = check.failure
     if not failure.trail or check.outcome is CheckOutcome.ENDLESS:
         return ""  # there are no lines, or running them never ends
-    trail.setup.piece = None
+    call_log.setup.piece = None
     if failure.kind is TrailKind.SCENARIO:
         return _scenario(piece, check)
     return _calls(chapter, piece, check) if failure.kind is TrailKind.CALLS else ""
@@ -129,7 +130,7 @@ def _pasted(chapter, piece: Path, check) -> tuple[list[str], dict]:
 
 
 def _scenario(piece: Path, check) -> str:
-    trail.setup.piece = str(piece)
+    call_log.setup.piece = str(piece)
     execute(piece.parents[1] / "solution.py", "solution")
     try:
         with contextlib.redirect_stdout(io.StringIO()):

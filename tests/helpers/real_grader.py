@@ -10,7 +10,7 @@ import sys
 from pathlib import Path
 
 from kvlab.course.runner import grader_process
-from kvlab.world.imports import same_imports
+from kvlab.world.child_imports import same_imports
 
 IMPORTS, _, MAIN = grader_process.START.format(None).rpartition("; ")
 SERVER = f"""

@@ -31,7 +31,7 @@ def keys_are_pressed_at_once(monkeypatch: pytest.MonkeyPatch) -> None:
 
     monkeypatch.setattr("textual.app.wait_for_idle", turns)
     monkeypatch.setattr("textual.pilot.wait_for_idle", turns)
-    monkeypatch.setattr("kvlab.lab.touring.READ_S", 0.0)
+    monkeypatch.setattr("kvlab.lab.tour_runner.READ_S", 0.0)
     monkeypatch.setattr("kvlab.lab.game.autoplay.LATE_S", 0.0)
     monkeypatch.setattr("kvlab.lab.game.autoplay.LOOK_S", 3600.0)  # no step of a replay races with a key
 

@@ -11,8 +11,8 @@ from kvlab.lab.drawing import font
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.game import cursor
 from kvlab.lab.game.compose import Focus, compose
+from kvlab.lab.game.draw_context import keys_of
 from kvlab.lab.game.levels import short_title, shown_tools
-from kvlab.lab.game.room import keys_of
 from tests.lab.playing import guided_views
 
 SMALLEST = (80, 24)

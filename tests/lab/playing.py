@@ -7,9 +7,9 @@ from random import Random
 from kvlab.course.exercises import exercise
 from kvlab.game.level import level_of
 from kvlab.game.play import Play
+from kvlab.lab.game.draw_context import OFFER_KEYS
 from kvlab.lab.game.levels import EXITS, SECOND_LEVEL, Levels
-from kvlab.lab.game.room import OFFER_KEYS
-from kvlab.lab.path.reader import NOT_KEPT
+from kvlab.lab.path.progress import NOT_KEPT
 
 
 @cache

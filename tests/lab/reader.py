@@ -7,12 +7,12 @@ from kvlab.lab.demo.presenter import steps_of
 from kvlab.lab.drivers.base import Run
 from kvlab.lab.picture.film import Film
 from kvlab.lab.picture.scene import scene_of
-from kvlab.lab.sentences.tell import sentence
+from kvlab.lab.sentences.scene import sentence
 from kvlab.lab.tours.tour import Tour
 from kvlab.script.demos import demo
 from kvlab.script.parse import changed_config, parse_line
-from kvlab.script.rehearsal import read_scenario
 from kvlab.script.run import config_of, play
+from kvlab.script.validate import read_scenario
 from kvlab.trace.model import Model
 from kvlab.world.sim import SimWorld
 

@@ -13,9 +13,9 @@ from kvlab.copies import Actor, Context, Dot, Sibling, Siblings, Version
 from kvlab.facts.copies import all_keys
 from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.theme import Theme
+from kvlab.lab.tabs.message_rows import in_flight
 from kvlab.lab.tabs.snapshot import view_of
 from kvlab.lab.tabs.view import View
-from kvlab.lab.tabs.wire import in_flight
 from kvlab.messages import NodeId, OpId
 from kvlab.trace.events import (
     AnyEvent,

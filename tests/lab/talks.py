@@ -5,7 +5,7 @@ from kvlab.lab.demo.talk import narration_of
 from kvlab.lab.drawing.font import large_lines
 from kvlab.lab.tabs.view import Narration
 from kvlab.script.demos import demo
-from kvlab.script.rehearsal import read_scenario
+from kvlab.script.validate import read_scenario
 
 
 def narrations(stage: int) -> list[Narration]:

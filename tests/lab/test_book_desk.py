@@ -22,24 +22,24 @@ from kvlab.course.chapters import chapter
 from kvlab.course.exercises import exercise
 from kvlab.course.path import Step, Stop
 from kvlab.course.progress import state
-from kvlab.course.projects.figures import Figures
+from kvlab.course.projects.metrics import Figures
 from kvlab.course.runner.grader_process import PieceGone
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict, TrailKind
 from kvlab.errors import UserError
-from kvlab.lab.book.commands import BreakPage, MeasurePage
-from kvlab.lab.book.desk import Desk
-from kvlab.lab.book.exercise import ExercisePage
-from kvlab.lab.book.guess import PredictPage
-from kvlab.lab.book.lesson import LessonPage
+from kvlab.lab.book.context import Desk
 from kvlab.lab.book.links import Answer, BookLink, CallPage, GoOn, Unfold
 from kvlab.lab.book.page import BookPage
-from kvlab.lab.book.project import ProjectPage
-from kvlab.lab.book.runs import Runs, simulate
+from kvlab.lab.book.pages.commands import BreakPage, MeasurePage
+from kvlab.lab.book.pages.exercise import ExercisePage
+from kvlab.lab.book.pages.lesson import LessonPage
+from kvlab.lab.book.pages.predict import PredictPage
+from kvlab.lab.book.pages.project import ProjectPage
+from kvlab.lab.book.scenario_runs import Runs, simulate
 from kvlab.lab.controls import Controls
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.runner import Runner
 from kvlab.lab.tabs.view import Caption
-from kvlab.script.rehearsal import rehearsed
+from kvlab.script.validate import rehearsed
 from kvlab.trace.events import Said
 from tests.lab.pilot import LIMIT_S, sim
 from tests.projects.alone import ALONE

@@ -12,7 +12,7 @@ from kvlab.course import predict
 from kvlab.course.chapters import chapter, chapters
 from kvlab.course.progress import state
 from kvlab.errors import UserError
-from kvlab.lab.book import folder, glossary, markdown
+from kvlab.lab.book import glossary, markdown
 from kvlab.lab.book.blocks import Block, Button, Code, Fold, Group, GuessHere, folds_with, said, words_in
 from kvlab.lab.book.layout import GOES_ON, lay_out
 from kvlab.lab.book.links import (
@@ -25,13 +25,14 @@ from kvlab.lab.book.links import (
     Unfold,
     WatchRun,
 )
+from kvlab.lab.book.pages import folder
 from kvlab.lab.book.pane import in_ascii
 from kvlab.lab.book.viewport import Viewport
-from kvlab.lab.book.wide import fitted
+from kvlab.lab.book.wide_output import fitted
 from kvlab.lab.drawing.theme import Theme
-from kvlab.lab.path.reader import Reader
+from kvlab.lab.path.progress import Reader
 from kvlab.script.demos import chapters_folder
-from kvlab.script.rehearsal import read_scenario
+from kvlab.script.validate import read_scenario
 
 
 @pytest.fixture(autouse=True)

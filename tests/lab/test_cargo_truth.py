@@ -7,7 +7,7 @@ from random import Random
 import pytest
 from msgspec.structs import replace
 
-from kvlab.design.declaring import declared
+from kvlab.design.loader import declared
 from kvlab.errors import UserError
 from kvlab.facts.message_words import asks_for
 from kvlab.lab.picture.film import Film
@@ -15,11 +15,11 @@ from kvlab.lab.picture.flights import words_of
 from kvlab.lab.picture.messages import Flight
 from kvlab.lab.picture.pace import Pace
 from kvlab.lab.sentences.narrator import Narrator
-from kvlab.lab.sentences.tell import about
-from kvlab.script.rehearsal import rehearsed
+from kvlab.lab.sentences.scene import about
+from kvlab.script.validate import rehearsed
 from kvlab.trace import events as e
 from kvlab.trace.model import Model
-from kvlab.web.cluster.filming import ScenarioFilm
+from kvlab.web.cluster.scenario_playback import ScenarioFilm
 from kvlab.world.host import Host
 from tests.helpers.sweeping import each_seed
 from tests.lab.reader import Reader

@@ -12,8 +12,8 @@ from kvlab.course.progress import state
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.game.compose import CODE
 from kvlab.lab.game.levels import Levels
+from kvlab.lab.game.own_code import Yours
 from kvlab.lab.game.screen import GameApp
-from kvlab.lab.game.yours import Yours
 from tests.cases.repairs import RIGHT, repaired
 from tests.helpers.sweeping import each_seed
 from tests.lab.game_layout import SMALLEST, busiest, check_whole, clickable, draw, guided

@@ -11,7 +11,7 @@ import pytest
 from kvlab import stages
 from kvlab.config import ClusterConfig, OwnCode
 from kvlab.config_check import checked
-from kvlab.course import pieces
+from kvlab.course.pieces import loader
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.screen.compose import compose
 from kvlab.lab.tabs.snapshot import view_of
@@ -70,7 +70,7 @@ HOME, OP = late_put()[2].node, late_put()[0].op  # type: ignore[union-attr]
 
 @pytest.mark.long
 def test_your_file_has_the_same_lines_however_an_editor_saves_it(tmp_path: Path) -> None:
-    solution = pieces.chapter(1).file("solution.py").read_text(encoding="utf-8")
+    solution = loader.chapter(1).file("solution.py").read_text(encoding="utf-8")
     text = solution.replace('"""', '"""Müller\'s. ', 1)
     for name, path in saved(tmp_path, text).items():
         source = source_of(stages.find(1), OwnCode("", {1: str(path)}))
@@ -82,13 +82,13 @@ def test_your_file_has_the_same_lines_however_an_editor_saves_it(tmp_path: Path)
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("number", pieces.chapters())
+@pytest.mark.parametrize("number", loader.chapters())
 def test_each_event_has_a_line_and_yours_come_first(number: int, tmp_path: Path) -> None:
     """Some pieces only compute, so they are never running when something happens."""
-    chapter = pieces.chapter(number)
+    chapter = loader.chapter(number)
     path = tmp_path / chapter.piece
     path.write_bytes(chapter.file("solution.py").read_bytes())
-    config = checked(ClusterConfig(stage=number, own_code=pieces.own_code(number, path)))
+    config = checked(ClusterConfig(stage=number, own_code=loader.own_code(number, path)))
     events: list[AnyEvent] = []
 
     async def body(world: World) -> None:
@@ -112,9 +112,9 @@ def test_each_event_has_a_line_and_yours_come_first(number: int, tmp_path: Path)
 
 
 def test_your_class_is_not_shown_as_running_while_kvlabs_stands_in_for_it(tmp_path: Path) -> None:
-    path, solution = tmp_path / "store.py", pieces.chapter(1).file("solution.py").read_text(encoding="utf-8")
+    path, solution = tmp_path / "store.py", loader.chapter(1).file("solution.py").read_text(encoding="utf-8")
     path.write_text(re.sub(r"(def collect.*\n)", r"\1        raise NotImplementedError\n", solution))
-    own = pieces.all_own_code(1, {1: path}, completed=True)
+    own = loader.all_own_code(1, {1: path}, completed=True)
     began = OpStarted(0.0, "n1", "n1.0.1", "get", b"k", None)
     assert not place(source_of(stages.find(1), own), [began], began).source.yours
     seen = view_of(Model(checked(ClusterConfig(stage=1, own_code=own))))

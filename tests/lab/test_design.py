@@ -8,10 +8,10 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab.cli import main
-from kvlab.design.declaring import declared
 from kvlab.design.examples import example
+from kvlab.design.loader import declared
 from kvlab.lab.defaults import default_config
-from kvlab.lab.design import hunt
+from kvlab.lab.design import background_fuzz
 from kvlab.lab.drivers.replay import ReplayDriver
 from kvlab.lab.drivers.simulated import SimDriver
 from kvlab.lab.picture.scene import scene_of
@@ -121,10 +121,10 @@ def test_the_tour_ends_for_any_design(mine, code, nodes):
 @pytest.fixture
 def in_this_process(monkeypatch):
     async def search(path):
-        return next(filter(None, hunt.searching(path)))
+        return next(filter(None, background_fuzz.searching(path)))
 
-    monkeypatch.setattr(hunt, "in_a_process", search)
-    monkeypatch.setattr(hunt, "SEEDS", range(1, 2))
+    monkeypatch.setattr(background_fuzz, "in_a_process", search)
+    monkeypatch.setattr(background_fuzz, "SEEDS", range(1, 2))
 
 
 @pytest.mark.long
@@ -173,7 +173,7 @@ def test_a_second_save_ends_the_first_search_and_so_does_quitting(mine, monkeypa
         await until(pilot, app, lambda: (len(begun), len(cancelled)) == (2, 1), "the second search")
         await shows(pilot, app, "fuzzing")
 
-    monkeypatch.setattr(hunt, "in_a_process", endless)
+    monkeypatch.setattr(background_fuzz, "in_a_process", endless)
     lab(test, SimDriver(SimWorld(default_config(declared(mine)))))
     assert cancelled == [mine, mine]
 
@@ -181,12 +181,12 @@ def test_a_second_save_ends_the_first_search_and_so_does_quitting(mine, monkeypa
 @pytest.mark.processes
 def test_the_fuzzers_process_reports_and_ends_when_cancelled(mine):
     def fuzzers():
-        return [one for one in psutil.Process().children() if hunt.__name__ in one.cmdline()]
+        return [one for one in psutil.Process().children() if background_fuzz.__name__ in one.cmdline()]
 
     async def test():
-        found = await hunt.in_a_process(mine)
+        found = await background_fuzz.in_a_process(mine)
         mine.write_text("while True: pass", encoding="utf-8")
-        search = asyncio.ensure_future(hunt.in_a_process(mine))
+        search = asyncio.ensure_future(background_fuzz.in_a_process(mine))
         while not (running := fuzzers()):  # noqa: ASYNC110
             await asyncio.sleep(0)
         search.cancel()
@@ -236,5 +236,5 @@ def test_picture_of_the_page_has_siblings_and_none_of_our_clocks():
 
 
 def test_step_of_mydb_is_not_judged_by_the_promises_in_its_class(mine):
-    (found,) = hunt.searching(mine.rename(mine.with_name("mydb_6.py")))
+    (found,) = background_fuzz.searching(mine.rename(mine.with_name("mydb_6.py")))
     assert (found.kind, found.sentence.endswith("kvlab check mydb-6")) == ("skipped", True)

@@ -3,8 +3,8 @@
 import pytest
 from msgspec.structs import replace
 
-from kvlab.design.declaring import declared
 from kvlab.design.examples import example
+from kvlab.design.loader import declared
 from kvlab.facts.copies import all_keys
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.screen.compose import compose

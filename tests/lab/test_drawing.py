@@ -11,7 +11,7 @@ import pytest
 from rich.cells import cell_len
 
 from kvlab import stages
-from kvlab.course import pieces
+from kvlab.course.pieces import loader
 from kvlab.lab.actions import ACTIONS, TAB_ACTIONS, footer
 from kvlab.lab.demo.screen import compose
 from kvlab.lab.drawing import font
@@ -225,7 +225,7 @@ def test_a_canvas_cuts_off_everything_outside() -> None:
 
 @pytest.mark.parametrize("number", [stage.number for stage in STAGES])
 def test_the_header_names_your_file_if_it_runs(number: int) -> None:
-    stage, name = stages.find(number), pieces.chapter(number).piece
+    stage, name = stages.find(number), loader.chapter(number).piece
     moment = Moment(kind="sim", paused=True, step=123_456, steps=123_456, speed=1 / 64)  # the longest badge
     seen = view(births(stage.nodes_min), stage=number, nodes=stage.nodes_min, mine=(name,), moment=moment)
     for size in SIZES:

@@ -3,7 +3,7 @@
 import pytest
 
 from kvlab.lab.drawing.theme import Theme
-from kvlab.lab.game.room import Room
+from kvlab.lab.game.draw_context import Room
 from kvlab.lab.game.servers import in_lines
 from tests.game.faulty import CUT, SKEW, faulty_view, view_after
 from tests.lab.game_layout import clickable, draw

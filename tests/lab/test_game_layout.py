@@ -10,7 +10,7 @@ from kvlab.lab.drawing import font
 from kvlab.lab.drawing.theme import BAD, MARK, Theme
 from kvlab.lab.game.body import TOO_SMALL
 from kvlab.lab.game.compose import Focus, compose
-from kvlab.lab.game.room import keys_of
+from kvlab.lab.game.draw_context import keys_of
 from tests.helpers.sweeping import each_seed
 from tests.lab.game_layout import (
     LEVELS,

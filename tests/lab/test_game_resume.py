@@ -11,8 +11,8 @@ from kvlab.course.exercises import exercise
 from kvlab.course.progress import state
 from kvlab.lab.game.checkpoints import Checkpoints
 from kvlab.lab.game.levels import FIRST_LEVEL, RESUMED, RESUMED_DEFENSE, SECOND_LEVEL, Levels
-from kvlab.lab.game.yours import Yours
-from kvlab.lab.path.reader import Reader
+from kvlab.lab.game.own_code import Yours
+from kvlab.lab.path.progress import Reader
 from tests.lab.playing import after, digits, solution, win
 
 

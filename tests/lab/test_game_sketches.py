@@ -6,7 +6,7 @@ from math import atan2, tau
 import pytest
 
 from kvlab.lab.drawing.theme import BAD, Theme
-from kvlab.lab.game.room import keys_of
+from kvlab.lab.game.draw_context import keys_of
 from tests.lab.game_layout import SMALLEST, clickable, draw, guided, is_large
 from tests.lab.playing import solved_views
 

@@ -6,12 +6,12 @@ from pathlib import Path
 
 import pytest
 
-from kvlab.course import pieces
-from kvlab.lab.book.runs import simulate
-from kvlab.lab.cart import next_value
+from kvlab.course.pieces import loader
+from kvlab.lab.book.scenario_runs import simulate
 from kvlab.lab.picture.film import Film
 from kvlab.lab.picture.scene import scene_of
-from kvlab.script.rehearsal import read_scenario
+from kvlab.lab.sample_writes import next_value
+from kvlab.script.validate import read_scenario
 from kvlab.trace.model import Model
 from tests.lab.filming import painted, picture
 
@@ -43,7 +43,7 @@ def watched(name, code=None):
 def test_the_obvious_commit_rule_ends_with_130_paid(tmp_path):
     piece = tmp_path / "raft.py"
     piece.write_text((CHAPTERS / "10_leader/solution.py").read_text("utf-8") + OBVIOUS_RULE, "utf-8")
-    last = watched("10_leader/erased", pieces.all_own_code(10, {10: piece}, completed=True))[-1]
+    last = watched("10_leader/erased", loader.all_own_code(10, {10: piece}, completed=True))[-1]
     assert "$130 of $100 spent" in last
     assert re.search("wrote +40 .*wrote +30 ", last)
     assert (last.count("40 if 100"), last.count("30 if 100")) == (1, 2), "each payment is once in a log"

@@ -11,7 +11,7 @@ from kvlab.facts.gossip import in_question
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.picture.film import BEHIND_S_MAX, GLANCE_S, RESULT_S, Film
 from kvlab.lab.sentences.narrator import Narrator
-from kvlab.lab.sentences.tell import sentence
+from kvlab.lab.sentences.scene import sentence
 from kvlab.messages import Row
 from kvlab.trace import events as e
 from kvlab.trace.model import Model

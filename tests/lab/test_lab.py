@@ -11,17 +11,17 @@ import psutil
 import pytest
 from textual.pilot import Pilot
 
-from kvlab.course import pieces
+from kvlab.course.pieces import loader
 from kvlab.errors import UserError
 from kvlab.lab.app import LabApp, run_lab
-from kvlab.lab.crash import LabCrashed
+from kvlab.lab.crash_report import LabCrashed
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.drivers.live import LiveDriver
 from kvlab.lab.drivers.simulated import SimDriver
 from kvlab.script.commands import USAGE, Wait
 from kvlab.script.help import OVERVIEW
 from kvlab.script.parse import parse_line
-from kvlab.script.rehearsal import read_scenario
+from kvlab.script.validate import read_scenario
 from kvlab.trace.recording import Recorder, Recording
 from kvlab.world.process.supervisor import ProcessWorld
 from kvlab.world.sim import SimWorld
@@ -512,9 +512,9 @@ def test_keys_go_through_the_events_of_an_operation() -> None:
 def test_the_code_tab_shows_your_own_file(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     path = tmp_path / "quorum.py"
-    solution = pieces.chapter(5).file("solution.py").read_text(encoding="utf-8")
+    solution = loader.chapter(5).file("solution.py").read_text(encoding="utf-8")
     path.write_text(f"# wkqx\n{solution}", encoding="utf-8")
-    own = SimDriver(SimWorld(msgspec.structs.replace(config(5), own_code=pieces.own_code(5, path))))
+    own = SimDriver(SimWorld(msgspec.structs.replace(config(5), own_code=loader.own_code(5, path))))
 
     async def look(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "5/5 up", "your quorum.py")
@@ -529,9 +529,9 @@ def test_the_code_tab_shows_your_own_file(tmp_path: Path, monkeypatch: pytest.Mo
 def test_a_restarted_node_runs_your_new_code(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     path = tmp_path / "quorum.py"
-    piece = pieces.chapter(5)
+    piece = loader.chapter(5)
     path.write_text(piece.file("quorum.py").read_text(encoding="utf-8"), encoding="utf-8")
-    own = SimDriver(SimWorld(msgspec.structs.replace(config(5), own_code=pieces.own_code(5, path))))
+    own = SimDriver(SimWorld(msgspec.structs.replace(config(5), own_code=loader.own_code(5, path))))
 
     async def fix(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "5/5 up")

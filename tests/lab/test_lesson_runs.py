@@ -7,13 +7,13 @@ import pytest
 
 from kvlab.course.chapters import chapter, chapters
 from kvlab.lab.book import markdown
-from kvlab.lab.book.runs import simulate
+from kvlab.lab.book.scenario_runs import simulate
 from kvlab.lab.picture.film import Film
-from kvlab.lab.sentences.tell import sentence
+from kvlab.lab.sentences.scene import sentence
 from kvlab.script.commands import Delete, Get, Predict, Put, Say, Skew
 from kvlab.script.demos import chapters_folder
-from kvlab.script.rehearsal import read_scenario
 from kvlab.script.run import config_of
+from kvlab.script.validate import read_scenario
 from tests.helpers.sweeping import FIRST
 
 RUN = re.compile(r'(?:kvlab run chapters/|title="chapters/|data-scenario=")(\d\d_\w+/\w+)\.scenario')

@@ -10,7 +10,7 @@ import pytest
 from kvlab.lab.drawing import svg
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.theme import Theme
-from kvlab.lab.movie import STAGE, movie, still
+from kvlab.lab.readme_animation import STAGE, movie, still
 from kvlab.trace.events import ScriptLine
 from tests.lab.pilot import sim
 

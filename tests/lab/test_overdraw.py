@@ -28,8 +28,8 @@ from kvlab.lab.tabs.view import Caption
 from kvlab.script.commands import Check, Partition, StartCluster
 from kvlab.script.demos import demo
 from kvlab.script.noderef import Others
-from kvlab.script.rehearsal import read_scenario
 from kvlab.script.run import config_of, play
+from kvlab.script.validate import read_scenario
 from tests.helpers.sweeping import FIRST
 from tests.lab.filming import filmed
 from tests.lab.game_layout import LEVELS, draw, guided

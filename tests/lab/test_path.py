@@ -12,13 +12,13 @@ from kvlab.course.chapters import chapter, chapters
 from kvlab.course.exercises import exercise, solution_file
 from kvlab.course.path import FINALE, STEPS, Step, Stop, Track, path, steps_of, way
 from kvlab.course.progress import state
-from kvlab.lab.book import markdown, ways
+from kvlab.lab.book import markdown, navigation_buttons
 from kvlab.lab.book.blocks import StepHere
 from kvlab.lab.book.layout import lay_out
 from kvlab.lab.book.links import GoOn
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.game.screen import GameScreen
-from kvlab.lab.path.reader import Reader
+from kvlab.lab.path.progress import Reader
 from tests.cases.repairs import RIGHT, repaired
 from tests.lab.pilot import click_on, lab, shows, sim, text, until
 from tests.lab.playing import digits
@@ -285,8 +285,12 @@ def test_buttons_fit_any_progress_and_lead_only_onward():
         noted = {stop.marks[0]: "" for stop in path() if chance.random() < share}
         for stop in (stop for stop in path() if stop.step in STEPS):
             found = way(noted, stop)
-            blocks = [ways.step_in_lesson(found), ways.end_of_lesson(found)]
-            blocks += ways.after_step(found) if found.is_done else [ways.skip_button(found)]
+            blocks = [navigation_buttons.step_in_lesson(found), navigation_buttons.end_of_lesson(found)]
+            blocks += (
+                navigation_buttons.after_step(found)
+                if found.is_done
+                else [navigation_buttons.skip_button(found)]
+            )
             links = [target.link for target in lay_out(blocks, 77, Theme()).targets]
             for to in (link.to for link in links if isinstance(link, GoOn) and link.to is not None):
                 assert path().index(to) > path().index(stop)

@@ -16,7 +16,7 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab.cli import main
-from kvlab.lab.crash import LabCrashed
+from kvlab.lab.crash_report import LabCrashed
 from kvlab.lab.drivers.scripted import ScriptedDriver
 from kvlab.lab.drivers.simulated import SimDriver
 from kvlab.lab.plain import Narrator, Plain, run_plain

@@ -6,7 +6,7 @@ import pytest
 
 from kvlab.errors import UserError
 from kvlab.lab.actions import find
-from kvlab.lab.question import NumberPrompt
+from kvlab.lab.number_prompt import NumberPrompt
 from kvlab.lab.tabs.view import View
 from tests.lab.stories import births, death, view
 

@@ -10,7 +10,7 @@ import pytest
 from kvlab.config import ClusterConfig
 from kvlab.config_check import checked
 from kvlab.core.quorum import Tally
-from kvlab.facts.overlap import Quorums, consistency_of, overlap_of, quorums_of
+from kvlab.facts.quorum_overlap import Quorums, consistency_of, overlap_of, quorums_of
 from kvlab.lab import actions
 from kvlab.lab.defaults import DEFAULTS
 from kvlab.lab.drawing.theme import Theme
@@ -19,12 +19,12 @@ from kvlab.lab.drivers.simulated import SimDriver
 from kvlab.lab.picture.film import Film
 from kvlab.lab.plain import Plain
 from kvlab.lab.sentences.quorum import last_request
-from kvlab.lab.sentences.tell import sentence
+from kvlab.lab.sentences.scene import sentence
 from kvlab.lab.tabs.snapshot import view_of
 from kvlab.lab.tours.tour import Tour
 from kvlab.messages import Fetched
 from kvlab.script.parse import ScriptError, parse_line
-from kvlab.script.rehearsal import rehearsed
+from kvlab.script.validate import rehearsed
 from kvlab.trace.model import Model, summary_events
 from kvlab.world.observer import current_op
 from kvlab.world.process.supervisor import ProcessWorld

@@ -23,9 +23,9 @@ from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DEAD, Theme, faded,
 from kvlab.lab.mechanisms.ring import layout
 from kvlab.lab.picture.film import Film
 from kvlab.lab.picture.scene import scene_of
-from kvlab.lab.sentences.tell import sentence
+from kvlab.lab.sentences.scene import sentence
 from kvlab.script.parse import ScriptError
-from kvlab.script.rehearsal import rehearsed
+from kvlab.script.validate import rehearsed
 from kvlab.trace.model import Model, summary_events
 from tests.helpers.sweeping import each_seed
 from tests.lab.filming import SMALL, filmed, picture

@@ -7,7 +7,7 @@ from kvlab.facts.copies import copies_of
 from kvlab.lab.drawing.text import wrapped
 from kvlab.lab.picture.film import Film
 from kvlab.lab.sentences.outcome import outcome
-from kvlab.lab.sentences.tell import repair_advice, sentence
+from kvlab.lab.sentences.scene import repair_advice, sentence
 from kvlab.lab.sentences.words import COLUMNS, ROWS
 from kvlab.trace.events import Hinted, NodeDied, NodeFault, NodeKilled, NodeLeft, OpEnded, OpStarted, Removed
 from kvlab.trace.model import Model

@@ -5,7 +5,7 @@ from random import Random
 import pytest
 
 from kvlab.facts.ring import last_moves
-from kvlab.lab.cart import next_cart
+from kvlab.lab.sample_writes import next_cart
 from kvlab.lab.tours.table import TOURS
 from kvlab.stages import STAGES
 from tests.lab.filming import drawn

@@ -11,15 +11,16 @@ from typing import NamedTuple
 import pytest
 from msgspec.structs import replace
 
-from kvlab.course import pieces, workspace
+from kvlab.course import workspace
 from kvlab.course.chapters import chapter, chapters
+from kvlab.course.pieces import loader
 from kvlab.lab.defaults import default_config
 from kvlab.lab.drivers.live import LiveDriver
 from kvlab.lab.drivers.simulated import SimDriver
 from kvlab.lab.plain import Plain
 from kvlab.lab.runner import Runner
-from kvlab.lab.sentences.tell import sentence
-from kvlab.lab.touring import Touring
+from kvlab.lab.sentences.scene import sentence
+from kvlab.lab.tour_runner import Touring
 from kvlab.trace.events import OpEnded
 from kvlab.world.process.supervisor import ProcessWorld
 from kvlab.world.sim import SimWorld
@@ -76,7 +77,7 @@ class Tourist(Plain):
 
 
 def config_with(stage, piece):
-    return replace(default_config(stage), own_code=pieces.own_code(stage, piece))
+    return replace(default_config(stage), own_code=loader.own_code(stage, piece))
 
 
 def toured(stage, piece=None, lines=()):

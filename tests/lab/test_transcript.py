@@ -9,9 +9,9 @@ import pytest
 from kvlab.errors import Outcome, UserError
 from kvlab.lab.drivers.transcript import Transcript
 from kvlab.script.parse import parse_line
-from kvlab.script.rehearsal import read_scenario, rehearsed
 from kvlab.script.run import config_of, run_scenario
 from kvlab.script.step import Step, StepFailure
+from kvlab.script.validate import read_scenario, rehearsed
 from kvlab.world.sim import SimWorld
 from tests.lab.stories import config
 

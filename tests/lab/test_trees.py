@@ -10,12 +10,12 @@ from kvlab.facts.trees import comparison_of
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.picture.film import Film
 from kvlab.lab.picture.scene import scene_of
-from kvlab.lab.sentences.tell import sentence
+from kvlab.lab.sentences.scene import sentence
 from kvlab.lab.tabs import data
 from kvlab.lab.tabs.snapshot import view_of
 from kvlab.script.parse import ScriptError
-from kvlab.script.rehearsal import rehearsed
 from kvlab.script.run import config_of, run_scenario
+from kvlab.script.validate import rehearsed
 from kvlab.services.exchange_report import Census, ExchangeReport
 from kvlab.trace import events as e
 from tests.helpers.worlds import run_in

@@ -18,7 +18,7 @@ from kvlab.core.merkle import MerkleTree, digest_of
 from kvlab.lab.drawing import font
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.picture.scene import scene_of
-from kvlab.lab.sentences.tell import about
+from kvlab.lab.sentences.scene import about
 from kvlab.lab.tabs import data
 from kvlab.lab.tabs.snapshot import view_of
 from kvlab.messages import Entries, GetHashes, Hashes, KeyRange, Swap

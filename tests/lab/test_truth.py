@@ -13,20 +13,20 @@ from random import Random
 import pytest
 from msgspec.structs import replace
 
-from kvlab.design.declaring import declared
 from kvlab.design.examples import example
+from kvlab.design.loader import declared
 from kvlab.errors import UserError
 from kvlab.facts.copies import copies_of
 from kvlab.lab.drawing.text import wrapped
 from kvlab.lab.screen.compose import DRAWN
 from kvlab.lab.sentences.comparison import on_a_dead_node, verdict
-from kvlab.lab.sentences.instruments import deed, result
+from kvlab.lab.sentences.tabs import deed, result
 from kvlab.lab.sentences.words import COLUMNS, ROWS
 from kvlab.lab.tabs import load as load_tab
 from kvlab.lab.tabs import messages as messages_tab
+from kvlab.lab.tabs.message_rows import in_flight
 from kvlab.lab.tabs.snapshot import view_of
 from kvlab.lab.tabs.source import place, source_of
-from kvlab.lab.tabs.wire import in_flight
 from kvlab.script.parse import parse_line
 from kvlab.stages import STAGES
 from kvlab.trace import events as e

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from kvlab.copies import Siblings, Version
-from kvlab.design.declaring import declared
 from kvlab.design.examples import example
+from kvlab.design.loader import declared
 from kvlab.lab.sentences import comparison
 from kvlab.lab.tabs.view import View
 from kvlab.messages import NodeId

@@ -13,8 +13,8 @@ from kvlab.lab.picture.scene import scene_of
 from kvlab.lab.tabs.snapshot import view_of
 from kvlab.script.demos import demos
 from kvlab.script.parse import parse
-from kvlab.script.rehearsal import read_scenario
 from kvlab.script.run import config_of
+from kvlab.script.validate import read_scenario
 from tests.lab.reader import Reader
 from tests.lab.talks import is_large
 

@@ -5,12 +5,12 @@ from pathlib import Path
 
 import pytest
 
-from kvlab.design.declaring import declared
+from kvlab.design.loader import declared
+from kvlab.explain.pipeline import explain
 from kvlab.lab.defaults import default_config
-from kvlab.lab.design import hunt
+from kvlab.lab.design import background_fuzz
 from kvlab.lab.drivers.simulated import SimDriver
 from kvlab.script.parse import parse
-from kvlab.why.explaining import explain
 from kvlab.world.sim import SimWorld
 from tests.lab.pilot import lab, shows, text, until
 
@@ -47,7 +47,7 @@ def watch(tmp_path, monkeypatch):
         why = explain(parse(scenario))
 
         async def found(_):
-            return hunt.HuntResult("failure", why.headline, scenario, why)
+            return background_fuzz.HuntResult("failure", why.headline, scenario, why)
 
         async def run(pilot, app):
             await shows(pilot, app, "fuzzer: it fails")
@@ -55,7 +55,7 @@ def watch(tmp_path, monkeypatch):
             await shows(pilot, app, "the fuzzer's run")
             await test(pilot, app, why)
 
-        monkeypatch.setattr(hunt, "in_a_process", found)
+        monkeypatch.setattr(background_fuzz, "in_a_process", found)
         lab(run, SimDriver(SimWorld(default_config(declared(path)))), size=(80, 24), **options)
 
     return watch

@@ -19,13 +19,13 @@ from kvlab.lab.drivers.live import LiveDriver
 from kvlab.lab.drivers.moments import Moment
 from kvlab.lab.screen.compose import compose
 from kvlab.lab.tabs.load import columns, scale, spark
+from kvlab.lab.tabs.message_rows import arrived, in_flight
 from kvlab.lab.tabs.view import View
-from kvlab.lab.tabs.wire import arrived, in_flight
 from kvlab.messages import NodeId, OpId
 from kvlab.script.parse import parse_line
-from kvlab.script.rehearsal import rehearsed
 from kvlab.script.run import config_of, run_scenario
 from kvlab.script.session import ScriptSession
+from kvlab.script.validate import rehearsed
 from kvlab.trace.events import AnyEvent, Delivered, NodeReady, OpEnded, Used
 from kvlab.trace.model import Model
 from kvlab.world.process.supervisor import ProcessWorld

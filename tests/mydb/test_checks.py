@@ -4,8 +4,8 @@ import pytest
 
 from kvlab.course.exercises import mydb
 from kvlab.course.mydb.task import EARLIER, task
-from kvlab.course.projects.judging import run_checks
 from kvlab.course.projects.project import Trial
+from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.runner.project_grader import grade_project
 from kvlab.course.verdict import CheckOutcome
 from tests.cases.seats import kvlab

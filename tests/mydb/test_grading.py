@@ -7,9 +7,9 @@ from pathlib import Path
 import pytest
 
 from kvlab.course.exercises import exercise, mydb
-from kvlab.course.grade import one_submission
-from kvlab.course.grade.autograder import write_autograder, write_wheel
 from kvlab.errors import UserError
+from kvlab.grade import one_submission
+from kvlab.grade.autograder import write_autograder, write_wheel
 from tests.helpers.classes import OUT, answer, asked, grade, packed, points, rows, said
 
 __all__ = ["grade"]  # a fixture

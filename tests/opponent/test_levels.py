@@ -4,10 +4,10 @@ from contextlib import closing
 
 import pytest
 
-from kvlab.game.defense.choice import Choice
-from kvlab.game.defense.opponent import LevelTable, search_on
+from kvlab.game.defense.configuration import Choice
+from kvlab.game.defense.model import LevelTable, search_on
 from kvlab.game.game import MOVES_MAX, Game
-from kvlab.opponent.search import Search
+from kvlab.modelcheck.search import Search
 from tests.game.ours import ALL, ANSWERS, after, level
 from tests.helpers import sweeping
 

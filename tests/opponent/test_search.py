@@ -3,7 +3,7 @@
 from hypothesis import given
 from hypothesis import strategies as st
 
-from kvlab.opponent.search import Search
+from kvlab.modelcheck.search import Search
 
 
 class Spelling:

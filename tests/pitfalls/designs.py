@@ -9,7 +9,7 @@ import time
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from kvlab.design.declaring import declared
+from kvlab.design.loader import declared
 from kvlab.fuzz.search import hurried, search
 
 DESIGNS = Path(__file__).parents[1] / "fuzz" / "designs"

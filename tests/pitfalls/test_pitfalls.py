@@ -18,8 +18,8 @@ import pytest
 
 from kvlab.script.commands import StartCluster
 from kvlab.script.parse import Scenario
-from kvlab.script.rehearsal import read_scenario
 from kvlab.script.run import Report, config_of, run_scenario
+from kvlab.script.validate import read_scenario
 from kvlab.world.world import World
 from tests.helpers.worlds import failures_on_processes, run_in, why
 from tests.pitfalls import planted

@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 
 from kvlab.config import ClusterConfig
-from kvlab.course import pieces
+from kvlab.course.pieces import loader
 from kvlab.errors import UserError
 from kvlab.world.process.disk import SqliteDisk, erase
 from kvlab.world.process.supervisor import ProcessWorld
@@ -111,8 +111,8 @@ class Start:
         self.stack.enter_context(socket.create_server(("127.0.0.1", self.port + 2)))
 
     def unwritten_piece(self) -> None:
-        of = pieces.chapter(1)
-        self.settings["own_code"] = pieces.own_code(1, of.file(of.piece))
+        of = loader.chapter(1)
+        self.settings["own_code"] = loader.own_code(1, of.file(of.piece))
         self.settings["stage"], self.folder = 1, self.folder.with_name("one")
         world, _ = opened(self.folder, 1)
 
@@ -183,7 +183,7 @@ def test_other_files_stay_as_they_are_from_start_to_end(tmp_path: Path) -> None:
         notes.executescript("PRAGMA journal_mode = WAL; CREATE TABLE notes (text)")
         shutil.copytree(tmp_path, folder, ignore=shutil.ignore_patterns("data"))
     before = files(folder)
-    config = ClusterConfig(stage=1, own_code=pieces.own_code(1, pieces.chapter(1).file("solution.py")))
+    config = ClusterConfig(stage=1, own_code=loader.own_code(1, loader.chapter(1).file("solution.py")))
 
     async def main() -> None:
         async with ProcessWorld(config, port=next_ports(), data_dir=folder) as world:

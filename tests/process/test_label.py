@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 
 from kvlab.config import ClusterConfig
-from kvlab.design.declaring import declared
 from kvlab.design.examples import example
+from kvlab.design.loader import declared
 from kvlab.errors import UserError
 from kvlab.stage import Stage
 from kvlab.world.process.disk import SqliteDisk, erase

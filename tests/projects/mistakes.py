@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from kvlab.course.projects.judging import run_checks
 from kvlab.course.projects.project import Project, Trial, find
+from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.verdict import Check
 from tests.projects.designs import design
 

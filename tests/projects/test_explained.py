@@ -7,13 +7,13 @@ from pathlib import Path
 
 import pytest
 
-from kvlab.course import reports
+from kvlab.course import verdict_json
 from kvlab.course.exercises import exercise
-from kvlab.course.grade.output.feedback import report
 from kvlab.course.runner.grader_process import check_piece
 from kvlab.course.runner.project_grader import grade_project
 from kvlab.course.verdict import CheckOutcome, Failure, PieceVerdict
 from kvlab.course.verdict_text import ROWS, verdict_lines
+from kvlab.grade.output.feedback import report
 from tests.projects.alone import ALONE
 from tests.projects.designs import SUBTLE, design
 
@@ -51,7 +51,7 @@ def test_explanation_stands_in_for_the_lines_of_the_scenario(tmp_path: Path, che
         assert why.headline in words(lines)
         assert why.moments[-1].text in words(lines)
         assert "cluster stage=" not in words(lines)
-    fields = json.loads(reports.as_json(verdict))["checks"][0]["failure"]
+    fields = json.loads(verdict_json.as_json(verdict))["checks"][0]["failure"]
     assert fields["steps"] == json.loads(json.dumps(why.steps()))
     assert fields["trail"]
 

@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from kvlab.course.projects.casts.cast import Cast
-from kvlab.course.projects.judging import TRIALS, run_checks
+from kvlab.course.projects.attacks.settings import Cast
 from kvlab.course.projects.project import CASES, NUMBERS, Project, Rung, Trial, Written, find, projects
+from kvlab.course.projects.run_checks import TRIALS, run_checks
 from kvlab.errors import UserError
 from tests.projects.designs import design
 

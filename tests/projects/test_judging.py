@@ -9,10 +9,10 @@ import pytest
 from msgspec.structs import replace
 
 import kvlab
-from kvlab.course.projects import budgets, trials
-from kvlab.course.projects.figures import figures
-from kvlab.course.projects.judging import run_checks
+from kvlab.course.projects import budget_checks, scripted_checks
+from kvlab.course.projects.metrics import figures
 from kvlab.course.projects.project import Project, Rung, Trial, find
+from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.verdict import CheckOutcome, Failure
 from kvlab.design.examples import EXAMPLES, example
 from kvlab.errors import UserError
@@ -36,7 +36,7 @@ CASPAXOS = FUZZED / "right" / "caspaxos.py"
 
 @pytest.fixture(autouse=True)
 def _few_carts(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
-    monkeypatch.setattr(budgets, "CARTS", 40)
+    monkeypatch.setattr(budget_checks, "CARTS", 40)
     yield
     vars(kvlab).pop("shared_by_all", None)
 
@@ -268,7 +268,7 @@ def test_endless_loop_outside_the_class_ends(tmp_path: Path) -> None:
 
 
 def test_bug_in_a_check_is_no_grade(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(trials, "KEYS", None)
+    monkeypatch.setattr(scripted_checks, "KEYS", None)
     assert not graded(replace(BIG, checks=BIG.checks[:1]), design("shards")).is_grade
 
 

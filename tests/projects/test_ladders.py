@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 import kvlab
-from kvlab.course.projects.judging import run_checks
 from kvlab.course.projects.project import Trial, find, projects
+from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.verdict import CheckOutcome, PieceVerdict
 from kvlab.design.examples import EXAMPLES, example
 from kvlab.usercode.files import PieceError

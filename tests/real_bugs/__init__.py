@@ -4,9 +4,9 @@ import sys
 from pathlib import Path
 from typing import NamedTuple
 
+from kvlab.explain.explanation import Explanation
 from kvlab.script.parse import Scenario
 from kvlab.script.run import config_of, run_scenario
-from kvlab.why.explanation import Explanation
 from kvlab.world.sim import START_MS, SimWorld
 from kvlab.world.sim.loop import life
 from tests.real_bugs.wrong_acts import WRONG_ACTS

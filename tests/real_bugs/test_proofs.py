@@ -4,8 +4,8 @@ import pytest
 
 from kvlab.check.history import Verdict
 from kvlab.promises import GUARANTEES
-from kvlab.script.rehearsal import rehearsed
 from kvlab.script.run import config_of, run_scenario
+from kvlab.script.validate import rehearsed
 from tests.helpers.worlds import run_in, why
 from tests.real_bugs import HERE, WRONG, right_twin
 

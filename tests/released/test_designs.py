@@ -12,7 +12,7 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab.cli import main
-from kvlab.design.declaring import declared
+from kvlab.design.loader import declared
 from kvlab.world.sim import SimWorld
 from tests.helpers.archives import AS_DATA, unpacked_data
 from tests.helpers.data_folder import opened

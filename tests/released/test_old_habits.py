@@ -10,7 +10,7 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab.cli import main
-from kvlab.cli.say import not_written
+from kvlab.cli.terminal.output import not_written
 from kvlab.copies import NOTHING, Actor, Dot, Item
 from kvlab.core.clocks import written
 from kvlab.core.hints import Hint

@@ -9,7 +9,7 @@ from urllib.parse import parse_qs, urlsplit
 import msgspec
 import pytest
 
-from kvlab.design.declaring import declared
+from kvlab.design.loader import declared
 from kvlab.trace.recording import Recording
 from kvlab.web.game import Game
 from tests.cases.seats import kvlab

@@ -12,7 +12,7 @@ from click.testing import CliRunner, Result
 from textual.pilot import Pilot
 
 from kvlab.cli import main
-from kvlab.course import pieces
+from kvlab.course.pieces import loader
 from kvlab.course.progress import state
 from kvlab.course.released import given_files, is_older, released
 from kvlab.course.runner.grader_process import run
@@ -71,7 +71,7 @@ def kvlab(*arguments: str) -> Result:
 @pytest.mark.processes
 @pytest.mark.parametrize("number", range(1, 11))
 def test_solved_piece_has_all_points(number: int, tmp_path: Path) -> None:
-    chapter = pieces.chapter(number)
+    chapter = loader.chapter(number)
     found = [unpacked("pieces", version, tmp_path) / chapter.piece for version in WITH_PIECES]
     found = [path for path in found if path.exists()]  # chapter 10 came with 61bfbb8
     solution = chapter.file("solution.py").read_bytes()  # another test grades this one
@@ -98,21 +98,21 @@ def test_workspace_opens_and_can_be_renewed(mine: Workspace, monkeypatch: pytest
     version = mine.folder.parent.name
     assert done(mine) == DONE[version]
     number, points = HALF_DONE[version]
-    piece = mine.piece(pieces.chapter(number))
+    piece = mine.piece(loader.chapter(number))
     before = {path: path.read_bytes() for path in (piece, mine.folder / "kvlab.txt")}
-    unwritten = mine.piece(pieces.chapter(8))
+    unwritten = mine.piece(loader.chapter(8))
 
     said = kvlab("init", "--update", ".").output
     assert "Your code and your progress are as they were" in said
     assert "earlier version of their chapter, and keep their points: " in said
     assert piece.name in said
     assert {path: path.read_bytes() for path in before} == before
-    assert unwritten.read_bytes() == pieces.chapter(8).starter.read_bytes()
+    assert unwritten.read_bytes() == loader.chapter(8).starter.read_bytes()
     assert mine.update().renewed == [], "everything is new by now"
     assert done(mine) == DONE[version]
 
     checked = kvlab("check", str(number)).output
-    assert f"{points} of {pieces.chapter(number).points} checks pass" in checked
+    assert f"{points} of {loader.chapter(number).points} checks pass" in checked
     assert f"`kvlab reset {number}` gives you today's starter" in checked
 
 
@@ -121,12 +121,12 @@ def test_update_keeps_the_work_and_renews_all_else(mine: Workspace) -> None:
     version = mine.folder.parent.name
     assert done(mine) == DONE[version]
     kept = [mine.folder / "kvlab.txt", *mine.folder.rglob("*.bak")]
-    kept += [mine.piece(pieces.chapter(number)) for number in DONE[version]["build"]]
+    kept += [mine.piece(loader.chapter(number)) for number in DONE[version]["build"]]
     before = [path.read_bytes() for path in kept]
     assert kvlab("init", "--update", ".").exit_code == 0
     assert [path.read_bytes() for path in kept] == before
     assert done(mine) == DONE[version]
-    for chapter in pieces.chapters().values():
+    for chapter in loader.chapters().values():
         lesson = mine.chapter_folder(chapter) / "lesson.md"
         assert lesson.read_text(encoding="utf-8") == dict(given_files(chapter))["lesson.md"]
         scenario = mine.chapter_folder(chapter) / "break.scenario"
@@ -137,7 +137,7 @@ def test_update_keeps_the_work_and_renews_all_else(mine: Workspace) -> None:
 @pytest.mark.processes
 @pytest.mark.parametrize("mine", ["61bfbb8"], indirect=True)
 def test_half_done_piece_of_the_bank_keeps_its_checks_and_its_hint(mine: Workspace) -> None:
-    piece = mine.piece(pieces.chapter(10))
+    piece = mine.piece(loader.chapter(10))
     before = piece.read_bytes()
     assert kvlab("init", "--update", ".").exit_code == 0
     assert piece.read_bytes() == before
@@ -145,7 +145,7 @@ def test_half_done_piece_of_the_bank_keeps_its_checks_and_its_hint(mine: Workspa
     checked = kvlab("check", "10", "--json")
     assert checked.exit_code == 1
     passed = {check["name"] for check in json.loads(checked.stdout)["checks"] if check["outcome"] == "passed"}
-    renamed = released(pieces.chapter(10)).checks
+    renamed = released(loader.chapter(10)).checks
     assert {renamed.get(name, name) for name in VOTING_CHECKS} <= passed
 
 
@@ -201,7 +201,7 @@ def test_zipped_workspace_goes_on_in_a_new_folder(tmp_path: Path, monkeypatch: p
 
 @pytest.mark.long
 def test_lesson_with_notes_stays(mine: Workspace) -> None:
-    lesson = mine.chapter_folder(pieces.chapter(3)) / "lesson.md"
+    lesson = mine.chapter_folder(loader.chapter(3)) / "lesson.md"
     lesson.write_text(noted := lesson.read_text(encoding="utf-8") + "Ask Ann!\n", encoding="utf-8")
     assert (
         "To get the new ones, rename yours: chapters/03_ring/lesson.md"
@@ -221,8 +221,8 @@ def test_check_is_found_by_its_old_name(mine: Workspace) -> None:
     assert "Do you mean check_peek_changes_nothing?" in typo
 
 
-@pytest.mark.parametrize("number", pieces.chapters())
+@pytest.mark.parametrize("number", loader.chapters())
 def test_piece_that_began_with_the_starter_of_today_is_not_called_old(number: int) -> None:
-    chapter = pieces.chapter(number)
+    chapter = loader.chapter(number)
     assert not is_older(chapter, chapter.starter.read_text(encoding="utf-8"))
     assert not is_older(chapter, chapter.file("solution.py").read_text(encoding="utf-8"))

@@ -15,7 +15,7 @@ import click
 import msgspec
 import pytest
 
-from kvlab.course import pieces
+from kvlab.course.pieces import loader
 from kvlab.course.released import released
 from tests.released import offers
 from tests.released.freeze import HERE, LISTS, digest, frozen, promised, released_formats, write_shapes
@@ -85,7 +85,7 @@ def test_commands_take_and_print_what_they_did(name):
 
 def test_checks_keep_their_names():
     today = set(offers.checks())
-    for number, chapter in pieces.chapters().items():
+    for number, chapter in loader.chapters().items():
         today |= {
             f"{number} {old}" for old, new in released(chapter).checks.items() if f"{number} {new}" in today
         }

@@ -12,7 +12,7 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab.cli import main
-from kvlab.course import pieces
+from kvlab.course.pieces import loader
 from tests.helpers.archives import AS_DATA
 
 pytestmark = pytest.mark.processes
@@ -35,7 +35,7 @@ def test_old_reports_next_to_the_submissions_are_not_a_student(
     before = contents(tmp_path / "reports")
     assert before
     (tmp_path / "ann").mkdir()
-    shutil.copyfile(pieces.chapter(1).starter, tmp_path / "ann" / "store.py")
+    shutil.copyfile(loader.chapter(1).starter, tmp_path / "ann" / "store.py")
     done = CliRunner().invoke(main, ["grade", ".", "--chapter", "1", "--json"])
     assert done.exit_code == 0, done.output
     (now,) = map(json.loads, done.output.splitlines())
@@ -48,8 +48,8 @@ def test_json_output_still_has_all_its_fields(tmp_path: Path) -> None:
         lines = packed.extractfile("grade-old.jsonl").read().splitlines()
     _, bob, _ = map(json.loads, lines)
     (tmp_path / "bob").mkdir()
-    shutil.copyfile(pieces.chapter(1).starter, tmp_path / "bob" / "store.py")
-    shutil.copyfile(pieces.chapter(3).file("solution.py"), tmp_path / "bob" / "ring.py")
+    shutil.copyfile(loader.chapter(1).starter, tmp_path / "bob" / "store.py")
+    shutil.copyfile(loader.chapter(3).file("solution.py"), tmp_path / "bob" / "ring.py")
     options = ["--chapter", "1", "--chapter", "3", "--json", "--out", str(tmp_path / "out")]
     now = json.loads(CliRunner().invoke(main, ["grade", str(tmp_path / "bob"), *options]).output)
     assert {name: now[name] for name in bob} == bob
@@ -65,7 +65,7 @@ def test_class_is_graded_again_with_the_correction_that_it_had(tmp_path, monkeyp
     done = CliRunner().invoke(main, ["grade", "submissions", "list.csv", *options])
     assert done.exit_code == 0, done.output
     totals = {one["student"]: one["total"] for one in map(json.loads, done.stdout.splitlines())}
-    assert totals == {"Ann Lee": pieces.chapter(1).points, "Ben Okafor": 12, "Cleo Cruz": 0, "Dev Rao": 0}
+    assert totals == {"Ann Lee": loader.chapter(1).points, "Ben Okafor": 12, "Cleo Cruz": 0, "Dev Rao": 0}
     assert corrections.read_bytes() == before
 
 
@@ -77,7 +77,7 @@ def test_class_is_graded_again_with_its_answers_and_asks_nothing(tmp_path, monke
     done = CliRunner().invoke(main, ["grade", "submissions", "list.csv", *options])
     assert done.exit_code == 0, done.output
     totals = {one["student"]: one["total"] for one in map(json.loads, done.stdout.splitlines())}
-    full = pieces.chapter(1).points
+    full = loader.chapter(1).points
     assert totals == {"Ann Lee": full, "Ben Okafor": 9.5, "Cleo Cruz": full, "Dev Rao": 0}
     with Path("reports/chapter-1/answers.csv").open(encoding="utf-8-sig") as file:
         assert sorted(row["student"] for row in csv.DictReader(file)) == ["Cleo Cruz", "ignore"]

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from kvlab.course.exercises import our_cases
-from kvlab.game.level.reading import level_of
-from kvlab.game.wins import won_in
+from kvlab.game.level.load import level_of
+from kvlab.game.saved.verify import won_in
 from kvlab.script.parse import survey
 from tests.cases.seats import kvlab
 from tests.helpers.archives import AS_DATA

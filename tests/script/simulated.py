@@ -1,7 +1,7 @@
 """Run the text of a scenario in the simulator."""
 
-from kvlab.script.rehearsal import rehearsed
 from kvlab.script.run import config_of, run_scenario
+from kvlab.script.validate import rehearsed
 from kvlab.world.sim import SimWorld
 
 

@@ -15,10 +15,10 @@ from kvlab import scorecard
 from kvlab.cli import main
 from kvlab.cli.options import config_of
 from kvlab.course.exercises import our_projects
-from kvlab.design.declaring import declared
+from kvlab.design.loader import declared
 from kvlab.fuzz.search import hurried
 from kvlab.lab.defaults import default_config
-from kvlab.script.rehearsal import rehearsed
+from kvlab.script.validate import rehearsed
 from kvlab.web.cluster.design import DesignFigure
 from kvlab.web.workbench import PLAN
 

@@ -9,9 +9,9 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab.cli import main
-from kvlab.script.rehearsal import read_scenario
-from kvlab.why.explaining import explain
-from kvlab.why.explanation import Explanation
+from kvlab.explain.explanation import Explanation
+from kvlab.explain.pipeline import explain
+from kvlab.script.validate import read_scenario
 from tests.projects.alone import ALONE
 
 pytestmark = pytest.mark.long

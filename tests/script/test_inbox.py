@@ -3,8 +3,8 @@
 import pytest
 
 from kvlab.script.parse import ScriptError
-from kvlab.script.rehearsal import rehearsed
 from kvlab.script.run import config_of, run_scenario
+from kvlab.script.validate import rehearsed
 from kvlab.world.sim import SimWorld
 
 START = "cluster stage=3 nodes=3; inbox Keep; begin put cart:42 milk via n2"

@@ -10,7 +10,7 @@ import pytest
 from click.testing import CliRunner, Result
 
 from kvlab.cli.run import run_command
-from kvlab.script.rehearsal import read_scenario
+from kvlab.script.validate import read_scenario
 from kvlab.trace.recording import Recording
 from tests.helpers.worlds import failures_on_processes
 

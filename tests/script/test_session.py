@@ -22,12 +22,12 @@ from kvlab.config import ClusterConfig
 from kvlab.errors import Outcome, UserError
 from kvlab.messages import NodeId, OpId
 from kvlab.script.commands import Load
-from kvlab.script.load import LoadSummary, run_load
+from kvlab.script.load_generator import LoadSummary, run_load
 from kvlab.script.parse import ScriptError, parse_line
-from kvlab.script.rehearsal import read_scenario, rehearsed
 from kvlab.script.run import Report, config_of, run_scenario
 from kvlab.script.session import ScriptSession
 from kvlab.script.step import Step
+from kvlab.script.validate import read_scenario, rehearsed
 from kvlab.trace import events
 from kvlab.trace.events import AnyEvent
 from kvlab.trace.series import percentile

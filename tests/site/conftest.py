@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Browser, BrowserContext, Page, sync_playwright
 
-from kvlab.web.publish.pack import cached, from_npm
+from kvlab.web.publish.bundle.pack import cached, from_npm
 from kvlab.web.publish.serve import serving
 from tests.site.visit import visit
 

@@ -14,7 +14,7 @@ import pytest
 from playwright.sync_api import expect
 
 from kvlab import __version__
-from kvlab.web.publish.addresses import keep_pages
+from kvlab.web.publish.redirects import keep_pages
 from tests.released.freeze import promised
 from tests.released.offers import addresses
 

@@ -3,7 +3,7 @@
 import pytest
 from playwright.sync_api import expect
 
-from kvlab.course import packed
+from kvlab.course import workspace_zip
 from kvlab.course.exercises import our_cases
 from tests.cases.repairs import RIGHT, repaired
 from tests.lab.playing import solution
@@ -91,7 +91,7 @@ def test_reader_goes_from_the_lesson_to_a_repair_and_downloads_it(page, tmp_path
     write(page, repair)
     with page.expect_download() as download:
         button(page, "Download my work").click()
-    mine = packed.unpack(download.value.path(), tmp_path / "kv")
+    mine = workspace_zip.unpack(download.value.path(), tmp_path / "kv")
     assert mine.piece(case).read_text() == repair
     assert {(case.key, "break"), (case.key, "build")} <= set(mine.done())
     assert "format 4" in (mine.folder / "kvlab.txt").read_text().splitlines()

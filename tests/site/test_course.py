@@ -10,10 +10,11 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Page, expect
 
-from kvlab.course import pieces, workspace
-from kvlab.course.packed import unpack
+from kvlab.course import workspace
+from kvlab.course.pieces import loader
 from kvlab.course.progress import selection
 from kvlab.course.progress.file import TITLE
+from kvlab.course.workspace_zip import unpack
 from tests.site.exercise_page import (
     FILL,
     PATIENCE_MS,
@@ -26,7 +27,7 @@ from tests.site.exercise_page import (
     written,
 )
 
-RING = pieces.chapter(3)
+RING = loader.chapter(3)
 BLOCK = "Object.defineProperty(window, 'localStorage', { get() { throw new DOMException('denied') } })"
 PASSED = "localStorage.setItem('kvlab-progress', '1 build\\n2 build')"
 

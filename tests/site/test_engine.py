@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 from playwright.sync_api import Browser, Page
 
-from kvlab.course import pieces
+from kvlab.course.pieces import loader
 from kvlab.script.demos import demo
 from kvlab.web import engine
 from kvlab.web.figures import FIGURES
@@ -61,7 +61,7 @@ def test_a_figure_begins_in_the_page_as_it_does_natively(figure: str, engine_pag
     assert ask(engine_page, figure, "begin") == natively(figure, "begin")
 
 
-@pytest.mark.parametrize("stage", pieces.chapters())
+@pytest.mark.parametrize("stage", loader.chapters())
 def test_a_stage_does_the_same_in_the_page_as_natively(stage: int, engine_page: Page) -> None:
     script = demo(stage).read_text(encoding="utf-8")
     there = ask(engine_page, "run", "run", text=script, name="demo")

@@ -9,13 +9,13 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Browser, BrowserContext, Locator, Page, expect
 
-from kvlab.course import pieces
+from kvlab.course.pieces import loader
 from kvlab.web.exercises import Exercises
 from tests.helpers.wrong import wrong_answer
 from tests.site.exercise_page import PATIENCE_MS, button, open_exercise, open_page, says, write, written
 from tests.site.visit import visit
 
-RING = pieces.chapter(3)
+RING = loader.chapter(3)
 CHECK = "details => document.querySelector('kv-exercise').checker.ask('check', details)"
 SOLUTION = RING.file("solution.py").read_text(encoding="utf-8")
 WRONG = {
@@ -97,9 +97,9 @@ def test_python_that_takes_long_works_on_until_you_stop_it_and_your_code_stays(p
     assert written(page) == "x = 10 ** 10 ** 10"
 
 
-@pytest.mark.parametrize("number", pieces.chapters())
+@pytest.mark.parametrize("number", loader.chapters())
 def test_each_solution_passes_on_the_page_and_each_starter_fails(number: int, ring: Page) -> None:
-    chapter = pieces.chapter(number)
+    chapter = loader.chapter(number)
     for name, passes in ((f"{chapter.module}.py", False), ("solution.py", True)):
         text = chapter.file(name).read_text(encoding="utf-8")
         result = ring.evaluate(CHECK, {"chapter": number, "text": text})
@@ -110,7 +110,7 @@ def test_each_solution_passes_on_the_page_and_each_starter_fails(number: int, ri
 def test_a_wrong_answer_gets_the_same_message_as_in_the_terminal(
     number: int, ring: Page, tmp_path: Path
 ) -> None:
-    text = wrong_answer(pieces.chapter(number), WRONG[number])
+    text = wrong_answer(loader.chapter(number), WRONG[number])
     result = ring.evaluate(CHECK, {"chapter": number, "text": text})
     assert not result["passed"]
     lines = [tuple(line) for line in result["lines"]]
@@ -130,7 +130,7 @@ def test_first_green_check_wakes_the_servers_with_your_code(page: Page) -> None:
     open_exercise(page, 5)
     picture = page.locator("kv-running")
     expect(picture).to_contain_text("Your code runs here as soon as a first check passes")
-    solution = pieces.chapter(5).file("solution.py").read_text(encoding="utf-8")
+    solution = loader.chapter(5).file("solution.py").read_text(encoding="utf-8")
     unfinished = re.sub(r"return bool\(self.heard\) or .*", "raise NotImplementedError", solution)
     assert unfinished != solution
     write(page, unfinished)
@@ -202,7 +202,7 @@ def test_keyboard_users_pass_the_editor_and_can_leave_it(page: Page) -> None:
 def test_hints_follow_the_part_that_fails(page: Page) -> None:
     open_exercise(page, 7)
     button(page, "Tip").click()
-    solution = pieces.chapter(7).file("solution.py").read_text(encoding="utf-8")
+    solution = loader.chapter(7).file("solution.py").read_text(encoding="utf-8")
     write(page, solution.replace("self.env.later(self.exchange(peer))", "pass"))
     button(page, "Check").click()
     expect(page.get_by_role("heading", name="Tip 1")).to_contain_text("Part 3", timeout=PATIENCE_MS)

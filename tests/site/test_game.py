@@ -12,8 +12,8 @@ from click.testing import CliRunner
 from playwright.sync_api import Browser, Locator, Page, expect
 
 from kvlab.cli import main
-from kvlab.course import pieces
-from kvlab.course.packed import unpack
+from kvlab.course.pieces import loader
+from kvlab.course.workspace_zip import unpack
 from kvlab.game.level import level_of
 from tests.site.exercise_page import FILL, PATIENCE_MS, button, downloaded
 from tests.site.game_page import PHONE, choose, offer, wait
@@ -54,10 +54,10 @@ def stored(page: Page, name: str) -> str:
     return page.evaluate("name => localStorage.getItem(name)", name)
 
 
-@pytest.mark.parametrize("number", pieces.chapters())
+@pytest.mark.parametrize("number", loader.chapters())
 def test_a_thumb_wins_a_level_without_scrolling_and_the_tools_stay_in_place(number: int, phone: Page) -> None:
     open_level(phone, number)
-    expect(phone.locator(".kv-goal")).to_have_text(level_of(pieces.chapter(number)).goal)
+    expect(phone.locator(".kv-goal")).to_have_text(level_of(loader.chapter(number)).goal)
     tools = phone.locator(".kv-tools button").evaluate_all(BOXES)
     for name in way_to_win(number):
         for box in phone.locator(".kv-game :is(button, a):visible").evaluate_all(BOXES):
@@ -101,7 +101,7 @@ def test_a_keyboard_wins_and_goes_on_and_each_move_is_read_aloud(phone: Page) ->
     phone.keyboard.press("1")
     expect(phone.locator(".kv-score")).to_contain_text("1 move ")
     phone.go_back()
-    expect(phone.locator(".kv-level")).to_contain_text(f"Break · {level_of(pieces.chapter(5)).title}")
+    expect(phone.locator(".kv-level")).to_contain_text(f"Break · {level_of(loader.chapter(5)).title}")
 
 
 def test_no_phase_shuts_anybody_out(phone: Page, axe: Path) -> None:
@@ -164,7 +164,7 @@ def test_a_win_keeps_all_released_work_and_counts_in_a_terminal(
     assert set(released["kvlab-progress"].splitlines()) <= set(stored(phone, "kvlab-progress").splitlines())
 
     mine = unpack(downloaded(phone).path(), tmp_path / "kv")
-    assert mine.piece(pieces.chapter(3)).read_text(encoding="utf-8") == ring["text"]
+    assert mine.piece(loader.chapter(3)).read_text(encoding="utf-8") == ring["text"]
     assert mine.done()[3, "break"] == "break.scenario"
     monkeypatch.chdir(mine.folder)
     for command in ["progress"], ["break", "3"]:
@@ -194,8 +194,8 @@ def test_a_first_level_leads_to_its_second_one_and_either_win_counts_for_the_cha
     expect(phone.locator(".kv-tally")).to_have_text("You have won 1 of 10.")
     assert stored(phone, "kvlab-progress") == "5 break break.scenario"
     mine = unpack(downloaded(phone).path(), tmp_path / "kv")
-    saved = (mine.chapter_folder(pieces.chapter(5)) / "break.scenario").read_text(encoding="utf-8")
-    assert level_of(pieces.chapter(5), second=True).goal in saved
+    saved = (mine.chapter_folder(loader.chapter(5)) / "break.scenario").read_text(encoding="utf-8")
+    assert level_of(loader.chapter(5), second=True).goal in saved
 
 
 def test_a_tab_that_has_not_seen_a_win_does_not_erase_it(phone: Page) -> None:
@@ -249,10 +249,10 @@ def test_a_game_that_did_not_load_says_what_to_do_and_shows_its_progress(
 def test_an_address_without_a_level_offers_those_that_exist(quiet_page: Page) -> None:
     quiet_page.goto("game/?level=<b>11")
     expect(quiet_page.locator(".kv-tally")).to_contain_text('There is no level "<b>11"')
-    expect(quiet_page.locator("[aria-label=Levels] a")).to_have_count(len(pieces.chapters()))
+    expect(quiet_page.locator("[aria-label=Levels] a")).to_have_count(len(loader.chapters()))
 
 
 def test_each_lesson_has_its_level_and_names_the_command_for_readers_without_javascript(site: Path) -> None:
-    for number, chapter in pieces.chapters().items():
+    for number, chapter in loader.chapters().items():
         lesson = (site / chapter.place / "lesson" / "index.html").read_text(encoding="utf-8")
         assert re.search(rf'<div data-game="{number}">.*kvlab break {number} --play', lesson)

@@ -9,9 +9,9 @@ from urllib.parse import parse_qs, urlsplit
 import pytest
 from playwright.sync_api import Browser, BrowserContext, Page, expect
 
-from kvlab.course import pieces
+from kvlab.course.pieces import loader
 from kvlab.game.level import level_of
-from kvlab.web.publish.openings import BUDGET
+from kvlab.web.publish.bundle.game_openings import BUDGET
 from tests.site.exercise_page import FILL, PATIENCE_MS, button
 from tests.site.game_page import PHONE, choose, offer, wait
 from tests.site.pages import CHECK
@@ -19,7 +19,7 @@ from tests.web.playing import way_to_win
 from tests.web.recorded import turn_after
 
 LEVEL = 2
-SOLUTION = list(level_of(pieces.chapter(LEVEL)).solution)
+SOLUTION = list(level_of(loader.chapter(LEVEL)).solution)
 
 DOUBLE_TAP = """async (first) => {
     const game = document.querySelector("kv-game"), how = { bubbles: true, detail: 1, pointerType: "touch" };
@@ -97,7 +97,7 @@ def test_double_tap_makes_one_move(page: Page) -> None:
 
 
 @pytest.mark.usefixtures("without_python")
-@pytest.mark.parametrize("where", [f"{pieces.chapter(LEVEL).place}/lesson/", "chapters/cases/zombie/story/"])
+@pytest.mark.parametrize("where", [f"{loader.chapter(LEVEL).place}/lesson/", "chapters/cases/zombie/story/"])
 def test_reload_and_back_keep_the_game_of_a_lesson_or_a_story(page: Page, where: str) -> None:
     page.goto(where)
     first = page.locator(".kv-offers [data-offer^=begin]").first.get_attribute("data-offer") or ""
@@ -130,7 +130,7 @@ def test_reloaded_game_is_won_and_its_link_plays_for_a_friend_who_wins_nothing(q
     page.emulate_media(reduced_motion="reduce")
     page.goto(link)
     expect(page.locator(".kv-banner")).to_contain_text("A shared game: step 0", timeout=PATIENCE_MS)
-    expect(page.locator(".kv-about-link")).to_contain_text(level_of(pieces.chapter(LEVEL)).title)
+    expect(page.locator(".kv-about-link")).to_contain_text(level_of(loader.chapter(LEVEL)).title)
     choose(page, *["next"] * len(SOLUTION), "undo", "next")
     expect(page.locator(".kv-banner")).to_have_text("That breaks it.")
     assert page.evaluate("({ ...localStorage })") == own

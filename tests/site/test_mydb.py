@@ -5,7 +5,7 @@ import re
 import pytest
 from playwright.sync_api import expect
 
-from kvlab.course import packed
+from kvlab.course import workspace_zip
 from kvlab.course.exercises import mydb
 from tests.site.exercise_page import PATIENCE_MS, button, downloaded, open_page, says, write, written
 from tests.web.forgetful import FORGETFUL
@@ -31,7 +31,7 @@ def test_chapter_follows_the_file_before_it_until_the_reader_changes_it(context)
     write(before, "two = 1")
     expect(origin).to_contain_text("your file of chapter 2, which hasn't passed yet")
     expect(page.locator(".kv-editor")).to_contain_text("two = 1")
-    assert set(packed.read(downloaded(page).path())) == {"kvlab.txt", "mydb/mydb-2/mydb_2.py"}
+    assert set(workspace_zip.read(downloaded(page).path())) == {"kvlab.txt", "mydb/mydb-2/mydb_2.py"}
 
     write(page, "three = 1")
     write(before, "two = 2")

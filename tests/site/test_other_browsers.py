@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from kvlab.course import pieces
+from kvlab.course.pieces import loader
 from tests.site.browsers import FIREFOX, Browser, firefox, webkit
 from tests.web.playing import way_to_win
 
@@ -38,7 +38,7 @@ def test_a_click_on_the_home_page_kills_a_server(browser: Browser, address: str)
 
 
 def test_code_passes_and_the_back_button_never_brings_back_old_code(browser: Browser, address: str) -> None:
-    solution = pieces.chapter(1).file("solution.py").read_text(encoding="utf-8")
+    solution = loader.chapter(1).file("solution.py").read_text(encoding="utf-8")
     browser.open(f"{address}exercises/?chapter=1")
     browser.says(".kv-said", "Ready")
     browser.run(WRITE, solution)

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from playwright.sync_api import Page, expect
 
-from kvlab.course import packed
+from kvlab.course import workspace_zip
 from kvlab.course.exercises import exercise
 from tests.projects.alone import ALONE
 from tests.site.exercise_page import PATIENCE_MS, button, says, write
@@ -28,6 +28,6 @@ def test_reader_goes_from_the_letter_to_a_failure_and_downloads_the_design(
     button(page, "Tip").click()
     with page.expect_download() as download:
         button(page, "Download my work").click()
-    mine = packed.unpack(download.value.path(), tmp_path / "kv")
+    mine = workspace_zip.unpack(download.value.path(), tmp_path / "kv")
     assert mine.piece(exercise("too-big")).read_text() == ALONE
     assert mine.hints_seen("too-big") == 1

@@ -10,9 +10,9 @@ from click.testing import CliRunner
 import kvlab
 from kvlab.cli.fuzz import fuzz_command
 from kvlab.cli.scorecard import scorecard_command
-from kvlab.design.declaring import declared
+from kvlab.design.loader import declared
 from kvlab.errors import UserError
-from kvlab.script.rehearsal import read_scenario
+from kvlab.script.validate import read_scenario
 from kvlab.stage import Stage
 from tests.lab.filming import frames
 from tests.lab.reader import Reader

@@ -11,7 +11,7 @@ import redis
 import redis.asyncio
 
 from kvlab.check.history import Operation, Verdict
-from kvlab.check.linear import linearizable
+from kvlab.check.linearizability import linearizable
 from kvlab.config import ClusterConfig
 from kvlab.config_check import PRESETS, checked
 from kvlab.core.placement import Placement

@@ -16,8 +16,8 @@ from kvlab.copies import Siblings
 from kvlab.core.clocks import highest
 from kvlab.errors import Outcome, RingChangeFailed
 from kvlab.messages import HandBack, NodeId, TookBack
-from kvlab.script.rehearsal import read_scenario, rehearsed
 from kvlab.script.run import Report, config_of, run_scenario
+from kvlab.script.validate import read_scenario, rehearsed
 from kvlab.stages.s08_sloppy import SloppyNode
 from kvlab.trace.events import AnyEvent, Hinted
 from kvlab.world.sim import SimWorld

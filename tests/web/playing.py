@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from kvlab.course import pieces
+from kvlab.course.pieces import loader
 from kvlab.game.level import level_of
 from kvlab.game.play import Play
 
 
 def way_to_win(number: int, *, second: bool = False) -> list[str]:
     """Return the ids of the offers that play the level's solution, with the menus on the way."""
-    level = level_of(pieces.chapter(number), second=second)
+    level = level_of(loader.chapter(number), second=second)
     play, chosen = Play(level), []
 
     def offered() -> list[str]:

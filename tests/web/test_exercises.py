@@ -12,7 +12,8 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab.cli import main
-from kvlab.course import pieces, predict, workspace
+from kvlab.course import predict, workspace
+from kvlab.course.pieces import loader
 from kvlab.errors import UserError
 from kvlab.web.exercises import Exercises, about
 from tests.cases.repairs import WRONG, repaired
@@ -24,7 +25,7 @@ def exercises(tmp_path: Path) -> Exercises:
     return Exercises(tmp_path / "exercises")
 
 
-@pytest.mark.parametrize("number", pieces.chapters())
+@pytest.mark.parametrize("number", loader.chapters())
 def test_each_chapter_has_a_starter_hints_and_a_solution(number: int, exercises: Exercises) -> None:
     opened = about(number)
     assert "NotImplementedError" in opened["starter"]
@@ -65,7 +66,7 @@ def test_messages_never_name_a_command_that_the_page_cannot_run(exercises: Exerc
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("number", pieces.chapters())
+@pytest.mark.parametrize("number", loader.chapters())
 def test_questions_and_answers_are_those_of_the_terminal(number: int, exercises: Exercises) -> None:
     asked = exercises.predict(number)
     assert len(asked) == predict.COUNT
@@ -79,11 +80,11 @@ def test_questions_and_answers_are_those_of_the_terminal(number: int, exercises:
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("number", pieces.chapters())
+@pytest.mark.parametrize("number", loader.chapters())
 def test_break_says_what_the_terminal_says(number: int, exercises: Exercises) -> None:
     scenario = about(number)["scenario"]
     assert not exercises.break_it(number, scenario)["broken"]
-    solution = pieces.chapter(number).file("break_solution.scenario")
+    solution = loader.chapter(number).file("break_solution.scenario")
     found = exercises.break_it(number, solution.read_text(encoding="utf-8"))
     assert found["broken"]
     said = CliRunner().invoke(main, ["break", str(number), str(solution)]).output
@@ -114,7 +115,7 @@ def test_measure_reports_how_far_it_is_and_shows_the_tables(exercises: Exercises
 def test_zip_of_a_workspace_has_your_work_and_no_starters(exercises: Exercises, tmp_path: Path) -> None:
     mine = workspace.begin(tmp_path / "kv")
     mine.note(3, "predict", "4/5")
-    mine.piece(pieces.chapter(3)).write_text("mine = 1\n")
+    mine.piece(loader.chapter(3)).write_text("mine = 1\n")
     packed = shutil.make_archive(str(tmp_path / "work"), "zip", tmp_path, "kv")
     ring = {"number": 3, "file": "ring.py", "folder": "03_ring", "text": "mine = 1\n"}
     assert exercises.unpack(packed) == {"progress": ["3 predict 4/5"], "chapters": [ring]}

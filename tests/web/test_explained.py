@@ -3,9 +3,9 @@
 import pytest
 
 from kvlab.design.examples import example
-from kvlab.script.rehearsal import rehearsed
-from kvlab.web.cluster.explained import film_of
-from kvlab.why.explaining import explain
+from kvlab.explain.pipeline import explain
+from kvlab.script.validate import rehearsed
+from kvlab.web.cluster.failure_playback import film_of
 
 STALE = """cluster stage=mine.py nodes=3 seed=1
 put other tea via n3

@@ -9,9 +9,9 @@ from typing import Any
 import msgspec
 import pytest
 
-from kvlab.course import pieces
+from kvlab.course.pieces import loader
 from kvlab.web import run as runs
-from kvlab.web.publish.guesses import ASKED, guess
+from kvlab.web.publish.predictions import ASKED, guess
 
 ROOT = Path(__file__).parents[2]
 
@@ -67,7 +67,7 @@ def test_a_lesson_asks_a_question_that_the_simulator_answers(chapter: int) -> No
         "run `python -m kvlab.web.publish.stills`"
     )
     assert found["answer"] in found["choices"]
-    lesson = pieces.chapter(chapter).file("lesson.md").read_text(encoding="utf-8")
+    lesson = loader.chapter(chapter).file("lesson.md").read_text(encoding="utf-8")
     choices = "\n".join(f"* {choice}" for choice in found["choices"])
     assert f'<div markdown data-guess="{chapter}">\n\n**{found["text"]}**\n\n{choices}\n\n<span' in lesson
 

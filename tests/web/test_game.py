@@ -7,8 +7,8 @@ from functools import partial
 
 import pytest
 
-from kvlab.course import pieces
 from kvlab.course.exercises import exercise
+from kvlab.course.pieces import loader
 from kvlab.errors import UserError
 from kvlab.game.level import level_of
 from kvlab.web import engine
@@ -49,7 +49,7 @@ def test_a_level_that_does_not_exist_leaves_the_open_one_as_it_is():
     first, second, *_ = way_to_win(5)
     ask("choose", offer=first)
     with pytest.raises(UserError, match="Choose one of 1, 2"):
-        ask("open", number=max(pieces.chapters()) + 1)
+        ask("open", number=max(loader.chapters()) + 1)
     ask("prepare")
     assert ask("choose", offer=second)["view"]["moves"] == 2
 
@@ -63,7 +63,7 @@ def test_a_choice_needs_an_open_level():
 
 
 def moves_to_win(number):
-    return list(level_of(pieces.chapter(number)).solution)
+    return list(level_of(loader.chapter(number)).solution)
 
 
 def test_own_game_goes_on_from_its_moves_and_can_be_won():

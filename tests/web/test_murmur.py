@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from kvlab.web.publish import murmur
+from kvlab.web.publish.bundle import murmur
 
 keys = st.binary(max_size=70) | st.text(max_size=40)
 seeds = st.integers(0, 2**32 - 1)

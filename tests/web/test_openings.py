@@ -9,7 +9,7 @@ import msgspec
 import pytest
 
 from kvlab.web.game import Game, new_play
-from kvlab.web.publish.openings import record
+from kvlab.web.publish.bundle.game_openings import record
 from tests.web.recorded import choices_in
 
 pytestmark = pytest.mark.long

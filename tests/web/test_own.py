@@ -9,10 +9,10 @@ from typing import Any
 
 import pytest
 
-from kvlab.course import pieces
+from kvlab.course.pieces import loader
 from kvlab.errors import OwnCodeFailed
 from kvlab.web import engine, figures
-from kvlab.web.cluster import shop
+from kvlab.web.cluster import simulation
 
 FIGURES = {1: ["one_server", "three_slots"], 2: ["gift_card"], 3: ["moved_keys", "virtual_nodes", "one_copy"],
            4: ["three_copies", "all_or_one"], 5: ["slow_clock"], 6: ["two_phones"], 7: ["one_cable", "rumor"],
@@ -25,7 +25,7 @@ def own_engine(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(engine, "_make", figures.make)
     yield
-    shop.own_code.clear()
+    simulation.own_code.clear()
 
 
 def begin(name: str) -> Any:
@@ -33,7 +33,7 @@ def begin(name: str) -> Any:
 
 
 def solution(chapter: int) -> str:
-    return pieces.chapter(chapter).file("solution.py").read_text(encoding="utf-8")
+    return loader.chapter(chapter).file("solution.py").read_text(encoding="utf-8")
 
 
 def run(pieces: dict[int, str]) -> None:
@@ -66,9 +66,9 @@ def test_picture_changes_with_the_reader_s_ring() -> None:
 
 @pytest.mark.long
 def test_kvlabs_functions_stand_in_until_yours_are_written() -> None:
-    begun = pieces.chapter(3).starter.read_text(encoding="utf-8")
+    begun = loader.chapter(3).starter.read_text(encoding="utf-8")
     before = [begin(name) for name in FIGURES[3]]
-    run({1: pieces.chapter(1).starter.read_text(encoding="utf-8"), 3: f"{begun}\n# mine\n"})
+    run({1: loader.chapter(1).starter.read_text(encoding="utf-8"), 3: f"{begun}\n# mine\n"})
     assert [begin(name) for name in FIGURES[3]] == before
 
 

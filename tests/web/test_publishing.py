@@ -10,7 +10,7 @@ from click import ClickException
 from click.testing import CliRunner
 
 from kvlab.web.publish import site_url
-from kvlab.web.publish.docstrings import without_docstrings
+from kvlab.web.publish.bundle.strip_docstrings import without_docstrings
 from kvlab.web.publish.offline import list_files
 
 MODULE = '''"""A module.

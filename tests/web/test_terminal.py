@@ -55,7 +55,7 @@ def test_lab_runs_in_a_page_without_threads(monkeypatch: pytest.MonkeyPatch, tmp
             PageDriver.current.receive(key)
         await lab
 
-    monkeypatch.setitem(sys.modules, "kvlab.lab.design.editing", None)  # it imports what no page has
+    monkeypatch.setitem(sys.modules, "kvlab.lab.design.file_watcher", None)  # it imports what no page has
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(sys, "platform", "emscripten")
     monkeypatch.setattr(signal, "signal", lambda *_: None)  # these tests go on afterward

@@ -1,7 +1,7 @@
 import pytest
 
-from kvlab.script.rehearsal import rehearsed
-from kvlab.why.explaining import explain
+from kvlab.explain.pipeline import explain
+from kvlab.script.validate import rehearsed
 
 
 @pytest.fixture

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 import kvlab
-from kvlab.design.packing import MODULE
+from kvlab.design.disk.serialize import MODULE
 from kvlab.script.run import config_of, run_scenario
 from kvlab.trace import events
 from kvlab.world.sim import START_MS, SimWorld

@@ -8,7 +8,7 @@ from itertools import pairwise, product
 from pathlib import Path
 
 from kvlab.check.history import Verdict
-from kvlab.check.linear import linearizable
+from kvlab.check.linearizability import linearizable
 from kvlab.check.writes import stale_reads
 from kvlab.trace import events
 from tests.why.evidence import ABSENT, LOG, SHOWS, Evidence, events_of, fits, has, hides, near

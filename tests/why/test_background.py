@@ -2,12 +2,12 @@
 
 import pytest
 
-from kvlab.design.declaring import declared
+from kvlab.design.loader import declared
+from kvlab.explain.explanation import TOO_COSTLY
 from kvlab.fuzz.judge import judge
 from kvlab.fuzz.plan import calm_plan
 from kvlab.fuzz.report import counterexample
 from kvlab.fuzz.search import hurried
-from kvlab.why.explanation import TOO_COSTLY
 from tests.why.small import texts
 
 pytestmark = pytest.mark.long
@@ -35,8 +35,8 @@ LONG_AFTER = "wait 5s; put k milk via n1; wait 5s; check convergence"
 
 @pytest.fixture(autouse=True)
 def _small_limits(monkeypatch):
-    monkeypatch.setattr("kvlab.why.record.THRIFTY_FROM", 20_000)
-    monkeypatch.setattr("kvlab.why.record.WORK_MAX", 80_000)
+    monkeypatch.setattr("kvlab.explain.recording.record.THRIFTY_FROM", 20_000)
+    monkeypatch.setattr("kvlab.explain.recording.record.WORK_MAX", 80_000)
 
 
 def test_background_step_that_saves_the_key_keeps_its_line_and_a_large_attribute_is_unseen(explained):
@@ -55,7 +55,7 @@ def test_customers_of_other_keys_are_routine_too(explained):
 
 
 def test_routine_has_a_limit_too(explained, monkeypatch):
-    monkeypatch.setattr("kvlab.why.record.ROUTINE_MAX", 1000)
+    monkeypatch.setattr("kvlab.explain.recording.record.ROUTINE_MAX", 1000)
     assert explained(GOSSIPS, LONG_AFTER) == TOO_COSTLY
 
 

@@ -3,8 +3,8 @@
 import pytest
 
 from kvlab.check.history import Operation
-from kvlab.why.presence import Presence, ValueSearch
-from kvlab.why.values import UNSEEN, copied
+from kvlab.explain.analysis.value_search import Presence, ValueSearch
+from kvlab.explain.recording.value_copies import UNSEEN, copied
 from tests.why.small import COPIES, STALE, texts
 
 SLOTS = """

@@ -9,20 +9,20 @@ from click.testing import CliRunner
 from msgspec.structs import replace
 
 from kvlab.cli.fuzz import fuzz_command
-from kvlab.design.declaring import declared
-from kvlab.fuzz.groceries import with_groceries
-from kvlab.fuzz.hunting import hunt
+from kvlab.design.loader import declared
+from kvlab.explain.analysis.findings import Findings
+from kvlab.explain.explanation import NONE_FOUND, Explanation, KeyMoment
+from kvlab.explain.pipeline import explain, replay_of
+from kvlab.explain.rules.causes import going_back
+from kvlab.explain.rules.faults import restarts
+from kvlab.explain.text.headline import headline_of
 from kvlab.fuzz.judge import judge
+from kvlab.fuzz.pipeline import hunt
 from kvlab.fuzz.plan import Plan
+from kvlab.fuzz.readable_names import with_groceries
 from kvlab.fuzz.search import hurried, search
 from kvlab.script.commands import At, Get, Put, StartCluster
-from kvlab.script.rehearsal import rehearsed
-from kvlab.why.explaining import explain, replay_of
-from kvlab.why.explanation import NONE_FOUND, Explanation, KeyMoment
-from kvlab.why.findings import Findings
-from kvlab.why.headline import headline_of
-from kvlab.why.rules.of_causes import going_back
-from kvlab.why.rules.of_faults import restarts
+from kvlab.script.validate import rehearsed
 from kvlab.world.sim import SimWorld
 from tests.why.small import COPIES, STALE, texts
 
@@ -355,7 +355,7 @@ def test_wrong_clock_is_no_variable_of_a_node(explained):
 
 
 def test_long_run_still_has_the_lines_of_the_steps_for_its_key(explained, monkeypatch):
-    monkeypatch.setattr("kvlab.why.record.THRIFTY_FROM", 3)
+    monkeypatch.setattr("kvlab.explain.recording.record.THRIFTY_FROM", 3)
     lines = "put j tea via n1; wait 9ms; cut from n1 to n3; put k milk via n1; wait 2s; get k via n3"
     told = texts(explained(COPIES, f"{lines}; check linearizable"))
     assert "n1 runs keep and sets store['k'] = 'milk' (line 8)." in told

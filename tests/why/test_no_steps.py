@@ -8,15 +8,15 @@ from click.testing import CliRunner
 
 from kvlab.cli import main
 from kvlab.course.exercises import exercise
-from kvlab.course.grade.output.feedback import report
 from kvlab.course.runner.project_grader import grade_project
 from kvlab.course.verdict import CheckOutcome
 from kvlab.course.verdict_text import verdict_lines
-from kvlab.lab.design.hunt import searching
+from kvlab.explain import explanation
+from kvlab.explain.explanation import ANOTHER_WAY, LOST_TRACK, SHARED, TOO_COSTLY, Explanation, NoSteps
+from kvlab.explain.recording.replay import Reported
+from kvlab.grade.output.feedback import report
+from kvlab.lab.design.background_fuzz import searching
 from kvlab.web.workbench import Workbench
-from kvlab.why import explanation
-from kvlab.why.explanation import ANOTHER_WAY, LOST_TRACK, SHARED, TOO_COSTLY, Explanation, NoSteps
-from kvlab.why.replaying import Reported
 from tests.why.small import COPIES, STALE, texts
 
 LINKED = """
@@ -116,7 +116,7 @@ def test_row_of_a_large_disk_is_watched_again_once_it_is_read(explained):
 
 
 def test_error_while_we_look_at_a_node_never_reaches_the_node(explained, monkeypatch):
-    monkeypatch.setattr("kvlab.why.watching.copy_of", lambda _: 1 / 0)
+    monkeypatch.setattr("kvlab.explain.recording.change_detection.copy_of", lambda _: 1 / 0)
     assert "ZeroDivisionError" in explained(COPIES, STALE).reason
 
 
@@ -137,12 +137,12 @@ def trouble(request, monkeypatch, tmp_path):
     """Let each explanation fail. Return the line that says so."""
     monkeypatch.chdir(tmp_path)
     if request.param == "crashes":
-        monkeypatch.setattr("kvlab.why.page.headline_of", lambda _: 1 / 0)
+        monkeypatch.setattr("kvlab.explain.text.page.headline_of", lambda _: 1 / 0)
         return "No steps: kvlab's explanation has a bug (ZeroDivisionError: division by zero)."
     if request.param == "costs too much":
-        monkeypatch.setattr("kvlab.why.record.WORK_MAX", 100)
+        monkeypatch.setattr("kvlab.explain.recording.record.WORK_MAX", 100)
         return str(TOO_COSTLY)
-    monkeypatch.setattr("kvlab.why.hooks.RecordedValues.get", lambda *_: "another value")
+    monkeypatch.setattr("kvlab.explain.recording.hooks.RecordedValues.get", lambda *_: "another value")
     return str(ANOTHER_WAY)
 
 
@@ -175,7 +175,7 @@ def test_run_reports_the_failure_after_a_ctrl_c_in_the_explanation(scenario_of, 
         raise KeyboardInterrupt
 
     scenario_of(COPIES, STALE)
-    monkeypatch.setattr("kvlab.why.page.headline_of", interrupt)
+    monkeypatch.setattr("kvlab.explain.text.page.headline_of", interrupt)
     assert "line 5 fails" in kvlab("run", str(tmp_path / "a.scenario"), "--world", "sim")
 
 

@@ -2,10 +2,10 @@
 
 import pytest
 
-from kvlab.script.rehearsal import rehearsed
-from kvlab.why.explaining import explain, replay_of
-from kvlab.why.findings import Findings
-from kvlab.why.rules.table import RULES
+from kvlab.explain.analysis.findings import Findings
+from kvlab.explain.pipeline import explain, replay_of
+from kvlab.explain.rules.table import RULES
+from kvlab.script.validate import rehearsed
 from tests.why.cases import CASES, STARTER
 from tests.why.pinning import assert_pinned
 from tests.why.sentences import falsehoods

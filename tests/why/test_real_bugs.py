@@ -2,8 +2,8 @@
 
 import pytest
 
-from kvlab.script.rehearsal import read_scenario
-from kvlab.why.explaining import explain
+from kvlab.explain.pipeline import explain
+from kvlab.script.validate import read_scenario
 from tests.real_bugs import HERE, WRONG, cites_the_bug, wrong_acts
 from tests.why.pinning import assert_pinned
 from tests.why.sentences import falsehoods

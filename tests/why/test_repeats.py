@@ -2,7 +2,7 @@
 
 import pytest
 
-from kvlab.why.explaining import explain
+from kvlab.explain.pipeline import explain
 from tests.why.sentences import falsehoods
 from tests.why.small import COPIES, STALE, texts
 

@@ -3,7 +3,7 @@
 import pytest
 
 from kvlab.design.examples import example
-from kvlab.why.explaining import explain
+from kvlab.explain.pipeline import explain
 from tests.dynamo.days import scenario_of as day
 from tests.dynamo.mistakes import MISTAKES
 from tests.why.small import texts

@@ -2,8 +2,8 @@
 
 import pytest
 
-from kvlab.why.source import additions, has_data_elsewhere
-from kvlab.why.steps import Variable
+from kvlab.explain.analysis.source_code import additions, has_data_elsewhere
+from kvlab.explain.recording.steps import Variable
 
 STARTER = "class A:\n    def f(self):\n        self.cache, self.disk['old'] = {}, 1\n"
 

@@ -13,7 +13,7 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab.cli import main
-from kvlab.cli.fuzz_running import on_all_cores
+from kvlab.cli.fuzz_workers import on_all_cores
 from kvlab.fuzz.judge import Kind
 from kvlab.fuzz.report import CLIENT, drawn, narrowed
 from kvlab.text.cells import columns_of, filled

@@ -2,8 +2,8 @@
 
 import pytest
 
-from kvlab.why import times
-from kvlab.why.faults import TIMES_MAX, FaultSpan, in_brief
+from kvlab.explain.analysis.faults import TIMES_MAX, FaultSpan, in_brief
+from kvlab.explain.text import times
 from kvlab.world.sim import START_MS
 
 DAY_MS = 86_400_000

@@ -13,13 +13,13 @@ from msgspec.structs import replace
 
 import kvlab
 from kvlab.course.exercises import our_cases
-from kvlab.course.projects import budgets
+from kvlab.course.projects import budget_checks
 from kvlab.course.projects.project import Rung, find
 from kvlab.course.verdict import CheckOutcome
 from kvlab.design.examples import AFTER_CHAPTER, STEPS
-from kvlab.script.rehearsal import rehearsed
-from kvlab.why.explaining import explain
-from kvlab.why.explanation import Explanation
+from kvlab.explain.explanation import Explanation
+from kvlab.explain.pipeline import explain
+from kvlab.script.validate import rehearsed
 from tests.pitfalls.designs import MISTAKES, planted
 from tests.projects.designs import SUBTLE, design
 from tests.projects.mistakes import BIG, INTERRUPTED, ONE_MISTAKE, WRONG, changed, checked
@@ -56,7 +56,7 @@ RIGHT += [f"docs/designs/{name}.py" for name in {*STEPS, *AFTER_CHAPTER}]
 @pytest.fixture(autouse=True)
 def _few_carts(monkeypatch, request):
     if "fits_on_the_disks" in request.node.name:
-        monkeypatch.setattr(budgets, "CARTS", 40)
+        monkeypatch.setattr(budget_checks, "CARTS", 40)
     yield
     vars(kvlab).pop("shared_by_all", None)
 

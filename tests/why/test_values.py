@@ -6,9 +6,9 @@ from enum import Enum
 
 import pytest
 
-from kvlab.design.packing import MODULE
-from kvlab.why.values import MISSING, PARTS_MAX, contains, copied, copy_of, smaller
-from kvlab.why.words import arguments, short
+from kvlab.design.disk.serialize import MODULE
+from kvlab.explain.recording.value_copies import MISSING, PARTS_MAX, contains, copied, copy_of, smaller
+from kvlab.explain.text.words import arguments, short
 from kvlab.world.sim import START_MS
 
 

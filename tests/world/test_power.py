@@ -11,7 +11,7 @@ from kvlab.config import ClusterConfig
 from kvlab.core.log import Log
 from kvlab.errors import UserError
 from kvlab.messages import Ballot, Entry, Order, Place, Write
-from kvlab.script.rehearsal import rehearsed
+from kvlab.script.validate import rehearsed
 from kvlab.services import journal_rows
 from kvlab.trace import events
 from kvlab.world.sim import SimWorld

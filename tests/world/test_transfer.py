@@ -17,7 +17,7 @@ from typing import Any
 import pytest
 
 from kvlab.check.history import Judgement, Operation, Verdict
-from kvlab.check.linear import linearizable
+from kvlab.check.linearizability import linearizable
 from kvlab.check.writes import no_lost_writes, no_resurrection
 from kvlab.config import ClusterConfig
 from kvlab.core.placement import Placement

@@ -1,4 +1,4 @@
-// Gets the engine's packed files (kvlab/web/publish/pack.py). Each is downloaded once, and then comes from a cache.
+// Gets the engine's packed files (kvlab/web/publish/bundle/pack.py). Each is downloaded once, and then comes from a cache.
 // A file's name changes with its content, so it's never stale.
 export const live = new URL("../", import.meta.url);
 const KEPT = `kvlab-engine ${new URL("../", live).pathname}`; // a cache. Another book on this host has its own

@@ -36,7 +36,7 @@ async function getAll(files, report) {
 
 /** Return the whole standard library, still packed, for an import that the site's build didn't foresee. */
 function wholeLibrary(files, missing) {
-  console.error(`The small library lacks ${missing}: see kvlab/web/publish/small_library.py`);
+  console.error(`The small library lacks ${missing}: see kvlab/web/publish/bundle/stdlib_subset.py`);
   return downloadNow(files["python-whole.zip"]);
 }
 
@@ -49,7 +49,7 @@ export function loadPython(...wanted) {
 }
 
 /**
- * Return Pyodide, with these parts unpacked: "store", "source", "lab" or "course" (see kvlab/web/publish/pack.py).
+ * Return Pyodide, with these parts unpacked: "store", "source", "lab" or "course" (see kvlab/web/publish/bundle/pack.py).
  * It calls `report` with {state, loaded, total} while the bytes arrive. `options` go to loadPyodide.
  */
 async function load(names, report, options = {}) {
@@ -81,7 +81,7 @@ async function load(names, report, options = {}) {
   for (const part of parts) python.unpackArchive(part, "zip", { extractDir: "/kvlab" });
   python.runPython("import sys; sys.path.insert(0, '/kvlab')");
   if (runsReadersCode) python.pyimport("kvlab.web.no_keyboard").install();
-  else python.pyimport("kvlab.web.whole_library").install((missing) => wholeLibrary(files, missing));
+  else python.pyimport("kvlab.web.stdlib_fallback").install((missing) => wholeLibrary(files, missing));
   await keepOnly(Object.values(files));
   return python;
 }

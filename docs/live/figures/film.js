@@ -57,7 +57,7 @@ class KvFilm extends customElements.get("kv-cluster") {
 }
 customElements.define("kv-film", KvFilm);
 
-/** Return the element that plays this film: what kvlab/web/cluster/filming.py returned. */
+/** Return the element that plays this film: what kvlab/web/cluster/scenario_playback.py returned. */
 export function screen(film) {
   const element = document.createElement("kv-film");
   element.first = film;

@@ -10,7 +10,7 @@ export { antenna, bill, cable, namesIn, pairs, signal } from "./cluster-drawing.
 const TOP = -18; // a card's top, from the middle of its header
 const FIRST = 42; // the top of its first line
 const LINE = 27;
-const LINES = 4; // as in kvlab/web/cluster/logs.py
+const LINES = 4; // as in kvlab/web/cluster/raft_logs.py
 const BOTTOM = FIRST + LINES * LINE + 4;
 const CROWN = 40; // the room above a card
 const FLOOR = 48; // the room below it, for what it has erased

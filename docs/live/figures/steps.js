@@ -1,4 +1,4 @@
-// The steps of an explanation (kvlab/web/cluster/explained.py). They follow the film, and a click goes to one.
+// The steps of an explanation (kvlab/web/cluster/failure_playback.py). They follow the film, and a click goes to one.
 import { mark } from "../exercises/editor.js";
 import { escapeHtml } from "../text.js";
 

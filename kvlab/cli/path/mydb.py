@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from kvlab.cli.path.way import HOW_TO_CHOOSE
-from kvlab.cli.say import say
+from kvlab.cli.path.next_step import HOW_TO_CHOOSE
+from kvlab.cli.terminal.output import say
 from kvlab.course.exercises import LETTER, Exercise
 from kvlab.course.path import Track
 from kvlab.course.progress import mydb_files, selection

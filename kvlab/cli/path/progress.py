@@ -8,18 +8,19 @@ from collections.abc import Collection, Iterator, Sequence
 
 import click
 
-from kvlab.cli.path.folder import reader_in, your_workspace
-from kvlab.cli.path.track import choose, track_option
-from kvlab.cli.path.way import command_for, way_lines
-from kvlab.cli.say import say, show_lines
-from kvlab.course import pieces, workspace
+from kvlab.cli.path.choose_track import choose, track_option
+from kvlab.cli.path.find_workspace import reader_in, your_workspace
+from kvlab.cli.path.next_step import command_for, way_lines
+from kvlab.cli.terminal.output import say, show_lines
+from kvlab.course import workspace
 from kvlab.course.exercises import Exercise, ProjectExercise, exercise, our_cases, our_mydb, our_projects
 from kvlab.course.path import FINALE, STEPS, Step, Stop, Track, path, steps_of
+from kvlab.course.pieces import loader
 from kvlab.course.progress.file import EXERCISES
 from kvlab.course.projects.project import MYDB
 from kvlab.course.workspace import Workspace
 from kvlab.errors import listed
-from kvlab.lab.path.reader import Reader
+from kvlab.lab.path.progress import Reader
 from kvlab.text.wrapping import short_path, width, with_command
 
 
@@ -47,7 +48,7 @@ def progress_command(as_json: bool, track: str | None) -> None:
     else:
         _show_database(mine)
     click.echo()
-    for number, of in pieces.chapters().items():
+    for number, of in loader.chapters().items():
         if number not in mine.course():
             click.echo(f"Chapter {number}, {of.title}, is optional. It counts when you start on it.")
     say(f"Projects, where you write a whole design: {_with_states(mine, list(our_projects().values()))}.")
@@ -153,7 +154,7 @@ ROWS = {"answers clients": (5, 6), "finds the servers": (3, 4, 7), "keeps the da
 
 def _drawn(yours: Collection[int]) -> Iterator[str]:
     """Draw the store. Yours are in brackets, for a screen without colors."""
-    known = pieces.chapters()
+    known = loader.chapters()
     widest = max(len(of.module) for of in known.values())
     for does, numbers in ROWS.items():
         cells = []

@@ -13,9 +13,9 @@ from msgspec.structs import replace
 from kvlab.course.breaking.attempt import Attempt, refuse, settings_of
 from kvlab.course.breaking.attempt import Became as Became
 from kvlab.course.breaking.attempt import Broken as Broken
-from kvlab.course.breaking.inside import look_inside
+from kvlab.course.breaking.diagnostics import look_inside
 from kvlab.course.exercises import Exercise
-from kvlab.course.pieces import Chapter
+from kvlab.course.pieces.loader import Chapter
 from kvlab.course.verdict_text import Line, colored
 from kvlab.fuzz.report import narrowed
 from kvlab.script.commands import kind_of

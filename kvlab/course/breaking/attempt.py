@@ -15,7 +15,7 @@ from kvlab.check.history import Judgement, Operation, Verdict, in_words, known_t
 from kvlab.check.siblings import all_siblings
 from kvlab.check.writes import no_lost_writes
 from kvlab.config import ClusterConfig
-from kvlab.course.breaking.inside import Passage
+from kvlab.course.breaking.diagnostics import Passage
 from kvlab.course.breaking.rules import Referee, is_kept
 from kvlab.course.chapters import Break
 from kvlab.course.checking import rows

@@ -11,7 +11,7 @@ from kvlab import stages
 from kvlab.config import ClusterConfig
 from kvlab.course.mydb.task import task
 from kvlab.course.projects.project import MYDB
-from kvlab.design.declaring import declared
+from kvlab.design.loader import declared
 from kvlab.fuzz.judge import Judged, Kind
 from kvlab.fuzz.search import hurried
 from kvlab.promises import DENIED, Promised

@@ -73,7 +73,7 @@ def design_card(survived: Survived, text: str, nodes: int, command: str) -> Card
 
 def parts_of(stage: int, own: OwnCode) -> dict[str, str]:
     """Return the parts of a store of this stage, and whose each is."""
-    from kvlab.course.unwritten import part_of, unused  # slow to import, and most runs draw no card
+    from kvlab.course.pieces.fallbacks import part_of, unused  # slow to import, and most runs draw no card
 
     found = {}
     for number, of in chapters().items():

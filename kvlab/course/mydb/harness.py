@@ -18,8 +18,8 @@ from msgspec.structs import replace
 from kvlab import stages
 from kvlab.course.mydb.limits import COPY_MS, NOTICE_S, QUICK_MS
 from kvlab.course.mydb.task import Task
-from kvlab.course.projects.counting import METER
-from kvlab.course.projects.shop import Complaint, Shop, Visit
+from kvlab.course.projects.harness import Complaint, Shop, Visit
+from kvlab.course.projects.step_budget import METER
 from kvlab.course.verdict import CheckOutcome, Measurement
 from kvlab.errors import Outcome, OwnCodeFailed, listed
 from kvlab.messages import Frame, NodeId, kind

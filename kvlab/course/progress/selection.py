@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from kvlab.course import pieces
 from kvlab.course.exercises import PROJECT_ENDING, Exercise, exercise, exercises
 from kvlab.course.path import Step, Track, Way, path, stop_of, way
-from kvlab.course.pieces import Chapter
+from kvlab.course.pieces import loader
+from kvlab.course.pieces.loader import Chapter
 from kvlab.course.progress import state
 from kvlab.course.projects import handouts
 from kvlab.course.projects.project import MYDB, OURS
@@ -41,7 +41,7 @@ def chosen(workspace: Workspace, typed: Key | None) -> Exercise:
         return exercise(own.here.key_on(own.track))
     if own.track is Track.MYDB:
         return _on_track_of_mydb(workspace, last, own)
-    return last if last and not isinstance(last, Chapter) else pieces.chapter(current(workspace))
+    return last if last and not isinstance(last, Chapter) else loader.chapter(current(workspace))
 
 
 def _on_track_of_mydb(workspace: Workspace, last: Exercise | None, own: Way) -> Exercise:

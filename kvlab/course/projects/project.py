@@ -16,8 +16,8 @@ from msgspec import Meta
 
 from kvlab.course.chapters import ExerciseHint
 from kvlab.course.projects import starters
-from kvlab.course.projects.casts.cast import Cast
-from kvlab.course.projects.reading import Mistake, Text, read_file
+from kvlab.course.projects.attacks.settings import Cast
+from kvlab.course.projects.toml_errors import Mistake, Text, read_file
 from kvlab.errors import UserError, listed
 from kvlab.promises import BACK, LINEAR, SAME, SIBLINGS, Fault
 from kvlab.script.demos import chapters_folder
@@ -396,7 +396,7 @@ def _check_rung(written: Written, index: int) -> None:
 
 
 def _check_scenario(written: Written, index: int) -> None:
-    from kvlab.course.projects.own_scenario import problem_in  # a list of projects needs no simulator
+    from kvlab.course.projects.teacher_scenario import problem_in  # a list of projects needs no simulator
 
     check = written.checks[index]
     if problem := problem_in(check.scenario, written.nodes, written.features, varies=written.varies(check)):
@@ -417,7 +417,7 @@ def _check_cast(written: Written, index: int) -> None:
 
 
 def _check_lines_of_cast(written: Written, index: int) -> None:
-    from kvlab.course.projects.casts.lines import problem_in  # a list of projects needs no simulator
+    from kvlab.course.projects.attacks.scenario import problem_in  # a list of projects needs no simulator
 
     if problem := problem_in(written.casts[index], written.nodes, written.features):
         part, line, what = problem

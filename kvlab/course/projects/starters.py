@@ -8,7 +8,7 @@ import re
 from collections.abc import Sequence
 from pathlib import Path, PurePosixPath
 
-from kvlab.course.projects.reading import Mistake
+from kvlab.course.projects.toml_errors import Mistake
 from kvlab.text.textfile import read_text
 
 COPIES = ".files"

@@ -16,10 +16,10 @@ from pathlib import Path
 from types import FrameType
 from typing import Any
 
-from kvlab.course import checking, trail
+from kvlab.course import call_log, checking
 from kvlab.course.chapters import Chapter
 from kvlab.course.exercises import Exercise, ProjectExercise
-from kvlab.course.runner import examples, isolation
+from kvlab.course.runner import hypothesis_setup, isolation
 from kvlab.course.runner.grader import PieceRun
 from kvlab.course.runner.project_grader import grade_project
 from kvlab.course.verdict import Check, CheckOutcome, PieceVerdict
@@ -67,7 +67,9 @@ def debug(
 
     def again(limited: bool) -> None:
         scenario = failed.failure and failed.failure.scenario
-        with replaced(examples, "run", partial(_play, scenario) if scenario else examples.run):
+        with replaced(
+            hypothesis_setup, "run", partial(_play, scenario) if scenario else hypothesis_setup.run
+        ):
             run_here(chapter, piece, seed, [failed.name], limited=limited)
 
     with _quietly():
@@ -87,7 +89,7 @@ def _suspects(chapter: Chapter, piece: Path, seed: int, failed: Check) -> Sequen
     """
     if failed.outcome is CheckOutcome.ENDLESS:
         return ()
-    about: Sequence[str] = getattr(trail.setup.names[failed.name], "about", ())
+    about: Sequence[str] = getattr(call_log.setup.names[failed.name], "about", ())
     run = PieceRun(chapter, piece, seed, fenced=False)
     with _here(), run.guard:
         for function in dict.fromkeys(isolation.functions(chapter, about) + isolation.functions(chapter)):
@@ -114,7 +116,7 @@ class _Stops:
         self._first, self._last = 0, (0, 0)
 
     def _position(self) -> tuple[int, int]:
-        now = trail.current()
+        now = call_log.current()
         return now.number - self._first, len(now.uses) + now.script_lines
 
     @contextlib.contextmanager
@@ -129,7 +131,7 @@ class _Stops:
                 if self._is_suspect(frame):
                     self._last = last_of_any
 
-        self._first = trail.current().number
+        self._first = call_log.current().number
         with tracing(note):
             yield
         if self._last[0] != last_of_any[0]:
@@ -160,7 +162,7 @@ class _Stops:
             if self._position()[0] == self._last[0]:
                 self._debugger.set_trace(frame)
 
-        self._first = trail.current().number
+        self._first = call_log.current().number
         with tracing(on_call), breakpoints(at_breakpoint):
             yield
 

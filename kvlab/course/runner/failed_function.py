@@ -5,7 +5,7 @@ from __future__ import annotations
 import ast
 from collections.abc import Sequence
 
-from kvlab.course.trail import Use
+from kvlab.course.call_log import Use
 from kvlab.usercode.files import statements
 
 

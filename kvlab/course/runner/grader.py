@@ -31,22 +31,23 @@ import msgspec
 from msgspec.structs import replace
 
 from kvlab import errors
-from kvlab.course import checking, mistakes, pieces, trail
+from kvlab.course import call_log, checking, error_hints
+from kvlab.course.call_log import with_trail
 from kvlab.course.chapters import rule_and_likely
 from kvlab.course.exercises import Exercise, ProjectExercise, exercise
-from kvlab.course.pieces import Chapter
+from kvlab.course.pieces import loader
+from kvlab.course.pieces.loader import Chapter
 from kvlab.course.released import is_older
-from kvlab.course.runner import examples, fence, isolation, symptoms, unawaited
+from kvlab.course.runner import hypothesis_setup, isolation, restrictions, symptoms, unawaited
 from kvlab.course.runner.failed_function import failed_function_line
 from kvlab.course.runner.silent_mistakes import shared, uncalled
 from kvlab.course.runner.tampering import Judges
-from kvlab.course.trail import with_trail
 from kvlab.course.verdict import Check, CheckOutcome, Ending, Failure, Key, PieceVerdict, TrailKind
 from kvlab.text.textfile import read_text
 from kvlab.usercode import files
 from kvlab.usercode.files import NotWritten, PieceError, PieceFailed, execute, line_of
 from kvlab.usercode.guard import TICK_S, Endless, Guard
-from kvlab.world.prints import Lines
+from kvlab.world.print_capture import Lines
 from kvlab.world.sim.loop import life
 from kvlab.world.sim.network import Life
 
@@ -127,23 +128,23 @@ class PieceRun:
     def grade(self) -> PieceVerdict:
         """Check the piece in this process."""
         begun, of = time.perf_counter(), self.chapter
-        trail.setup.piece, trail.setup.seed = str(self.piece), self.seed
-        trail.setup.traced = 1 if self.fenced else math.inf  # a debugger shouldn't see a scenario twice
-        examples.prepare(of.checks)
+        call_log.setup.piece, call_log.setup.seed = str(self.piece), self.seed
+        call_log.setup.traced = 1 if self.fenced else math.inf  # a debugger shouldn't see a scenario twice
+        hypothesis_setup.prepare(of.checks)
         if self.fenced:
             self.judges.note()
         problem = None
-        with self.guard, fence.around(self.piece) if self.fenced else contextlib.nullcontext():
+        with self.guard, restrictions.around(self.piece) if self.fenced else contextlib.nullcontext():
             try:
-                fence.check_imports(of, self.piece)
-                module = pieces.load_answer(of, self.piece)
+                restrictions.check_imports(of, self.piece)
+                module = loader.load_answer(of, self.piece)
                 self.judges.check(self.piece)
                 self.check(module)
                 self.judges.check(self.piece)
             except Endless as error:
-                problem, self.checks = pieces.failure_of(error.error), []
+                problem, self.checks = loader.failure_of(error.error), []
             except PieceError as error:
-                problem, self.checks = pieces.failure_of(error), []
+                problem, self.checks = loader.failure_of(error), []
         verdict = PieceVerdict(
             of.number, of.title, str(self.piece), self.seed, tuple(self.checks), problem,
             round(time.perf_counter() - begun, 3), self.broken, is_older(of, self.text), of.idea,
@@ -173,7 +174,7 @@ class PieceRun:
         except PieceError as error:
             self.broken = str(error)
             return
-        trail.setup.names = vars(file)
+        call_log.setup.names = vars(file)
         if self.fenced:
             self.judges.note((file.__name__,))
         checks = {name: check for name, check in vars(file).items() if name.startswith("check_")}
@@ -191,7 +192,7 @@ class PieceRun:
     def _counted(self, name: str, check: Callable[[], object], module: ModuleType) -> Check:
         """Run a check, and let it fail only for a mistake in what it's about. With `only`, any counts."""
         about = isolation.functions(self.chapter, getattr(check, "about", ()))
-        trail.setup.known_wrong = not self.only and not self.wrong.isdisjoint(about)
+        call_log.setup.known_wrong = not self.only and not self.wrong.isdisjoint(about)
         done = self._run_check(name, check, module)
         if self.only or not done.found_mistake:
             return done
@@ -208,22 +209,22 @@ class PieceRun:
         ours = tuple(function for function in isolation.functions(self.chapter) if function not in theirs)
 
         def check() -> None:
-            examples.run(getattr(self._checks_with(ours), name), self.seed)
+            hypothesis_setup.run(getattr(self._checks_with(ours), name), self.seed)
 
         self.guard.begin()
-        trail.setup.ours, trail.setup.shrink = ours, False
+        call_log.setup.ours, call_log.setup.shrink = ours, False
         try:
             with warnings.catch_warnings(action="ignore"):
                 return self._outcome(check, "")[0] is CheckOutcome.PASSED
         finally:
-            trail.setup.ours = ()
+            call_log.setup.ours = ()
 
     def _checks_with(self, ours: Collection[str]) -> ModuleType:
         """Load the piece and its checks again, with our solution in place of these functions."""
         of = self.chapter
         before = {name: sys.modules[name] for name in (of.module, of.checks.stem)}
         try:
-            isolation.put_in_solution(of, pieces.load_answer(of, self.piece), ours)
+            isolation.put_in_solution(of, loader.load_answer(of, self.piece), ours)
             return execute(of.checks, of.checks.stem)
         finally:
             sys.modules.update(before)
@@ -232,10 +233,10 @@ class PieceRun:
         rule, likely = rule_and_likely(inspect.getdoc(check) or "")
         if self.endless >= (ENDLESS_MAX if self.whole else 1):
             return Check(name, rule, CheckOutcome.NOT_TRIED)
-        trail.setup.shrink = self.small and (self.whole or self._no_mistake_yet)
-        if not trail.setup.shrink:
-            examples.dont_shrink(check)
-        trail.begin()
+        call_log.setup.shrink = self.small and (self.whole or self._no_mistake_yet)
+        if not call_log.setup.shrink:
+            hypothesis_setup.dont_shrink(check)
+        call_log.begin()
         begun = time.perf_counter()
         with unawaited.tracking_coroutines() as noted:
             outcome, failure = self._outcome(check, likely)
@@ -246,7 +247,7 @@ class PieceRun:
         if failure.symptom:
             failure = self._without_doubtful_guess(name, check, failure)
         line = failure.line or failed_function_line(
-            self.text, getattr(check, "about", ()), trail.current().uses
+            self.text, getattr(check, "about", ()), call_log.current().uses
         )
         failure = replace(failure, edit_line=line)
         if forgotten is not None:
@@ -272,7 +273,7 @@ class PieceRun:
 
     def _without_doubtful_guess(self, name: str, check: Callable[[], object], failure: Failure) -> Failure:
         # The examples of hypothesis and of the fuzzer change with their versions, so no list can have them.
-        if examples.is_property(check) or failure.kind is TrailKind.OPERATIONS:
+        if hypothesis_setup.is_property(check) or failure.kind is TrailKind.OPERATIONS:
             return replace(failure, likely="", symptom="")
         # The mistake that an earlier check has found may cause this symptom too.
         is_first = self.only or self._no_mistake_yet
@@ -281,17 +282,17 @@ class PieceRun:
 
     def _passes_apart(self, check: Callable[[], object]) -> bool:
         """Return whether this check passes if the objects can't share anything."""
-        trail.setup.apart = True
+        call_log.setup.apart = True
         try:
             return self._outcome(check, "")[0] is CheckOutcome.PASSED
         finally:
-            trail.setup.apart = False
+            call_log.setup.apart = False
 
     def _outcome(self, check: Callable[[], object], likely: str) -> tuple[CheckOutcome, Failure | None]:
         printed: deque[str] = deque(maxlen=PRINTED_MAX)
         try:
             with _printing_to(printed) if self.fenced else contextlib.nullcontext():
-                examples.run(check, self.seed)
+                hypothesis_setup.run(check, self.seed)
         except BaseException as error:
             if isinstance(error, KeyboardInterrupt) and not self.fenced:
                 raise
@@ -302,7 +303,7 @@ class PieceRun:
     def judge(self, error: BaseException, guess: str) -> tuple[CheckOutcome, Failure]:
         """Return what it means that a check has raised this error."""
         match error:
-            case _ if examples.is_flaky(error):
+            case _ if hypothesis_setup.is_flaky(error):
                 return CheckOutcome.FAILED, Failure(
                     call="the same calls, twice",
                     expected="the same answers",
@@ -313,23 +314,23 @@ class PieceRun:
             case checking.Wrong():
                 return CheckOutcome.FAILED, _guessed(error.failure, error.guess or guess)
             case Endless():
-                return CheckOutcome.ENDLESS, with_trail(pieces.failure_of(error.error))
-            case trail.Unwritten():
+                return CheckOutcome.ENDLESS, with_trail(loader.failure_of(error.error))
+            case call_log.Unwritten():
                 return self.judge(error.error, guess)
             case NotImplementedError() | NotWritten():
-                return CheckOutcome.TO_DO, pieces.failure_of(files.failed(error, self.piece))
+                return CheckOutcome.TO_DO, loader.failure_of(files.failed(error, self.piece))
             case errors.NotWritten():  # reported by a simulated node
                 return CheckOutcome.TO_DO, Failure(got=str(error))
             case PieceError():
-                return CheckOutcome.RAISED, with_trail(pieces.failure_of(error))
+                return CheckOutcome.RAISED, with_trail(loader.failure_of(error))
             case errors.OwnCodeFailed():
                 return CheckOutcome.RAISED, with_trail(Failure(got=str(error)))
             case MemoryError():
                 full = PieceFailed(self.piece, line_of(error, self.piece), "memory is full")
-                return CheckOutcome.RAISED, with_trail(pieces.failure_of(full))
+                return CheckOutcome.RAISED, with_trail(loader.failure_of(full))
         if line_of(error, self.piece):
-            failure = pieces.failure_of(files.failed(error, self.piece))
-            failure = with_trail(failure, mistakes.likely(failure.got))
+            failure = loader.failure_of(files.failed(error, self.piece))
+            failure = with_trail(failure, error_hints.likely(failure.got))
             return CheckOutcome.RAISED, _guessed(failure, guess, type(error))
         place = f"{self.chapter.checks.name}, line {line_of(error, self.chapter.checks)}"
         return CheckOutcome.OURS, with_trail(Failure(got=files.described(error), why=place))
@@ -394,8 +395,8 @@ def _warm_up(chapter: Exercise) -> None:
         importlib.import_module("kvlab.course.runner.project_grader")
         return
     checking.play(f"cluster stage={chapter.number}\nput k v")  # the first cluster takes three times as long
-    importlib.import_module("kvlab.course.reader_host")
-    pieces.all_own_code(chapter.number, {chapter.number: chapter.starter})
+    importlib.import_module("kvlab.course.pieces.host")
+    loader.all_own_code(chapter.number, {chapter.number: chapter.starter})
     PieceRun(chapter, chapter.starter, only=chapter.check_names[:1]).grade()
 
 

@@ -17,13 +17,13 @@ from typing import TypeVar
 
 import msgspec
 
-from kvlab.course import pieces
 from kvlab.course.exercises import Exercise, ProjectExercise, unchecked
+from kvlab.course.pieces import loader
 from kvlab.course.verdict import Check, Ending, Failure, PieceVerdict
 from kvlab.errors import KvlabError, UserError
 from kvlab.usercode.files import PieceFailed
 from kvlab.usercode.guard import TICK_S
-from kvlab.world.imports import same_imports
+from kvlab.world.child_imports import same_imports
 
 MEMORY_MB = 1024
 REPORT_S = 0.1
@@ -214,7 +214,7 @@ def _unfinished(empty: PieceVerdict, output: GraderOutput, limit_s: float) -> Pi
         said = "your code used up all its memory"
     else:
         said = "the process ended at once. Maybe your code called os._exit, or crashed in C"
-    return msgspec.structs.replace(empty, problem=pieces.failure_of(PieceFailed(empty.piece, line, said)))
+    return msgspec.structs.replace(empty, problem=loader.failure_of(PieceFailed(empty.piece, line, said)))
 
 
 def _with_accident(empty: PieceVerdict, what: str) -> PieceVerdict:

@@ -16,7 +16,7 @@ from pathlib import Path
 from types import ModuleType
 
 from kvlab.course.chapters import Chapter
-from kvlab.course.unwritten import unwritten
+from kvlab.course.pieces.fallbacks import unwritten
 from kvlab.usercode.files import execute
 
 

@@ -12,11 +12,11 @@ from pathlib import Path
 
 from msgspec.structs import asdict, replace
 
-from kvlab.course import pieces
 from kvlab.course.exercises import ProjectExercise, unchecked
-from kvlab.course.projects.figures import figures
-from kvlab.course.projects.judging import run_checks
-from kvlab.course.runner import fence
+from kvlab.course.pieces import loader
+from kvlab.course.projects.metrics import figures
+from kvlab.course.projects.run_checks import run_checks
+from kvlab.course.runner import restrictions
 from kvlab.course.runner.tampering import Judges
 from kvlab.course.verdict import Check, CheckOutcome, PieceVerdict
 from kvlab.script.debugger import IN_A_SAVED_RUN
@@ -38,10 +38,10 @@ def grade_project(
     begun, judges, verdict = time.perf_counter(), Judges(), unchecked(of, piece, seed)
     if fenced:
         judges.note()
-    watched = fence.around(piece, IN_A_SAVED_RUN) if fenced else contextlib.nullcontext()
+    watched = restrictions.around(piece, IN_A_SAVED_RUN) if fenced else contextlib.nullcontext()
     with pinned(filter(Path.is_file, [piece])), watched:
         try:
-            fence.check_imports(of, piece)
+            restrictions.check_imports(of, piece)
             checks = []
             for check in _climb(of, piece, seed, only, whole):
                 judges.check(piece)
@@ -52,7 +52,7 @@ def grade_project(
             measured = asdict(found) if found else {}
             verdict = replace(verdict, checks=tuple(checks), idea=of.idea, measured=measured)
         except PieceError as error:
-            verdict = replace(verdict, problem=pieces.failure_of(error))
+            verdict = replace(verdict, problem=loader.failure_of(error))
     if verdict.count and not only and not verdict.stopped_early:  # the fence would hide the starter
         verdict = replace(verdict, like_starter=_is_like_starter(of, verdict))
     return replace(verdict, seconds=round(time.perf_counter() - begun, 3))

@@ -14,7 +14,7 @@ from pathlib import Path
 from types import CoroutineType
 from typing import Any
 
-from kvlab.course.adapters import pair
+from kvlab.course.pieces.adapters import pair
 
 SCHEDULERS = ("later", "create_task", "ensure_future", "gather", "wait_for")
 """These take a coroutine without `await`. A check can end before they have started it."""

@@ -13,11 +13,11 @@ from msgspec.structs import replace
 from kvlab.copies import Key
 from kvlab.errors import Outcome, ValueDiffers
 from kvlab.fuzz.attack.faults import LiveFaults
+from kvlab.fuzz.attack.instrumentation import Spy
 from kvlab.fuzz.attack.options import Options
-from kvlab.fuzz.attack.spy import Spy
 from kvlab.fuzz.attack.timeline import Timeline, sleep
 from kvlab.fuzz.attack.workload import Repeat, Supply
-from kvlab.fuzz.chances import CHANCES
+from kvlab.fuzz.probabilities import CHANCES
 from kvlab.messages import NodeId
 from kvlab.script.commands import Delete, Get, Put
 from kvlab.script.noderef import NodeName

@@ -16,9 +16,9 @@ from typing import NamedTuple
 import msgspec
 
 from kvlab.fuzz.attack.workload import Workload
-from kvlab.fuzz.chances import CHANCES, ByPace, percent
-from kvlab.fuzz.episodes import FORGETTING
+from kvlab.fuzz.fault_episodes import FORGETTING
 from kvlab.fuzz.plan import PATIENCE_MS
+from kvlab.fuzz.probabilities import CHANCES, ByPace, percent
 from kvlab.promises import Fault
 from kvlab.script.commands import Hold
 from kvlab.world.sim.holds import ALL
@@ -133,7 +133,7 @@ class Habits(msgspec.Struct):
     has_cas: bool = False
     counts: list[int] = []
     long_waits_ms: list[int] = []
-    """What numbers.py makes of its file."""
+    """What design_constants.py makes of its file."""
 
     @property
     def timeouts_ms(self) -> list[float]:

@@ -13,7 +13,7 @@ from typing import Any
 import msgspec
 
 from kvlab.errors import OwnCodeFailed, UserError
-from kvlab.fuzz.episodes import Episode
+from kvlab.fuzz.fault_episodes import Episode
 from kvlab.promises import Fault
 from kvlab.script.commands import At, Command, Delete, Get, Put
 from kvlab.script.session import ScriptSession

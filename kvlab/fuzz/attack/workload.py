@@ -12,7 +12,7 @@ from random import Random
 import msgspec
 
 from kvlab.copies import Key
-from kvlab.fuzz.chances import CHANCES
+from kvlab.fuzz.probabilities import CHANCES
 from kvlab.promises import ONWARDS
 
 VALUES = range(100, 1000)

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from kvlab.game.defense.choice import Choice, defense_of
-from kvlab.game.defense.price import differences, method_of
+from kvlab.game.defense.configuration import Choice, defense_of
+from kvlab.game.defense.cost import differences, method_of
+from kvlab.game.defense.requirement_check import Finding
 from kvlab.game.defense.results import Results
-from kvlab.game.defense.trial import Finding
 from kvlab.game.view import Cell, Defending, GridRow, Mark, Offer
 
 COLUMNS_MAX = 6

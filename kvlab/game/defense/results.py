@@ -6,9 +6,9 @@ from collections.abc import Iterable
 from copy import copy
 from typing import NamedTuple
 
-from kvlab.game.defense.choice import Choice, Options, defense_of
-from kvlab.game.defense.price import Costs, price_of
-from kvlab.game.defense.trial import Finding, Trial
+from kvlab.game.defense.configuration import Choice, Options, defense_of
+from kvlab.game.defense.cost import Costs, price_of
+from kvlab.game.defense.requirement_check import Finding, Trial
 from kvlab.game.level import BossWish, Level, Round
 
 

@@ -4,8 +4,8 @@ A chapter has one in level.toml, and maybe a harder one in second_level.toml. A 
 which the servers run its starter. docs/own-level.md explains the file.
 """
 
-from kvlab.game.level.reading import level_of, levels_of, read_level
-from kvlab.game.level.tables import (
+from kvlab.game.level.load import level_of, levels_of, read_level
+from kvlab.game.level.schema import (
     Allowed,
     BossWish,
     Cure,

@@ -1,4 +1,4 @@
-"""Sketches: the picture of a chapter's idea on the board, as plain data. ideas.py fills them in."""
+"""Sketches: the picture of a chapter's idea on the board, as plain data. from_facts.py fills them in."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from typing import NamedTuple, TypeAlias
 
 import msgspec
 
-from kvlab.facts.overlap import Quorums
+from kvlab.facts.quorum_overlap import Quorums
 from kvlab.facts.versions import Versions
 from kvlab.messages import RingSpec
 

@@ -6,12 +6,12 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from kvlab.course.exercises import Exercise
-from kvlab.lab.book.desk import Desk
+from kvlab.lab.book.context import Desk
 from kvlab.lab.book.links import BookLink, GoOn, OpenPage
 
 if TYPE_CHECKING:
     from kvlab.lab.game.levels import Levels
-    from kvlab.lab.game.yours import Begin
+    from kvlab.lab.game.own_code import Begin
 
 
 class Games:
@@ -23,11 +23,11 @@ class Games:
 
     def open(self, of: Exercise, begin: Begin | None = None) -> None:
         """Show this level, as you left it."""
-        from kvlab.game.yours.repair_play import RepairPlay  # a lesson doesn't wait for the game's imports
+        from kvlab.game.own_code.repair_play import RepairPlay  # a lesson doesn't wait for the game's imports
         from kvlab.lab.game.checkpoints import Checkpoints
         from kvlab.lab.game.levels import Levels
+        from kvlab.lab.game.own_code import Yours
         from kvlab.lab.game.screen import GameScreen
-        from kvlab.lab.game.yours import Yours
 
         desk = self._desk
         if isinstance(desk.app.screen, GameScreen):  # a second Enter was on its way

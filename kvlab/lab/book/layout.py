@@ -20,7 +20,7 @@ from rich.theme import Theme as Styles
 from kvlab.lab.book import blocks as kinds
 from kvlab.lab.book.blocks import Block, Button, Code, Fold, Group, Prose, barred, linked, said
 from kvlab.lab.book.links import BookLink
-from kvlab.lab.book.wide import fitted
+from kvlab.lab.book.wide_output import fitted
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, BAR, DIM, FAINT, GOOD, PALETTE, TEXT, Theme
 
 GOES_ON = "  → "

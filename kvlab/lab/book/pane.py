@@ -14,7 +14,7 @@ from textual.widget import Widget
 from textual.widgets import Input
 
 from kvlab.course.path import Stop, steps_of
-from kvlab.lab.book.desk import Desk
+from kvlab.lab.book.context import Desk
 from kvlab.lab.book.layout import console
 from kvlab.lab.book.links import SIDES, BookLink, CallPage
 from kvlab.lab.book.viewport import Viewport

@@ -20,8 +20,8 @@ from aiohttp import web
 from textual_serve.server import Server
 
 from kvlab.errors import KvlabError
-from kvlab.lab.signals import ending_signals
-from kvlab.world.process.own_user import listen, own_name
+from kvlab.lab.terminal.signals import ending_signals
+from kvlab.world.process.access_control import listen, own_name
 from kvlab.world.process.ports import owner
 
 FIRST_PORT = 8000

@@ -19,7 +19,7 @@ from kvlab.lab.tabs.events import title
 from kvlab.lab.tabs.lines import STATES, marks, value_color
 from kvlab.lab.tabs.panels import network
 from kvlab.lab.tabs.view import ShownOperation, View
-from kvlab.script.load import KEY
+from kvlab.script.load_generator import KEY
 from kvlab.trace.model import TracedNode
 
 ROWS = 11

@@ -10,11 +10,11 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 from kvlab.facts.copies import known_keys, values_on
-from kvlab.facts.overlap import quorums_of
+from kvlab.facts.quorum_overlap import quorums_of
 from kvlab.lab.drawing.text import printable
 from kvlab.lab.drivers.base import WorldDriver
 from kvlab.lab.drivers.timeline import Timeline
-from kvlab.script.load import KEY
+from kvlab.script.load_generator import KEY
 from kvlab.trace.events import AnyEvent, NodeDied, OpStarted, ScriptLine
 from kvlab.trace.model import Model
 

@@ -7,7 +7,8 @@ from pathlib import Path
 
 from kvlab import stages
 from kvlab.config import ClusterConfig
-from kvlab.lab.design.walk import Walk
+from kvlab.explain.explanation import Explanation
+from kvlab.lab.design.failure_stepper import Walk
 from kvlab.lab.drivers.base import Run
 from kvlab.lab.drivers.simulated import SimDriver
 from kvlab.lab.drivers.timeline import EVENTS_MAX
@@ -16,7 +17,6 @@ from kvlab.lab.runner import Runner
 from kvlab.script.parse import Scenario
 from kvlab.script.run import play, together
 from kvlab.text.textfile import read_text
-from kvlab.why.explanation import Explanation
 from kvlab.world.sim import SimWorld
 
 

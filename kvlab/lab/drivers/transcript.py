@@ -31,8 +31,8 @@ from kvlab.script.commands import (
     Wait,
     WaitUntil,
 )
-from kvlab.script.reader import duration
 from kvlab.script.step import Step, StepFailure
+from kvlab.script.token_reader import duration
 
 WAIT_MS_MIN = 50.0
 """Milliseconds from which a pause gets a `wait`. Shorter ones are only typing."""

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+from kvlab.game.own_code.playback import LAST, NEXT
 from kvlab.game.view import View
-from kvlab.game.yours.film import LAST, NEXT
 
 BACK, PAUSE = "undo", "pause"
 """The ids of the tool that steps back, and of the screen's own control."""

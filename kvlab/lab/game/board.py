@@ -6,8 +6,8 @@ from kvlab.game.sketches import Clocks, Heartbeats, Hints, Overlap, Ring, Trees
 from kvlab.game.view import Picture
 from kvlab.lab.game import panel, servers
 from kvlab.lab.game.customers import customers
+from kvlab.lab.game.draw_context import Room
 from kvlab.lab.game.lines import Line, beside, blank, in_the_middle
-from kvlab.lab.game.room import Room
 from kvlab.lab.game.sketches import clocks, heartbeats, hints, overlap, ring, trees
 
 SAID_ROWS = 2

@@ -15,8 +15,8 @@ from kvlab.lab.drawing.canvas import Size
 from kvlab.lab.drawing.spans import Span
 from kvlab.lab.drawing.theme import BAD, Theme
 from kvlab.lab.game import board, panel
+from kvlab.lab.game.draw_context import Room, keys_of
 from kvlab.lab.game.lines import Line, blank
-from kvlab.lab.game.room import Room, keys_of
 from kvlab.lab.game.servers import NARROW_ROOM
 from kvlab.lab.game.sketches import trees
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from kvlab.game.defense.desk import STOP
+from kvlab.game.defense.session import STOP
 from kvlab.game.view import Code, View
 from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.spans import Span, length
@@ -13,11 +13,11 @@ from kvlab.lab.drawing.theme import ACCENT, BAD, BAR, DEAD, DIM, TEXT, Theme
 from kvlab.lab.game import panel
 from kvlab.lab.game.autoplay import PAUSE, has_next_step
 from kvlab.lab.game.body import Body
-from kvlab.lab.game.desk import desk
+from kvlab.lab.game.code_listing import columns_for, listing
+from kvlab.lab.game.defense import desk
+from kvlab.lab.game.draw_context import OFFER_KEYS, Room, keys_of
 from kvlab.lab.game.levels import TOOL_KEYS, short_title, shown_tools
 from kvlab.lab.game.lines import Line, beside, blank, flowed, write
-from kvlab.lab.game.listing import columns_for, listing
-from kvlab.lab.game.room import OFFER_KEYS, Room, keys_of
 
 LEAVE = "leave the game"
 """What a click on the last key of the footer chooses."""

@@ -8,9 +8,9 @@ from kvlab.game.view import Cell, Defending, GridRow
 from kvlab.lab.drawing.spans import Span
 from kvlab.lab.drawing.text import fit
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAR, DIM, FAINT, MARK, TEXT
+from kvlab.lab.game.draw_context import Room
 from kvlab.lab.game.lines import Line, beside, blank, flowed, in_columns, padded, paragraph
 from kvlab.lab.game.panel import MARKS
-from kvlab.lab.game.room import Room
 
 CELL_COLUMNS, FRAMED_COLUMNS, LIST_COLUMNS = 24, 35, 19
 """The most columns of a cell: without a frame, with one, and with its price next to it."""

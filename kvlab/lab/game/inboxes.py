@@ -6,8 +6,8 @@ from kvlab.game.view import Message
 from kvlab.lab.drawing.spans import Span, length
 from kvlab.lab.drawing.text import wrapped
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, DIM, MARK, TEXT
+from kvlab.lab.game.draw_context import Room
 from kvlab.lab.game.lines import Line, beside, broken
-from kvlab.lab.game.room import Room
 from kvlab.lab.picture.shapes import PHONE
 
 

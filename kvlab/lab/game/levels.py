@@ -13,13 +13,13 @@ from kvlab.course.path import Noted, Stop, Way, stop_of, way
 from kvlab.course.verdict import Key
 from kvlab.errors import KvlabError
 from kvlab.game.level import level_of
+from kvlab.game.own_code import check_play
+from kvlab.game.own_code.own_play import OwnPlay
+from kvlab.game.own_code.repair_play import MINE, RepairPlay, which_of_ours
 from kvlab.game.view import Offer, View
-from kvlab.game.yours import check_play
-from kvlab.game.yours.own_play import OwnPlay
-from kvlab.game.yours.repair_play import MINE, RepairPlay, which_of_ours
 from kvlab.lab.game.autoplay import BACK, has_next_step, is_watched
 from kvlab.lab.game.checkpoints import Checkpoints
-from kvlab.lab.game.yours import Begin, Yours
+from kvlab.lab.game.own_code import Begin, Yours
 
 Save: TypeAlias = Callable[[Exercise, str], str]
 """Takes the scenario of a win, and says what became of it."""

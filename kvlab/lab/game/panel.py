@@ -8,8 +8,8 @@ from kvlab.game.view import Offer, Picture, View
 from kvlab.lab.drawing import font
 from kvlab.lab.drawing.spans import Span, length
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DEAD, DIM, GOOD, MARK, TEXT
+from kvlab.lab.game.draw_context import Room
 from kvlab.lab.game.lines import Line, band, beside, broken, flowed, padded, paragraph, widest, with_foods
-from kvlab.lab.game.room import Room
 from kvlab.lab.picture.shapes import NOTE, PHONE
 
 OUTCOMES = {"win": ("✓ ", GOOD), "loss": ("✗ ", BAD), "": ("", PHONE)}

@@ -10,10 +10,10 @@ from contextlib import contextmanager
 from typing import TextIO
 
 from kvlab.errors import UserError
-from kvlab.game.defense.desk import STOP
+from kvlab.game.defense.session import STOP
+from kvlab.game.own_code.check_play import CheckPlay
+from kvlab.game.own_code.playback import NEXT
 from kvlab.game.view import Card, Cell, Code, Customer, Message, Picture, View
-from kvlab.game.yours.check_play import CheckPlay
-from kvlab.game.yours.film import NEXT
 from kvlab.lab.drawing.text import printable
 from kvlab.lab.game.autoplay import BACK, has_next_step
 from kvlab.lab.game.cursor import cells_of, choices_of

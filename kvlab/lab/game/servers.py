@@ -15,8 +15,8 @@ from kvlab.lab.drawing.spans import Span
 from kvlab.lab.drawing.theme import ACCENT, FAINT
 from kvlab.lab.game import cards, inboxes
 from kvlab.lab.game.cards import Letters
+from kvlab.lab.game.draw_context import Room
 from kvlab.lab.game.lines import Line, beside, flowed, in_columns, in_the_middle, widest
-from kvlab.lab.game.room import Room
 from kvlab.lab.game.sketches import network
 
 PITCH_MIN, GAP_FROM, PITCH_ROOMY = 15, 17, 22

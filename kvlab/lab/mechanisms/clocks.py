@@ -14,7 +14,7 @@ from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.spans import Line, Span, length
 from kvlab.lab.drawing.text import printable
 from kvlab.lab.drawing.theme import BACKGROUND, BAD, GOOD, TEXT, node_color
-from kvlab.lab.picture import clocks, phones
+from kvlab.lab.picture import clients, clocks
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.picture.shapes import PHONE, Box, center, center_lines, first_that_fits, items_of, tint
 from kvlab.trace.model import State
@@ -42,7 +42,7 @@ def _what_happened(canvas: Canvas, scene: Scene) -> None:
     """Say what the servers' picture would show: the last request, and the faults."""
     line = []
     if (op := scene.op) is not None:
-        asked, heard = phones.request(op, canvas.width // 3, TEXT), phones.result(op, canvas.width // 3)
+        asked, heard = clients.request(op, canvas.width // 3, TEXT), clients.result(op, canvas.width // 3)
         line += [Span(f"{scene.client} ", PHONE, bold=True), *asked, Span(" "), *heard]
     faults = [f"{listed(away)} {word}" for state, word in AWAY if (away := scene.in_state(state))]
     faults += [f"{server.name}'s clock is wrong" for server in scene.servers if server.node.skew_ms]

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from kvlab.facts.overlap import Group, Overlap
+from kvlab.facts.quorum_overlap import Group, Overlap
 from kvlab.facts.servers import Server
 from kvlab.lab.drawing import font
 from kvlab.lab.drawing.canvas import Canvas
@@ -18,7 +18,7 @@ from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, TEXT, node_col
 from kvlab.lab.mechanisms import quorum_marks, quorum_rule
 from kvlab.lab.mechanisms.faults import faults_of
 from kvlab.lab.mechanisms.quorum_marks import Side
-from kvlab.lab.picture import phones
+from kvlab.lab.picture import clients
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.picture.shapes import (
     HEAVY,
@@ -111,8 +111,8 @@ def _label(row: Row, width: int) -> Iterator[Line]:
     if row.group is None:
         yield [Span("none yet")]
         return
-    yield phones.request(row.group.op, width, TEXT)
-    yield phones.result(row.group.op, width)
+    yield clients.request(row.group.op, width, TEXT)
+    yield clients.result(row.group.op, width)
 
 
 def _frame(canvas: Canvas, box: Box, server: Server, *, in_both: bool) -> None:

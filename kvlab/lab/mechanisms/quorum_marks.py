@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from kvlab.facts.overlap import Quorums
+from kvlab.facts.quorum_overlap import Quorums
 from kvlab.lab.drawing.spans import Line, Span
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, GOOD
 from kvlab.lab.picture.shapes import PHONE, first_that_fits

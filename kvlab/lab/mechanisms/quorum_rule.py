@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from kvlab.config import ClusterConfig
-from kvlab.facts.overlap import Consistency, Quorums, consistency_of
+from kvlab.facts.quorum_overlap import Consistency, Quorums, consistency_of
 from kvlab.lab.drawing import font
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.spans import Line, Span

@@ -15,7 +15,7 @@ from kvlab.lab.drawing.theme import ACCENT, TEXT, node_color
 from kvlab.lab.mechanisms import ring_marks, ring_panel
 from kvlab.lab.mechanisms.ring_marks import FOLLOWED, LANES, NAMED_MAX, TOKEN, Token
 from kvlab.lab.mechanisms.ring_walk import Walking, walking
-from kvlab.lab.picture.circle import WHOLE, Circle
+from kvlab.lab.picture.ring_circle import WHOLE, Circle
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.picture.shapes import Box, Labels, write
 from kvlab.messages import RingSpec

@@ -11,8 +11,8 @@ from kvlab.facts.ring import Arc
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.spans import Line, Span, length
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, TEXT, faded, node_color
-from kvlab.lab.picture import circle
-from kvlab.lab.picture.circle import Circle
+from kvlab.lab.picture import ring_circle
+from kvlab.lab.picture.ring_circle import Circle
 from kvlab.lab.picture.shapes import Labels
 from kvlab.messages import NodeId, RingSpec
 
@@ -36,9 +36,9 @@ def band(
     canvas: Canvas, ring: Circle, spec: RingSpec, dead: frozenset[NodeId], lit: tuple[Arc, ...]
 ) -> Labels:
     """Draw the arcs and their 0. Return the writer of all other marks, so none covers another."""
-    circle.draw(canvas, ring, spec, dead, lit)
+    ring_circle.draw(canvas, ring, spec, dead, lit)
     labels = Labels(canvas, [])
-    labels.write([(ring.box.middle, ring.box.y - 1, [Span(circle.ZERO, TEXT)])])
+    labels.write([(ring.box.middle, ring.box.y - 1, [Span(ring_circle.ZERO, TEXT)])])
     return labels
 
 

@@ -12,7 +12,7 @@ from kvlab.lab.drawing.spans import Line, Span
 from kvlab.lab.drawing.text import counted, fit
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, BAR, DIM, FAINT, GOOD, TEXT, node_color
 from kvlab.lab.picture import clocks, ring
-from kvlab.lab.picture.logs import PENCIL
+from kvlab.lab.picture.raft_logs import PENCIL
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.picture.shapes import (
     NOTE,

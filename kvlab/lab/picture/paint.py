@@ -7,7 +7,7 @@ from msgspec.structs import replace
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.spans import Span
 from kvlab.lab.drawing.theme import DIM, FAINT, TEXT
-from kvlab.lab.picture import cables, cards, flights, phones
+from kvlab.lab.picture import cables, cards, clients, flights
 from kvlab.lab.picture.cables import Cables
 from kvlab.lab.picture.insets import inset_of
 from kvlab.lab.picture.layout import WALL, Layout, layout_of
@@ -31,7 +31,7 @@ def draw(canvas: Canvas, scene: Scene, pointed: str = "", *, large: bool = False
         inset.draw(canvas, layout.inset, scene)
     laid = cables.routed(scene, layout)
     _servers(canvas, scene, layout, laid, pointed, large=large)
-    lines = phones.draw(canvas, scene, layout)
+    lines = clients.draw(canvas, scene, layout)
     for server in scene.servers:
         cards.draw_tag(canvas, layout.cards[server.name], server, scene)
     _labels(Labels(canvas, [layout.inset] if beside else []), scene, layout, laid, lines)
@@ -62,7 +62,7 @@ def _labels(
     for zone, box in layout.zones:
         name = first_that_fits(box.width - 5, f" zone {zone} ", zone)
         labels.write([(box.right - 1 - len(name), box.y, [Span(name, TEXT, bold=True)])])
-    phones.draw_count(labels, scene, layout)
+    clients.draw_count(labels, scene, layout)
     top = min(box.y for box in layout.cards.values())
     labels.taken += [Box(x, top, WALL, labels.canvas.height) for x in layout.walls]
 

@@ -9,9 +9,9 @@ from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.spans import Line, Span, length
 from kvlab.lab.drawing.text import printable, wrapped
 from kvlab.lab.drawing.theme import ACCENT, DIM, FAINT, TEXT, node_color
-from kvlab.lab.picture import circle
-from kvlab.lab.picture.circle import WHOLE, Circle
+from kvlab.lab.picture import ring_circle
 from kvlab.lab.picture.layout import CARD_MIN
+from kvlab.lab.picture.ring_circle import WHOLE, Circle
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.picture.shapes import Box, center
 
@@ -47,8 +47,8 @@ def draw(canvas: Canvas, box: Box, scene: Scene) -> None:
         _words(canvas, Box(box.x, around.below + 1, box.width, len(caption)), caption)
     dead = frozenset(scene.in_state("down"))
     ring = Circle(around)
-    circle.draw(canvas, ring, scene.ring, dead, _lit(scene, start, walk))
-    canvas.put(around.middle, around.y - 1, circle.ZERO, TEXT)
+    ring_circle.draw(canvas, ring, scene.ring, dead, _lit(scene, start, walk))
+    canvas.put(around.middle, around.y - 1, ring_circle.ZERO, TEXT)
     canvas.put(around.middle - len(TITLE) - 1, around.y - 1, TITLE, DIM)
     name = Span(f"◆ {printable(scene.key, max(3, across - 6))}", ACCENT, bold=True)
     inside = Box(around.x + 2, around.y + 2, across - 4, around.height - 4)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from kvlab.config import ClusterConfig
 from kvlab.facts.gossip import Rumor, in_question, rumor_of
 from kvlab.facts.server_names import names, them, they
-from kvlab.lab.picture.episode import concerns
+from kvlab.lab.picture.gossip_episode import concerns
 from kvlab.lab.picture.shapes import duration
 from kvlab.messages import NodeId
 from kvlab.trace import events as e

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from kvlab.facts.server_names import names, they
-from kvlab.lab.cart import CART
 from kvlab.lab.picture.messages import Flight
+from kvlab.lab.sample_writes import CART
 from kvlab.lab.sentences.words import client, contents, fitted, safe, thing, took, written
 from kvlab.trace import events as e
 from kvlab.trace.model import Model

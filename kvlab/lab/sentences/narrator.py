@@ -10,15 +10,15 @@ from heapq import heappop, heappush
 from itertools import count
 from math import inf
 
-from kvlab.facts.cargo import Deliveries
-from kvlab.lab.picture.episode import Episode
+from kvlab.facts.payloads import Deliveries
 from kvlab.lab.picture.film import NEWS, Film
+from kvlab.lab.picture.gossip_episode import Episode
 from kvlab.lab.picture.messages import Flight
 from kvlab.lab.sentences.calls import calling
 from kvlab.lab.sentences.gossip import passed_on
-from kvlab.lab.sentences.tell import about
+from kvlab.lab.sentences.scene import about
 from kvlab.script.commands import Load
-from kvlab.script.load import KEY
+from kvlab.script.load_generator import KEY
 from kvlab.script.parse import ScriptError, parse_line
 from kvlab.trace import events as e
 from kvlab.trace.model import Model

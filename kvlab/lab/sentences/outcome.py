@@ -7,11 +7,11 @@ from operator import attrgetter
 from kvlab import stages
 from kvlab.copies import Version
 from kvlab.facts.copies import copies_of, kept_hints, replicas_of, values_on
-from kvlab.facts.counts import answers_needed
-from kvlab.facts.overlap import group_of
+from kvlab.facts.quorum_counts import answers_needed
+from kvlab.facts.quorum_overlap import group_of
 from kvlab.facts.requests import FINDS, answers_to, end_of, requests_of, timed_out
 from kvlab.facts.server_names import names, them, they
-from kvlab.lab.cart import CART
+from kvlab.lab.sample_writes import CART
 from kvlab.lab.sentences import calls
 from kvlab.lab.sentences.leader import decided
 from kvlab.lab.sentences.own_code import trouble_of

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from kvlab.course.pieces import chapters
+from kvlab.course.pieces.loader import chapters
 from kvlab.facts.requests import end_of, requests_of
 from kvlab.lab.sentences.words import fitted, safe
 from kvlab.trace.events import NodeFault

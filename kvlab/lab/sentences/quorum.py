@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from kvlab import stages
-from kvlab.facts.overlap import Consistency, Group, consistency_of, group_of, overlap_of, quorums_of
+from kvlab.facts.quorum_overlap import Consistency, Group, consistency_of, group_of, overlap_of, quorums_of
 from kvlab.facts.server_names import names, they
-from kvlab.lab.cart import CART
+from kvlab.lab.sample_writes import CART
 from kvlab.lab.sentences.outcome import outcome
 from kvlab.lab.sentences.words import client, contents, fitted, thing
 from kvlab.trace.model import Model

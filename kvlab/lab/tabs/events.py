@@ -9,7 +9,7 @@ from kvlab.facts.message_words import asks_for, is_call
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.text import fit, printable
 from kvlab.lab.drawing.theme import ACCENT, BAD, DIM, GOOD, TEXT, node_color
-from kvlab.lab.sentences.instruments import deed
+from kvlab.lab.sentences.tabs import deed
 from kvlab.lab.sentences.words import safe
 from kvlab.lab.tabs.view import ShownOperation
 from kvlab.trace import events as e

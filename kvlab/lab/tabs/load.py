@@ -14,7 +14,7 @@ from typing import TypeAlias
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.text import fit, short_ms, size_of
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, FAINT, GOOD, TEXT, node_color
-from kvlab.lab.sentences.instruments import latencies
+from kvlab.lab.sentences.tabs import latencies
 from kvlab.lab.tabs.view import View
 from kvlab.trace.model import USED_MAX, TracedNode
 from kvlab.trace.series import QUARTER_MS, Quarter, percentile

@@ -10,7 +10,7 @@ from __future__ import annotations
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.text import counted, fit, printable, shortened, wrapped
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, FAINT, TEXT, node_color
-from kvlab.lab.sentences.instruments import result
+from kvlab.lab.sentences.tabs import result
 from kvlab.lab.tabs.events import TIME, event_row, result_sign, title, window
 from kvlab.lab.tabs.view import ShownOperation, View
 from kvlab.lab.tabs.waterfall import rows_needed, waterfall

@@ -22,7 +22,7 @@ from typing import Literal, TypeAlias
 import msgspec
 
 from kvlab.config import OwnCode
-from kvlab.course.pieces import chapter
+from kvlab.course.pieces.loader import chapter
 from kvlab.stages import STAGES, Stage, source_files
 from kvlab.text.textfile import read_text
 from kvlab.trace.events import AnyEvent, Delivered, MessageDropped, OpEnded, OpStarted, Removed, Sent, Stored

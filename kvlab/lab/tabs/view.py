@@ -15,8 +15,8 @@ from kvlab.facts.copies import KeyCopies
 from kvlab.facts.servers import Server
 from kvlab.lab.defaults import DEFAULT_KEY
 from kvlab.lab.drivers.moments import Moment
+from kvlab.lab.tabs.message_rows import MessageRow
 from kvlab.lab.tabs.source import Source
-from kvlab.lab.tabs.wire import MessageRow
 from kvlab.messages import NodeId, OpId
 from kvlab.script.help import Page
 from kvlab.stages import Stage

@@ -7,7 +7,7 @@ right of it.
 
 from __future__ import annotations
 
-from kvlab.facts.counts import answers_needed
+from kvlab.facts.quorum_counts import answers_needed
 from kvlab.facts.requests import RoundTrip, decisive_request, requests_of
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.text import counted, fit, short_ms

@@ -12,8 +12,8 @@ from kvlab.copies import Key
 from kvlab.facts.copies import all_keys, kept_hints, values_on
 from kvlab.facts.server_names import names, they
 from kvlab.facts.trees import comparison_of
-from kvlab.lab.cart import CART
 from kvlab.lab.drawing.text import counted
+from kvlab.lab.sample_writes import CART
 from kvlab.lab.sentences.words import client, contents, safe, thing, took
 from kvlab.messages import NodeId
 from kvlab.script import conditions

@@ -9,7 +9,7 @@ from kvlab import stages
 from kvlab.config import ClusterConfig
 from kvlab.core.placement import Placement
 from kvlab.core.ring import Ring
-from kvlab.lab.cart import CART
+from kvlab.lab.sample_writes import CART
 from kvlab.messages import Member, NodeId, RingSpec
 
 WITHIN_MS_MIN = 10_000

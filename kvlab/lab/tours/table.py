@@ -17,7 +17,7 @@ import msgspec
 
 from kvlab.config import NODES_MAX
 from kvlab.facts.copies import kept_hints, values_on
-from kvlab.lab.cart import CART, GROCERIES
+from kvlab.lab.sample_writes import CART, GROCERIES
 from kvlab.lab.tours.expectations import (
     Expectation,
     gets_no_ok,

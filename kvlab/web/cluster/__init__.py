@@ -1,4 +1,4 @@
-"""Figures with servers: figure.py takes the clicks, shop.py runs the cluster, and sentences.py tells."""
+"""Figures with servers: figure.py takes the clicks, simulation.py runs the cluster."""
 
 from kvlab.moved import names_of_old_file
 

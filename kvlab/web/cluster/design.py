@@ -8,16 +8,16 @@ from typing import Any
 from msgspec.structs import replace
 
 from kvlab.config import usual_for
-from kvlab.design.declaring import declared
+from kvlab.design.loader import declared
 from kvlab.errors import Outcome
 from kvlab.facts.server_names import they
 from kvlab.trace import events as e
 from kvlab.usercode.guard import Guard
-from kvlab.web.cluster.drawn import Act, DrawnFrame, DrawnScene, Sentence
 from kvlab.web.cluster.figure import ClusterFigure
 from kvlab.web.cluster.plan import FigurePlan, PhonePlan
+from kvlab.web.cluster.scene_schema import Act, DrawnFrame, DrawnScene, Sentence
 from kvlab.web.cluster.sentences import SceneTeller, arrival, items_in
-from kvlab.web.cluster.shop import FigureShop
+from kvlab.web.cluster.simulation import FigureShop
 
 PHONES = (
     PhonePlan("Ann", "first", ("add", "read"), ("bread", "butter", "eggs", "milk")),

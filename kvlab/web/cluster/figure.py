@@ -15,15 +15,15 @@ import msgspec
 from kvlab.facts.server_names import they
 from kvlab.messages import NodeId
 from kvlab.web.cluster import sentences
-from kvlab.web.cluster.drawn import (
+from kvlab.web.cluster.client import Phone
+from kvlab.web.cluster.plan import FigurePlan
+from kvlab.web.cluster.scene_schema import (
     Act,
     DrawnFrame,
     DrawnScene,
     Sentence,
 )
-from kvlab.web.cluster.phone import Phone
-from kvlab.web.cluster.plan import FigurePlan
-from kvlab.web.cluster.shop import HOUR_MS, FigureShop
+from kvlab.web.cluster.simulation import HOUR_MS, FigureShop
 
 QUIET_MS = 1900.0
 """Quiet time that ends a scene. It gives the servers time to notice a dead one."""

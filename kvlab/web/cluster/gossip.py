@@ -7,7 +7,7 @@ from typing import NamedTuple
 from kvlab.messages import NodeId
 from kvlab.trace import events as e
 from kvlab.trace.tables import Tables
-from kvlab.web.cluster.drawn import DrawnGossip, GossipMessage
+from kvlab.web.cluster.scene_schema import DrawnGossip, GossipMessage
 
 
 class Arrival(NamedTuple):

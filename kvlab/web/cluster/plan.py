@@ -57,7 +57,7 @@ class FigurePlan(msgspec.Struct, frozen=True, kw_only=True):
     beliefs: bool = False
     """Whether servers show which others they have marked as failed."""
     storm: tuple[str, ...] = ()
-    """What the button says before each step of the storm (storm.py). Nothing else can be pressed then."""
+    """What the button says before each step of raft_overwrite.py. Nothing else can be pressed then."""
     card: int = 0
     """The dollars on the gift card that the phones share. The picture adds up what they pay."""
     on_print: Callable[[Said], None] | None = None

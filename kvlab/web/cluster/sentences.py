@@ -14,14 +14,14 @@ from kvlab.errors import listed
 from kvlab.facts.server_names import names, they
 from kvlab.messages import NodeId
 from kvlab.trace import events as e
-from kvlab.web.cluster.drawn import (
+from kvlab.web.cluster.client import Phone, Reason
+from kvlab.web.cluster.scene_schema import (
     Act,
     DrawnFrame,
     DrawnMessage,
     Sentence,
 )
-from kvlab.web.cluster.phone import Phone, Reason
-from kvlab.web.cluster.shop import LOST_MS, FigureShop
+from kvlab.web.cluster.simulation import LOST_MS, FigureShop
 
 E = TypeVar("E", bound=e.Event)
 

@@ -13,7 +13,7 @@ import msgspec
 from msgspec.structs import replace
 
 from kvlab.config_check import checked
-from kvlab.course.pieces import chapter
+from kvlab.course.pieces.loader import chapter
 from kvlab.lab.demo.board import ServerColumn, columns, others, outcome, request
 from kvlab.lab.demo.presenter import DemoStep, Presenter, steps_of
 from kvlab.lab.demo.talk import PACE_S, READ_S, narration_of
@@ -28,8 +28,8 @@ from kvlab.lab.tabs.panels import network
 from kvlab.lab.tabs.snapshot import view_of
 from kvlab.lab.tabs.view import View
 from kvlab.script.demos import about, demo
-from kvlab.script.rehearsal import read_scenario
 from kvlab.script.run import config_of, play
+from kvlab.script.validate import read_scenario
 from kvlab.world.sim import SimWorld
 
 WORDS_A_MINUTE = 120

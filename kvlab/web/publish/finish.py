@@ -6,12 +6,12 @@ from pathlib import Path
 
 import click
 
-from kvlab.web.publish.addresses import keep_pages, keep_wheels
+from kvlab.web.publish.bundle.pack import pack
 from kvlab.web.publish.lazy_search import defer_search
 from kvlab.web.publish.licenses import write_page
 from kvlab.web.publish.offline import list_files, size_of_copy
-from kvlab.web.publish.pack import pack
 from kvlab.web.publish.preload import preload
+from kvlab.web.publish.redirects import keep_pages, keep_wheels
 from kvlab.web.publish.search import index_terms
 
 

@@ -9,7 +9,7 @@ from html import escape
 from importlib import metadata
 from pathlib import Path
 
-from kvlab.web.publish.pack import CACHE, PYODIDE, PYTHON, ROOT
+from kvlab.web.publish.bundle.pack import CACHE, PYODIDE, PYTHON, ROOT
 
 LICENSE = re.compile(r"(\.dist-info/(licenses/)?|\.icons/material/)(LICENSE|AUTHORS|NOTICE)[^/]*$")
 

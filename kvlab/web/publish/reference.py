@@ -13,22 +13,22 @@ from pathlib import Path
 import click
 
 from kvlab import stages
-from kvlab.check.claims import GUARANTEES
+from kvlab.check.promises import GUARANTEES
 from kvlab.cli import GROUPS, main
 from kvlab.cli.options import OPTIONS
 from kvlab.config import NODES_MAX, ClusterConfig
 from kvlab.core import ledger
-from kvlab.course import packed
+from kvlab.course import workspace_zip
 from kvlab.course.chapters import chapters
 from kvlab.course.exercises import our_cases, our_mydb, our_projects
-from kvlab.course.grade import archives
-from kvlab.design import calling, node_host, tasks
-from kvlab.design.contexts import checking
+from kvlab.design import node_host, rpc, tasks
+from kvlab.design.contexts import validate
 from kvlab.design.examples import AFTER_CHAPTER, UNFINISHED
 from kvlab.design.examples import EXAMPLES as EXAMPLE_DESIGNS
 from kvlab.errors import listed
+from kvlab.grade.uploads import archives
 from kvlab.lab.drivers import replay
-from kvlab.script import reader
+from kvlab.script import token_reader
 from kvlab.script.commands import USAGE, kind_of
 from kvlab.script.conditions import CONDITIONS
 from kvlab.script.demos import demos
@@ -39,7 +39,7 @@ from kvlab.text import textfile
 from kvlab.usercode import guard
 from kvlab.web.publish.demos import page as demo_page
 from kvlab.web.publish.dynamo_steps import step_file
-from kvlab.web.publish.faults import with_changes
+from kvlab.web.publish.fault_tables import with_changes
 from kvlab.web.publish.path_pages import chapters_page, lessons_template, path_script
 from kvlab.world.process import child
 from kvlab.world.process.resp import parser as resp_parser
@@ -265,13 +265,13 @@ LIMITS = (
     ),
     (
         "the arguments or the result of a call, in [a design](node.md)",
-        _bytes(calling.PACKED_BYTES_MAX),
+        _bytes(rpc.PACKED_BYTES_MAX),
         "an error names your line. The message isn't sent",
     ),
     (
         "a context that a client sends to such a node",
-        f"{checking.PARTS_MAX:,} parts in {checking.DEPTH_MAX:,} levels. A part is a value, a "
-        f"number of a `range`, or {checking.PART_BYTES} bytes of a text. A shared value counts each "
+        f"{validate.PARTS_MAX:,} parts in {validate.DEPTH_MAX:,} levels. A part is a value, a "
+        f"number of a `range`, or {validate.PART_BYTES} bytes of a text. A shared value counts each "
         "time, and a cycle counts all values again",
         "the node refuses the write. Nothing was written",
     ),
@@ -297,12 +297,12 @@ LIMITS = (
     ("a scenario or a piece", _bytes(textfile.TEXT_BYTES_MAX), "the command says so, and reads no further"),
     (
         "a duration in a scenario",
-        f"{reader.DURATION_MAX_MS // 3_600_000} hours",
+        f"{token_reader.DURATION_MAX_MS // 3_600_000} hours",
         "the command names the line",
     ),
     (
         "a workspace's zip, unpacked",
-        _bytes(packed.UNPACKED_BYTES_MAX),
+        _bytes(workspace_zip.UNPACKED_BYTES_MAX),
         "`kvlab init --from` says so, and writes nothing",
     ),
     (

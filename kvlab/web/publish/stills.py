@@ -12,7 +12,7 @@ import msgspec
 
 from kvlab.web.engine import ask
 from kvlab.web.figures import FIGURES
-from kvlab.web.publish.guesses import ASKED, guess
+from kvlab.web.publish.predictions import ASKED, guess
 
 DOCS = Path(__file__).parents[3] / "docs"
 RECORDINGS = DOCS / "live" / "figures" / "recordings"

@@ -28,7 +28,7 @@ from kvlab.errors import UserError
 
 FORMAT = 4
 """The version of what kvlab stores. Formats 0 and 1 have no label: see label.py. Formats 2 and 3 have the
-objects of a design in other forms: see design/older.py."""
+objects of a design in other forms: see design/disk/old_formats.py."""
 
 LOCK_WAIT_S = 0.5
 """How long to wait for a cluster that is just ending."""
@@ -55,7 +55,7 @@ class DiskRow(NamedTuple):
 
 
 class BadFile(UserError):
-    """A file isn't what its node left. The text says how to fix that, and folder_advice.py adds more."""
+    """A file isn't what its node left. The text says how to fix that, and recovery_advice.py adds more."""
 
     def __init__(self, path: Path, text: str) -> None:
         super().__init__(text)

@@ -24,8 +24,8 @@ from kvlab.stages import Stage
 from kvlab.world.machine import Past
 from kvlab.world.process import label
 from kvlab.world.process.disk_reader import BadFile, damaged, reading, too_new
-from kvlab.world.process.folder_advice import Remains, refusal
 from kvlab.world.process.label import Label
+from kvlab.world.process.recovery_advice import Remains, refusal
 
 _NODE_FILE = re.compile(r"n(0|[1-9][0-9]*)\.sqlite")
 _copy_decoder: msgspec.msgpack.Decoder[Any] = msgspec.msgpack.Decoder(Copy)

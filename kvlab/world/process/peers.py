@@ -20,7 +20,7 @@ from kvlab.errors import BadFrame
 from kvlab.messages import NodeId
 from kvlab.world.faults import Link
 from kvlab.world.machine import Dropped
-from kvlab.world.process.own_user import listen
+from kvlab.world.process.access_control import listen
 from kvlab.world.process.wire import LOOPBACK, FrameConnection, Payload, decoded
 
 RETRY_MS = 50.0

@@ -26,8 +26,8 @@ import re
 from pathlib import Path
 
 from kvlab.check.history import Verdict
-from kvlab.script.rehearsal import rehearsed
 from kvlab.script.run import Report, config_of, run_scenario
+from kvlab.script.validate import rehearsed
 from tests.helpers.worlds import run_in, why
 
 FOLDER = Path(__file__).parent

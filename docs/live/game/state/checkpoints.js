@@ -1,4 +1,4 @@
-// Stores a half-played game for each level. Only Python reads what is in a checkpoint (kvlab/game/checkpoint.py).
+// Stores a half-played game for each level. Only Python reads what is in a checkpoint (kvlab/game/saved/checkpoint.py).
 // Of two tabs, the one that has played last counts. Each also has its own in the history: see game-address.js.
 import { stored, tryToWrite } from "../../work.js";
 

@@ -1,4 +1,4 @@
-// The first turns of a level, as the site's build has recorded them (kvlab/web/publish/openings.py).
+// The first turns of a level, as the site's build has recorded them (kvlab/web/publish/bundle/game_openings.py).
 
 /** Return the value at this place, with all its parts. */
 function valueAt(parts, place) {

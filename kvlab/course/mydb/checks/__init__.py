@@ -7,9 +7,9 @@ from msgspec.structs import replace
 from kvlab.course.mydb.checks import cap, clocks, gossip, hashmap, merkle, quorum, replication, ring, sloppy
 from kvlab.course.mydb.harness import Harness
 from kvlab.course.mydb.task import EARLIER
+from kvlab.course.projects.fuzz_checks import random_runs
+from kvlab.course.projects.harness import Complaint, Visit
 from kvlab.course.projects.project import Rung, Trial
-from kvlab.course.projects.random_runs import random_runs
-from kvlab.course.projects.shop import Complaint, Visit
 
 CHAPTERS = dict(enumerate((hashmap, cap, ring, replication, quorum, clocks, gossip, sloppy, merkle), 1))
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from kvlab.course.mydb.harness import Harness, Run
 from kvlab.course.mydb.limits import CARTS_MAX
-from kvlab.course.projects.budgets import on_disk
-from kvlab.course.projects.shop import GROCERIES, Complaint
+from kvlab.course.projects.budget_checks import on_disk
+from kvlab.course.projects.harness import GROCERIES, Complaint
 from kvlab.errors import listed
 from kvlab.script.noderef import NodeName
 

@@ -8,7 +8,7 @@ from itertools import cycle
 from kvlab.course.mydb.checks.quorum import TURNS, in_turn
 from kvlab.course.mydb.harness import CART, Harness, Message, Run
 from kvlab.course.mydb.limits import FEW_CARTS, GROWTH, MANY_CARTS, NAME_BYTES, REPAIR_KB, REPAIR_S
-from kvlab.course.projects.shop import Complaint
+from kvlab.course.projects.harness import Complaint
 from kvlab.course.verdict import Measurement
 
 REPAIR_MS = 1000 * REPAIR_S

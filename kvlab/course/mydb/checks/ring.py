@@ -8,7 +8,7 @@ import mmh3
 
 from kvlab.course.mydb.harness import CART, Harness
 from kvlab.course.mydb.limits import AGREE_S, MOVED_PERCENT, PLACED_CARTS, SHARE_PERCENT
-from kvlab.course.projects.shop import Complaint
+from kvlab.course.projects.harness import Complaint
 from kvlab.course.verdict import Measurement, RingKey
 from kvlab.errors import Outcome, listed
 

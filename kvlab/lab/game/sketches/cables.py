@@ -12,8 +12,8 @@ from kvlab.game.sketches import Cable, Heartbeats
 from kvlab.lab.drawing.canvas import Size
 from kvlab.lab.drawing.spans import Span
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, FAINT, TEXT, Theme, faded, node_color
+from kvlab.lab.game.draw_context import Room
 from kvlab.lab.game.lines import Line
-from kvlab.lab.game.room import Room
 from kvlab.lab.picture.shapes import Point
 
 Spot: TypeAlias = tuple[float, float]

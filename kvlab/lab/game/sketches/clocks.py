@@ -10,8 +10,8 @@ from kvlab.lab.drawing import font
 from kvlab.lab.drawing.spans import Span
 from kvlab.lab.drawing.theme import TEXT
 from kvlab.lab.game import servers
+from kvlab.lab.game.draw_context import Room
 from kvlab.lab.game.lines import Line, beside, centered, in_the_middle
-from kvlab.lab.game.room import Room
 from kvlab.lab.mechanisms.clocks import NAME_COLUMNS, SIGN_COLUMNS, large_table
 from kvlab.lab.picture import clocks
 from kvlab.lab.picture.shapes import Box, most_important

@@ -9,8 +9,8 @@ from kvlab.game.view import Card
 from kvlab.lab.drawing.spans import Span
 from kvlab.lab.drawing.theme import ACCENT, BAD, DIM, TEXT, node_color
 from kvlab.lab.game import servers
+from kvlab.lab.game.draw_context import Room
 from kvlab.lab.game.lines import Line, beside, blank, centered, in_columns, in_the_middle
-from kvlab.lab.game.room import Room
 from kvlab.lab.game.sketches import cables
 from kvlab.lab.mechanisms.gossip import marks
 from kvlab.lab.picture.shapes import duration, first_that_fits

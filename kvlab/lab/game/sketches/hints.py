@@ -12,8 +12,8 @@ from kvlab.game.view import Card
 from kvlab.lab.drawing.spans import Span
 from kvlab.lab.drawing.theme import BACKGROUND, TEXT
 from kvlab.lab.game import servers
+from kvlab.lab.game.draw_context import Room
 from kvlab.lab.game.lines import Line, blank, flowed
-from kvlab.lab.game.room import Room
 from kvlab.lab.game.servers import LARGE_ROWS, Shelf
 from kvlab.lab.picture.insets import ring_order
 from kvlab.lab.picture.shapes import NOTE, first_that_fits

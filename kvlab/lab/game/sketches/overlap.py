@@ -11,8 +11,8 @@ from kvlab.game.view import Card
 from kvlab.lab.drawing.spans import Span
 from kvlab.lab.drawing.theme import DIM, TEXT
 from kvlab.lab.game import servers
+from kvlab.lab.game.draw_context import Room
 from kvlab.lab.game.lines import Line, beside, blank, flowed, paragraph
-from kvlab.lab.game.room import Room
 from kvlab.lab.game.servers import LARGE_ROWS, Shelf
 from kvlab.lab.mechanisms import quorum_marks, quorum_rule
 

@@ -15,11 +15,11 @@ from kvlab.game.sketches import Cart, Ring, Token
 from kvlab.lab.drawing.canvas import Canvas, Row
 from kvlab.lab.drawing.spans import Span, length
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, DIM, TEXT, Theme, node_color
+from kvlab.lab.game.draw_context import Room
 from kvlab.lab.game.lines import Line
-from kvlab.lab.game.room import Room
 from kvlab.lab.mechanisms import ring_marks
 from kvlab.lab.mechanisms.ring_marks import FOLLOWED, LANES, NAMED_MAX
-from kvlab.lab.picture.circle import WHOLE, Circle
+from kvlab.lab.picture.ring_circle import WHOLE, Circle
 from kvlab.lab.picture.shapes import Box, Labels, Point
 from kvlab.messages import NodeId, RingSpec
 

@@ -12,8 +12,8 @@ from kvlab.lab.drawing.spans import Span, length
 from kvlab.lab.drawing.text import amount
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, GOOD, MARK, TEXT, node_color
 from kvlab.lab.game import servers
+from kvlab.lab.game.draw_context import Room
 from kvlab.lab.game.lines import Line, beside, blank, flowed, in_columns
-from kvlab.lab.game.room import Room
 from kvlab.lab.mechanisms import tree_rows
 from kvlab.lab.mechanisms.tree_panels import TREE_COLUMNS_MAX, whole_tree
 from kvlab.lab.mechanisms.tree_rows import Grid, bracket, placed

@@ -26,7 +26,7 @@ from typing import cast
 
 from kvlab.copies import NOTHING, Item
 from kvlab.world.host import Host
-from kvlab.world.process.own_user import listen, own_name
+from kvlab.world.process.access_control import listen, own_name
 from kvlab.world.process.resp.commands import start
 from kvlab.world.process.resp.data import only
 from kvlab.world.process.resp.parser import Parser, Request

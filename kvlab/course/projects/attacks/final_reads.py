@@ -1,0 +1,104 @@
+"""The end of a game: a customer reads each key at every running server.
+
+Each server must answer, with the last acknowledged write or one that may have come after it. And all must
+give the same answer, unless a write was left half done in a store that doesn't promise `convergence`.
+
+No task says how soon a design recovers. So a wrong end counts only if it's still wrong much later. The one
+exception is an old value, in a store that doesn't promise `convergence`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from kvlab.check.history import Operation, by_key, known_to
+from kvlab.check.writes import is_stale, latest_acknowledged
+from kvlab.copies import Key
+from kvlab.course.projects.harness import Complaint, Shop, short
+from kvlab.errors import Outcome
+from kvlab.fuzz.plan import PATIENCE_MS
+from kvlab.promises import SAME
+from kvlab.script.commands import Check, Expect, Get
+from kvlab.script.conditions import GetIs, ResultIs
+from kvlab.script.noderef import NodeName
+
+WAITS_MS = (250, 500, 1000, 3000, PATIENCE_MS)
+"""The waits between the tries. Time costs work, so the first ones are short."""
+
+
+def read_at_every_server(shop: Shop) -> None:
+    """Raises Complaint."""
+    written = [key for key, ops in by_key(shop.session.history).items() if any(op.is_write for op in ops)]
+    for wait_ms in WAITS_MS:
+        if _stores_agree(shop, written) and _wrong_end(shop, written) is None:
+            return
+        shop.wait(wait_ms)
+    if SAME in shop.project.promises and not _stores_agree(shop, written):
+        shop.do(Check(SAME))
+    if complaint := _wrong_end(shop, written):
+        raise complaint
+
+
+def _stores_agree(shop: Shop, keys: Sequence[Key]) -> bool:
+    """Return whether all running servers store the same, or needn't."""
+    if SAME not in shop.project.promises:
+        return True
+    return all(len({frozenset(value) for _node, value in shop.copies(key)}) <= 1 for key in keys)
+
+
+def _wrong_end(shop: Shop, keys: Sequence[Key]) -> Complaint | None:
+    """Return what more time might repair. Raises Complaint about what it can't."""
+    converges = SAME in shop.project.promises
+    for key in keys:
+        reads: list[Operation] = []
+        for node in shop.world.up():
+            result = shop.ask(Get(key, NodeName(node)))
+            if result.outcome is not Outcome.OK:
+                got = f"long after the last fault, a customer asked {node} for {key.decode()}"
+                got += f" and heard {result.outcome}: {result.text}"
+                return shop.complaint("an answer", got, Expect(ResultIs("=", "ok")), key=key)
+            if (complaint := old_read(shop)) and not converges:
+                raise complaint
+            reads.append(shop.session.history[-1])
+            differs = set(reads[-1].found) != set(reads[0].found)
+            if not complaint and differs and (converges or _is_settled(shop, key)):
+                complaint = _differs(shop, reads[0], reads[-1])
+            if complaint:
+                return complaint
+    return None
+
+
+def old_read(shop: Shop) -> Complaint | None:
+    """Return the complaint about the read that has just ended, if it has missed a write."""
+    read = next(op for op in reversed(shop.session.history) if op.kind == "get")
+    known = known_to(read, shop.session.all_begun())
+    if not is_stale(read, known):
+        return None
+    found = short(read.found) if read.found else "nothing"
+    got = f"a customer asked {read.via} for {read.key.decode()} and found {found}"
+    right = [() if write.value is None else (write.value,) for write in latest_acknowledged(known)]
+    if right:
+        got += f", though the shop had said ok to {short(right[0]) if right[0] else 'its delete'}"
+    expected = " or ".join(map(short, right or [()]))
+    return _in_place_of_the_read(shop, expected, got, GetIs(read.key, NodeName(read.via), "!=", read.found))
+
+
+def _is_settled(shop: Shop, key: Key) -> bool:
+    """Return whether each customer knows what became of their write."""
+    return not any(op.is_write and op.outcome is Outcome.UNKNOWN for op in by_key(shop.session.history)[key])
+
+
+def _differs(shop: Shop, one: Operation, other: Operation) -> Complaint:
+    got = (
+        f"long after the last write, {one.key.decode()} is {short(one.found)} at {one.via}, "
+        f"but {short(other.found)} at {other.via}"
+    )
+    same = GetIs(one.key, NodeName(other.via), "=", one.found)
+    return _in_place_of_the_read(shop, "the same answer at every server", got, same)
+
+
+def _in_place_of_the_read(shop: Shop, expected: str, got: str, condition: GetIs) -> Complaint:
+    """The `expect` is the read of the last line. A second one might find it repaired."""
+    complaint = shop.complaint(expected, got, key=condition.key)
+    complaint.lines = (*complaint.lines[:-1], Expect(condition))
+    return complaint

@@ -1,0 +1,130 @@
+"""The games that the opponent tries in a cast: no move, each single move, and then what follows from those.
+
+A check has time for a few hundred games, and two moves make thousands. So after a first move, the opponent
+only goes after the messages that this move has caused, such as a retry.
+
+Invariant: games and steps are counted, and chance is fixed. So no seed and no machine changes the outcome.
+"""
+
+from __future__ import annotations
+
+import ast
+from collections import Counter
+from collections.abc import Collection, Hashable, Sequence
+from functools import cache
+from random import Random
+
+from msgspec.structs import replace
+
+from kvlab.course.projects.attacks.message_faults import Arrival, Move, Seen, moves_in
+from kvlab.course.projects.attacks.run import play
+from kvlab.course.projects.attacks.scenario import Lines, in_turns
+from kvlab.course.projects.attacks.settings import Cast
+from kvlab.course.projects.attacks.shrink import shortened
+from kvlab.course.projects.harness import Complaint, Visit
+from kvlab.course.projects.project import Rung
+from kvlab.course.projects.step_budget import METER
+from kvlab.design.rpc import words
+from kvlab.modelcheck.search import Search
+
+MOVES_MAX = 3
+TURNS_OF_A_NEW_KIND = 3
+"""How many moves on a type of message that the starter lacks come before one on each of the others."""
+
+
+class CastTable:
+    """A `Table` for the search. The moves only change the scenario, and `is_won` plays it."""
+
+    def __init__(self, visit: Visit, cast: Cast, lines: Lines, only_follows_up: bool) -> None:
+        """Without `only_follows_up`, any later message can be the next move. That's for a long search."""
+        self._visit, self._cast, self._lines, self._only_follows_up = visit, cast, lines, only_follows_up
+        self._made: tuple[Move, ...] = ()
+        self._seen: dict[tuple[Move, ...], Seen] = {}
+        self.complaint: Complaint | None = None
+
+    def start(self) -> None:
+        self._made = ()
+
+    def make(self, move: Move) -> None:
+        self._made += (move,)
+
+    def key(self) -> Hashable:
+        return self._made
+
+    def is_won(self) -> bool:
+        try:
+            with self._visit.shop() as shop:
+                shop.situation = ". Then ".join([self._cast.about, *map(str, self._made)])
+                self._seen[self._made] = play(shop, self._lines, self._made)
+        except Complaint as complaint:
+            self.complaint = complaint
+            return True
+        return False
+
+    def moves(self) -> Sequence[Move]:
+        seen = self._seen[self._made]
+        moves = list(moves_in(self._lines.scenario, seen, self._cast.faults))
+        if self._made:
+            moves = [move for move in moves if move.arrival > self._made[-1].arrival]
+        if self._made and self._only_follows_up:
+            caused = _beyond(seen.arrivals, self._seen[self._made[:-1]].arrivals)
+            moves = [move for move in moves if move.arrival in caused]
+        return _mixed(moves, _kinds_in(self._visit.project.starter_text))
+
+
+def _beyond(arrivals: Sequence[Arrival], before: Sequence[Arrival]) -> set[Arrival]:
+    """Return the messages that the game before didn't have. One that only comes later doesn't count."""
+    left = Counter(arrival.message for arrival in before)
+    more = set()
+    for arrival in arrivals:
+        left[arrival.message] -= 1
+        if left[arrival.message] < 0:
+            more.add(arrival)
+    return more
+
+
+def _mixed(moves: Sequence[Move], starters_kinds: Collection[str]) -> list[Move]:
+    """Let the faults and the types of message take turns. Otherwise, heartbeats might use up all games.
+
+    The messages that a repair has added get more turns. And the latest message comes first, because it has
+    missed the most.
+    """
+    end = max((move.until for move in moves), default=0)
+    turns: Counter[Hashable] = Counter()
+    place = {}
+    for move in sorted(Random(0).sample(moves, len(moves)), key=lambda move: move.until != end):
+        kind = move.arrival.message.kind
+        group = move.fault, move.reach, kind
+        turns[group] += TURNS_OF_A_NEW_KIND if kind in starters_kinds else 1
+        place[move] = turns[group]
+    return sorted(place, key=place.__getitem__)
+
+
+@cache
+def _kinds_in(starter_text: str) -> Collection[str]:
+    """Return the types of message that this design can have."""
+    tree = ast.parse(starter_text)
+    return words(node.name for node in ast.walk(tree) if isinstance(node, ast.AsyncFunctionDef)).keys()
+
+
+def attack(visit: Visit, rung: Rung, *, only_follows_up: bool = True) -> None:
+    """Play the casts of this check. Raises Complaint."""
+    for cast in visit.project.casts:
+        if cast.check == rung.name:
+            seed = visit.config.seed if cast.seed is None else cast.seed
+            # With `chance=named`, the name after `as` would be that of one request, and not a customer.
+            theirs = Visit(visit.project, replace(visit.config, chance="stream", seed=seed))
+            for lines in in_turns(cast, visit.project.nodes):
+                _play_games(theirs, CastTable(theirs, cast, lines, only_follows_up), cast.games)
+
+
+def _play_games(visit: Visit, table: CastTable, games: int) -> None:
+    search = Search(table, MOVES_MAX, merges=False)
+    METER.renew()
+    while not search.is_done and search.tried < games:
+        search.try_one()
+        if table.complaint is not None:
+            raise shortened(visit, table.complaint)
+        if METER.is_half_used:  # it's our idea to play so often, so that must not end a busy design
+            break
+    METER.renew()

@@ -1,0 +1,58 @@
+"""Make a lost game short: leave out the requests that don't matter."""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Sequence
+
+from kvlab.copies import Key
+from kvlab.course.projects.attacks.scenario import request_of
+from kvlab.course.projects.harness import Complaint, Visit
+from kvlab.course.projects.step_budget import METER
+from kvlab.script.commands import Command, Delete, Expect, Get, Put
+from kvlab.script.conditions import GetIs
+
+
+def shortened(visit: Visit, complaint: Complaint) -> Complaint:
+    """Leave out other keys, and then each read. What a failure rests on must stay as it was."""
+    complaint.config, key, complaint.key = visit.config, complaint.key, None
+    if key is None or (heard := _heard(visit, complaint.lines, key)) is None:
+        return complaint
+    lines = [line for line in complaint.lines if not _is_about_another(line, key)]
+    if _heard(visit, lines, key) != heard:
+        lines = list(complaint.lines)
+    reads = [number for number, line in enumerate(lines) if isinstance(line, Get)]
+    for number in reversed(reads[: len(reads) - _reads_that_it_rests_on(lines, len(visit.nodes))]):
+        fewer = lines[:number] + lines[number + 1 :]
+        if _heard(visit, fewer, key) == heard:
+            lines = fewer
+    complaint.lines = tuple(lines)
+    return complaint
+
+
+def _is_about_another(line: Command, key: Key) -> bool:
+    request = request_of(line)
+    return isinstance(request, Put | Get | Delete) and request.key != key
+
+
+def _reads_that_it_rests_on(lines: Sequence[Command], nodes: int) -> int:
+    """Return how many of the last reads must stay."""
+    match lines[-1]:
+        case Expect(GetIs(op="!=")):  # an old value
+            return 0
+        case Expect(GetIs()):  # another value than the servers before it gave
+            return nodes - 1
+    return 1  # a read without an answer
+
+
+def _heard(visit: Visit, lines: Sequence[Command], key: Key) -> Hashable:
+    """Return how each write of the key ends, and what the last line finds. None if that line doesn't fail."""
+    try:
+        with METER.apart(), visit.started() as shop:
+            shop.do(*lines)
+    except Complaint:
+        return None
+    if (failure := shop.last_step.failure) is None:
+        return None
+    writes = [op for op in shop.session.all_begun() if op.is_write and op.key == key]
+    order = tuple(one.before(other) for one in writes for other in writes)
+    return tuple((write.value, write.outcome) for write in writes), order, failure.found

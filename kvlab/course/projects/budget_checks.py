@@ -1,0 +1,171 @@
+"""The checks that measure: data, messages and time. Only a store that works can pass them."""
+
+from __future__ import annotations
+
+import math
+from base64 import urlsafe_b64encode
+from collections.abc import Mapping
+from itertools import cycle
+from statistics import median
+
+from kvlab.copies import Key
+from kvlab.course.projects.harness import CALM, Shop, Visit
+from kvlab.course.projects.project import Rung
+from kvlab.course.projects.scripted_checks import read_everywhere, restart_all, stocked
+from kvlab.script.commands import Delete, Put, Slow
+from kvlab.script.noderef import NodeName
+
+CARTS = 400
+"""How many keys the data has. Their names are the same for each seed, so a hash has no good or bad day."""
+CART_BYTES = 1500
+"""The random bytes in each value. No packing makes it smaller than that."""
+TABLES = ("store", "own", "own log")
+"""Where `store`, `disk` and `disk.log` are on a node's disk."""
+DELETED = range(11, 17)
+"""The numbers of the carts that customers delete."""
+IDLE_MS = 3000
+REQUESTS_EACH = 7
+"""How many requests each server gets when we count messages or take the time."""
+
+
+def data(visit: Visit, _: Rung) -> None:
+    most, random = visit.project.data_percent, visit.random
+    assert most is not None
+    carts = {b"cart:%d" % one: urlsafe_b64encode(random.randbytes(CART_BYTES)) for one in range(1, CARTS + 1)}
+    with visit.shop() as shop:
+        begun = list(shop.lines)
+        for (key, value), node in zip(carts.items(), cycle(visit.nodes)):
+            shop.write(key, node, value)
+        shop.recover()
+        fullest = [_fullest(shop, carts)]
+        restart_all(shop)  # or a store could keep its data in memory, where we can't count it
+        for key in carts:
+            shop.read(key, random.choice(visit.nodes))
+        percent, node = max([*fullest, _fullest(shop, carts)], key=lambda pair: pair[0])
+    if percent > most:
+        few = [Put(key, b"milk", via) for key, via in zip(list(carts)[:10], cycle(visit.nodes))]
+        got = f"the disk of {node} is full: it has {math.ceil(percent)}% of the shop's {CARTS} carts"
+        complaint = shop.complaint(f"at most {most}% in `store` and `disk` of each server", got)
+        complaint.why, complaint.lines = CALM, (*begun, *few)
+        raise complaint
+
+
+def _fullest(shop: Shop, carts: Mapping[Key, bytes]) -> tuple[float, NodeName]:
+    """Return the largest share of the data that a server has, in percent, and that server.
+
+    A value counts once, however often it's on that disk. All other bytes count too, beyond those allowed for
+    notes: they may be values in another form.
+    """
+    shares = []
+    for node in shop.visit.nodes:
+        rows = on_disk(shop, node)
+        copies = [count for value in carts.values() if (count := rows.count(value))]
+        other_bytes = len(rows) - sum(copies) * len(urlsafe_b64encode(bytes(CART_BYTES)))
+        hidden = max(0, other_bytes - CARTS * shop.project.notes_bytes) / CART_BYTES
+        shares.append((min(100, 100 * (len(copies) + hidden) / CARTS), node))
+    return max(shares, key=lambda pair: pair[0])
+
+
+def on_disk(shop: Shop, node: NodeName) -> bytes:
+    disk = shop.world.disks[shop.world.info(node.name).node]
+    return b"".join(key + row for table in TABLES for key, row in disk.kept(table).items())
+
+
+def frees(visit: Visit, _: Rung) -> None:
+    """Deleted keys leave the disks. A note about one or two of them, such as the last one, may stay."""
+    keys, free_s = [b"cart:%d" % number for number in DELETED], visit.project.free_s
+    with visit.shop() as shop:
+        for key, node in zip(keys, cycle(visit.nodes)):
+            shop.write(key, node)
+            shop.do(Delete(key, node))
+        shop.wait(1000 * free_s)
+        for node in visit.nodes:
+            left = [key for key in keys if key in on_disk(shop, node)]
+            if len(left) > len(keys) // 2:
+                got = (
+                    f"{free_s} s after customers deleted {len(keys)} carts, the disk of {node} still has "
+                    f"something about {len(left)} of them, such as {left[0].decode()}"
+                )
+                raise shop.complaint("no deleted key in `self.store` or `self.disk`", got)
+
+
+def idle(visit: Visit, _: Rung) -> None:
+    most = visit.project.idle_messages
+    assert most is not None
+    with visit.shop() as shop:
+        read_everywhere(shop, stocked(shop, CARTS // 2)[:2], visit.nodes)
+        if (sent := idle_messages(shop)) > most:
+            got = f"the network is busy all night: {math.ceil(sent):,} messages a second, and no customer"
+            raise shop.complaint(f"at most {most:,} messages a second, answers included", got)
+
+
+def messages(visit: Visit, _: Rung) -> None:
+    most = visit.project.messages
+    assert most is not None
+    with visit.shop() as shop:
+        if (sent := round(messages_of_a_change(shop), 1)) > most:
+            got = f"the network can't keep up at rush hour: each change takes {sent:g} messages"
+            raise shop.complaint(f"at most {most} on average, answers included", got)
+
+
+def time(visit: Visit, _: Rung) -> None:
+    best_ms, worst_ms = visit.project.best_ms, visit.project.worst_ms
+    assert best_ms is not None
+    assert worst_ms is not None
+    with visit.shop() as shop:
+        took = times_of_a_change(shop)
+        if min(took.values()) > best_ms or max(took.values()) > worst_ms:
+            each = ", ".join(f"{math.ceil(ms)} ms at {node}" for node, ms in took.items())
+            expected = f"at most {best_ms} ms at one server, and at most {worst_ms} ms at each"
+            raise shop.complaint(expected, f"the line at the checkout grows: a customer usually waits {each}")
+
+
+# -- measuring -------------------------------------------------------------------------------------
+
+
+def idle_messages(shop: Shop) -> float:
+    """Return the messages in a second without customers."""
+    shop.wait(1000)
+    before = shop.world.network.messages
+    shop.wait(IDLE_MS)
+    return (shop.world.network.messages - before) * 1000 / IDLE_MS
+
+
+def messages_of_a_change(shop: Shop) -> float:
+    """Return the messages of one change, without those that an idle cluster sends in that time."""
+    key, world = _used_key(shop), shop.world
+    per_second = idle_messages(shop)
+    before, began_ms, nodes = world.network.messages, world.at_ms(), shop.visit.nodes * REQUESTS_EACH
+    for node in nodes:
+        shop.update(key, node)
+        shop.wait(10)
+    anyway = per_second * (world.at_ms() - began_ms) / 1000
+    sent = max(0, world.network.messages - before - anyway) / len(nodes)
+    _still_right(shop, key)
+    return sent
+
+
+def times_of_a_change(shop: Shop) -> dict[NodeName, float]:
+    """Return the median ms of a change at each server, on a network so slow that only its hops count."""
+    key, hop_ms = _used_key(shop), shop.project.hop_ms
+    for node in shop.visit.nodes:
+        shop.do(Slow(node, None, (hop_ms, 0)))
+    shop.situation, shop.answer_ms = f"each message takes {hop_ms} ms longer", shop.world.call_timeout_ms
+    shop.recover()
+    took: dict[NodeName, list[float]] = {node: [] for node in shop.visit.nodes}
+    for node in shop.visit.nodes * REQUESTS_EACH:
+        took[node].append(shop.update(key, node).took_ms)
+        shop.wait(shop.visit.random.randint(hop_ms, 5 * hop_ms))  # out of step with any heartbeat
+    _still_right(shop, key)
+    return {node: median(times) for node, times in took.items()}
+
+
+def _used_key(shop: Shop) -> Key:
+    (key,) = shop.new_keys(1)
+    shop.write(key, shop.visit.nodes[0])
+    return key
+
+
+def _still_right(shop: Shop, key: Key) -> None:
+    shop.agree()
+    read_everywhere(shop, [key], shop.visit.nodes)

@@ -1,0 +1,119 @@
+"""The trials with rude customers, who repeat values, bring hundreds of keys, or write at a bad moment."""
+
+from __future__ import annotations
+
+from itertools import cycle
+
+from kvlab.course.projects.harness import Shop, Visit
+from kvlab.course.projects.project import FAULTS, Rung, Trial
+from kvlab.course.projects.scripted_checks import (
+    KEYS,
+    bring_back,
+    read_everywhere,
+    serve,
+    stocked,
+    take_away,
+    turns,
+)
+from kvlab.promises import LINEAR, SAME, Fault
+from kvlab.script.commands import At, Check, Heal, Kill, Put, Restart, Slow
+from kvlab.script.noderef import NodeName
+
+MANY_KEYS = 260
+"""More than the usual sizes of a batch: 64, 100, 128, 200 and 256."""
+
+LONG_OUTAGE_MS = 70_000
+"""More than a minute, and than a hundred tries that each wait for a timeout and a pause."""
+
+REPAIR_DELAY_MS = 30
+"""How long a message of a repair is on its way, while a customer writes again."""
+
+
+def same_values(visit: Visit, _: Rung) -> None:
+    """A value comes again: under its key, under another key, and after a newer one."""
+    with visit.shop() as shop:
+        pairs = [(node, other) for node, other, *_rest in turns(visit.nodes)]
+        places = dict(zip(shop.new_keys(len(pairs)), pairs, strict=True))
+        value = shop.new_value()
+        shop.situation = "customers write the same value again"
+        for times in (1, 3):
+            for key, (node, _other) in [*places.items()] * times:
+                shop.write(key, node, value)
+            shop.agree()
+        if SAME in visit.project.promises:  # equal stores don't show whether the last writes have spread
+            shop.wait(1000 * visit.project.agree_s)
+        for next_value in (shop.new_value(), value):
+            for key, (_node, other) in places.items():
+                shop.write(key, other, next_value)
+            shop.agree()
+            read_everywhere(shop, [*places], visit.nodes)
+
+
+def same_payments(visit: Visit, _: Rung) -> None:
+    """Two customers pay the same amount from one card: one after the other, and at once."""
+    for gap_ms in (2 * visit.project.answer_ms, 0):
+        with visit.shop() as shop:
+            shop.situation = "two customers pay the same amount from one card, which is then filled again"
+            [key] = shop.new_keys(1)
+            for node, other, *_rest in turns(visit.nodes):
+                shop.write(key, node, b"100")
+                first, second = (Put(key, b"40", via, only_if=(b"100",)) for via in (node, other))
+                shop.overlap(At(0, first), At(gap_ms, second))
+                shop.do(Check(LINEAR))
+
+
+def long_outage(visit: Visit, rung: Rung) -> None:
+    """Servers miss hundreds of keys, or are away for long. Each key is written once, so no write heals it."""
+    fault = next((fault for fault in rung.faults if fault in FAULTS[Trial.RETURNS]), Fault.RESTART)
+    gone, rest = visit.nodes[: rung.away], visit.nodes[rung.away :]
+    for count, outage_ms in ((MANY_KEYS, 500), (KEYS // 2, LONG_OUTAGE_MS)):
+        with visit.shop() as shop:
+            old = stocked(shop, KEYS // 2)
+            take_away(shop, fault, gone)
+            new = shop.new_keys(count)
+            for key, node in zip(new, cycle(rest)):
+                shop.write(key, node)
+            shop.wait(outage_ms)
+            bring_back(shop, fault, gone)
+            shop.situation += f" {outage_ms / 1000:g} s after the last of {count} writes"
+            shop.agree()
+            for key, node in zip([*old, *new], cycle(gone)):
+                shop.read(key, node)
+            serve(shop, old, visit.nodes)
+            shop.agree()
+
+
+def one_restart(visit: Visit, _: Rung) -> None:
+    """Only one server restarts, so the others still remember what they knew of it."""
+    with visit.shop() as shop:
+        [key] = shop.new_keys(1)
+        for node in visit.nodes:
+            for _again in range(3):
+                shop.write(key, node)
+            shop.agree()
+            shop.do(Kill(node), Restart(node))
+            shop.situation = f"only {node} has restarted, and then taken a write"
+            shop.recover()
+            shop.write(key, node)
+            shop.agree()
+            read_everywhere(shop, [key], visit.nodes)
+
+
+def write_in_repair(visit: Visit, _: Rung) -> None:
+    """A key changes again when its older value has just reached another server, whose answer isn't back."""
+    with visit.shop() as shop:
+        for node, key in zip(visit.nodes, shop.new_keys(len(visit.nodes)), strict=True):
+            take_away(shop, Fault.PARTITION, [node])
+            shop.write(key, node)
+            shop.wait(500)
+            shop.do(Heal(), Slow(node, None, (REPAIR_DELAY_MS, 0)))
+            _until_another_saves(shop, node)
+            shop.situation = f"{node} took a write while it was passing on the one before"
+            shop.write(key, node)
+            shop.do(Heal())
+            shop.agree()
+
+
+def _until_another_saves(shop: Shop, node: NodeName) -> None:
+    shop.saved.clear()
+    shop.until(lambda: bool(shop.saved - {node.name}), REPAIR_DELAY_MS // 2, within_s=shop.project.agree_s)

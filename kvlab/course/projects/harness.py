@@ -1,0 +1,396 @@
+"""Shop: one run of the reader's cluster, with customers who know which answers are right.
+
+All that happens in it is a line of a scenario, so the reader can watch a failure again.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict, deque
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
+from random import Random
+
+import msgspec
+
+from kvlab.check.convergence import disputed_replicas
+from kvlab.check.history import Verdict
+from kvlab.config import ClusterConfig
+from kvlab.copies import Key
+from kvlab.course.projects.project import Project
+from kvlab.course.projects.step_budget import METER
+from kvlab.course.verdict import CheckOutcome
+from kvlab.errors import Outcome, OwnCodeFailed, ValueDiffers
+from kvlab.explain.explanation import Explanation, NoSteps
+from kvlab.messages import NodeId
+from kvlab.promises import LINEAR, SAME
+from kvlab.script.commands import At, Check, Command, Expect, Get, Partition, Put, Wait
+from kvlab.script.conditions import GetIs, HeldIs, ResultIs
+from kvlab.script.guarantees import named_replicas
+from kvlab.script.noderef import NodeName
+from kvlab.script.parse import Line, Scenario
+from kvlab.script.run import run_scenario
+from kvlab.script.session import ScriptSession
+from kvlab.script.step import StepFailure
+from kvlab.text.quoting import listed
+from kvlab.trace import events
+from kvlab.usercode.files import NotWritten, PieceError
+from kvlab.world.control import Result
+from kvlab.world.sim import SimWorld
+from kvlab.world.sim.loop import StuckError
+
+Value = tuple[bytes, ...]
+"""What a key has: one value, or () if it's missing. In a project with siblings, it can have several."""
+Nodes = Sequence[NodeName]
+
+CALM = "all servers run, and the network is healthy"
+GROCERIES = ("milk", "bread", "eggs", "butter")
+LOOK_MS = 100
+"""How often to look whether the servers agree."""
+PRINTED_MAX = 8
+
+
+class Complaint(Exception):
+    """What the shop would notice, and the run that shows it."""
+
+    def __init__(self, expected: str, got: str, why: str, lines: Sequence[Command]) -> None:
+        super().__init__(got)
+        self.expected, self.got, self.why, self.lines = expected, got, why, tuple(lines)
+        self.outcome, self.line = CheckOutcome.FAILED, 0
+        self.key: Key | None = None
+        """The only key that the failure is about."""
+        self.config: ClusterConfig | None = None
+        """The run's cluster, if the fuzzer or the opponent has chosen another one."""
+        self.is_random = False
+        self.printed: tuple[str, ...] = ()
+        self.replays = True
+        """Whether to run `lines` again, to explain them."""
+        self.explanation: Explanation | NoSteps | None = None
+
+
+def crashed(error: PieceError | events.NodeFault, why: str, lines: Sequence[Command]) -> Complaint:
+    """Return the complaint about an error in the reader's code."""
+    if isinstance(error, PieceError):
+        said, unwritten = error.what, isinstance(error, NotWritten)
+    else:
+        place = str(PieceError(error.file, error.line, ""))
+        said, unwritten = error.error.removeprefix(place), error.unwritten
+    complaint = Complaint("a server that keeps running", said, why, lines)
+    complaint.outcome, complaint.line = CheckOutcome.TO_DO if unwritten else CheckOutcome.RAISED, error.line
+    return complaint
+
+
+class TimedRequests(msgspec.Struct):
+    """Requests that should get their answer in time."""
+
+    asked: int = 0
+    misses: list[Complaint] = []
+
+
+class Visit:
+    """All runs of one check."""
+
+    def __init__(self, project: Project, config: ClusterConfig, seed: int | None = None) -> None:
+        """`seed` chooses keys and values. None: the cluster's seed does."""
+        self.project, self.config = project, config
+        self.nodes = [NodeName(member.node) for member in config.members()]
+        self.random = Random(f"project/{config.seed if seed is None else seed}")
+        self.calm, self.troubled = TimedRequests(), TimedRequests()
+        self.unexplained = ""
+        """Why the failure has no explanation, to go behind another sentence."""
+
+    def note(self, no_steps: NoSteps) -> None:
+        self.unexplained = f". {no_steps}"
+
+    @contextmanager
+    def afterwards(self) -> Iterator[None]:
+        """Work on a failure's report. The outcome is certain, so no step and no error here may change it."""
+        try:
+            with METER.apart():
+                yield
+        except Exception as error:
+            self.note(NoSteps.after(error))
+
+    @contextmanager
+    def shop(self) -> Iterator[Shop]:
+        """Start a new cluster, and give it time to get ready. Each has the same seed, so the same leader."""
+        with self.started() as shop:
+            shop.recover()
+            yield shop
+
+    @contextmanager
+    def started(self) -> Iterator[Shop]:
+        shop = Shop(self)
+        try:
+            shop.world.run(shop.world.start())
+            yield shop
+        except PieceError as error:
+            raise shop.crash(error) from None
+        except StuckError as error:
+            stuck = shop.complaint("a server that waits between its steps", str(error))
+            stuck.replays = False
+            raise stuck from None
+        finally:
+            shop.world.run(shop.world.close())
+
+    def require_service(self) -> None:
+        """Raise the first miss, if too many requests got no answer in time."""
+        for tally in (self.calm, self.troubled):
+            served = tally.asked - len(tally.misses)
+            if 100 * served < self.project.ok_percent * tally.asked:
+                first = tally.misses[0]
+                first.got += f". In all, {served} of {tally.asked} such requests got their answer in time"
+                raise first
+        self.troubled = TimedRequests()  # the next trial has other trouble
+
+
+class Shop:
+    """A cluster and its customers. Each method raises a Complaint if they notice something wrong."""
+
+    def __init__(self, visit: Visit) -> None:
+        self.visit, self.project, self.world = visit, visit.project, SimWorld(visit.config)
+        self.situation = CALM
+        self.lines: list[Command] = []
+        self.answer_ms: float = self.project.answer_ms
+        self.session = ScriptSession(self.world)
+        self._faults: list[events.NodeFault] = []
+        self._printed: deque[str] = deque(maxlen=PRINTED_MAX)
+        # By key, each server's last write that the others may not know yet. Under None is what all know.
+        self._latest: dict[Key, dict[NodeName | None, Value]] = {}
+        self.maybe: dict[Key, list[Value]] = defaultdict(list)  # what a read may find as well
+        self.sent: list[tuple[str, str]] = []  # the sender and the type of each message
+        self.saved: set[str] = set()  # the nodes that have written to their disks
+        self.world.network.tap = lambda sender, _to, kind, _op: self.sent.append((sender, kind))
+        self.world.on_save = lambda node, _changes: self.saved.add(node)
+        self.world.watch(self._note, traffic=False)
+        self.world.tell_prints()
+
+    def _note(self, event: events.AnyEvent) -> None:
+        if type(event) is events.NodeFault:
+            self._faults.append(event)
+        elif type(event) is events.Said and event.node:
+            self._printed.append(f"{event.node} at {event.at_ms:.0f} ms: {event.text}")
+
+    def complaint(self, expected: str, got: str, *ending: Command, key: Key | None = None) -> Complaint:
+        """`ending`: lines that fail if you run them now."""
+        complaint = Complaint(expected, got, self.situation, [*self.lines, *ending])
+        complaint.key, complaint.printed = key, tuple(self._printed)
+        return complaint
+
+    def crash(self, error: PieceError | events.NodeFault) -> Complaint:
+        complaint = crashed(error, self.situation, self.lines)
+        complaint.printed = tuple(self._printed)
+        return complaint
+
+    # -- any line --------------------------------------------------------------------------------
+
+    def do(self, *commands: Command) -> None:
+        for command in commands:
+            self.lines.append(command)
+            self.last_step = self.world.run(self.session.do(command))
+            self.judge(None if isinstance(command, Expect) else self.last_step.failure)
+
+    def overlap(self, *timeline: At) -> None:
+        """Run `at` lines as a scenario does: each begins at its time, also if the one before still runs."""
+        commands = [*timeline, Wait(1)]  # so the next `at` line begins a new timeline
+        self.lines += commands
+        lines = tuple(Line(number, str(command), command) for number, command in enumerate(commands, 2))
+        report = self.world.run(run_scenario(Scenario("check", lines), self.world, session=self.session))
+        self.judge(report.failure)
+
+    def judge(self, failure: StepFailure | None) -> None:
+        """Complain about an error in a node, or else about this failure of a line."""
+        if self._faults:
+            raise self.crash(self._faults[0])
+        if failure is not None:
+            got = "\n".join(map(str, (failure.found, *failure.witness)))
+            complaint = self.complaint(failure.expected, got)
+            if failure.verdict is Verdict.UNDECIDED:
+                complaint.outcome = CheckOutcome.OURS
+            raise complaint
+
+    def wait(self, ms: int) -> None:
+        if ms:
+            self.do(Wait(ms))
+
+    def recover(self) -> None:
+        self.wait(1000 * self.project.recover_s)
+
+    def until(self, done: Callable[[], bool], step_ms: int, within_s: int = 0) -> None:
+        """Wait for this. Without `within_s`, no longer than a design may take to recover."""
+        ends_ms = self.world.at_ms() + 1000 * (within_s or self.project.recover_s)
+        while not done() and self.world.at_ms() < ends_ms:
+            self.wait(step_ms)
+
+    def cut(self, side: Nodes) -> None:
+        self.do(Partition((tuple(side), tuple(node for node in self.visit.nodes if node not in side))))
+
+    def insist(self, command: Put | Get) -> None:
+        self.until(lambda: self.ask(command).outcome is Outcome.OK, step_ms=100)
+
+    def ask(self, command: Put | Get) -> Result:
+        """Make a request that may fail."""
+        self.do(command)
+        assert isinstance(self.session.last, Result)
+        return self.session.last
+
+    # -- customers -------------------------------------------------------------------------------
+
+    def new_keys(self, count: int) -> list[Key]:
+        kind = b"card" if self.project.cas else b"cart"
+        unused = [key for number in range(1, 1000) if (key := b"%b:%d" % (kind, number)) not in self._latest]
+        keys = self.visit.random.sample(unused, count)
+        self._latest.update({key: {None: ()} for key in keys})
+        return keys
+
+    def new_value(self) -> bytes:
+        """Return a value that no key has had. It may be greater or less than those before it."""
+        random, number = self.visit.random, len(self.lines)
+        if self.project.cas:
+            return b"%d.%02d" % (random.randrange(1, 100) + 100 * (number // 100), number % 100)
+        return f"{random.choice(GROCERIES)}-{number}".encode()
+
+    def right(self, key: Key) -> list[Value]:
+        """Return what a read may find."""
+        return [*self._latest.setdefault(key, {None: ()}).values(), *self.maybe[key]]
+
+    def is_right(self, key: Key, found: Value) -> bool:
+        """Siblings are right if each one is. Whether one is missing, only `check all-siblings` can tell."""
+        right = self.right(key)
+        if found and self.project.has_siblings:
+            return set(found) <= {value for values in right for value in values}
+        return found in right
+
+    def write(self, key: Key, via: NodeName, value: bytes | None = None) -> Result:
+        return self._change(Put(key, value or self.new_value(), via))
+
+    def update(self, key: Key, via: NodeName) -> Result:
+        """Change a key as this project's customers do: with `cas`, if it has that."""
+        old, *others = self.right(key)
+        if not self.project.cas or others:
+            return self.write(key, via)
+        result = self._change(Put(key, self.new_value(), via, only_if=old))
+        if result.error == ValueDiffers.__name__:
+            wrong = f"doesn't have {listed(old)}" if old else "isn't missing"
+            got = f"a good payment was refused: {via} says that {key.decode()} {wrong}"
+            raise self.complaint("`cas` returns True", got, Expect(ResultIs("=", "ok")), key=key)
+        return result
+
+    def pay_again(self, key: Key, via: NodeName, old: Value) -> None:
+        """Try a payment with a value that the card doesn't have."""
+        if old in self.right(key):
+            return
+        has = listed(self.right(key)[0])
+        if self._change(Put(key, self.new_value(), via, only_if=old)).outcome is Outcome.OK:
+            got = f"a card can pay twice: {via} paid from {listed(old)}, but {key.decode()} had {has}"
+            raise self.complaint("`cas` returns False", got, Expect(ResultIs("!=", "ok")), key=key)
+
+    def _change(self, put: Put) -> Result:
+        self.right(put.key)
+        if self.project.has_siblings:
+            self._read_before(put)
+        result, latest = self._served(put), self._latest[put.key]
+        if result.outcome is Outcome.UNKNOWN:
+            self.maybe[put.key].append((put.value,))
+        elif result.outcome is Outcome.OK:
+            latest.pop(None, None)
+            latest[None if LINEAR in self.project.promises else NodeName(result.via)] = (put.value,)
+        return result
+
+    def _read_before(self, put: Put) -> None:
+        """A write replaces only what its customer has read. All else may stay, as a sibling."""
+        seen = self.ask(Get(put.key, put.via)).values
+        latest = self._latest[put.key].values()
+        self.maybe[put.key] += [values for values in latest if not set(values) <= set(seen)]
+
+    def read(self, key: Key, via: NodeName) -> Result:
+        result, right = self._served(Get(key, via)), self.right(key)
+        if result.outcome is Outcome.OK and not self.is_right(key, result.values):
+            self.lines.pop()  # the `expect` is that read. A second one might find it repaired
+            found = short(result.values) if result.values else "nothing"
+            got = f"a customer asked {via} for {key.decode()} and found {found}"
+            if right[0]:
+                got += f", though the shop had said ok to {short(right[0])}"
+            proof = Expect(GetIs(key, via, "!=", result.values))
+            raise self.complaint(" or ".join(map(short, right)), got, proof, key=key)
+        return result
+
+    def _served(self, command: Put | Get) -> Result:
+        """Make a request that should get its answer in time."""
+        result = self.ask(command)
+        tally = self.visit.calm if self.situation == CALM else self.visit.troubled
+        tally.asked += 1
+        answered = result.outcome is Outcome.OK or result.error == ValueDiffers.__name__
+        if answered and result.took_ms <= self.answer_ms:
+            return result
+        doing = (
+            f"to {'read' if isinstance(command, Get) else 'change'} {command.key.decode()} at {command.via}"
+        )
+        expected = f"an answer within {self.answer_ms:g} ms, for {self.project.ok_percent}% of the requests"
+        if answered:
+            got, ending = f"a customer waited {result.took_ms:.0f} ms {doing}", []
+        else:
+            got = f"a customer tried {doing}, and heard {result.outcome}: {result.text}"
+            ending = [Expect(ResultIs("=", "ok"))]
+        tally.misses.append(self.complaint(expected, got, *ending, key=command.key))
+        return result
+
+    # -- agreeing --------------------------------------------------------------------------------
+
+    def agree(self) -> None:
+        """If the project promises it, wait until all running servers store the same, without any read."""
+        if SAME not in self.project.promises:
+            return
+        for _ in range(1000 * self.project.agree_s // LOOK_MS):
+            if self._disagreement() is None:
+                break
+            self.wait(LOOK_MS)
+        if (complaint := self._disagreement()) is not None:
+            raise complaint
+        self._latest = {key: self._agreed(key) for key in self._latest}
+
+    def _agreed(self, key: Key) -> dict[NodeName | None, Value]:
+        copies = self.copies(key)
+        return {None: copies[0][1]} if copies else self._latest[key]  # all its replicas may be dead
+
+    def copies(self, key: Key) -> list[tuple[NodeName, Value]]:
+        """Return the copies that must agree: those of the running replicas, and all others that exist."""
+        if not self.world.stage.places:
+            return self.stored(key)
+        try:
+            named = self.world.run(named_replicas(self.world, key))
+        except OwnCodeFailed:
+            self.judge(None)
+            raise
+        if disputed := disputed_replicas(key, named):
+            raise self.complaint("the same replicas on every server", disputed, Check(SAME), key=key)
+        replicas = {name for names in named.values() for name in names}
+        if replicas <= named.keys():  # otherwise, another copy may be a hint for one that is away
+            replicas |= {NodeId(node.name) for node in self.keepers(key)}
+        return [(node, value) for node, value in self.stored(key) if node.name in replicas]
+
+    def stored(self, key: Key) -> list[tuple[NodeName, Value]]:
+        """Return what each running server has in its `store`."""
+        copies = {node: self.world.host(node).node.store.peek(key, 0) for node in self.world.up()}
+        return [(NodeName(node), () if copy is None else copy.values) for node, copy in copies.items()]
+
+    def keepers(self, key: Key) -> list[NodeName]:
+        """Return the running servers that have this key in their `store`."""
+        return [node for node, value in self.stored(key) if value]
+
+    def _disagreement(self) -> Complaint | None:
+        for key in self._latest:
+            stored = self.copies(key)
+            wanted = next((value for _, value in stored if self.is_right(key, value)), self.right(key)[0])
+            for node, value in stored:
+                if set(value) != set(wanted):
+                    has = ", ".join(f"{one} has {short(its) if its else 'nothing'}" for one, its in stored)
+                    got = f"after {self.project.agree_s} s, we still can't rely on {key.decode()}: {has}"
+                    keeper = "replica" if self.world.stage.places else "server"
+                    expected = f"{short(wanted)} in `self.store` of every running {keeper}"
+                    return self.complaint(expected, got, Expect(HeldIs(key, node, "=", wanted)), key=key)
+        return None
+
+
+def short(value: Value) -> str:
+    text = listed(value)
+    return text if len(text) <= 40 else f"{text[:37]}..."

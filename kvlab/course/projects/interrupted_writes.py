@@ -1,0 +1,190 @@
+"""The trials that interrupt a design. What nodes send and save chooses the next line, but is never judged."""
+
+from __future__ import annotations
+
+from itertools import product
+
+from kvlab.course.projects.harness import Nodes, Shop, Visit
+from kvlab.course.projects.project import Rung
+from kvlab.course.projects.scripted_checks import bring_back, serve
+from kvlab.promises import LINEAR, Fault
+from kvlab.script import commands
+from kvlab.script.commands import At, Check, Get, Heal, Hold, Kill, Pause, Put, Release, Restart, Skew, Wait
+from kvlab.script.noderef import NodeName
+
+KEY, FIRST, SECOND, LAST = b"account:42", b"100", b"70", b"40"
+"""The last value is less than the one before it, so it loses if two versions are equal."""
+
+
+def half_write(visit: Visit, _: Rung) -> None:
+    """One type of message reaches only the busiest server. The writer restarts, and may write again."""
+    (busiest, *others, writer), kinds = _rehearse(visit)
+    for kind, writes_again in product(kinds, (False, True)):
+        with visit.shop() as shop:
+            shop.do(Skew(busiest, 1000 * visit.project.skew_s))
+            shop.insist(Put(KEY, FIRST, busiest))
+            shop.situation = f"a write's `{kind}` has reached only {busiest}, and {writer} has restarted"
+            for node in (*others, writer):
+                shop.do(Hold(kind, receiver=node, lost=True, name="half"))
+            shop.do(Put(KEY, SECOND, writer), Kill(writer), Restart(writer), Release("half"))
+            if writes_again:
+                shop.cut([busiest])
+                shop.insist(Put(KEY, LAST, writer))
+                shop.do(Get(KEY, writer), Heal())
+            shop.insist(Get(KEY, busiest))
+            _read_apart(shop, [busiest], writer)  # a repair that the read didn't wait for is lost
+
+
+def second_fault(visit: Visit, _: Rung) -> None:
+    """One type of message reaches only the busiest server, and the repair of that goes wrong too."""
+    ranked, kinds = _rehearse(visit)
+    for kind, mishap in product(kinds, (_failed_write_back, _overtaken_retry)):
+        with visit.shop() as shop:
+            shop.insist(Put(KEY, FIRST, ranked[0]))
+            shop.wait(visit.project.answer_ms)
+            mishap(shop, kind, ranked)
+
+
+def _failed_write_back(shop: Shop, kind: str, ranked: Nodes) -> None:
+    busiest, *others, writer = ranked
+    shop.situation = f"`{kind}` reaches only {busiest}, during a write and during the read after it"
+    for node in (*others, writer):
+        shop.do(Hold(kind, receiver=node, lost=True, name="half"))
+    shop.do(Put(KEY, SECOND, writer), Get(KEY, busiest), Release("half"))
+    _read_apart(shop, [busiest], writer)
+
+
+def _overtaken_retry(shop: Shop, kind: str, ranked: Nodes) -> None:
+    busiest, *others, writer = ranked
+    step_ms = max(1, shop.project.timeout_ms // 8)
+    shop.situation = f"a write's first `{kind}` has reached only {busiest}, and a newer write follows at once"
+    for node in others:
+        shop.do(Hold(kind, writer, node, ms=step_ms, lost=True))
+    requests = [Put(KEY, SECOND, writer), Get(KEY, busiest), Put(KEY, LAST, busiest), Get(KEY, busiest)]
+    shop.overlap(*(At(number * step_ms, request) for number, request in enumerate(requests)))
+    shop.insist(Get(KEY, busiest))
+    shop.do(Check(LINEAR))
+
+
+def old_value(visit: Visit, _: Rung) -> None:
+    """One replica misses a write. Then its old value is written again, and reaches only a second replica.
+
+    These two have the same value now, under different versions. A third one has the value in between.
+    """
+    _ranked, kinds = _rehearse(visit)
+    for kind in kinds:
+        with visit.shop() as shop:
+            shop.insist(Put(KEY, FIRST, visit.nodes[0]))
+            shop.wait(visit.project.answer_ms)
+            behind, ahead, third, *_rest = dict.fromkeys([*shop.keepers(KEY), *visit.nodes])
+            shop.situation = (
+                f"{behind} has missed a write, and the next write's `{kind}` reached only {ahead}"
+            )
+            shop.cut([behind])
+            shop.insist(Put(KEY, SECOND, ahead))
+            shop.wait(visit.project.answer_ms)
+            for node in visit.nodes:
+                if node != ahead:
+                    shop.do(Hold(kind, receiver=node, lost=True, name="half"))
+            shop.do(Put(KEY, FIRST, ahead), Release("half"))
+            _read_apart(shop, [third], ahead)
+            _read_apart(shop, [ahead], third)
+
+
+def late_copy(visit: Visit, _: Rung) -> None:
+    """All messages of a change arrive once more, when the key has its earlier value again."""
+    (busiest, *_others, quietest), _kinds = _rehearse(visit)
+    conditions = [None, (FIRST,)] if visit.project.cas else [None]
+    answer_ms = visit.project.answer_ms
+    for via, only_if in product((quietest, busiest), conditions):
+        with visit.shop() as shop:
+            shop.insist(Put(KEY, FIRST, via))
+            shop.situation = "the messages of a change arrive a second time, after the next change"
+            shop.do(Hold("all", ms=answer_ms, copies=True, name="late"))
+            shop.do(Put(KEY, SECOND, via, only_if=only_if), Wait(answer_ms))
+            shop.insist(Put(KEY, FIRST, via))
+            shop.do(Release("late"), Wait(answer_ms))
+            shop.insist(Get(KEY, via))
+            shop.do(Check(LINEAR))
+
+
+def cut_off(visit: Visit, _: Rung) -> None:
+    """Ask a server that was just cut off, as soon as the others have taken a write."""
+    ranked, _kinds = _rehearse(visit)
+    for old, pays, paused in product(ranked[:2], sorted({False, visit.project.cas}), (False, True)):
+        with visit.shop() as shop:
+            few, rest = _cut_minority(shop, old, ranked)
+            sleepers = [old] if paused else []
+            shop.do(*(Skew(node, -1000 * visit.project.skew_s) for node in sleepers), *map(Pause, sleepers))
+            shop.insist(Put(KEY, SECOND, rest[0]))
+            shop.do(*map(commands.Resume, sleepers))
+            shop.do(Put(KEY, LAST, old, only_if=(SECOND,)) if pays else Get(KEY, old), Check(LINEAR))
+            if not paused:
+                bring_back(shop, Fault.PARTITION, few)
+                serve(shop, shop.new_keys(len(visit.nodes)), visit.nodes)
+
+
+def takeover(visit: Visit, _: Rung) -> None:
+    """Two majorities share a server, which restarts between them: after a takeover, or during one."""
+    ranked, _kinds = _rehearse(visit)
+    with visit.shop() as shop:
+        few, rest = _cut_minority(shop, ranked[0], ranked)
+        shop.do(*(Put(key, FIRST, few[0], within=5) for key in shop.new_keys(10)))  # many, and none counts
+        shop.insist(Put(KEY, SECOND, rest[0]))
+        stay, move = (busiest := _busiest_first(shop, rest))[: len(few)], busiest[len(few) :]
+        shop.situation += f". Then {move[0]} has restarted, and changed sides"
+        shop.do(*map(Kill, move), *map(Restart, move))
+        _read_apart(shop, stay, few[0])
+    left, shared, right = visit.nodes[: len(few)], visit.nodes[len(few) : -len(few)], visit.nodes[-len(few) :]
+    with visit.shop() as shop:
+        shop.write(KEY, ranked[0], FIRST)
+        shop.situation = f"all have restarted, and {shared[0]} again in the middle of its work"
+        shop.do(Wait(300), *map(Kill, visit.nodes))
+        _start(shop, [*left, *shared])
+        shop.saved.clear()
+        shop.until(lambda: shared[0].name in shop.saved, step_ms=1)  # no reply to its answer takes only 1 ms
+        shop.do(*map(Kill, shared), Wait(5))  # its answer still arrives
+        shop.cut(left)
+        _start(shop, [*right, *shared])
+        shop.insist(Put(KEY, SECOND, right[0]))
+        _read_apart(shop, right, left[0])
+
+
+def _rehearse(visit: Visit) -> tuple[Nodes, list[str]]:
+    """Return the servers, the busiest first, and the types of message that they send during a write."""
+    with visit.shop() as shop:
+        shop.sent.clear()
+        for node in visit.nodes:
+            shop.write(KEY, node)
+        kinds = {kind for _, kind in shop.sent if kind in shop.world.stage.messages}
+        return _busiest_first(shop, visit.nodes), sorted(kinds)
+
+
+def _busiest_first(shop: Shop, nodes: Nodes) -> Nodes:
+    return sorted(nodes, key=lambda node: -[sender for sender, _ in shop.sent].count(node.name))
+
+
+def _cut_minority(shop: Shop, old: NodeName, ranked: Nodes) -> tuple[Nodes, Nodes]:
+    """Write, and cut `old` off with as many of the quietest as a majority can spare. Return both sides."""
+    shop.write(KEY, old, FIRST)
+    shop.wait(300)
+    nodes, count = [old, *(node for node in reversed(ranked) if node != old)], (len(ranked) - 1) // 2
+    shop.cut(nodes[:count])
+    shop.situation = f"{old} was cut off, and the other side has taken a write"
+    shop.sent.clear()
+    return nodes[:count], nodes[count:]
+
+
+def _start(shop: Shop, nodes: Nodes) -> None:
+    """Start dead servers. The first one begins alone, so its first messages are the first that all hear."""
+    shop.sent.clear()
+    shop.do(Hold("all", sender=nodes[0], name="first"), Restart(nodes[0]))
+    shop.until(lambda: any(sender == nodes[0].name for sender, _ in shop.sent), step_ms=20)
+    shop.do(Wait(5), *map(Restart, nodes[1:]), Release("first"))
+
+
+def _read_apart(shop: Shop, away: Nodes, via: NodeName) -> None:
+    """Cut these servers off, read at another one, and judge all that customers have heard."""
+    shop.cut(away)
+    shop.insist(Get(KEY, via))
+    shop.do(Check(LINEAR))

@@ -1,0 +1,66 @@
+"""Figures: what a design costs and what it gives, to set it next to others. They are no part of a grade."""
+
+from __future__ import annotations
+
+from itertools import cycle
+from pathlib import Path
+from statistics import mean, median
+
+import msgspec
+
+from kvlab.course.projects import budget_checks, scripted_checks
+from kvlab.course.projects.harness import Complaint, Visit
+from kvlab.course.projects.project import Project
+from kvlab.course.projects.run_checks import cluster_of
+from kvlab.promises import Fault
+from kvlab.usercode.files import PieceError
+
+
+class Figures(msgspec.Struct, frozen=True):
+    available_percent: float
+    """The mean of the next three: the writes that get their answer in time, through any running server."""
+    dead_percent: float
+    """While one server is dead."""
+    cut_percent: float
+    """While a minority is cut off."""
+    alone_percent: float
+    """While no server reaches any other."""
+    messages: float
+    """Of one change, without those of an idle cluster."""
+    idle_messages: float
+    """In a second."""
+    ms: float
+    """The median time of a change, if each message takes `hop_ms` longer."""
+    hop_ms: float
+
+
+def figures(project: Project, piece: Path, seed: int = 1) -> Figures | None:
+    """Measure a design. None if it doesn't run, or answers wrongly or not at all on a good day."""
+    try:
+        visit = Visit(project, cluster_of(project, piece, seed))
+        with visit.shop() as shop:
+            messages, idle = budget_checks.messages_of_a_change(shop), budget_checks.idle_messages(shop)
+            ms = median(budget_checks.times_of_a_change(shop).values())
+        if len(visit.calm.misses) == visit.calm.asked:
+            return None
+        days = (Fault.DEATH, 1), (Fault.PARTITION, (project.nodes - 1) // 2), (None, 0)
+        shares = [_available_percent(Visit(project, visit.config), *day) for day in days]
+    except (Complaint, PieceError, SystemExit):
+        return None
+    return Figures(
+        *(round(figure, 1) for figure in (mean(shares), *shares, messages, idle, ms, project.hop_ms))
+    )
+
+
+def _available_percent(visit: Visit, fault: Fault | None, count: int) -> float:
+    """Take `count` servers away, each in turn. Without a fault, cut all off from each other."""
+    for nodes in scripted_checks.turns(visit.nodes) if fault else [visit.nodes]:
+        with visit.shop() as shop:
+            if fault:
+                scripted_checks.take_away(shop, fault, nodes[:count])
+            else:
+                scripted_checks.isolate(shop)
+            running = [node for node in visit.nodes if node.name in shop.world.up()]
+            for key, node in zip(shop.new_keys(4 * len(running)), cycle(running)):
+                shop.write(key, node)
+    return 100 * (1 - len(visit.troubled.misses) / visit.troubled.asked)

@@ -1,0 +1,310 @@
+"""The checks that follow a script. Each one raises a Complaint, or returns."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from itertools import combinations, cycle, product
+
+from kvlab.copies import Key
+from kvlab.course.projects.harness import CALM, Nodes, Shop, Visit
+from kvlab.course.projects.project import Rung
+from kvlab.course.projects.scenario_variants import varied
+from kvlab.course.projects.teacher_scenario import parsed
+from kvlab.promises import LINEAR, Fault
+from kvlab.script import commands
+from kvlab.script.commands import Expect, Get, Heal, Kill, Partition, Pause, Put, Restart, Resume, Skew, Slow
+from kvlab.script.conditions import GetIs
+from kvlab.script.noderef import NodeName
+from kvlab.script.parse import Scenario
+from kvlab.script.run import run_scenario
+
+KEYS = 10
+"""How many keys a run has. With fewer, a dead server might have none of them."""
+
+MANY_KEYS = 900
+"""With so many, some lie in each small part of a ring."""
+
+OUTAGE_MS = 5000
+"""How long an outage lasts at least. By then, a design has noticed it, and a few retries are used up."""
+
+
+def answers(visit: Visit, _: Rung) -> None:
+    with visit.shop() as shop:
+        for key, node in zip(shop.new_keys(KEYS), cycle(visit.nodes)):
+            shop.read(key, node)
+            for _again in range(2):
+                shop.write(key, node)
+                shop.read(key, node)
+
+
+def shares(visit: Visit, _: Rung) -> None:
+    with visit.shop() as shop:
+        keys = shop.new_keys(2)
+        for node in [*visit.nodes, *reversed(visit.nodes)]:
+            for key in keys:
+                shop.write(key, node)
+            shop.agree()
+            read_everywhere(shop, keys, visit.nodes)
+
+
+def pays(visit: Visit, _: Rung) -> None:
+    with visit.shop() as shop:
+        for (node, other, *_rest), key in zip(turns(visit.nodes), shop.new_keys(KEYS), strict=False):
+            shop.pay_again(key, node, (b"50.00",))
+            for _again in range(3):
+                before = shop.right(key)[0]
+                shop.update(key, node)
+                shop.pay_again(key, other, before)
+                shop.read(key, node)
+
+
+def restart(visit: Visit, _: Rung) -> None:
+    with visit.shop() as shop:
+        places = list(zip(shop.new_keys(KEYS), cycle(visit.nodes)))
+        for key, node in places * 2:
+            shop.update(key, node)
+        restart_all(shop)
+        for key, node in places:
+            shop.read(key, node)
+            shop.update(key, node)
+            shop.read(key, node)
+
+
+def away(visit: Visit, rung: Rung) -> None:
+    for fault in rung.faults:
+        for gone, rest in _splits(visit.nodes, rung.away, every=fault is Fault.DEATH):
+            with visit.shop() as shop:
+                keys = stocked(shop)
+                take_away(shop, fault, gone)
+                sides = [rest, gone] if fault is Fault.PARTITION and visit.project.always_open else [rest]
+                for pause_ms in (0, OUTAGE_MS) if visit.project.always_open else (0,):
+                    shop.wait(pause_ms)
+                    for number, side in enumerate(sides):
+                        serve(shop, keys[number :: len(sides)], side)
+                if fault is Fault.PARTITION:
+                    _nothing_crosses(shop, gone[0], rest[0])
+
+
+def alone(visit: Visit, _: Rung) -> None:
+    with visit.shop() as shop:
+        keys = stocked(shop)
+        isolate(shop)
+        serve(shop, keys, visit.nodes)
+        shop.wait(OUTAGE_MS)
+        serve(shop, keys, visit.nodes)
+        _nothing_crosses(shop, *visit.nodes[:2])
+
+
+def returns(visit: Visit, rung: Rung) -> None:
+    for fault in rung.faults:
+        for gone, rest in _splits(visit.nodes, rung.away):
+            with visit.shop() as shop:
+                keys = stocked(shop)
+                take_away(shop, fault, gone)
+                _write_apart(shop, keys, rest, gone if fault is Fault.PARTITION else ())
+                bring_back(shop, fault, gone)
+                shop.agree()
+                serve(shop, shop.new_keys(len(visit.nodes)), visit.nodes)  # other keys, or it would repair
+                take_away(shop, Fault.DEATH, rest[:1], before=f"{shop.situation}. Now ")
+                for key, node in zip(keys, cycle(gone)):
+                    shop.read(key, node)
+
+
+def cut_and_restart(visit: Visit, _: Rung) -> None:
+    with visit.shop() as shop:
+        keys, few = stocked(shop), (len(visit.nodes) - 1) // 2
+        take_away(shop, Fault.PARTITION, visit.nodes[:few])
+        _write_apart(shop, keys, visit.nodes[few:], visit.nodes[:few])
+        restart_all(shop)
+        shop.do(Heal())
+        shop.situation = "all servers have restarted during a cut, and then it has healed"
+        shop.recover()
+        shop.agree()
+        read_everywhere(shop, keys, visit.nodes)
+        shop.situation = CALM
+        restart_all(shop)  # a write must also replace the values from before a restart
+        serve(shop, keys, visit.nodes)
+        shop.agree()
+
+
+def survivors(visit: Visit, _: Rung) -> None:
+    for count in range(1, len(visit.nodes) - 1):
+        for gone, rest in _splits(visit.nodes, count, every=True):
+            with visit.shop() as shop:
+                take_away(shop, Fault.DEATH, gone)
+                serve(shop, shop.new_keys(len(rest)), rest)
+                shop.agree()
+
+
+def cut_and_death(visit: Visit, _: Rung) -> None:
+    """A write reaches some servers, and then its own server dies. Those that have it must pass it on."""
+    for nodes in turns(visit.nodes):
+        with visit.shop() as shop:
+            keys, (writer, *others) = stocked(shop), nodes
+            side = len(nodes) // 2 + 1
+            take_away(shop, Fault.PARTITION, nodes[side:])
+            for key in keys[:2]:
+                if LINEAR not in visit.project.promises:  # the write may have been on the dead server only
+                    shop.maybe[key] += shop.right(key)
+                shop.update(key, writer)
+            shop.wait(1000)
+            shop.do(Kill(writer), Heal())
+            shop.situation = f"{writer} took a write during a cut and died. Then the cut has healed"
+            shop.recover()
+            shop.agree()
+            read_everywhere(shop, keys[:2], others)
+
+
+def bad_network(visit: Visit, _: Rung) -> None:
+    with visit.shop() as shop:
+        keys, percent = stocked(shop), visit.project.loss_percent
+        for node in visit.nodes:
+            shop.do(commands.Lose(node, None, percent), commands.Duplicate(node, None, 30))
+            shop.do(Slow(node, None, (100, 100)))
+        shop.situation = f"{percent}% of the messages get lost, and others come late or twice"
+        for _again in range(3):
+            serve(shop, keys, visit.nodes)
+        shop.wait(500)
+        shop.do(Heal())
+        shop.situation = "messages got lost, or came late or twice. Now the network is healthy again"
+        shop.agree()
+        read_everywhere(shop, keys, visit.nodes)
+
+
+def clocks(visit: Visit, _: Rung) -> None:
+    with visit.shop() as shop:
+        fast, slow, *others = visit.random.sample(visit.nodes, len(visit.nodes))
+        skew_s, keys = visit.project.skew_s, shop.new_keys(2)
+        shop.do(Skew(fast, 1000 * skew_s), Skew(slow, -1000 * skew_s))
+        shop.situation = f"the clock of {fast} is {skew_s} s fast, and that of {slow} is {skew_s} s slow"
+        shop.recover()
+        for node in (fast, *others, slow):
+            serve(shop, keys, [node])
+            shop.agree()
+        read_everywhere(shop, keys, visit.nodes)
+
+
+def last_copy(visit: Visit, rung: Rung) -> None:
+    """Look for the key with the fewest copies, and kill the servers that have it."""
+    with visit.shop() as shop:
+        keys = stocked(shop, MANY_KEYS)
+        shop.recover()
+        key = min(keys, key=lambda key: len(shop.keepers(key)))
+        gone = shop.keepers(key)[: rung.away]
+        if gone:
+            take_away(shop, Fault.DEATH, gone)
+        read_everywhere(shop, [key], [node for node in visit.nodes if node not in gone])
+
+
+def scenario(visit: Visit, rung: Rung) -> None:
+    written = parsed(rung.scenario, visit.project.nodes)
+    _play(visit, written, "the scenario of this check")
+    for _again in range(rung.seeds if visit.project.varies(rung) else 0):
+        other = varied(written, visit.random, visit.project.nodes)
+        _play(visit, other, "the scenario of this check, with other keys and values")
+
+
+def _play(visit: Visit, lines: Scenario, situation: str) -> None:
+    with visit.shop() as shop:
+        shop.situation = situation
+        run = run_scenario(lines, shop.world, begin=lambda line: shop.lines.append(line.command))
+        shop.judge(shop.world.run(run).failure)
+
+
+# -- what customers do -----------------------------------------------------------------------------
+
+
+def stocked(shop: Shop, count: int = KEYS) -> list[Key]:
+    """Write some keys on a good day, and return them."""
+    keys = shop.new_keys(count)
+    for key, node in zip(keys, cycle(shop.visit.nodes)):
+        shop.write(key, node)
+    shop.agree()
+    return keys
+
+
+def read_everywhere(shop: Shop, keys: Sequence[Key], nodes: Nodes) -> None:
+    for key, node in product(keys, nodes):
+        shop.read(key, node)
+
+
+def serve(shop: Shop, keys: Sequence[Key], nodes: Nodes) -> None:
+    """Read, change and read each key. If reads are never old, the last one asks another server."""
+    for key, (node, *others) in zip(keys, cycle(turns(nodes))):
+        shop.read(key, node)
+        shop.update(key, node)
+        shop.read(key, others[0] if others and LINEAR in shop.project.promises else node)
+
+
+def _write_apart(shop: Shop, keys: Sequence[Key], rest: Nodes, gone: Nodes) -> None:
+    """Change all keys. If both sides of a cut must answer, a third is changed here, there and on both."""
+    third = len(keys) // 3 if gone and shop.project.always_open else 0
+    for key, node in zip(keys[third:], cycle(rest)):
+        shop.update(key, node)
+    for key, node in zip(keys[: 2 * third], cycle(gone)):
+        shop.update(key, node)
+    shop.wait(OUTAGE_MS)
+
+
+def _nothing_crosses(shop: Shop, one: NodeName, other: NodeName) -> None:
+    """Only this shows that nodes share memory: they know what no message can have told them."""
+    for key, (writer, reader) in zip(shop.new_keys(2), ((one, other), (other, one)), strict=True):
+        value = shop.new_value()
+        shop.ask(Put(key, value, writer))
+        shop.wait(200)
+        if shop.ask(Get(key, reader)).values == (value,):
+            shop.lines.pop()
+            got = (
+                f"{reader} knows a write that {writer} took on the other side of the cut. Your nodes share "
+                "memory. On the shop's real servers they can't, so customers would lose their writes"
+            )
+            proof = Expect(GetIs(key, reader, "!=", (value,)))
+            raise shop.complaint("servers that learn only from messages", got, proof, key=key)
+
+
+# -- what goes wrong -------------------------------------------------------------------------------
+
+
+def take_away(shop: Shop, fault: Fault, gone: Nodes, before: str = "") -> None:
+    """Kill, pause or cut off these servers, and give the others time to notice."""
+    if fault is Fault.PARTITION:
+        shop.cut(gone)
+    else:
+        shop.do(*map(Pause if fault is Fault.PAUSE else Kill, gone))
+    how = {Fault.PARTITION: "cut off from the others", Fault.PAUSE: "paused"}.get(fault, "dead")
+    shop.situation = f"{before}{' and '.join(map(str, gone))} {'is' if len(gone) == 1 else 'are'} {how}"
+    shop.recover()
+
+
+def isolate(shop: Shop) -> None:
+    shop.do(Partition(tuple((node,) for node in shop.visit.nodes)))
+    shop.situation = "no server can reach any other"
+    shop.recover()
+
+
+def restart_all(shop: Shop) -> None:
+    shop.do(*map(Kill, shop.visit.nodes), *map(Restart, shop.visit.nodes))
+    before = "" if shop.situation == CALM else f"{shop.situation}, and "
+    shop.situation = f"{before}all servers have restarted. Only `self.store` and `self.disk` survive that"
+    shop.recover()
+
+
+def bring_back(shop: Shop, fault: Fault, gone: Nodes) -> None:
+    if fault is Fault.PARTITION:
+        shop.do(Heal())
+    else:
+        shop.do(*map(Resume if fault is Fault.PAUSE else Restart, gone))
+    shop.situation = f"{' and '.join(map(str, gone))} missed some writes, and came back"
+    shop.recover()
+
+
+def turns(nodes: Nodes) -> Iterator[list[NodeName]]:
+    """Yield all nodes, once with each of them first."""
+    return ([*nodes[first:], *nodes[:first]] for first in range(len(nodes)))
+
+
+def _splits(nodes: Nodes, count: int, *, every: bool = False) -> list[tuple[Nodes, Nodes]]:
+    """Return `count` servers and the rest: neighbors in turn, or `every` choice if there are few enough."""
+    if every and len(choices := list(combinations(nodes, count))) <= 2 * len(nodes):
+        return [(gone, [node for node in nodes if node not in gone]) for gone in choices]
+    return [(turn[:count], turn[count:]) for turn in turns(nodes)]

@@ -1,0 +1,242 @@
+"""Fence: what the reader's code must not do while it's checked.
+
+It runs in the same process as the checks. So we look for forbidden imports before it runs. While it runs,
+Python refuses what no piece needs: processes, files, connections, the keyboard. Then tampering.py makes
+sure that the checks are still the same.
+
+Deviation: this stops mistakes and simple cheating. Determined code can do anything in its own Python process.
+docs/autograders.md says what we don't defend against.
+"""
+
+from __future__ import annotations
+
+import ast
+import importlib.util
+import os
+import sys
+import threading
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from functools import partial
+from pathlib import Path
+from types import FrameType
+from typing import Any
+
+import kvlab
+from kvlab.course import given
+from kvlab.course.exercises import Exercise, ProjectExercise
+from kvlab.script.debugger import NO_KEYBOARD
+from kvlab.script.demos import chapters_folder
+from kvlab.text.textfile import read_text
+from kvlab.usercode.files import PieceError, PieceFailed
+
+# -- imports -------------------------------------------------------------------------------------
+
+_OFFERED = (*kvlab.__all__, "errors")
+_CHECKS = ("kvlab.course.", "kvlab.grade", "kvlab.chapters")
+
+
+def check_imports(chapter: Exercise, path: Path) -> None:
+    """Raise PieceError if the file imports the checks, or what the reader should write in this exercise."""
+    try:
+        tree = ast.parse(read_text(path))
+    except (OSError, SyntaxError, ValueError):
+        return  # reported when the piece is loaded
+    is_project = isinstance(chapter, ProjectExercise)
+    places = [] if isinstance(chapter, ProjectExercise) else list(chapter.puts.values())
+    allowed = {given.__name__, *(f"{given.__name__}.{part}" for part in given.__all__)}
+    ours = {place.partition(":")[0] for place in places} | {place.replace(":", ".") for place in places}
+    for node in (node for node in ast.walk(tree) if isinstance(node, ast.Import | ast.ImportFrom)):
+        before = f"{node.module}." if isinstance(node, ast.ImportFrom) else ""
+        for alias in node.names:
+            name = f"{before}{alias.name}".removesuffix(".*")
+            if is_project and name.startswith("kvlab.") and name.split(".")[1] not in _OFFERED:
+                why = "is inside kvlab. A project has what `import kvlab` offers"
+            elif name.startswith(_CHECKS) and name not in allowed:
+                why = "is part of the checks"
+            elif name in ours:
+                why = "is kvlab's own solution of this chapter"
+            else:
+                continue
+            raise PieceError(path, node.lineno, f"your piece can't import {name}, because it {why}")
+
+
+# -- what Python refuses -------------------------------------------------------------------------
+
+_PROCESS = "your piece can't start or end processes"
+_FILES = "your piece can't write files. Keep everything in memory"
+_READING = (
+    "your piece can't read files or import your other ones. It gets all that it needs through its arguments"
+)
+_NETWORK = "your piece can't open connections. Reach other nodes through the objects that you were given"
+_SLEEP = "time.sleep stops the whole node. In a node, use `await self.env.sleep(ms)`"
+_REFUSED = {
+    **dict.fromkeys(
+        ("os.fork", "os.forkpty", "os.exec", "os.posix_spawn", "os.spawn", "os.system"), _PROCESS
+    ),
+    **dict.fromkeys(("subprocess.Popen", "os.kill", "os.killpg", "pty.spawn"), _PROCESS),
+    **dict.fromkeys(("os.remove", "os.rename", "os.rmdir", "os.mkdir", "os.link", "os.symlink"), _FILES),
+    **dict.fromkeys(("os.truncate", "os.chmod", "os.chown", "os.utime", "shutil.rmtree"), _FILES),
+    **dict.fromkeys(("socket.connect", "socket.bind", "socket.sendto", "socket.sendmsg"), _NETWORK),
+    **dict.fromkeys(("ctypes.dlopen", "sqlite3.load_extension"), "your piece can't load a C library"),
+    "builtins.input": "input() waits for you to type, but a check has no keyboard. Use the arguments",
+}
+_WRITE_IN_C = ("_dbm", "_gdbm")
+"""Modules that open files without telling Python. Without them, dbm and shelve use `open`."""
+_WRITING = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_APPEND
+
+_fenced = ""
+"""The file that is being checked, or "". Python can't remove an audit hook, so the hook looks here."""
+_to_debug = ""
+"""What to tell a reader who wants a debugger."""
+_our_threads: set[int] = set()
+"""The threads that ran before the piece. It has started all others."""
+
+
+@contextmanager
+def around(path: Path, to_debug: str = "`kvlab check --pdb` stops here") -> Iterator[None]:
+    """Watch this file's code in a `with` block."""
+    global _fenced, _to_debug, _our_threads
+    sleep, no_bytecode = time.sleep, sys.dont_write_bytecode
+
+    def refused(seconds: float, /) -> None:
+        """Raise an error if the reader's file calls time.sleep. No simulated time would pass."""
+        if (caller := sys._getframe(1)).f_code.co_filename == str(path):
+            raise PieceFailed(path, caller.f_lineno, _SLEEP)
+        sleep(seconds)
+
+    if not _hooked:
+        _hooked.append(True)
+        sys.addaudithook(_audit)
+    _fenced, _to_debug, _our_threads = str(path), to_debug, set(sys._current_frames())
+    time.sleep = refused  # type: ignore[assignment]
+    sys.dont_write_bytecode = True  # otherwise Python writes files, and we'd blame the piece
+    try:
+        with _sqlite_in_memory():
+            yield
+    finally:
+        _fenced = ""
+        time.sleep, sys.dont_write_bytecode = sleep, no_bytecode
+
+
+@contextmanager
+def _sqlite_in_memory() -> Iterator[None]:
+    """Keep a database in memory from opening files. Python doesn't hear of ATTACH and VACUUM INTO.
+
+    The audit hook can't do this: it sees a connection before that takes an authorizer. It only refuses the
+    connections that don't come from here.
+    """
+    try:
+        import sqlite3
+    except ImportError:  # some builds of Python lack it
+        yield
+        return
+
+    def authorize(action: int, file: str | None, *_: object) -> int:
+        opens = action == sqlite3.SQLITE_ATTACH and file not in ("", ":memory:")  # a plain VACUUM attaches ""
+        return sqlite3.SQLITE_DENY if opens else sqlite3.SQLITE_OK
+
+    class Connection(sqlite3.Connection, _InMemory):
+        def __init__(self, *args: Any, **options: Any) -> None:
+            super().__init__(*args, **options)
+            self.set_authorizer(authorize)
+
+    usual = {"connect": sqlite3.connect, "Connection": sqlite3.Connection}
+    for module in (sqlite3, sqlite3.dbapi2):
+        vars(module).update(connect=partial(module.connect, factory=Connection), Connection=Connection)
+    try:
+        yield
+    finally:
+        for module in (sqlite3, sqlite3.dbapi2):
+            vars(module).update(usual)
+
+
+class _InMemory:
+    """Marks a connection of SQLite that can't open files."""
+
+
+_hooked: list[bool] = []
+
+
+def _audit(event: str, args: tuple[object, ...]) -> None:
+    if not _fenced:
+        return
+    if event == "import" and args[0] in _WRITE_IN_C:
+        raise ImportError(_FILES)
+    if (refusal := _refusal(event, args)) is None:
+        return
+    frame: FrameType | None = sys._getframe().f_back
+    while frame is not None and frame.f_code.co_filename != _fenced:
+        if refusal is _READING and _python_reads(frame, _source_of(str(args[0]))):
+            return
+        frame = frame.f_back
+    if frame is not None:
+        raise PieceFailed(_fenced, frame.f_lineno, refusal)
+    # No line of the piece is involved. In our own threads, that's Python or hypothesis at work for us.
+    if threading.get_ident() not in _our_threads:
+        raise PieceFailed(_fenced, 0, refusal)
+
+
+def _refusal(event: str, args: tuple[object, ...]) -> str | None:
+    """Return why a piece can't do this, or None if it can."""
+    match event:
+        case "open":
+            path, _, flags = args
+            if path == os.devnull:
+                return None
+            return _FILES if isinstance(flags, int) and flags & _WRITING else _READING
+        case "sqlite3.connect":
+            return None if args[0] == ":memory:" else _FILES
+        case "sqlite3.connect/handle":
+            return None if isinstance(args[0], _InMemory) else _FILES
+        case "builtins.breakpoint" | "pdb.Pdb":
+            return f"{NO_KEYBOARD}. {_to_debug}"
+        case _:
+            return _REFUSED.get(event)
+
+
+def _source_of(path: str) -> str:
+    """Return the absolute path of a file, or of its source if it's compiled, wherever Python keeps those."""
+    if path.endswith(".pyc"):
+        with suppress(ValueError):  # it isn't one of Python's own
+            path = importlib.util.source_from_cache(path)
+    return os.path.abspath(path)  # noqa: PTH100  # Path.absolute would keep a ..
+
+
+def _python_reads(frame: FrameType, path: str) -> bool:
+    """Return whether Python reads this file itself: to import a module, or to show a line of a traceback.
+
+    The solutions are Python files too, so nothing in the chapters can be imported. Neither can the files of
+    other students, or Gradescope's settings with the seed. They may be in the current folder.
+    """
+    code, file = frame.f_code, Path(path)
+    if code.co_filename.startswith(("<frozen importlib", "<frozen zipimport")):
+        return code.co_name in _IMPORTING and not file.is_relative_to(_CHAPTERS) and _is_installed(file)
+    if frame.f_globals.get("__name__") in ("traceback", "warnings"):
+        return path == _fenced or file.is_relative_to(_CHAPTERS) or _is_installed(file)
+    return False
+
+
+def _is_installed(file: Path) -> bool:
+    """Return whether a file belongs to Python, to kvlab or to another package."""
+    return any(map(file.is_relative_to, _INSTALLED))
+
+
+def _installed() -> list[Path]:
+    """Return the folders of Python and its packages. A clone of kvlab may have anything in it, and so may the
+    current folder. From these two, return only the packages that are loaded."""
+    clone = Path(__file__).parents[3]
+    others = {Path.cwd(), *([clone] if (clone / "pyproject.toml").exists() else [])}
+    packages = [
+        Path(folder)
+        for name, module in list(sys.modules.items())
+        if "." not in name
+        for folder in getattr(module, "__path__", ())
+    ]
+    return [*packages, *(Path(folder) for folder in sys.path if folder and Path(folder) not in others)]
+
+
+_IMPORTING = ("get_code", "_get_module_code")
+_CHAPTERS = chapters_folder()
+_INSTALLED = _installed()

@@ -1,0 +1,1 @@
+"""Persistence for a design."""

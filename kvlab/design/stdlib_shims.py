@@ -1,0 +1,192 @@
+"""What a node's file gets in place of Python's clock, chance and tasks.
+
+With the real ones, a seed wouldn't repeat its run, `skew` wouldn't reach the node, and a task would outlive a
+kill. So each of them works on the node's own, or says what to write instead.
+
+Deviation: this prevents accidents. It's no sandbox, and code that wants to can get around it.
+"""
+
+from __future__ import annotations
+
+import ast
+import asyncio
+import builtins
+import contextlib
+import heapq
+import random
+import sys
+import time
+import uuid
+from collections.abc import Callable, Coroutine
+from enum import Enum
+from functools import lru_cache
+from types import CodeType, ModuleType
+from typing import Any, NoReturn
+
+import mmh3
+
+from kvlab.design.disk.containers import DiskLog
+from kvlab.design.disk.serialize import MODULE
+from kvlab.design.tasks import Tasks
+from kvlab.usercode.guard import Endless
+
+_FILES = "Nodes share no files. Use self.disk"
+_THREADS = "It would outlive a kill of the node. Use self.spawn"
+_CHANCE = "Its numbers don't follow the seed. Use self.random"
+REFUSED = {
+    **dict.fromkeys(("os", "pathlib", "tempfile", "shelve", "sqlite3", "dbm", "mmap"), _FILES),
+    **dict.fromkeys(("threading", "_thread", "multiprocessing", "concurrent", "subprocess"), _THREADS),
+    "socket": "The fuzzer couldn't cut it. Use self.call",
+    "secrets": _CHANCE,
+    "datetime": "Its clock isn't the node's. Use self.now()",
+}
+"""Modules that a node can't import, and why."""
+
+_ENDS = "__kvlab_ends__"
+_ENDINGS = (GeneratorExit, KeyboardInterrupt, Endless)
+_REPLACED = ("time", "random", "heapq", "uuid", "asyncio", "contextlib")
+_WITHOUT_TASKS = ("Event", "Lock", "Queue", "Condition", "Semaphore", "Future")
+_ERRORS = ("QueueEmpty", "QueueFull", "TimeoutError", "CancelledError")
+
+
+def builtins_for(tasks: Tasks | None) -> dict[str, object]:
+    """Return the builtins for one run of the file. `tasks` is None if it only runs to be looked at."""
+    modules: dict[str, ModuleType] = {}  # few files import one, and they take long to make
+
+    def imported(name: str, *rest: Any, **more: Any) -> ModuleType:
+        top = name.partition(".")[0]
+        if name == MODULE:  # `pickle` looks for a class there
+            return sys.modules[MODULE]
+        if top in REFUSED:
+            raise ImportError(f"a node can't use {top}. {REFUSED[top]}")
+        if top not in sys.stdlib_module_names and top not in ("kvlab", "mmh3"):
+            raise ImportError(f"a design is one file, so it can't import {name}. Copy what you need from it")
+        if top in _REPLACED and not modules:
+            modules.update(_modules(tasks))
+        return modules.get(top) or __import__(name, *rest, **more)
+
+    own = {"__import__": imported, "hash": stable_hash, "open": _refusing("open", _FILES)}
+    ends = {"exit": sys.exit, "quit": sys.exit, _ENDS: _ENDINGS}
+    return vars(builtins) | own | ends  # Python's own `exit` would close the keyboard
+
+
+def parsed(text: str, path: str) -> ast.Module:
+    """Read a node's file, so that an `except:` for everything lets a kill and the guard pass."""
+    tree = ast.parse(text, path)
+    for found in ast.walk(tree):
+        if isinstance(found, ast.Try) and found.handlers:
+            last = found.handlers[-1]
+            if last.type is None or ast.unparse(last.type) == "BaseException":
+                passing = ast.ExceptHandler(ast.Name(_ENDS, ast.Load()), None, [ast.Raise()])
+                found.handlers.insert(-1, ast.copy_location(passing, last))
+    return ast.fix_missing_locations(tree)
+
+
+@lru_cache(maxsize=16)
+def compiled(text: str, path: str) -> CodeType:
+    return compile(parsed(text, path), path, "exec", dont_inherit=True)
+
+
+def stable_hash(thing: object) -> int:
+    """Do what `hash` does, but with the same result in every process."""
+    if isinstance(thing, Enum):
+        thing = thing.name
+    if isinstance(thing, str):
+        thing = thing.encode(errors="surrogatepass")
+    if isinstance(thing, bytes):
+        return mmh3.hash(thing, signed=False)
+    if isinstance(thing, tuple | frozenset):
+        parts = map(stable_hash, thing)
+        return hash(tuple(parts) if isinstance(thing, tuple) else frozenset(parts))
+    return 0 if thing is None else hash(thing)
+
+
+def _modules(tasks: Tasks | None) -> dict[str, ModuleType]:
+    chance = random.Random(0) if tasks is None else tasks.host.random
+    now, uptime = (float, float) if tasks is None else (tasks.now, tasks.uptime)
+
+    class Random(random.Random):
+        def __init__(self, seed: Any = None) -> None:
+            super().__init__(chance.getrandbits(64) if seed is None else seed)
+
+    def seed(a: Any = None, version: int = 2) -> None:
+        chance.seed(chance.getrandbits(64) if a is None else a, version)
+
+    def dated(convert: Callable[[float], Any]) -> Callable[..., Any]:
+        return lambda seconds=None: convert(now() / 1000 if seconds is None else seconds)
+
+    async def sleep(seconds: float) -> None:
+        assert tasks is not None
+        await tasks.sleep(seconds * 1000)
+
+    async def gather(*works: Coroutine[Any, Any, Any], return_exceptions: bool = False) -> list[Any]:
+        assert tasks is not None
+        return await tasks.gather(works, return_exceptions)
+
+    def clock_s(clock: int) -> float:
+        return (now() if clock == time.CLOCK_REALTIME else uptime()) / 1000
+
+    class Suppress(contextlib.suppress):
+        def __exit__(self, kind: Any, *rest: Any) -> bool:
+            return not issubclass(kind or object, _ENDINGS) and super().__exit__(kind, *rest)
+
+    clocks = {"time": now, "monotonic": uptime, "perf_counter": uptime}
+    local = dated(time.localtime)
+    return {
+        "time": _standing_in(
+            time,
+            {name: lambda ms=clock: ms() / 1000 for name, clock in clocks.items()}
+            | {f"{name}_ns": lambda ms=clock: int(ms() * 1e6) for name, clock in clocks.items()}
+            | {"clock_gettime": clock_s, "clock_gettime_ns": lambda clock: int(clock_s(clock) * 1e9)}
+            | {"localtime": local, "gmtime": dated(time.gmtime), "ctime": dated(time.ctime)}
+            | {"asctime": lambda date=None: time.asctime(date or local())}
+            | {"strftime": lambda form, date=None: time.strftime(form, date or local())}
+            | {"sleep": _refusing("time.sleep", "It would stop all nodes. Write `await self.sleep(ms)`")},
+        ),
+        "random": _standing_in(
+            random,
+            {name: getattr(chance, name) for name in random.__all__ if hasattr(chance, name)}
+            | {"seed": seed, "Random": Random, "SystemRandom": _refusing("SystemRandom", _CHANCE)},
+        ),
+        "heapq": _standing_in(
+            heapq, {name: _also_for_a_log(getattr(heapq, name)) for name in heapq.__all__ if "heap" in name}
+        ),
+        "contextlib": _standing_in(contextlib, {"suppress": Suppress}),
+        "uuid": _standing_in(
+            uuid,
+            {"uuid4": lambda: uuid.UUID(int=chance.getrandbits(128), version=4)}
+            | {name: _refusing(name, _CHANCE) for name in ("uuid1", "uuid6", "uuid7", "uuid8")},
+        ),
+        "asyncio": _standing_in(
+            asyncio,
+            {name: getattr(asyncio, name) for name in (*_WITHOUT_TASKS, *_ERRORS)}
+            | {"sleep": sleep, "gather": gather},
+            "A task of asyncio would outlive a kill. Use self.spawn(...) for the background, and "
+            "self.until(...) or timeout_ms= to limit a wait",
+        ),
+    }
+
+
+def _also_for_a_log(change: Callable[..., Any]) -> Callable[..., Any]:
+    """`heapq` is the one module that changes a list behind its back. `disk.log` wouldn't save that."""
+    return lambda heap, *rest: heap.rewrite(change, *rest) if type(heap) is DiskLog else change(heap, *rest)
+
+
+def _standing_in(real: ModuleType, own: dict[str, Any], otherwise: str = "") -> ModuleType:
+    """Return a module with these names. It has the others of `real` too, unless `otherwise` says why not."""
+
+    def other(name: str) -> object:
+        if otherwise and name in real.__all__:
+            _refusing(f"{real.__name__}.{name}", otherwise)()
+        return getattr(real, name)
+
+    module = ModuleType(real.__name__)
+    vars(module).update(own, __getattr__=other)
+    return module
+
+
+def _refusing(name: str, instead: str) -> Callable[..., NoReturn]:
+    def refuse(*_: object, **__: object) -> NoReturn:
+        raise RuntimeError(f"a node can't use {name}. {instead}")
+
+    return refuse

@@ -1,0 +1,314 @@
+"""A world whose nodes report to a Record what they do. Its parts are subclasses, so other runs pay nothing.
+
+No person reads the messages of this world. So `shown` has the number of the message in the record.
+"""
+
+from __future__ import annotations
+
+import sys
+import types
+from collections import defaultdict, deque
+from collections.abc import Callable, Coroutine, Iterable, Iterator, Sequence
+from functools import partial
+from typing import Any, cast
+
+from msgspec.structs import replace
+
+from kvlab.config import ClusterConfig
+from kvlab.copies import Key
+from kvlab.design.disk.containers import NodeDisk, Values
+from kvlab.design.disk.serialize import text_of
+from kvlab.design.node_host import NodeHost
+from kvlab.design.rpc import NO_REPLY, Calls, Invoke, Invoked, Method
+from kvlab.design.tasks import Tasks
+from kvlab.errors import PeerRefused
+from kvlab.explain.explanation import SHARED
+from kvlab.explain.recording.change_detection import GIVEN
+from kvlab.explain.recording.record import Record
+from kvlab.explain.recording.steps import (
+    CLOCK,
+    LABEL,
+    LOG,
+    CallMessage,
+    Effect,
+    EndedCall,
+    NodeStep,
+    StepKind,
+    Variable,
+)
+from kvlab.messages import NodeId
+from kvlab.usercode.guard import Endless, Guard
+from kvlab.world.sim import SimWorld
+
+GUARD_TICK_S = 15
+"""A recorded line is slow, so the usual guard would take a long loop for an endless one. The record's own
+limit ends such a run much sooner than this guard."""
+
+
+class RecordedTasks(Tasks):
+    """Makes a step of all that a method does between two awaits."""
+
+    host: RecordedHost
+
+    def __init__(self, *arguments: Any) -> None:
+        super().__init__(*arguments)
+        self._spawned_by: dict[str, deque[Effect | None]] = defaultdict(deque)  # by the name of the method
+        self._next: tuple[StepKind, Effect | None] = (StepKind.CALLED, None)
+
+    def expect(self, kind: StepKind, cause: Effect | None) -> None:
+        """Say why the next method runs."""
+        self._next = kind, cause
+
+    def run(self, work: Any, caller: str | None = None) -> Any:
+        (kind, cause), self._next = self._next, (StepKind.CALLED, None)
+        return super().run(self._in_steps(work, kind, cause), caller)
+
+    @types.coroutine
+    def _in_steps(self, work: Any, kind: StepKind, cause: Effect | None) -> Any:
+        step = None
+        try:
+            while True:
+                step = self._new_step(work.__name__, kind, cause, earlier=step)
+                with self.host.record.inside(step):
+                    waits_for = work.send(None)
+                step.waits = True
+                yield waits_for
+        except StopIteration as end:
+            return end.value
+        finally:
+            work.close()
+
+    def _new_step(
+        self, method: str, kind: StepKind, cause: Effect | None, earlier: NodeStep | None
+    ) -> NodeStep:
+        host = self.host
+        step = NodeStep(host.me, host.at_ms(), len(host.record.steps), kind, method, host.op, earlier=earlier)
+        if earlier is not None:
+            earlier.later = step
+            step.inputs.append(earlier.end())
+        elif cause is not None:
+            step.inputs.append(cause)
+        if isinstance(cause, CallMessage):
+            step.trigger = cause
+            if earlier is None:
+                step.is_repeat = host.me in cause.latest_step
+                cause.handled_by.append(step)
+            cause.latest_step[host.me] = step
+        return step
+
+    def spawn(self, function: Callable[..., Any], args: Sequence[object]) -> None:
+        super().spawn(function, args)
+        record, cause = self.host.record, None
+        if record.step is not None:
+            record.step.spawns = True
+        if record.step is not None and record.stack():
+            cause = Effect(record.step, len(record.step.inputs), record.stack())
+        self._spawned_by[getattr(function, "__name__", "")].append(cause)
+
+    async def _alone(self, function: Callable[..., Any], args: Sequence[object]) -> None:
+        self.expect(StepKind.BACKGROUND, self._spawned_by[getattr(function, "__name__", "")].popleft())
+        await super()._alone(function, args)
+
+    def now(self) -> float:
+        self.host.record.read(CLOCK)
+        return super().now()
+
+
+class RecordedCalls(Calls):
+    """Notes each message, and which answers a call has got."""
+
+    host: RecordedHost
+    tasks: RecordedTasks
+
+    def show(self, label: str) -> None:
+        self.host.record.assign(LABEL, label)
+        super().show(label)
+
+    async def one(self, *arguments: Any) -> Any:
+        number = len(self.host.record.messages)
+        try:
+            return await super().one(*arguments)
+        finally:
+            self._note_end(number, results=None, has_enough=False)
+
+    async def many(self, nodes: Iterable[str], need: int | None, *arguments: Any) -> Any:
+        number, results = len(self.host.record.messages), None
+        try:
+            results = await super().many(nodes, need, *arguments)
+        finally:
+            self._note_end(number, results, has_enough=results is not None and need is not None)
+        return results
+
+    def _note_end(self, number: int, results: dict[str, Any] | None, has_enough: bool) -> None:
+        """Note the end of the call with this number. Without `results`, all of its answers count."""
+        record, step = self.host.record, self.host.record.step
+        if step is None or step.node != self.host.me or self.host.dead or number >= len(record.messages):
+            return  # a kill has ended it, or it has never begun
+        question = record.messages[number]
+        answers = question.answers
+        used = [answers[node] for node in (answers if results is None else results) if node in answers]
+        errors = [answer for answer in answers.values() if answer.is_error]
+        silent = [node for node in question.asked if node not in answers and node not in question.refused_by]
+        step.calls.append(EndedCall(question, used, errors, [] if has_enough else silent))
+        step.inputs += used
+
+    def _request(self, method: Method, args: Sequence[object], *, waits: bool = True) -> Invoke:
+        request, record = super()._request(method, args, waits=waits), self.host.record
+        if record.step is None:
+            return replace(request, shown="")
+        return replace(request, shown=str(record.send(record.step, request.called, tuple(args))))
+
+    async def _ask(self, request: Invoke, limit_ms: int | None, peer: NodeId) -> Invoked:
+        if (question := self._noted(request)) is None:
+            return await super()._ask(request, limit_ms, peer)
+        question.asked.append(peer)
+        try:
+            reply = await super()._ask(request, limit_ms, peer)
+        except PeerRefused:
+            question.refused_by.append(peer)
+            raise
+        if answer := self._noted(reply):
+            question.answers[peer] = answer
+        return reply
+
+    async def answer(self, sender: NodeId, request: Invoke) -> Invoked:
+        reply, record = await super().answer(sender, request), self.host.record
+        if reply is NO_REPLY:
+            return reply
+        if (question := self._noted(request)) is None:
+            return replace(reply, shown="")
+        step = question.latest_step[self.host.me]
+        number = record.send(step, request.called, self._packer.unpack(reply.packed), question)
+        record.messages[number].is_error = reply.raised
+        return replace(reply, shown=str(number))
+
+    def _invoked(self, sender: NodeId, request: Invoke) -> Coroutine[Any, Any, Any]:
+        self.tasks.expect(StepKind.CALLED, self._noted(request))
+        return cast("Coroutine[Any, Any, Any]", super()._invoked(sender, request))
+
+    def _noted(self, body: Invoke | Invoked) -> CallMessage | None:
+        return self.host.record.messages[int(body.shown)] if body.shown else None
+
+
+class _RecordedRows(dict[Any, Any]):
+    """Reports each key that is read or written. The other methods of `store` and `disk` end in these."""
+
+    place: str
+
+    def _note_reads(self, *keys: Any) -> None:
+        host: RecordedHost = vars(self)["_host"]
+        caller = sys._getframe(2).f_globals["__name__"]
+        for key in keys:
+            row = host.record.watches[host.me].note_read(self.place, key)
+            if caller != Values.__module__:  # a write also looks at its key
+                host.record.read(row)
+
+    def _note_writes(self, *keys: Any) -> None:
+        host: RecordedHost = vars(self)["_host"]
+        for key in keys:
+            host.record.watches[host.me].note_write(self.place, key)
+
+    def _note_assignments(self, *keys: Any) -> None:
+        self._note_writes(*keys)
+        if keys and (step := vars(self)["_host"].record.step):
+            step.assigns_a_row = True
+
+    def __getitem__(self, key: Any) -> Any:
+        self._note_reads(key)
+        return super().__getitem__(key)
+
+    def get(self, key: Any, default: Any = None) -> Any:
+        self._note_reads(key)
+        return super().get(key, default)
+
+    def __contains__(self, key: Any) -> bool:
+        self._note_reads(key)
+        return super().__contains__(key)
+
+    def __iter__(self) -> Iterator[Any]:
+        self._note_reads(*dict.keys(self))
+        return super().__iter__()
+
+    def __setitem__(self, key: Any, value: Any) -> None:
+        super().__setitem__(key, value)
+        self._note_assignments(key)
+
+    def update(self, other: Any = (), /, **more: Any) -> None:
+        new = dict(other, **more)
+        super().update(new)
+        self._note_assignments(*new)
+
+    def pop(self, key: Any, *default: Any, **keywords: Any) -> Any:
+        value = super().pop(key, *default, **keywords)
+        self._note_writes(key)
+        return value
+
+    def clear(self) -> None:
+        self._note_writes(*dict.keys(self))
+        super().clear()
+
+
+class RecordedValues(_RecordedRows, Values):
+    place = "store"
+
+
+class RecordedDisk(_RecordedRows, NodeDisk):
+    place = "disk"
+
+    @property
+    def log(self) -> Any:  # type: ignore[override]
+        vars(self)["_host"].record.read(LOG)
+        return vars(self)["log"]
+
+
+class RecordedHost(NodeHost):
+    tasks_class: Any = RecordedTasks
+    calls_class: Any = RecordedCalls
+    store_class, disk_class = RecordedValues, RecordedDisk
+
+    def __init__(self, *arguments: Any, record: Record, **more: Any) -> None:
+        self.record = record
+        super().__init__(*arguments, **more)
+
+    def begin(self) -> None:
+        record, node = self.record, self._design.yours
+        for rows in (node.store, node.disk):
+            vars(rows)["_host"] = self
+        self._note_reads_of_attributes(type(node))
+        kind = record.watch(self.me, node)
+        with record.inside(NodeStep(self.me, self.at_ms(), len(record.steps), kind)):
+            record.assign(LABEL, "")
+            super().begin()
+
+    def placed(self, key: Key) -> tuple[NodeId, ...]:
+        """Inside a step, kvlab's own question would look like the node's work."""
+        return super().placed(key) if self.record.step is None else ()
+
+    def _note_reads_of_attributes(self, node_class: Any) -> None:
+        """Each start runs the file again, so no other node has this class."""
+        record, find = self.record, node_class.__getattribute__
+
+        def find_and_note(node: object, name: str) -> object:
+            if record.step is not None and record.step.node != self.me:
+                record.give_up(SHARED)
+            if name not in GIVEN:
+                record.read(Variable("self", name))
+            return find(node, name)
+
+        node_class.__getattribute__ = find_and_note
+
+
+class RecordedWorld(SimWorld):
+    def __init__(self, config: ClusterConfig, record: Record) -> None:
+        super().__init__(config)
+        self._record = record
+        self._host_class = cast("Any", partial(RecordedHost, record=record))
+        self.watchdog = Guard(NodeHost.files_of(config), error=Endless, tick_s=GUARD_TICK_S)
+        self.watch(record.hear)
+
+    async def rot(self, node: str, key: Key) -> None:
+        """This changes a store, though no method of its node runs."""
+        await super().rot(node, key)
+        record = self._record
+        with record.inside(NodeStep(node, self.at_ms(), len(record.steps), StepKind.ROT)):
+            record.watches[node].note_write("store", text_of(key))

@@ -1,0 +1,170 @@
+"""Run a scenario to find its failure, and again to record the steps up to there.
+
+Invariant: the recorded run has the same events as the plain one, and that is the run which was reported.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import sys
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from kvlab import stages
+from kvlab.check.history import Operation
+from kvlab.config import ClusterConfig
+from kvlab.errors import KvlabError
+from kvlab.explain.analysis.contradiction import key_in_question, wrong_operation
+from kvlab.explain.explanation import ANOTHER_WAY, ENDLESS, NONE_FOUND, TOO_COSTLY, NoSteps
+from kvlab.explain.recording.focus import Focus, Save
+from kvlab.explain.recording.hooks import RecordedWorld
+from kvlab.explain.recording.record import Record
+from kvlab.script.commands import Wait
+from kvlab.script.parse import Scenario
+from kvlab.script.run import Report, run_scenario
+from kvlab.script.step import Step
+from kvlab.trace.events import AnyEvent
+from kvlab.usercode.guard import Guard
+from kvlab.world.sim import SimWorld
+
+ENDS_WITHIN_MS = 3_600_000
+"""How long a run may take, besides its `wait` lines."""
+MARGIN_MS = 0.01
+"""How long we go on after the failure, to get all that happens in its moment."""
+
+_COMPARED_FIELDS = ("at_ms", "node", "to", "kind", "key", "value", "values", "outcome", "line")
+"""What two events must have in common. Texts don't count, because they may have an object's address."""
+
+
+class Reported(NamedTuple):
+    """What the caller has seen of the failure. It leaves out what it doesn't know."""
+
+    crashed: bool = False
+    history: Sequence[Operation] | None = None
+    found: str = ""
+    """What the failing line has found, or the end of that text."""
+
+
+class Replay(NamedTuple):
+    """After a `crash`, the report has only the lines that ran."""
+
+    scenario: Scenario
+    config: ClusterConfig
+    report: Report
+    crash: str
+    record: Record
+    followed: bytes | None = None
+    """If nothing is wrong with the run: the key to tell of."""
+
+
+class _Ended(NamedTuple):
+    report: Report
+    events: list[AnyEvent]
+    was_stopped: bool
+
+
+def replayed(
+    scenario: Scenario, config: ClusterConfig, reported: Reported | None, passed: bool, follow: bytes | None
+) -> Replay | NoSteps | None:
+    """Return None if there is nothing to explain: the run passes, or can't even begin."""
+    world, saves = SimWorld(config), list[Save]()
+    world.on_save = lambda node, changes: saves.append(Save(node, world.at_ms(), changes))
+    try:
+        plain = _run(scenario, world)
+    except KvlabError:  # the error says it all, unless the reported run didn't have it
+        return None if reported is None or reported.crashed else ANOTHER_WAY
+    if _has_ended_a_call(world):
+        return ENDLESS
+    if plain.was_stopped and not world.bug:
+        return TOO_COSTLY
+    report = plain.report
+    if reported is not None and not _is_as_reported(report, world, reported):
+        return ANOTHER_WAY
+    has_passed = report.holds and not world.bug
+    followed = follow if has_passed else None
+    if has_passed and follow is None and not (passed and report.history):
+        return NONE_FOUND if world.crash else None
+    wrong = None if world.bug or followed is not None else wrong_operation(scenario, report)
+    end_ms = wrong.end_ms if wrong else world.at_ms()
+    key = b"" if world.bug else followed or key_in_question(scenario, report)
+    focus = Focus(key, plain.events, saves, end_ms)
+    record = _recorded(scenario, config, plain, end_ms, focus)
+    if isinstance(record, NoSteps):
+        return record
+    return Replay(scenario, config, report, world.bug, record, followed)
+
+
+def _is_as_reported(report: Report, world: SimWorld, reported: Reported) -> bool:
+    if reported.crashed or world.bug:
+        return reported.crashed and bool(world.crash)
+    if report.failure is None or not report.failure.found.endswith(reported.found):
+        return False
+    return reported.history is None or tuple(reported.history) == report.history
+
+
+def _recorded(
+    scenario: Scenario, config: ClusterConfig, plain: _Ended, end_ms: float, focus: Focus
+) -> Record | NoSteps:
+    record = Record(stages.find(config.stage).file, end_ms + MARGIN_MS, focus)
+    world = RecordedWorld(config, record)
+    try:
+        recorded = _run(scenario, world, record)
+    except KvlabError:
+        return record.gave_up or ANOTHER_WAY
+    if record.gave_up:
+        return record.gave_up
+    if _has_ended_a_call(world):
+        return TOO_COSTLY
+    if _outline(recorded.events, end_ms) != _outline(plain.events, end_ms):
+        return ANOTHER_WAY
+    record.finish()
+    return record.gave_up or record
+
+
+def _outline(events: Sequence[AnyEvent], end_ms: float) -> list[tuple[object, ...]]:
+    return [
+        (type(event), *[getattr(event, name, None) for name in _COMPARED_FIELDS])
+        for event in events
+        if event.at_ms < end_ms + MARGIN_MS / 2
+    ]
+
+
+def _has_ended_a_call(world: SimWorld) -> bool:
+    return isinstance(world.watchdog, Guard) and world.watchdog.has_ended_a_call
+
+
+def _run(scenario: Scenario, world: SimWorld, record: Record | None = None) -> _Ended:
+    """Run up to the first crash, or to the end of the record."""
+    lines_done: list[Step] = []
+    events: list[AnyEvent] = []
+
+    def stop() -> None:
+        if not task.cancelling():
+            task.cancel()
+
+    def watch(event: AnyEvent) -> None:
+        events.append(event)
+        if world.bug:
+            stop()
+
+    async def main() -> Report:
+        async with world:
+            return await run_scenario(scenario, world, watch=lines_done.append)
+
+    world.tell_prints()
+    world.watch(watch)
+    task = world.loop.create_task(main())
+    waits_ms = sum(command.ms for command in scenario.commands if isinstance(command, Wait))
+    world.loop.call_at((record.until_ms if record else ENDS_WITHIN_MS + waits_ms) / 1000, stop)
+    if record is not None:
+        record.on_giving_up = stop
+    tracer, breakpointhook = sys.gettrace(), sys.breakpointhook
+    sys.breakpointhook = lambda *_, **__: None  # you have seen this run already
+    sys.settrace(record.trace if record else None)
+    try:
+        return _Ended(world.run(task), events, was_stopped=False)
+    except asyncio.CancelledError:
+        return _Ended(Report(tuple(lines_done), 0, world.at_ms()), events, was_stopped=True)
+    finally:
+        sys.settrace(tracer)
+        sys.breakpointhook = breakpointhook

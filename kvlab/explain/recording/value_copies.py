@@ -1,0 +1,285 @@
+"""Copy the value of a variable. The copy is equal to the original, until that changes.
+
+Invariant: a copy has a limited size. Where it leaves something out, it has UNSEEN.
+Invariant: a copy doesn't refer to its original. design/disk/aliases.py counts references, to find changes.
+Invariant: copying runs none of the reader's code: no `__getattr__`, no `__iter__` and no property.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Iterator
+from contextlib import suppress
+from dataclasses import dataclass
+from enum import Enum
+from functools import lru_cache
+from itertools import islice
+from types import MemberDescriptorType, SimpleNamespace
+from typing import Any, NamedTuple
+
+from kvlab.design.disk.object_layout import is_plain, is_yours
+from kvlab.design.node import Node
+
+MISSING: Any = object()
+"""The value of a variable that doesn't exist."""
+UNSEEN: Any = ...
+"""What a copy has in place of parts that are too many or too deep, or that contain themselves."""
+
+PARTS_MAX, DEPTH_MAX = 1000, 20
+"""The largest value that we copy whole."""
+PARTS_OF_AN_OBJECT = 5
+"""What an object counts besides its fields, because it takes longer to look into."""
+COMPARED_PER_COPIED = 10
+"""How many parts we can compare in the time that it takes to copy one."""
+LAST_ENTRIES = 8
+"""Entries to keep of a list or dict that is too long."""
+
+PLAIN = frozenset({str, int, float, bool, bytes, type(None)})
+_CONTAINERS = (dict, tuple, list, deque, set, frozenset)
+_MORE_THAN_FIELDS = (Node, str, int, float, bytes, bytearray)
+
+
+@dataclass(frozen=True, eq=False)
+class ObjectCopy:
+    """The copy of an object of the reader's own class, or of an exception."""
+
+    kind: str
+    fields: dict[str, Any]
+
+    def __eq__(self, other: object) -> bool:
+        if type(other) is ObjectCopy:
+            return self.kind == other.kind and self.fields == other.fields
+        return self.kind == type(other).__name__ and self.fields == _fields(other)
+
+    def __hash__(self) -> int:
+        return hash((self.kind, *(field for field in self.fields.values() if type(field) in PLAIN)))
+
+
+@dataclass(frozen=True, eq=False)
+class Foreign:
+    """An object that we don't look into, such as a lock, a function or a Decimal."""
+
+    original: object
+
+    def __eq__(self, other: object) -> bool:
+        thing = other.original if type(other) is Foreign else other
+        is_comparable = is_plain(type(thing)) and type(thing) is type(self.original)
+        return self.original is thing or (is_comparable and self.original == thing)
+
+    def __hash__(self) -> int:
+        return hash(type(self.original).__name__)
+
+
+class ValueCopy(NamedTuple):
+    """A copied `value`, and what we have learned about its original."""
+
+    value: Any
+    parts: int
+    can_change: bool
+    """The original can change in place."""
+    pattern: object
+    """`pattern == original` is true until the original changes."""
+    work_to_compare: int
+
+
+class _SameEnd:
+    """The pattern of a long list, such as a log."""
+
+    def __init__(self, last: list[object]) -> None:
+        self._last = last
+
+    def __eq__(self, original: object) -> bool:
+        return issubclass(type(original), list) and self._last == _last_entries(original, list)
+
+
+class _SameCopy:
+    """The pattern of a value with a gap or an enum in it. It's slow, because it copies the value again."""
+
+    def __init__(self, value: object) -> None:
+        self._value = value
+
+    def __eq__(self, original: object) -> bool:
+        return bool(self._value == copied(original))
+
+
+def copy_of(original: object) -> ValueCopy:
+    """Copy a value. Of a list or dict that is too long, copy only the end."""
+    copier = _Copier()
+    value = copier.copy(original)
+    pattern, work = value, copier.parts // COMPARED_PER_COPIED
+    if copier.inexact == 1 and type(value) is list and value[0] is UNSEEN and len(value) > LAST_ENTRIES:
+        pattern = _SameEnd(value[1:])
+    elif copier.inexact:
+        pattern, work = _SameCopy(value), copier.parts
+    return ValueCopy(value, copier.parts, copier.can_change, pattern, work)
+
+
+def copied(original: object) -> Any:
+    """Return an equal value that later steps can't change."""
+    return original if type(original) in PLAIN else _Copier().copy(original)
+
+
+def leaves(value: object) -> Iterator[object]:
+    """Yield all that is in a copy, and has no parts of its own. That includes the keys of a dict."""
+    if isinstance(value, ObjectCopy):
+        value = [*value.fields.values()]
+    if isinstance(value, dict):
+        value = [*value, *value.values()]
+    if isinstance(value, tuple | list | deque | set | frozenset):
+        for part in value:
+            yield from leaves(part)
+    else:
+        yield value
+
+
+def entry_for(peer: str, value: object) -> object:
+    """Return what a dict has under this name, or the name itself if a set has it. Otherwise MISSING."""
+    if isinstance(value, dict):
+        return value.get(peer, MISSING)
+    return peer if isinstance(value, set | frozenset) and peer in value else MISSING
+
+
+def contains(value: object, text: str | None) -> bool:
+    """Return whether a copy contains this string. False doesn't prove its absence: see value_search.py."""
+    return text is not None and any(type(leaf) is str and leaf == text for leaf in leaves(value))
+
+
+def is_stored(value: object, row: object) -> bool:
+    """Return whether a row of `store` has this value, alone or as one of its siblings."""
+    return row == value or (type(row) is tuple and value in row)
+
+
+def is_whole(value: object) -> bool:
+    """Return whether a copy shows all of its original, so no change can have escaped us."""
+    return not any(leaf is UNSEEN or isinstance(leaf, Foreign) for leaf in leaves(value))
+
+
+def smaller(left: Any, right: Any) -> bool:
+    """Compare two counters, versions or ballots. Anything else is never smaller."""
+    heads = [value[0] if isinstance(value, tuple) and value else value for value in (left, right)]
+    with suppress(TypeError):
+        return all(type(head) in (int, float) for head in heads) and bool(left < right)
+    return False
+
+
+class _Copier:
+    """Copies one value. It uses the methods of `dict` and `list`, because a subclass may replace them."""
+
+    def __init__(self) -> None:
+        self.parts, self.can_change = 0, False
+        self.inexact = 0  # how many parts of the copy aren't equal to their originals
+        self._inside: set[int] = set()  # the ids of the containers around the part that we copy now
+
+    def copy(self, original: Any) -> Any:
+        self.parts += 1
+        if type(original) in PLAIN or original is MISSING:
+            return original
+        self.can_change |= type(original) not in (tuple, frozenset)
+        if self.parts > PARTS_MAX or len(self._inside) > DEPTH_MAX or id(original) in self._inside:
+            return self._inexact(UNSEEN)
+        self._inside.add(id(original))
+        value = self._copy_by_kind(original)
+        self._inside.remove(id(original))
+        return value
+
+    def _inexact(self, value: Any) -> Any:
+        self.inexact += 1
+        return value
+
+    def _copy_by_kind(self, original: Any) -> Any:
+        kind = type(original)
+        if kind in _CONTAINERS:
+            return self._copy_container(original, kind)
+        if issubclass(kind, Enum):
+            return self._inexact(ObjectCopy(f"{kind.__name__}.{_fields(original).get('_name_')}", {}))
+        if base := next((base for base in _CONTAINERS if issubclass(kind, base)), None):
+            entries = self._copy_container(original, base)
+            if not is_yours(kind) or not (fields := self._copy_fields(original)):
+                return entries
+            return self._inexact(ObjectCopy(kind.__name__, {"entries": entries} | fields))
+        if issubclass(kind, BaseException):
+            arguments = vars(BaseException)["args"].__get__(original)[:LAST_ENTRIES]
+            numbered = {str(at): self.copy(argument) for at, argument in enumerate(arguments)}
+            return self._inexact(ObjectCopy(kind.__name__, numbered or self._copy_fields(original)))
+        if kind is SimpleNamespace or (is_yours(kind) and not issubclass(kind, _MORE_THAN_FIELDS)):
+            return ObjectCopy(kind.__name__, self._copy_fields(original))
+        return Foreign(original)
+
+    def _copy_container(self, original: Any, base: Any) -> Any:
+        if base is dict:
+            return self._copy_dict(original)
+        if base in (set, frozenset):
+            return self._copy_set(original, base)
+        parts_before = self.parts
+        last = [self.copy(entry) for entry in _last_entries(original, base)]
+        others = base.__len__(original) - len(last)
+        if not self._has_room(others, parts_before):
+            return self._inexact(base([UNSEEN, *last]))
+        return base([self.copy(entry) for entry in islice(base.__iter__(original), others)] + last)
+
+    def _copy_dict(self, original: Any) -> Any:
+        parts_before, length = self.parts, dict.__len__(original)
+        items = [self._copy_item(*item) for item in islice(reversed(dict.items(original)), LAST_ENTRIES)][
+            ::-1
+        ]
+        others = length - len(items)
+        if self._has_room(others, parts_before):
+            items[:0] = [self._copy_item(*item) for item in islice(dict.items(original), others)]
+        value = dict(items)  # two keys may look the same
+        return value if len(value) == length else self._inexact({UNSEEN: UNSEEN} | value)
+
+    def _copy_item(self, key: object, entry: object) -> tuple[object, object]:
+        return self._copy_key(key), self.copy(entry)
+
+    def _copy_set(self, original: Any, base: Any) -> Any:
+        """A set has no end that we could keep."""
+        length = base.__len__(original)
+        if self.parts + length > PARTS_MAX:
+            return self._inexact(base([UNSEEN]))
+        members = {self._copy_key(member) for member in base.__iter__(original)}  # two may look the same
+        return base(members if len(members) == length else members | {UNSEEN})
+
+    def _copy_key(self, key: object) -> object:
+        """The copy of an object has another hash than the object, so `==` wouldn't find it."""
+        return self.copy(key) if _is_plain_key(key) else self._inexact(self.copy(key))
+
+    def _has_room(self, others: int, parts_before: int) -> bool:
+        """Return whether the other entries fit, if they are as large as the last ones that we have copied."""
+        parts_of_each = (self.parts - parts_before) / LAST_ENTRIES
+        return others == 0 or self.parts + others * parts_of_each <= PARTS_MAX
+
+    def _copy_fields(self, original: object) -> dict[str, Any]:
+        self.parts += PARTS_OF_AN_OBJECT
+        fields = _fields(original)
+        copies = {name: self.copy(field) for name, field in islice(fields.items(), PARTS_MAX)}
+        return copies if len(copies) == len(fields) else self._inexact(copies | {"others": UNSEEN})
+
+
+def _is_plain_key(key: Any) -> bool:
+    return type(key) in PLAIN or (type(key) is tuple and all(map(_is_plain_key, key)))
+
+
+def _last_entries(sequence: Any, base: Any) -> list[object]:
+    if base is tuple:
+        return [*tuple.__getitem__(sequence, slice(-LAST_ENTRIES, None))]
+    return [*islice(base.__reversed__(sequence), LAST_ENTRIES)][::-1]
+
+
+def _fields(thing: Any) -> dict[str, object]:
+    """Return the slots and the attributes of an object."""
+    kind: Any = type(thing)
+    attributes: dict[str, object] = object.__getattribute__(thing, "__dict__") if kind.__dictoffset__ else {}
+    if not (slots := _slots(kind)):
+        return attributes
+    fields = {}
+    for slot in slots:
+        with suppress(AttributeError):  # it isn't set
+            fields[slot.__name__] = slot.__get__(thing)
+    return fields | attributes
+
+
+@lru_cache(maxsize=256)
+def _slots(kind: Any) -> list[MemberDescriptorType]:
+    """Return the slots that the reader's file gives a class, the inherited ones first."""
+    members = [member for base in reversed(kind.__mro__) if is_yours(base) for member in vars(base).values()]
+    return [member for member in members if type(member) is MemberDescriptorType]

@@ -1,0 +1,80 @@
+"""Customers: what each client of a recorded run has done, up to some position in it."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from kvlab.check.history import Operation
+from kvlab.explain.analysis.contradiction import node_of
+from kvlab.explain.analysis.findings import Findings
+from kvlab.explain.recording.steps import StepOrder, StepPhase
+from kvlab.explain.timeline import Position
+from kvlab.facts.message_words import shown, values_shown
+from kvlab.game.view import Customer, Errand
+
+ERRANDS_SHOWN = 2
+"""For each customer: the last ones. Those that contradict each other are there besides."""
+CUSTOMERS_SHOWN = 3
+"""Likewise: those that were active last."""
+
+
+class Customers:
+    """They have the same names as in the check's text."""
+
+    def __init__(self, findings: Findings) -> None:
+        self._findings = findings
+        ops = [op for op in findings.report.history if findings.is_followed(op.key)]
+        ops = sorted(
+            (op for op in ops if op.start_ms <= findings.record.until_ms), key=lambda op: op.start_ms
+        )
+        self._ops = [(op, findings.people.of(op), findings.steps_of(op)) for op in ops]
+
+    def at(self, position: Position) -> tuple[Customer, ...]:
+        errands: dict[str, list[tuple[Operation, Errand]]] = {}
+        for op, name, steps in self._ops:
+            has_begun, has_ended = op.start_ms <= position.ms, op.end_ms <= position.ms
+            if steps:  # the time alone can't say it
+                has_begun = steps[0].index <= position.order.step
+                has_ended &= StepOrder(steps[-1].last_index, StepPhase.ANSWER) <= position.order
+            if has_begun:
+                errands.setdefault(name, []).append((op, self._errand(op, has_ended)))
+        proof = self._findings.ops
+        needed = {name for name, own in errands.items() if any(op in proof for op, _ in own)}
+        ranked = sorted(errands, key=lambda name: (name in needed, errands[name][-1][0].start_ms))
+        names = needed | {*ranked[-CUSTOMERS_SHOWN:]}
+        return tuple(Customer(name, _last(own, proof)) for name, own in errands.items() if name in names)
+
+    def _errand(self, op: Operation, has_ended: bool) -> Errand:
+        where = f"at {node_of(op)}" if op.key == self._findings.key else f"({shown(op.key)})"
+        if not has_ended:
+            return Errand(f"{_doing(op)} {where}: waits", "waiting")
+        if op == self._findings.wrong:
+            return Errand(f"{_done(op)} {where}", "wrong")
+        return Errand(f"{_done(op)} {where}", "ok" if op.outcome == "ok" else "no ok")
+
+
+def _last(errands: Sequence[tuple[Operation, Errand]], proof: Sequence[Operation]) -> tuple[Errand, ...]:
+    """If some are left out, give the others their numbers, so that the gap shows."""
+    kept = {
+        number: errand
+        for number, (op, errand) in enumerate(errands, start=1)
+        if op in proof or number > len(errands) - ERRANDS_SHOWN
+    }
+    if len(kept) == len(errands):
+        return tuple(kept.values())
+    return tuple(Errand(f"{errand.text} (no. {number})", errand.state) for number, errand in kept.items())
+
+
+def _doing(op: Operation) -> str:
+    return {"get": "reads", "delete": "deletes"}.get(op.kind, f"writes {_written(op)}")
+
+
+def _done(op: Operation) -> str:
+    if op.kind == "get":
+        return f"read {values_shown(op.found)}" if op.outcome == "ok" else "got an error"
+    is_written = op.outcome == "ok" and not op.mismatch
+    return f"{'heard' if is_written else 'got no'} ok for {_written(op)}"
+
+
+def _written(op: Operation) -> str:
+    return "the delete" if op.value is None else shown(op.value)

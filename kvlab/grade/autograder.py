@@ -1,0 +1,161 @@
+"""Autograder: write what Gradescope or GitHub needs to run kvlab's checks on each submission.
+
+It brings the running kvlab as a wheel. This works from a clone and from an installed package, and needs no
+tool that builds packages.
+"""
+
+import base64
+import hashlib
+import tempfile
+import zipfile
+from collections.abc import Mapping, Sequence
+from importlib import metadata
+from pathlib import Path
+
+import msgspec
+
+from kvlab import __version__
+from kvlab.course.exercises import Exercise, ProjectExercise
+from kvlab.design.examples import example
+from kvlab.errors import UserError
+from kvlab.grade.batch import SITE_PYTHON
+from kvlab.grade.one_submission import Settings
+from kvlab.grade.tracks import one_for_each_chapter
+from kvlab.script.demos import chapters_folder
+
+_PYTHON = "{}.{}".format(*SITE_PYTHON)
+
+# Gradescope unpacks the zip to /autograder/source and runs setup.sh once. For each submission, it runs a copy
+# of run_autograder in /autograder. The Python of its Ubuntu is too old for what the site accepts.
+_SETUP = """\
+#!/usr/bin/env bash
+# Install kvlab into an environment of its own.
+set -e
+cd "$(dirname "$0")"
+if ! {python} -c 'import ensurepip' 2>/dev/null; then
+    export DEBIAN_FRONTEND=noninteractive
+    apt-get update
+    apt-get install -y software-properties-common
+    add-apt-repository -y ppa:deadsnakes/ppa
+    apt-get install -y {python} {python}-venv
+fi
+{python} -m venv venv
+venv/bin/pip install ./kvlab-*.whl
+""".format(python=f"python{_PYTHON}")
+_RUN = """\
+#!/usr/bin/env bash
+# Check what the student handed in, and write results.json.
+cd "$(dirname "$0")"
+mkdir -p results
+exec source/venv/bin/python -P -m kvlab.grade.one_submission \\
+    source/settings.json submission results/results.json
+"""
+
+_PLACE = ".github/kvlab"
+_WORKFLOW = """\
+# `kvlab grade --autograder github` wrote this file.
+name: kvlab
+on: [push, workflow_dispatch]
+permissions:
+  contents: read
+jobs:
+  check:
+    if: ${{{{ !github.event.repository.is_template }}}}
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "{python}"
+      - name: Install kvlab
+        run: python -m pip install {place}/{wheel}
+      - name: Check the pieces
+        run: python -P -m kvlab.grade.one_submission {place}/settings.json . "$GITHUB_STEP_SUMMARY"
+"""
+
+
+def write_autograder(service: str, chapters: Sequence[Exercise], seed: int, out: Path) -> str:
+    """Write an autograder for these chapters into a folder. Returns what to do with it. Raises UserError."""
+    if service == "github" and seed != 1:
+        raise UserError(
+            "students can read the workflow in their repository, so your seed wouldn't be secret. Leave out "
+            "--seed here, and use it when you grade the final versions yourself"
+        )
+    if service == "gradescope" and len(one_for_each_chapter(chapters)) < len(chapters):
+        raise UserError(
+            "a chapter's piece and its mydb have different points, and Gradescope has one maximum for all "
+            "students. Make an assignment for each of the two"
+        )
+    theirs = [one for one in chapters if isinstance(one, ProjectExercise) and one.is_teachers]
+    files = {name: file.read_bytes() for one in theirs for name, file in one.copies.items()}
+    files["settings.json"] = msgspec.json.encode(Settings(service, tuple(one.key for one in chapters), seed))
+    return _for_gradescope(files, out) if service == "gradescope" else _for_github(files, out)
+
+
+def _for_gradescope(files: Mapping[str, bytes], out: Path) -> str:
+    out.mkdir(parents=True, exist_ok=True)
+    path = out / "autograder.zip"
+    with tempfile.TemporaryDirectory() as folder, zipfile.ZipFile(path, "w") as packed:
+        wheel = write_wheel(Path(folder))
+        packed.write(wheel, wheel.name)
+        for name, data in files.items():
+            packed.writestr(name, data)
+        for name, text in (("setup.sh", _SETUP), ("run_autograder", _RUN)):
+            entry = zipfile.ZipInfo(name, (2000, 1, 1, 0, 0, 0))
+            entry.external_attr = 0o755 << 16
+            packed.writestr(entry, text)
+    return f'Upload {path} in the assignment\'s "Configure Autograder". Choose Ubuntu 22.04 there.'
+
+
+def _for_github(files: Mapping[str, bytes], out: Path) -> str:
+    workflow = out / ".github" / "workflows" / "kvlab.yml"
+    if workflow.exists() and "kvlab grade --autograder" not in workflow.read_text(encoding="utf-8"):
+        raise UserError(f"{workflow} isn't from kvlab. Remove it, or choose another --out")
+    (out / _PLACE).mkdir(parents=True, exist_ok=True)
+    for old in (out / _PLACE).glob("kvlab-*.whl"):
+        old.unlink()
+    wheel = write_wheel(out / _PLACE)
+    for name, data in files.items():
+        (out / _PLACE / name).parent.mkdir(exist_ok=True)
+        (out / _PLACE / name).write_bytes(data)
+    workflow.parent.mkdir(parents=True, exist_ok=True)
+    workflow.write_text(_WORKFLOW.format(place=_PLACE, wheel=wheel.name, python=_PYTHON), encoding="utf-8")
+    return f"{workflow} checks each push. Commit {workflow.parents[1]} to your students' template repository."
+
+
+_KIND = "Wheel-Version: 1.0\nGenerator: kvlab\nRoot-Is-Purelib: true\nTag: py3-none-any\n"
+
+
+def write_wheel(folder: Path) -> Path:
+    """Write kvlab's wheel into this folder. Raises UserError if Python doesn't know kvlab as a package."""
+    try:
+        installed = metadata.distribution("kvlab")
+    except metadata.PackageNotFoundError:
+        raise UserError("kvlab isn't installed here, so it can't be packed. Install it first") from None
+    info = f"kvlab-{__version__}.dist-info"
+    about = ("METADATA", "entry_points.txt")
+    files = {f"{info}/{name}": (installed.read_text(name) or "").encode() for name in about}
+    files[f"{info}/WHEEL"] = _KIND.encode()
+    roots = {
+        "kvlab": Path(__file__).parents[1],
+        "kvlab/chapters": chapters_folder(),
+        "kvlab/docs/designs": example("dynamo").parent,  # the starters of mydb
+    }
+    for inside, root in roots.items():
+        for path in sorted(root.rglob("*")):
+            if path.is_file() and "__pycache__" not in path.parts:
+                files[f"{inside}/{path.relative_to(root).as_posix()}"] = path.read_bytes()
+    return pack_wheel(folder, __version__, files)
+
+
+def pack_wheel(folder: Path, version: str, files: Mapping[str, bytes]) -> Path:
+    """Write a wheel with these files, and with their RECORD."""
+    wheel, record = folder / f"kvlab-{version}-py3-none-any.whl", f"kvlab-{version}.dist-info/RECORD"
+    rows = ""
+    with zipfile.ZipFile(wheel, "w", zipfile.ZIP_DEFLATED) as packed:
+        for name, data in files.items():
+            digest = base64.urlsafe_b64encode(hashlib.sha256(data).digest()).rstrip(b"=").decode()
+            rows += f'"{name}",sha256={digest},{len(data)}\n'
+            packed.writestr(name, data)
+        packed.writestr(record, f"{rows}{record},,\n")
+    return wheel

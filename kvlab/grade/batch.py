@@ -1,0 +1,207 @@
+"""Batch: grade the submissions of a class. Each piece runs in its own process, on all cores.
+
+Invariant: only facts about the code are saved, under a name that changes with all that they depend on. So you
+    can interrupt a run, and an accident of the machine is never a grade.
+"""
+
+import hashlib
+import os
+import re
+import sys
+import tempfile
+from collections.abc import Callable, Iterator, Sequence
+from concurrent.futures import Future, ThreadPoolExecutor
+from functools import cache, partial
+from importlib import metadata
+from itertools import count
+from pathlib import Path
+
+import msgspec
+from msgspec.structs import replace
+
+from kvlab.course.exercises import Exercise, ProjectExercise, label, unchecked
+from kvlab.course.runner.grader_process import MEMORY_MB, check_piece
+from kvlab.course.verdict import Check, Key, PieceVerdict
+from kvlab.errors import KvlabError, listed
+from kvlab.grade.similarity import syntax_error
+from kvlab.grade.submissions import Submission
+from kvlab.usercode.files import described
+from kvlab.version import exact_version
+
+SITE_PYTHON = (3, 14)
+_NEW_SYNTAX = re.compile(r"""f-string|\b[ft]["']|\btype \w+.*=|\b(def|class) \w+\[|\bexcept [^(]+,""")
+"""What Python 3.12 to 3.14 have added: quotes in f-strings, t-strings, type parameters, and `except A, B`."""
+_SEED = re.compile(r" seed=\d+|(?<=\be)\d+\b")
+"""Where a run has its seed: in the first line, and in the last value of the fuzzer, such as e4711."""
+
+
+class Limits(msgspec.Struct, frozen=True):
+    """How each piece is graded."""
+
+    seed: int = 1
+    limit_s: float | None = None
+    """None: that of the exercise."""
+    memory_mb: int = MEMORY_MB
+
+
+class Graded(msgspec.Struct, frozen=True):
+    """A submission and its verdicts, by chapter."""
+
+    submission: Submission
+    verdicts: dict[Key, PieceVerdict]
+    ungraded: dict[Key, str] = {}
+    """The chapters that have no grade because of the grader or the machine, and why."""
+
+    @property
+    def faults(self) -> list[str]:
+        """Return everything that needs a person before this student's grade is complete."""
+        ungraded = (f"no grade for {label(number)}, because {why}" for number, why in self.ungraded.items())
+        return [*dict.fromkeys(self.submission.questions.values()), *ungraded]
+
+    @property
+    def scores(self) -> dict[Key, float]:
+        corrected = {number: one.points for number, one in self.submission.corrected.items()}
+        return {number: verdict.score for number, verdict in self.verdicts.items()} | corrected
+
+    @property
+    def total(self) -> float | None:
+        """Return the sum of the points. None if there's nothing to grade, or a chapter is ungraded."""
+        return sum(self.scores.values()) if self.scores and not self.ungraded else None
+
+
+def grade_all(
+    submissions: Sequence[Submission],
+    chapters: Sequence[Exercise],
+    saved: Path,
+    limits: Limits,
+    *,
+    jobs: int | None = None,
+    progress: Callable[[int, int], None] = lambda done, every: None,
+) -> Iterator[Graded]:
+    """Grade what isn't in the folder `saved` yet, and yield the students in order. `progress` gets the pieces
+    that are done, and how many there are. If you leave early, those that have begun are still finished."""
+    pool = ThreadPoolExecutor(jobs or os.cpu_count())
+    tasks: dict[Path, Future[PieceVerdict | None]] = {}
+    done, by_number = count(), {chapter.key: chapter for chapter in chapters}
+
+    def begin(text: bytes, number: Key) -> Path:
+        chapter = by_number[number]
+        to = saved / f"{fingerprint(text, chapter, limits)}.json"
+        if to not in tasks and _saved(to) is None:
+            tasks[to] = pool.submit(_grade, text, chapter, to, limits)
+            tasks[to].add_done_callback(lambda _: progress(next(done) + 1, len(tasks)))
+        return to
+
+    def end(path: Path) -> PieceVerdict:
+        verdict = (tasks[path].result() if path in tasks else None) or _saved(path)
+        assert verdict is not None
+        return verdict
+
+    try:
+        begun = [
+            {number: [begin(text, number) for text in texts] for number, texts in one.versions.items()}
+            for one in submissions
+        ]
+        for one, paths in zip(submissions, begun, strict=True):
+            yield _graded(one, {number: list(map(end, found)) for number, found in paths.items()})
+        pool.shutdown()  # then `progress` has got every piece
+    finally:
+        pool.shutdown(wait=False, cancel_futures=True)
+
+
+def _no_grade(verdict: PieceVerdict) -> str:
+    """Return why this verdict isn't a fact about the code, or ""."""
+    if verdict.passed and verdict.like_starter:
+        return "the starter passes all checks too, so no repair could get a point. Try another --seed"
+    return verdict.accident or (verdict.ours and f"the grader failed: {verdict.ours}")
+
+
+def _graded(mine: Submission, found: dict[Key, list[PieceVerdict]]) -> Graded:
+    """Let the best version of each piece count: of equal ones, the first. If one has no verdict, it might be
+    the best, unless another has all points."""
+    done = Graded(replace(mine, versions={}, notes=list(mine.notes)), {})
+    for number, verdicts in found.items():
+        ranked = list(zip(verdicts, mine.versions[number].items(), strict=True))
+        ranked.sort(key=lambda one: (bool(_no_grade(one[0])), -one[0].score))
+        done.submission.versions[number] = dict(version for _, version in ranked)
+        if (why := _no_grade(ranked[-1][0])) and (_no_grade(ranked[0][0]) or not ranked[0][0].passed):
+            if number not in mine.corrected:
+                done.ungraded[number] = why
+            continue
+        done.verdicts[number] = ranked[0][0]
+        best, *others = (f"{name} ({verdict.score} points)" for verdict, (_, name) in ranked)
+        if others:
+            done.submission.notes.append(f"graded {best}, not {listed(others, 'or')}")
+    return done
+
+
+def fingerprint(text: bytes, chapter: Exercise, limits: Limits) -> str:
+    """Return a name that changes whenever the verdict could."""
+    whole = (
+        grader_version(),
+        sys.version_info[:2],
+        chapter.key,
+        chapter.idea,
+        chapter.checks.read_bytes(),
+        chapter.starter_text if isinstance(chapter, ProjectExercise) else "",
+        limits,
+        text,
+    )
+    return hashlib.sha256(msgspec.json.encode(whole)).hexdigest()[:24]
+
+
+@cache
+def grader_version() -> tuple[str, str]:
+    return exact_version(), metadata.version("hypothesis")  # it chooses the examples
+
+
+def _saved(path: Path) -> PieceVerdict | None:
+    try:
+        return msgspec.json.decode(path.read_bytes(), type=PieceVerdict)
+    except (OSError, msgspec.MsgspecError):
+        return None
+
+
+def _grade(text: bytes, chapter: Exercise, to: Path, limits: Limits) -> PieceVerdict | None:
+    """Grade a piece, and save the verdict. If it isn't a grade, return it instead."""
+    verdict = _check(text, chapter, limits)
+    if verdict.accident:
+        verdict = _check(text, chapter, limits)
+    if verdict.problem and sys.version_info < SITE_PYTHON and _NEW_SYNTAX.search(syntax_error(text)):
+        said = "this Python can't read line {}, but the site's may. Grade with Python {}.{}"
+        return replace(verdict, accident=said.format(verdict.problem.line, *SITE_PYTHON))
+    if _no_grade(verdict):
+        return verdict
+    to.with_suffix(".part").write_bytes(msgspec.json.encode(verdict))
+    to.with_suffix(".part").replace(to)
+    return None
+
+
+def _check(text: bytes, chapter: Exercise, limits: Limits) -> PieceVerdict:
+    """Check a piece in a folder that names no student: another one may have the same code, and see the path
+    in what it prints. If the grader fails, the verdict says so, and the other pieces still get theirs."""
+    try:
+        with tempfile.TemporaryDirectory(prefix="kvlab-piece-") as folder:
+            path = Path(folder).resolve() / chapter.piece
+            path.write_bytes(text)
+            verdict = check_piece(chapter, path, **msgspec.structs.asdict(limits))
+    except Exception as error:
+        said = (str(error) if isinstance(error, KvlabError) else described(error)).splitlines()[-1]
+        return replace(unchecked(chapter, chapter.piece, limits.seed), broken=said)
+    if isinstance(chapter, ProjectExercise) and limits.seed != 1:
+        verdict = replace(verdict, checks=tuple(map(_without_seed, verdict.checks)))
+    return replace(verdict, piece=chapter.piece)
+
+
+def _without_seed(check: Check) -> Check:
+    """Students see the run of a project's failure. It must not tell them the secret seed."""
+    if (found := check.failure) is None:
+        return replace(check, scenario="")
+    hidden = partial(_SEED.sub, "")
+    if why := found.explanation:
+        moments = tuple(replace(moment, text=hidden(moment.text)) for moment in why.moments)
+        ending = tuple(tuple(map(hidden, row)) for row in why.ending)
+        why = replace(why, headline=hidden(why.headline), moments=moments, ending=ending)
+    expected, got, *trail = map(hidden, (found.expected, found.got, *found.trail))
+    found = replace(found, expected=expected, got=got, trail=tuple(trail), scenario="", explanation=why)
+    return replace(check, failure=replace(found, printed=tuple(map(hidden, found.printed))))

@@ -1,0 +1,1 @@
+"""Generate exam questions and their answers from a seed."""

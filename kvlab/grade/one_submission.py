@@ -1,0 +1,84 @@
+"""One submission: grade what one student handed in, where Gradescope or GitHub runs us.
+
+    python -P -m kvlab.grade.one_submission SETTINGS FOLDER RESULTS
+
+kvlab/grade/autograder.py writes the settings, and the script that calls this.
+"""
+
+import html
+import sys
+import tempfile
+from pathlib import Path
+
+import msgspec
+
+from kvlab.course import verdict_json
+from kvlab.course.exercises import PROJECT_ENDING, exercise, unchecked
+from kvlab.course.verdict import Failure, Key
+from kvlab.grade.batch import Graded, Limits, grade_all
+from kvlab.grade.instructor_answers import SavedAnswers
+from kvlab.grade.output.feedback import report
+from kvlab.grade.roster.lookup import Student
+from kvlab.grade.saved_games import replay_all, wins_in
+from kvlab.grade.submissions import submission
+from kvlab.grade.tracks import required
+from kvlab.grade.uploads.archives import files_in
+from kvlab.grade.uploads.owners import SubmittedFile
+
+MEMORY_MB = 512
+"""The most memory of a piece. Gradescope gives 768 MB to everything together. With more, it would end us, and
+the student wouldn't see which line it was. All our solutions need less than 300."""
+
+
+class Settings(msgspec.Struct, frozen=True):
+    """What an autograder should do."""
+
+    service: str  # gradescope or github
+    chapters: tuple[Key, ...]
+    """A teacher's project file lies next to the settings."""
+    seed: int = 1
+
+
+def grade(folder: Path, settings: Settings, home: Path = Path()) -> Graded:
+    """Find and check the pieces as `kvlab grade` does. A missing piece has a verdict, too."""
+    chapters = [
+        exercise(str(home / key) if key.endswith(PROJECT_ENDING) else key)
+        for key in map(str, settings.chapters)
+    ]
+    files = [SubmittedFile(file, folder, file.path) for file in files_in(folder)]
+    mine = submission(Student(""), files, chapters, SavedAnswers())
+    mine.advice.clear()  # a student reads this
+    with tempfile.TemporaryDirectory() as saved:
+        (done,) = grade_all([mine], chapters, Path(saved), Limits(settings.seed, memory_mb=MEMORY_MB), jobs=1)
+        wins = list(wins_in(mine, chapters))
+        replay_all(wins, Path(saved), Limits(memory_mb=MEMORY_MB), jobs=1)
+    done.submission.notes += [f"{win.name}: {win.ruling.result} ({win.ruling.why})" for win in wins]
+    got = f"this file is missing. You handed in {mine.handed_in or 'nothing'}"
+    for one in required(chapters, mine.versions):
+        why = Failure(got=got, file=one.piece)
+        missing = unchecked(one, one.piece, settings.seed, why)
+        done.verdicts[one.key] = done.verdicts.pop(one.key, missing)
+    return done
+
+
+def main(settings_file: str, folder: str, results: str) -> None:
+    settings = msgspec.json.decode(Path(settings_file).read_bytes(), type=Settings)
+    if (done := grade(Path(folder), settings, Path(settings_file).parent)).ungraded:
+        sys.exit(f"There's {'. '.join(done.faults)}. Please tell your teacher, and hand in again later.")
+    verdicts = list(done.verdicts.values())
+    notes = [f"Note: {one}." for one in done.submission.notes + done.faults]
+    text = "\n".join([*notes, *(line for verdict in verdicts for line in [*report(verdict), ""])])
+    print(text)
+    if settings.service == "gradescope":
+        Path(results).write_text(verdict_json.gradescope(verdicts, why="\n".join(notes)), encoding="utf-8")
+        return
+    most = sum(verdict.points for verdict in verdicts)
+    points = f"{sum(verdict.score for verdict in verdicts)} of {most} points"
+    # The summary of a run is in Markdown, which keeps what's in <pre> as it is.
+    Path(results).write_text(f"## {points}\n\n<pre>\n{html.escape(text)}</pre>\n", encoding="utf-8")
+    print(f"::notice title=kvlab::{points}")  # GitHub shows this above the summary
+    sys.exit(0 if all(verdict.passed for verdict in verdicts) else 1)
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])

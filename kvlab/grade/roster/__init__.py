@@ -1,0 +1,1 @@
+"""The class roster: parse an exported list of students, and look them up."""

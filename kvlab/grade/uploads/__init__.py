@@ -1,0 +1,1 @@
+"""Uploaded files: unpack them, and match each to a student and an exercise."""

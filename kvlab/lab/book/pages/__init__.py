@@ -1,0 +1,1 @@
+"""The pages of the book. Each is a subclass of `BookPage`."""

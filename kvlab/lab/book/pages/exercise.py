@@ -1,0 +1,368 @@
+"""The step Build: your file, checked each time you save it, with its tips."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Iterable, Iterator, Sequence
+
+from msgspec.structs import replace
+from rich.text import Text
+
+from kvlab.course.chapters import Chapter, ExerciseHint
+from kvlab.course.exercises import Exercise, solution_file
+from kvlab.course.path import Step, Stop, stop_of_code
+from kvlab.course.pieces import loader
+from kvlab.course.runner.hints import hints_for
+from kvlab.course.runner.watcher import PieceWatcher
+from kvlab.course.verdict import Check, CheckOutcome, PieceVerdict, TrailKind
+from kvlab.course.verdict_text import (
+    LIKE_STARTER,
+    Line,
+    failure_lines,
+    last_part_that_works,
+    paste_line,
+    summary,
+    verdict_lines,
+)
+from kvlab.course.workspace import Workspace
+from kvlab.errors import KvlabError, UserError
+from kvlab.lab.book import markdown, navigation_buttons
+from kvlab.lab.book.blocks import Block, Button, Code, Fold, Group, Heading, Prose, Verbatim, said
+from kvlab.lab.book.context import Desk
+from kvlab.lab.book.links import CallPage, OpenPage, Unfold
+from kvlab.lab.book.page import BookPage
+from kvlab.lab.book.pages import folder
+from kvlab.lab.book.scenario_runs import Simulated, simulate
+from kvlab.script.validate import rehearsed
+from kvlab.text.textfile import read_text
+
+FURTHER = {
+    "measure": ("Measure", "Compare a number with the theory."),
+    "break": ("Type an attack", "Reach the game's goal with commands."),
+}
+"""The pages under "Go further", with their buttons."""
+NEEDS_A_CLUSTER = "Your code needs a fresh cluster."
+SIGNS = {
+    CheckOutcome.PASSED: ("✓", "green"),
+    CheckOutcome.TO_DO: ("○", "dim"),
+    CheckOutcome.NOT_TRIED: ("○", "dim"),
+}
+
+
+def sign_of(check: Check) -> tuple[str, str]:
+    return SIGNS.get(check.outcome, ("✗", "red"))
+
+
+def verbatim(lines: Iterable[Line]) -> Verbatim:
+    """Return lines of a verdict. They may have what your code printed, and that must not move the cursor."""
+    safe = (("".join(c if c.isprintable() else repr(c)[1:-1] for c in text), color) for text, color in lines)
+    return Verbatim([Text.assemble(line) for line in safe])
+
+
+def _has_a_run(check: Check | None) -> bool:
+    """Return whether this check has failed in a scenario that you can watch.
+
+    Code that never returned would hang the lab too. An error in a node has no trail, only a line to fix.
+    """
+    if check is None or check.failure is None or check.outcome is not CheckOutcome.FAILED:
+        return False
+    return check.failure.kind is TrailKind.SCENARIO and bool(check.failure.trail and check.failure.scenario)
+
+
+def _calls(verdict: PieceVerdict) -> Sequence[str]:
+    """Return the lines of Python that lead to the first failure, if it has any."""
+    failure = verdict.first and verdict.first.failure
+    if not failure or failure.kind is not TrailKind.CALLS or failure.trail == (failure.call,):
+        return ()
+    return failure.trail
+
+
+class ExercisePage(BookPage):
+    """One sign for each check, and the first failure in full."""
+
+    def __init__(self, desk: Desk, mine: Workspace, of: Exercise) -> None:
+        super().__init__()
+        self._desk, self._chapter, self._of = desk, desk.chapter, of
+        self._mine, self._watcher = mine, PieceWatcher(mine, of)
+        self._done: Sequence[Check] = ()  # of a project's checks, while they run
+        self._done_shown = 0
+        self._verdict: PieceVerdict | None = None
+        self._checking, self._missing, self._trouble = False, False, ""
+        self._has_run = False  # the servers, with your code
+        self.keys = {"e": ("edit", self._edit), "h": ("tip", self._hint), "r": ("run", self._run_mine)}
+        if isinstance(of, Chapter):
+            with desk.explained():
+                mine.keep_track()
+
+    # -- checking ----------------------------------------------------------------------------------
+
+    def poll(self) -> None:
+        if self._checking:
+            if len(self._done) != self._done_shown:
+                self._done_shown = len(self._done)
+                self._desk.redraw()
+        elif self._watcher.saved():
+            self._begin_check()
+        elif not self._missing and not self._watcher.piece.is_file():
+            self._missing = True
+            self._desk.redraw()
+
+    def _begin_check(self, *, whole: bool = False) -> None:
+        self._checking, self._missing, self._done = True, False, ()
+        self._desk.redraw()
+        self._desk.app.begin(self._check(whole=whole))
+
+    async def _check(self, *, whole: bool) -> None:
+        def report(done: Sequence[Check]) -> None:
+            self._done = done  # in another thread, so `poll` draws it
+
+        before, self._trouble = self._verdict, ""
+        try:
+            self._verdict = await asyncio.to_thread(self._watcher.check, whole=whole, report=report) or before
+        except (KvlabError, OSError) as error:
+            self._verdict, self._trouble = None, str(error)
+        self._checking = False
+        if self._verdict is not before:
+            self._show_new_verdict()
+        self._desk.redraw()
+
+    def _show_new_verdict(self) -> None:
+        self.viewport.top, self.viewport.chosen = 0, None
+
+    def close(self) -> None:
+        self._watcher.close()
+
+    # -- what you see ------------------------------------------------------------------------------
+
+    def blocks(self) -> Iterator[Block]:
+        verdict, path = self._verdict, folder.shown(self._watcher.piece)
+        if self._missing:
+            yield from (
+                said(f"{path} isn't there.", "red"),
+                Button("Put a fresh file there", CallPage(self._reset)),
+            )
+            return
+        if verdict is not None and verdict.passed:
+            yield from (self._signs(verdict), *self._passed(path))
+        else:
+            yield self._desk.edit_button(self._watcher.piece, self._edit)
+            yield self._signs(verdict)
+            yield from self._failure(verdict, self._desk.columns)
+        if verdict is not None and verdict.checks:
+            signs = [(*sign_of(one), one.rule) for one in verdict.checks]
+            rules = [Group([said(rule, color)], f"{sign} ", "  ") for sign, color, rule in signs]
+            yield Fold(f"All {len(rules)} checks", Unfold(0), [Group(rules, tight=True)])
+        yield from self._others()
+
+    def _signs(self, verdict: PieceVerdict | None) -> Block:
+        checking = (
+            f"Checking ... {len(self._done)} of {self._of.points} done" if self._done else "Checking ..."
+        )
+        if verdict is None or not verdict.checks:
+            return said(checking if self._checking else "No check could run:", "dim")
+        signs = Text(" ").join(Text.assemble(sign_of(check)) for check in verdict.checks)
+        count = summary(verdict), "green" if verdict.passed else "bold"
+        line = Text.assemble((checking, "dim") if self._checking else count)
+        if signs.cell_len + len(count[0]) + 3 <= self._desk.columns:
+            return Verbatim([Text.assemble(signs, "   ", line)])
+        return Group([Prose(signs), Prose(line)], tight=True)
+
+    def _failure(self, verdict: PieceVerdict | None, columns: int) -> Iterator[Block]:
+        if verdict is None:
+            yield said(self._trouble, "red")
+            return
+        if verdict.broken or verdict.problem is not None:
+            yield verbatim(line for line in verdict_lines(verdict, "", columns=columns)[1:] if line[0])
+        elif verdict.first is not None:
+            if part := last_part_that_works(verdict):
+                yield said(f"{part.title}: done. To watch it in the servers, press r.", "green")
+            yield from self._watch_button()
+            yield verbatim(
+                failure_lines(verdict.first, "", verdict.seed, columns, paste_line(verdict.chapter))
+            )
+            if _calls(verdict):
+                yield Button("Copy these lines", CallPage(self._copy), "They work in python, in any folder.")
+        if verdict.like_starter:
+            yield said(f"{LIKE_STARTER}.")
+        elif verdict.score < verdict.count and not verdict.stopped_early:
+            points = f"{verdict.score} of {len(verdict.checks)} points"
+            yield said(f"A check of the main idea fails. As homework, this gets only {points}.")
+        if verdict.older:
+            yield said(f"{self._chapter.older}.")
+        buttons = [Button("Show a tip", CallPage(self._hint))]
+        buttons += self._ways_to_start_over(verdict)
+        if (here := stop_of_code(self._of.key, self._desk.reader.noted)) is not None:
+            buttons.append(
+                navigation_buttons.skip_button(replace(self._desk.reader.way(here), is_done=False))
+            )
+        yield Group(buttons, tight=True)
+
+    def _ways_to_start_over(self, verdict: PieceVerdict) -> Iterator[Button]:
+        if verdict.problem is not None or verdict.older:
+            yield Button("Start over", CallPage(self._reset), "Your file is kept as a backup.")
+
+    def _watch_button(self) -> Iterator[Block]:
+        if self._verdict is not None and _has_a_run(self._verdict.first):
+            watch = CallPage(self._watch_failure, label="watch")
+            yield Button("Watch it go wrong", watch, "The servers run this check with your code.")
+
+    def _passed(self, path: str) -> Iterator[Block]:
+        yield said(f"It works! Is it homework? Then hand in {path}")
+        way = replace(self._desk.reader.way(Stop(self._chapter.number, Step.BUILD)), is_done=True)
+        run = Button("Run the servers with my code", CallPage(self._run_mine), optional=self._has_run)
+        onward = [
+            *navigation_buttons.after_step(way),
+            Button("Read our solution", CallPage(self._solution), optional=True),
+        ]
+        yield said(way.sentence, "bold")
+        yield Group([*onward, run] if self._has_run else [run, *onward], tight=True)
+
+    def _others(self) -> Iterator[Block]:
+        yield from self._further()
+
+    def _other_track(self) -> Iterator[Button]:
+        if Stop(self._chapter.number, Step.BUILD).has_tracks:
+            yield Button(
+                "Choose what I build", OpenPage("track"), "Your own database, or pieces.", optional=True
+            )
+
+    def _further(self) -> Iterator[Block]:
+        buttons = []
+        for name, (label, about) in FURTHER.items():
+            is_done = name == "measure" and (self._chapter.number, name) in self._desk.reader.noted
+            buttons.append(Button(label, OpenPage(name), "✓ done" if is_done else about, optional=True))
+        yield Heading("Go further", 3)
+        yield Group([*buttons, *self._other_track()], tight=True)
+
+    # -- what you can do ---------------------------------------------------------------------------
+
+    def _edit(self) -> None:
+        """Open your file at the line or the function of the first failure."""
+        verdict = self._verdict
+        failure = verdict and (verdict.problem or (verdict.first and verdict.first.failure))
+        self._desk.edit(self._watcher.piece, (failure.edit_line or failure.line) if failure else 0)
+
+    def _copy(self) -> None:
+        """Selecting the lines with the mouse would also take the margin and the scroll bar."""
+        assert self._verdict is not None
+        names = paste_line(self._chapter.number, str(self._watcher.piece))
+        self._desk.app.copy_to_clipboard("\n".join([names, *_calls(self._verdict), ""]))
+        self._desk.say(
+            f"Copied, if your terminal allows it. `kvlab check {self._chapter.number}` prints them too."
+        )
+
+    def _hints_page(self) -> HintsPage:
+        return HintsPage(self._desk, self._mine, self._of, hints_for(self._of, self._verdict))
+
+    def _hint(self) -> None:
+        self._desk.push(page := self._hints_page())
+        if not page.seen:
+            page.more()
+        page.show_last()
+
+    def _run_mine(self) -> None:
+        self._must_be_runnable()
+        mine, stage = self._mine, self._chapter.number
+        desk, code = self._desk, loader.all_own_code(stage, mine.running(stage), completed=True)
+
+        def run() -> None:
+            self._has_run, self.viewport.chosen = True, None
+            desk.redraw()
+            if here := stop_of_code(stage, desk.reader.noted):
+                desk.reader.go_to(here)
+            desk.app.begin(desk.runs.restart(stage, code))
+
+        desk.after_asking(NEEDS_A_CLUSTER, run)
+
+    def _must_be_runnable(self) -> None:
+        # A file that can't even be loaded might hang, and the lab is about to load it.
+        if self._verdict is None or self._checking:
+            raise UserError("Your file is being checked. Try again in a moment")
+        begun = (
+            self._mine.begun(self._of.key)
+            if isinstance(self._of, Chapter)
+            else bool(self._of.project.starter) or self._mine.has_begun(self._of)
+        )
+        if self._verdict.problem is not None or not begun:
+            raise UserError(f"There is nothing to run yet. Press e, and work on {self._of.piece}")
+
+    def _watch_failure(self) -> None:
+        self._desk.run(self._show_failure())
+
+    def _check_to_watch(self, has_a_run: Callable[[Check], bool]) -> Check:
+        """Return the first one that fails. Raises UserError."""
+        if self._checking or self._verdict is None:
+            raise UserError("Your file is being checked. Try again in a moment")
+        if (check := self._verdict.first) is None or not has_a_run(check):
+            raise UserError("There is no run that goes wrong, so there is nothing to watch")
+        return check
+
+    async def _show_failure(self) -> None:
+        failure = self._check_to_watch(_has_a_run).failure
+        assert failure is not None
+        assert self._verdict is not None
+        run, sentence = await self._simulate(failure.scenario, self._verdict)
+        # The number of the line that fails would mean nothing.
+        await self._desk.runs.show(run._replace(failure=""), "the check", sentence)
+
+    async def _simulate(self, text: str, verdict: PieceVerdict) -> tuple[Simulated, str]:
+        """Run the scenario of the first failure. Also return what to say at its end."""
+        assert verdict.first is not None
+        scenario, stage = rehearsed(text, "check"), self._chapter.number
+        code = loader.all_own_code(stage, {stage: self._watcher.piece}, completed=True)
+        run = await simulate(scenario, (), scenario.lines, code=code)
+        return run, f"Your code breaks this rule: {verdict.first.rule}"
+
+    def _solution(self) -> None:
+        self._desk.push(solution_page(self._of))
+
+    def _reset(self) -> None:
+        if kept := self._mine.reset(self._of):
+            self._desk.say(f"{self._of.piece} is fresh again. Your old file is now {kept.name}.")
+
+
+def solution_page(of: Exercise) -> BookPage:
+    file = solution_file(of)
+    assert file is not None
+    return BookPage("our solution", [Heading(f"Our {of.piece}"), Code(read_text(file), "python")])
+
+
+class HintsPage(BookPage):
+    """The hints that you have asked for. After the last one, you can give up."""
+
+    def __init__(
+        self, desk: Desk, mine: Workspace, of: Exercise, hints: Sequence[ExerciseHint], check: str = ""
+    ) -> None:
+        """`check` is the name of the one that they are about, in mydb."""
+        super().__init__("tips")
+        self._desk, self._mine, self._of, self._hints, self._check = desk, mine, of, hints, check
+        self.seen = min(mine.hints_seen(of.key, check), len(hints))
+        self.keys = {"h": ("next tip", self.more)}
+
+    def blocks(self) -> Iterator[Block]:
+        count = len(self._hints)
+        for number, hint in enumerate(self._hints[: self.seen], start=1):
+            text = markdown.blocks_of(hint.text, self._desk.chapter.folder)
+            yield Group([Heading(f"Tip {number} of {count}: {hint.title}", 2), *text])
+        buttons = [Button("Back to my code", CallPage(self._desk.pop))]
+        if self.seen < count:
+            buttons.append(Button("Show a bigger tip", CallPage(self.more)))
+        elif solution_file(self._of) is not None:
+            buttons.append(Button("Give up, and read our solution", CallPage(self._give_up)))
+        yield Group(buttons, tight=True)
+
+    def more(self) -> None:
+        """Show one more hint, if there is one."""
+        if self.seen < len(self._hints):
+            self._mine.note_hints(self._of.key, self.seen + 1, self._check)
+            self.seen += 1
+        self.show_last()
+
+    def show_last(self) -> None:
+        self._desk.redraw()
+        self.viewport.go_to_block(max(0, self.seen - 1))
+
+    def _give_up(self) -> None:
+        if (self._of.key, "build") not in self._mine.noted():
+            self._mine.note(self._of.key, "solution", "before it passed")
+        self._desk.push(solution_page(self._of))

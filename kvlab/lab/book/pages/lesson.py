@@ -1,0 +1,123 @@
+"""The lesson of a chapter, and its table of contents."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+
+from kvlab.course.finale import finale_command
+from kvlab.course.path import FINALE, PIECE_SECTION, SECTIONS, Lesson, Step, Stop, Track, ending_of, steps_of
+from kvlab.lab.book import markdown, navigation_buttons
+from kvlab.lab.book.blocks import Block, Button, Code, Group, GuessHere, Heading, StepHere
+from kvlab.lab.book.context import Desk
+from kvlab.lab.book.links import CallPage
+from kvlab.lab.book.page import BookPage
+from kvlab.lab.book.pages.commands import AttackPage
+from kvlab.lab.book.pages.predict import Quiz
+from kvlab.lab.book.viewport import Viewport
+
+
+class _Sections(BookPage):
+    """A Markdown file with a table of contents."""
+
+    def __init__(self, desk: Desk, path: Path) -> None:
+        super().__init__(blocks=markdown.read(path, ascii=desk.look.ascii))
+        self._desk = desk
+        self.keys = {"c": ("contents", self._contents)}
+
+    def _headings(self) -> list[tuple[int, Heading]]:
+        return [(at, block) for at, block in enumerate(self.fixed) if isinstance(block, Heading)]
+
+    def _section(self) -> tuple[int, Heading]:
+        headings = self._headings()
+        return next((one for one in reversed(headings) if one[0] <= self.viewport.block), headings[0])
+
+    def where(self) -> str:
+        heading = self._section()[1]
+        return heading.text if heading.level > 1 else ""
+
+    def _contents(self) -> None:
+        entries = []
+        for at, heading in self._headings():
+            button = Button(heading.text if at else "The bad day", CallPage(self._go_to, (at,)))
+            entries.append(Group([button], "   " if heading.level > 2 else ""))
+        page = BookPage("contents", [Heading("Contents"), Group(entries, tight=True)])
+        self._desk.push(page, CallPage(self._go_to, (self._section()[0],)))
+
+    def _go_to(self, block: int) -> None:
+        self.viewport.go_to_block(block)
+        self._desk.pop()
+
+
+class LateLessonPage(_Sections):
+    """A lesson after the chapters."""
+
+    def __init__(self, desk: Desk, lesson: Lesson) -> None:
+        super().__init__(desk, lesson.file)
+        self.lesson = lesson.title
+
+
+class FinalePage(LateLessonPage):
+    """The finale's page, and the way on from it."""
+
+    def blocks(self) -> Iterator[Block]:
+        for block in self.fixed:
+            if isinstance(block, Code) and block.text.startswith(f"$ {finale_command(Track.MYDB)}"):
+                yield Button("Attack my database", CallPage(self._attack))
+            yield block
+        yield navigation_buttons.end_of_lesson(self._desk.reader.way(FINALE))
+
+    def _attack(self) -> None:
+        self._desk.push(AttackPage(self._desk))
+
+
+class LessonPage(_Sections):
+    """lesson.md, opened where you left it."""
+
+    def __init__(self, desk: Desk) -> None:
+        super().__init__(desk, desk.chapter.file("lesson.md"))
+        number = desk.chapter.number
+        self.viewport = Viewport(desk.mark.places.get(number, 0))
+        self._quiz = Quiz(desk)
+        self._steps = steps_of(number)
+
+    def blocks(self) -> Iterator[Block]:
+        number, you = self._desk.chapter.number, self._desk.reader
+        for block in self.fixed:
+            match block:
+                case GuessHere():
+                    yield self._quiz.in_lesson()
+                case StepHere(None):
+                    yield navigation_buttons.end_of_lesson(you.way(Stop(number, self._steps[-1])))
+                case StepHere(Step.BUILD, of_piece):
+                    yield navigation_buttons.build_in_lesson(
+                        you.way(Stop(number, Step.BUILD)), of_piece=of_piece
+                    )
+                case StepHere(Step() as step):
+                    yield navigation_buttons.step_in_lesson(you.way(Stop(number, step)))
+                case _:
+                    yield block
+
+    def _block_of(self, heading: str) -> int:
+        return next((at for at, found in self._headings() if found.text == heading), 0)
+
+    def _is_at_your_piece(self) -> bool:
+        at = self.viewport.block_in_use
+        above = [heading.text for block, heading in self._headings() if block <= at and heading.level <= 3]
+        return self._desk.reader.track is Track.PIECES and above[-1:] == [PIECE_SECTION]
+
+    def step(self) -> Step:
+        """Return the step whose part of the lesson you are reading."""
+        if self._is_at_your_piece():
+            return Step.BUILD
+        at = self.viewport.block_in_use
+        return [step for step in self._steps if self._block_of(SECTIONS.get(step, "")) <= at][-1]
+
+    def is_at_its_end(self) -> bool:
+        """Return whether all steps lie above what you are reading."""
+        ending = self._block_of(ending_of(self._desk.chapter.number))
+        return self.viewport.block_in_use >= ending and not self._is_at_your_piece()
+
+    def show(self, heading: str) -> None:
+        """Scroll to this heading, or to the top if it's ""."""
+        self.viewport.begin_at(self._block_of(heading))

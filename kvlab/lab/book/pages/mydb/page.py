@@ -1,0 +1,196 @@
+"""The step Build in your own database: the task, the bad day on your file, and its checks."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterator
+
+from msgspec.structs import replace
+
+from kvlab.course.exercises import ProjectExercise
+from kvlab.course.mydb.task import Task
+from kvlab.course.path import Step, Stop
+from kvlab.course.progress import mydb_files
+from kvlab.course.projects.measurement_text import measurement_lines
+from kvlab.course.runner.grader_process import GraderProcess, check_piece
+from kvlab.course.runner.hints import check_to_help_with
+from kvlab.course.verdict import Check, PieceVerdict
+from kvlab.course.workspace import Workspace
+from kvlab.errors import UserError
+from kvlab.game.own_code.check_play import CheckPlay
+from kvlab.game.own_code.failure_playback import can_be_played
+from kvlab.game.own_code.repair import text_in
+from kvlab.lab.book import markdown, navigation_buttons
+from kvlab.lab.book.blocks import Block, Button, Group, Heading, said
+from kvlab.lab.book.context import Desk
+from kvlab.lab.book.links import CallPage, OpenPage
+from kvlab.lab.book.page import BookPage
+from kvlab.lab.book.pages.exercise import HintsPage, sign_of, verbatim
+from kvlab.lab.book.pages.project import ProjectPage
+from kvlab.lab.game.screen import GameScreen
+
+
+class MydbPage(ProjectPage):
+    """It shows the task until you have changed your file, and from then on the checks."""
+
+    def __init__(self, desk: Desk, mine: Workspace, of: ProjectExercise) -> None:
+        super().__init__(desk, mine, of)
+        assert isinstance(of.project, Task)
+        self._step, self._task = of, of.project
+        self._letter = markdown.blocks_of(of.letter, of.checks.parent)
+        self._bad_day = CallPage(self._watch_bad_day, label="watch")
+        self.keys |= {"t": ("task", self._show_task), "d": ("bad day", self._watch_bad_day)}
+        try:
+            mydb_files.begin(mine, of)
+        except (UserError, OSError) as error:
+            self._trouble = str(error)
+
+    # -- what you see ------------------------------------------------------------------------------
+
+    def blocks(self) -> Iterator[Block]:
+        if trouble := self._desk.reader.trouble:
+            yield said(trouble, "red")
+        elif self._missing:
+            yield from (*super().blocks(), said(self._trouble, "red"))
+        elif self._shows_task():
+            yield from self._opening()
+        elif self._checking:
+            yield from self._results_so_far()
+        else:
+            yield from super().blocks()
+
+    def _shows_task(self) -> bool:
+        has_passed = self._verdict is not None and self._verdict.passed and not self._checking
+        return not (has_passed or self._trouble or self._mine.has_begun(self._of))
+
+    def _show_new_verdict(self) -> None:
+        if not self._shows_task():  # you may be in the middle of reading it
+            self.viewport.scroll(0)  # so Enter offers the bad day again
+            super()._show_new_verdict()
+
+    def _opening(self) -> Iterator[Block]:
+        title, *task = self._letter
+        watch = Button("Watch the bad day", self._bad_day, "The servers run your file.")
+        yield title
+        yield Group([said(mydb_files.origin(self._mine, self._of), "dim"), watch], tight=True)
+        yield from task
+        yield self._desk.edit_button(self._watcher.piece, self._edit)
+        way = replace(self._desk.reader.way(Stop(self._task.chapter, Step.BUILD)), is_done=False)
+        yield Group([*self._other_beginning(), navigation_buttons.skip_button(way)], tight=True)
+        yield from self._further()
+
+    def _results_so_far(self) -> Iterator[Block]:
+        done = self._done
+        rows = [(*sign_of(check), check.rule) for check in done]
+        rows += [("○", "dim", check.rule) for check in self._task.checks[len(done) :]]
+        yield said(f"Checking ... {len(done)} of {len(rows)} done. If you save again, it starts over.", "dim")
+        yield Group([Group([said(rule, color)], f"{sign} ", "  ") for sign, color, rule in rows], tight=True)
+
+    def _watch_button(self) -> Iterator[Block]:
+        if self._verdict is not None and can_be_played(self._verdict.first):
+            watch = CallPage(self._watch_failure, label="watch")
+            yield Button("Watch it go wrong", watch, "On the board, step by step.")
+
+    def _other_beginning(self) -> Iterator[Button]:
+        if (before := mydb_files.step_before(self._of)) is None:
+            return
+        if mydb_files.is_from_yours(self._mine, self._of):
+            yield Button(f"Begin with our {before.piece}", CallPage(self._reset_to_ours), optional=True)
+        elif mydb_files.yours_before(self._mine, self._of):
+            yield Button(f"Begin with my {before.piece}", CallPage(self._reset), optional=True)
+
+    def _ways_to_start_over(self, verdict: PieceVerdict) -> Iterator[Button]:
+        yield Button("Start over", CallPage(self._reset), "Your file is kept as a backup.", optional=True)
+        if before := mydb_files.yours_before(self._mine, self._of):
+            yield Button(f"Start over with our {before.piece}", CallPage(self._reset_to_ours), optional=True)
+
+    def _passed(self, path: str) -> Iterator[Block]:
+        way = replace(self._desk.reader.way(Stop(self._task.chapter, Step.BUILD)), is_done=True)
+        yield said(f"It works! Is it homework? Then hand in {path}")
+        yield from markdown.blocks_of(self._task.after, self._task.path.parent)
+        yield said(way.sentence, "bold")
+        yield Group(
+            [
+                Button("Watch the bad day again", self._bad_day, "Now it ends well."),
+                *navigation_buttons.after_step(way),
+                Button(
+                    "Run the servers with my code", CallPage(self._run_mine), "Or press r.", optional=True
+                ),
+                Button("Read our solution", CallPage(self._solution), optional=True),
+            ],
+            tight=True,
+        )
+
+    def _others(self) -> Iterator[Block]:
+        yield from super()._others()
+        checks = self._verdict.checks if self._verdict else ()
+        if measured := [check.measurement for check in checks if check.passed and check.measurement]:
+            yield Heading("Your numbers", 3)
+            yield from (verbatim(measurement_lines(one, self._desk.columns)) for one in measured)
+        yield from self._further()
+
+    def _other_track(self) -> Iterator[Button]:
+        yield Button(
+            "Look inside our database", OpenPage("piece"), f"Write its {self._chapter.piece}.", optional=True
+        )
+
+    # -- what you can do ---------------------------------------------------------------------------
+
+    def _show_task(self) -> None:
+        self._desk.push(
+            BookPage("task", [*self._letter, Button("Back to my code", CallPage(self._desk.pop))])
+        )
+
+    def _hints_page(self) -> HintsPage:
+        if self._checking or self._verdict is None:
+            raise UserError("Your file is being checked. Try again in a moment")
+        check = check_to_help_with(self._verdict)
+        return HintsPage(self._desk, self._mine, self._of, self._task.tips(check.name), check.name)
+
+    def _watch_failure(self) -> None:
+        if self._verdict is not None and self._verdict.passed and not self._checking:
+            self._watch_bad_day()
+        else:
+            self._play(self._check_to_watch(can_be_played), text_in(self._watcher.piece))
+
+    def _watch_bad_day(self) -> None:
+        self.viewport.go_past(self._bad_day)  # so Enter leads on afterward
+        self._desk.run(self._check_and_play_bad_day())
+
+    async def _check_and_play_bad_day(self) -> None:
+        """The other checks may have ended before this one. Its own process protects the lab from a loop."""
+        piece = self._watcher.piece
+        text, process = text_in(piece), GraderProcess()
+        try:
+            verdict = await asyncio.to_thread(
+                check_piece, self._of, piece, only=[self._task.bad_day], process=process
+            )
+        except asyncio.CancelledError:
+            process.kill()
+            raise
+        if text_in(piece) != text:
+            raise UserError("You have saved your file in the meantime. Press d again")
+        if verdict.checks and can_be_played(verdict.checks[0]):
+            self._desk.say("")
+            self._play(verdict.checks[0], text)
+            return
+        failure = verdict.problem or (verdict.first and verdict.first.failure)
+        why = failure.got.partition("\n")[0] if failure else verdict.broken
+        raise UserError(f"The bad day can't play on your file: {why}")
+
+    def _play(self, check: Check, text: str) -> None:
+        desk = self._desk
+        if not isinstance(desk.app.screen, GameScreen):  # a second key may have been on its way
+            screen = GameScreen(
+                CheckPlay(self._step, text, check), desk.look, in_book=True, animate=desk.app.slow_motion
+            )
+            desk.app.push_screen(screen, lambda _: desk.redraw())
+
+    def _reset(self, *, ours: bool = False) -> None:
+        kept = mydb_files.reset(self._mine, self._of, ours=ours)
+        self.viewport.go_to_block(0)
+        was = f" Your old file is now {kept.name}." if kept else ""
+        self._desk.say(mydb_files.origin(self._mine, self._of) + was)
+
+    def _reset_to_ours(self) -> None:
+        self._reset(ours=True)

@@ -1,0 +1,110 @@
+"""Your code for a project: a ladder of checks, each of whose failures you can watch in the picture."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from functools import partial
+from itertools import takewhile
+
+from msgspec.structs import replace
+
+from kvlab.course.exercises import ProjectExercise
+from kvlab.course.verdict import PieceVerdict
+from kvlab.course.verdict_text import MEASURED
+from kvlab.course.workspace import Workspace
+from kvlab.design.loader import declared
+from kvlab.errors import UserError
+from kvlab.game.own_code.failure_playback import can_be_played
+from kvlab.game.own_code.repair_play import TRY_ATTACK, RepairPlay
+from kvlab.lab.book import markdown, navigation_buttons
+from kvlab.lab.book.blocks import Block, Button, Group, said
+from kvlab.lab.book.context import Desk
+from kvlab.lab.book.links import CallPage
+from kvlab.lab.book.pages.exercise import NEEDS_A_CLUSTER, ExercisePage
+from kvlab.lab.book.scenario_runs import Simulated, simulate
+from kvlab.lab.defaults import default_config
+from kvlab.lab.game.own_code import Begin
+from kvlab.script.commands import Say, StartCluster, Wait
+from kvlab.script.validate import rehearsed
+
+
+class ProjectPage(ExercisePage):
+    """The checks end at the first failure, unless you ask for all."""
+
+    def __init__(self, desk: Desk, mine: Workspace, of: ProjectExercise) -> None:
+        super().__init__(desk, mine, of)
+        self._project = of.project
+        self.keys |= {"w": ("watch", self._watch_failure), "a": ("all", self._check_all)}
+
+    def _check_all(self) -> None:
+        if self._checking:
+            raise UserError("Your file is being checked. Try again in a moment")
+        self._begin_check(whole=True)
+
+    def _passed(self, path: str) -> Iterator[Block]:
+        yield said(f"It works! Is it homework? Then hand in {path}")
+        yield from self._first_when_passed()
+        yield from markdown.blocks_of(self._project.after, self._project.path.parent)
+        if (here := self._desk.here_in_code()) is not None:
+            way = replace(self._desk.reader.way(here), is_done=True)
+            yield said(way.sentence, "bold")
+            yield Group(navigation_buttons.after_step(way), tight=True)
+        yield Button("Run the servers with my code", CallPage(self._run_mine), optional=here is not None)
+
+    def _first_when_passed(self) -> Iterator[Block]:
+        return iter(())
+
+    def _others(self) -> Iterator[Block]:
+        verdict = self._verdict
+        if verdict is not None and verdict.measured:
+            yield said(MEASURED.format_map(verdict.measured))
+        elif verdict is not None and self._project.starter:
+            if verdict.stopped_early:
+                yield Button("Try all checks", CallPage(self._check_all), "It counts your points.")
+        elif verdict is not None and verdict.checks:
+            yield Button("Try all checks", CallPage(self._check_all), "It counts your points, and measures.")
+
+    def _run_mine(self) -> None:
+        self._must_be_runnable()
+        config = default_config(declared(self._watcher.piece))
+        config = replace(config, nodes=self._project.nodes, timeout_ms=self._project.timeout_ms)
+        desk = self._desk
+        desk.after_asking(NEEDS_A_CLUSTER, lambda: desk.app.begin(desk.runs.replace_cluster(config)))
+
+    async def _simulate(self, text: str, verdict: PieceVerdict) -> tuple[Simulated, str]:
+        failure = verdict.failures[0].failure
+        assert failure is not None
+        scenario = rehearsed(text, "check", folder=self._watcher.piece.parent)
+        # The check gives the nodes seconds to start. There is nothing to see in those.
+        start = list(
+            takewhile(lambda line: isinstance(line.command, StartCluster | Say | Wait), scenario.lines)
+        )
+        intro = " ".join(line.command.text for line in start if isinstance(line.command, Say))
+        run = await simulate(scenario, start, scenario.lines[len(start) :] or start[-1:], intro=intro)
+        return run, f"{failure.got[:1].upper()}{failure.got[1:]}."
+
+
+class CasePage(ProjectPage):
+    """A failed check plays on the board of the case's game, which `open_game` shows. So does your attack."""
+
+    def __init__(
+        self, desk: Desk, mine: Workspace, of: ProjectExercise, open_game: Callable[[Begin], None]
+    ) -> None:
+        super().__init__(desk, mine, of)
+        self._open_game = open_game
+
+    def _first_when_passed(self) -> Iterator[Block]:
+        yield Button(TRY_ATTACK, CallPage(self._try_attack, label="watch"))
+
+    def _try_attack(self) -> None:
+        self.viewport.go_past(CallPage(self._try_attack, label="watch"))  # so Enter leads on afterward
+        self._open_game(RepairPlay.try_attack)
+
+    def _watch_button(self) -> Iterator[Block]:
+        if self._verdict is not None and can_be_played(self._verdict.first):
+            watch = CallPage(self._watch_failure, label="watch")
+            yield Button("Watch it go wrong", watch, "On the board, step by step.")
+
+    def _watch_failure(self) -> None:
+        check = self._check_to_watch(can_be_played)
+        self._open_game(partial(RepairPlay.watch_failure, check=check))

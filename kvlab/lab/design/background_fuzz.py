@@ -1,0 +1,140 @@
+"""Fuzz a design while the lab goes on, in a process of its own.
+
+That process is `python -m kvlab.lab.design.background_fuzz FILE`. It prints one HuntResult, and ends with
+its input.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import os
+import shlex
+import sys
+import threading
+import time
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Literal
+
+import msgspec
+
+from kvlab import stages
+from kvlab.course.projects.project import MYDB
+from kvlab.design.loader import WARNINGS, declared
+from kvlab.errors import KvlabError, listed
+from kvlab.explain.explanation import Explanation
+from kvlab.fuzz.judge import Judged, Kind
+from kvlab.fuzz.pipeline import hunt
+from kvlab.fuzz.search import hurried, search
+from kvlab.fuzz.statistics import FuzzTally
+from kvlab.script.commands import StartCluster
+from kvlab.text.wrapping import short_path
+from kvlab.world.child_imports import same_imports
+from kvlab.world.process.hash_seeds import passes_elsewhere
+
+SEEDS = range(1, 21)
+SEARCH_S = 60.0
+SPARE_S = 90.0
+"""Seconds after the search, until we give up on the process. A slow laptop needs them to shrink a run."""
+
+
+class HuntResult(msgspec.Struct, frozen=True):
+    """What came of a search. `unusable`: the file doesn't load. `unsure`: there is no run to watch."""
+
+    kind: Literal["nothing", "failure", "unusable", "unsure", "skipped"]
+    sentence: str
+    scenario: str = ""  # of a failure. Its first line stands for any file
+    why: Explanation | None = None
+
+
+def searching(path: Path, *, elsewhere: bool = False) -> Iterator[HuntResult | None]:
+    """Yield None after each run, and at last what was found, behind the file's first warning."""
+    for found in _searching(path, elsewhere):
+        if found is not None and (warnings := WARNINGS.get(path)):
+            stop = "" if str(warnings[0]).endswith("?") else "."
+            yield msgspec.structs.replace(found, sentence=f"Warning: {warnings[0]}{stop} {found.sentence}")
+        else:
+            yield found
+
+
+def _searching(path: Path, elsewhere: bool) -> Iterator[HuntResult | None]:
+    passed, sizes = 0, set[int]()
+    try:
+        config = hurried(declared(path))
+        if (step := path.stem.replace("_", "-")) in MYDB:  # its task has the promises, and its class needn't
+            yield HuntResult("skipped", f"To check this file against its task, type: kvlab check {step}")
+            return
+        tally = FuzzTally(stages.find(config.stage))
+        for run in hunt(
+            search(config, SEEDS, until=time.time() + SEARCH_S),
+            elsewhere=passes_elsewhere if elsewhere else None,
+        ):
+            if run.failed or run.kind is Kind.OURS:
+                yield _failure(run)
+                return
+            tally.add(run)
+            if run.kind is Kind.HOLDS:
+                passed += 1
+                sizes.add(run.plan.config().nodes)
+            yield None
+    except KvlabError as error:
+        yield HuntResult("unusable", str(error))
+        return
+    more = f"To try more, type: kvlab fuzz {shlex.quote(str(config.stage))}"
+    if tally.runs and tally.inconclusive:
+        yield HuntResult("unsure", f"This isn't a pass. {tally.inconclusive}. {more}")
+        return
+    if not passed:
+        yield HuntResult("unsure", f"The fuzzer couldn't judge any run in {SEARCH_S:.0f} s. {more}")
+        return
+    tried = f"{passed} runs on {listed([str(size) for size in sorted(sizes)])} nodes"
+    yield HuntResult("nothing", f"The fuzzer found nothing in {tried}, with the faults in `survives`. {more}")
+
+
+def _failure(small: Judged) -> HuntResult:
+    if small.kind is Kind.OURS:
+        return HuntResult("unsure", f"The fuzzer has a bug of its own: {small.sentence}")
+    sentence = small.headline.rstrip(".") + "."
+    if small.why is None:  # an explanation may begin with a name, such as n2
+        sentence = sentence[:1].upper() + sentence[1:]
+    if small.no_steps is not None:
+        sentence += f" {small.no_steps}"
+    if not small.repeats:
+        return HuntResult("unsure", sentence)
+    commands = [StartCluster("mine.py", small.plan.cluster.given), *small.plan.commands()[1:]]
+    return HuntResult("failure", sentence, "".join(f"{command}\n" for command in commands), small.why)
+
+
+async def in_a_process(path: Path) -> HuntResult:
+    """Search in another process. If you cancel this, the process ends."""
+    pipe, nowhere = asyncio.subprocess.PIPE, asyncio.subprocess.DEVNULL
+    child = await asyncio.create_subprocess_exec(
+        sys.executable, "-m", __name__, str(path),
+        stdin=pipe, stdout=pipe, stderr=nowhere, env=same_imports(), start_new_session=True,
+    )  # fmt: skip
+    assert child.stdout is not None
+    try:
+        output = await asyncio.wait_for(child.stdout.read(), SEARCH_S + SPARE_S)
+        return msgspec.json.decode(output, type=HuntResult)
+    except (TimeoutError, msgspec.DecodeError):
+        command = f"kvlab fuzz {shlex.quote(str(short_path(path)))}"
+        return HuntResult("unusable", f"The fuzzer gave no result. To see why, type: {command}")
+    finally:
+        with contextlib.suppress(ProcessLookupError):
+            child.kill()
+        await child.communicate()
+
+
+def _end_with_the_lab() -> None:
+    os.read(0, 1)
+    os._exit(1)
+
+
+if __name__ == "__main__":
+    threading.Thread(target=_end_with_the_lab, daemon=True).start()
+    os.nice(5)  # your keys come first
+    result = os.dup(1)
+    os.dup2(2, 1)  # the file may print
+    with os.fdopen(result, "wb") as out:
+        out.write(msgspec.json.encode(next(filter(None, searching(Path(sys.argv[1]), elsewhere=True)))))
