@@ -14,7 +14,7 @@ import pytest
 from hypothesis import settings
 
 from kvlab.world.process.node import GARBAGE_MIN
-from tests.helpers import sweeping
+from tests.helpers import seeds
 from tests.helpers.forked import start_forking
 from tests.helpers.nohup import children_get_signals
 
@@ -22,7 +22,7 @@ from tests.helpers.nohup import children_get_signals
 # new ones. A failure prints the line that repeats it.
 settings.register_profile("fixed", deadline=None, print_blob=True, derandomize=True, max_examples=50)
 settings.register_profile("sweep", deadline=None, print_blob=True, derandomize=False, max_examples=500)
-settings.load_profile("sweep" if sweeping.FIRST else "fixed")
+settings.load_profile("sweep" if seeds.FIRST else "fixed")
 
 # The tests start hundreds of processes. In containers, Python often doesn't save compiled files. Then each
 # process would compile all of kvlab again, which takes longer than the rest of its start.

@@ -11,9 +11,9 @@ from kvlab.game.level import level_of, read_level
 from kvlab.game.own_code.repair_play import RepairPlay
 from kvlab.game.play import Play
 from kvlab.game.validate_case import proofread_level
-from tests.cases.seats import LEVEL, SOLUTION, WITH_LEVEL, teachers
-from tests.cases.seats import mine as mine
-from tests.game import ours
+from tests.cases.fixtures import LEVEL, SOLUTION, WITH_LEVEL, teachers
+from tests.cases.fixtures import mine as mine
+from tests.game import builtin_levels
 
 DEFENSE = """
 [defense]
@@ -140,7 +140,7 @@ def test_mistake_in_a_defense_is_named_when_it_is_read(old, new, why):
 def test_manual_quotes_the_defense_of_chapter_5():
     page = (Path(__file__).parents[2] / "docs" / "own-level.md").read_text(encoding="utf-8")
     quoted = page[page.index("[defense]\n") :].partition('"\n```')[0]
-    assert quoted in Path(ours.level("5").folder, "level.toml").read_text(encoding="utf-8")
+    assert quoted in Path(builtin_levels.level("5").folder, "level.toml").read_text(encoding="utf-8")
 
 
 def test_mistake_in_a_wish_is_named_with_its_own_line():
@@ -164,7 +164,7 @@ def test_search_goes_on_in_a_game_that_also_has_the_students_file():
 
 @pytest.mark.parametrize(("name", "power"), [("5", "a wrong clock"), ("2", "a reader behind the cut")])
 def test_mistake_in_a_later_extra_power_is_named_with_its_own_line(name, power, tmp_path):
-    lines = Path(ours.level(name).folder, "level.toml").read_text(encoding="utf-8").splitlines()
+    lines = Path(builtin_levels.level(name).folder, "level.toml").read_text(encoding="utf-8").splitlines()
     at = lines.index(f'power = "{power}"')
     lines[at] = 'powr = "x"'
     (tmp_path / "level.toml").write_text("\n".join(lines), encoding="utf-8")

@@ -15,7 +15,7 @@ from kvlab.game.source_view import code_of
 from kvlab.script.parse import parse
 from tests.cases.repairs import RIGHT, repaired
 from tests.game.random_games import random_game
-from tests.helpers.sweeping import each_seed
+from tests.helpers.seeds import each_seed
 
 CASES = our_cases()
 each_case = pytest.mark.parametrize("case", CASES)

@@ -9,7 +9,7 @@ from kvlab.course.projects.run_checks import run_checks
 from tests.cases.long_search import mistake_in
 from tests.cases.mutants import mutants
 from tests.cases.repairs import RIGHT, WRONG, repaired
-from tests.helpers.sweeping import each_seed
+from tests.helpers.seeds import each_seed
 
 CASES = our_cases()
 

@@ -8,9 +8,9 @@ import pytest
 from kvlab.course import workspace
 from kvlab.course.progress import selection
 from kvlab.course.progress.file import EXERCISES
-from tests.cases.seats import CACHE, SOLUTION, WITH_LEVEL, kvlab, put, teachers
-from tests.cases.seats import mine as mine
-from tests.helpers.classes import said
+from tests.cases.fixtures import CACHE, SOLUTION, WITH_LEVEL, kvlab, put, teachers
+from tests.cases.fixtures import mine as mine
+from tests.helpers.fake_grading import said
 
 
 def passes(mine, of):

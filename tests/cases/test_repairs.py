@@ -9,7 +9,7 @@ from kvlab.course.projects.run_checks import cluster_of, run_checks
 from kvlab.course.verdict import CheckOutcome
 from kvlab.grade.similarity import is_begun, is_small_repair
 from tests.cases.repairs import FAILS_FIRST, RIGHT, WRONG, repaired
-from tests.helpers.sweeping import each_seed
+from tests.helpers.seeds import each_seed
 
 CASES = our_cases()
 

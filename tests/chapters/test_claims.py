@@ -15,7 +15,7 @@ from kvlab.script.commands import Predict, Say
 from kvlab.script.validate import read_scenario
 from tests.chapters.claims import FOLDER, assert_breaks, assert_passes
 from tests.chapters.lessons import FENCE, LESSONS, ROOT, each_lesson
-from tests.helpers.sweeping import each_seed
+from tests.helpers.seeds import each_seed
 
 CONDITION = re.compile(r"(?<!as )(?<!\"only )\b(if|unless)\b", re.IGNORECASE)
 SENTENCE_END = re.compile(r"[.?!](?=[\")]*\s)|\n")

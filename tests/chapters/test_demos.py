@@ -30,10 +30,10 @@ from kvlab.world.process.supervisor import ProcessWorld
 from kvlab.world.sim import SimWorld
 from kvlab.world.world import World
 from tests.helpers.worlds import failures_on_processes, next_ports, run_in, why
+from tests.lab.demo.texts import is_large, narrations
+from tests.lab.headless_lab import demo_steps
 from tests.lab.legible import DemoProofreader
-from tests.lab.reader import demo_steps
-from tests.lab.stories import births, panel, view
-from tests.lab.talks import is_large, narrations
+from tests.lab.sample_events import births, panel, view
 
 STAGES = [stage.number for stage in stages.STAGES]
 TALK_S = 15.0

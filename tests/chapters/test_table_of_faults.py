@@ -16,7 +16,7 @@ from kvlab.stages import STAGES
 from kvlab.web.publish.fault_tables import FIRST_STAGE, PLACE, WORDS, changes
 from tests.chapters.claims import FOLDER, assert_breaks, assert_passes
 from tests.chapters.lessons import LESSONS
-from tests.helpers.sweeping import each_seed
+from tests.helpers.seeds import each_seed
 
 
 class Note(msgspec.Struct, forbid_unknown_fields=True):

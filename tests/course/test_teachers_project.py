@@ -19,7 +19,7 @@ from kvlab.course.projects import handouts
 from kvlab.design.examples import example
 from kvlab.grade import batch
 from kvlab.grade.load_class import gather
-from tests.helpers.classes import said
+from tests.helpers.fake_grading import said
 
 pytestmark = pytest.mark.long
 

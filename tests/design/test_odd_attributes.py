@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.cases.seats import kvlab
+from tests.cases.fixtures import kvlab
 
 ODD = {
     "answers None": "class Odd(dict):\n    __slots__ = ()\n    __getattr__ = dict.get",

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.cases.seats import kvlab
+from tests.cases.fixtures import kvlab
 
 
 @pytest.mark.long

@@ -1,6 +1,6 @@
 import pytest
 
-from tests.fuzz.parts import Parts, plan_for
+from tests.fuzz.harness import Parts, plan_for
 
 
 @pytest.fixture

@@ -8,7 +8,7 @@ from kvlab.fuzz.attack.clients import OPERATIONS_MAX, SPAN_MS_MAX
 from kvlab.fuzz.attack.options import Outage
 from kvlab.script.commands import Delete, Get, Kill, Put
 from kvlab.script.noderef import NodeName
-from tests.fuzz.parts import ALONE, DELETES, REFUSES
+from tests.fuzz.harness import ALONE, DELETES, REFUSES
 
 NODES = ["n1", "n2", "n3"]
 SWAPS = """

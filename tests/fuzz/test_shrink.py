@@ -16,7 +16,7 @@ from kvlab.fuzz.shrink_budget import GIVING_UP_WORK, Attempts, attempt
 from kvlab.promises import LINEAR, SAME, Fault
 from kvlab.script.parse import parse_line
 from kvlab.world.sim import SimWorld
-from tests.fuzz.parts import ALONE, REFUSES, plan_for
+from tests.fuzz.harness import ALONE, REFUSES, plan_for
 
 FULL = """
     async def get(self, key):

@@ -8,8 +8,8 @@ from kvlab.game.level.move_kinds import KINDS
 from kvlab.game.play import Play
 from kvlab.game.view import Uplink
 from kvlab.web.game import on_a_page
-from tests.game.faulty import CUT, faulty_view, view_after
-from tests.game.ours import ALL, level
+from tests.game.builtin_levels import ALL, level
+from tests.game.levels_with_other_faults import CUT, faulty_view, view_after
 
 
 def clicks(view):

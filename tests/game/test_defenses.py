@@ -17,7 +17,7 @@ from kvlab.game.defense.requirement_check import finding_on, findings_on, is_con
 from kvlab.game.fix_replay import with_cure
 from kvlab.game.level import Cure
 from kvlab.game.play import solved
-from tests.game.ours import ANSWERS, FIRST, level
+from tests.game.builtin_levels import ANSWERS, FIRST, level
 
 pytestmark = pytest.mark.long
 

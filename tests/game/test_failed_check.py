@@ -9,7 +9,7 @@ from kvlab.game.own_code.failure_playback import GAP
 from tests.cases.repairs import RIGHT, WRONG
 from tests.game.repairing import table as table
 from tests.game.repairing import wrong_errands
-from tests.helpers.sweeping import FIRST, each_seed
+from tests.helpers.seeds import FIRST, each_seed
 
 pytestmark = pytest.mark.long
 

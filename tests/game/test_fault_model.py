@@ -11,7 +11,7 @@ from kvlab.game.defense.requirement_check import finding_on
 from kvlab.game.game import Game
 from kvlab.game.level import Allowed, May
 from kvlab.game.level.move_kinds import KINDS
-from tests.game.ours import ANSWERS, level
+from tests.game.builtin_levels import ANSWERS, level
 
 SERVERS = ("n1", "n2", "n3", "n4")
 N1 = Allowed(("n1",))

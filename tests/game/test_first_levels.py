@@ -12,8 +12,8 @@ from kvlab.errors import UserError
 from kvlab.game.game import Game
 from kvlab.game.level import read_level
 from kvlab.game.play import Play
-from tests.game.ours import ALL, FIRST, after, level
-from tests.helpers.sweeping import each_seed
+from tests.game.builtin_levels import ALL, FIRST, after, level
+from tests.helpers.seeds import each_seed
 
 GAMES = 300
 

@@ -9,9 +9,9 @@ from kvlab.game.game import Game
 from kvlab.game.play import solved
 from kvlab.game.saved.verify import judge_scenario
 from kvlab.script.validate import rehearsed
-from tests.game.ours import OF_CHAPTERS, cure_of, exercise_of, level
+from tests.game.builtin_levels import OF_CHAPTERS, cure_of, exercise_of, level
 from tests.game.random_games import random_game
-from tests.helpers.sweeping import each_seed
+from tests.helpers.seeds import each_seed
 
 CURED = [name for name in OF_CHAPTERS if name != "8"]  # that boss pays for an open shop with this attack
 each_level = pytest.mark.parametrize("number", OF_CHAPTERS)

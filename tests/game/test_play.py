@@ -15,7 +15,7 @@ from kvlab.game import game
 from kvlab.game.level import Cure, level_of, read_level
 from kvlab.game.play import Play, solved
 from kvlab.game.saved.write import save_win
-from tests.game.ours import level
+from tests.game.builtin_levels import level
 
 
 def begun(number, **options):

@@ -6,8 +6,8 @@ from msgspec.structs import replace
 from kvlab.core.hashing import RING_SIZE
 from kvlab.game.game import Game
 from kvlab.game.play import Play, solved
-from tests.game.faulty import CUT, faulty_view, view_after
-from tests.game.ours import ALL, after, level
+from tests.game.builtin_levels import ALL, after, level
+from tests.game.levels_with_other_faults import CUT, faulty_view, view_after
 
 
 def sketch(name, moves):

@@ -10,8 +10,8 @@ from kvlab.game.saved.verify import judge_scenario
 from kvlab.lab.game.levels import SECOND_LEVEL, Levels
 from kvlab.script.validate import rehearsed
 from kvlab.web.exercises import Exercises
-from tests.cases.seats import kvlab, put
-from tests.game.ours import after, exercise_of, level
+from tests.cases.fixtures import kvlab, put
+from tests.game.builtin_levels import after, exercise_of, level
 
 
 @pytest.fixture(autouse=True)

@@ -11,16 +11,17 @@ from xdist.scheduler import LoadFileScheduling
 TESTS = Path(__file__).parents[1]
 
 LONG = (
-    "projects/test_ladders.py", "why/test_truth.py", "fuzz/test_adversary.py", "fuzz/test_search.py",
-    "cases/test_repairs.py", "fuzz/test_rude_customers.py", "why/test_real_bugs.py",
-    "projects/test_judging.py", "lab/test_cases.py",
-    "fuzz/test_fuzz.py", "course/test_mine.py", "test_on_a_terminal.py", "pitfalls/test_pitfalls.py",
-    "chapters/test_course.py", "chapters/test_demos.py", "test_scorecard.py", "process/test_up.py",
-    "chapters/test_exercises.py", "lab/test_serve.py", "lab/test_demo.py", "course/test_whole.py",
-    "released/test_pieces_and_workspaces.py", "released/test_scenarios_and_recordings.py",
-    "process/test_life.py", "lab/test_terminal.py", "lab/test_book.py", "web/test_exercises.py",
-    "lab/test_picture.py", "world/test_contract.py", "stages/test_stages.py", "lab/test_lab.py",
-    "course/test_fence.py", "course/test_autograder.py", "test_reader_folder.py", "web/test_cluster.py",
+    "projects/test_sample_solutions.py", "explain/test_against_events.py", "fuzz/test_adversary.py",
+    "fuzz/test_search.py", "cases/test_repairs.py", "fuzz/test_hard_workloads.py",
+    "explain/test_real_bugs.py", "projects/test_check_messages.py", "lab/book/test_cases.py",
+    "fuzz/test_fuzz.py", "course/test_student_workflow.py", "cli/test_tty_and_pipe_output.py",
+    "pitfalls/test_pitfalls.py", "chapters/test_starters_and_solutions.py", "chapters/test_demos.py",
+    "cli/test_scorecard.py", "process/test_up_command.py", "chapters/test_exercises.py", "lab/test_serve.py",
+    "lab/demo/test_demo.py", "course/test_all_pieces_together.py", "released/test_pieces_and_workspaces.py",
+    "released/test_scenarios_and_recordings.py", "process/test_node_lifecycle.py", "lab/test_terminal.py",
+    "lab/book/test_screen.py", "web/test_exercises.py", "lab/picture/test_picture.py",
+    "world/test_contract.py", "stages/test_stages.py", "lab/test_lab.py", "course/test_code_restrictions.py",
+    "grade/test_autograder.py", "cli/test_module_shadowing.py", "web/test_cluster.py",
 )  # fmt: skip
 """The files that take longest. They start first, so no worker is left alone with one at the end."""
 
@@ -47,11 +48,15 @@ def pytest_xdist_auto_num_workers(config: pytest.Config) -> int:
 
 
 class ByFileOrChapter(LoadFileScheduling):
-    """Give each file to one worker. But each chapter of test_course.py can go to another."""
+    """Give each file to one worker. But each chapter of test_starters_and_solutions.py can go to another."""
 
     def _split_scope(self, nodeid: str) -> str:
         file, _, test = nodeid.partition("::")
-        return f"{file}[{test.partition('[')[2]}" if file.endswith("chapters/test_course.py") else file
+        return (
+            f"{file}[{test.partition('[')[2]}"
+            if file.endswith("chapters/test_starters_and_solutions.py")
+            else file
+        )
 
 
 def pytest_xdist_make_scheduler(config: pytest.Config, log) -> ByFileOrChapter | None:

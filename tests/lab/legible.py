@@ -7,7 +7,7 @@ from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.picture import paint
 from kvlab.lab.picture.scene import scene_of
 from tests.lab.filming import SMALL
-from tests.lab.reader import DEMO, Reader
+from tests.lab.headless_lab import DEMO, Reader
 
 CUT_SHORT = re.compile(r"[a-z,]…|\b(mil|mi|brea|bre|br|egg|eg|butte|butt|bu)\b")
 

@@ -22,7 +22,7 @@ from kvlab.lab.widgets import LabCanvas
 from kvlab.trace.events import ScriptLine
 from kvlab.trace.recording import Recorder
 from kvlab.world.sim import SimWorld
-from tests.lab.stories import config
+from tests.lab.sample_events import config
 
 LIMIT_S = 20.0
 

@@ -11,7 +11,7 @@ from kvlab.lab.picture.scene import Scene, scene_of
 from kvlab.lab.tabs.source import parsed
 from kvlab.lab.tabs.view import Narration, View
 from kvlab.trace.events import NodeStarting
-from tests.lab.stories import (
+from tests.lab.sample_events import (
     CODE,
     births,
     conflict,

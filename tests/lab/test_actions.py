@@ -12,7 +12,7 @@ from kvlab.lab.tabs.view import View
 from kvlab.messages import NodeId
 from kvlab.script.parse import ScriptError, parse_line
 from kvlab.trace.events import NodePaused, Shown
-from tests.lab.stories import births, cut, death, messages_in_flight, put, view
+from tests.lab.sample_events import births, cut, death, messages_in_flight, put, view
 
 WELL = view(births(), put())
 WOUNDED = view(births(), put(), death("n3", 400), [NodePaused(401, NodeId("n2"))], cut(402))

@@ -20,8 +20,8 @@ from kvlab.trace import events as e
 from kvlab.trace.recording import Recording
 from kvlab.world.sim import SimWorld
 from tests.lab.filming import frames
+from tests.lab.headless_lab import Reader
 from tests.lab.pilot import lab, shows, text, type_line, until
-from tests.lab.reader import Reader
 
 ODD = """import kvlab
 print("the file runs")

@@ -40,7 +40,7 @@ from tests.lab.pilot import (
     until,
     view_in,
 )
-from tests.lab.stories import config
+from tests.lab.sample_events import config
 
 pytestmark = pytest.mark.long
 

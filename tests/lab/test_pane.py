@@ -18,7 +18,7 @@ from kvlab.trace.events import LinkChanged
 from kvlab.trace.recording import Recorder, Recording
 from kvlab.world.sim import SimWorld
 from tests.lab.pilot import click_on, did, ended, lab, lines_done, shows, sim, text, type_line, until
-from tests.lab.stories import births, config, put
+from tests.lab.sample_events import births, config, put
 
 pytestmark = pytest.mark.long
 

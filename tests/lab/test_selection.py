@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from kvlab.lab.selection import Selection
 from kvlab.messages import OpId
-from tests.lab.stories import births, messages_in_flight, put, view
+from tests.lab.sample_events import births, messages_in_flight, put, view
 
 TWO = view(births(), put("n1.0.1"), put("n1.0.2", 400), tab="data")
 

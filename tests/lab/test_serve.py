@@ -19,7 +19,7 @@ from click.testing import CliRunner
 
 from kvlab.cli import main
 from tests.helpers.nohup import nohup
-from tests.helpers.stranger import needs_stranger, stranger
+from tests.helpers.other_user import needs_stranger, stranger
 
 pytestmark = pytest.mark.processes
 

@@ -27,7 +27,17 @@ from kvlab.trace.events import (
 from kvlab.trace.model import Model, summary_events
 from kvlab.trace.operation import TracedOperation
 from kvlab.trace.series import Series
-from tests.lab.stories import KEY, births, config, cut, death, failure_noticed, hinted_write, mirrored, put
+from tests.lab.sample_events import (
+    KEY,
+    births,
+    config,
+    cut,
+    death,
+    failure_noticed,
+    hinted_write,
+    mirrored,
+    put,
+)
 
 WORLD = NodeId("")
 

@@ -9,8 +9,8 @@ from kvlab.lab.sample_writes import next_cart
 from kvlab.lab.tours.table import TOURS
 from kvlab.stages import STAGES
 from tests.lab.filming import drawn
+from tests.lab.headless_lab import Reader
 from tests.lab.legible import Proofreader
-from tests.lab.reader import Reader
 
 QUICK = {"gossip_ms": 400}
 """Half as many heartbeats to simulate."""

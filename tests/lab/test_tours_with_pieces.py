@@ -24,9 +24,9 @@ from kvlab.lab.tour_runner import Touring
 from kvlab.trace.events import OpEnded
 from kvlab.world.process.supervisor import ProcessWorld
 from kvlab.world.sim import SimWorld
-from tests.helpers.sweeping import FIRST
+from tests.helpers.seeds import FIRST
 from tests.helpers.worlds import next_ports
-from tests.helpers.wrong import wrong_answer
+from tests.helpers.wrong_answers import wrong_answer
 from tests.lab.pilot import lab, shows, until
 
 STOPS, OVER = "the tour stops here", "This tour is over"

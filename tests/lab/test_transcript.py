@@ -13,7 +13,7 @@ from kvlab.script.run import config_of, run_scenario
 from kvlab.script.step import Step, StepFailure
 from kvlab.script.validate import read_scenario, rehearsed
 from kvlab.world.sim import SimWorld
-from tests.lab.stories import config
+from tests.lab.sample_events import config
 
 
 def done(line: str, at_ms: float, took_ms: float, outcome: Outcome | None = None, error: str = "") -> Step:

@@ -8,8 +8,8 @@ from kvlab.course.projects.project import Trial
 from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.runner.project_grader import grade_project
 from kvlab.course.verdict import CheckOutcome
-from tests.cases.seats import kvlab
-from tests.helpers.sweeping import FIRST, each_seed
+from tests.cases.fixtures import kvlab
+from tests.helpers.seeds import FIRST, each_seed
 from tests.mydb.edits import MODULO, RIGHT, WRONG, edited
 
 pytestmark = pytest.mark.long

@@ -10,7 +10,7 @@ from kvlab.course.exercises import exercise, mydb
 from kvlab.errors import UserError
 from kvlab.grade import one_submission
 from kvlab.grade.autograder import write_autograder, write_wheel
-from tests.helpers.classes import OUT, answer, asked, grade, packed, points, rows, said
+from tests.helpers.fake_grading import OUT, answer, asked, grade, packed, points, rows, said
 
 __all__ = ["grade"]  # a fixture
 

@@ -6,7 +6,7 @@ from kvlab.course.projects.project import find
 from kvlab.course.projects.run_checks import run_checks
 from kvlab.design.examples import example
 from kvlab.errors import UserError
-from tests.dynamo.mistakes import MISTAKES
+from tests.dynamo.planted_bugs import MISTAKES
 
 CARTS = '''
 format = 2

@@ -2,7 +2,7 @@
 
 import json
 
-from tests.cases.seats import kvlab
+from tests.cases.fixtures import kvlab
 
 
 def is_within(old, new):

@@ -1,4 +1,4 @@
-"""Write the lists that test_promises.py compares: python -m tests.released.freeze --help"""
+"""Write the lists that test_api_and_formats.py compares: python -m tests.released.freeze --help"""
 
 from __future__ import annotations
 

@@ -9,7 +9,7 @@ import msgspec
 import pytest
 
 from kvlab.trace.recording import Recording
-from tests.cases.seats import kvlab
+from tests.cases.fixtures import kvlab
 from tests.helpers.archives import AS_DATA
 from tests.released import offers
 from tests.released.asking import is_within, passing, progress

@@ -12,7 +12,7 @@ import pytest
 from kvlab.design.loader import declared
 from kvlab.trace.recording import Recording
 from kvlab.web.game import Game
-from tests.cases.seats import kvlab
+from tests.cases.fixtures import kvlab
 from tests.helpers.archives import AS_DATA, unpacked_data
 from tests.helpers.data_folder import opened
 from tests.helpers.operations import ok

@@ -11,7 +11,7 @@ from kvlab.course.exercises import our_cases
 from kvlab.game.level.load import level_of
 from kvlab.game.saved.verify import won_in
 from kvlab.script.parse import survey
-from tests.cases.seats import kvlab
+from tests.cases.fixtures import kvlab
 from tests.helpers.archives import AS_DATA
 
 HERE = Path(__file__).parent

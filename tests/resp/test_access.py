@@ -9,7 +9,7 @@ import redis
 from redis.backoff import NoBackoff
 from redis.retry import Retry
 
-from tests.helpers.stranger import connect, needs_stranger, stranger
+from tests.helpers.other_user import connect, needs_stranger, stranger
 from tests.resp.port import Port, request, serving
 
 NOAUTH = b"-NOAUTH Authentication required."

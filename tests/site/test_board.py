@@ -16,7 +16,7 @@ from kvlab.course.exercises import exercise
 from kvlab.course.verdict import Key
 from kvlab.game.level import level_of
 from kvlab.game.play import Play
-from tests.game.faulty import CUT, SKEW, faulty_view
+from tests.game.levels_with_other_faults import CUT, SKEW, faulty_view
 from tests.site.game_page import PHONE
 from tests.site.text_size import too_small
 from tests.site.visit import visit

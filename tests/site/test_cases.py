@@ -6,7 +6,7 @@ from playwright.sync_api import expect
 from kvlab.course import workspace_zip
 from kvlab.course.exercises import our_cases
 from tests.cases.repairs import RIGHT, repaired
-from tests.lab.playing import solution
+from tests.lab.game.playing import solution
 from tests.site.exercise_page import PATIENCE_MS, button, says, write
 from tests.site.game_page import PHONE, choose, offer
 

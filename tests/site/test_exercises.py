@@ -11,7 +11,7 @@ from playwright.sync_api import Browser, BrowserContext, Locator, Page, expect
 
 from kvlab.course.pieces import loader
 from kvlab.web.exercises import Exercises
-from tests.helpers.wrong import wrong_answer
+from tests.helpers.wrong_answers import wrong_answer
 from tests.site.exercise_page import PATIENCE_MS, button, open_exercise, open_page, says, write, written
 from tests.site.visit import visit
 

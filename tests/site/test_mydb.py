@@ -1,4 +1,4 @@
-"""The reader's own database in a browser. test_path.py does its first chapter from the lesson to the zip."""
+"""The reader's own database in a browser. test_navigation.py does its whole first chapter."""
 
 import re
 

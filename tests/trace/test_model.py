@@ -37,7 +37,7 @@ from kvlab.trace.events import (
 )
 from kvlab.trace.model import DROPPED_MAX, OPERATION_EVENTS_MAX, OPERATIONS_MAX
 from kvlab.trace.operation import causal_order
-from tests.lab.stories import KEY, births, cut, death, model_of, put
+from tests.lab.sample_events import KEY, births, cut, death, model_of, put
 
 N1, N2, N3 = NodeId("n1"), NodeId("n2"), NodeId("n3")
 WORLD = NodeId("")

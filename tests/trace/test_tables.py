@@ -1,4 +1,4 @@
-"""The heartbeat tables that follow from the events. tests/lab/test_gossip.py compares them with the nodes."""
+"""The heartbeat tables that follow from the events. See also tests/lab/picture/test_gossip.py."""
 
 from kvlab.config import ClusterConfig
 from kvlab.messages import Row

@@ -53,7 +53,7 @@ from kvlab.services.transfer import Transfer
 from kvlab.world.sim import SimWorld
 from kvlab.world.world import NodeState
 from tests.helpers.network import Fate, meddle
-from tests.helpers.sweeping import each_seed
+from tests.helpers.seeds import each_seed
 
 KEYS = [b"k%d" % i for i in range(12)]
 CLIENTS = 3

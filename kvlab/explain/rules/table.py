@@ -8,8 +8,9 @@ To add a rule:
 1. Write the function next to similar ones. End its docstring with an example, as the others do.
 2. Give it a row in RULES. The page tells one thing about each step of a node. So if another rule tells of
    the same step, only the one that comes first is told.
-3. Add a small run that shows the example to tests/why/cases.py, and run `make generated-golden`.
-4. If its sentence has a new form, teach that to tests/why/sentences.py, which holds it against a plain run.
+3. Add a small run that shows the example to tests/explain/cases.py, and run `make generated-golden`.
+4. If its sentence has a new form, teach that to tests/explain/sentences.py, which holds it against a plain
+run.
 
 Invariant: a rule goes through the record a few times at most for each statement. It yields them one by one,
     so only those that we ask for cost time.

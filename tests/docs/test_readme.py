@@ -1,0 +1,21 @@
+"""What the README says of the course is true."""
+
+import re
+from pathlib import Path
+
+from kvlab.course.chapters import chapters
+from kvlab.course.path import STEPS
+
+ROOT = Path(__file__).parents[2]
+README = (ROOT / "README.md").read_text(encoding="utf-8")
+
+
+def test_course_lists_each_chapter_with_its_bad_day():
+    rows = re.findall(r"(?m)^\| \[(\d+)\. (.+?)\]\((.+?)\) \| (.+?) \| .+ \|$", README)
+    assert rows == [
+        (str(number), of.title, f"{of.place}/lesson.md", of.bad_day) for number, of in chapters().items()
+    ]
+
+
+def test_steps_are_those_of_the_path():
+    assert re.findall(r"(?m)^\d\. \*\*(\w+)\.\*\*", README) == list(STEPS)

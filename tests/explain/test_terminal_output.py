@@ -1,0 +1,102 @@
+"""A failure's report fits its terminal, and names only files that exist."""
+
+import errno
+import json
+import os
+import subprocess
+import sys
+import unicodedata
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+from click.testing import CliRunner
+
+from kvlab.cli import main
+from kvlab.cli.fuzz_workers import on_all_cores
+from kvlab.fuzz.judge import Kind
+from kvlab.fuzz.report import CLIENT, drawn, narrowed
+from kvlab.text.cells import columns_of, filled
+from tests.explain.small import COPIES, STALE
+
+WIDE = COPIES + f"        self.show('副本节点')\n        print('{'已经保存了这个值' * 5}')"
+
+
+def width(text):
+    return sum(2 if unicodedata.east_asian_width(character) in "WF" else 1 for character in text)
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "ascii"])
+def test_wide_characters_fit_and_the_table_is_straight(explained, encoding):
+    lines = explained(WIDE, STALE).lines(encoding=encoding)
+    assert max(map(width, lines)) <= 80
+    heading, _, labels = lines[-3:]
+    assert width(labels[: labels.rindex("-")]) == heading.index("n3")
+    assert "".join(lines).isascii() == (encoding == "ascii")
+
+
+def test_wide_cell_is_cut_at_its_column(explained):
+    assert max(map(width, explained(WIDE, STALE).lines(30, rows=99))) <= 30
+
+
+def test_diagram_wraps_wide_characters():
+    assert max(map(width, narrowed(drawn([(0, CLIENT, "n1", False, "副" * 60)]), 80))) <= 80
+
+
+def test_words_fill_their_lines_and_an_accent_takes_no_column():
+    assert columns_of("e\u0301副") == 3
+    assert filled(["ab", "c", "副副副副"], 6, "> ", "  ") == ["> ab c", "  副副", "  副副"]
+
+
+def kvlab(*arguments, before="", **settings):
+    program = f"{before}\nfrom kvlab.cli import main\nmain()"
+    command = [sys.executable, "-B", "-c", program, *arguments]
+    return subprocess.run(command, capture_output=True, text=True, env=os.environ | settings, check=False)
+
+
+@pytest.mark.processes
+def test_terminal_without_these_letters_gets_escapes(scenario_of, tmp_path):
+    scenario_of(WIDE, STALE)
+    done = kvlab("run", str(tmp_path / "a.scenario"), "--world", "sim", PYTHONIOENCODING="ascii")
+    assert (done.returncode, done.stderr) == (1, "")
+    assert "n1 prints: \\u5df2" in done.stdout
+    assert "That breaks" in done.stdout
+
+
+@pytest.mark.processes
+def test_full_disk_is_one_sentence(design):
+    no_room = "import resource; resource.setrlimit(resource.RLIMIT_FSIZE, (0, 0))"
+    done = kvlab("fuzz", str(design(COPIES)), "--seeds", "1", before=no_room)
+    assert done.returncode != 0
+    assert done.stderr.startswith("Error: can't write a temporary file.")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("flags", [(), ("--json",)])
+def test_failure_that_cannot_be_saved_is_shown_without_a_command(design, tmp_path, monkeypatch, flags):
+    def no_room(*_, **__):
+        raise OSError(errno.ENOSPC, "No space left on device")
+
+    monkeypatch.chdir(tmp_path)
+    design(COPIES)
+    (earlier := Path("fuzz-mine-1.scenario")).write_text("earlier", encoding="utf-8")
+    write = Path.write_text
+    monkeypatch.setattr(Path, "write_text", lambda path, *_, **__: no_room(write(path, "")))
+    done = CliRunner().invoke(main, ["fuzz", "mine.py", "--seeds", "1", *flags], catch_exceptions=False)
+    assert "Ben read nothing" in done.stdout
+    assert "kvlab run" not in done.stdout
+    assert not flags or json.loads(done.stdout.splitlines()[0])["scenario"]
+    assert f"can't write to {earlier}: No space left on device" in done.stderr
+    assert earlier.read_text(encoding="utf-8") == "earlier"
+    assert sorted(path.name for path in tmp_path.iterdir()) == [earlier.name, "mine.py"]
+
+
+def test_search_goes_on_with_one_core_if_the_workers_get_no_locks(monkeypatch):
+    def no_room(*_):
+        raise OSError(errno.ENOSPC, "No space left on device")
+
+    monkeypatch.setattr("os.cpu_count", lambda: 2)
+    monkeypatch.setattr("multiprocessing.context.SpawnContext.Event", no_room)
+    monkeypatch.setattr("os.environ", os.environ.copy())
+    runs = on_all_cores(lambda seeds: [SimpleNamespace(kind=Kind.HOLDS, seed=seeds[0])], range(1, 9), 1)
+    assert [run.seed for (run,) in runs] == [*range(1, 9)]
