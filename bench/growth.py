@@ -13,7 +13,7 @@ from kvlab.check.linearizability import linearizable
 from kvlab.config import ClusterConfig
 from kvlab.lab.drivers.replay import ReplayDriver
 from kvlab.script.run import run_scenario
-from kvlab.script.validate import rehearsed
+from kvlab.script.validate import validated
 from kvlab.trace.recording import Recorder, Recording
 from kvlab.world.sim import SimWorld
 
@@ -47,10 +47,10 @@ class _Work:
 
     async def _run(self, world: SimWorld) -> tuple[Operation, ...]:
         async with world:
-            return (await run_scenario(rehearsed(self.scenario), world)).history
+            return (await run_scenario(validated(self.scenario), world)).history
 
     def read(self) -> object:
-        return rehearsed(self.scenario)
+        return validated(self.scenario)
 
     def open(self) -> object:
         return ReplayDriver(Recording(self.recording))

@@ -8,7 +8,7 @@ from tempfile import TemporaryDirectory
 
 from bench.figure import Figure, Ratio, divided, seconds
 from kvlab.course.mydb.task import task
-from kvlab.course.projects.project import CASES, MYDB, Project, Trial, find
+from kvlab.course.projects.project import CASES, MYDB, CheckKind, Project, find
 from kvlab.course.projects.run_checks import run_checks
 from tests.cases.repairs import RIGHT, repaired
 
@@ -22,7 +22,7 @@ def measure() -> Iterator[Figure]:
     yield Figure(f"checks of {slowest}, the slowest case", of_the_case, "s")
     for chapter, name in enumerate(MYDB, 1):
         of = task(chapter)
-        scripted = [check.name for check in of.checks if check.trial is not Trial.RANDOM]
+        scripted = [check.name for check in of.checks if check.trial is not CheckKind.RANDOM]
         without = [_checks_s(of, of.solution_file, scripted) for _ in range(ROUNDS)]
         whole = [_checks_s(of, of.solution_file) for _ in range(ROUNDS)]
         what = f"checks of {name} without the fuzzer / that case"

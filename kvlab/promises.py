@@ -41,7 +41,7 @@ LEGEND = (
     "skew                      a node's clock is wrong",
     "change                    nodes join and leave",
 )
-"""What the faults in a table of claims mean, one line each."""
+"""What the faults in a table of promises mean, one line each."""
 
 GUARANTEES = {
     "no-lost-writes": "after the faults, a read finds the last acknowledged write, or a concurrent one",

@@ -22,7 +22,7 @@ from statistics import mean
 from kvlab.course.measuring import Table
 from kvlab.errors import Outcome
 from kvlab.script.run import Report, config_of, run_scenario
-from kvlab.script.validate import rehearsed
+from kvlab.script.validate import validated
 from kvlab.trace import events
 from kvlab.world.sim import SimWorld
 
@@ -40,7 +40,7 @@ at 1s partition n1 | n2 n3
 at {round(1000 * (1 + cut_s))}ms heal
 wait 1s
 """
-    scenario = rehearsed(text, "measure")
+    scenario = validated(text, "measure")
     world = SimWorld(config_of(scenario))
     lost: list[events.Overwritten] = []
     world.watch(lambda event: lost.append(event) if isinstance(event, events.Overwritten) else None)

@@ -1,4 +1,4 @@
-"""Claims: which promises of its stage a cluster has with its settings, and how to print them."""
+"""Which promises of its stage a cluster has with its settings, and how to print them."""
 
 from __future__ import annotations
 
@@ -10,21 +10,22 @@ import msgspec
 from kvlab import stages
 from kvlab.config import ClusterConfig
 from kvlab.config_check import waits_for_disk
+from kvlab.moved import also_takes
 from kvlab.promises import GUARANTEES as GUARANTEES
 from kvlab.promises import Fault as Fault
 from kvlab.stage import Stage
 
 IN_FLIGHT_MS_MAX = 5000
-"""The longest that a message may be in flight, in the network or at a paused node. No claim covers more.
+"""The longest that a message may be in flight, in the network or at a paused node. No promise covers more.
 
 Stage 9 needs this limit: before a node forgets a tombstone, no older value must be able to arrive. That value
 may be late twice: on its way to a stand-in, and again when the stand-in hands it back."""
 
 WIDTH = 100
-"""Columns for the notes below a table of claims."""
+"""Columns for the notes below a table of promises."""
 
 
-class Claim(msgspec.Struct, frozen=True):
+class StagePromise(msgspec.Struct, frozen=True):
     """One `Promised` of one stage."""
 
     stage: int
@@ -65,7 +66,7 @@ class Claim(msgspec.Struct, frozen=True):
         return ". ".join(filter(None, (survives, self.note())))
 
     def note(self) -> str:
-        """Say which settings the claim needs, and what can go wrong anyway. May be ""."""
+        """Say which settings the promise needs, and what can go wrong anyway. May be ""."""
         needs = f"Needs {_as_typed(self.needs)}." if self.needs else ""
         limit = f"{'Limit' if self.under else 'Reason'}: {self.beyond}." if self.beyond else ""
         fixed = f"Stage {self.fixed_in} fixes that." if self.fixed_in else ""
@@ -76,16 +77,17 @@ def _as_typed(needs: str) -> str:
     return needs.replace("writeback=", "read-write-back=")  # --json keeps the setting's old name
 
 
-def table(claims: Sequence[Claim]) -> list[str]:
-    """Lay out the claims as a table with a column for each fault, and the notes below."""
-    notes = list(dict.fromkeys(claim.note() for claim in claims if claim.note()))
-    left = max(len(claim.guarantee) for claim in claims)
+@also_takes(claims="promises")
+def table(promises: Sequence[StagePromise]) -> list[str]:
+    """Lay out the promises as a table with a column for each fault, and the notes below."""
+    notes = list(dict.fromkeys(promise.note() for promise in promises if promise.note()))
+    left = max(len(promise.guarantee) for promise in promises)
     lines = [" ".join([" " * left, *Fault])]
-    for claim in claims:
-        marks = ["-" if fault not in (claim.under or ()) else "yes" for fault in Fault]
+    for promise in promises:
+        marks = ["-" if fault not in (promise.under or ()) else "yes" for fault in Fault]
         cells = [f"{mark:<{len(fault)}}" for mark, fault in zip(marks, Fault, strict=True)]
-        note = f"({notes.index(claim.note()) + 1})" if claim.note() else ""
-        lines.append(" ".join([f"{claim.guarantee:<{left}}", *cells, note]).rstrip())
+        note = f"({notes.index(promise.note()) + 1})" if promise.note() else ""
+        lines.append(" ".join([f"{promise.guarantee:<{left}}", *cells, note]).rstrip())
     for number, note in enumerate(notes, 1):
         lines += textwrap.wrap(f"({number}) {note}", WIDTH, subsequent_indent="    ")
     return lines
@@ -110,15 +112,18 @@ NEEDS: dict[str, Callable[[ClusterConfig], bool]] = {
     "grace>10s": lambda config: config.grace_ms > 2 * IN_FLIGHT_MS_MAX,
     "no byte budget": lambda config: config.memory_bytes is None,
 }
-"""What a claim can need, and how to tell from the settings."""
+"""What a promise can need, and how to tell from the settings."""
 
 
-def claims_of(stage: int | Stage) -> list[Claim]:
-    """Return the rows of one stage, including what it doesn't claim."""
+def promises_of(stage: int | Stage) -> list[StagePromise]:
+    """Return the rows of one stage, including what it doesn't promise."""
     found = stages.find(stage)
-    return [Claim(found.number, *msgspec.structs.astuple(promise)) for promise in found.promises]
+    return [StagePromise(found.number, *msgspec.structs.astuple(promise)) for promise in found.promises]
 
 
-def held_to(config: ClusterConfig, faults: Sequence[Fault]) -> list[Claim]:
-    """Return the claims that this cluster must keep under all these faults together."""
-    return [claim for claim in claims_of(config.stage) if claim.holds(config, faults)]
+def held_to(config: ClusterConfig, faults: Sequence[Fault]) -> list[StagePromise]:
+    """Return the promises that this cluster must keep under all these faults together."""
+    return [promise for promise in promises_of(config.stage) if promise.holds(config, faults)]
+
+
+Claim, claims_of = StagePromise, promises_of  # their names up to 0.7.0

@@ -11,7 +11,7 @@ import click
 import msgspec
 
 from kvlab import stages
-from kvlab.check.promises import claims_of, table
+from kvlab.check.promises import promises_of, table
 from kvlab.errors import UserError
 from kvlab.promises import LEGEND
 from kvlab.text.wrapping import width, wrapped
@@ -25,21 +25,23 @@ def stages_command(number: int | None, with_claims: bool, as_json: bool) -> None
     """List the stages, or only STAGE: what each one adds and fixes, and what is still broken."""
     wanted = stages.STAGES if number is None else [stages.find(number)]
     for stage in wanted:
-        claims = claims_of(stage.number) if with_claims else []
+        promises = promises_of(stage.number) if with_claims else []
         if as_json:
             fields = ("number", "name", "adds", "fixes", "broken")
             fields_of: dict[str, object] = {field: getattr(stage, field) for field in fields}
             if with_claims:
                 # `mended` is what the first two releases called `fixed_in`.
-                fields_of["claims"] = [msgspec.to_builtins(one) | {"mended": one.fixed_in} for one in claims]
+                fields_of["claims"] = [
+                    msgspec.to_builtins(one) | {"mended": one.fixed_in} for one in promises
+                ]
             click.echo(json.dumps(fields_of))
         else:
             click.echo(click.style(f"{stage.number}  {stage.name}", bold=True))
             for what, said in (("adds", stage.adds), ("fixes", stage.fixes), ("broken", stage.broken)):
                 click.echo(wrapped(said, f"   {what:<6}  "))
-            rows = table(claims) if claims else []
+            rows = table(promises) if promises else []
             if max(map(len, rows), default=0) + 3 > width():  # the table is too wide
-                rows = [f"{claim.guarantee}: {claim.sentence()}" for claim in claims]
+                rows = [f"{promise.guarantee}: {promise.sentence()}" for promise in promises]
             for line in rows:
                 click.echo(wrapped(line, "   ", " " * 7))
     if with_claims and not as_json:

@@ -17,13 +17,13 @@ from typing import Any, TypeVar, cast
 
 import msgspec
 
-from kvlab.course.verdict import Failure, TrailKind
+from kvlab.course.verdict import CallLogKind, Failure
 from kvlab.moved import also_takes
 from kvlab.usercode.files import execute
 
 T = TypeVar("T")
 
-TRAIL_MAX = 30
+CALL_LOG_MAX = 30
 """The most calls to show: the last ones."""
 
 REPR_MAX = 200
@@ -81,7 +81,7 @@ class Use(msgspec.Struct):
     """If only a part of the result is judged: the function that finds it, and its other arguments."""
 
 
-class Trail(msgspec.Struct):
+class CallLog(msgspec.Struct):
     """One example of a check, so far."""
 
     number: int = 0
@@ -91,16 +91,16 @@ class Trail(msgspec.Struct):
     """How many lines of a scenario have ended."""
 
 
-_trail = Trail()
+_trail = CallLog()
 
 
 def begin() -> None:
     """Start a new example: forget the earlier calls."""
     global _trail
-    _trail = Trail(_trail.number + 1)
+    _trail = CallLog(_trail.number + 1)
 
 
-def current() -> Trail:
+def current() -> CallLog:
     return _trail
 
 
@@ -112,9 +112,9 @@ class Watched:
 
     _made: Any
     _name: str
-    _noted: Trail
+    _noted: CallLog
 
-    def __init__(self, made: object, name: str, noted: Trail) -> None:
+    def __init__(self, made: object, name: str, noted: CallLog) -> None:
         vars(self).update(_made=made, _name=name, _noted=noted)
 
     def __getattr__(self, attribute: str) -> Any:
@@ -175,7 +175,7 @@ def _own_copy(function: Callable[..., T]) -> Callable[..., T]:
 
 
 def _noted(
-    noted: Trail,
+    noted: CallLog,
     name: str,
     function: Callable[..., T],
     args: Sequence[object],
@@ -203,12 +203,12 @@ def _as_now(value: Any) -> object:
 # -- as text -------------------------------------------------------------------------------------
 
 
-def with_trail(failure: Failure, likely: str = "") -> Failure:
+def with_call_log(failure: Failure, likely: str = "") -> Failure:
     """Add the calls that led to the failure."""
-    left_out, shown = _trail.uses[:-TRAIL_MAX], _trail.uses[-TRAIL_MAX:]
+    left_out, shown = _trail.uses[:-CALL_LOG_MAX], _trail.uses[-CALL_LOG_MAX:]
     lines = _lines(shown)
     # Plain functions get all that they need as arguments. An object needs its history.
-    kind = TrailKind.LAST_CALLS if any(use.makes for use in left_out) else TrailKind.CALLS
+    kind = CallLogKind.LAST_CALLS if any(use.makes for use in left_out) else CallLogKind.CALLS
     before = [f"# ... {len(left_out)} earlier calls"] if left_out else []
     last = lines[-1] if lines else ""
     return msgspec.structs.replace(failure, call=last, trail=(*before, *lines), kind=kind, likely=likely)

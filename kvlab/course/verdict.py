@@ -30,7 +30,7 @@ class Ending(IntEnum):
     MEMORY = 71  # the piece used all that it may
 
 
-class TrailKind(StrEnum):
+class CallLogKind(StrEnum):
     CALLS = "calls"  # Python that you can run
     LAST_CALLS = "last calls"  # Python without its beginning
     SCENARIO = "scenario"  # a script that you can run
@@ -63,7 +63,7 @@ class Failure(msgspec.Struct, frozen=True, kw_only=True):
     """The objects share data. Without the checks before it, this one may pass."""
     symptom: str = ""
     """What symptoms.py knows this failure by. "" if the check has no guess about its cause."""
-    kind: TrailKind = TrailKind.CALLS
+    kind: CallLogKind = CallLogKind.CALLS
     """What `trail` has."""
     values: bool = False
     """`expected` and `got` are values: what `call` returns with our solution, and with the piece. Otherwise
@@ -78,7 +78,7 @@ class Failure(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def is_of_a_design(self) -> bool:
         """Return whether this is a project's failure: a whole run of the reader's file, and no one call."""
-        return self.kind is TrailKind.SCENARIO and bool(self.file) and not self.call
+        return self.kind is CallLogKind.SCENARIO and bool(self.file) and not self.call
 
     @property
     def place(self) -> str:

@@ -17,7 +17,7 @@ from msgspec.structs import replace
 from kvlab.course.chapters import Part, chapter
 from kvlab.course.exercises import Exercise, ProjectExercise, label
 from kvlab.course.projects.measurement_text import in_words, measurement_lines
-from kvlab.course.verdict import Check, CheckOutcome, Failure, Key, PieceVerdict, TrailKind
+from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, Failure, Key, PieceVerdict
 from kvlab.explain.explanation import COLUMNS
 from kvlab.fuzz.report import narrowed
 from kvlab.text.wrapping import WIDTH_MAX, rewrapped, sentences, with_command, wrapped
@@ -26,10 +26,10 @@ MARKS = {CheckOutcome.PASSED: "ok", CheckOutcome.TO_DO: "..", CheckOutcome.NOT_T
 COLORS = {CheckOutcome.PASSED: "green", CheckOutcome.TO_DO: "yellow", CheckOutcome.NOT_TRIED: "bright_black"}
 
 HEADINGS = {
-    TrailKind.CALLS: "the shortest way to see it",
-    TrailKind.LAST_CALLS: "the last calls",
-    TrailKind.SCENARIO: "the scenario that shows it",
-    TrailKind.OPERATIONS: "what the clients did and saw",
+    CallLogKind.CALLS: "the shortest way to see it",
+    CallLogKind.LAST_CALLS: "the last calls",
+    CallLogKind.SCENARIO: "the scenario that shows it",
+    CallLogKind.OPERATIONS: "what the clients did and saw",
 }
 
 MEASURED = (
@@ -369,14 +369,14 @@ def _marked(text: str, differences: Sequence[bool], color: str) -> Iterator[Line
 
 def _trail(found: Failure, paste: str, columns: int) -> Iterator[str]:
     """Show what led to the failure. Lines to paste have no indent, because Python would refuse it."""
-    if found.kind is TrailKind.CALLS and paste:
+    if found.kind is CallLogKind.CALLS and paste:
         yield from (f"  {HEADINGS[found.kind]}, to paste into python:", "", paste)
         for call in found.trail:
             yield from _python_lines(call, columns)
         return
     yield f"  {HEADINGS[found.kind]}:"
     for line in found.trail:
-        whole = found.kind is TrailKind.SCENARIO  # a command of a scenario is one line
+        whole = found.kind is CallLogKind.SCENARIO  # a command of a scenario is one line
         yield from [f"    {line}"] if whole else wrapped(line, "    ", " " * 8, columns).splitlines()
 
 

@@ -12,7 +12,7 @@ from typing import Any
 
 from kvlab.design.decorators import PARAMETERS, marked
 from kvlab.design.disk.object_layout import is_a
-from kvlab.design.lint import Slip, slips
+from kvlab.design.lint import LintFinding, lint_findings
 from kvlab.design.node import Node
 from kvlab.errors import listed
 from kvlab.promises import GUARANTEES, ONE_LEADER, SIBLINGS, TREES, Fault
@@ -61,18 +61,18 @@ def check(node: type[Node], path: Path, text: str) -> list[PieceError]:
     lines = _lines(tree)
     used = {one.attr for one in ast.walk(tree) if isinstance(one, ast.Attribute)}
 
-    def placed(name: str, what: str, *, certain: bool) -> Slip:
-        return Slip(lines.get(name, lines.get(node.__name__, 0)), what, certain)
+    def placed(name: str, what: str, *, certain: bool) -> LintFinding:
+        return LintFinding(lines.get(name, lines.get(node.__name__, 0)), what, certain)
 
     found = [placed(*one, certain=True) for one in (*_methods(node), *_declarations(node))]
     found += [placed(*one, certain=True) for one in _siblings(node)]
     found += [placed(*one, certain=True) for mark in PARAMETERS for one in _marks(node, mark)]
     found += [placed(*one, certain=False) for one in _misspelled(own_names(node), used)]
-    found += slips(tree, node)
-    for slip in found:
-        if slip.certain:
-            raise PieceError(path, slip.line, slip.what)
-    return [PieceError(path, slip.line, slip.what) for slip in found]
+    found += lint_findings(tree, node)
+    for finding in found:
+        if finding.certain:
+            raise PieceError(path, finding.line, finding.what)
+    return [PieceError(path, finding.line, finding.what) for finding in found]
 
 
 def _misspelled(names: Mapping[str, Any], used: set[str]) -> list[tuple[str, str]]:

@@ -16,13 +16,13 @@ _MESSAGES = ("call", "each", "majority", "until")
 """These are probably a node's methods, whatever stands before the dot: a helper class may have the node."""
 
 
-class Slip(NamedTuple):
+class LintFinding(NamedTuple):
     line: int
     what: str
     certain: bool = False
 
 
-def slips(tree: ast.Module, node: type) -> Iterator[Slip]:
+def lint_findings(tree: ast.Module, node: type) -> Iterator[LintFinding]:
     parents = {child: parent for parent in ast.walk(tree) for child in ast.iter_child_nodes(parent)}
     plain = {one.name for one in parents if isinstance(one, ast.FunctionDef)}
     plain |= {one.attr for one in parents if isinstance(one, ast.Attribute) and type(one.ctx) is ast.Store}
@@ -35,19 +35,19 @@ def slips(tree: ast.Module, node: type) -> Iterator[Slip]:
                 mine = in_node and ast.unparse(called.value) == "self"
                 if _is_async(called, node if mine else None) and _is_dropped(around):
                     certain = mine and isinstance(around[0], ast.Expr)
-                    yield Slip(
+                    yield LintFinding(
                         found.lineno, f"this does nothing yet. Write `await {ast.unparse(found)}`", certain
                     )
                 match found.args:
                     case [ast.Constant(float(ms))] if mine and name == "sleep" and 0 < ms < 1:
                         said = f"`sleep` takes milliseconds. For {ms} s, write self.sleep({ms * 1000:g})"
-                        yield Slip(found.lineno, said)
+                        yield LintFinding(found.lineno, said)
             case ast.Assign(
                 targets=[ast.Attribute(ast.Name("self"), name)], value=ast.List([ast.Constant(), *_])
             ):
                 if in_node and name in ("promises", "survives"):
                     said = f"kvlab reads `{name}` before a node starts. Write it right below `class`"
-                    yield Slip(found.lineno, f"{said}, without `self.`")
+                    yield LintFinding(found.lineno, f"{said}, without `self.`")
 
 
 def _is_async(called: ast.Attribute, node: type | None) -> bool:

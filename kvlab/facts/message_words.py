@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from kvlab.facts.payloads import Cargo, cargo_of
+from kvlab.facts.payloads import Payload, payload_of
 from kvlab.messages import Write
 from kvlab.text.quoting import quoted
 from kvlab.trace.events import LogEntry, RaftMessage, Sent
@@ -109,11 +109,11 @@ def asks_for(sent: Sent, model: Model) -> str:
     if sent.kind == "Fetch" and operation is not None and operation.client:
         return f"{operation.client.capitalize()}'s read"
     if sent.kind == "HandBack":
-        return _handed_back(cargo_of(sent))
+        return _handed_back(payload_of(sent))
     if sent.kind in WITH_VALUES:
         return WITH_VALUES[sent.kind].format(values=_carried(sent), owner=sent.owner or "a peer")
     if sent.kind in WITH_COPIES:
-        return WITH_COPIES[sent.kind].format(copies=_copies(cargo_of(sent)))
+        return WITH_COPIES[sent.kind].format(copies=_copies(payload_of(sent)))
     if sent.raft is not None and sent.kind not in ALWAYS:
         return _of_raft(sent.kind, sent.raft)
     return ALWAYS.get(sent.kind, sent.kind)
@@ -145,16 +145,16 @@ def _carried(sent: Sent) -> str:
     return values_shown(sent.values) if sent.values or sent.answers else "a delete"
 
 
-def _copies(cargo: Cargo) -> str:
-    if cargo.values:
-        return values_shown(cargo.values)
-    return "1 key" if cargo.keys == 1 else f"{cargo.keys} keys"
+def _copies(payload: Payload) -> str:
+    if payload.values:
+        return values_shown(payload.values)
+    return "1 key" if payload.keys == 1 else f"{payload.keys} keys"
 
 
-def _handed_back(cargo: Cargo) -> str:
-    if cargo.key is None:
-        return "a hint" if cargo.keys == 1 else "hints"
-    return f"hint: {values_shown(cargo.values) if cargo.values else 'a delete'}"
+def _handed_back(payload: Payload) -> str:
+    if payload.key is None:
+        return "a hint" if payload.keys == 1 else "hints"
+    return f"hint: {values_shown(payload.values) if payload.values else 'a delete'}"
 
 
 def _of_raft(kind: str, said: RaftMessage) -> str:

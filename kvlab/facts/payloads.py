@@ -20,7 +20,7 @@ NOTHING_TO_STORE = frozenset(kinds()) - {*e.LISTS, "Keep", "Restore"}
 """Messages that bring a store nothing outside an operation. Any message of a reader's own stage may."""
 
 
-class Cargo(NamedTuple):
+class Payload(NamedTuple):
     """What a message carries, as far as its event says."""
 
     keys: int = 0  # 0: none, or unknown
@@ -32,16 +32,16 @@ class Cargo(NamedTuple):
         return self.values if self.key in (key, None) else ()
 
 
-def cargo_of(sent: e.Sent) -> Cargo:
+def payload_of(sent: e.Sent) -> Payload:
     """Return what this message carries."""
-    return Cargo(sent.copies) if sent.values is None else Cargo(1, sent.key, sent.values)
+    return Payload(sent.copies) if sent.values is None else Payload(1, sent.key, sent.values)
 
 
 class Delivery(NamedTuple):
     """A message that has arrived outside an operation."""
 
     arrival: e.Delivered
-    cargo: Cargo
+    payload: Payload
 
 
 class Deliveries:
@@ -50,7 +50,7 @@ class Deliveries:
     def __init__(self, in_flight: Iterable[e.Sent] = (), *, calls: bool) -> None:
         """`calls`: the cluster runs a design, whose methods can have any name."""
         self._ignored = frozenset() if calls else NOTHING_TO_STORE
-        self._cargo = {sent.msg: cargo_of(sent) for sent in in_flight}
+        self._payload = {sent.msg: payload_of(sent) for sent in in_flight}
         self._last: dict[NodeId, Delivery] = {}
 
     def follow(self, event: e.AnyEvent) -> None:
@@ -58,15 +58,15 @@ class Deliveries:
         if not isinstance(event, e.Sent | e.Delivered) or event.op or event.kind in self._ignored:
             return
         if isinstance(event, e.Delivered):  # its cargo stays, because it may arrive twice
-            self._last[event.node] = Delivery(event, self._cargo.get(event.msg, Cargo()))
+            self._last[event.node] = Delivery(event, self._payload.get(event.msg, Payload()))
             return
-        self._cargo[event.msg] = cargo_of(event)
-        if len(self._cargo) > IN_FLIGHT_MAX:
-            del self._cargo[next(iter(self._cargo))]
+        self._payload[event.msg] = payload_of(event)
+        if len(self._payload) > IN_FLIGHT_MAX:
+            del self._payload[next(iter(self._payload))]
 
     def before(self, stored: e.Stored) -> Delivery | None:
         """Return the message that has just come, if it can have brought this key."""
         last = self._last.get(stored.node)
         if last is None or stored.op or stored.at_ms > last.arrival.at_ms + STORING_MS:
             return None
-        return last if last.cargo.key in (stored.key, None) else None
+        return last if last.payload.key in (stored.key, None) else None

@@ -35,8 +35,8 @@ def blindly(plan: Plan, attempts: Attempts) -> Plan:
 
 def one_check(plan: Plan, attempts: Attempts) -> Plan:
     """Leave out the ending and the other checks, unless their reads matter for this failure."""
-    if attempts.failing.claim in plan.checks:
-        plan = attempts.first(replace(plan, checks=(attempts.failing.claim,)), otherwise=plan)
+    if attempts.failing.violated in plan.checks:
+        plan = attempts.first(replace(plan, checks=(attempts.failing.violated,)), otherwise=plan)
     return attempts.first(replace(plan, ending=()), otherwise=plan)
 
 

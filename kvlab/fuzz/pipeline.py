@@ -1,6 +1,6 @@
 """Hunt: search until a run fails, make it small, explain and confirm it. Every user of the fuzzer comes here.
 
-    for run in hunt(search(hurried(declared("mine.py")))):
+    for run in find_counterexample(search(hurried(declared("mine.py")))):
         if run.failed:
             print(run.headline, run.plan.text(), sep="\\n")
 
@@ -20,12 +20,12 @@ from kvlab.explain.explanation import ENDLESS, NoSteps
 from kvlab.explain.pipeline import explain
 from kvlab.explain.recording.replay import Reported
 from kvlab.fuzz.judge import Judged, Kind, MakeWorld
-from kvlab.fuzz.readable_names import with_groceries
+from kvlab.fuzz.readable_names import with_readable_names
 from kvlab.fuzz.shrink import WORK, shrink
 from kvlab.world.sim import SimWorld
 
 
-def hunt(
+def find_counterexample(
     runs: Generator[Judged],
     make_world: MakeWorld = SimWorld,
     *,
@@ -64,7 +64,7 @@ def _explained(small: Judged, make_world: MakeWorld, starter: str) -> Judged:
     if small.stuck:
         return replace(small, no_steps=ENDLESS)
     try:
-        small = with_groceries(small, make_world)
+        small = with_readable_names(small, make_world)
     except Exception as error:  # the failure counts, whatever its keys are called
         return replace(small, no_steps=NoSteps.after(error))
     if small.kind is Kind.BROKEN:

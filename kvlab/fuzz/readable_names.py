@@ -32,7 +32,7 @@ CARTS = Names(b"cart", 42, (b"milk", b"bread", b"eggs", b"butter"), b"-")
 CARDS = Names(b"card", 7, (b"50", b"30", b"20", b"10"), b".")
 
 
-def with_groceries(small: Judged, make_world: MakeWorld) -> Judged:
+def with_readable_names(small: Judged, make_world: MakeWorld) -> Judged:
     """Return the failure with carts and groceries. A design that has `cas` gets cards and amounts.
 
     A design may hash or compare them. So a name stays if the run would differ without it.

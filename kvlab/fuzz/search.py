@@ -37,7 +37,7 @@ from kvlab.fuzz.plan import (
 )
 from kvlab.promises import Fault
 from kvlab.script.commands import StartCluster
-from kvlab.script.validate import Rehearsal
+from kvlab.script.validate import Validator
 from kvlab.stage import Stage
 
 SIZES = (3, 5, 3)
@@ -61,7 +61,7 @@ def hurried(stage: int | Stage, given: Mapping[str, Any] = {}) -> ClusterConfig:
         hurry["hint_ttl_ms"] = 2000
     if has.trees:  # tombstones should go before the end, but not before it's safe
         hurry["grace_ms"] = 2 * IN_FLIGHT_MS_MAX + 1000
-    config = Rehearsal.of(StartCluster(stage, {**hurry, **given})).config
+    config = Validator.of(StartCluster(stage, {**hurry, **given})).config
     if {"r", "w", "preset"} & set(given):
         return config
     return replace(config, r=None, w=None)  # each run may choose
@@ -156,7 +156,7 @@ def _patiently(judged: Judged, until: float) -> Judged:
     """No design says how soon it recovers. So if more time could help, judge the plan again with more."""
     planned, stage = judged.plan, stages.find(judged.plan.config().stage)
     most_ms = SETTLE_MS if stage.elections else PATIENCE_MS  # the settings say how long an election takes
-    may_help = judged.kind is Kind.VIOLATED and judged.claim not in AT_ONCE_CHECKS
+    may_help = judged.kind is Kind.VIOLATED and judged.violated not in AT_ONCE_CHECKS
     if may_help and stage.fixed_members and planned.settle_ms < most_ms:
         return judge(replace(planned, settle_ms=most_ms), until=until)
     return judged

@@ -71,7 +71,7 @@ def shorter_ending(plan: Plan, attempts: Attempts) -> Plan:
 def to_the_witness(plan: Plan, attempts: Attempts) -> Plan:
     """End the run, and each fault, right after the operations that the checker has named."""
     judged = attempts.of(plan).judged
-    if judged.claim not in AT_ONCE_CHECKS or not judged.witness:
+    if judged.violated not in AT_ONCE_CHECKS or not judged.witness:
         return plan
     end_ms = 1 + int(min(plan.end_ms, max(op.end_ms for op in judged.witness)))
     shorter = _moved(before(plan, end_ms), {ms: min(ms, end_ms) for ms in _moments(plan)})

@@ -21,7 +21,7 @@ from kvlab.game import goals
 from kvlab.game.level import Level
 from kvlab.game.level.snapshot import run_setup
 from kvlab.game.node_variables import Inspector, Variables
-from kvlab.game.requests import FOUND, Wish, errands_of
+from kvlab.game.requests import FOUND, RequestTemplate, errands_of
 from kvlab.game.sketches.trees import Forest
 from kvlab.game.source_view import LineWatch
 from kvlab.messages import OpId
@@ -29,7 +29,7 @@ from kvlab.script.commands import Deliver, Get, LoseOne, Repeat
 from kvlab.script.noderef import NodeName
 from kvlab.script.parse import Line, parse_line
 from kvlab.script.run import config_of
-from kvlab.script.validate import rehearsed
+from kvlab.script.validate import validated
 from kvlab.trace import events
 from kvlab.trace.model import Model
 from kvlab.trace.operation import TracedOperation
@@ -70,7 +70,7 @@ class Board:
         """Whether the cards still hide what they store."""
         self.lines = level.opening(cluster)
         """The scenario so far."""
-        scenario = rehearsed("\n".join(self.lines), level.title, folder=Path(level.folder))
+        scenario = validated("\n".join(self.lines), level.title, folder=Path(level.folder))
         self.attempt = Attempt(level.breaks, scenario, replace(config_of(scenario), own_code=pieces))
         self.error = ""
         """The first one that the code of a server has raised, with its file and line."""
@@ -136,8 +136,8 @@ class Board:
         """Return the first customer of each key."""
         owners: dict[Key, str] = {}
         for customer, errands in self.errands.items():
-            for wish in chain(*errands):
-                owners.setdefault(wish.command.key, customer)
+            for template in chain(*errands):
+                owners.setdefault(template.command.key, customer)
         return owners
 
     def forest(self) -> Forest:
@@ -223,18 +223,18 @@ class Board:
         """Return those of all customers, in the order in which they began."""
         return [self.begun[customer][place] for customer, place in self._errand_of.values()]
 
-    def next_errands(self, customer: str) -> list[Wish]:
+    def next_errands(self, customer: str) -> list[RequestTemplate]:
         """Return what this customer can begin now, with its key, its value and its server."""
         begun, errands = self.begun[customer], self.errands[customer]
         if len(begun) == len(errands) or (begun and not begun[-1].outcome):
             return []
         wishes = []
-        for wish in self.choices(errands[len(begun)]):
-            via = wish.command.via or NodeName(next(iter(self.attempt.world.up()), ""))
+        for template in self.choices(errands[len(begun)]):
+            via = template.command.via or NodeName(next(iter(self.attempt.world.up()), ""))
             if self.is_up(str(via)):
-                keys = self.forest().found() if wish.command.key == FOUND else [wish.command.key]
+                keys = self.forest().found() if template.command.key == FOUND else [template.command.key]
                 wishes += [
-                    wish.after(self._last_seen(customer, key)).changed(key=key, via=via) for key in keys
+                    template.after(self._last_seen(customer, key)).changed(key=key, via=via) for key in keys
                 ]
         return wishes
 
@@ -245,9 +245,9 @@ class Board:
                 return operation.values if operation.value is None else [operation.value]
         return []
 
-    def choices(self, errand: Sequence[Wish]) -> list[Wish]:
+    def choices(self, errand: Sequence[RequestTemplate]) -> list[RequestTemplate]:
         """Return the ways to do an errand. Once a key is chosen, it stays."""
-        chosen = [wish for wish in errand if wish.command.key == self.key]
+        chosen = [template for template in errand if template.command.key == self.key]
         return chosen if chosen and any(self.begun.values()) else list(errand)
 
     def is_decided(self) -> bool:
@@ -261,8 +261,8 @@ class Board:
         return all(reads) if reads else bool(writes) and all(writes) and not self.waiting()
 
 
-def _keys_of(errands: dict[str, list[list[Wish]]], *, may_differ: bool) -> list[Key]:
-    every = [{wish.command.key: None for wish in choices} for choices in chain(*errands.values())]
+def _keys_of(errands: dict[str, list[list[RequestTemplate]]], *, may_differ: bool) -> list[Key]:
+    every = [{template.command.key: None for template in choices} for choices in chain(*errands.values())]
     keys = list(dict.fromkeys(chain(*every)))
     if not may_differ and any(len(choices) != len(keys) for choices in every):
         raise UserError(f"the picture shows one key, but the level's customers use {len(keys)}")

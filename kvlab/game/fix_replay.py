@@ -45,8 +45,8 @@ def with_cure(game: Game, cure: Cure | None = None) -> Replay:
     """Play the game's moves on the cluster of this cure, or of its level's. Raises UserError."""
     level = game.level if cure is None else msgspec.structs.replace(game.level, cure=cure)
     board = Board(level, level.cure.cluster)
-    wishes = [wish for errands in board.errands.values() for wish in chain(*errands)]
-    needed = {str(wish.command.via) for wish in wishes if wish.command.via}
+    wishes = [template for errands in board.errands.values() for template in chain(*errands)]
+    needed = {str(template.command.via) for template in wishes if template.command.via}
     if missing := sorted(needed - {*board.model.nodes, *level.may.add.nodes}):
         board.close()
         raise UserError(f"the customers use {listed(missing)}, which the cure's cluster doesn't have")

@@ -84,10 +84,10 @@ def messages_on(board: Board) -> list[tuple[Sent, str, int]]:
 def errands_on(board: Board) -> Iterator[Move]:
     chooses_a_key = not board.has_cards or (len(board.keys) > 1 and not board.level.hidden)
     for customer in board.errands:
-        for wish in board.next_errands(customer):
-            words = wish.in_words(with_key=chooses_a_key)
-            label = f"{customer.capitalize()} {words} at {wish.command.via}"
-            yield Move("errand", label, (str(Begin(wish.command)),), customer)
+        for template in board.next_errands(customer):
+            words = template.in_words(with_key=chooses_a_key)
+            label = f"{customer.capitalize()} {words} at {template.command.via}"
+            yield Move("errand", label, (str(Begin(template.command)),), customer)
 
 
 def _looks(board: Board) -> Iterator[Move]:

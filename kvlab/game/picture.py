@@ -138,9 +138,9 @@ def _errands(board: Board, customer: str) -> Iterator[Errand]:
     begun = board.begun[customer]
     for operation in begun:
         yield _begun(board.model, operation)
-    for wish, *others in map(board.choices, board.errands[customer][len(begun) :]):
-        where = "" if others or wish.command.via is None else f" at {wish.command.via}"
-        yield Errand(f"{wish.in_words()}{where}", "later")
+    for template, *others in map(board.choices, board.errands[customer][len(begun) :]):
+        where = "" if others or template.command.via is None else f" at {template.command.via}"
+        yield Errand(f"{template.in_words()}{where}", "later")
 
 
 def _begun(model: Model, operation: TracedOperation) -> Errand:

@@ -13,7 +13,7 @@ from kvlab.course.breaking import Became
 from kvlab.errors import KvlabError, UserError
 from kvlab.game.clicks import Clicks, in_menu
 from kvlab.game.defense.configuration import Choice
-from kvlab.game.defense.session import Desk
+from kvlab.game.defense.session import DefenseSession
 from kvlab.game.fix_replay import with_cure
 from kvlab.game.game import Game
 from kvlab.game.level import Level
@@ -46,7 +46,7 @@ class Play:
         self._mistake = ""  # of the level, if the last choice has met one
         self._show: Show | None = None
         self._place = 0  # in the show
-        self._desk = Desk(level) if _can_defend(level) else None
+        self._defense = DefenseSession(level) if _can_defend(level) else None
         self._has_cure = level.can_run_cure
         self._defends = False
 
@@ -60,10 +60,10 @@ class Play:
 
     def work(self) -> None:
         """Let kvlab search for a moment. Call this again and again, while the phase is "searching"."""
-        if (desk := self._open_desk()) is not None:
-            self._try(desk.work)
+        if (session := self._open_defense()) is not None:
+            self._try(session.work)
             if self._mistake:
-                desk.cancel()
+                session.cancel()
 
     def _try(self, do: Callable[[], Show | None]) -> None:
         """A mistake in a teacher's level must not end a student's game."""
@@ -95,8 +95,8 @@ class Play:
 
     def close(self) -> None:
         self.game.close()
-        if self._desk is not None:
-            self._desk.close()
+        if self._defense is not None:
+            self._defense.close()
 
     def watch(self, shared: Game) -> None:
         """Show another player's game step by step. Its moves never become this player's."""
@@ -109,14 +109,14 @@ class Play:
         self.close()  # two games can't share a cluster
         other, game = copy(self), copy(self.game)
         other.game, game.made, game.positions = game, list(game.made), list(game.positions)
-        other._desk = None if self._desk is None else self._desk.fork()
+        other._defense = None if self._defense is None else self._defense.fork()
         return other
 
     def checkpoint(self) -> str:
         """Return what `restore` needs. "": the player hasn't made a move."""
         if not self.game.made:
             return ""
-        defense = None if self._desk is None else self._desk.state()
+        defense = None if self._defense is None else self._defense.state()
         if defense and self._show and self._show.leads_on and self._place < self._show.steps:
             defense = replace(defense, extras_seen=defense.extras_seen - 1)  # not to its end
         return Checkpoint(FORMAT, tuple(self.moves()), self.hints_seen, defense, self._defends).text()
@@ -135,9 +135,9 @@ class Play:
             raise UserError(reason_of(error)) from error
         self.has_won |= self.game.position.won
         self.hints_seen = min(kept.hints_seen, len(self.level.hints))
-        if self._desk is not None and kept.defense is not None:
-            self._desk.restore(kept.defense)
-            self._defends = kept.is_at_the_desk and self.game.position.won
+        if self._defense is not None and kept.defense is not None:
+            self._defense.restore(kept.defense)
+            self._defends = kept.is_choosing_settings and self.game.position.won
 
     # -- what the player sees --------------------------------------------------------------------
 
@@ -159,8 +159,8 @@ class Play:
         )
         if self._show is not None:
             view = self._show.view(view, self._place)
-        elif (desk := self._open_desk()) is not None:
-            view = desk.view(view)
+        elif (session := self._open_defense()) is not None:
+            view = session.view(view)
         elif game.position.won:
             view = replace(after_a_win(view, game), saved=self._saved)
         elif game.position.verdict is not None:
@@ -175,25 +175,29 @@ class Play:
         return replace(view, picture=self._clicks().clickable(view.picture, offers))
 
     def _clicks(self) -> Clicks:
-        is_playing = self._show is None and self._open_desk() is None
+        is_playing = self._show is None and self._open_defense() is None
         return Clicks(self.game.position.moves if is_playing else (), self._menu)
 
-    def _open_desk(self) -> Desk | None:
+    def _open_defense(self) -> DefenseSession | None:
         """Return the desk, if it's on the screen."""
-        return self._desk if self._defends and self._show is None else None
+        return self._defense if self._defends and self._show is None else None
 
     def is_finished(self) -> bool:
         """Return whether the level has nothing more to show."""
         if (show := self._show) is not None:
-            return show.leads_on and self._place == show.steps and (self._desk is None or self._desk.is_done)
-        if (desk := self._open_desk()) is not None:
-            return desk.is_done
-        return self.game.position.won and self._desk is None and not self._has_cure
+            return (
+                show.leads_on
+                and self._place == show.steps
+                and (self._defense is None or self._defense.is_done)
+            )
+        if (session := self._open_defense()) is not None:
+            return session.is_done
+        return self.game.position.won and self._defense is None and not self._has_cure
 
     def _main(self, offers: Sequence[Offer]) -> str:
         """Return the id of the offer that stands out. No move does, and no cell of a grid."""
-        if (desk := self._open_desk()) is not None:
-            return next((offer.id for offer in desk.onward()), "")
+        if (session := self._open_defense()) is not None:
+            return next((offer.id for offer in session.onward()), "")
         is_playing = self._show is None and self.game.position.verdict is None
         return "" if is_playing or self.is_finished() else offers[0].id
 
@@ -203,8 +207,8 @@ class Play:
         position = self.game.position
         if self._show is not None:
             return self._offers_in(self._show)
-        if (desk := self._open_desk()) is not None:
-            return desk.offers()
+        if (session := self._open_defense()) is not None:
+            return session.offers()
         if position.verdict is None:
             return self._moves(position.moves)
         if not position.won:
@@ -213,7 +217,7 @@ class Play:
                 Offer("back", "Undo a move"): self._undo,
             }
         offers: Choices = {}
-        if self._desk is not None:
+        if self._defense is not None:
             offers[Offer("cure", "Now defend it against kvlab")] = self._defend
         elif self._has_cure:
             offers[Offer("cure", f"Try your attack on the cure: {self.level.cure.name}")] = self._watch_cure
@@ -226,8 +230,10 @@ class Play:
             return {Offer("next", "Next step"): step, Offer("last", "Go to the end"): end, **back}
         if show.phase == "solution":
             return {Offer("retry", "Now do it yourself"): self._start_again, **back}
-        if show.leads_on and self._desk is not None:
-            return {offer: partial(self._leave_for, do) for offer, do in self._desk.onward().items()} | back
+        if show.leads_on and self._defense is not None:
+            return {
+                offer: partial(self._leave_for, do) for offer, do in self._defense.onward().items()
+            } | back
         return back
 
     def _moves(self, moves: Sequence[Move]) -> Choices:
@@ -245,8 +251,8 @@ class Play:
         return offers
 
     def _cells(self) -> Choices:
-        desk = self._open_desk()
-        return {} if desk is None else desk.cells()
+        session = self._open_defense()
+        return {} if session is None else session.cells()
 
     def _tools(self) -> Choices:
         watching, begun = self._show is not None, bool(self.game.made)
@@ -285,7 +291,7 @@ class Play:
         elif self._show is not None or self._menu is not None:
             self._leave()
         elif self._defends:
-            self._leave_the_desk()
+            self._leave_defense()
         else:
             self.game.go_back_to(len(self.game.made) - 1)
 
@@ -293,25 +299,25 @@ class Play:
         """Start again what is on the screen: kvlab's attack, the defense, or the game."""
         if not self._defends:
             self._start_again()
-        elif (desk := self._open_desk()) is None:
+        elif (session := self._open_defense()) is None:
             self._go_to(0)
         else:
-            desk.close()
-            self._desk = Desk(self.level)
+            session.close()
+            self._defense = DefenseSession(self.level)
 
     def _start_again(self) -> None:
         self._leave()
-        self._leave_the_desk()
+        self._leave_defense()
         self.game.go_back_to(0)
 
     def _defend(self) -> None:
         self._defends = True
 
-    def _leave_the_desk(self) -> None:
+    def _leave_defense(self) -> None:
         """Its grid stays for the next win."""
         self._defends = False
-        if self._desk is not None:
-            self._desk.close()
+        if self._defense is not None:
+            self._defense.close()
 
     def _leave(self) -> None:
         self._show = self._menu = None

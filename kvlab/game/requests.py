@@ -21,7 +21,7 @@ FOUND = b"?"
 CHANGE = re.compile(r"(?:add (?P<added>\w+) to|take (?P<taken>\w+) from) (?P<key>\S+)(?P<rest>.*)")
 
 
-class Wish(NamedTuple):
+class RequestTemplate(NamedTuple):
     """One way to do an errand. The board fills in what depends on the game."""
 
     command: Request
@@ -29,7 +29,7 @@ class Wish(NamedTuple):
     taken: bytes = b""
     """An item that the customer adds to the cart that they have last seen, or takes out of it."""
 
-    def after(self, seen: Sequence[bytes]) -> Wish:
+    def after(self, seen: Sequence[bytes]) -> RequestTemplate:
         """Return it for a customer who has last seen these values."""
         if not (self.added or self.taken):
             return self
@@ -37,7 +37,7 @@ class Wish(NamedTuple):
         cart = b",".join(sorted(items - {self.taken, b""}))
         return self._replace(command=replace(self.command, value=cart))
 
-    def changed(self, **fields: object) -> Wish:
+    def changed(self, **fields: object) -> RequestTemplate:
         return self._replace(command=replace(self.command, **fields))
 
     def in_words(self, *, with_key: bool = False) -> str:
@@ -61,13 +61,13 @@ def as_command(line: str) -> str:
     return f"put {change['key']} {change['added'] or change['taken']}{change['rest']}"
 
 
-def errands_of(customer: str, lines: Sequence[str | Sequence[str]]) -> list[list[Wish]]:
+def errands_of(customer: str, lines: Sequence[str | Sequence[str]]) -> list[list[RequestTemplate]]:
     """Return the ways to do each errand. Raises UserError."""
     choices = [[line] if isinstance(line, str) else line for line in lines]
-    return [[_wish(customer, line) for line in choice] for choice in choices]
+    return [[_template(customer, line) for line in choice] for choice in choices]
 
 
-def _wish(customer: str, line: str) -> Wish:
+def _template(customer: str, line: str) -> RequestTemplate:
     try:
         command = parse_line(as_command(line))
     except ScriptError:
@@ -79,4 +79,4 @@ def _wish(customer: str, line: str) -> Wish:
     if not isinstance(command, Request) or not isinstance(command.via, NodeName | None):
         raise UserError(f"{customer} can't do `{line}`. Write a put, get or del: `get cart:42 via n1`")
     items = change.groupdict("") if (change := CHANGE.fullmatch(line)) else {"added": "", "taken": ""}
-    return Wish(replace(command, name=customer), items["added"].encode(), items["taken"].encode())
+    return RequestTemplate(replace(command, name=customer), items["added"].encode(), items["taken"].encode())

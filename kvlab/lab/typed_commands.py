@@ -13,7 +13,7 @@ from kvlab.lab.drawing.text import counted
 from kvlab.lab.drivers.base import Driver
 from kvlab.script.parse import ScriptError, changed_config, parse_line
 from kvlab.script.step import Step
-from kvlab.script.validate import Rehearsal
+from kvlab.script.validate import Validator
 
 
 @contextmanager
@@ -80,7 +80,7 @@ async def _do_command(text: str, driver: Driver, say: Callable[[str], None], why
         raise UserError(f"{text} doesn't work now: {why_not}")
     if driver.in_past:  # a typo must not delete everything after this moment
         members = [node.node for node in driver.model.nodes.values() if node.state != "left"]
-        Rehearsal(driver.config, members).consider(command)
+        Validator(driver.config, members).consider(command)
         if notice := await driver.branch():
             say(notice)
     return await driver.do(command)

@@ -163,7 +163,7 @@ DELAY = WordKind(
     _delay, lambda delay: duration(delay[0]) + (f"+-{duration(delay[1])}" if delay[1] else ""), "80ms[+-20ms]"
 )
 OFFSET = WordKind(_offset, lambda ms: f"{'-' if ms < 0 else '+'}{duration(abs(ms))}", "+5s")
-CLAIM = choice(*GUARANTEES)
+GUARANTEE = choice(*GUARANTEES)
 
 AKey = Annotated[Key, KEY, ""]
 ANode = Annotated[NodeRef, NODE, ""]

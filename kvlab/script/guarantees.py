@@ -41,15 +41,15 @@ OF_THE_NODES = ("convergence", "one-leader", "exact-trees")
 NOT_OURS = "But a Redis client or an earlier run may have written this key, and a check doesn't see that"
 
 
-async def judge(client: Client, claim: str) -> Judgement:
+async def judge(client: Client, guarantee: str) -> Judgement:
     """Return the judgement. Raises CheckerFailed if the check itself has a bug."""
     try:
-        judgement = await _judge(client, claim)
+        judgement = await _judge(client, guarantee)
     except KvlabError:
         raise
     except Exception as error:
-        raise CheckerFailed(claim, client.all_begun(), error) from error
-    if claim in OF_THE_NODES:
+        raise CheckerFailed(guarantee, client.all_begun(), error) from error
+    if guarantee in OF_THE_NODES:
         return judgement
     if judgement.verdict is Verdict.ILLEGAL and _others_may_have_written(client, judgement):
         sentence = f"{judgement.sentence}. {NOT_OURS}"
@@ -77,25 +77,25 @@ def _others_may_have_written(client: Client, judgement: Judgement) -> bool:
     return client.writes_of_others[wrong.key] > 0 or not ours.issuperset(wrong.found)
 
 
-async def _judge(client: Client, claim: str) -> Judgement:
-    if claim == "convergence":
+async def _judge(client: Client, guarantee: str) -> Judgement:
+    if guarantee == "convergence":
         return await _convergence(client.world)
-    if claim == "one-leader":
+    if guarantee == "one-leader":
         return one_leader(client.leaders)
-    if claim == "exact-trees":
+    if guarantee == "exact-trees":
         if len(client.world.up()) < min(2, len(client.world.members())):
             return Judgement(Verdict.UNDECIDED, "an exchange needs two running nodes")
         if mistake := await wrong_exchange(as_simulator(client.world)):
             return Judgement(Verdict.ILLEGAL, mistake)
         return Judgement(Verdict.OK, "every exchange finds the keys that differ, and no others")
     before = client.history.copy()  # the reads may push the oldest operations out
-    final = {} if claim in AS_SEEN else await client.read_all()
+    final = {} if guarantee in AS_SEEN else await client.read_all()
     history = list(
         {id(op): op for op in (*before, *client.all_begun())}.values()
     )  # two operations can be equal
     # Keys with a complete history come first, because only they can prove a failure.
     history.sort(key=lambda op: op.key in client.forgotten)
-    judgement = _judge_history(client.world, claim, history, final)
+    judgement = _judge_history(client.world, guarantee, history, final)
     has_read = any(op.kind == "get" and op.outcome is Outcome.OK for op in history)
     if judgement.verdict is Verdict.OK and final and not has_read:
         return Judgement(Verdict.UNDECIDED, "no read got an answer, not even at the end")
@@ -103,14 +103,16 @@ async def _judge(client: Client, claim: str) -> Judgement:
 
 
 def _judge_history(
-    world: World, claim: str, history: list[Operation], final: dict[Key, Operation]
+    world: World, guarantee: str, history: list[Operation], final: dict[Key, Operation]
 ) -> Judgement:
     """`final` is the last read of each key."""
-    match claim:
+    match guarantee:
         case "no-lost-writes" | "all-siblings":  # during a load, writes may follow the last read of a key
             keys = by_key(history).items()
             known = [op for key, ops in keys if key in final for op in known_to(final[key], ops)]
-            return no_lost_writes(known, final) if claim == "no-lost-writes" else all_siblings(known, final)
+            return (
+                no_lost_writes(known, final) if guarantee == "no-lost-writes" else all_siblings(known, final)
+            )
         case "no-resurrection":
             if world.stage.hints and world.config.hints:  # earlier reads may be stale
                 history = [op for op in history if op.is_write or op in final.values()]
@@ -128,7 +130,7 @@ def _judge_history(
             return failed_is_failed(history)
         case "expired-is-gone":
             return expired_is_gone(history)
-    raise UserError(f"there is no check {claim!r}")
+    raise UserError(f"there is no check {guarantee!r}")
 
 
 async def _convergence(world: World) -> Judgement:

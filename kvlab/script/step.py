@@ -88,5 +88,5 @@ def checked(command: Check, at_ms: float, judgement: Judgement) -> Step:
         return Step(command, at_ms, text=f"yes: {judgement.sentence}")
     found = f"{judgement.verdict}: {judgement.sentence}"
     blamed = judgement.wrong, judgement.missed, judgement.key
-    failure = StepFailure(command.claim, found, 0, judgement.witness, judgement.verdict, "", *blamed)
+    failure = StepFailure(command.guarantee, found, 0, judgement.witness, judgement.verdict, "", *blamed)
     return Step(command, at_ms, text=found, failure=failure)

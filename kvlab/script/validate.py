@@ -66,7 +66,7 @@ def read_scenario(path: Path, *, trusted: bool = False) -> Scenario:
 
     It may be another person's file. Unless it's `trusted`, it must not name code.
     """
-    return rehearsed(read_source(path), str(path), trusted=trusted, folder=path.parent)
+    return validated(read_source(path), str(path), trusted=trusted, folder=path.parent)
 
 
 def read_source(path: Path) -> bytes:
@@ -85,7 +85,7 @@ def read_source(path: Path) -> bytes:
     return data
 
 
-def rehearsed(
+def validated(
     source: str | bytes, name: str = "script", *, trusted: bool = True, folder: Path = Path()
 ) -> Scenario:
     """Parse and rehearse a text. Raises ScriptError with every problem in it.
@@ -95,15 +95,15 @@ def rehearsed(
     """
     scenario, problems = parse.survey(source, name)
     scenario = replace(scenario, lines=tuple(_placed(line, folder) for line in scenario.lines))
-    rehearsal: Rehearsal | None = None  # without a possible cluster, no other line can be judged
+    validator: Validator | None = None  # without a possible cluster, no other line can be judged
     for line in scenario.lines:
         try:
             if isinstance(line.command, StartCluster):
                 if not trusted:
                     _refuse_code(line.command)
-                rehearsal = Rehearsal.of(line.command)
-            elif rehearsal is not None:
-                rehearsal.consider(line.command)
+                validator = Validator.of(line.command)
+            elif validator is not None:
+                validator.consider(line.command)
         except UserError as error:
             problems.append(Problem(line.number, line.text, 0, len(line.text), str(error)))
     if problems:
@@ -111,7 +111,7 @@ def rehearsed(
     return scenario
 
 
-understood = rehearsed  # its name in the first released version
+understood = rehearsed = validated  # its names in released versions
 
 
 def _placed(line: parse.Line, folder: Path) -> parse.Line:
@@ -140,7 +140,7 @@ def _check_ring_or_servers(show: commands.Show) -> None:
         raise UserError(f"part={show.part} is about all keys. Leave out `of`, or the part")
 
 
-class Rehearsal:
+class Validator:
     """What a script can know about its cluster before it runs.
 
     `possible` are the nodes that may exist at this point, and `certain` those that must. They differ because
@@ -155,7 +155,7 @@ class Rehearsal:
         self.certain = set(self.possible)
 
     @classmethod
-    def of(cls, cluster: StartCluster) -> Rehearsal:
+    def of(cls, cluster: StartCluster) -> Validator:
         """Start with this command. Raises UserError if there can't be such a cluster."""
         stage = stages.find(declared(cluster.stage))
         require_settings(stage, cluster.given, "{}=")
@@ -243,9 +243,9 @@ class Rehearsal:
         if isinstance(command, _ON_THE_NETWORK) and self.stage.nodes_max == 1:
             raise NotInThisStage(f"{self.stage.title}, has only one node, so it has no network")
         match command:
-            case commands.Elect() | commands.Check(claim="one-leader"):
+            case commands.Elect() | commands.Check(guarantee="one-leader"):
                 self.stage.require(Stage.elections, "elections")
-            case commands.Check(claim="exact-trees"):
+            case commands.Check(guarantee="exact-trees"):
                 self.stage.require(Stage.trees, "Merkle trees")
             case commands.Show(what=what) if what in _SHOWN:
                 if self.stage.calls and what == "clocks":
@@ -258,7 +258,7 @@ class Rehearsal:
                     self.stage.require_expiry()
                 if blind:
                     self.stage.require(Stage.contexts, "contexts (every put is blind)")
-            case commands.Check(claim="all-siblings"):
+            case commands.Check(guarantee="all-siblings"):
                 self.stage.require(Stage.contexts, "siblings")
 
     def _may_exist(self, node: NodeRef) -> None:

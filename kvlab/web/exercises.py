@@ -33,7 +33,7 @@ from kvlab.course.verdict_text import ROWS, Line, failure_lines, summary, verdic
 from kvlab.design.examples import EXAMPLES, UNFINISHED
 from kvlab.errors import KvlabError, UserError
 from kvlab.script.parse import ScriptError
-from kvlab.script.validate import read_scenario, rehearsed
+from kvlab.script.validate import read_scenario, validated
 from kvlab.text.textfile import text_of
 from kvlab.text.wrapping import UNBROKEN, rewrapped, sentences
 from kvlab.usercode.files import described
@@ -63,7 +63,7 @@ def about(number: Key) -> dict[str, Any]:
         "hints": _shown(chapter.hints),
     }
     if isinstance(chapter, ProjectExercise):
-        rules = [rung.rule for rung in chapter.project.checks]
+        rules = [spec.rule for spec in chapter.project.checks]
         return {**shown, "rules": rules, "after": rewrapped(chapter.project.after, UNBROKEN)}
     checks = ast.parse(chapter.checks.read_text(encoding="utf-8")).body
     return {
@@ -279,7 +279,7 @@ def _film(check: Check | None, folder: Path) -> dict[str, Any]:
     """Return the run of a project's failed check as one scene. An error in a node has only a line to fix."""
     if not (check and check.outcome is CheckOutcome.FAILED and check.failure and check.failure.scenario):
         return {}
-    scenario = rehearsed(check.failure.scenario, "check", folder=folder)
+    scenario = validated(check.failure.scenario, "check", folder=folder)
     if why := check.failure.explanation:
         return {"film": msgspec.json.encode(film_of(scenario, why)).decode()}
     film = ScenarioFilm(scenario)

@@ -18,7 +18,7 @@ from kvlab.course.finale.card import Card, design_card, drawn, parts_of
 from kvlab.errors import KvlabError, UserError
 from kvlab.fuzz import report
 from kvlab.fuzz.judge import Kind
-from kvlab.fuzz.pipeline import hunt
+from kvlab.fuzz.pipeline import find_counterexample
 from kvlab.fuzz.search import hurried, search
 from kvlab.fuzz.statistics import FuzzTally
 from kvlab.web.own_code import own_code
@@ -55,7 +55,7 @@ class Finale(Workbench):
     def attack(self, seed: int) -> dict[str, Any]:
         """Return how many bad `days` it has survived so far, or a failure as `Workbench.fuzz` does."""
         replay = f"{self._command} --seeds {seed}..{seed}"
-        for run in hunt(search(self._config, [seed], sizes=())):
+        for run in find_counterexample(search(self._config, [seed], sizes=())):
             if run.failed or run.kind is Kind.OURS:
                 self._has_failed = True
                 if not run.failed:

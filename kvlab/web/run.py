@@ -12,7 +12,7 @@ from kvlab.script.parse import Scenario, ScriptError
 from kvlab.script.run import Report, run_scenario
 from kvlab.script.step import Step
 from kvlab.script.unused_faults import warning
-from kvlab.script.validate import rehearsed
+from kvlab.script.validate import validated
 from kvlab.web.cluster.scenario_playback import ScenarioFilm, mark
 from kvlab.world.sim import SimWorld
 from kvlab.world.world import World
@@ -35,7 +35,7 @@ def run(text: str, name: str) -> dict[str, Any]:
     """Run this text. Return a row for each command, and how it ended."""
     rows: list[dict[str, Any]] = []
     try:
-        scenario = rehearsed(text, name, trusted=False)  # it may come from a link
+        scenario = validated(text, name, trusted=False)  # it may come from a link
         film = ScenarioFilm(scenario)
         film.shop.default_client = "Ann"
 

@@ -20,12 +20,12 @@ from kvlab.explain.explanation import Explanation, NoSteps
 from kvlab.explain.pipeline import explain
 from kvlab.fuzz import report
 from kvlab.fuzz.judge import Judged, Kind
-from kvlab.fuzz.pipeline import hunt
+from kvlab.fuzz.pipeline import find_counterexample
 from kvlab.fuzz.search import hurried, search
 from kvlab.fuzz.statistics import FuzzTally
 from kvlab.script.parse import Scenario, ScriptError
 from kvlab.script.run import config_of
-from kvlab.script.validate import rehearsed
+from kvlab.script.validate import validated
 from kvlab.trace import events as e
 from kvlab.usercode.files import PieceError
 from kvlab.usercode.guard import Guard
@@ -93,7 +93,7 @@ class Workbench:
         If they leave a promise undecided, `inconclusive` says so.
         """
         runs, tally = 0, FuzzTally(stages.find(declared(self.file)))
-        for judged in hunt(search(hurried(declared(self.file)), [seed])):
+        for judged in find_counterexample(search(hurried(declared(self.file)), [seed])):
             if judged.kind is Kind.OURS:
                 return {"runs": runs, "headline": judged.headline}
             if judged.failed:
@@ -109,7 +109,7 @@ class Workbench:
         self._prints.clear()
         try:
             with Guard([self.file.absolute()]):
-                failure = self._failure_of_day(rehearsed(lines, f"day {number}"))
+                failure = self._failure_of_day(validated(lines, f"day {number}"))
         except ScriptError as error:
             first = error.problems[0]
             failure = {"headline": f"`{first.line}` can't run: {first.message}"}

@@ -23,7 +23,7 @@ import pytest
 FOLDER = Path(__file__).parent
 
 
-class Claim(msgspec.Struct, forbid_unknown_fields=True):
+class StagePromise(msgspec.Struct, forbid_unknown_fields=True):
     says: str
     right: list[str] = []
     wrong: list[str] = []
@@ -37,15 +37,15 @@ class Claim(msgspec.Struct, forbid_unknown_fields=True):
         return bool(self.right or self.wrong or self.run or self.test)
 
 
-def claims_in(file: str) -> dict[str, list[Claim]]:
-    return msgspec.toml.decode((FOLDER / file).read_bytes(), type=dict[str, list[Claim]])
+def claims_in(file: str) -> dict[str, list[StagePromise]]:
+    return msgspec.toml.decode((FOLDER / file).read_bytes(), type=dict[str, list[StagePromise]])
 
 
 def unwrapped(*texts: str) -> str:
     return " ".join(" ".join(texts).split())
 
 
-def each_run(*tables: dict[str, list[Claim]]) -> pytest.MarkDecorator:
+def each_run(*tables: dict[str, list[StagePromise]]) -> pytest.MarkDecorator:
     runs = [
         pytest.param(name, claim, id=f"{name}: {claim.says[:40]}")
         for table in tables
@@ -56,7 +56,7 @@ def each_run(*tables: dict[str, list[Claim]]) -> pytest.MarkDecorator:
     return pytest.mark.parametrize(("name", "claim"), runs)
 
 
-def assert_quoted(text: str, claims: list[Claim]) -> None:
+def assert_quoted(text: str, claims: list[StagePromise]) -> None:
     """The claims add up to the text. Their scenarios can fail, and their tests exist."""
     assert unwrapped(text) == unwrapped(*(claim.says for claim in claims)), "see tests/advice/__init__.py"
     for claim in claims:

@@ -5,7 +5,7 @@ from msgspec.structs import replace
 from kvlab.course.projects.attacks.model import attack
 from kvlab.course.projects.fuzz_checks import random_runs
 from kvlab.course.projects.harness import Complaint, Visit
-from kvlab.course.projects.project import MOVES, Trial
+from kvlab.course.projects.project import MOVES, CheckKind
 from kvlab.course.projects.run_checks import cluster_of
 from kvlab.course.projects.step_budget import METER
 
@@ -14,7 +14,7 @@ MORE_GAMES, MORE_SEEDS = 4, 2
 
 def mistake_in(project, piece, seed):
     """Return the complaint, or None. The opponent tries any pair of moves, and the fuzzer other seeds."""
-    (search,) = [rung for rung in project.checks if rung.trial is Trial.RANDOM]
+    (search,) = [spec for spec in project.checks if spec.trial is CheckKind.RANDOM]
     search = replace(search, seeds=MORE_SEEDS * search.seeds)
     faults = tuple(fault for fault in search.faults if fault in MOVES)
     casts = [

@@ -7,14 +7,26 @@ import pytest
 from kvlab.course.chapters import Break
 from kvlab.errors import UserError
 from kvlab.game.game import MOVES_MAX
-from kvlab.game.level import Allowed, BossWish, Cure, Defense, Dial, Extra, Level, May, Round, Wins, level_of
+from kvlab.game.level import (
+    Allowed,
+    Cure,
+    Defense,
+    Dial,
+    Extra,
+    Level,
+    May,
+    Requirement,
+    Round,
+    Wins,
+    level_of,
+)
 from kvlab.game.play import Play
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.game.compose import Focus, compose
 from tests.cases.fixtures import LEVEL, STARTER, WITH_LEVEL, kvlab, teachers
 from tests.cases.fixtures import mine as mine
 
-TABLES = (Level, May, Allowed, Cure, Break, Wins, Defense, Dial, BossWish, Round, Extra)
+TABLES = (Level, May, Allowed, Cure, Break, Wins, Defense, Dial, Requirement, Round, Extra)
 
 
 def test_files_that_name_no_format_have_the_first():

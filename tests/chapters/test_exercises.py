@@ -23,7 +23,7 @@ from kvlab.course.runner.grader_process import run
 from kvlab.errors import UserError
 from kvlab.script.commands import Predict
 from kvlab.script.parse import ScriptError
-from kvlab.script.validate import read_scenario, rehearsed
+from kvlab.script.validate import read_scenario, validated
 from kvlab.usercode.files import execute
 from kvlab.web.exercises import Exercises
 
@@ -53,14 +53,14 @@ def test_each_of_five_questions_has_one_right_choice(number: int) -> None:
 def test_answered_questions_can_be_seen_again_with_what_the_run_answered(number: int) -> None:
     file = CHAPTERS[number].file("predict.scenario")
     scenario, found = read_scenario(file), predictions(number)
-    again = rehearsed(with_answers(file.read_text(encoding="utf-8"), scenario, found))
+    again = validated(with_answers(file.read_text(encoding="utf-8"), scenario, found))
     said = [line.command.answer for line in again.lines if isinstance(line.command, Predict)]
     assert said == [answered.question.choices[answered.right[0]] for answered in found]
 
 
 def test_lines_with_a_time_begin_together() -> None:
     """One after the other, these would take until 1700 ms."""
-    asked = rehearsed(
+    asked = validated(
         'cluster stage=1\npredict "What is there?" = "{get k}: last | late"\n'
         "at 900ms put k last\nat 800ms put k late\n"
     )
@@ -128,7 +128,7 @@ def test_the_starter_names_the_game_and_begins_no_attack(number: int) -> None:
 def test_one_bad_read_is_proof_whatever_comes_next(number: int, lines: str) -> None:
     chapter = CHAPTERS[number]
     solution = chapter.file("break_solution.scenario").read_text(encoding="utf-8")
-    broken = try_to_break(chapter, rehearsed(f"{solution}\n{lines}\n"))
+    broken = try_to_break(chapter, validated(f"{solution}\n{lines}\n"))
     assert broken.became is Became.BROKEN, broken.sentence
     assert broken.proof
 
@@ -138,7 +138,7 @@ def test_a_request_with_a_smaller_quorum_is_refused_as_proof(number: int) -> Non
     chapter = CHAPTERS[number]
     starter = chapter.file("break.scenario").read_text(encoding="utf-8")
     with pytest.raises(UserError, match=r"write needs at least w=2\. .* read needs at least r=2\. "):
-        try_to_break(chapter, rehearsed(f"{starter}\nheal\nput k v w=1\nget k r=1\nget k r=3\n"))
+        try_to_break(chapter, validated(f"{starter}\nheal\nput k v w=1\nget k r=1\nget k r=3\n"))
 
 
 @pytest.mark.parametrize(
@@ -147,7 +147,7 @@ def test_a_request_with_a_smaller_quorum_is_refused_as_proof(number: int) -> Non
 def test_scenario_that_leaves_no_node_for_the_last_reads_is_told_what_to_add(
     number: int, line: str, back: str
 ) -> None:
-    scenario = rehearsed(f"cluster stage={number}\nput cart:42 milk\n{line}\n", "my.scenario")
+    scenario = validated(f"cluster stage={number}\nput cart:42 milk\n{line}\n", "my.scenario")
     with pytest.raises(ScriptError, match=rf"^my.scenario, line 3: .* Add `{back}` at the end"):
         try_to_break(CHAPTERS[number], scenario)
 
@@ -155,13 +155,13 @@ def test_scenario_that_leaves_no_node_for_the_last_reads_is_told_what_to_add(
 def test_a_write_on_the_other_side_of_a_cut_is_not_lost() -> None:
     chapter = replace(CHAPTERS[2], breaks=loader.Break("no-lost-writes", "choice=ap"))
     cut = "cluster stage=2 choice=ap seed=2\npartition n1 | n2 n3\nput k v via n3\nget k via n1\n"
-    tried = try_to_break(chapter, rehearsed(cut))
+    tried = try_to_break(chapter, validated(cut))
     assert tried.became is Became.HELD, tried.sentence
 
 
 def test_a_message_in_flight_at_the_end_does_not_break_convergence() -> None:
     late = "cluster stage=7 n=3 r=2 w=2 seed=7\nslow k#3 1s\nput k v via k#1\nexpect k at k#3 = missing\n"
-    tried = try_to_break(CHAPTERS[7], rehearsed(late))
+    tried = try_to_break(CHAPTERS[7], validated(late))
     assert tried.became is Became.HELD, tried.sentence
 
 

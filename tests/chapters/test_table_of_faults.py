@@ -7,11 +7,11 @@ import re
 import msgspec
 import pytest
 
-from kvlab.check.promises import claims_of
+from kvlab.check.promises import promises_of
 from kvlab.config_check import checked
 from kvlab.promises import Fault
 from kvlab.script.run import config_of
-from kvlab.script.validate import rehearsed
+from kvlab.script.validate import validated
 from kvlab.stages import STAGES
 from kvlab.web.publish.fault_tables import FIRST_STAGE, PLACE, WORDS, changes
 from tests.chapters.claims import FOLDER, assert_breaks, assert_passes
@@ -44,7 +44,7 @@ class Notes(msgspec.Struct, forbid_unknown_fields=True):
 
 
 NOTES = msgspec.toml.decode((FOLDER / "table_of_faults.toml").read_bytes(), type=Notes).note
-ROWS = [row for stage in STAGES for row in claims_of(stage) if row.beyond]
+ROWS = [row for stage in STAGES for row in promises_of(stage) if row.beyond]
 CASES = [
     pytest.param(row, note, id=f"{row.stage} {row.guarantee}: {note.says[:40]}")
     for row in ROWS
@@ -56,7 +56,7 @@ CASES = [
 def assert_goes_wrong(row, note, seed=None):
     script = f"cluster stage={row.stage} {note.settings}\n{note.run}{note.broken}"
     if row.under is not None:
-        has_needs = row.made(checked(config_of(rehearsed(script))))
+        has_needs = row.made(checked(config_of(validated(script))))
         assert has_needs != note.without_needs, row.needs
     if note.breaks_nothing:
         assert_passes(script, seed)
@@ -108,7 +108,7 @@ def test_a_lesson_shows_the_changes_and_folds_the_whole_table(stage):
 
 def survived(stage):
     """Return the faults of each guarantee, with the usual settings. None: it isn't promised."""
-    return {row.guarantee: row.under and set(row.under) for row in reversed(claims_of(stage))}
+    return {row.guarantee: row.under and set(row.under) for row in reversed(promises_of(stage))}
 
 
 def after(said, before):

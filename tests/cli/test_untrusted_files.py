@@ -15,7 +15,7 @@ from kvlab.course.pieces import loader
 from kvlab.lab.drivers.replay import ReplayDriver
 from kvlab.lab.typed_commands import do_line
 from kvlab.script.parse import ScriptError
-from kvlab.script.validate import read_scenario, rehearsed
+from kvlab.script.validate import read_scenario, validated
 from kvlab.trace.events import NodeStarting
 from kvlab.trace.recording import Recorder, Recording
 from kvlab.web import run as page
@@ -47,7 +47,7 @@ def test_kvlab_run_runs_the_code_that_a_scenario_names():
 
 def test_a_programs_own_text_may_name_code_and_hears_at_once_if_it_is_missing():
     with pytest.raises(ScriptError, match="line 1: theirs has no function last"):
-        rehearsed(SCENARIO.replace("first", "last"))
+        validated(SCENARIO.replace("first", "last"))
 
 
 def test_break_refuses_a_scenario_that_names_code():

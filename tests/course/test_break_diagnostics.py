@@ -11,7 +11,7 @@ from kvlab.course.breaking.diagnostics import OPERATIONS_MAX, look_inside
 from kvlab.course.chapters import Break
 from kvlab.course.pieces import loader
 from kvlab.script.parse import parse_line
-from kvlab.script.validate import rehearsed
+from kvlab.script.validate import validated
 from kvlab.trace.model import ITEMS_MAX
 
 
@@ -19,7 +19,7 @@ def tried(number, lines):
     """Add these lines to a chapter's starter, which writes milk or 100."""
     chapter = loader.chapter(number)
     starter = chapter.file("break.scenario").read_text(encoding="utf-8")
-    return try_to_break(chapter, rehearsed(f"{starter}{lines}\n"))
+    return try_to_break(chapter, validated(f"{starter}{lines}\n"))
 
 
 def about(number, lines, title):
@@ -125,7 +125,7 @@ def test_what_the_report_says_of_the_end_is_what_the_nodes_have(stage):
     lines = [f"cluster stage={stage} nodes=3"]
     for value in range(8):
         lines += [random.choice(faults), f"put k v{value} via n{random.randint(1, 3)}"]
-    scenario = rehearsed("\n".join(lines))
+    scenario = validated("\n".join(lines))
     with Attempt(Break("linearizable"), scenario) as attempt:
         attempt.run(scenario.lines)
         *_, end = look_inside(attempt.world.config, attempt.session.history, attempt.events, ())

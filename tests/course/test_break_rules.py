@@ -10,7 +10,7 @@ from kvlab.course.breaking.rules import is_kept
 from kvlab.course.chapters import Break, chapters
 from kvlab.errors import UserError
 from kvlab.script.run import config_of
-from kvlab.script.validate import rehearsed
+from kvlab.script.validate import validated
 from kvlab.web.run import play
 from kvlab.world.sim import SimWorld
 
@@ -27,7 +27,7 @@ CLUSTERS = {
 
 def tried(number, lines, chapter=None):
     text = "\n".join([CLUSTERS[number], *lines.split("; ")])
-    return try_to_break(chapter or CHAPTERS[number], rehearsed(text))
+    return try_to_break(chapter or CHAPTERS[number], validated(text))
 
 
 @pytest.mark.parametrize(
@@ -108,7 +108,7 @@ def test_a_hint_counts_as_a_copy():
 def test_the_same_value_under_another_key_is_no_copy():
     elsewhere = "put other milk; partition far#1 | others; wait 5s; put far milk via far#2; heal"
     happened = []
-    scenario = rehearsed("\n".join([CLUSTERS[9], "put k milk w=3", "del k", *elsewhere.split("; ")]))
+    scenario = validated("\n".join([CLUSTERS[9], "put k milk w=3", "del k", *elsewhere.split("; ")]))
     world = SimWorld(config_of(scenario))
     world.watch(happened.append)
     history = play(scenario, world).history

@@ -15,7 +15,7 @@ from kvlab.course.pieces import loader
 from kvlab.errors import Outcome
 from kvlab.lab.tabs.source import source_of
 from kvlab.script.run import Report, run_scenario
-from kvlab.script.validate import rehearsed
+from kvlab.script.validate import validated
 from kvlab.stages import find
 from kvlab.trace import events
 from kvlab.usercode.files import PieceFailed, execute
@@ -113,7 +113,7 @@ def test_node_that_hangs_names_the_line_and_goes_on(tmp_path: Path) -> None:
     path.write_text(STORE.replace(old, f"{old}        import time; time.sleep(1000)\n"))
     line = path.read_text().splitlines().index("        import time; time.sleep(1000)") + 1
     told: list[events.AnyEvent] = []
-    scenario = rehearsed("cluster stage=1\nput k v\nget k\nput k w\nexpect result = ok\n")
+    scenario = validated("cluster stage=1\nput k v\nget k\nput k w\nexpect result = ok\n")
 
     async def body(world: object) -> Report:
         return await run_scenario(scenario, world)  # type: ignore[arg-type]

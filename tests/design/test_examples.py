@@ -90,7 +90,7 @@ def test_right_example_survives_a_seed(name):
 )
 def test_fuzzer_breaks_what_the_lesson_says(name, faults):
     runs = search(hurried(declared(example(name))), range(1, 21), faults=faults)
-    assert next(run for run in runs if run.failed).claim == "linearizable"
+    assert next(run for run in runs if run.failed).violated == "linearizable"
 
 
 def test_a_design_runs_with_its_ending_in_capitals():

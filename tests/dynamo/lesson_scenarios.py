@@ -2,12 +2,12 @@
 
 from kvlab.design.examples import day_text
 from kvlab.script.run import config_of, run_scenario
-from kvlab.script.validate import rehearsed
+from kvlab.script.validate import validated
 from kvlab.world.sim import SimWorld
 
 
 def scenario_of(day, design):
-    return rehearsed(day_text(day, design.name), f"day {day}", folder=design.parent)
+    return validated(day_text(day, design.name), f"day {day}", folder=design.parent)
 
 
 def failure_of(day, design, seed=None):

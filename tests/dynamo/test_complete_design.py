@@ -11,7 +11,7 @@ from kvlab.design.examples import example
 from kvlab.design.loader import declared
 from kvlab.explain.explanation import ROWS
 from kvlab.fuzz.judge import Kind
-from kvlab.fuzz.pipeline import hunt
+from kvlab.fuzz.pipeline import find_counterexample
 from kvlab.fuzz.search import RUNS_WITH_MORE, hurried, search
 from kvlab.promises import LOST, SAME, SIBLINGS
 from kvlab.script.commands import Get, Put
@@ -59,7 +59,7 @@ def test_day_catches_the_mistake(name, tmp_path):
     "name", [name for name in MISTAKES if name.startswith(("clocks", "trees")) or not MISTAKES[name].day]
 )
 def test_search_finds_the_mistake_and_explains_it_on_one_screen(name, tmp_path):
-    *_, small = hunt(runs_of(MISTAKES[name].planted(tmp_path), range(1, 11)))
+    *_, small = find_counterexample(runs_of(MISTAKES[name].planted(tmp_path), range(1, 11)))
     assert small.kind is Kind.VIOLATED
     assert small.why is not None, small.no_steps
     assert any(moment.lines for moment in small.why.moments)

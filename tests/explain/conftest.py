@@ -1,7 +1,7 @@
 import pytest
 
 from kvlab.explain.pipeline import explain
-from kvlab.script.validate import rehearsed
+from kvlab.script.validate import validated
 
 
 @pytest.fixture
@@ -24,7 +24,7 @@ def scenario_of(design):
         text = "\n".join([f"cluster stage=mine.py nodes=3 timeout=200ms {cluster}", *lines.split("; ")])
         folder = design(methods, before).parent
         (folder / "a.scenario").write_text(text, encoding="utf-8")
-        return rehearsed(text, folder=folder)
+        return validated(text, folder=folder)
 
     return write
 

@@ -14,12 +14,12 @@ from msgspec.structs import replace
 import kvlab
 from kvlab.course.exercises import our_cases
 from kvlab.course.projects import budget_checks
-from kvlab.course.projects.project import Rung, find
+from kvlab.course.projects.project import CheckSpec, find
 from kvlab.course.verdict import CheckOutcome
 from kvlab.design.examples import AFTER_CHAPTER, STEPS
 from kvlab.explain.explanation import Explanation
 from kvlab.explain.pipeline import explain
-from kvlab.script.validate import rehearsed
+from kvlab.script.validate import validated
 from tests.explain.sentences import falsehoods
 from tests.pitfalls.designs import MISTAKES, planted
 from tests.projects.designs import SUBTLE, design
@@ -62,7 +62,7 @@ def _few_carts(monkeypatch, request):
 
 
 def explained(path):
-    scenario = rehearsed(path.read_text(encoding="utf-8"), folder=path.parent)
+    scenario = validated(path.read_text(encoding="utf-8"), folder=path.parent)
     return scenario, explain(scenario)
 
 
@@ -92,7 +92,7 @@ def test_every_sentence_is_true(path):
 def test_every_sentence_about_a_run_that_the_search_has_saved_is_true(name, tmp_path):
     planted(name, tmp_path)
     text = (TESTS / "explain" / "planted" / f"{name}.scenario").read_text(encoding="utf-8")
-    scenario = rehearsed(text, folder=tmp_path)
+    scenario = validated(text, folder=tmp_path)
     assert falsehoods(scenario, explain(scenario)) == []
 
 
@@ -100,7 +100,7 @@ def assert_true(project, piece, name, only):
     check = checked(project, piece, only)
     explanation = None
     if check.outcome is not CheckOutcome.ENDLESS:
-        scenario = rehearsed(check.failure.scenario, folder=piece.parent)
+        scenario = validated(check.failure.scenario, folder=piece.parent)
         explanation = explain(scenario, passed="a customer waited" in check.failure.got)
     if (name, only) in NO_EXPLANATION:
         assert not isinstance(explanation, Explanation)
@@ -127,7 +127,7 @@ def test_every_sentence_about_a_solution_with_one_mistake_is_true(mistake, tmp_p
 @pytest.mark.parametrize("mistake", INTERRUPTED, ids=lambda of: f"{of[1]}-{of[4].name}")
 def test_every_sentence_about_an_interrupted_solution_is_true(mistake, tmp_path):
     project, name, old, new, trial = mistake
-    alone = replace(project, checks=(Rung("alone", "", trial),))
+    alone = replace(project, checks=(CheckSpec("alone", "", trial),))
     assert_true(alone, changed(tmp_path, name, old, new), name, "alone")
 
 
@@ -170,7 +170,7 @@ RARE = {
 def test_sentences_that_those_designs_rarely_get_are_true(words, tmp_path):
     (tmp_path / "small.py").write_text(SMALL, encoding="utf-8")
     lines = ["cluster stage=small.py nodes=3 timeout=200ms", *RARE[words].split("; ")]
-    scenario = rehearsed("\n".join(lines), folder=tmp_path)
+    scenario = validated("\n".join(lines), folder=tmp_path)
     explanation = explain(scenario)
     assert any(words in text for text in [explanation.headline, *(one.text for one in explanation.moments)])
     assert falsehoods(scenario, explanation) == []

@@ -5,7 +5,7 @@ import pytest
 from kvlab.explain.analysis.findings import Findings
 from kvlab.explain.pipeline import explain, replay_of
 from kvlab.explain.rules.table import RULES
-from kvlab.script.validate import rehearsed
+from kvlab.script.validate import validated
 from tests.explain.cases import CASES, STARTER
 from tests.explain.pinning import assert_pinned
 from tests.explain.sentences import falsehoods
@@ -16,7 +16,7 @@ def small_run(case, folder):
     (folder / "mine.py").write_text(f"import kvlab\nclass Mine(kvlab.Node):{methods}", encoding="utf-8")
     named = " chance=named" if "lose keep of" in lines else ""
     text = "\n".join([f"cluster stage=mine.py nodes=3 timeout=200ms{named}", *lines.split("; ")])
-    return rehearsed(text, folder=folder)
+    return validated(text, folder=folder)
 
 
 def starter_of(case):

@@ -17,12 +17,12 @@ from kvlab.explain.rules.causes import going_back
 from kvlab.explain.rules.faults import restarts
 from kvlab.explain.text.headline import headline_of
 from kvlab.fuzz.judge import judge
-from kvlab.fuzz.pipeline import hunt
+from kvlab.fuzz.pipeline import find_counterexample
 from kvlab.fuzz.plan import Plan
-from kvlab.fuzz.readable_names import with_groceries
+from kvlab.fuzz.readable_names import with_readable_names
 from kvlab.fuzz.search import hurried, search
 from kvlab.script.commands import At, Get, Put, StartCluster
-from kvlab.script.validate import rehearsed
+from kvlab.script.validate import validated
 from kvlab.world.sim import SimWorld
 from tests.explain.small import COPIES, STALE, texts
 
@@ -81,7 +81,7 @@ def test_failure_without_a_step_to_tell_has_no_explanation(explained):
 
 
 def test_stage_has_no_explanation():
-    assert explain(rehearsed("cluster stage=1\nexpect get k = milk")) is None
+    assert explain(validated("cluster stage=1\nexpect get k = milk")) is None
 
 
 def test_restart_says_which_variable_is_forgotten(explained):
@@ -188,7 +188,7 @@ def test_failure_with_an_if_has_a_card_and_amounts(design):
 """
     cluster = StartCluster(str(design(COPIES + cas)), {"nodes": 3, "chance": "named"})
     puts = tuple(At(ms, Put(b"k1", b"v%d" % ms, only_if=())) for ms in (1, 99))
-    small = with_groceries(judge(Plan(cluster, puts, (), 1, ("linearizable",))), SimWorld)
+    small = with_readable_names(judge(Plan(cluster, puts, (), 1, ("linearizable",))), SimWorld)
     assert [(op.key, op.value) for op in small.history] == [(b"card:7", b"50"), (b"card:7", b"30")]
 
 
@@ -322,7 +322,7 @@ def test_small_page_drops_the_least_important_moments_and_narrows_the_table():
 @pytest.mark.long
 def test_failure_has_groceries_unless_the_design_behaves_differently_with_them(design):
     def values(methods):
-        *_, small = hunt(search(hurried(declared(design(methods))), [1]))
+        *_, small = find_counterexample(search(hurried(declared(design(methods))), [1]))
         return {(op.key, op.value) for op in small.witness if op.value}
 
     assert values(COPIES) == {(b"cart:42", b"milk")}
@@ -450,7 +450,7 @@ def test_design_with_cas_has_a_card_also_if_its_small_failure_has_no_if(design):
         str(design(COPIES.replace("self.store.get(key)", "None") + cas)), {"chance": "named"}
     )
     ops = At(1, Put(b"k1", b"v1")), At(99, Get(b"k1"))
-    small = with_groceries(judge(Plan(cluster, ops, (), 1, ("linearizable",))), SimWorld)
+    small = with_readable_names(judge(Plan(cluster, ops, (), 1, ("linearizable",))), SimWorld)
     assert (small.history[0].key, small.history[0].value) == (b"card:7", b"50")
 
 

@@ -5,7 +5,7 @@ import pytest
 from kvlab import messages
 from kvlab.facts.message_words import asks_for, with_type
 from kvlab.script.run import config_of, run_scenario
-from kvlab.script.validate import rehearsed
+from kvlab.script.validate import validated
 from kvlab.trace.events import Hinted, RaftMessage, Sent
 from kvlab.trace.model import Model
 from kvlab.world.raft_messages import RAFT_KINDS
@@ -14,7 +14,7 @@ from kvlab.world.sim import SimWorld
 
 def letters(text):
     """Return the words for each message of a scenario, at the moment when it's sent."""
-    scenario = rehearsed(text)
+    scenario = validated(text)
     world = SimWorld(config_of(scenario))
     model, said = Model(world.config), set()
 
@@ -70,7 +70,7 @@ def test_a_message_is_told_with_its_values(lines, expected):
 
 @pytest.mark.parametrize("kind", sorted(set(messages.kinds()) - {"Submit"}))  # that one needs its write
 def test_every_type_of_message_has_words(kind):
-    model = Model(SimWorld(config_of(rehearsed("cluster stage=5"))).config)
+    model = Model(SimWorld(config_of(validated("cluster stage=5"))).config)
     sent = Sent(0.0, "n1", "n1.0.1", "n2", kind, 1, raft=RaftMessage() if kind in RAFT_KINDS else None)
     assert asks_for(sent, model) != kind
 
@@ -104,7 +104,7 @@ def test_a_call_has_its_arguments_and_an_answer_its_result(tmp_path):
     ],
 )
 def test_a_hint_on_its_way_stays_as_it_is_when_its_sender_gets_a_newer_one(carried, words):
-    model = Model(SimWorld(config_of(rehearsed("cluster stage=8"))).config)
+    model = Model(SimWorld(config_of(validated("cluster stage=8"))).config)
     model.apply(Hinted(0.0, "n1", "n2", b"k", "kept", 1, values=(b"milk",)))
     model.apply(Hinted(2.0, "n1", "n2", b"k", "merged", 1, values=(b"bread",)))
     assert asks_for(Sent(1.0, "n1", "n1.0.1", "n2", "HandBack", 1, **carried), model) == words

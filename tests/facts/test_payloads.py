@@ -3,14 +3,14 @@
 import pytest
 from msgspec.structs import replace
 
-from kvlab.facts.payloads import STORING_MS, Cargo, Deliveries, cargo_of
+from kvlab.facts.payloads import STORING_MS, Deliveries, Payload, payload_of
 from kvlab.trace import events as e
 from kvlab.trace.model import IN_FLIGHT_MAX
 
 SENT = e.Sent(1.0, "n1", "n1.0.1", "n2", "Swapped", 1, key=b"k", values=(b"milk",), copies=1)
 ARRIVAL = e.Delivered(2.0, "n2", SENT.msg, "n1", "Swapped")
 STORED = e.Stored(2.0 + STORING_MS, "n2", b"k", b"milk", 1, 9, siblings=(b"bread",))
-MILK = Cargo(1, b"k", (b"milk",))
+MILK = Payload(1, b"k", (b"milk",))
 
 
 def after(*events, in_flight=(), calls=False):
@@ -21,7 +21,7 @@ def after(*events, in_flight=(), calls=False):
 
 
 def test_a_copy_has_no_values_of_another_key():
-    assert [cargo_of(SENT).values_of(key) for key in (b"k", b"other")] == [(b"milk",), ()]
+    assert [payload_of(SENT).values_of(key) for key in (b"k", b"other")] == [(b"milk",), ()]
 
 
 def test_a_message_keeps_its_cargo_if_it_comes_twice_or_left_before_we_looked():
@@ -42,5 +42,5 @@ def test_a_message_does_not_explain_what_is_stored_for_another_reason(other):
 
 def test_the_cargo_of_the_oldest_message_is_forgotten():
     others = [replace(SENT, msg=str(number)) for number in range(IN_FLIGHT_MAX)]
-    assert after(SENT, *others[1:], ARRIVAL).before(STORED).cargo == MILK
-    assert after(SENT, *others, ARRIVAL).before(STORED).cargo == Cargo()
+    assert after(SENT, *others[1:], ARRIVAL).before(STORED).payload == MILK
+    assert after(SENT, *others, ARRIVAL).before(STORED).payload == Payload()

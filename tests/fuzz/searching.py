@@ -5,7 +5,7 @@ from pathlib import Path
 from kvlab.design.loader import declared
 from kvlab.fuzz.search import hurried, search
 from kvlab.script.run import run_scenario
-from kvlab.script.validate import rehearsed
+from kvlab.script.validate import validated
 from kvlab.world.sim import SimWorld
 
 REAL = Path(__file__).parents[1] / "real_bugs"
@@ -33,7 +33,7 @@ def written(tmp_path, text):
 
 
 def history_of(text):
-    scenario = rehearsed(text)
+    scenario = validated(text)
     world = SimWorld(scenario.cluster.config())
 
     async def main():

@@ -14,7 +14,7 @@ from kvlab.design.loader import declared
 from kvlab.fuzz import adversary
 from kvlab.fuzz.attack.design_constants import timers_of
 from kvlab.fuzz.judge import Judged, Kind, judge
-from kvlab.fuzz.pipeline import hunt
+from kvlab.fuzz.pipeline import find_counterexample
 from kvlab.fuzz.plan import calm_plan
 from kvlab.fuzz.search import hurried, played, search, sized
 from kvlab.script.commands import Cut, Get, Hold, Kill, Partition, Put
@@ -100,7 +100,7 @@ class Forgetful(Abd):
         return await super().get(key)
 """
     bad = first_failure(written(tmp_path, ABD + forgetful))
-    assert bad.claim == "linearizable"
+    assert bad.violated == "linearizable"
 
 
 @pytest.mark.parametrize(
@@ -117,7 +117,7 @@ def test_the_timers_of_a_design_are_the_numbers_in_its_file(tmp_path, line, time
 @pytest.mark.long
 def test_a_node_restarts_right_after_it_has_answered_from_memory():
     bad = first_failure(REAL.parent / "fuzz" / "designs" / "wrong" / "11_caspaxos.py")
-    *_, small = hunt(run for run in [bad])
+    *_, small = find_counterexample(run for run in [bad])
     assert any(isinstance(at.command, Kill) for at in small.plan.fault_lines)
 
 
@@ -164,13 +164,13 @@ def test_a_hunt_ends_its_search_at_the_first_failure_and_makes_that_small():
         finally:
             closed.append(True)
 
-    *passed, last = hunt(runs())
+    *passed, last = find_counterexample(runs())
     assert {run.kind for run in passed} == {Kind.HOLDS}
-    assert (last.claim, last.repeats, closed, bool(last.events)) == ("linearizable", True, [True], True)
+    assert (last.violated, last.repeats, closed, bool(last.events)) == ("linearizable", True, [True], True)
     assert len(last.plan.operations) < 8
     assert history_of(last.plan.text()).failure.expected == "linearizable"
 
 
 def test_a_hunt_passes_on_a_bug_of_ours_as_it_is():
     ours = Judged(calm_plan(config_of(example("abd")), 1), Kind.OURS)
-    assert list(hunt(run for run in [ours, ours])) == [ours]
+    assert list(find_counterexample(run for run in [ours, ours])) == [ours]

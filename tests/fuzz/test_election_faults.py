@@ -99,5 +99,5 @@ def test_the_diagram_shows_the_votes_of_a_node_that_votes_twice(monkeypatch) -> 
 
 
 def test_short_runs_find_a_snapshot_without_the_answers_and_nothing_in_stage_10() -> None:
-    assert first_failure(leader.snapshot_lacks_the_answers, [1], leader.all_runs).claim == "linearizable"
+    assert first_failure(leader.snapshot_lacks_the_answers, [1], leader.all_runs).violated == "linearizable"
     assert {run.kind for run in leader.all_runs(HURRIED, [1])} == {Kind.HOLDS}

@@ -84,7 +84,7 @@ def test_the_search_finds_a_bug_from_each_chapter(path):
 @pytest.mark.parametrize("mistake", OUTBOX_MISTAKES)
 def test_the_search_goes_beyond_the_numbers_of_a_repair(tmp_path, mistake):
     bad = first_failure(written(tmp_path, OUTBOX.replace(*OUTBOX_MISTAKES[mistake])))
-    assert bad.claim == "convergence"
+    assert bad.violated == "convergence"
     written(tmp_path, OUTBOX)
     assert judge(bad.plan).kind is Kind.HOLDS
 
@@ -97,7 +97,7 @@ def test_a_store_that_drops_a_repeated_value_fails(tmp_path, seen):
             if not {seen}:
                 self.store[key] = self.disk[key + value] = value
     """
-    assert first_failure(solo(tmp_path, keep)).claim == "linearizable"
+    assert first_failure(solo(tmp_path, keep)).violated == "linearizable"
 
 
 @pytest.mark.parametrize("promise", ["read-your-writes", "no-lost-writes"])

@@ -50,7 +50,7 @@ def test_kvlabs_trees_are_exact_and_so_are_those_of_all_solutions_together() -> 
 )
 def test_a_wrong_tree_is_found(name: str, said: str, tmp_path: Path) -> None:
     judged = drilled(name, tmp_path)
-    assert (judged.kind, judged.claim) == (Kind.VIOLATED, "exact-trees")
+    assert (judged.kind, judged.violated) == (Kind.VIOLATED, "exact-trees")
     assert said in judged.sentence
 
 

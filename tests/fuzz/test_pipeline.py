@@ -5,7 +5,7 @@ from contextlib import contextmanager
 import pytest
 
 from kvlab.fuzz.judge import Judged, Kind, judge
-from kvlab.fuzz.pipeline import hunt
+from kvlab.fuzz.pipeline import find_counterexample
 from kvlab.fuzz.plan import calm_plan
 from tests.fuzz.harness import ALONE, plan_for
 
@@ -16,7 +16,7 @@ def calm(tmp_path):
 
 
 def hunted(*runs, **more):
-    return list(hunt((run for run in runs), **more))
+    return list(find_counterexample((run for run in runs), **more))
 
 
 def test_a_hunt_goes_on_after_an_undecided_run_and_yields_each_run_once(calm):
@@ -40,7 +40,7 @@ def test_the_search_has_ended_before_a_failure_is_made_small_in_its_context(calm
         yield
 
     search = runs()
-    [small] = hunt(search, apart=apart)
+    [small] = find_counterexample(search, apart=apart)
     assert happened == ["closed", "apart"]
     assert len(small.plan.operations) == 2 < len(bad.plan.operations)
 

@@ -22,7 +22,7 @@ from kvlab.fuzz.shrink import shrink
 from kvlab.promises import Fault
 from kvlab.script.commands import Delete, Hold, Put
 from kvlab.script.run import run_scenario
-from kvlab.script.validate import read_scenario, rehearsed
+from kvlab.script.validate import read_scenario, validated
 from kvlab.trace import events
 from kvlab.world.sim import SimWorld
 from tests.fuzz.searching import SOLO
@@ -74,7 +74,7 @@ async def _played(scenario, world):
 @pytest.mark.parametrize("name", ["09_abd", "11_caspaxos", "19_chain"])
 def test_the_search_finds_a_wrong_node(name) -> None:
     """For all that we have: python -m bench fuzz."""
-    assert first_failure(DESIGNS / "wrong" / f"{name}.py", range(1, 30)).claim == "linearizable"
+    assert first_failure(DESIGNS / "wrong" / f"{name}.py", range(1, 30)).violated == "linearizable"
 
 
 @pytest.mark.parametrize("name", ["raft_figure_8", "raft_vote_not_saved"])
@@ -155,7 +155,7 @@ def test_the_runs_have_every_fault_that_the_design_survives_and_no_other(solo) -
     plans = plans_of(solo(f"survives = {sorted(every)}"), range(3, 12))
     assert {fault for one in plans for fault in one.faults} == every
     for one in plans[:12]:
-        assert rehearsed(one.text())
+        assert validated(one.text())
 
 
 @pytest.mark.parametrize("fault", ["loss", "delay", "duplication", "pause", "restart"])

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from kvlab.fuzz import ddmin, shrink_guided
 from kvlab.fuzz.fault_episodes import Episode
 from kvlab.fuzz.judge import Kind, judge
-from kvlab.fuzz.pipeline import hunt
+from kvlab.fuzz.pipeline import find_counterexample
 from kvlab.fuzz.shrink import BLIND_SHARE, shrink
 from kvlab.fuzz.shrink_budget import GIVING_UP_WORK, Attempts, attempt
 from kvlab.promises import LINEAR, SAME, Fault
@@ -83,7 +83,7 @@ def test_a_timeline_may_take_half_an_hour(run):
 @pytest.mark.long
 def test_a_bug_that_needs_nine_keys_keeps_nine_and_the_read_that_fails(run):
     bad = run(FULL, writes(40), DOWN, ending=[*reads("k1"), *reads("k0"), *reads("k2")])
-    [small] = hunt(one for one in [bad])
+    [small] = find_counterexample(one for one in [bad])
     assert (len(small.plan.operations), small.plan.episodes, small.plan.checks) == (9, (), ())
     assert small.plan.ending == parsed(reads("k0"))
     assert "k0" in small.headline

@@ -64,8 +64,8 @@ def test_each_move_that_a_level_can_allow_has_its_words():
 @pytest.mark.parametrize("name", ANSWERS)
 def test_sentence_names_exactly_the_faults_that_are_moves(name):
     defense = level(name).defense
-    for wish in (*defense.wishes, *(extra for boss in defense.rounds for extra in boss.extras)):
-        with closing(Game(Choice.first(level(name)).level_for(wish))) as game:
+    for requirement in (*defense.wishes, *(extra for boss in defense.rounds for extra in boss.extras)):
+        with closing(Game(Choice.first(level(name)).level_for(requirement))) as game:
             sentence = fault_model_of(game.level, game.board().model.nodes)
         named = {
             kind for kind, one in KINDS.items() if any(noun in sentence for noun in one.counted_as or ())
@@ -75,8 +75,8 @@ def test_sentence_names_exactly_the_faults_that_are_moves(name):
 
 def test_green_mark_names_no_fault_that_the_search_could_not_make():
     may = May(lose=3, cut=Allowed(("n2", "n4"), 2), repair=False)
-    wish = replace(level("5").defense.wishes[0], inbox=(), may=may)
-    finding = finding_on(Choice.first(level("5")), wish)
+    requirement = replace(level("5").defense.wishes[0], inbox=(), may=may)
+    finding = finding_on(Choice.first(level("5")), requirement)
     assert finding.mark.state == "held"
     assert "at n3; one server cut off (n2 or n4) before a request; no late" in finding.fault_model
 

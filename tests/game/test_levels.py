@@ -8,7 +8,7 @@ from kvlab.game.fix_replay import with_cure
 from kvlab.game.game import Game
 from kvlab.game.play import solved
 from kvlab.game.saved.verify import judge_scenario
-from kvlab.script.validate import rehearsed
+from kvlab.script.validate import validated
 from tests.game.builtin_levels import OF_CHAPTERS, cure_of, exercise_of, level
 from tests.game.random_games import random_game
 from tests.helpers.seeds import each_seed
@@ -19,7 +19,7 @@ each_level = pytest.mark.parametrize("number", OF_CHAPTERS)
 
 def as_typed(name, game):
     """Return what `kvlab break` says of the saved game. It raises an error if a rule was broken."""
-    return judge_scenario(exercise_of(name), rehearsed(game.scenario(), trusted=False))
+    return judge_scenario(exercise_of(name), validated(game.scenario(), trusted=False))
 
 
 @pytest.mark.long

@@ -8,7 +8,7 @@ from kvlab.course.chapters import chapter
 from kvlab.game.play import solved
 from kvlab.game.saved.verify import judge_scenario
 from kvlab.lab.game.levels import SECOND_LEVEL, Levels
-from kvlab.script.validate import rehearsed
+from kvlab.script.validate import validated
 from kvlab.web.exercises import Exercises
 from tests.cases.fixtures import kvlab, put
 from tests.game.builtin_levels import after, exercise_of, level
@@ -95,7 +95,7 @@ def test_win_of_level_10_without_bens_read_is_no_win_in_the_game_but_still_count
         "deliver AskVote from n2 to n3",
     )
     assert game.position.verdict.became is Became.ASTRAY
-    assert judge_scenario(exercise_of("10"), rehearsed(game.scenario())).became is Became.BROKEN
+    assert judge_scenario(exercise_of("10"), validated(game.scenario())).became is Became.BROKEN
 
 
 def test_old_balance_is_no_win_before_ann_has_heard_ok():

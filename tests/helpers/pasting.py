@@ -18,7 +18,7 @@ from hypothesis import settings
 
 from kvlab.course import call_log, checking
 from kvlab.course.pieces import loader
-from kvlab.course.verdict import CheckOutcome, TrailKind
+from kvlab.course.verdict import CallLogKind, CheckOutcome
 from kvlab.course.verdict_text import HEADINGS, failure_lines, paste_line
 from kvlab.usercode.files import execute
 
@@ -46,9 +46,9 @@ def not_shown(chapter, piece: Path, check) -> str:
     if not failure.trail or check.outcome is CheckOutcome.ENDLESS:
         return ""  # there are no lines, or running them never ends
     call_log.setup.piece = None
-    if failure.kind is TrailKind.SCENARIO:
+    if failure.kind is CallLogKind.SCENARIO:
         return _scenario(piece, check)
-    return _calls(chapter, piece, check) if failure.kind is TrailKind.CALLS else ""
+    return _calls(chapter, piece, check) if failure.kind is CallLogKind.CALLS else ""
 
 
 def _calls(chapter, piece: Path, check) -> str:

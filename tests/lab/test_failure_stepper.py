@@ -47,7 +47,7 @@ def watch(tmp_path, monkeypatch):
         why = explain(parse(scenario))
 
         async def found(_):
-            return background_fuzz.HuntResult("failure", why.headline, scenario, why)
+            return background_fuzz.FuzzResult("failure", why.headline, scenario, why)
 
         async def run(pilot, app):
             await shows(pilot, app, "fuzzer: it fails")

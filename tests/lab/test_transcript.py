@@ -11,7 +11,7 @@ from kvlab.lab.drivers.transcript import Transcript
 from kvlab.script.parse import parse_line
 from kvlab.script.run import config_of, run_scenario
 from kvlab.script.step import Step, StepFailure
-from kvlab.script.validate import read_scenario, rehearsed
+from kvlab.script.validate import read_scenario, validated
 from kvlab.world.sim import SimWorld
 from tests.lab.sample_events import config
 
@@ -40,7 +40,7 @@ def test_commands_that_overlap_become_a_timeline() -> None:
     _, *lines = transcript.scenario().splitlines()
     timeline = ["at 0ms put k 1 via n1", "at 300ms kill n3"]
     assert lines == ["slow n1 500ms", "wait 100ms", *timeline, "wait 100ms", "get k"]
-    rehearsed(transcript.scenario())
+    validated(transcript.scenario())
 
 
 def test_a_failed_command_becomes_a_comment() -> None:
@@ -58,7 +58,7 @@ def test_a_failed_command_becomes_a_comment() -> None:
         "# kill n8   skipped: there is no node 'n8'",
     ]
     assert len(transcript) == 1
-    assert len(rehearsed(transcript.scenario()).lines) == 2
+    assert len(validated(transcript.scenario()).lines) == 2
 
 
 def test_a_wait_that_overlaps_becomes_a_comment() -> None:
@@ -67,7 +67,7 @@ def test_a_wait_that_overlaps_becomes_a_comment() -> None:
     transcript.add(done("wait 1s", 0, 1000))
     _, *lines = transcript.scenario().splitlines()
     assert lines == ["# wait 1s   other commands were running", "at 100ms put k 1"]
-    rehearsed(transcript.scenario())
+    validated(transcript.scenario())
 
 
 def test_save_replaces_an_existing_file_only_with_an_exclamation_mark(tmp_path: Path) -> None:

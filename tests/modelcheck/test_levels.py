@@ -79,8 +79,8 @@ def test_merging_hides_no_shorter_win(name):
 @in_the_sweep(ANSWERS, ["2"])
 def test_merging_hides_no_attack_on_a_defense(name):
     for choice in Choice.each(level(name)):
-        for wish in level(name).defense.wishes:
-            assert_agrees_with_a_search_that_merges_nothing(choice.level_for(wish))
+        for requirement in level(name).defense.wishes:
+            assert_agrees_with_a_search_that_merges_nothing(choice.level_for(requirement))
 
 
 def key_after(name, *lines):

@@ -4,7 +4,7 @@ import pytest
 
 from kvlab.course.exercises import mydb
 from kvlab.course.mydb.task import EARLIER, task
-from kvlab.course.projects.project import Trial
+from kvlab.course.projects.project import CheckKind
 from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.runner.project_grader import grade_project
 from kvlab.course.verdict import CheckOutcome
@@ -24,7 +24,7 @@ def checked(chapter, piece, name):
 def failures(chapter, piece, seed):
     """The fuzzer's check takes seconds, so only the sweep has it for all chapters."""
     fuzzes = FIRST or chapter == 3
-    names = [check.name for check in task(chapter).checks if fuzzes or check.trial is not Trial.RANDOM]
+    names = [check.name for check in task(chapter).checks if fuzzes or check.trial is not CheckKind.RANDOM]
     return [check for check in run_checks(task(chapter), piece, seed, only=names) if not check.passed]
 
 
@@ -58,7 +58,7 @@ def test_check_catches_the_mistake_in_a_run_that_fails_again(chapter, name, edit
 
 @each_chapter
 def test_each_scripted_check_has_a_planted_mistake(chapter):
-    names = {check.name for check in task(chapter).checks if check.trial is not Trial.RANDOM}
+    names = {check.name for check in task(chapter).checks if check.trial is not CheckKind.RANDOM}
     assert names - {name for number, name in WRONG if number == chapter} <= {EARLIER}
 
 

@@ -64,7 +64,7 @@ def hunted(path: Path, seconds: float) -> str:
         runs, took = runs + 1, time.process_time() - begun
         if run.failed or took > seconds:
             break
-    found = f"found: {run.claim} {run.sentence}" if run.failed else "not found"
+    found = f"found: {run.violated} {run.sentence}" if run.failed else "not found"
     return f"{took:5.1f} s, {runs:4} runs, seed {run.plan.seed:3}, {found}"
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from kvlab.course.projects.project import Project, Trial, find
+from kvlab.course.projects.project import CheckKind, Project, find
 from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.verdict import Check
 from tests.projects.designs import design
@@ -77,7 +77,7 @@ LEASE = """        if change == ("get",) and key in self.prepared and self.now()
 """
 
 INTERRUPTED = [
-    (BIG, "shards", "(count + 1,", "(self.now(),", Trial.HALF_WRITE),
-    (BIG, "shards", KEEP, CAUGHT, Trial.HALF_WRITE),
-    (CARD, "paxos", PROPOSE, PROPOSE + LEASE, Trial.CUT_OFF),
+    (BIG, "shards", "(count + 1,", "(self.now(),", CheckKind.HALF_WRITE),
+    (BIG, "shards", KEEP, CAUGHT, CheckKind.HALF_WRITE),
+    (CARD, "paxos", PROPOSE, PROPOSE + LEASE, CheckKind.CUT_OFF),
 ]

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 import kvlab
 from kvlab.course.projects import budget_checks, scripted_checks
 from kvlab.course.projects.metrics import figures
-from kvlab.course.projects.project import Project, Rung, Trial, find
+from kvlab.course.projects.project import CheckKind, CheckSpec, Project, find
 from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.verdict import CheckOutcome, Failure
 from kvlab.design.examples import EXAMPLES, example
@@ -100,9 +100,9 @@ def test_one_mistake_fails_its_check(
     ids=["clock as version", "failed for unknown", "lease by the clock"],
 )
 def test_interrupted_design_shows_its_mistake(
-    tmp_path: Path, project: Project, node: str, old: str, new: str, trial: Trial
+    tmp_path: Path, project: Project, node: str, old: str, new: str, trial: CheckKind
 ) -> None:
-    alone = replace(project, checks=(Rung("alone", "", trial),))
+    alone = replace(project, checks=(CheckSpec("alone", "", trial),))
     assert failure(alone, changed(tmp_path, node, old, new), "alone").expected == "linearizable"
 
 
@@ -193,10 +193,10 @@ def test_subtle_mistake_fails_a_scripted_check(monkeypatch: pytest.MonkeyPatch, 
     monkeypatch.undo()  # with all carts
     monkeypatch.chdir(design(node).parent)
     project, name = find(SUBTLE[node][0]), SUBTLE[node][1]
-    (rung,) = [check for check in project.checks if check.name == name]
+    (spec,) = [check for check in project.checks if check.name == name]
     found = failure(project, design(node), name)
     assert not found.why.startswith("a random run")
-    assert rung.trial is Trial.IDLE or fails_again(found.scenario)  # no line counts messages
+    assert spec.trial is CheckKind.IDLE or fails_again(found.scenario)  # no line counts messages
 
 
 def test_seed_decides_the_run() -> None:

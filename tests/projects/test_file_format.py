@@ -8,7 +8,16 @@ from pathlib import Path
 import pytest
 
 from kvlab.course.projects.attacks.settings import Cast
-from kvlab.course.projects.project import CASES, NUMBERS, Project, Rung, Trial, Written, find, projects
+from kvlab.course.projects.project import (
+    CASES,
+    NUMBERS,
+    CheckKind,
+    CheckSpec,
+    Project,
+    Written,
+    find,
+    projects,
+)
 from kvlab.course.projects.run_checks import TRIALS, run_checks
 from kvlab.errors import UserError
 from tests.projects.designs import design
@@ -16,10 +25,10 @@ from tests.projects.designs import design
 TEXT = find("too-big").path.read_text(encoding="utf-8")
 DEMANDS = {
     **NUMBERS,
-    Trial.DATA: ("data_percent", "notes_bytes"),
-    Trial.TIME: ("hop_ms", "best_ms", "worst_ms"),
-    Trial.BAD_NETWORK: ("loss_percent", "agree_s"),
-    Trial.CLOCKS: ("skew_s",),
+    CheckKind.DATA: ("data_percent", "notes_bytes"),
+    CheckKind.TIME: ("hop_ms", "best_ms", "worst_ms"),
+    CheckKind.BAD_NETWORK: ("loss_percent", "agree_s"),
+    CheckKind.CLOCKS: ("skew_s",),
 }
 
 
@@ -43,10 +52,10 @@ def test_letter_has_each_number_that_a_check_demands(project: Project) -> None:
 
 def test_each_trial_is_in_a_project_and_in_the_manual() -> None:
     checks = [check for name in (*projects(), *CASES) for check in find(name).checks]
-    assert {trial for check in checks for trial in (check.trial, *check.also)} == {*Trial}
-    assert {*TRIALS, Trial.RANDOM} == set(Trial)
+    assert {trial for check in checks for trial in (check.trial, *check.also)} == {*CheckKind}
+    assert {*TRIALS, CheckKind.RANDOM} == set(CheckKind)
     manual = (Path(__file__).parents[2] / "docs" / "own-project.md").read_text(encoding="utf-8")
-    names = [*Trial, *Written.__struct_fields__, *Rung.__struct_fields__, *Cast.__struct_fields__]
+    names = [*CheckKind, *Written.__struct_fields__, *CheckSpec.__struct_fields__, *Cast.__struct_fields__]
     assert [name for name in names if not re.search(rf"`(\[\[)?{name}(\]\])?`", manual)] == []
 
 

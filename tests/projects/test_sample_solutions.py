@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 import kvlab
-from kvlab.course.projects.project import Trial, find, projects
+from kvlab.course.projects.project import CheckKind, find, projects
 from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.verdict import CheckOutcome, PieceVerdict
 from kvlab.design.examples import EXAMPLES, example
@@ -70,7 +70,7 @@ def grade(project: str, piece: Path, seed: int) -> PieceVerdict:
 def test_right_node_gets_all_points(project: str, node: str, is_random: bool, seed: int) -> None:
     if is_random and node != RIGHT[project][0] and not FIRST:
         pytest.skip("each commit tries the random runs on one right node, and the sweep on all")
-    names = [check.name for check in find(project).checks if (check.trial is Trial.RANDOM) == is_random]
+    names = [check.name for check in find(project).checks if (check.trial is CheckKind.RANDOM) == is_random]
     checks = run_checks(find(project), design(node), seed, only=names, shrinks=False)
     assert [check.name for check in checks if check.passed] == names
 

@@ -5,7 +5,7 @@ import pytest
 from kvlab.check.history import Verdict
 from kvlab.promises import GUARANTEES
 from kvlab.script.run import config_of, run_scenario
-from kvlab.script.validate import rehearsed
+from kvlab.script.validate import validated
 from tests.helpers.worlds import run_in, why
 from tests.real_bugs import HERE, WRONG, right_twin
 
@@ -17,7 +17,7 @@ def played(wrong, design):
     proof = HERE / "proofs" / f"{wrong.stem}.scenario"
     text = proof.read_text(encoding="utf-8")
     before, after = text.split(f"stage=../{wrong.parent.name}/{wrong.name}")
-    scenario = rehearsed(f"{before}stage=../{design.parent.name}/{design.name}{after}", folder=proof.parent)
+    scenario = validated(f"{before}stage=../{design.parent.name}/{design.name}{after}", folder=proof.parent)
     return run_in("sim", config_of(scenario), lambda world: run_scenario(scenario, world))
 
 

@@ -18,7 +18,7 @@ from kvlab.course.exercises import our_projects
 from kvlab.design.loader import declared
 from kvlab.fuzz.search import hurried
 from kvlab.lab.defaults import default_config
-from kvlab.script.validate import rehearsed
+from kvlab.script.validate import validated
 from kvlab.web.cluster.design import DesignFigure
 from kvlab.web.workbench import PLAN
 
@@ -72,11 +72,11 @@ def test_lab_waits_as_long_and_saves_a_scenario_that_does_too(
         "kill n1\nput a 1 via n2\nsave s.scenario\n",
     )
     assert f"within {ms} ms" in CliRunner().invoke(main, [*words, *options], input=typed).output
-    assert rehearsed(Path("s.scenario").read_bytes()).cluster.config().timeout_ms == ms
+    assert validated(Path("s.scenario").read_bytes()).cluster.config().timeout_ms == ms
 
 
 def test_scenario_without_a_timeout_and_the_ten_stages_keep_theirs(mine: Path) -> None:
-    assert rehearsed("cluster stage=mine.py").cluster.config().timeout_ms == 500
+    assert validated("cluster stage=mine.py").cluster.config().timeout_ms == 500
     assert (config_of(5).timeout_ms, default_config(5).timeout_ms) == (500, 1500)
 
 

@@ -4,14 +4,14 @@ import pytest
 
 from kvlab.script.parse import ScriptError
 from kvlab.script.run import config_of, run_scenario
-from kvlab.script.validate import rehearsed
+from kvlab.script.validate import validated
 from kvlab.world.sim import SimWorld
 
 START = "cluster stage=3 nodes=3; inbox Keep; begin put cart:42 milk via n2"
 
 
 def run(lines):
-    scenario = rehearsed(lines.replace("; ", "\n"))
+    scenario = validated(lines.replace("; ", "\n"))
     world = SimWorld(config_of(scenario))
     world.run(world.start())
     report = world.run(run_scenario(scenario, world))

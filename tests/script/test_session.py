@@ -27,7 +27,7 @@ from kvlab.script.parse import ScriptError, parse_line
 from kvlab.script.run import Report, config_of, run_scenario
 from kvlab.script.session import ScriptSession
 from kvlab.script.step import Step
-from kvlab.script.validate import read_scenario, rehearsed
+from kvlab.script.validate import read_scenario, validated
 from kvlab.trace import events
 from kvlab.trace.events import AnyEvent
 from kvlab.trace.series import percentile
@@ -39,7 +39,7 @@ SCENARIOS = sorted((Path(__file__).parent / "scenarios").glob("*.scenario"))
 
 def run(text: str, said: list[str] | None = None, watched: list[AnyEvent] | None = None) -> Report:
     """Run a script in the simulator."""
-    scenario = rehearsed(text)
+    scenario = validated(text)
     world = SimWorld(config_of(scenario))
     if watched is not None:
         world.watch(watched.append)
@@ -234,7 +234,7 @@ def test_a_write_after_a_fill_replaces_its_value() -> None:
 @pytest.mark.parametrize("option", ["reads=50%", "keys=5", "zipf"])
 def test_a_fill_refuses_what_would_choose_other_keys(option: str) -> None:
     with pytest.raises(ScriptError, match="writes each key once"):
-        rehearsed(f"cluster stage=4\nload 10/s for 1s fill=cart: {option}\n")
+        validated(f"cluster stage=4\nload 10/s for 1s fill=cart: {option}\n")
 
 
 @pytest.mark.long
@@ -307,7 +307,7 @@ def test_check_finds_replicas_that_differ() -> None:
 
 
 def test_typed_command_that_makes_no_sense_leaves_no_event() -> None:
-    world = SimWorld(config_of(rehearsed("cluster stage=4")))
+    world = SimWorld(config_of(validated("cluster stage=4")))
     watched: list[AnyEvent] = []
 
     async def main() -> None:
@@ -323,7 +323,7 @@ def test_typed_command_that_makes_no_sense_leaves_no_event() -> None:
 
 
 def test_commands_at_the_same_time_each_name_their_own_nodes() -> None:
-    world = SimWorld(config_of(rehearsed("cluster stage=4")))
+    world = SimWorld(config_of(validated("cluster stage=4")))
 
     async def main() -> tuple[Step, Step]:
         async with world:
@@ -529,7 +529,7 @@ def test_the_reads_of_a_check_push_no_write_out_before_it_is_judged() -> None:
 
 def forgetful(main: Callable[[ScriptSession], Awaitable[list[Step]]], history_max: int = 10) -> list[Step]:
     """Run this in a session that remembers so many operations."""
-    world = SimWorld(config_of(rehearsed("cluster stage=2 nodes=3 choice=cp timeout=300ms")))
+    world = SimWorld(config_of(validated("cluster stage=2 nodes=3 choice=cp timeout=300ms")))
 
     async def do() -> list[Step]:
         async with world:

@@ -8,14 +8,14 @@ import pytest
 
 from kvlab.errors import UserError
 from kvlab.script.parse import ScriptError
-from kvlab.script.validate import read_scenario, rehearsed
+from kvlab.script.validate import read_scenario, validated
 
 SCENARIOS = sorted((Path(__file__).parent / "scenarios").glob("*.scenario"))
 
 
 def refused(text: str) -> ScriptError:
     with pytest.raises(ScriptError) as caught:
-        rehearsed(text, "x.scenario")
+        validated(text, "x.scenario")
     return caught.value
 
 
@@ -72,7 +72,7 @@ def test_impossible_cluster_is_refused(text: str, said: str) -> None:
 
 
 def test_node_exists_from_the_line_that_adds_it() -> None:
-    rehearsed("cluster stage=4 nodes=3\nadd n4\nkill n4\nget k via k#out\n")
+    validated("cluster stage=4 nodes=3\nadd n4\nkill n4\nget k via k#out\n")
     assert refused("cluster stage=4 nodes=3\nkill n4\nadd n4\n").problems[0].number == 2
 
 

@@ -17,7 +17,7 @@ from kvlab.core.clocks import highest
 from kvlab.errors import Outcome, RingChangeFailed
 from kvlab.messages import HandBack, NodeId, TookBack
 from kvlab.script.run import Report, config_of, run_scenario
-from kvlab.script.validate import read_scenario, rehearsed
+from kvlab.script.validate import read_scenario, validated
 from kvlab.stages.s08_sloppy import SloppyNode
 from kvlab.trace.events import AnyEvent, Hinted
 from kvlab.world.sim import SimWorld
@@ -460,7 +460,7 @@ def test_without_hints_the_quorum_is_strict() -> None:
 
 def test_refusal_does_not_hide_that_another_replica_may_have_numbered_the_write() -> None:
     """n1 refuses to number w48, and n4 numbers it too slowly. If n3 did it again, one write would be two."""
-    scenario = rehearsed("""
+    scenario = validated("""
 cluster stage=8 seed=1000926 timeout=200ms gossip=100ms fanout=1 suspect=400ms fail=800ms hint-ttl=2s \
     chance=named
 lose KeepHint of w48 from n4 to n3

@@ -4,7 +4,7 @@ import pytest
 
 from kvlab.design.examples import example
 from kvlab.explain.pipeline import explain
-from kvlab.script.validate import rehearsed
+from kvlab.script.validate import validated
 from kvlab.web.cluster.failure_playback import film_of
 
 STALE = """cluster stage=mine.py nodes=3 seed=1
@@ -27,7 +27,7 @@ def filmed(tmp_path):
     design = example("one_server").read_text(encoding="utf-8")
     reads_alone = design.replace('self.call("n1", self.read, key)', "self.read(key)")
     (tmp_path / "mine.py").write_text(reads_alone, encoding="utf-8")
-    scenario = rehearsed(STALE, folder=tmp_path)
+    scenario = validated(STALE, folder=tmp_path)
     why = explain(scenario)
     return why, film_of(scenario, why)["scenes"][-1]
 

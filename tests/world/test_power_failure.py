@@ -11,7 +11,7 @@ from kvlab.config import ClusterConfig
 from kvlab.core.log import Log
 from kvlab.errors import UserError
 from kvlab.messages import Ballot, Entry, Order, Place, Write
-from kvlab.script.validate import rehearsed
+from kvlab.script.validate import validated
 from kvlab.services import journal_rows
 from kvlab.trace import events
 from kvlab.world.sim import SimWorld
@@ -105,7 +105,7 @@ def test_a_restarted_node_syncs_what_its_last_start_has_left() -> None:
 )
 def test_settings_that_cannot_work_are_refused(line, reason) -> None:
     with pytest.raises(UserError, match=reason):
-        rehearsed(f"cluster stage=4 {line}")
+        validated(f"cluster stage=4 {line}")
 
 
 # -- stage 10 --------------------------------------------------------------------------------------

@@ -13,7 +13,7 @@ import msgspec
 
 from kvlab.course.chapters import ExerciseHint
 from kvlab.course.mydb import limits
-from kvlab.course.projects.project import MYDB, STRETCHES, Project, Promise, Rung, Trial
+from kvlab.course.projects.project import MYDB, STRETCHES, CheckKind, CheckSpec, Project, Promise
 from kvlab.design.examples import AFTER_CHAPTER, example
 from kvlab.script.demos import chapters_folder
 
@@ -30,10 +30,10 @@ _STEPS = (
 )
 
 
-class TaskCheck(Rung, frozen=True):
+class TaskCheck(CheckSpec, frozen=True):
     """One check. Unless it's the fuzzer's, checks/ has a function with its name."""
 
-    trial: Trial = Trial.SCENARIO
+    trial: CheckKind = CheckKind.SCENARIO
     tips: tuple[str, ...] = ()
     lines: tuple[str, ...] = ()
     """The constants and functions of our file that the last tip shows."""

@@ -10,7 +10,7 @@ from statistics import median
 
 from kvlab.copies import Key
 from kvlab.course.projects.harness import CALM, Shop, Visit
-from kvlab.course.projects.project import Rung
+from kvlab.course.projects.project import CheckSpec
 from kvlab.course.projects.scripted_checks import read_everywhere, restart_all, stocked
 from kvlab.script.commands import Delete, Put, Slow
 from kvlab.script.noderef import NodeName
@@ -28,7 +28,7 @@ REQUESTS_EACH = 7
 """How many requests each server gets when we count messages or take the time."""
 
 
-def data(visit: Visit, _: Rung) -> None:
+def data(visit: Visit, _: CheckSpec) -> None:
     most, random = visit.project.data_percent, visit.random
     assert most is not None
     carts = {b"cart:%d" % one: urlsafe_b64encode(random.randbytes(CART_BYTES)) for one in range(1, CARTS + 1)}
@@ -71,7 +71,7 @@ def on_disk(shop: Shop, node: NodeName) -> bytes:
     return b"".join(key + row for table in TABLES for key, row in disk.kept(table).items())
 
 
-def frees(visit: Visit, _: Rung) -> None:
+def frees(visit: Visit, _: CheckSpec) -> None:
     """Deleted keys leave the disks. A note about one or two of them, such as the last one, may stay."""
     keys, free_s = [b"cart:%d" % number for number in DELETED], visit.project.free_s
     with visit.shop() as shop:
@@ -89,7 +89,7 @@ def frees(visit: Visit, _: Rung) -> None:
                 raise shop.complaint("no deleted key in `self.store` or `self.disk`", got)
 
 
-def idle(visit: Visit, _: Rung) -> None:
+def idle(visit: Visit, _: CheckSpec) -> None:
     most = visit.project.idle_messages
     assert most is not None
     with visit.shop() as shop:
@@ -99,7 +99,7 @@ def idle(visit: Visit, _: Rung) -> None:
             raise shop.complaint(f"at most {most:,} messages a second, answers included", got)
 
 
-def messages(visit: Visit, _: Rung) -> None:
+def messages(visit: Visit, _: CheckSpec) -> None:
     most = visit.project.messages
     assert most is not None
     with visit.shop() as shop:
@@ -108,7 +108,7 @@ def messages(visit: Visit, _: Rung) -> None:
             raise shop.complaint(f"at most {most} on average, answers included", got)
 
 
-def time(visit: Visit, _: Rung) -> None:
+def time(visit: Visit, _: CheckSpec) -> None:
     best_ms, worst_ms = visit.project.best_ms, visit.project.worst_ms
     assert best_ms is not None
     assert worst_ms is not None

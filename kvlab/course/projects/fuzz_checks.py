@@ -8,11 +8,11 @@ from msgspec.structs import replace
 
 from kvlab import stages
 from kvlab.course.projects.harness import PRINTED_MAX, Complaint, Visit, crashed
-from kvlab.course.projects.project import Project, Rung
+from kvlab.course.projects.project import CheckSpec, Project
 from kvlab.course.projects.step_budget import METER
 from kvlab.course.verdict import CheckOutcome
 from kvlab.fuzz.judge import UNREPEATABLE, Judged, Kind
-from kvlab.fuzz.pipeline import hunt
+from kvlab.fuzz.pipeline import find_counterexample
 from kvlab.fuzz.search import search
 from kvlab.fuzz.shrink import WORK
 from kvlab.fuzz.statistics import FuzzTally
@@ -28,11 +28,11 @@ NOTICED = {
 }
 
 
-def random_runs(visit: Visit, rung: Rung, *, shrinks: bool) -> None:
-    promises = tuple(Promised(name, rung.faults) for name in (*visit.project.promises, DENIED))
+def random_runs(visit: Visit, spec: CheckSpec, *, shrinks: bool) -> None:
+    promises = tuple(Promised(name, spec.faults) for name in (*visit.project.promises, DENIED))
     config = replace(visit.config, stage=replace(stages.find(visit.config.stage), promises=promises))
-    first = 1000 * config.seed + 100 * visit.project.checks.index(rung)
-    runs = search(config, range(first, first + rung.seeds), sizes=(), graded=True)
+    first = 1000 * config.seed + 100 * visit.project.checks.index(spec)
+    runs = search(config, range(first, first + spec.seeds), sizes=(), graded=True)
     tally, bad = FuzzTally(stages.find(config.stage)), None
     with closing(runs):
         for run in runs:
@@ -43,7 +43,9 @@ def random_runs(visit: Visit, rung: Rung, *, shrinks: bool) -> None:
     if bad is not None:
         work = WORK / 2 if shrinks and METER.error is None else 0  # an endless loop's line says it all
         starter = visit.project.starter_text if visit.project.starter else ""
-        (small,) = hunt((run for run in [bad]), work=work, apart=visit.afterwards, starter=starter)
+        (small,) = find_counterexample(
+            (run for run in [bad]), work=work, apart=visit.afterwards, starter=starter
+        )
         raise _complaint(visit.project, small)
     for run in tally.never_decided.values():
         raise _complaint(visit.project, run)
@@ -55,20 +57,20 @@ def _complaint(project: Project, run: Judged) -> Complaint:
     if fault := next((event for event in run.events if isinstance(event, events.NodeFault)), None):
         complaint = crashed(fault, why, lines)
     elif run.kind is Kind.UNDECIDED:
-        complaint = Complaint(f"a run that shows {run.claim}", f"no run does: {run.sentence}", why, lines)
+        complaint = Complaint(f"a run that shows {run.violated}", f"no run does: {run.sentence}", why, lines)
     elif run.kind is not Kind.VIOLATED:
         complaint = Complaint("a server that keeps running", run.sentence, why, lines)
         complaint.outcome = CheckOutcome.OURS if run.kind is Kind.OURS else CheckOutcome.RAISED
-    elif run.claim in GUARANTEES:
-        noticed = NOTICED.get(run.claim, "a customer misses a write")
-        if run.claim == LINEAR and project.cas:
+    elif run.violated in GUARANTEES:
+        noticed = NOTICED.get(run.violated, "a customer misses a write")
+        if run.violated == LINEAR and project.cas:
             noticed = "a card can pay twice, or show an amount that can't be right"
         complaint = Complaint(
-            f"{run.claim}: {GUARANTEES[run.claim]}", f"{noticed}: {run.sentence}", why, lines
+            f"{run.violated}: {GUARANTEES[run.violated]}", f"{noticed}: {run.sentence}", why, lines
         )
     else:
         got = f"the shop doesn't work, long after the last fault: {run.sentence}"
-        complaint = Complaint(run.claim, got, why, lines)
+        complaint = Complaint(run.violated, got, why, lines)
     if not run.repeats:
         complaint.got += f". {UNREPEATABLE}"
     complaint.got += "".join(f"\n{operation}" for operation in run.witness)

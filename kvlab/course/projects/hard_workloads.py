@@ -5,7 +5,7 @@ from __future__ import annotations
 from itertools import cycle
 
 from kvlab.course.projects.harness import Shop, Visit
-from kvlab.course.projects.project import FAULTS, Rung, Trial
+from kvlab.course.projects.project import FAULTS, CheckKind, CheckSpec
 from kvlab.course.projects.scripted_checks import (
     KEYS,
     bring_back,
@@ -29,7 +29,7 @@ REPAIR_DELAY_MS = 30
 """How long a message of a repair is on its way, while a customer writes again."""
 
 
-def same_values(visit: Visit, _: Rung) -> None:
+def same_values(visit: Visit, _: CheckSpec) -> None:
     """A value comes again: under its key, under another key, and after a newer one."""
     with visit.shop() as shop:
         pairs = [(node, other) for node, other, *_rest in turns(visit.nodes)]
@@ -49,7 +49,7 @@ def same_values(visit: Visit, _: Rung) -> None:
             read_everywhere(shop, [*places], visit.nodes)
 
 
-def same_payments(visit: Visit, _: Rung) -> None:
+def same_payments(visit: Visit, _: CheckSpec) -> None:
     """Two customers pay the same amount from one card: one after the other, and at once."""
     for gap_ms in (2 * visit.project.answer_ms, 0):
         with visit.shop() as shop:
@@ -62,10 +62,10 @@ def same_payments(visit: Visit, _: Rung) -> None:
                 shop.do(Check(LINEAR))
 
 
-def long_outage(visit: Visit, rung: Rung) -> None:
+def long_outage(visit: Visit, spec: CheckSpec) -> None:
     """Servers miss hundreds of keys, or are away for long. Each key is written once, so no write heals it."""
-    fault = next((fault for fault in rung.faults if fault in FAULTS[Trial.RETURNS]), Fault.RESTART)
-    gone, rest = visit.nodes[: rung.away], visit.nodes[rung.away :]
+    fault = next((fault for fault in spec.faults if fault in FAULTS[CheckKind.RETURNS]), Fault.RESTART)
+    gone, rest = visit.nodes[: spec.away], visit.nodes[spec.away :]
     for count, outage_ms in ((MANY_KEYS, 500), (KEYS // 2, LONG_OUTAGE_MS)):
         with visit.shop() as shop:
             old = stocked(shop, KEYS // 2)
@@ -83,7 +83,7 @@ def long_outage(visit: Visit, rung: Rung) -> None:
             shop.agree()
 
 
-def one_restart(visit: Visit, _: Rung) -> None:
+def one_restart(visit: Visit, _: CheckSpec) -> None:
     """Only one server restarts, so the others still remember what they knew of it."""
     with visit.shop() as shop:
         [key] = shop.new_keys(1)
@@ -99,7 +99,7 @@ def one_restart(visit: Visit, _: Rung) -> None:
             read_everywhere(shop, [key], visit.nodes)
 
 
-def write_in_repair(visit: Visit, _: Rung) -> None:
+def write_in_repair(visit: Visit, _: CheckSpec) -> None:
     """A key changes again when its older value has just reached another server, whose answer isn't back."""
     with visit.shop() as shop:
         for node, key in zip(visit.nodes, shop.new_keys(len(visit.nodes)), strict=True):

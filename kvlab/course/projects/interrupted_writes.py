@@ -5,7 +5,7 @@ from __future__ import annotations
 from itertools import product
 
 from kvlab.course.projects.harness import Nodes, Shop, Visit
-from kvlab.course.projects.project import Rung
+from kvlab.course.projects.project import CheckSpec
 from kvlab.course.projects.scripted_checks import bring_back, serve
 from kvlab.promises import LINEAR, Fault
 from kvlab.script import commands
@@ -16,9 +16,9 @@ KEY, FIRST, SECOND, LAST = b"account:42", b"100", b"70", b"40"
 """The last value is less than the one before it, so it loses if two versions are equal."""
 
 
-def half_write(visit: Visit, _: Rung) -> None:
+def half_write(visit: Visit, _: CheckSpec) -> None:
     """One type of message reaches only the busiest server. The writer restarts, and may write again."""
-    (busiest, *others, writer), kinds = _rehearse(visit)
+    (busiest, *others, writer), kinds = _validate(visit)
     for kind, writes_again in product(kinds, (False, True)):
         with visit.shop() as shop:
             shop.do(Skew(busiest, 1000 * visit.project.skew_s))
@@ -35,9 +35,9 @@ def half_write(visit: Visit, _: Rung) -> None:
             _read_apart(shop, [busiest], writer)  # a repair that the read didn't wait for is lost
 
 
-def second_fault(visit: Visit, _: Rung) -> None:
+def second_fault(visit: Visit, _: CheckSpec) -> None:
     """One type of message reaches only the busiest server, and the repair of that goes wrong too."""
-    ranked, kinds = _rehearse(visit)
+    ranked, kinds = _validate(visit)
     for kind, mishap in product(kinds, (_failed_write_back, _overtaken_retry)):
         with visit.shop() as shop:
             shop.insist(Put(KEY, FIRST, ranked[0]))
@@ -66,12 +66,12 @@ def _overtaken_retry(shop: Shop, kind: str, ranked: Nodes) -> None:
     shop.do(Check(LINEAR))
 
 
-def old_value(visit: Visit, _: Rung) -> None:
+def old_value(visit: Visit, _: CheckSpec) -> None:
     """One replica misses a write. Then its old value is written again, and reaches only a second replica.
 
     These two have the same value now, under different versions. A third one has the value in between.
     """
-    _ranked, kinds = _rehearse(visit)
+    _ranked, kinds = _validate(visit)
     for kind in kinds:
         with visit.shop() as shop:
             shop.insist(Put(KEY, FIRST, visit.nodes[0]))
@@ -91,9 +91,9 @@ def old_value(visit: Visit, _: Rung) -> None:
             _read_apart(shop, [ahead], third)
 
 
-def late_copy(visit: Visit, _: Rung) -> None:
+def late_copy(visit: Visit, _: CheckSpec) -> None:
     """All messages of a change arrive once more, when the key has its earlier value again."""
-    (busiest, *_others, quietest), _kinds = _rehearse(visit)
+    (busiest, *_others, quietest), _kinds = _validate(visit)
     conditions = [None, (FIRST,)] if visit.project.cas else [None]
     answer_ms = visit.project.answer_ms
     for via, only_if in product((quietest, busiest), conditions):
@@ -108,9 +108,9 @@ def late_copy(visit: Visit, _: Rung) -> None:
             shop.do(Check(LINEAR))
 
 
-def cut_off(visit: Visit, _: Rung) -> None:
+def cut_off(visit: Visit, _: CheckSpec) -> None:
     """Ask a server that was just cut off, as soon as the others have taken a write."""
-    ranked, _kinds = _rehearse(visit)
+    ranked, _kinds = _validate(visit)
     for old, pays, paused in product(ranked[:2], sorted({False, visit.project.cas}), (False, True)):
         with visit.shop() as shop:
             few, rest = _cut_minority(shop, old, ranked)
@@ -124,9 +124,9 @@ def cut_off(visit: Visit, _: Rung) -> None:
                 serve(shop, shop.new_keys(len(visit.nodes)), visit.nodes)
 
 
-def takeover(visit: Visit, _: Rung) -> None:
+def takeover(visit: Visit, _: CheckSpec) -> None:
     """Two majorities share a server, which restarts between them: after a takeover, or during one."""
-    ranked, _kinds = _rehearse(visit)
+    ranked, _kinds = _validate(visit)
     with visit.shop() as shop:
         few, rest = _cut_minority(shop, ranked[0], ranked)
         shop.do(*(Put(key, FIRST, few[0], within=5) for key in shop.new_keys(10)))  # many, and none counts
@@ -150,7 +150,7 @@ def takeover(visit: Visit, _: Rung) -> None:
         _read_apart(shop, right, left[0])
 
 
-def _rehearse(visit: Visit) -> tuple[Nodes, list[str]]:
+def _validate(visit: Visit) -> tuple[Nodes, list[str]]:
     """Return the servers, the busiest first, and the types of message that they send during a write."""
     with visit.shop() as shop:
         shop.sent.clear()

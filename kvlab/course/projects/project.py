@@ -44,7 +44,7 @@ Promise = Literal[
 ]  # fmt: skip
 
 
-class Trial(StrEnum):
+class CheckKind(StrEnum):
     """What a check does."""
 
     ANSWERS = "answers"
@@ -81,26 +81,27 @@ class Trial(StrEnum):
 
 
 FAULTS = {
-    Trial.AWAY: (Fault.DEATH, Fault.PARTITION, Fault.PAUSE),
-    Trial.RETURNS: (Fault.RESTART, Fault.PARTITION, Fault.PAUSE),
-    Trial.RANDOM: tuple(fault for fault in Fault if fault is not Fault.CHANGE),
+    CheckKind.AWAY: (Fault.DEATH, Fault.PARTITION, Fault.PAUSE),
+    CheckKind.RETURNS: (Fault.RESTART, Fault.PARTITION, Fault.PAUSE),
+    CheckKind.RANDOM: tuple(fault for fault in Fault if fault is not Fault.CHANGE),
 }
 """The trials that take `faults`, and which."""
 
 NUMBERS = {
-    Trial.DATA: ("data_percent",),
-    Trial.IDLE: ("idle_messages",),
-    Trial.MESSAGES: ("messages",),
-    Trial.TIME: ("best_ms", "worst_ms"),
+    CheckKind.DATA: ("data_percent",),
+    CheckKind.IDLE: ("idle_messages",),
+    CheckKind.MESSAGES: ("messages",),
+    CheckKind.TIME: ("best_ms", "worst_ms"),
 }
 """The budgets that a trial needs. They have no default."""
 
-OPEN_ONLY = (Trial.ALONE, Trial.BAD_NETWORK, Trial.SURVIVORS, Trial.WRITE_IN_REPAIR)
+OPEN_ONLY = (CheckKind.ALONE, CheckKind.BAD_NETWORK, CheckKind.SURVIVORS, CheckKind.WRITE_IN_REPAIR)
 """No store with a majority can pass them."""
-SWITCHES = {Trial.PAYS: "cas", Trial.SAME_PAYMENTS: "cas"} | dict.fromkeys(OPEN_ONLY, "always_open")
-TAKE_AWAY = (Trial.AWAY, Trial.RETURNS, Trial.LAST_COPY)
+SWITCHES = {CheckKind.PAYS: "cas", CheckKind.SAME_PAYMENTS: "cas"} | dict.fromkeys(OPEN_ONLY, "always_open")
+TAKE_AWAY = (CheckKind.AWAY, CheckKind.RETURNS, CheckKind.LAST_COPY)
 LINEAR_ONLY = (
-    Trial.HALF_WRITE, Trial.CUT_OFF, Trial.TAKEOVER, Trial.SECOND_FAULT, Trial.LATE_COPY, Trial.OLD_VALUE,
+    CheckKind.HALF_WRITE, CheckKind.CUT_OFF, CheckKind.TAKEOVER, CheckKind.SECOND_FAULT,
+    CheckKind.LATE_COPY, CheckKind.OLD_VALUE,
 )  # fmt: skip
 
 MOVES = (Fault.DELAY, Fault.LOSS, Fault.DUPLICATION, Fault.RESTART)
@@ -144,12 +145,12 @@ _CAS = """
 """
 
 
-class Rung(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+class CheckSpec(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """One check of a project's ladder. It's worth one point."""
 
     name: str
     rule: Text
-    trial: Trial
+    trial: CheckKind
     main: bool = False
     """It's a part of the main promise. If it fails, a piece gets less than half of the points."""
     faults: tuple[Fault, ...] = ()
@@ -157,7 +158,7 @@ class Rung(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """How many servers a fault takes away at once."""
     seeds: Annotated[int, Meta(ge=1, le=100)] = 1
     """How many seeds the fuzzer tries, or how often a scenario gets other keys and values."""
-    also: tuple[Trial, ...] = ()
+    also: tuple[CheckKind, ...] = ()
     """More trials that the check must pass. They take no settings of their own."""
     scenario: str = ""
     vary: bool | None = None
@@ -171,7 +172,7 @@ class Written(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=T
     piece: str
     letter: Text
     promises: tuple[Promise, ...]
-    checks: Annotated[tuple[Rung, ...], Meta(min_length=1, max_length=100)]
+    checks: Annotated[tuple[CheckSpec, ...], Meta(min_length=1, max_length=100)]
     casts: Annotated[tuple[Cast, ...], Meta(max_length=100)] = ()
     needs_line: str = ""
     """What the shop needs, as a list of projects says it."""
@@ -212,7 +213,7 @@ class Written(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=T
         deleting = re.compile(r"^[ \t]*(at +\S+ +|then +|begin +)?del\s", re.MULTILINE)
         texts = [check.scenario for check in self.checks]
         texts += [text for cast in self.casts for text in (cast.setup, cast.scenario, cast.ending)]
-        frees = any(Trial.FREES in (check.trial, *check.also) for check in self.checks)
+        frees = any(CheckKind.FREES in (check.trial, *check.also) for check in self.checks)
         return BACK in self.promises or frees or any(map(deleting.search, texts))
 
     @property
@@ -229,7 +230,7 @@ class Written(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=T
     def replicas_min(self) -> int:
         return self.replicas or (self.nodes if SAME in self.promises else 1)
 
-    def varies(self, check: Rung) -> bool:
+    def varies(self, check: CheckSpec) -> bool:
         """Return whether this check has a scenario that also runs with other keys and values."""
         is_wanted = bool(self.starter) if check.vary is None else check.vary
         return is_wanted and bool(check.scenario)
@@ -287,7 +288,7 @@ def find(name_or_path: str | Path) -> Project:
 def _project(written: Written, path: Path, *, is_ours: bool) -> Project:
     _check_whole(written)
     for index, check in enumerate(written.checks):
-        _check_rung(written, index)
+        _validate_spec(written, index)
         if check.scenario and not is_ours:  # it needs the simulator, and most commands read all our cases
             _check_scenario(written, index)
     for index in range(len(written.casts)):
@@ -346,7 +347,7 @@ def _check_whole(written: Written) -> None:
     if written.has_siblings and LINEAR in written.promises:
         raise Mistake(("promises",), f"with {SIBLINGS}, a key has several values. That isn't {LINEAR}")
     if written.has_siblings and not any(map(_judges_siblings, written.checks)):
-        how = f"Add one with the trial {Trial.RANDOM}, or a scenario with `check {SIBLINGS}`"
+        how = f"Add one with the trial {CheckKind.RANDOM}, or a scenario with `check {SIBLINGS}`"
         raise Mistake(("promises",), f"no check would notice a lost sibling. {how}")
     if written.replicas_min > written.nodes:
         raise Mistake(("replicas",), f"expected at most {written.nodes}, because there are no more servers")
@@ -354,11 +355,11 @@ def _check_whole(written: Written) -> None:
         raise Mistake(("cas",), f"`cas` needs {LINEAR} among the promises")
 
 
-def _judges_siblings(check: Rung) -> bool:
-    return check.trial is Trial.RANDOM or bool(re.search(rf"check\s+{SIBLINGS}", check.scenario))
+def _judges_siblings(check: CheckSpec) -> bool:
+    return check.trial is CheckKind.RANDOM or bool(re.search(rf"check\s+{SIBLINGS}", check.scenario))
 
 
-def _check_rung(written: Written, index: int) -> None:
+def _validate_spec(written: Written, index: int) -> None:
     check = written.checks[index]
     allowed = FAULTS.get(check.trial, ())
     most_away = written.nodes - 1 if written.always_open else (written.nodes - 1) // 2
@@ -370,21 +371,23 @@ def _check_rung(written: Written, index: int) -> None:
         raise mistake("name", "expected small letters, digits and _, such as survives_a_cut")
     if check.name in [earlier.name for earlier in written.checks[:index]]:
         raise mistake("name", f"an earlier check is called {check.name} too")
-    if set(check.faults) - set(allowed) or (check.trial in (Trial.AWAY, Trial.RETURNS) and not check.faults):
+    if set(check.faults) - set(allowed) or (
+        check.trial in (CheckKind.AWAY, CheckKind.RETURNS) and not check.faults
+    ):
         takes = f"some of these faults: {', '.join(allowed)}" if allowed else "no faults"
         raise mistake("faults", f"the trial {check.trial} takes {takes}")
     if check.away != 1 and check.trial not in TAKE_AWAY:
         raise mistake("away", f"only the trials {listed(TAKE_AWAY)} take this")
     if check.away > most_away:
         raise mistake("away", f"at most {most_away} of the {written.nodes} servers can be away")
-    if check.vary is not None and check.trial is not Trial.SCENARIO:
-        raise mistake("vary", f"only the trial {Trial.SCENARIO} takes this")
-    if check.seeds != 1 and check.trial is not Trial.RANDOM and not written.varies(check):
-        raise mistake("seeds", f"only the trial {Trial.RANDOM} takes this, and a scenario with `vary`")
-    if bool(check.scenario) != (check.trial is Trial.SCENARIO):
-        raise mistake("scenario", f"the trial {Trial.SCENARIO} needs this, and no other takes it")
+    if check.vary is not None and check.trial is not CheckKind.SCENARIO:
+        raise mistake("vary", f"only the trial {CheckKind.SCENARIO} takes this")
+    if check.seeds != 1 and check.trial is not CheckKind.RANDOM and not written.varies(check):
+        raise mistake("seeds", f"only the trial {CheckKind.RANDOM} takes this, and a scenario with `vary`")
+    if bool(check.scenario) != (check.trial is CheckKind.SCENARIO):
+        raise mistake("scenario", f"the trial {CheckKind.SCENARIO} needs this, and no other takes it")
     for field, trial in [("trial", check.trial), *(("also", trial) for trial in check.also)]:
-        if field == "also" and trial in (*FAULTS, Trial.SCENARIO):
+        if field == "also" and trial in (*FAULTS, CheckKind.SCENARIO):
             raise mistake(field, f"{trial} has settings of its own, so it needs a check of its own")
         if trial in SWITCHES and not getattr(written, SWITCHES[trial]):
             raise mistake(field, f"{trial} needs `{SWITCHES[trial]} = true` at the top of the file")

@@ -24,9 +24,9 @@ from kvlab.course.projects import budget_checks, hard_workloads, interrupted_wri
 from kvlab.course.projects.attacks.model import attack
 from kvlab.course.projects.fuzz_checks import random_runs
 from kvlab.course.projects.harness import Complaint, Visit, crashed
-from kvlab.course.projects.project import Project, Rung, Trial
+from kvlab.course.projects.project import CheckKind, CheckSpec, Project
 from kvlab.course.projects.step_budget import METER, run_counted
-from kvlab.course.verdict import Check, CheckOutcome, Failure, TrailKind
+from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, Failure
 from kvlab.design.loader import WARNINGS, of_node
 from kvlab.errors import UserError
 from kvlab.explain.explanation import Explanation, NoSteps
@@ -39,44 +39,44 @@ from kvlab.stage import TAKE_A_CONTEXT, Stage
 from kvlab.text.textfile import read_text
 from kvlab.usercode.files import PieceError, described
 
-TRIALS: dict[Trial, Callable[[Visit, Rung], None]] = {
-    Trial.ANSWERS: scripted_checks.answers,
-    Trial.SHARES: scripted_checks.shares,
-    Trial.PAYS: scripted_checks.pays,
-    Trial.RESTART: scripted_checks.restart,
-    Trial.AWAY: scripted_checks.away,
-    Trial.RETURNS: scripted_checks.returns,
-    Trial.ALONE: scripted_checks.alone,
-    Trial.CUT_AND_RESTART: scripted_checks.cut_and_restart,
-    Trial.CUT_AND_DEATH: scripted_checks.cut_and_death,
-    Trial.BAD_NETWORK: scripted_checks.bad_network,
-    Trial.CLOCKS: scripted_checks.clocks,
-    Trial.SURVIVORS: scripted_checks.survivors,
-    Trial.LAST_COPY: scripted_checks.last_copy,
-    Trial.SCENARIO: scripted_checks.scenario,
-    Trial.HALF_WRITE: interrupted_writes.half_write,
-    Trial.CUT_OFF: interrupted_writes.cut_off,
-    Trial.TAKEOVER: interrupted_writes.takeover,
-    Trial.SECOND_FAULT: interrupted_writes.second_fault,
-    Trial.LATE_COPY: interrupted_writes.late_copy,
-    Trial.OLD_VALUE: interrupted_writes.old_value,
-    Trial.SAME_VALUES: hard_workloads.same_values,
-    Trial.SAME_PAYMENTS: hard_workloads.same_payments,
-    Trial.LONG_OUTAGE: hard_workloads.long_outage,
-    Trial.ONE_RESTART: hard_workloads.one_restart,
-    Trial.WRITE_IN_REPAIR: hard_workloads.write_in_repair,
-    Trial.DATA: budget_checks.data,
-    Trial.FREES: budget_checks.frees,
-    Trial.IDLE: budget_checks.idle,
-    Trial.MESSAGES: budget_checks.messages,
-    Trial.TIME: budget_checks.time,
+TRIALS: dict[CheckKind, Callable[[Visit, CheckSpec], None]] = {
+    CheckKind.ANSWERS: scripted_checks.answers,
+    CheckKind.SHARES: scripted_checks.shares,
+    CheckKind.PAYS: scripted_checks.pays,
+    CheckKind.RESTART: scripted_checks.restart,
+    CheckKind.AWAY: scripted_checks.away,
+    CheckKind.RETURNS: scripted_checks.returns,
+    CheckKind.ALONE: scripted_checks.alone,
+    CheckKind.CUT_AND_RESTART: scripted_checks.cut_and_restart,
+    CheckKind.CUT_AND_DEATH: scripted_checks.cut_and_death,
+    CheckKind.BAD_NETWORK: scripted_checks.bad_network,
+    CheckKind.CLOCKS: scripted_checks.clocks,
+    CheckKind.SURVIVORS: scripted_checks.survivors,
+    CheckKind.LAST_COPY: scripted_checks.last_copy,
+    CheckKind.SCENARIO: scripted_checks.scenario,
+    CheckKind.HALF_WRITE: interrupted_writes.half_write,
+    CheckKind.CUT_OFF: interrupted_writes.cut_off,
+    CheckKind.TAKEOVER: interrupted_writes.takeover,
+    CheckKind.SECOND_FAULT: interrupted_writes.second_fault,
+    CheckKind.LATE_COPY: interrupted_writes.late_copy,
+    CheckKind.OLD_VALUE: interrupted_writes.old_value,
+    CheckKind.SAME_VALUES: hard_workloads.same_values,
+    CheckKind.SAME_PAYMENTS: hard_workloads.same_payments,
+    CheckKind.LONG_OUTAGE: hard_workloads.long_outage,
+    CheckKind.ONE_RESTART: hard_workloads.one_restart,
+    CheckKind.WRITE_IN_REPAIR: hard_workloads.write_in_repair,
+    CheckKind.DATA: budget_checks.data,
+    CheckKind.FREES: budget_checks.frees,
+    CheckKind.IDLE: budget_checks.idle,
+    CheckKind.MESSAGES: budget_checks.messages,
+    CheckKind.TIME: budget_checks.time,
 }
 """What each trial does. Only `RANDOM` is missing: it plays many runs, and not one."""
 
 FIXED_SEED = 1
 """The chance of the network and the fuzzer, in mydb and with casts. So no luck decides about a grade."""
 
-TRAIL_MAX = 14
+CALL_LOG_MAX = 14
 """The most lines of a run that a failure shows. Its scenario has all."""
 
 
@@ -92,8 +92,8 @@ def run_checks(
         if name not in project.check_names:
             raise UserError(f"{project.name} has no check {name}. It has {', '.join(project.check_names)}")
     config = cluster_of(project, piece, seed)
-    rungs = [rung for rung in project.checks if only is None or rung.name in only]
-    return (_run(Visit(project, config, seed), rung, piece, shrinks) for rung in rungs)
+    specs = [spec for spec in project.checks if only is None or spec.name in only]
+    return (_run(Visit(project, config, seed), spec, piece, shrinks) for spec in specs)
 
 
 def cluster_of(project: Project, piece: Path, seed: int) -> ClusterConfig:
@@ -130,46 +130,46 @@ def _cluster_of_a_task(task: Task, stage: Stage) -> ClusterConfig:
     return checked(StartCluster(replace(stage, features=features, host="project"), given).config(FIXED_SEED))
 
 
-def _run(visit: Visit, rung: Rung, piece: Path, shrinks: bool) -> Check:
+def _run(visit: Visit, spec: CheckSpec, piece: Path, shrinks: bool) -> Check:
     if not isinstance(task := visit.project, Task):
-        return _checked(visit, rung, piece, shrinks, partial(_run_trials, visit, rung, shrinks))
+        return _checked(visit, spec, piece, shrinks, partial(_run_trials, visit, spec, shrinks))
     harness = Harness(task, visit)
-    check = _checked(visit, rung, piece, shrinks, partial(run_check, harness, rung, shrinks=shrinks))
+    check = _checked(visit, spec, piece, shrinks, partial(run_check, harness, spec, shrinks=shrinks))
     if check.passed and check.name == task.bad_day:
         lines = _cluster_line(visit.config, piece), *_joined(harness.first_run)
         check = replace(check, scenario="".join(f"{line}\n" for line in lines))
     return replace(check, measurement=harness.measurement)
 
 
-def _run_trials(visit: Visit, rung: Rung, shrinks: bool) -> None:
-    for trial in (rung.trial, *rung.also):
-        if trial is not Trial.RANDOM:
-            TRIALS[trial](visit, rung)
+def _run_trials(visit: Visit, spec: CheckSpec, shrinks: bool) -> None:
+    for trial in (spec.trial, *spec.also):
+        if trial is not CheckKind.RANDOM:
+            TRIALS[trial](visit, spec)
             visit.require_service()
-    attack(visit, rung)
-    if rung.trial is Trial.RANDOM:  # last, because a script's failure is the same with each seed
-        random_runs(visit, rung, shrinks=shrinks)
+    attack(visit, spec)
+    if spec.trial is CheckKind.RANDOM:  # last, because a script's failure is the same with each seed
+        random_runs(visit, spec, shrinks=shrinks)
 
 
 def _cluster_line(config: ClusterConfig, piece: Path) -> StartCluster:
     return StartCluster(piece.name, StartCluster.of(config).given)
 
 
-def _checked(visit: Visit, rung: Rung, piece: Path, shrinks: bool, run: Callable[[], None]) -> Check:
+def _checked(visit: Visit, spec: CheckSpec, piece: Path, shrinks: bool, run: Callable[[], None]) -> Check:
     began = time.perf_counter()
     METER.begin(str(piece.absolute()), visit.project.steps)
-    complaint = _complaint(rung, run)
+    complaint = _complaint(spec, run)
     if METER.error is not None:
         before = complaint or Complaint("", "", "", ())
         complaint = crashed(METER.error, before.why, before.lines)
         complaint.outcome, complaint.printed = CheckOutcome.ENDLESS, before.printed
     if complaint is None:
-        return Check(rung.name, rung.rule, CheckOutcome.PASSED, time.perf_counter() - began)
+        return Check(spec.name, spec.rule, CheckOutcome.PASSED, time.perf_counter() - began)
     failure = _failure(visit, complaint, piece, shrinks)
-    return Check(rung.name, rung.rule, complaint.outcome, time.perf_counter() - began, failure)
+    return Check(spec.name, spec.rule, complaint.outcome, time.perf_counter() - began, failure)
 
 
-def _complaint(rung: Rung, run: Callable[[], None]) -> Complaint | None:
+def _complaint(spec: CheckSpec, run: Callable[[], None]) -> Complaint | None:
     try:
         run()
     except Complaint as complaint:
@@ -177,7 +177,7 @@ def _complaint(rung: Rung, run: Callable[[], None]) -> Complaint | None:
     except MemoryError:
         raise
     except Exception as error:
-        ours = Complaint("", described(error), f"the check {rung.name} has a bug", ())
+        ours = Complaint("", described(error), f"the check {spec.name} has a bug", ())
         ours.outcome = CheckOutcome.OURS
         return ours
     return None
@@ -192,12 +192,12 @@ def _failure(visit: Visit, complaint: Complaint, piece: Path, explains: bool) ->
     why = complaint.why
     if not commands and not complaint.line:  # such as a measured number: there's no run to watch
         lines, scenario = [], []
-    elif len(lines) > TRAIL_MAX and complaint.is_random and not explains:
+    elif len(lines) > CALL_LOG_MAX and complaint.is_random and not explains:
         # The mistake can be anywhere in a random run that wasn't shortened, so its end says nothing.
         why += f". It has {len(lines)} lines. If you run only this check, kvlab shortens and explains it"
         lines = []
-    elif len(lines) > TRAIL_MAX:
-        lines = [lines[0], f"# {len(lines) - TRAIL_MAX + 1} more lines", *lines[2 - TRAIL_MAX :]]
+    elif len(lines) > CALL_LOG_MAX:
+        lines = [lines[0], f"# {len(lines) - CALL_LOG_MAX + 1} more lines", *lines[2 - CALL_LOG_MAX :]]
     code = read_text(piece).split("\n")[complaint.line - 1 : complaint.line] if complaint.line else []
     explanation = _explained(visit, complaint, commands) if explains else None
     return Failure(
@@ -211,7 +211,7 @@ def _failure(visit: Visit, complaint: Complaint, piece: Path, explains: bool) ->
         code="".join(code).strip(),
         printed=complaint.printed,
         scenario="".join(f"{line}\n" for line in scenario),
-        kind=TrailKind.SCENARIO,
+        kind=CallLogKind.SCENARIO,
         explanation=explanation,
         needs_why=isinstance(visit.project, Task),
     )

@@ -7,7 +7,7 @@ from itertools import combinations, cycle, product
 
 from kvlab.copies import Key
 from kvlab.course.projects.harness import CALM, Nodes, Shop, Visit
-from kvlab.course.projects.project import Rung
+from kvlab.course.projects.project import CheckSpec
 from kvlab.course.projects.scenario_variants import varied
 from kvlab.course.projects.teacher_scenario import parsed
 from kvlab.promises import LINEAR, Fault
@@ -28,7 +28,7 @@ OUTAGE_MS = 5000
 """How long an outage lasts at least. By then, a design has noticed it, and a few retries are used up."""
 
 
-def answers(visit: Visit, _: Rung) -> None:
+def answers(visit: Visit, _: CheckSpec) -> None:
     with visit.shop() as shop:
         for key, node in zip(shop.new_keys(KEYS), cycle(visit.nodes)):
             shop.read(key, node)
@@ -37,7 +37,7 @@ def answers(visit: Visit, _: Rung) -> None:
                 shop.read(key, node)
 
 
-def shares(visit: Visit, _: Rung) -> None:
+def shares(visit: Visit, _: CheckSpec) -> None:
     with visit.shop() as shop:
         keys = shop.new_keys(2)
         for node in [*visit.nodes, *reversed(visit.nodes)]:
@@ -47,7 +47,7 @@ def shares(visit: Visit, _: Rung) -> None:
             read_everywhere(shop, keys, visit.nodes)
 
 
-def pays(visit: Visit, _: Rung) -> None:
+def pays(visit: Visit, _: CheckSpec) -> None:
     with visit.shop() as shop:
         for (node, other, *_rest), key in zip(turns(visit.nodes), shop.new_keys(KEYS), strict=False):
             shop.pay_again(key, node, (b"50.00",))
@@ -58,7 +58,7 @@ def pays(visit: Visit, _: Rung) -> None:
                 shop.read(key, node)
 
 
-def restart(visit: Visit, _: Rung) -> None:
+def restart(visit: Visit, _: CheckSpec) -> None:
     with visit.shop() as shop:
         places = list(zip(shop.new_keys(KEYS), cycle(visit.nodes)))
         for key, node in places * 2:
@@ -70,9 +70,9 @@ def restart(visit: Visit, _: Rung) -> None:
             shop.read(key, node)
 
 
-def away(visit: Visit, rung: Rung) -> None:
-    for fault in rung.faults:
-        for gone, rest in _splits(visit.nodes, rung.away, every=fault is Fault.DEATH):
+def away(visit: Visit, spec: CheckSpec) -> None:
+    for fault in spec.faults:
+        for gone, rest in _splits(visit.nodes, spec.away, every=fault is Fault.DEATH):
             with visit.shop() as shop:
                 keys = stocked(shop)
                 take_away(shop, fault, gone)
@@ -85,7 +85,7 @@ def away(visit: Visit, rung: Rung) -> None:
                     _nothing_crosses(shop, gone[0], rest[0])
 
 
-def alone(visit: Visit, _: Rung) -> None:
+def alone(visit: Visit, _: CheckSpec) -> None:
     with visit.shop() as shop:
         keys = stocked(shop)
         isolate(shop)
@@ -95,9 +95,9 @@ def alone(visit: Visit, _: Rung) -> None:
         _nothing_crosses(shop, *visit.nodes[:2])
 
 
-def returns(visit: Visit, rung: Rung) -> None:
-    for fault in rung.faults:
-        for gone, rest in _splits(visit.nodes, rung.away):
+def returns(visit: Visit, spec: CheckSpec) -> None:
+    for fault in spec.faults:
+        for gone, rest in _splits(visit.nodes, spec.away):
             with visit.shop() as shop:
                 keys = stocked(shop)
                 take_away(shop, fault, gone)
@@ -110,7 +110,7 @@ def returns(visit: Visit, rung: Rung) -> None:
                     shop.read(key, node)
 
 
-def cut_and_restart(visit: Visit, _: Rung) -> None:
+def cut_and_restart(visit: Visit, _: CheckSpec) -> None:
     with visit.shop() as shop:
         keys, few = stocked(shop), (len(visit.nodes) - 1) // 2
         take_away(shop, Fault.PARTITION, visit.nodes[:few])
@@ -127,7 +127,7 @@ def cut_and_restart(visit: Visit, _: Rung) -> None:
         shop.agree()
 
 
-def survivors(visit: Visit, _: Rung) -> None:
+def survivors(visit: Visit, _: CheckSpec) -> None:
     for count in range(1, len(visit.nodes) - 1):
         for gone, rest in _splits(visit.nodes, count, every=True):
             with visit.shop() as shop:
@@ -136,7 +136,7 @@ def survivors(visit: Visit, _: Rung) -> None:
                 shop.agree()
 
 
-def cut_and_death(visit: Visit, _: Rung) -> None:
+def cut_and_death(visit: Visit, _: CheckSpec) -> None:
     """A write reaches some servers, and then its own server dies. Those that have it must pass it on."""
     for nodes in turns(visit.nodes):
         with visit.shop() as shop:
@@ -155,7 +155,7 @@ def cut_and_death(visit: Visit, _: Rung) -> None:
             read_everywhere(shop, keys[:2], others)
 
 
-def bad_network(visit: Visit, _: Rung) -> None:
+def bad_network(visit: Visit, _: CheckSpec) -> None:
     with visit.shop() as shop:
         keys, percent = stocked(shop), visit.project.loss_percent
         for node in visit.nodes:
@@ -171,7 +171,7 @@ def bad_network(visit: Visit, _: Rung) -> None:
         read_everywhere(shop, keys, visit.nodes)
 
 
-def clocks(visit: Visit, _: Rung) -> None:
+def clocks(visit: Visit, _: CheckSpec) -> None:
     with visit.shop() as shop:
         fast, slow, *others = visit.random.sample(visit.nodes, len(visit.nodes))
         skew_s, keys = visit.project.skew_s, shop.new_keys(2)
@@ -184,22 +184,22 @@ def clocks(visit: Visit, _: Rung) -> None:
         read_everywhere(shop, keys, visit.nodes)
 
 
-def last_copy(visit: Visit, rung: Rung) -> None:
+def last_copy(visit: Visit, spec: CheckSpec) -> None:
     """Look for the key with the fewest copies, and kill the servers that have it."""
     with visit.shop() as shop:
         keys = stocked(shop, MANY_KEYS)
         shop.recover()
         key = min(keys, key=lambda key: len(shop.keepers(key)))
-        gone = shop.keepers(key)[: rung.away]
+        gone = shop.keepers(key)[: spec.away]
         if gone:
             take_away(shop, Fault.DEATH, gone)
         read_everywhere(shop, [key], [node for node in visit.nodes if node not in gone])
 
 
-def scenario(visit: Visit, rung: Rung) -> None:
-    written = parsed(rung.scenario, visit.project.nodes)
+def scenario(visit: Visit, spec: CheckSpec) -> None:
+    written = parsed(spec.scenario, visit.project.nodes)
     _play(visit, written, "the scenario of this check")
-    for _again in range(rung.seeds if visit.project.varies(rung) else 0):
+    for _again in range(spec.seeds if visit.project.varies(spec) else 0):
         other = varied(written, visit.random, visit.project.nodes)
         _play(visit, other, "the scenario of this check, with other keys and values")
 

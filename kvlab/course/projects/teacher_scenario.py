@@ -13,7 +13,7 @@ from kvlab.script import commands as c
 from kvlab.script.noderef import NodeName
 from kvlab.script.parse import Line, Problem, Scenario, ScriptError, parse
 from kvlab.script.run import run_scenario
-from kvlab.script.validate import Rehearsal, nodes_of
+from kvlab.script.validate import Validator, nodes_of
 from kvlab.stage import Stage
 from kvlab.world.sim import SimWorld
 
@@ -48,10 +48,10 @@ def wrong_line(
     """Return the number of the first line that can't run on every design, and why."""
     features = ("replicated", "fixed_members", "deletes", *features)
     design = Stage(name="Shop", path="Shop", file="shop.py", features=features, settings={"durable": True})
-    rehearsal = Rehearsal.of(c.StartCluster(design, {"nodes": nodes}))
+    validator = Validator.of(c.StartCluster(design, {"nodes": nodes}))
     try:
         scenario = parsed(text, nodes)
-        faults = tuple(_rehearsed(line, rehearsal, in_a_cast) for line in scenario.lines[1:])
+        faults = tuple(_validated(line, validator, in_a_cast) for line in scenario.lines[1:])
         world = SimWorld(scenario.cluster.config())  # it notices the restart of a server that is running
         world.run(world.start())
         try:
@@ -65,7 +65,7 @@ def wrong_line(
     return None
 
 
-def _rehearsed(line: Line, rehearsal: Rehearsal, in_a_cast: bool) -> Line:
+def _validated(line: Line, validator: Validator, in_a_cast: bool) -> Line:
     """Return the line if it's a fault, or else one that does nothing in its place. Raises ScriptError."""
     command = line.command.command if isinstance(line.command, c.At | c.Then) else line.command
     try:
@@ -80,9 +80,9 @@ def _rehearsed(line: Line, rehearsal: Rehearsal, in_a_cast: bool) -> Line:
         if not all(isinstance(node, NodeName) for node in nodes_of(command)):
             raise UserError("each design has its own leader and replicas. Name a server, such as n1")
         needs_siblings = command == c.Check(SIBLINGS) or getattr(command, "blind", False)
-        if needs_siblings and not rehearsal.stage.contexts:
+        if needs_siblings and not validator.stage.contexts:
             raise UserError(f"this needs {SIBLINGS} among the project's promises")
-        rehearsal.consider(command)
+        validator.consider(command)
     except UserError as error:
         raise ScriptError("", [Problem(line.number, line.text, 0, 0, str(error))]) from None
     kept = command if isinstance(command, _IN_ORDER) else c.Say("")

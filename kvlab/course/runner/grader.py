@@ -32,7 +32,7 @@ from msgspec.structs import replace
 
 from kvlab import errors
 from kvlab.course import call_log, checking, error_hints
-from kvlab.course.call_log import with_trail
+from kvlab.course.call_log import with_call_log
 from kvlab.course.chapters import rule_and_likely
 from kvlab.course.exercises import Exercise, ProjectExercise, exercise
 from kvlab.course.pieces import loader
@@ -42,7 +42,7 @@ from kvlab.course.runner import hypothesis_setup, isolation, restrictions, sympt
 from kvlab.course.runner.failed_function import failed_function_line
 from kvlab.course.runner.silent_mistakes import shared, uncalled
 from kvlab.course.runner.tampering import Judges
-from kvlab.course.verdict import Check, CheckOutcome, Ending, Failure, Key, PieceVerdict, TrailKind
+from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, Ending, Failure, Key, PieceVerdict
 from kvlab.text.textfile import read_text
 from kvlab.usercode import files
 from kvlab.usercode.files import NotWritten, PieceError, PieceFailed, execute, line_of
@@ -273,7 +273,7 @@ class PieceRun:
 
     def _without_doubtful_guess(self, name: str, check: Callable[[], object], failure: Failure) -> Failure:
         # The examples of hypothesis and of the fuzzer change with their versions, so no list can have them.
-        if hypothesis_setup.is_property(check) or failure.kind is TrailKind.OPERATIONS:
+        if hypothesis_setup.is_property(check) or failure.kind is CallLogKind.OPERATIONS:
             return replace(failure, likely="", symptom="")
         # The mistake that an earlier check has found may cause this symptom too.
         is_first = self.only or self._no_mistake_yet
@@ -314,7 +314,7 @@ class PieceRun:
             case checking.Wrong():
                 return CheckOutcome.FAILED, _guessed(error.failure, error.guess or guess)
             case Endless():
-                return CheckOutcome.ENDLESS, with_trail(loader.failure_of(error.error))
+                return CheckOutcome.ENDLESS, with_call_log(loader.failure_of(error.error))
             case call_log.Unwritten():
                 return self.judge(error.error, guess)
             case NotImplementedError() | NotWritten():
@@ -322,18 +322,18 @@ class PieceRun:
             case errors.NotWritten():  # reported by a simulated node
                 return CheckOutcome.TO_DO, Failure(got=str(error))
             case PieceError():
-                return CheckOutcome.RAISED, with_trail(loader.failure_of(error))
+                return CheckOutcome.RAISED, with_call_log(loader.failure_of(error))
             case errors.OwnCodeFailed():
-                return CheckOutcome.RAISED, with_trail(Failure(got=str(error)))
+                return CheckOutcome.RAISED, with_call_log(Failure(got=str(error)))
             case MemoryError():
                 full = PieceFailed(self.piece, line_of(error, self.piece), "memory is full")
-                return CheckOutcome.RAISED, with_trail(loader.failure_of(full))
+                return CheckOutcome.RAISED, with_call_log(loader.failure_of(full))
         if line_of(error, self.piece):
             failure = loader.failure_of(files.failed(error, self.piece))
-            failure = with_trail(failure, error_hints.likely(failure.got))
+            failure = with_call_log(failure, error_hints.likely(failure.got))
             return CheckOutcome.RAISED, _guessed(failure, guess, type(error))
         place = f"{self.chapter.checks.name}, line {line_of(error, self.chapter.checks)}"
-        return CheckOutcome.OURS, with_trail(Failure(got=files.described(error), why=place))
+        return CheckOutcome.OURS, with_call_log(Failure(got=files.described(error), why=place))
 
 
 def _guessed(failure: Failure, guess: str, raised: type[BaseException] | None = None) -> Failure:

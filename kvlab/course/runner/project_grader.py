@@ -77,12 +77,12 @@ def _is_like_starter(of: ProjectExercise, verdict: PieceVerdict) -> bool:
 def _climb(of: ProjectExercise, piece: Path, seed: int, only: Sequence[str], whole: bool) -> Iterator[Check]:
     """Only the run of the first failure is made small, because that takes seconds."""
     failed = False
-    for rung in of.project.checks:
-        if only and rung.name not in only:
+    for spec in of.project.checks:
+        if only and spec.name not in only:
             continue
         if failed and not whole and not only:
-            yield Check(rung.name, rung.rule, CheckOutcome.NOT_TRIED)
+            yield Check(spec.name, spec.rule, CheckOutcome.NOT_TRIED)
             continue
-        (check,) = run_checks(of.project, piece, seed, only=[rung.name], shrinks=not failed)
+        (check,) = run_checks(of.project, piece, seed, only=[spec.name], shrinks=not failed)
         failed = failed or not check.passed
         yield check

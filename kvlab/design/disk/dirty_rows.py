@@ -17,7 +17,7 @@ from typing import Any, TypeAlias
 from kvlab.design.disk.aliases import can_change, held
 from kvlab.design.disk.old_formats import may_be_older
 from kvlab.design.disk.serialize import Packer
-from kvlab.design.disk.write_barrier import Alarms
+from kvlab.design.disk.write_barrier import WriteBarrier
 from kvlab.env import Env
 from kvlab.errors import UserError
 
@@ -69,9 +69,9 @@ class Saver:
         self._env, self.packer, self._frozen_is_fixed = env, packer, frozen_is_fixed
         self._tables: list[Rows] = []
         self._held: dict[int, Held] = {}  # by the id of the part
-        self._alarmed: dict[int, dict[Row, None]] = {}  # the rows that have each object, by its id
+        self._assigned: dict[int, dict[Row, None]] = {}  # the rows that have each object, by its id
         self._parts_of: dict[Row, list[int]] = {}  # the ids that each row has in these two
-        self._alarms, self._slow_saves = Alarms(self._mark_alarmed), 0
+        self._barrier, self._slow_saves = WriteBarrier(self._mark_assigned), 0
 
     def load(self, rows: Rows, key_of: Callable[[bytes], Hashable]) -> dict[Any, object]:
         """Return the values of a table. Raises UserError if they no longer fit the reader's file."""
@@ -132,8 +132,8 @@ class Saver:
                 file=sys.stderr,
             )
 
-    def _mark_alarmed(self, at: int) -> None:
-        for rows, key in self._alarmed.get(at, ()):
+    def _mark_assigned(self, at: int) -> None:
+        for rows, key in self._assigned.get(at, ()):
             rows.due[key] = None
 
     def _keep(self, rows: Rows, key: Hashable) -> None:
@@ -162,10 +162,10 @@ class Saver:
         """See to it that the row is marked if the node's code changes a part that it holds."""
         if not (parts := held(values, self._frozen_is_fixed)):
             return
-        if self._frozen_is_fixed and (objects := self._alarms.set_on(values[0])) is not None:
+        if self._frozen_is_fixed and (objects := self._barrier.set_on(values[0])) is not None:
             self._parts_of[row] = objects
             for at in objects:
-                self._alarmed.setdefault(at, {})[row] = None
+                self._assigned.setdefault(at, {})[row] = None
             return
         self._parts_of[row] = [id(part) for part in parts]
         for part in parts:
@@ -178,10 +178,10 @@ class Saver:
         for at in self._parts_of.pop(row, ()):
             if at in self._held:
                 self._held[at].rows.pop(row, None)
-            if at in self._alarmed:
-                self._alarmed[at].pop(row, None)
-                if not self._alarmed[at]:
-                    del self._alarmed[at]
+            if at in self._assigned:
+                self._assigned[at].pop(row, None)
+                if not self._assigned[at]:
+                    del self._assigned[at]
 
     def _packed(self, part: object) -> bytes | None:
         try:

@@ -22,11 +22,11 @@ _MAKING = ("__init__", "__post_init__")
 """The methods that fill an object before it can be saved."""
 
 
-class Alarms:
+class WriteBarrier:
     """Calls `ring` with an object's id, before one of its attributes changes."""
 
-    def __init__(self, ring: Callable[[int], None]) -> None:
-        self._ring = ring
+    def __init__(self, notify: Callable[[int], None]) -> None:
+        self._notify = notify
         self._classes: set[type] = set()
 
     def set_on(self, value: object) -> list[int] | None:
@@ -46,15 +46,15 @@ class Alarms:
         return [*objects]
 
     def _install(self, kind: Any) -> None:
-        ring, assign, delete = self._ring, kind.__setattr__, kind.__delattr__
+        notify, assign, delete = self._notify, kind.__setattr__, kind.__delattr__
 
         def assigning(thing: object, name: str, value: object) -> None:
             if not _has_already(thing, name, value):  # many rows may share it, and each would be packed
-                ring(id(thing))
+                notify(id(thing))
             assign(thing, name, value)
 
         def deleting(thing: object, name: str) -> None:
-            ring(id(thing))
+            notify(id(thing))
             delete(thing, name)
 
         kind.__setattr__, kind.__delattr__ = assigning, deleting

@@ -14,28 +14,28 @@ DEFEND = "defend"
 """The id of the offer that leads from an attack back to the desk."""
 
 
-def attack_on_a_wish(choice: Choice, finding: Finding) -> Show:
+def attack_on_a_requirement(choice: Choice, finding: Finding) -> Show:
     """Raises UserError."""
-    game, wish = played(choice, finding), finding.wish.text
+    game, requirement = played(choice, finding), finding.requirement.text
     first, *others = [position.picture for position in game.positions]
     first = replace(first, said=f"The start, with {choice.name}. Now kvlab is the network.")
     return Show(
         "cure",
         f"kvlab's attack on {choice.name}",
         [first, *others],
-        f'With {choice.name}, kvlab breaks "{wish}" in {finding.length}.',
+        f'With {choice.name}, kvlab breaks "{requirement}" in {finding.length}.',
         code=game.code,
-        goal=f'kvlab tries to break "{wish}".',
+        goal=f'kvlab tries to break "{requirement}".',
         rule=defense_of(choice.level).rule,
         leave=Offer(DEFEND, "Try another setting"),
         outcome="loss",
-        fault_models=(FaultModel(wish, finding.fault_model, finding.mark),),
+        fault_models=(FaultModel(requirement, finding.fault_model, finding.mark),),
     )
 
 
 def attack_with_an_extra(choice: Choice, finding: Finding, extra: Extra) -> Show:
     """Raises UserError."""
-    return attack_on_a_wish(choice, finding)._replace(
+    return attack_on_a_requirement(choice, finding)._replace(
         last_banner=f"With {extra.power}, kvlab beats {choice.name}. Your win stays.",
         last_text=extra.why,
         goal=f'kvlab now has {extra.power}, and attacks "{extra.text}".',

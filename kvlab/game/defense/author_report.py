@@ -25,7 +25,7 @@ def proofread_defense(won: Game, project: Project) -> tuple[list[str], bool]:
     table = [(choice, _tried(won, choice)) for choice in Choice.each(won.level)]
     said = [_of_round(number, boss, table) for number, boss in enumerate(defense.rounds, start=1)]
     can_be_won = all(any(is_content(boss, findings) for _, findings in table) for boss in defense.rounds)
-    models = [f'Against "{one.wish.text}", kvlab has: {one.fault_model}.' for one in table[0][1]]
+    models = [f'Against "{one.requirement.text}", kvlab has: {one.fault_model}.' for one in table[0][1]]
     warnings = [*_warnings(defense, table), *_too_easy(defense, table)]
     return [*models, *said, *warnings, *_of_the_handout(table, project)], can_be_won
 
@@ -46,18 +46,18 @@ def _of_round(number: int, boss: Round, table: Table) -> str:
     reasons = []
     for choice, findings in table:
         broken = next(finding for finding in wanted_by(boss, findings) if finding.attack is not None)
-        reasons.append(f'With {choice.name}, kvlab breaks "{broken.wish.text}".')
+        reasons.append(f'With {choice.name}, kvlab breaks "{broken.requirement.text}".')
     return " ".join([f"But round {number} of its defense can't be won.", *reasons])
 
 
 def _warnings(defense: Defense, table: Table) -> Iterator[str]:
-    for place, wish in enumerate(defense.wishes):
+    for place, requirement in enumerate(defense.wishes):
         if all(findings[place].attack is None for _, findings in table):
-            yield f'No setting breaks "{wish.text}". Does it lack a fault in `may`, or `inbox = []`?'
+            yield f'No setting breaks "{requirement.text}". Does it lack a fault in `may`, or `inbox = []`?'
         if crashed := [choice.name for choice, findings in table if findings[place].error]:
-            yield f'Under "{wish.text}", the code raises an error with {"; ".join(crashed)}.'
+            yield f'Under "{requirement.text}", the code raises an error with {"; ".join(crashed)}.'
         if unfinished := [choice.name for choice, findings in table if not findings[place].is_done]:
-            yield f'kvlab can\'t try all moves of "{wish.text}" with {"; ".join(unfinished)}.'
+            yield f'kvlab can\'t try all moves of "{requirement.text}" with {"; ".join(unfinished)}.'
 
 
 def _too_easy(defense: Defense, table: Table) -> Iterator[str]:

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from kvlab.game.level import BossWish, Defense, Dial, Level
+from kvlab.game.level import Defense, Dial, Level, Requirement
 from kvlab.script.commands import StartCluster
 from kvlab.script.parse import parse_line
 from kvlab.text.quoting import quoted
@@ -64,9 +64,9 @@ class Choice:
         """Return whether its design is there, if it has one. A handout only has the starter."""
         return self.design is None or self.design.is_file()
 
-    def level_for(self, wish: BossWish) -> Level:
+    def level_for(self, requirement: Requirement) -> Level:
         """Return the level in which kvlab attacks this wish."""
-        return replace(self.level.of_wish(wish), cluster=self.cluster, piece="")
+        return replace(self.level.of_requirement(requirement), cluster=self.cluster, piece="")
 
     def _start(self) -> StartCluster:
         start, chosen = _parsed(self.level.cluster), [dial.options[option] for dial, option in self.by_dial()]

@@ -11,7 +11,7 @@ from collections.abc import Collection, Iterator, Sequence
 from kvlab.errors import listed
 from kvlab.game.level import Level
 from kvlab.game.level.move_kinds import KINDS, Kind
-from kvlab.game.requests import Wish, errands_of
+from kvlab.game.requests import RequestTemplate, errands_of
 from kvlab.script import commands as c
 from kvlab.script.parse import parse_line
 
@@ -46,7 +46,7 @@ def _requests(level: Level, servers: Collection[str]) -> Iterator[str]:
         yield requests if len(level.customers) == 1 else f"{name.capitalize()}: {requests}"
 
 
-def _request(ways: Sequence[Wish], servers: Collection[str]) -> str:
+def _request(ways: Sequence[RequestTemplate], servers: Collection[str]) -> str:
     what = dict.fromkeys(REQUESTS[type(way.command)] for way in ways)
     where = dict.fromkeys(str(way.command.via or "the first living server") for way in ways)
     request = f"one {listed(what, 'or')}"

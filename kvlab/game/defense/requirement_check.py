@@ -11,7 +11,7 @@ from kvlab.game.defense.configuration import Choice, defense_of
 from kvlab.game.defense.fault_model import fault_model_of
 from kvlab.game.defense.model import LevelTable, search_on
 from kvlab.game.game import Game
-from kvlab.game.level import BossWish, Round
+from kvlab.game.level import Requirement, Round
 from kvlab.game.moves import Move
 from kvlab.game.view import Mark
 
@@ -25,7 +25,7 @@ POSITIONS_PER_STEP = 10
 class Finding(NamedTuple):
     """What the search for one wish has found."""
 
-    wish: BossWish
+    requirement: Requirement
     attack: tuple[Move, ...] | None
     tried: int
     """Positions."""
@@ -43,17 +43,17 @@ class Finding(NamedTuple):
     @property
     def mark(self) -> Mark:
         if self.attack is not None:
-            return Mark("broken", self.wish.harm)
+            return Mark("broken", self.requirement.harm)
         if self.error:
             return Mark("open", "code error")
         return Mark("held", "no attack") if self.is_done else Mark("open", "none found yet")
 
 
-class Trial:
+class RequirementCheck:
     """Call `step` until it returns a finding. Close it if you stop earlier."""
 
-    def __init__(self, choice: Choice, wish: BossWish) -> None:
-        self._wish, self._level = wish, choice.level_for(wish)
+    def __init__(self, choice: Choice, requirement: Requirement) -> None:
+        self._template, self._level = requirement, choice.level_for(requirement)
         self._table = LevelTable(self._level)
         self.search = search_on(self._table)
 
@@ -73,15 +73,17 @@ class Trial:
         fault_model = fault_model_of(
             self._level, table.servers, table.most if search.shortest is None else None
         )
-        return Finding(self._wish, search.shortest, search.tried, search.is_done, fault_model, table.error)
+        return Finding(
+            self._template, search.shortest, search.tried, search.is_done, fault_model, table.error
+        )
 
     def close(self) -> None:
         self._table.close()
 
 
-def finding_on(choice: Choice, wish: BossWish) -> Finding:
+def finding_on(choice: Choice, requirement: Requirement) -> Finding:
     """Run a whole trial. Raises UserError."""
-    with closing(Trial(choice, wish)) as trial:
+    with closing(RequirementCheck(choice, requirement)) as trial:
         while True:
             if (finding := trial.step()) is not None:
                 return finding
@@ -89,12 +91,12 @@ def finding_on(choice: Choice, wish: BossWish) -> Finding:
 
 def findings_on(choice: Choice) -> list[Finding]:
     """Return one for each wish of the defense. Raises UserError."""
-    return [finding_on(choice, wish) for wish in defense_of(choice.level).wishes]
+    return [finding_on(choice, requirement) for requirement in defense_of(choice.level).wishes]
 
 
 def wanted_by(boss: Round, findings: Sequence[Finding]) -> list[Finding]:
     """Return those for the wishes of this boss."""
-    return [finding for finding in findings if boss.cares_for(finding.wish)]
+    return [finding for finding in findings if boss.cares_for(finding.requirement)]
 
 
 def is_content(boss: Round, findings: Sequence[Finding]) -> bool:
@@ -104,7 +106,7 @@ def is_content(boss: Round, findings: Sequence[Finding]) -> bool:
 def played(choice: Choice, finding: Finding) -> Game:
     """Make the moves of kvlab's attack in a game, which has their pictures. Raises UserError."""
     assert finding.attack is not None
-    with closing(Game(choice.level_for(finding.wish), is_watched=True)) as game:
+    with closing(Game(choice.level_for(finding.requirement), is_watched=True)) as game:
         for move in finding.attack:
             if (same := game.find(move.line)) is not None:
                 game.make(same)

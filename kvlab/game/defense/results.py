@@ -8,13 +8,13 @@ from typing import NamedTuple
 
 from kvlab.game.defense.configuration import Choice, Options, defense_of
 from kvlab.game.defense.cost import Costs, price_of
-from kvlab.game.defense.requirement_check import Finding, Trial
-from kvlab.game.level import BossWish, Level, Round
+from kvlab.game.defense.requirement_check import Finding, RequirementCheck
+from kvlab.game.level import Level, Requirement, Round
 
 
 class Job(NamedTuple):
     choice: Choice
-    wish: BossWish
+    requirement: Requirement
 
 
 class Results:
@@ -22,18 +22,18 @@ class Results:
 
     def __init__(self, level: Level, boss: Round) -> None:
         self.boss = boss
-        self.wishes = [wish for wish in defense_of(level).wishes if boss.cares_for(wish)]
+        self.wishes = [requirement for requirement in defense_of(level).wishes if boss.cares_for(requirement)]
         self.waiting: list[Job] = []
         self.prices: dict[Options, Costs] = {}
         self._found: list[tuple[Job, Finding]] = []
-        self._trial: Trial | None = None
+        self._trial: RequirementCheck | None = None
 
-    def finding(self, choice: Choice, wish: BossWish) -> Finding | None:
-        return next((finding for job, finding in self._found if job == (choice, wish)), None)
+    def finding(self, choice: Choice, requirement: Requirement) -> Finding | None:
+        return next((finding for job, finding in self._found if job == (choice, requirement)), None)
 
     def of(self, choice: Choice) -> list[Finding]:
         """Return a finding for each wish of the boss. []: one of them is missing."""
-        found = [finding for wish in self.wishes if (finding := self.finding(choice, wish))]
+        found = [finding for requirement in self.wishes if (finding := self.finding(choice, requirement))]
         return found if len(found) == len(self.wishes) else []
 
     def holds(self, choice: Choice) -> bool:
@@ -48,10 +48,10 @@ class Results:
         """Return how many the present search has tried."""
         return 0 if self._trial is None else self._trial.search.tried
 
-    def ask(self, choice: Choice, wishes: Iterable[BossWish]) -> None:
-        for wish in wishes:
-            if self.finding(choice, wish) is None and (choice, wish) not in self.waiting:
-                self.waiting.append(Job(choice, wish))
+    def ask(self, choice: Choice, wishes: Iterable[Requirement]) -> None:
+        for requirement in wishes:
+            if self.finding(choice, requirement) is None and (choice, requirement) not in self.waiting:
+                self.waiting.append(Job(choice, requirement))
 
     def work(self) -> None:
         """Search for a moment. Raises UserError."""
@@ -59,7 +59,7 @@ class Results:
         if job.choice.options not in self.prices:
             self.prices[job.choice.options] = price_of(job.choice)
             return
-        self._trial = self._trial or Trial(*job)
+        self._trial = self._trial or RequirementCheck(*job)
         if (finding := self._trial.step()) is not None:
             self._found.append((self.waiting.pop(0), finding))
             self._trial = None

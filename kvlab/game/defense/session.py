@@ -13,7 +13,7 @@ from functools import partial
 from msgspec.structs import replace
 
 from kvlab.errors import listed
-from kvlab.game.defense.attack_replay import attack_on_a_wish, attack_with_an_extra
+from kvlab.game.defense.attack_replay import attack_on_a_requirement, attack_with_an_extra
 from kvlab.game.defense.configuration import Choice, defense_of
 from kvlab.game.defense.grid import grid_of, offer_of
 from kvlab.game.defense.requirement_check import Finding
@@ -26,7 +26,7 @@ from kvlab.game.view import FaultModel, Offer, Outcome, View
 WATCH, STOP, FILL, EXTRA, NEXT_BOSS = "watch", "stop", "fill", "extra", "next boss"
 
 
-class Desk:
+class DefenseSession:
     """A choice, or the end of a search, may return an attack to show. After that, the desk is back."""
 
     def __init__(self, level: Level) -> None:
@@ -39,7 +39,7 @@ class Desk:
         self._results.ask(choice, self._results.wishes)
         self._extras_seen, self._challenged = 0, ""
         self._restored: tuple[str, ...] = ()  # they stay in the checkpoint, even if their search is stopped
-        self._after_search: Callable[[Desk], Show | None] | None = None
+        self._after_search: Callable[[DefenseSession], Show | None] | None = None
         self._notice = ""
 
     @property
@@ -81,16 +81,16 @@ class Desk:
     def _fault_models(self) -> tuple[FaultModel, ...]:
         """While the chosen setting has no result, return those of the results in the grid."""
         if not self.is_searching and (findings := self._results.of(self._choice)):
-            return tuple(FaultModel(one.wish.text, one.fault_model, one.mark) for one in findings)
+            return tuple(FaultModel(one.requirement.text, one.fault_model, one.mark) for one in findings)
         others = (self._results.of(choice) for choice in Choice.each(self._level))
-        return tuple(FaultModel(one.wish.text, one.fault_model) for one in max(others, key=len))
+        return tuple(FaultModel(one.requirement.text, one.fault_model) for one in max(others, key=len))
 
     def _words(self) -> tuple[Outcome, str, str]:
         """Return the outcome, the banner, and the text below it."""
         results, name = self._results, self._choice.name
         if self.is_searching:
-            choice, wish = results.waiting[0]
-            progress = f'"{wish.text}": {results.positions} positions so far.'
+            choice, requirement = results.waiting[0]
+            progress = f'"{requirement.text}": {results.positions} positions so far.'
             return "", f"kvlab attacks {choice.name}...", progress
         if results.holds(self._choice):
             parts = [_doubt(results.of(self._choice)), results.boss.text, self._limits()]
@@ -102,7 +102,7 @@ class Desk:
             if winner
             else "Your boss wants a better setting. Choose one."
         )
-        if broken := [f'"{finding.wish.text}"' for finding in self._broken()]:
+        if broken := [f'"{finding.requirement.text}"' for finding in self._broken()]:
             return "loss", f"With {name}, kvlab breaks {listed(broken)}.", text
         return "", "Now you defend.", text
 
@@ -149,12 +149,12 @@ class Desk:
 
     def _try(self, choice: Choice) -> Show | None:
         self._results.ask(choice, self._results.wishes)
-        self._choice, self._notice, self._after_search = choice, "", Desk._shortest_attack
+        self._choice, self._notice, self._after_search = choice, "", DefenseSession._shortest_attack
         return self._if_searched()
 
     def _allow(self, winner: Choice, extra: Extra) -> Show | None:
         self._results.ask(winner, [extra])
-        self._choice, self._notice, self._after_search = winner, "", Desk._extra_attack
+        self._choice, self._notice, self._after_search = winner, "", DefenseSession._extra_attack
         return self._if_searched()
 
     def _fill(self) -> None:
@@ -176,7 +176,7 @@ class Desk:
 
     def _shortest_attack(self) -> Show | None:
         shortest = min(self._broken(), key=lambda finding: len(finding.attack or ()), default=None)
-        return None if shortest is None else attack_on_a_wish(self._choice, shortest)
+        return None if shortest is None else attack_on_a_requirement(self._choice, shortest)
 
     def _extra_attack(self) -> Show | None:
         extra = self._results.boss.extras[self._extras_seen]
@@ -203,7 +203,7 @@ class Desk:
 
     # -- keeping it ------------------------------------------------------------------------------
 
-    def fork(self) -> Desk:
+    def fork(self) -> DefenseSession:
         other = copy(self)
         other._results = self._results.fork()
         return other

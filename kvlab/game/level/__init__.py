@@ -7,7 +7,6 @@ which the servers run its starter. docs/own-level.md explains the file.
 from kvlab.game.level.load import level_of, levels_of, read_level
 from kvlab.game.level.schema import (
     Allowed,
-    BossWish,
     Cure,
     Defense,
     Dial,
@@ -16,13 +15,13 @@ from kvlab.game.level.schema import (
     Level,
     May,
     Price,
+    Requirement,
     Round,
     Wins,
 )
 
 __all__ = [
     "Allowed",
-    "BossWish",
     "Cure",
     "Defense",
     "Dial",
@@ -31,6 +30,7 @@ __all__ = [
     "Level",
     "May",
     "Price",
+    "Requirement",
     "Round",
     "Wins",
     "level_of",

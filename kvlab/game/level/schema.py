@@ -106,7 +106,7 @@ class Dial(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     means: str = ""
 
 
-class BossWish(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=True):
+class Requirement(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=True):
     """Something that must never happen: a small level, which kvlab plays. None: as in the level itself."""
 
     text: str
@@ -120,7 +120,7 @@ class BossWish(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=
     wins: Wins | None = None
 
 
-class Extra(BossWish, frozen=True, kw_only=True):
+class Extra(Requirement, frozen=True, kw_only=True):
     """One more power that kvlab asks for, once a boss is content."""
 
     power: str
@@ -141,8 +141,8 @@ class Round(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """The `text` of some wishes. (): all of them."""
     extras: tuple[Extra, ...] = ()
 
-    def cares_for(self, wish: BossWish) -> bool:
-        return not self.wants or wish.text in self.wants
+    def cares_for(self, requirement: Requirement) -> bool:
+        return not self.wants or requirement.text in self.wants
 
 
 class Defense(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -150,7 +150,7 @@ class Defense(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
     rule: str
     dials: tuple[Dial, ...]
-    wishes: tuple[BossWish, ...]
+    wishes: tuple[Requirement, ...]
     rounds: tuple[Round, ...]
     prices: tuple[Price, ...] = ("copies", "messages", "waiting")
 
@@ -221,14 +221,14 @@ class Level(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=Tru
         """Return the lines of a game before its first move, on the level's cluster or on this one."""
         return [f"cluster {cluster or self.cluster}", *self.setup, f"inbox {' '.join(self.inbox) or 'none'}"]
 
-    def of_wish(self, wish: BossWish) -> Level:
+    def of_requirement(self, requirement: Requirement) -> Level:
         """Return the level that kvlab must win to break this wish. Its moves are its only rules."""
         level = replace(self, defense=None, cure=Cure(""))
         for setting in ("setup", "inbox", "customers", "may", "wins"):
-            if (own := getattr(wish, setting)) is not None:
+            if (own := getattr(requirement, setting)) is not None:
                 level = replace(level, **{setting: own})
-        if wish.breaks is not None:
-            level = replace(level, breaks=wish.breaks, wins=wish.wins)
+        if requirement.breaks is not None:
+            level = replace(level, breaks=requirement.breaks, wins=requirement.wins)
         return replace(level, breaks=Break(level.breaks.guarantee, by_reading=level.breaks.by_reading))
 
     @property

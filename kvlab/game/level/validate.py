@@ -15,10 +15,10 @@ from kvlab.design.rpc import words
 from kvlab.errors import listed
 from kvlab.game.level.move_kinds import KINDS
 from kvlab.game.level.schema import (
-    BossWish,
     Defense,
     Dial,
     Level,
+    Requirement,
     Wins,
 )
 from kvlab.game.requests import as_command
@@ -65,22 +65,22 @@ def _check_defense(defense: Defense, level: Level) -> None:
         raise Mistake(("defense", "dials"), f"expected at most {COMBINATIONS_MAX} combinations of options")
     for index, dial in enumerate(defense.dials):
         _check_options(dial, ("defense", "dials", index, "options"))
-    for index, wish in enumerate(defense.wishes):
-        _check_wish(wish, level, ("defense", "wishes", index))
-    texts = [wish.text for wish in defense.wishes]
+    for index, requirement in enumerate(defense.wishes):
+        _check_requirement(requirement, level, ("defense", "wishes", index))
+    texts = [requirement.text for requirement in defense.wishes]
     for index, boss in enumerate(defense.rounds):
         for at, extra in enumerate(boss.extras):
-            _check_wish(extra, level, ("defense", "rounds", index, "extras", at))
+            _check_requirement(extra, level, ("defense", "rounds", index, "extras", at))
         for wanted in boss.wants:
             if wanted not in texts:
                 raise Mistake(("defense", "rounds", index, "wants"), f'no wish has the text "{wanted}"')
 
 
-def _check_wish(wish: BossWish, level: Level, place: Place) -> None:
-    if wish.breaks is not None and wish.breaks.guarantee not in GUARANTEES:
+def _check_requirement(requirement: Requirement, level: Level, place: Place) -> None:
+    if requirement.breaks is not None and requirement.breaks.guarantee not in GUARANTEES:
         raise Mistake((*place, "breaks"), f"expected a guarantee, one of {', '.join(GUARANTEES)}")
     try:
-        checked(level.of_wish(wish))
+        checked(level.of_requirement(requirement))
     except Mistake as mistake:
         raise Mistake((*place, *mistake.place), mistake.what) from None
 

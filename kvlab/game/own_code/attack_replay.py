@@ -13,7 +13,7 @@ from kvlab.errors import UserError
 from kvlab.game.fix_replay import Replay, with_cure
 from kvlab.game.game import Game
 from kvlab.game.level import Cure, Level
-from kvlab.game.own_code.playback import RESUME, Ending, Film
+from kvlab.game.own_code.playback import RESUME, Ending, Playback
 from kvlab.game.own_code.repair import Repair
 from kvlab.game.play import solved
 from kvlab.game.saved.verify import game_in
@@ -43,7 +43,7 @@ def saved_attack(level: Level, saved_win: Callable[[], str]) -> Attack:
     return Attack(game)
 
 
-def film_of_attack(attack: Attack, repair: Repair) -> Film:
+def film_of_attack(attack: Attack, repair: Repair) -> Playback:
     """Raises KvlabError if the repair can't start, or has an error on the way."""
     level, game = repair.level(), copy(attack.game)
     game.level = level
@@ -62,7 +62,7 @@ def film_of_attack(attack: Attack, repair: Repair) -> Film:
         banner=f"{attack.name} on your repair",
         offers=(Offer(RESUME, "Go to the game"),),
     )
-    return Film(frame, [first, *replay.pictures[1:]], _ending(attack.name, replay))
+    return Playback(frame, [first, *replay.pictures[1:]], _ending(attack.name, replay))
 
 
 def _ending(name: str, replay: Replay) -> Ending:

@@ -26,7 +26,7 @@ from kvlab.explain.timeline import Entry, end_of, start_of, timeline_of
 from kvlab.facts.message_words import shown
 from kvlab.game.level import Level
 from kvlab.game.own_code.client_history import Customers
-from kvlab.game.own_code.playback import Ending, Film
+from kvlab.game.own_code.playback import Ending, Playback
 from kvlab.game.own_code.server_cards import Cards
 from kvlab.game.view import Card, Code, Offer, Picture, Ran, View
 from kvlab.script.commands import Check as CheckLine
@@ -61,7 +61,9 @@ def has_a_failing_line(check: Check) -> bool:
     return check.has_a_run and isinstance(_scenario_of(check).commands[-1], Expect | WaitUntil | CheckLine)
 
 
-def film_of_check(check: Check, file: Path, frame: View, starter: str, level: Level | None = None) -> Film:
+def film_of_check(
+    check: Check, file: Path, frame: View, starter: str, level: Level | None = None
+) -> Playback:
     """Run the check's scenario on this file, whichever one it names. Raises KvlabError."""
     if not can_be_played(check):
         raise UserError("This check has no run to watch")
@@ -91,7 +93,7 @@ def film_of_check(check: Check, file: Path, frame: View, starter: str, level: Le
             pictures[-1] = _ending_at(str(findings.condition.node), pictures)
         text = f"Expected: {check.failure.expected}. {_origin(findings, pictures)}"
         ending = Ending("Your code fails this check.", text.strip(), outcome="loss")
-    return Film(frame, pictures, ending)
+    return Playback(frame, pictures, ending)
 
 
 def frame_for(check: Check, title: str, code: Code, banner: str, way_out: Offer) -> View:

@@ -22,7 +22,7 @@ class Ending(NamedTuple):
     """"": the run shows neither that your code works, nor that it fails."""
 
 
-class Film:
+class Playback:
     """`frame` has what stays the same in each step. Its banner says what the player is watching."""
 
     def __init__(self, frame: View, pictures: Sequence[Picture], ending: Ending) -> None:

@@ -14,7 +14,7 @@ from kvlab.game.defense.attack_replay import DEFEND
 from kvlab.game.own_code.attack_replay import Attack, film_of_attack, saved_attack
 from kvlab.game.own_code.failure_playback import FAILS, film_of_check, frame_for
 from kvlab.game.own_code.own_play import OwnPlay
-from kvlab.game.own_code.playback import RESUME, Film
+from kvlab.game.own_code.playback import RESUME, Playback
 from kvlab.game.own_code.repair import Repair, starter_of, text_in
 from kvlab.game.play import Play, reason_of
 from kvlab.game.view import Offer, View
@@ -48,7 +48,7 @@ class RepairPlay:
         self._play = starter  # the one on the screen
         self._yours: tuple[Repair, OwnPlay] | None = None
         self._carried: Sequence[str] | None = None  # the moves of `_play` right after the last switch
-        self._film: Film | None = None
+        self._film: Playback | None = None
         self._notice = ""
         self.has_beaten_yours = False
         """Whether a game on your repair was won, at any time."""

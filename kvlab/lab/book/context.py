@@ -31,7 +31,7 @@ COLUMNS_MIN, COLUMNS_MAX = 40, 96
 RUNNING = "Running it in the simulator ... (Esc: cancel)"
 
 
-class Desk:
+class BookContext:
     """The open chapter, the reader's folder, and the pages in front."""
 
     def __init__(self, app: TerminalApp[Any], runs: Runs, chapter: Chapter, look: Theme) -> None:

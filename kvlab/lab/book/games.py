@@ -6,7 +6,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from kvlab.course.exercises import Exercise
-from kvlab.lab.book.context import Desk
+from kvlab.lab.book.context import BookContext
 from kvlab.lab.book.links import BookLink, GoOn, OpenPage
 
 if TYPE_CHECKING:
@@ -17,8 +17,8 @@ if TYPE_CHECKING:
 class Games:
     """Opens the game, and follows the way by which you leave it."""
 
-    def __init__(self, desk: Desk, follow: Callable[[BookLink], None]) -> None:
-        self._desk, self._follow = desk, follow
+    def __init__(self, context: BookContext, follow: Callable[[BookLink], None]) -> None:
+        self._context, self._follow = context, follow
         self._levels: Levels | None = None  # what you played last
 
     def open(self, of: Exercise, begin: Begin | None = None) -> None:
@@ -29,24 +29,28 @@ class Games:
         from kvlab.lab.game.own_code import Yours
         from kvlab.lab.game.screen import GameScreen
 
-        desk = self._desk
-        if isinstance(desk.app.screen, GameScreen):  # a second Enter was on its way
+        context = self._context
+        if isinstance(context.app.screen, GameScreen):  # a second Enter was on its way
             return
-        yours = Yours.of_case(of, desk.workspace)
+        yours = Yours.of_case(of, context.workspace)
         if self._levels is None or (self._levels.chapter, self._levels.yours) != (of, yours):
             self.close()
-            checkpoints = Checkpoints(lambda: desk.reader.mine)
+            checkpoints = Checkpoints(lambda: context.reader.mine)
             self._levels = Levels(
-                of, desk.reader.save_win, lambda: desk.reader.noted, yours=yours, checkpoints=checkpoints
+                of,
+                context.reader.save_win,
+                lambda: context.reader.noted,
+                yours=yours,
+                checkpoints=checkpoints,
             )
         self._levels.begin(begin or RepairPlay.end_film)
-        screen = GameScreen(self._levels, desk.look, in_book=True, animate=desk.app.slow_motion)
-        desk.app.push_screen(screen, self._come_back)
+        screen = GameScreen(self._levels, context.look, in_book=True, animate=context.app.slow_motion)
+        context.app.push_screen(screen, self._come_back)
 
     def _come_back(self, offer: str | None) -> None:
         from kvlab.lab.game.levels import REPAIR  # as above
 
-        self._desk.redraw()
+        self._context.redraw()
         way = self._levels.way() if self._levels is not None else None
         if offer == REPAIR:
             self._follow(OpenPage("exercise"))

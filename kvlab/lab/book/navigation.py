@@ -9,7 +9,7 @@ from kvlab.course.exercises import ProjectExercise, exercise, our_cases
 from kvlab.course.path import FINALE, FINALE_PAGE, OWN_DESIGN, Lesson, Step, Stop, ending_of
 from kvlab.errors import UserError, listed
 from kvlab.lab.book import links
-from kvlab.lab.book.context import Desk
+from kvlab.lab.book.context import BookContext
 from kvlab.lab.book.games import Games
 from kvlab.lab.book.pages.lesson import LessonPage
 from kvlab.lab.path.after_tour import leaves_chapter
@@ -18,7 +18,7 @@ from kvlab.lab.path.after_tour import leaves_chapter
 class Pages(Protocol):
     """What the walk needs of the book."""
 
-    desk: Desk
+    context: BookContext
 
     @property
     def lesson(self) -> LessonPage | None: ...
@@ -34,18 +34,18 @@ class Walk:
     """The lesson leads from step to step: each one begins at its heading, and has a button there."""
 
     def __init__(self, book: Pages, games: Games) -> None:
-        self._book, self._desk, self._games = book, book.desk, games
+        self._book, self._context, self._games = book, book.context, games
         self._reminded: set[links.Answer] = set()
 
     def here(self) -> Stop | None:
         """Return the step on the screen. A project and a lesson on top belong to none."""
-        desk, lesson = self._desk, self._book.lesson
-        number, runner = desk.chapter.number, desk.runs.runner
-        if desk.lesson:
+        context, lesson = self._context, self._book.lesson
+        number, runner = context.chapter.number, context.runs.runner
+        if context.lesson:
             return None
-        if desk.project is not None:
-            return desk.here_in_code()
-        if desk.side == "cluster" and not runner.visiting:
+        if context.project is not None:
+            return context.here_in_code()
+        if context.side == "cluster" and not runner.visiting:
             config = runner.driver.config
             is_yours = config.own_code or not config.number  # a design has no number
             return Stop(number, Step.BUILD if is_yours else Step.LEARN)
@@ -67,17 +67,19 @@ class Walk:
             case Step.REPAIR:
                 self._book.open_project(our_cases()[str(stop.key)])
         if stop.step is Step.BUILD or stop.again:
-            self._desk.reader.go_to(stop)
+            self._context.reader.go_to(stop)
         else:
-            self._desk.reader.visit(stop)
+            self._context.reader.visit(stop)
 
     def go_after_asking(self, start: Stop | None, to: Stop | None) -> None:
         """Like `go`, but ask before another chapter's cluster ends one that you have played with."""
         ends_first = start is not None and leaves_chapter(start, to)
-        if to is None or to == FINALE or to.again or ends_first or to.chapter == self._desk.chapter.number:
+        if to is None or to == FINALE or to.again or ends_first or to.chapter == self._context.chapter.number:
             self.go(start, to)
         else:
-            self._desk.after_asking(f"Chapter {to.chapter} has its own cluster.", partial(self.go, start, to))
+            self._context.after_asking(
+                f"Chapter {to.chapter} has its own cluster.", partial(self.go, start, to)
+            )
 
     def go(self, start: Stop | None, to: Stop | None) -> None:
         """Go from one step to another. On the way out of a chapter, stop at the end of its lesson."""
@@ -88,21 +90,21 @@ class Walk:
         elif to == FINALE:
             self._book.turn("lesson")
             self._book.read_lesson(FINALE_PAGE)
-            self._desk.reader.go_to(to)
+            self._context.reader.go_to(to)
         elif to.again:
             self.begin(to)
         else:
-            self._read(to.chapter, to.section_on(self._desk.reader.track))
-            self._desk.reader.go_to(to)
+            self._read(to.chapter, to.section_on(self._context.reader.track))
+            self._context.reader.go_to(to)
 
     def go_on_in(self, number: int) -> None:
         """You have chosen this chapter from the list. Its lesson is open, where you left it."""
-        on, here = self._desk.reader.way().on, self.here()
-        with self._desk.explained():
+        on, here = self._context.reader.way().on, self.here()
+        with self._context.explained():
             if on is not None and on.chapter == number and on not in (here, FINALE):
                 self.go(None, on)
             elif here is not None:
-                self._desk.reader.visit(here)
+                self._context.reader.visit(here)
 
     def show(self, name: str) -> None:
         """Open the step of this name, after a click on the header."""
@@ -110,43 +112,43 @@ class Walk:
             stop = Stop(here.chapter, Step(name))
 
             def look() -> None:
-                self._read(stop.chapter, stop.section_on(self._desk.reader.track))
-                self._desk.reader.visit(stop)
+                self._read(stop.chapter, stop.section_on(self._context.reader.track))
+                self._context.reader.visit(stop)
 
-            if stop.chapter == self._desk.chapter.number:
+            if stop.chapter == self._context.chapter.number:
                 look()
             else:
-                self._desk.after_asking(f"Chapter {stop.chapter} has its own cluster.", look)
+                self._context.after_asking(f"Chapter {stop.chapter} has its own cluster.", look)
 
     def skip(self) -> None:
         """Do what the button to skip does. If there is none in sight, skip the step on the screen."""
-        desk, here, lesson = self._desk, self.here(), self._book.lesson
-        in_sight = (target.link for target in desk.page.viewport.in_sight())
+        context, here, lesson = self._context, self.here(), self._book.lesson
+        in_sight = (target.link for target in context.page.viewport.in_sight())
         if link := next((link for link in in_sight if isinstance(link, links.Skip)), None):
             self.go_after_asking(link.start, link.to)
-        elif desk.lesson == FINALE_PAGE.title:
-            self.go_after_asking(None, desk.reader.way(FINALE).following)
+        elif context.lesson == FINALE_PAGE.title:
+            self.go_after_asking(None, context.reader.way(FINALE).following)
         elif here is None:
             raise UserError("This page is no step of a chapter, so there is nothing to skip")
-        elif desk.page is lesson and lesson.is_at_its_end():
-            self.go_after_asking(None, desk.reader.way(here).following)
+        elif context.page is lesson and lesson.is_at_its_end():
+            self.go_after_asking(None, context.reader.way(here).following)
         else:
-            self.go_after_asking(here, desk.reader.way(here).following)
+            self.go_after_asking(here, context.reader.way(here).following)
 
     def _read(self, number: int, heading: str) -> None:
-        desk = self._desk
+        context = self._context
         self._book.open(number)
-        while len(desk.stack) > 1:
-            desk.pop()
+        while len(context.stack) > 1:
+            context.pop()
         assert self._book.lesson is not None
         self._book.lesson.show(heading)
-        desk.changed()
+        context.changed()
 
     # -- a guess -----------------------------------------------------------------------------------
 
     def _answers(self) -> list[links.Answer]:
         """Return the choices of an open question, if one of them is in sight."""
-        viewport = self._desk.page.viewport
+        viewport = self._context.page.viewport
         if not any(isinstance(target.link, links.Answer) for target in viewport.in_sight()):
             return []
         return [target.link for target in viewport.page.targets if isinstance(target.link, links.Answer)]
@@ -157,12 +159,12 @@ class Walk:
 
     def asks_for_a_guess(self) -> bool:
         """Stop Enter at an open question, once. It never answers for you. Returns whether it has stopped."""
-        viewport, answers = self._desk.page.viewport, self._answers()
+        viewport, answers = self._context.page.viewport, self._answers()
         is_chosen = viewport.chosen is not None and viewport.chosen.link in answers
         if not answers or answers[0] in self._reminded or is_chosen:
             return False
         self._reminded.add(answers[0])
         viewport.bring_into_sight(answers[-1])
         keys = listed([str(answer.choice + 1) for answer in answers], "or")
-        self._desk.say(f"What's your guess? Press {keys}. Enter goes on without one.")
+        self._context.say(f"What's your guess? Press {keys}. Enter goes on without one.")
         return True

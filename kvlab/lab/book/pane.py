@@ -14,7 +14,7 @@ from textual.widget import Widget
 from textual.widgets import Input
 
 from kvlab.course.path import Stop, steps_of
-from kvlab.lab.book.context import Desk
+from kvlab.lab.book.context import BookContext
 from kvlab.lab.book.layout import console
 from kvlab.lab.book.links import SIDES, BookLink, CallPage
 from kvlab.lab.book.viewport import Viewport
@@ -55,11 +55,13 @@ class TextPane(Widget, can_focus=True):
         Binding("escape", "leave_line", priority=True),
     ]
 
-    def __init__(self, desk: Desk, press: Callable[[str], bool], follow: Callable[[BookLink], None]) -> None:
+    def __init__(
+        self, context: BookContext, press: Callable[[str], bool], follow: Callable[[BookLink], None]
+    ) -> None:
         super().__init__()
-        self._desk, self._look, self._press, self._follow = desk, desk.look, press, follow
+        self._book_context, self._look, self._press, self._follow = context, context.look, press, follow
         self.shares_window = False  # with the cluster
-        desk.changed = self.draw
+        context.changed = self.draw
         self._canvas, self._line = LabCanvas(), Input(compact=True, select_on_focus=False)
         self._entered: Callable[[str], object] = lambda _: None
 
@@ -70,9 +72,13 @@ class TextPane(Widget, can_focus=True):
     # -- drawing -----------------------------------------------------------------------------------
 
     def draw(self) -> None:
-        (width, height), viewport = self._desk.room, self._desk.page.viewport
-        notice = wrapped(self._desk.notice, max(1, width - 2))[: height // 2] if self._desk.notice else []
-        bars = Canvas((width, height - self._desk.rows + len(notice)), self._look)
+        (width, height), viewport = self._book_context.room, self._book_context.page.viewport
+        notice = (
+            wrapped(self._book_context.notice, max(1, width - 2))[: height // 2]
+            if self._book_context.notice
+            else []
+        )
+        bars = Canvas((width, height - self._book_context.rows + len(notice)), self._look)
         for y in range(bars.height):
             bars.fill(y, BAR)
         self._header(bars)
@@ -82,17 +88,17 @@ class TextPane(Widget, can_focus=True):
         self._canvas.show([header, *(self._row(viewport, y) for y in range(height - bars.height)), *below])
 
     def _header(self, canvas: Canvas) -> None:
-        desk, here = self._desk, self._desk.here()
+        context, here = self._book_context, self._book_context.here()
         x = self._sides(canvas) if here is None else self._steps(canvas, here)
         if (room := canvas.width - x - 3) >= 7:
-            where = fit(desk.page.where() or desk.exercise.title * (here is not None), room)
+            where = fit(context.page.where() or context.exercise.title * (here is not None), room)
             canvas.put(canvas.width - len(where) - 1, 0, where, DIM, BAR)
 
     def _steps(self, canvas: Canvas, here: Stop) -> int:
         """Draw where you are, and the steps of this chapter. Returns the column after them."""
         x = canvas.put(1, 0, f"{here.where}:", TEXT, BAR, bold=True, click="chapters") + 1
         for step in steps_of(here.chapter):
-            is_done = Stop(here.chapter, step).is_done(self._desk.reader.noted)
+            is_done = Stop(here.chapter, step).is_done(self._book_context.reader.noted)
             colors = (BACKGROUND, ACCENT) if step is here.step else (GOOD if is_done else DIM, BAR)
             name = f"[{step}]" if step is here.step else f" {step} "
             name = name.rstrip() + "✓" if is_done else name
@@ -102,20 +108,29 @@ class TextPane(Widget, can_focus=True):
 
     def _sides(self, canvas: Canvas) -> int:
         """Draw the name of a project or of a lesson on top, and its sides. Returns the column after them."""
-        desk = self._desk
-        name = fit(desk.lesson or desk.exercise.title, canvas.width - 33)
+        context = self._book_context
+        name = fit(context.lesson or context.exercise.title, canvas.width - 33)
         x = canvas.put(1, 0, name, TEXT, BAR, bold=True, click="chapters") + 2
-        for side in () if desk.lesson else SIDES:
-            colors = (BACKGROUND, ACCENT) if side == desk.side else (DIM, BAR)
+        for side in () if context.lesson else SIDES:
+            colors = (BACKGROUND, ACCENT) if side == context.side else (DIM, BAR)
             x = canvas.put(
-                x, 0, f" {desk.side_name(side)} ", *colors, bold=side == desk.side, click=f"lesson {side}"
+                x,
+                0,
+                f" {context.side_name(side)} ",
+                *colors,
+                bold=side == context.side,
+                click=f"lesson {side}",
             )
         return x
 
     def _keys(self) -> dict[str, str]:
         """Return the keys of the footer, each with its word."""
-        desk, page, viewport = self._desk, self._desk.page, self._desk.page.viewport
-        if desk.side == "cluster":
+        context, page, viewport = (
+            self._book_context,
+            self._book_context.page,
+            self._book_context.page.viewport,
+        )
+        if context.side == "cluster":
             return {"escape": "or a click: back to this page"}
         keys = {"space": "move"}
         if viewport.chosen is not None:
@@ -124,15 +139,15 @@ class TextPane(Widget, can_focus=True):
             keys["enter"] = "close" if link in viewport.opened else verb
         elif viewport.top < viewport.top_max:
             keys["enter"] = "read on"
-        if desk.here() is not None:
+        if context.here() is not None:
             keys["s"] = "skip"
         keys |= {key: word for key, (word, _) in page.keys.items()}
         if viewport.top_max > viewport.height:
             keys["slash"] = "search"
-        outward = "lesson" if desk.in_case else "chapters"
+        outward = "lesson" if context.in_case else "chapters"
         keys |= {
-            "tab": desk.side_name(desk.side_after(1)),
-            "escape": outward if len(desk.stack) == 1 else "back",
+            "tab": context.side_name(context.side_after(1)),
+            "escape": outward if len(context.stack) == 1 else "back",
         }
         if self.shares_window:
             keys["f"] = "full width"
@@ -141,7 +156,7 @@ class TextPane(Widget, can_focus=True):
     def _footer(self, canvas: Canvas) -> None:
         """Draw the keys. If they don't all fit, leave out those that you can do without."""
         arrows = "Down" if self._look.ascii else "↑↓"
-        shown = SHOWN | {"space": f"{arrows} Space" if self._desk.page.viewport.top_max else arrows}
+        shown = SHOWN | {"space": f"{arrows} Space" if self._book_context.page.viewport.top_max else arrows}
         keys = {key: (f"{shown.get(key, key)} ", word) for key, word in self._keys().items()}
         for spare in SPARE:
             if _places(keys.values(), canvas.width)[-1][1] >= canvas.height:
@@ -157,11 +172,11 @@ class TextPane(Widget, can_focus=True):
         row = rows[at].copy() if at < len(rows) else Text()
         if viewport.sought:
             row.highlight_words([viewport.sought], "found", case_sensitive=False)
-        if chosen is not None and chosen.first <= at <= chosen.last and self._desk.side != "cluster":
+        if chosen is not None and chosen.first <= at <= chosen.last and self._book_context.side != "cluster":
             for start, end, link in viewport.page.links[at]:
                 if link == chosen.link:
                     row.stylize("chosen", start, end)
-        gap = " " * (self._desk.room[0] - 2 - row.cell_len)
+        gap = " " * (self._book_context.room[0] - 2 - row.cell_len)
         whole = Text.assemble(" ", row, gap, _scroll_bar(viewport, y), style=self._look.style())
         if self._look.ascii:
             whole.plain = in_ascii(whole.plain)
@@ -178,20 +193,20 @@ class TextPane(Widget, can_focus=True):
             event.prevent_default()
 
     def on_click(self, event: ui.Click) -> None:
-        viewport, at = self._desk.page.viewport, event.screen_offset - self.region.offset
+        viewport, at = self._book_context.page.viewport, event.screen_offset - self.region.offset
         if target := viewport.target_at(at.x - 1, at.y - 1):
             viewport.chosen = target
             self._follow(target.link)
-        elif at.x == self._desk.room[0] - 1 and 0 < at.y <= viewport.height:
+        elif at.x == self._book_context.room[0] - 1 and 0 < at.y <= viewport.height:
             viewport.go_to(round((at.y - 1) / max(1, viewport.height - 1) * viewport.top_max))
             self.draw()
 
     def on_mouse_scroll_up(self) -> None:
-        self._desk.page.viewport.scroll(-WHEEL_ROWS)
+        self._book_context.page.viewport.scroll(-WHEEL_ROWS)
         self.draw()
 
     def on_mouse_scroll_down(self) -> None:
-        self._desk.page.viewport.scroll(WHEEL_ROWS)
+        self._book_context.page.viewport.scroll(WHEEL_ROWS)
         self.draw()
 
     # -- the line where you type -------------------------------------------------------------------
@@ -202,7 +217,7 @@ class TextPane(Widget, can_focus=True):
         self._line.value, self._line.display = text, True
         self._line.cursor_position = len(text)
         self.screen.set_focus(self._line)
-        self._desk.say(f"{about} (Esc: cancel)")
+        self._book_context.say(f"{about} (Esc: cancel)")
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool:
         """In the open line, `/` is only a character."""
@@ -214,13 +229,13 @@ class TextPane(Widget, can_focus=True):
     def action_leave_line(self) -> None:
         self._line.display = False
         self.screen.set_focus(self)
-        self._desk.say("")
+        self._book_context.say("")
 
     def on_input_blurred(self) -> None:
         """Close the line when you click next to it."""
         if self._line.display and self.screen.focused not in (None, self._line):
             self._line.display = False
-            self._desk.say("")
+            self._book_context.say("")
 
     def on_input_submitted(self, submitted: Input.Submitted) -> None:
         self.action_leave_line()

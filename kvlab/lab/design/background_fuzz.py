@@ -1,6 +1,6 @@
 """Fuzz a design while the lab goes on, in a process of its own.
 
-That process is `python -m kvlab.lab.design.background_fuzz FILE`. It prints one HuntResult, and ends with
+That process is `python -m kvlab.lab.design.background_fuzz FILE`. It prints one FuzzResult, and ends with
 its input.
 """
 
@@ -25,7 +25,7 @@ from kvlab.design.loader import WARNINGS, declared
 from kvlab.errors import KvlabError, listed
 from kvlab.explain.explanation import Explanation
 from kvlab.fuzz.judge import Judged, Kind
-from kvlab.fuzz.pipeline import hunt
+from kvlab.fuzz.pipeline import find_counterexample
 from kvlab.fuzz.search import hurried, search
 from kvlab.fuzz.statistics import FuzzTally
 from kvlab.script.commands import StartCluster
@@ -39,7 +39,7 @@ SPARE_S = 90.0
 """Seconds after the search, until we give up on the process. A slow laptop needs them to shrink a run."""
 
 
-class HuntResult(msgspec.Struct, frozen=True):
+class FuzzResult(msgspec.Struct, frozen=True):
     """What came of a search. `unusable`: the file doesn't load. `unsure`: there is no run to watch."""
 
     kind: Literal["nothing", "failure", "unusable", "unsure", "skipped"]
@@ -48,7 +48,7 @@ class HuntResult(msgspec.Struct, frozen=True):
     why: Explanation | None = None
 
 
-def searching(path: Path, *, elsewhere: bool = False) -> Iterator[HuntResult | None]:
+def searching(path: Path, *, elsewhere: bool = False) -> Iterator[FuzzResult | None]:
     """Yield None after each run, and at last what was found, behind the file's first warning."""
     for found in _searching(path, elsewhere):
         if found is not None and (warnings := WARNINGS.get(path)):
@@ -58,15 +58,15 @@ def searching(path: Path, *, elsewhere: bool = False) -> Iterator[HuntResult | N
             yield found
 
 
-def _searching(path: Path, elsewhere: bool) -> Iterator[HuntResult | None]:
+def _searching(path: Path, elsewhere: bool) -> Iterator[FuzzResult | None]:
     passed, sizes = 0, set[int]()
     try:
         config = hurried(declared(path))
         if (step := path.stem.replace("_", "-")) in MYDB:  # its task has the promises, and its class needn't
-            yield HuntResult("skipped", f"To check this file against its task, type: kvlab check {step}")
+            yield FuzzResult("skipped", f"To check this file against its task, type: kvlab check {step}")
             return
         tally = FuzzTally(stages.find(config.stage))
-        for run in hunt(
+        for run in find_counterexample(
             search(config, SEEDS, until=time.time() + SEARCH_S),
             elsewhere=passes_elsewhere if elsewhere else None,
         ):
@@ -79,34 +79,34 @@ def _searching(path: Path, elsewhere: bool) -> Iterator[HuntResult | None]:
                 sizes.add(run.plan.config().nodes)
             yield None
     except KvlabError as error:
-        yield HuntResult("unusable", str(error))
+        yield FuzzResult("unusable", str(error))
         return
     more = f"To try more, type: kvlab fuzz {shlex.quote(str(config.stage))}"
     if tally.runs and tally.inconclusive:
-        yield HuntResult("unsure", f"This isn't a pass. {tally.inconclusive}. {more}")
+        yield FuzzResult("unsure", f"This isn't a pass. {tally.inconclusive}. {more}")
         return
     if not passed:
-        yield HuntResult("unsure", f"The fuzzer couldn't judge any run in {SEARCH_S:.0f} s. {more}")
+        yield FuzzResult("unsure", f"The fuzzer couldn't judge any run in {SEARCH_S:.0f} s. {more}")
         return
     tried = f"{passed} runs on {listed([str(size) for size in sorted(sizes)])} nodes"
-    yield HuntResult("nothing", f"The fuzzer found nothing in {tried}, with the faults in `survives`. {more}")
+    yield FuzzResult("nothing", f"The fuzzer found nothing in {tried}, with the faults in `survives`. {more}")
 
 
-def _failure(small: Judged) -> HuntResult:
+def _failure(small: Judged) -> FuzzResult:
     if small.kind is Kind.OURS:
-        return HuntResult("unsure", f"The fuzzer has a bug of its own: {small.sentence}")
+        return FuzzResult("unsure", f"The fuzzer has a bug of its own: {small.sentence}")
     sentence = small.headline.rstrip(".") + "."
     if small.why is None:  # an explanation may begin with a name, such as n2
         sentence = sentence[:1].upper() + sentence[1:]
     if small.no_steps is not None:
         sentence += f" {small.no_steps}"
     if not small.repeats:
-        return HuntResult("unsure", sentence)
+        return FuzzResult("unsure", sentence)
     commands = [StartCluster("mine.py", small.plan.cluster.given), *small.plan.commands()[1:]]
-    return HuntResult("failure", sentence, "".join(f"{command}\n" for command in commands), small.why)
+    return FuzzResult("failure", sentence, "".join(f"{command}\n" for command in commands), small.why)
 
 
-async def in_a_process(path: Path) -> HuntResult:
+async def in_a_process(path: Path) -> FuzzResult:
     """Search in another process. If you cancel this, the process ends."""
     pipe, nowhere = asyncio.subprocess.PIPE, asyncio.subprocess.DEVNULL
     child = await asyncio.create_subprocess_exec(
@@ -116,10 +116,10 @@ async def in_a_process(path: Path) -> HuntResult:
     assert child.stdout is not None
     try:
         output = await asyncio.wait_for(child.stdout.read(), SEARCH_S + SPARE_S)
-        return msgspec.json.decode(output, type=HuntResult)
+        return msgspec.json.decode(output, type=FuzzResult)
     except (TimeoutError, msgspec.DecodeError):
         command = f"kvlab fuzz {shlex.quote(str(short_path(path)))}"
-        return HuntResult("unusable", f"The fuzzer gave no result. To see why, type: {command}")
+        return FuzzResult("unusable", f"The fuzzer gave no result. To see why, type: {command}")
     finally:
         with contextlib.suppress(ProcessLookupError):
             child.kill()

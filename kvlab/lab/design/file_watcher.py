@@ -16,7 +16,7 @@ from kvlab.errors import UserError
 from kvlab.lab.actions import DESIGNING
 from kvlab.lab.controls import Controls
 from kvlab.lab.design import background_fuzz, failed_run
-from kvlab.lab.design.background_fuzz import HuntResult
+from kvlab.lab.design.background_fuzz import FuzzResult
 from kvlab.lab.design.failure_stepper import Walk
 from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.theme import Theme
@@ -38,7 +38,7 @@ class Editing:
     def __init__(self, controls: Controls) -> None:
         self._controls, self._runner = controls, controls.runner
         self.path = Path(stages.find(controls.driver.config.stage).file)
-        self.finding: HuntResult | None = None  # None: the fuzzer still runs
+        self.finding: FuzzResult | None = None  # None: the fuzzer still runs
         self._loaded = self._saved = file_state(self.path)  # what your cluster runs, and the last save
         self._found_at = -1  # how many lines had begun then
         self._watched = self._busy = False
@@ -72,7 +72,7 @@ class Editing:
                 search.cancel()
 
     async def _look(self, saved: object) -> None:
-        gone = HuntResult("unusable", f"{self.path.name} is gone. When you save it again, the fuzzer runs.")
+        gone = FuzzResult("unusable", f"{self.path.name} is gone. When you save it again, the fuzzer runs.")
         found = gone if saved is None else await background_fuzz.in_a_process(self.path)
         if file_state(self.path) == saved:
             self.finding, self._watched, self._runner.dirty = found, False, True

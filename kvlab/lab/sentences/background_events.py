@@ -306,7 +306,7 @@ def _hinted(model: Model, event: e.Hinted) -> str:
     return f"{keeper} stands in for {owner}, and keeps {cart} for it as a hint."
 
 
-def _cargo(flight: Flight) -> str:
+def _payload(flight: Flight) -> str:
     if flight.values:
         return contents(flight.values)
     return counted(flight.keys, "key") if flight.keys else "data"
@@ -314,7 +314,7 @@ def _cargo(flight: Flight) -> str:
 
 def _carried(film: Film, flight: Flight) -> str:
     sender, to = flight.sender, flight.to
-    what = _cargo(flight)
+    what = _payload(flight)
     match flight.kind:
         case "HandBack":
             return f"{sender} can reach {to}, and brings it {what} from its hints."

@@ -166,9 +166,9 @@ class _Telling:
             return None
         if (delivery := self._deliveries.before(event)) is None:
             return None
-        arrival, cargo = delivery
+        arrival, payload = delivery
         flight = Flight(arrival.sender, arrival.node, arrival.kind, 0.0, then_stored=[event])
-        flight.keys, flight.values = cargo.keys, cargo.values_of(event.key)
+        flight.keys, flight.values = payload.keys, payload.values_of(event.key)
         return flight
 
     def _line(self, event: e.AnyEvent, sentence: str) -> list[str]:

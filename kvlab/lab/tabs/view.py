@@ -51,7 +51,7 @@ class Caption(msgspec.Struct, frozen=True):
 class Design(msgspec.Struct, frozen=True):
     """The file of your own design, as you have saved it last."""
 
-    found: str = ""  # the kind of the fuzzer's HuntResult, or "" while it runs
+    found: str = ""  # the kind of the fuzzer's FuzzResult, or "" while it runs
     edited: bool = False  # since your cluster started
     explained: bool = False  # the run on the screen has steps to go through
 

@@ -19,7 +19,7 @@ from kvlab import config_check
 from kvlab.config import ClusterConfig, OwnCode
 from kvlab.copies import Copy, Siblings, Version
 from kvlab.facts.copies import KeyCopies, copies_of
-from kvlab.facts.payloads import cargo_of
+from kvlab.facts.payloads import payload_of
 from kvlab.facts.quorum_counts import answers_needed, count_of
 from kvlab.facts.servers import cut_cables, server_of
 from kvlab.facts.versions import Clocked, clocks_of
@@ -317,7 +317,7 @@ class FigureShop:
         if self.world.stage.file:  # only its author knows what a message carries
             flight.word = self.world.stage.messages[sent.kind]
         elif words is None:
-            flight.carry(map(as_text, cargo_of(sent).values_of(self.key)))
+            flight.carry(map(as_text, payload_of(sent).values_of(self.key)))
         if self.plan.versions == "time" and sent.timestamp_ms:
             flight.op, flight.version = sent.op if sent.kind == "Keep" else "", clock_face(sent.timestamp_ms)
         if sent.kind == "Kept" and self._throw_away(sent.node, sent.op):

@@ -53,7 +53,7 @@ class Shown(msgspec.Struct, frozen=True):
         return words / WORDS_A_MINUTE * 60 + (VOTE_S if step.question else 0) + self.ran_s
 
 
-def rehearsed(stage: int) -> list[Shown]:
+def validated(stage: int) -> list[Shown]:
     """Run the demo of this stage in the simulator. Raises AssertionError if a line fails."""
     scenario = read_scenario(demo(stage))
     world, presenter = SimWorld(checked(config_of(scenario))), Presenter(steps_of(scenario))
@@ -140,7 +140,7 @@ def step(number: int, of: int, shown: Shown) -> Iterator[str]:
 
 def page(stage: int) -> Iterator[str]:
     """Return the paragraphs of the page about one demo."""
-    path, shown = demo(stage), rehearsed(stage)
+    path, shown = demo(stage), validated(stage)
     what = about(path).partition(": ")[2]
     questions = sum(bool(one.step.question) for one in shown)
     yield f"# Demo {stage}: {chapter(stage).title}"

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Collection
 
-from kvlab.check.promises import Claim, claims_of
+from kvlab.check.promises import StagePromise, promises_of
 from kvlab.config import ClusterConfig
 from kvlab.config_check import checked
 from kvlab.promises import Fault
@@ -36,11 +36,11 @@ def changes(stage: int) -> str:
     """Return a table in Markdown. Promises that have changed in the same way share a row."""
     before, usual = _promised(stage - 1), checked(ClusterConfig(stage=stage))
     rows: dict[str, list[str]] = {}
-    for guarantee, claim in _promised(stage).items():
+    for guarantee, promise in _promised(stage).items():
         old = before[guarantee].under if guarantee in before else None
-        if claim.under != old:
-            needs = ", ".join(f"`{need}`" for need in claim.unmet(usual))
-            change = _change(old, claim.under) + (f", with {needs}" if claim.under and needs else "")
+        if promise.under != old:
+            needs = ", ".join(f"`{need}`" for need in promise.unmet(usual))
+            change = _change(old, promise.under) + (f", with {needs}" if promise.under and needs else "")
             rows.setdefault(change, []).append(f"`{guarantee}`")
     if not rows:
         return f"The same as in chapter {stage - 1}.\n"
@@ -48,11 +48,11 @@ def changes(stage: int) -> str:
     return f"| promise | since chapter {stage - 1} |\n| --- | --- |\n{body}"
 
 
-def _promised(stage: int) -> dict[str, Claim]:
-    """Return a claim for each guarantee. Of two for different settings, the first is for the usual ones."""
-    found: dict[str, Claim] = {}
-    for claim in claims_of(stage):
-        found.setdefault(claim.guarantee, claim)
+def _promised(stage: int) -> dict[str, StagePromise]:
+    """Return a promise for each guarantee. Of two for different settings, the first is for the usual ones."""
+    found: dict[str, StagePromise] = {}
+    for promise in promises_of(stage):
+        found.setdefault(promise.guarantee, promise)
     return found
 
 

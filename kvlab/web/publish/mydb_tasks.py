@@ -7,7 +7,7 @@ from typing import Any
 from markdown_it import MarkdownIt
 
 from kvlab.course.mydb.task import Task
-from kvlab.course.projects.project import Trial
+from kvlab.course.projects.project import CheckKind
 
 _html = MarkdownIt("commonmark", {"html": False}).enable("table").render
 
@@ -17,7 +17,7 @@ def task_for_page(task: Task) -> dict[str, Any]:
     checks = [
         {
             "name": check.name,
-            "isFuzzer": check.trial is Trial.RANDOM,
+            "isFuzzer": check.trial is CheckKind.RANDOM,
             "tips": [{"title": tip.title, "html": _html(tip.text)} for tip in task.tips(check.name)],
         }
         for check in task.checks

@@ -27,7 +27,7 @@ from pathlib import Path
 
 from kvlab.check.history import Verdict
 from kvlab.script.run import Report, config_of, run_scenario
-from kvlab.script.validate import rehearsed
+from kvlab.script.validate import validated
 from tests.helpers.worlds import run_in, why
 
 FOLDER = Path(__file__).parent
@@ -35,7 +35,7 @@ TAKES = re.compile(r"# takes (\d+) to (\d+) ms")
 
 
 def simulate(script: str, seed: int | None) -> Report:
-    scenario = rehearsed(script)
+    scenario = validated(script)
     return run_in("sim", config_of(scenario, seed), lambda world: run_scenario(scenario, world))
 
 

@@ -24,9 +24,9 @@ from kvlab.course.path import Step, Stop
 from kvlab.course.progress import state
 from kvlab.course.projects.metrics import Figures
 from kvlab.course.runner.grader_process import PieceGone
-from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict, TrailKind
+from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, Failure, PieceVerdict
 from kvlab.errors import UserError
-from kvlab.lab.book.context import Desk
+from kvlab.lab.book.context import BookContext
 from kvlab.lab.book.links import Answer, BookLink, CallPage, GoOn, Unfold
 from kvlab.lab.book.page import BookPage
 from kvlab.lab.book.pages.commands import BreakPage, MeasurePage
@@ -39,7 +39,7 @@ from kvlab.lab.controls import Controls
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.runner import Runner
 from kvlab.lab.tabs.view import Caption
-from kvlab.script.validate import rehearsed
+from kvlab.script.validate import validated
 from kvlab.trace.events import Said
 from tests.lab.pilot import LIMIT_S, sim
 from tests.projects.alone import ALONE
@@ -68,21 +68,21 @@ class Reader:
         self.tasks: list[asyncio.Task[None]] = []
         self.app = Mock(is_web=False, begin=self.begin)
         self.controls = Controls(Runner(sim(1, 1), animate=False), Theme(), self.begin)
-        self.desk = Desk(self.app, Runs(self.controls, self.app.shown), chapter(1), Theme())
-        self.desk.reader.mine = self.mine
+        self.context = BookContext(self.app, Runs(self.controls, self.app.shown), chapter(1), Theme())
+        self.context.reader.mine = self.mine
 
     def begin(self, work: Any) -> asyncio.Task[None]:
         self.tasks.append(asyncio.ensure_future(work))
         return self.tasks[-1]
 
-    def __call__(self, kind: Callable[[Desk], BookPage], test: Callable[[], Awaitable[None]]) -> None:
+    def __call__(self, kind: Callable[[BookContext], BookPage], test: Callable[[], Awaitable[None]]) -> None:
         async def run() -> None:
             await self.controls.runner.start()
-            self.desk.push(kind(self.desk))
+            self.context.push(kind(self.context))
             try:
                 await test()
             finally:
-                for page in self.desk.stack:
+                for page in self.context.stack:
                     page.close()
                 for task in self.tasks:
                     task.cancel()
@@ -94,17 +94,19 @@ class Reader:
 
     @property
     def text(self) -> str:
-        return " ".join(" ".join(row.plain.strip("│") for row in self.desk.page.viewport.page.rows).split())
+        return " ".join(
+            " ".join(row.plain.strip("│") for row in self.context.page.viewport.page.rows).split()
+        )
 
     @property
     def caption(self) -> Caption:
-        return self.desk.runs.caption(self.controls.view(captioned=True), "lesson")
+        return self.context.runs.caption(self.controls.view(captioned=True), "lesson")
 
     async def until(self, condition: Callable[[], object]) -> None:
         deadline = asyncio.get_running_loop().time() + LIMIT_S
         while not condition():
             assert asyncio.get_running_loop().time() < deadline, self.text
-            self.desk.page.poll()
+            self.context.page.poll()
             self.controls.runner.tick(0.1)
             await asyncio.sleep(0.002)
 
@@ -115,30 +117,30 @@ class Reader:
         await self.until(lambda: all(task.done() for task in self.tasks))
 
     def link(self, label: str) -> BookLink:
-        page = self.desk.page.viewport.page
+        page = self.context.page.viewport.page
         return next(target.link for target in page.targets if label in page.rows[target.first].plain)
 
     def presses(self, label: str) -> None:
         """Press the page's own key or button."""
-        link = CallPage(self.desk.page.keys[label][1]) if len(label) == 1 else self.link(label)
+        link = CallPage(self.context.page.keys[label][1]) if len(label) == 1 else self.link(label)
         assert isinstance(link, CallPage)
-        with self.desk.explained():
+        with self.context.explained():
             link.method(*link.arguments)
 
     def gets(self, found: PieceVerdict | Exception, test: Callable[[], Awaitable[None]]) -> None:
         """Run the test in the exercise, once it shows this verdict."""
 
         async def checked() -> None:
-            self.desk.page.poll()
+            self.context.page.poll()
             assert "Checking ..." in self.text
             await self.waits()
             await test()
 
         self.grader.side_effect = lambda *_, **__: Mock(side_effect=[found])()
-        if project := self.desk.project:
-            self(lambda desk: ProjectPage(desk, self.mine, project), checked)
+        if project := self.context.project:
+            self(lambda context: ProjectPage(context, self.mine, project), checked)
         else:
-            self(lambda desk: ExercisePage(desk, self.mine, desk.chapter), checked)
+            self(lambda context: ExercisePage(context, self.mine, context.chapter), checked)
 
 
 @pytest.fixture
@@ -159,13 +161,13 @@ def reader(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Reader:
 def test_the_text_gets_what_the_bars_leave(
     reader: Reader, room: tuple[int, int], text: tuple[int, int]
 ) -> None:
-    reader.desk.room = room
-    assert (reader.desk.columns, reader.desk.rows) == text
+    reader.context.room = room
+    assert (reader.context.columns, reader.context.rows) == text
 
 
 # -- the exercise --------------------------------------------------------------------------------
 
-STORY = {"kind": TrailKind.SCENARIO, "trail": ("put a 1",), "scenario": "cluster stage=1\nput a 1\n"}
+STORY = {"kind": CallLogKind.SCENARIO, "trail": ("put a 1",), "scenario": "cluster stage=1\nput a 1\n"}
 SOMETIMES = ("Watch it go wrong", "Copy these lines", "Start over", "It works!", "main idea",
              "earlier version", "No check could run", "Edit store.py", "Show a tip")  # fmt: skip
 USUAL = {"Edit store.py", "Show a tip"}
@@ -206,10 +208,10 @@ def test_the_exercise_offers_what_fits_the_verdict(
 def test_a_piece_that_passes_leads_on(reader: Reader) -> None:
     async def go_on() -> None:
         assert reader.link("Next: Repair") == GoOn(Stop(1, Step.BUILD), Stop(1, Step.REPAIR))
-        assert reader.desk.page.viewport.chosen.link == reader.link("Run the servers with my code")
+        assert reader.context.page.viewport.chosen.link == reader.link("Run the servers with my code")
         assert "Measure ✓ done ▶ Type an attack Reach" in reader.text
-        reader.desk.page.viewport.opened.add(Unfold(0))
-        reader.desk.redraw()
+        reader.context.page.viewport.opened.add(Unfold(0))
+        reader.context.redraw()
         assert "✓ A passes." in reader.text
         reader.presses("Read our solution")
         assert "Our store.py" in reader.text
@@ -223,9 +225,9 @@ def test_a_piece_that_passes_leads_on(reader: Reader) -> None:
 def test_last_chapter_has_no_repair(reader: Reader, number: int, button: list[str]) -> None:
     async def look() -> None:
         assert re.findall(r"Next: \w+|Read how the chapter ends", reader.text) == button
-        assert [span.style for span in reader.desk.page.viewport.page.rows[1].spans] == ["green", "green"]
+        assert [span.style for span in reader.context.page.viewport.page.rows[1].spans] == ["green", "green"]
 
-    of = reader.desk.chapter = chapter(number)
+    of = reader.context.chapter = chapter(number)
     reader.mine.reset(of)
     reader.gets(verdict(PASSES), look)
 
@@ -241,24 +243,24 @@ def test_a_part_that_works_can_be_watched(reader: Reader) -> None:
 
 def test_a_check_that_was_overtaken_by_a_save_changes_nothing(reader: Reader) -> None:
     async def save() -> None:
-        reader.desk.page.viewport.scroll(5)
+        reader.context.page.viewport.scroll(5)
         before, reader.grader.side_effect = reader.text, PieceGone("store.py")
         reader.piece.write_text("# saved again\n")
-        reader.desk.page.poll()
-        reader.desk.page.poll()
+        reader.context.page.poll()
+        reader.context.page.poll()
         await reader.tasks[-1]
-        assert (len(reader.tasks), reader.text, reader.desk.page.viewport.top) == (2, before, 5)
+        assert (len(reader.tasks), reader.text, reader.context.page.viewport.top) == (2, before, 5)
 
     reader.gets(verdict(fails(printed=("line",) * 40)), save)
 
 
 def test_a_new_verdict_is_shown_from_its_top(reader: Reader) -> None:
     async def save() -> None:
-        reader.desk.page.viewport.scroll(5)
+        reader.context.page.viewport.scroll(5)
         reader.grader.side_effect = [verdict(fails(printed=("again",) * 40))]
         reader.piece.write_text("# saved again\n")
         await reader.sees("again")
-        assert reader.desk.page.viewport.top == 0
+        assert reader.context.page.viewport.top == 0
 
     reader.gets(verdict(fails(printed=("line",) * 40)), save)
 
@@ -268,7 +270,7 @@ def test_the_copied_lines_name_your_file(reader: Reader) -> None:
         reader.presses("Copy these lines")
         names = f"from kvlab.course import paste; paste.names(1, {str(reader.piece)!r})"
         reader.app.copy_to_clipboard.assert_called_once_with(f"{names}\na = 1\nget(1)\n")
-        assert "kvlab check 1" in reader.desk.notice
+        assert "kvlab check 1" in reader.context.notice
 
     reader.gets(verdict(fails(trail=("a = 1", "get(1)"))), copy)
 
@@ -295,7 +297,7 @@ def test_a_browsers_tab_says_that_it_has_no_editor(reader: Reader) -> None:
         assert "each time you save it. A browser's tab can't open an editor." in reader.text
         assert "Edit store.py" not in reader.text
         reader.presses("e")
-        assert "can't open an editor" in reader.desk.notice
+        assert "can't open an editor" in reader.context.notice
         reader.app.lend.assert_not_called()
 
     reader.app.is_web = True
@@ -306,7 +308,7 @@ def test_a_browsers_tab_says_that_it_has_no_editor(reader: Reader) -> None:
 def test_r_runs_neither_the_starter_nor_a_file_that_cannot_be_loaded(reader: Reader, starter: bool) -> None:
     async def run() -> None:
         reader.presses("r")
-        assert "There is nothing to run yet." in reader.desk.notice
+        assert "There is nothing to run yet." in reader.context.notice
 
     if starter:
         reader.mine.reset(chapter(1))
@@ -317,11 +319,11 @@ def test_r_runs_neither_the_starter_nor_a_file_that_cannot_be_loaded(reader: Rea
 def test_nothing_runs_while_your_file_is_being_checked(reader: Reader, press: str) -> None:
     async def early() -> None:
         reader.piece.write_text("# saved again\n")
-        reader.desk.page.poll()
-        reader.desk.page.poll()
+        reader.context.page.poll()
+        reader.context.page.poll()
         reader.presses(press)
         await reader.waits()
-        assert "is being checked" in reader.desk.notice
+        assert "is being checked" in reader.context.notice
 
     reader.gets(verdict(fails(**STORY)), early)
 
@@ -332,10 +334,10 @@ def test_r_asks_before_it_ends_a_cluster_that_you_played_with(reader: Reader) ->
             reader.begin(reader.controls.runner.do(line))
             await reader.waits()
         reader.presses("r")
-        assert "Your code needs a fresh cluster." in reader.desk.notice
+        assert "Your code needs a fresh cluster." in reader.context.notice
         before = reader.controls.driver.config
         assert before.own_code is None
-        reader.desk.confirmed()
+        reader.context.confirmed()
         await reader.until(lambda: reader.controls.driver.config.own_code)
         assert replace(reader.controls.driver.config, own_code=None) == before
         reader.app.shown.assert_called_once()
@@ -358,7 +360,7 @@ def test_a_failing_scenario_runs_with_your_code(reader: Reader) -> None:
 def test_starting_over_keeps_your_file_and_a_missing_file_gets_the_starter(reader: Reader) -> None:
     async def reset() -> None:
         reader.presses("Start over")
-        assert "store.1.bak" in reader.desk.notice
+        assert "store.1.bak" in reader.context.notice
         reader.piece.unlink()
         await reader.sees("store.py isn't there.")
         reader.presses("Put a fresh file there")
@@ -376,14 +378,14 @@ def test_hints_come_one_by_one_and_giving_up_is_noted(reader: Reader, passed: bo
             reader.presses("h")
             assert ("Tip 1 of 3" in reader.text, "Tip 2" in reader.text) == (True, False)
             assert "Give up" not in reader.text
-            reader.desk.pop()
-        reader.desk.room = 80, 6
+            reader.context.pop()
+        reader.context.room = 80, 6
         for _ in range(4):
             reader.presses("h")
-        assert (reader.mine.hints_seen(1), reader.desk.page.viewport.block) == (3, 2)
-        reader.desk.pop()
+        assert (reader.mine.hints_seen(1), reader.context.page.viewport.block) == (3, 2)
+        reader.context.pop()
         reader.presses("h")
-        assert reader.desk.page.viewport.block == 2
+        assert reader.context.page.viewport.block == 2
         reader.presses("Give up")
         assert "Our store.py" in reader.text
 
@@ -396,9 +398,9 @@ def test_the_sum_stands_below_the_signs_if_it_does_not_fit_next_to_them(
     reader: Reader, count: int, rows: int
 ) -> None:
     async def look() -> None:
-        assert f"all {count} checks pass" in reader.desk.page.viewport.page.rows[rows].plain
+        assert f"all {count} checks pass" in reader.context.page.viewport.page.rows[rows].plain
 
-    reader.desk.room = 77, 24
+    reader.context.room = 77, 24
     reader.gets(verdict(*[PASSES] * count), look)
 
 
@@ -411,7 +413,7 @@ MEASURED = dict.fromkeys(Figures.__struct_fields__, 50.0)
 @pytest.fixture
 def designer(reader: Reader) -> Reader:
     """A reader who has begun the project "too-big"."""
-    project = reader.desk.project = exercise("too-big")
+    project = reader.context.project = exercise("too-big")
     reader.piece = reader.mine.chapter_folder(project) / project.piece
     reader.piece.parent.mkdir(parents=True)
     reader.piece.write_text(ALONE)
@@ -438,7 +440,7 @@ def test_a_project_offers_what_fits_the_verdict(
         assert {part for part in (*every, "our solution", "Go further") if part in designer.text} == parts
         designer.presses("w")
         await designer.waits()
-        assert "nothing to watch" in designer.desk.notice
+        assert "nothing to watch" in designer.context.notice
         for _ in range(9):
             designer.presses("h")
         assert designer.text.endswith("▶ Back to my code")
@@ -458,7 +460,7 @@ def test_all_checks_of_a_project_run_once_and_say_how_far_they_are(designer: Rea
         designer.grader.side_effect = slowly
         designer.presses("a")
         designer.presses("a")
-        assert "is being checked" in designer.desk.notice
+        assert "is being checked" in designer.context.notice
         await designer.sees("○ Checking ... 1 of ")
         seen.set()
         await designer.sees("It works!")
@@ -471,11 +473,13 @@ def test_r_runs_a_design_on_the_nodes_of_its_project(designer: Reader, begun: bo
     async def run() -> None:
         designer.presses("r")
         await designer.waits()
-        assert designer.controls.driver.config.nodes == (designer.desk.project.project.nodes if begun else 1)
-        assert ("nothing to run yet" in designer.desk.notice) != begun
+        assert designer.controls.driver.config.nodes == (
+            designer.context.project.project.nodes if begun else 1
+        )
+        assert ("nothing to run yet" in designer.context.notice) != begun
 
     if not begun:
-        designer.mine.reset(designer.desk.project)
+        designer.mine.reset(designer.context.project)
     designer.gets(design(TO_DO), run)
 
 
@@ -527,15 +531,15 @@ def test_each_save_of_your_scenario_ends_the_last_try(
 
     async def save() -> None:
         await reader.sees("make stage 1 lose a write", "break 1 77 kv Running ...")
-        rows = reader.desk.page.viewport.page.rows
+        rows = reader.context.page.viewport.page.rows
         assert ["red" in [span.style for span in row.spans] for row in rows if row.plain == "77"] == [True]
         reader.presses("e")
         assert reader.app.lend.call_args.args[0][1:] == ["+2", str(file)]
         for text in ("", "three\n"):  # as an editor saves it
             file.write_text(text)
-            reader.desk.page.poll()
+            reader.context.page.poll()
             assert reader.text.endswith("break 1 77 kv Running ..."), "the editor may still be writing"
-        reader.desk.page.poll()
+        reader.context.page.poll()
         assert reader.text.endswith("Show all commands Running ...")
         await reader.until(lambda: len(started) == 2)
         assert [process.is_running() for process in started] == [False, True]
@@ -543,7 +547,7 @@ def test_each_save_of_your_scenario_ends_the_last_try(
         assert "[+] kill" in reader.text
 
     files = psutil.Process().num_fds()
-    reader(lambda desk: BreakPage(desk, reader.mine), save)
+    reader(lambda context: BreakPage(context, reader.mine), save)
     assert not started[1].is_running()
     assert psutil.Process().num_fds() == files
 
@@ -557,7 +561,7 @@ def test_measure_says_when_its_results_are_out_of_sight(
         assert "▶ Stop" in reader.text
         await reader.waits()
         assert reader.text.endswith(f"{rows} ▶ Done")
-        assert ("press Space" in reader.desk.notice) == (rows == 40)
+        assert ("press Space" in reader.context.notice) == (rows == 40)
 
     instead_of_kvlab(f"seq {rows}", monkeypatch)
     reader(MeasurePage, wait)
@@ -572,7 +576,7 @@ def test_predict_counts_once_all_questions_are_answered(reader: Reader) -> None:
         for number in range(1, 6):
             assert (f"{number} of 5:" in reader.text, f"{number + 1} of 5:" in reader.text) == (True, False)
             assert (1, "predict") not in reader.mine.noted()
-            targets, chosen = reader.desk.page.viewport.page.targets, reader.desk.page.viewport.chosen
+            targets, chosen = reader.context.page.viewport.page.targets, reader.context.page.viewport.chosen
             link = next(target.link for target in targets if isinstance(target.link, Answer))
             assert (link.question, link.choice) == (number, 0)
             assert chosen is None or not isinstance(chosen.link, Answer), "Enter never answers"
@@ -585,7 +589,7 @@ def test_predict_counts_once_all_questions_are_answered(reader: Reader) -> None:
             assert sum(isinstance(event, Said) and "Let's see" in event.text for event in events) == 1
         assert "2 of 5 right. ▶ Done" in reader.text
         assert (reader.text.count("Yes: "), reader.text.count("You said: ")) == (2, 3)
-        styles = [span.style for row in reader.desk.page.viewport.page.rows for span in row.spans]
+        styles = [span.style for row in reader.context.page.viewport.page.rows for span in row.spans]
         assert (styles.count("green"), styles.count("red")) == (2, 3)
         assert reader.link("Watch it again").label == "watch"
 
@@ -597,14 +601,14 @@ def test_predict_counts_once_all_questions_are_answered(reader: Reader) -> None:
 
 def test_the_contents_begin_at_your_section_and_lead_to_another(reader: Reader) -> None:
     async def jump() -> None:
-        lesson = reader.desk.page
+        lesson = reader.context.page
         assert lesson.where() == ""
         reader.presses("c")
         reader.presses("Real systems")
-        assert (reader.desk.page, lesson.where()) == (lesson, "Real systems")
+        assert (reader.context.page, lesson.where()) == (lesson, "Real systems")
         reader.presses("c")
-        assert reader.desk.page.viewport.chosen.link == reader.link("Real systems")
-        rows = [row.plain for row in reader.desk.page.viewport.page.rows]
+        assert reader.context.page.viewport.chosen.link == reader.link("Real systems")
+        rows = [row.plain for row in reader.context.page.viewport.page.rows]
         assert {row.index("▶") for row in rows if "▶" in row} == {1, 4}
         assert "▶ The bad day" in reader.text
 
@@ -615,7 +619,7 @@ def test_a_guess_whose_question_has_changed_is_asked_again(reader: Reader) -> No
     async def look() -> None:
         assert "Watch it again" not in reader.text
 
-    reader.desk.note(state.Bookmark(guesses={1: ("no", "choice")}))
+    reader.context.note(state.Bookmark(guesses={1: ("no", "choice")}))
     reader(LessonPage, look)
 
 
@@ -635,11 +639,11 @@ def test_a_run_tells_what_a_film_would_skip(reader: Reader, lines: str, told: li
         reader.controls.open_tab("data")
         reader.controls.press("k")
         reader.controls.say("An old notice.")
-        reader.desk.run(reader.desk.runs.watch(file))
-        assert "Esc: cancel" in reader.desk.notice
+        reader.context.run(reader.context.runs.watch(file))
+        assert "Esc: cancel" in reader.context.notice
         await reader.waits()
         view, events = reader.controls.view(), reader.controls.driver.timeline.with_summary()
-        assert (view.tab, view.prompt, view.notice, reader.desk.runs.what) == (
+        assert (view.tab, view.prompt, view.notice, reader.context.runs.what) == (
             "cluster",
             "",
             "",
@@ -668,7 +672,7 @@ def test_a_film_ends_in_time_unless_you_play_on_and_a_cancelled_one_never_begins
         raise TimeoutError
 
     async def watch() -> None:
-        scenario = rehearsed("cluster stage=1\nput cart milk", "film")
+        scenario = validated("cluster stage=1\nput cart milk", "film")
         run = await simulate(scenario, (), scenario.lines)
         monkeypatch.setattr(run.driver, "close", close := AsyncMock(wraps=run.driver.close))
         monkeypatch.setattr(runner.player, "watched", too_slow)
@@ -677,7 +681,7 @@ def test_a_film_ends_in_time_unless_you_play_on_and_a_cancelled_one_never_begins
                 reader.controls.touring, "settled", AsyncMock(side_effect=asyncio.CancelledError)
             )
         with suppress(asyncio.CancelledError):
-            await reader.desk.runs.show(run, "a film")
+            await reader.context.runs.show(run, "a film")
         assert (skip.called, close.called) == (meanwhile == "nothing", meanwhile == "Esc")
         assert runner.visiting == (meanwhile != "Esc")
 
@@ -687,18 +691,20 @@ def test_a_film_ends_in_time_unless_you_play_on_and_a_cancelled_one_never_begins
 @pytest.mark.parametrize("scenario", ["01_hashmap/restart.scenario", "10_leader/two_payments.scenario"])
 def test_a_figure_begins_with_one_value_before_anything_goes_wrong(reader: Reader, scenario: str) -> None:
     async def play() -> None:
-        reader.desk.run(reader.desk.runs.watch(Path("missing.scenario")))  # the next one takes its place
-        reader.desk.run(reader.desk.runs.set_up(Path(scenario)))
+        reader.context.run(
+            reader.context.runs.watch(Path("missing.scenario"))
+        )  # the next one takes its place
+        reader.context.run(reader.context.runs.set_up(Path(scenario)))
         await reader.waits()
         assert [op.kind for op in reader.controls.driver.model.operations.values()] == ["put"]
-        assert (reader.caption.do, "missing" in reader.desk.notice) == (f"watch {scenario}", False)
+        assert (reader.caption.do, "missing" in reader.context.notice) == (f"watch {scenario}", False)
         assert "Try it yourself" in reader.caption.sentence
         playing = replace(reader.controls.view(), caption=Caption(do="skip_film"))
-        assert reader.desk.runs.caption(playing, "lesson").step == "Skip to the end."
+        assert reader.context.runs.caption(playing, "lesson").step == "Skip to the end."
         reader.begin(reader.controls.runner.do("kill n1"))
         await reader.waits()
         assert "Try it yourself" not in reader.caption.sentence
-        assert reader.desk.runs.caption(playing, "lesson") == playing.caption
+        assert reader.context.runs.caption(playing, "lesson") == playing.caption
 
     reader(lambda _: BookPage(), play)
 
@@ -715,7 +721,7 @@ def test_a_run_in_place_of_the_sites_buttons_ends_as_its_lesson_says(
     reader: Reader, scenario: str, ending: str
 ) -> None:
     async def watch() -> None:
-        reader.desk.run(reader.desk.runs.watch(Path(f"{scenario}.scenario")))
+        reader.context.run(reader.context.runs.watch(Path(f"{scenario}.scenario")))
         await reader.waits()
         assert ending in reader.caption.sentence
         assert {op.outcome for op in reader.controls.driver.model.operations.values()} == {"ok"}

@@ -52,11 +52,14 @@ async def settle(pilot, app):
         if app.pane is None:
             return True
         app.driver.change_speed(9)
-        desk, runner = app.book and app.book.desk, app.controls.runner
-        if desk and (desk.running or "Checking ..." in text(app)):
+        context, runner = app.book and app.book.context, app.controls.runner
+        if context and (context.running or "Checking ..." in text(app)):
             return False
         is_its_stage = (
-            not desk or desk.project or runner.visiting or app.driver.config.number == desk.chapter.number
+            not context
+            or context.project
+            or runner.visiting
+            or app.driver.config.number == context.chapter.number
         )
         is_drawn = not (app.pane.display and runner.dirty)
         return is_its_stage and runner.ready and not app.controls.touring.busy and is_drawn
@@ -91,22 +94,27 @@ class Student:
         pytest.fail(text(self.app))
 
     async def act(self, screen):
-        desk = self.app.book and self.app.book.desk
+        context = self.app.book and self.app.book.context
         if "What's your guess?" in screen:
             await self.pilot.press("1")
         elif isinstance(self.app.screen, GameScreen) and "moves 0" in screen:
-            await self.pilot.press(*digits(desk.exercise.key))
-        elif desk and desk.project and not self.repairs:
+            await self.pilot.press(*digits(context.exercise.key))
+        elif context and context.project and not self.repairs:
             await self.pilot.press("s")
         elif "▶ Attack my database" in screen:
             await self.pilot.press("end")  # the attack takes a minute
         elif "▶ Edit " in screen:
-            of = exercise(desk.here().key_on(desk.reader.track))
-            desk.workspace.piece(of).write_text(solution_of(of))
+            of = exercise(context.here().key_on(context.reader.track))
+            context.workspace.piece(of).write_text(solution_of(of))
             await until(
                 self.pilot, self.app, lambda: "It works!" in text(self.app), "the checks", limit_s=120
             )
-        elif desk and desk.side == "cluster" and self.app.driver.config.own_code and desk.chapter.number > 1:
+        elif (
+            context
+            and context.side == "cluster"
+            and self.app.driver.config.own_code
+            and context.chapter.number > 1
+        ):
             await self.pilot.press("S")  # the same tour again takes long
         else:
             await self.pilot.press("enter")
@@ -135,9 +143,9 @@ def test_first_start_leads_through_chapter_1_with_few_words_of_our_own():
         ):
             assert student.saw(words), words
         assert not student.saw("other settings")
-        assert [stop.is_done(Reader(app.book.desk.workspace).noted) for stop in path()[:5]] == [True] * 4 + [
-            False
-        ]
+        assert [stop.is_done(Reader(app.book.context.workspace).noted) for stop in path()[:5]] == [
+            True
+        ] * 4 + [False]
         prose = re.sub(r"\S+\.\w+|kvlab \w+", "", "\n".join(student.screens))  # without files and commands
         assert OUR_WORDS & set(re.findall(r"([a-z]+?)s?\b", prose.lower())) == {
             "lab",

@@ -79,7 +79,7 @@ def styled(app: LabApp, style: str) -> str:
 def test_the_keys_of_a_page() -> None:
     async def press(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "Enter play")
-        desk, viewport = app.book.desk, app.book.desk.page.viewport
+        context, viewport = app.book.context, app.book.context.page.viewport
         assert styled(app, "chosen") == "▶ Play with it"
         for key, top in [("space", 20), ("b", 0), ("end", viewport.top_max), ("home", 0)]:
             assert (app.book.press(key), viewport.top) == (True, top)
@@ -90,7 +90,7 @@ def test_the_keys_of_a_page() -> None:
             ("j", ""),
         ]:
             app.book.press(key)
-            assert desk.notice[:21] == notice
+            assert context.notice[:21] == notice
         for title, key in [
             ("keys", "question_mark"),
             ("", "question_mark"),
@@ -98,7 +98,7 @@ def test_the_keys_of_a_page() -> None:
             ("", "escape"),
         ]:
             app.book.press(key)
-            assert (desk.page.title, "Esc back" in text(app)) == (title, bool(title))
+            assert (context.page.title, "Esc back" in text(app)) == (title, bool(title))
         app.book.press("down")
         assert "[+] What you'll" in styled(app, "chosen")
         app.book.press("enter")
@@ -117,7 +117,7 @@ def test_the_keys_of_a_page() -> None:
 def test_the_mouse_in_a_page() -> None:
     async def point(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "Enter play")
-        viewport, pane = app.book.desk.page.viewport, app.book.text
+        viewport, pane = app.book.context.page.viewport, app.book.text
         for wheel, top in [(ui.MouseScrollDown, 3), (ui.MouseScrollUp, 0)]:
             before = text(app)
             app.post_message(wheel(None, 5, 10, 0, 1, 0, False, False, False))
@@ -182,7 +182,11 @@ def test_escape_and_another_chapter_cancel_a_run() -> None:
             app.book.follow(PlayFigure(Path("01_hashmap/restart.scenario")))
             stop()
         await until(pilot, app, lambda: app.driver.config.stage == 2, "a cluster of stage 2")
-        assert (app.book.desk.side, app.shows_chapters, app.book.desk.runs.what) == ("lesson", False, "")
+        assert (app.book.context.side, app.shows_chapters, app.book.context.runs.what) == (
+            "lesson",
+            False,
+            "",
+        )
         app.book.follow(ReadFile(Path("nowhere.md")))
         assert "nowhere.md: No such file" in text(app)
 
@@ -211,7 +215,7 @@ def test_one_folder_serves_every_page_that_asked_for_it(tmp_path: Path) -> None:
 def bars(app: LabApp) -> list[str]:
     """Return the header and the footer of the page."""
     canvas, rows = app.book.text.query_one(LabCanvas), range(app.size.height)
-    return [" ".join(canvas.render_line(y).text.split()) for y in (0, *rows[app.book.desk.rows + 1 :])]
+    return [" ".join(canvas.render_line(y).text.split()) for y in (0, *rows[app.book.context.rows + 1 :])]
 
 
 def test_each_link_leads_to_its_page_and_the_bookmark_follows_at_once() -> None:
@@ -234,15 +238,15 @@ def test_each_link_leads_to_its_page_and_the_bookmark_follows_at_once() -> None:
         for link, header, footer, pages in way:
             app.book.follow(link)
             await until(pilot, app, lambda: bars(app)[0], "the page")
-            assert (bars(app)[0], len(app.book.desk.stack), app.book.desk.notice) == (header, pages, "")
+            assert (bars(app)[0], len(app.book.context.stack), app.book.context.notice) == (header, pages, "")
             assert footer in bars(app)[1]
             colors = [part.style.bgcolor for part in app.book.text.query_one(LabCanvas).render_line(0)]
             assert len(set(colors)) == (2 if "step" in header else 1), "the step stands out"
-            assert state.bookmark().side == app.book.desk.side
+            assert state.bookmark().side == app.book.context.side
         app.book.follow(OpenChapter(2))
-        assert app.book.desk.confirmed
+        assert app.book.context.confirmed
         app.book.press("question_mark")  # any other key does what it always does
-        assert (app.book.desk.page.title, app.book.desk.confirmed) == ("keys", None)
+        assert (app.book.context.page.title, app.book.context.confirmed) == ("keys", None)
         app.book.press("escape")
         app.book.press("1")
         await shows(pilot, app, "your guess", "Back to the questions.")
@@ -255,7 +259,7 @@ def test_a_project_has_its_own_pages_and_leaves_your_place_in_the_chapter_alone(
     async def visit(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "contents")
         app.book.press("end")
-        place = app.book.desk.page.viewport.block
+        place = app.book.context.page.viewport.block
         app.book.open_project(project := exercise("too-big"))
         assert bars(app)[0] == f"{project.title} letter code cluster"
         app.book.press("end")
@@ -263,7 +267,7 @@ def test_a_project_has_its_own_pages_and_leaves_your_place_in_the_chapter_alone(
         assert "You write too_big.py in a folder of your own." in text(app)
         assert (state.bookmark().side, state.bookmark().places) == ("", {1: place})
         app.book.open(1)
-        assert (app.book.desk.project, app.book.desk.page.viewport.block) == (None, place)
+        assert (app.book.context.project, app.book.context.page.viewport.block) == (None, place)
 
     book(visit, 1)
 
@@ -279,8 +283,8 @@ def test_a_project_has_its_own_pages_and_leaves_your_place_in_the_chapter_alone(
 def test_a_narrow_page_shows_fewer_keys_or_two_rows_of_them(size, columns, footer) -> None:
     async def look(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "Enter play")
-        assert (app.book.desk.room[0], bars(app)[1:]) == (columns, footer)
-        app.book.desk.push(BookPage("x" * 50))
+        assert (app.book.context.room[0], bars(app)[1:]) == (columns, footer)
+        app.book.context.push(BookPage("x" * 50))
         assert text(app).startswith(" Chapter 1, step 1 of 4: [Learn] ")
         assert "Repair" in bars(app)[0]
 
@@ -406,7 +410,7 @@ def test_the_next_chapter_asks_before_it_ends_a_cluster_that_you_played_with() -
         await click_on(pilot, app, "Next: Learn (Chapter 2")
         await shows(pilot, app, "End the one that you played with?")
         await pilot.press("n")
-        assert (app.book.desk.chapter.number, app.driver.config.stage) == (1, 1)
+        assert (app.book.context.chapter.number, app.driver.config.stage) == (1, 1)
         await pilot.press("enter", "y")
         await shows(pilot, app, "2. CAP")
         await until(pilot, app, lambda: app.driver.config.stage == 2, "a cluster of stage 2")
@@ -529,7 +533,7 @@ def test_from_no_folder_to_the_last_green_check(tmp_path: Path, monkeypatch: pyt
     async def build(pilot: Pilot[None], app: LabApp) -> None:
         await click_on(pilot, app, "Choose another folder")
         await pilot.press("enter")
-        await until(pilot, app, lambda: "Choose a new folder." in app.book.desk.notice, "the refusal")
+        await until(pilot, app, lambda: "Choose a new folder." in app.book.context.notice, "the refusal")
         await click_on(pilot, app, "Make the folder")
         await shows(pilot, app, "mydb_1.py begins as an empty class")
         await pilot.press("e")
@@ -594,7 +598,7 @@ def test_you_can_watch_your_code_fail_a_check(tmp_path: Path, monkeypatch: pytes
 async def press_enter(pilot, app):
     """Press Enter, and wait for the end of the run that it may begin."""
     await pilot.press("enter")
-    await until(pilot, app, lambda: app.book is None or not app.book.desk.running, "the run")
+    await until(pilot, app, lambda: app.book is None or not app.book.context.running, "the run")
     await app.controls.touring.settled()
     await until(pilot, app, lambda: not (app.pane.display and app.controls.runner.dirty), "the next frame")
 
@@ -624,10 +628,10 @@ def test_the_other_guesses_leave_out_the_lessons_and_all_five_count():
             await pilot.press("1")
             await shows(pilot, app, "Back to the questions.")
             await press_enter(pilot, app)
-        assert app.book.desk.reader.noted[1, "predict"] == "2/5"
+        assert app.book.context.reader.noted[1, "predict"] == "2/5"
         for _ in range(PRESSES_MAX):
             await press_enter(pilot, app)
-            if len(app.book.desk.stack) == 1:
+            if len(app.book.context.stack) == 1:
                 return
         pytest.fail(text(app))
 
@@ -638,7 +642,7 @@ def test_the_other_guesses_leave_out_the_lessons_and_all_five_count():
 def test_enter_opens_a_fold_closes_it_and_reads_on_and_an_arrow_goes_back_to_it():
     async def keep_pressing(pilot, app):
         await shows(pilot, app, "Enter play")
-        viewport = app.book.desk.page.viewport
+        viewport = app.book.context.page.viewport
         for key in ("space", "enter", "enter"):
             app.book.press(key)
         assert "Enter read on" in text(app)
@@ -646,9 +650,9 @@ def test_enter_opens_a_fold_closes_it_and_reads_on_and_an_arrow_goes_back_to_it(
         assert viewport.chosen is not None
         app.book.press("question_mark")
         for _ in range(3):
-            if app.book.desk.page.title == "keys":
+            if app.book.context.page.title == "keys":
                 app.book.press("enter")
-        assert app.book.desk.page.viewport is viewport, "the end of a page leads back"
+        assert app.book.context.page.viewport is viewport, "the end of a page leads back"
 
     book(keep_pressing, 1)
 
@@ -659,7 +663,7 @@ def test_a_second_enter_waits_for_the_run_that_the_first_has_begun():
         for _ in range(2):
             app.book.press("enter")
         await shows(pilot, app, "the story", "Watch what happens.")
-        assert app.book.desk.page.viewport.top == 0
+        assert app.book.context.page.viewport.top == 0
 
     book(twice, 1)
 

@@ -306,9 +306,9 @@ GAME = BeginStep(Stop(1, Step.BREAK))
 
 async def to_the_button(pilot, app):
     await shows(pilot, app, "Esc chapters")
-    viewport = app.book.desk.page.viewport
+    viewport = app.book.context.page.viewport
     viewport.choose([target for target in viewport.page.targets if target.link == GAME][-1])
-    app.book.desk.changed()
+    app.book.context.changed()
     await shows(pilot, app, "Play the game", "Enter go")
     return viewport
 

@@ -15,7 +15,7 @@ from kvlab.lab.tabs import data
 from kvlab.lab.tabs.snapshot import view_of
 from kvlab.script.parse import ScriptError
 from kvlab.script.run import config_of, run_scenario
-from kvlab.script.validate import rehearsed
+from kvlab.script.validate import validated
 from kvlab.services.exchange_report import Census, ExchangeReport
 from kvlab.trace import events as e
 from tests.helpers.worlds import run_in
@@ -169,7 +169,7 @@ def test_the_data_tab_has_hashes_in_a_large_window_also_with_many_keys():
 
 def test_an_exchange_counts_no_keys_while_nothing_watches(monkeypatch):
     monkeypatch.setattr(ExchangeReport, "event", None)  # a call would be a fault of the node
-    scenario = rehearsed("\n".join(["cluster stage=9 nodes=3", FILL, *MISS, "expect cart:42 at n3 = bread"]))
+    scenario = validated("\n".join(["cluster stage=9 nodes=3", FILL, *MISS, "expect cart:42 at n3 = bread"]))
     assert run_in("sim", config_of(scenario), lambda world: run_scenario(scenario, world)).holds
 
 
@@ -196,4 +196,4 @@ def test_the_servers_picture_says_how_to_get_to_the_trees():
 )
 def test_an_unknown_part_or_node_is_refused(words, error):
     with pytest.raises(ScriptError, match=error):
-        rehearsed(f"cluster stage=9\nshow trees {words}\n")
+        validated(f"cluster stage=9\nshow trees {words}\n")

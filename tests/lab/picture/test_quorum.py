@@ -24,7 +24,7 @@ from kvlab.lab.tabs.snapshot import view_of
 from kvlab.lab.tours.tour import Tour
 from kvlab.messages import Fetched
 from kvlab.script.parse import ScriptError, parse_line
-from kvlab.script.validate import rehearsed
+from kvlab.script.validate import validated
 from kvlab.trace.model import Model, summary_events
 from kvlab.world.observer import current_op
 from kvlab.world.process.supervisor import ProcessWorld
@@ -295,7 +295,7 @@ def test_with_write_back_w_and_r_skip_the_numbers_that_the_cluster_refuses():
 )
 def test_a_line_about_quorums_that_makes_no_sense_is_refused(stage, line, why):
     with pytest.raises(ScriptError) as raised:
-        rehearsed(f"cluster stage={stage}\n{line}")
+        validated(f"cluster stage={stage}\n{line}")
     assert why in raised.value.problems[0].message
 
 

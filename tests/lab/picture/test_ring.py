@@ -25,7 +25,7 @@ from kvlab.lab.picture.film import Film
 from kvlab.lab.picture.scene import scene_of
 from kvlab.lab.sentences.scene import sentence
 from kvlab.script.parse import ScriptError
-from kvlab.script.validate import rehearsed
+from kvlab.script.validate import validated
 from kvlab.trace.model import Model, summary_events
 from tests.helpers.seeds import each_seed
 from tests.lab.filming import SMALL, filmed, picture
@@ -345,7 +345,7 @@ def test_the_ring_does_not_follow_the_requests_of_a_load():
             reader.said.append(text),
             parts.add(scene_of(reader.film).ring_focus.part),
         )
-        lines = rehearsed("cluster stage=3\nat 0ms load 200/s for 300ms\nat 100ms heal").lines
+        lines = validated("cluster stage=3\nat 0ms load 200/s for 300ms\nat 100ms heal").lines
         reader.play([tuple(lines[1:])])
     assert reader.film.asked
     assert parts == {"shares"}
@@ -394,7 +394,7 @@ def test_the_ring_fits_into_any_window_and_needs_no_unicode(stage, nodes, change
 )
 def test_show_refuses_what_the_picture_does_not_know(line, why):
     with pytest.raises(ScriptError, match=why):
-        rehearsed(f"cluster stage=3\n{line}")
+        validated(f"cluster stage=3\n{line}")
 
 
 def test_the_tour_of_stage_3_ends_with_the_tokens_that_the_lab_and_every_cluster_begin_with():

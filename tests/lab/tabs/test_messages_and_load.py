@@ -25,7 +25,7 @@ from kvlab.messages import NodeId, OpId
 from kvlab.script.parse import parse_line
 from kvlab.script.run import config_of, run_scenario
 from kvlab.script.session import ScriptSession
-from kvlab.script.validate import rehearsed
+from kvlab.script.validate import validated
 from kvlab.trace.events import AnyEvent, Delivered, NodeReady, OpEnded, Used
 from kvlab.trace.model import Model
 from kvlab.world.process.supervisor import ProcessWorld
@@ -185,7 +185,7 @@ def test_what_the_keys_did_is_saved_and_does_the_same_again(goes_on: bool) -> No
     driver = lab(overtake, first_put=False).driver
     saved = driver.transcript.scenario()
     assert re.search(r"\ndeliver Keep from n1 to (n\d) nth=2\nlose Kept from \1 to n1\n", saved)
-    scenario = rehearsed(saved)
+    scenario = validated(saved)
     world = SimWorld(config_of(scenario))
     again = Model(world.config)
     world.watch(again.apply)
@@ -381,7 +381,7 @@ def test_a_message_whose_event_is_forgotten_still_has_its_type() -> None:
 @pytest.mark.parametrize("stage", [2, 4, 5, 6, 8, 9, 10, "majority", "abd"])
 def test_the_line_of_each_row_moves_the_message_of_that_row(stage) -> None:
     stage = stage if isinstance(stage, int) else f"{example(stage)}"
-    world = SimWorld(config_of(rehearsed(f"cluster stage={stage} nodes=3")))
+    world = SimWorld(config_of(validated(f"cluster stage={stage} nodes=3")))
     model, session, random = Model(world.config), ScriptSession(world), Random(1)
     world.watch(model.apply)
     world.run(world.start())

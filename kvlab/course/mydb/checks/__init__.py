@@ -9,14 +9,14 @@ from kvlab.course.mydb.harness import Harness
 from kvlab.course.mydb.task import EARLIER
 from kvlab.course.projects.fuzz_checks import random_runs
 from kvlab.course.projects.harness import Complaint, Visit
-from kvlab.course.projects.project import Rung, Trial
+from kvlab.course.projects.project import CheckKind, CheckSpec
 
 CHAPTERS = dict(enumerate((hashmap, cap, ring, replication, quorum, clocks, gossip, sloppy, merkle), 1))
 
 
-def run_check(harness: Harness, check: Rung, *, shrinks: bool) -> None:
+def run_check(harness: Harness, check: CheckSpec, *, shrinks: bool) -> None:
     """Raises Complaint."""
-    if check.trial is Trial.RANDOM:
+    if check.trial is CheckKind.RANDOM:
         _fuzz(harness, check, shrinks)
     elif check.name == EARLIER:
         _run_earlier_checks(harness)
@@ -34,7 +34,7 @@ def _run_earlier_checks(harness: Harness) -> None:
         harness.measurement = None  # only one that fails is news
 
 
-def _fuzz(harness: Harness, check: Rung, shrinks: bool) -> None:
+def _fuzz(harness: Harness, check: CheckSpec, shrinks: bool) -> None:
     task = harness.task
     if task.has_siblings:
         clocks.require_contexts(harness)

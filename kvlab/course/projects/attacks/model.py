@@ -22,7 +22,7 @@ from kvlab.course.projects.attacks.scenario import Lines, in_turns
 from kvlab.course.projects.attacks.settings import Cast
 from kvlab.course.projects.attacks.shrink import shortened
 from kvlab.course.projects.harness import Complaint, Visit
-from kvlab.course.projects.project import Rung
+from kvlab.course.projects.project import CheckSpec
 from kvlab.course.projects.step_budget import METER
 from kvlab.design.rpc import words
 from kvlab.modelcheck.search import Search
@@ -107,10 +107,10 @@ def _kinds_in(starter_text: str) -> Collection[str]:
     return words(node.name for node in ast.walk(tree) if isinstance(node, ast.AsyncFunctionDef)).keys()
 
 
-def attack(visit: Visit, rung: Rung, *, only_follows_up: bool = True) -> None:
+def attack(visit: Visit, spec: CheckSpec, *, only_follows_up: bool = True) -> None:
     """Play the casts of this check. Raises Complaint."""
     for cast in visit.project.casts:
-        if cast.check == rung.name:
+        if cast.check == spec.name:
             seed = visit.config.seed if cast.seed is None else cast.seed
             # With `chance=named`, the name after `as` would be that of one request, and not a customer.
             theirs = Visit(visit.project, replace(visit.config, chance="stream", seed=seed))

@@ -19,7 +19,7 @@ from rich.text import Text
 from kvlab.course.finale import finale_command
 from kvlab.course.workspace import Workspace
 from kvlab.lab.book.blocks import Block, Button, Fold, Group, Heading, Verbatim, said
-from kvlab.lab.book.context import Desk
+from kvlab.lab.book.context import BookContext
 from kvlab.lab.book.links import CallPage, Unfold, WatchRun
 from kvlab.lab.book.markdown import game_button
 from kvlab.lab.book.page import BookPage
@@ -34,14 +34,14 @@ COLORS: dict[int | None, str] = {1: "red", 2: "green"}
 class CommandPage(BookPage):
     """The output of `kvlab TITLE N`, as it comes."""
 
-    def __init__(self, desk: Desk, title: str) -> None:
+    def __init__(self, context: BookContext, title: str) -> None:
         super().__init__(title)
-        self._desk, self.running = desk, False
+        self._context, self.running = context, False
         self._output = b""
         self._task: asyncio.Task[None] | None = None
 
     def arguments(self) -> list[str]:
-        return [self.title, str(self._desk.chapter.number)]
+        return [self.title, str(self._context.chapter.number)]
 
     def output(self) -> Iterator[Block]:
         text = self._output.decode(errors="replace").replace("\r\n", "\n")
@@ -54,17 +54,17 @@ class CommandPage(BookPage):
         """Run the command, in place of the one that runs."""
         self.close()
         self._output, self.running = b"", True
-        self._task = self._desk.app.begin(self._run())
-        self._desk.redraw()
+        self._task = self._context.app.begin(self._run())
+        self._context.redraw()
 
     async def _run(self) -> None:
-        desk = self._desk
-        with desk.explained(), _printing(self.arguments(), desk) as terminal:
+        context = self._context
+        with context.explained(), _printing(self.arguments(), context) as terminal:
             while data := await _read(terminal):
                 self._output += data
-                desk.redraw()
+                context.redraw()
         self.running = False
-        desk.redraw()
+        context.redraw()
         self.ended()
 
     def ended(self) -> None:
@@ -84,7 +84,7 @@ def _recolored(text: Text) -> Text:
 
 
 @contextlib.contextmanager
-def _printing(arguments: list[str], desk: Desk) -> Iterator[int]:
+def _printing(arguments: list[str], context: BookContext) -> Iterator[int]:
     """Run kvlab on a terminal as wide as the page, because only there it wraps and colors. Yields our end."""
     ours, its = os.openpty()
     with contextlib.ExitStack() as stack:
@@ -95,8 +95,8 @@ def _printing(arguments: list[str], desk: Desk) -> Iterator[int]:
                 stdin=subprocess.DEVNULL,
                 stdout=its,
                 stderr=its,
-                cwd=desk.workspace.folder if desk.workspace else None,
-                env=same_imports() | {"COLUMNS": str(desk.columns), "LINES": "24"},
+                cwd=context.workspace.folder if context.workspace else None,
+                env=same_imports() | {"COLUMNS": str(context.columns), "LINES": "24"},
                 start_new_session=True,  # so an editor's Ctrl-C doesn't reach it
             )
         finally:
@@ -123,26 +123,26 @@ async def _read(terminal: int) -> bytes:
 class MeasurePage(CommandPage):
     """The chapter's experiment. It begins when you open the page."""
 
-    def __init__(self, desk: Desk) -> None:
-        super().__init__(desk, "measure")
+    def __init__(self, context: BookContext) -> None:
+        super().__init__(context, "measure")
         self.start()
 
     def ended(self) -> None:
-        if self._desk.page is self and self.viewport.top < self.viewport.top_max:
-            self._desk.say("It's done. The results are below: press Space.")
+        if self._context.page is self and self.viewport.top < self.viewport.top_max:
+            self._context.say("It's done. The results are below: press Space.")
 
     def blocks(self) -> Iterator[Block]:
         yield Heading("Measure")
         yield from self.output()
-        yield Button("Stop" if self.running else "Done", CallPage(self._desk.pop))
+        yield Button("Stop" if self.running else "Done", CallPage(self._context.pop))
 
 
 class AttackPage(CommandPage):
     """The fuzzer's output for your file or your pieces. It begins when you open the page."""
 
-    def __init__(self, desk: Desk) -> None:
-        super().__init__(desk, "attack")
-        self._command = finale_command(desk.reader.way().track)
+    def __init__(self, context: BookContext) -> None:
+        super().__init__(context, "attack")
+        self._command = finale_command(context.reader.way().track)
         self.start()
 
     def arguments(self) -> list[str]:
@@ -152,17 +152,17 @@ class AttackPage(CommandPage):
         yield Heading("The fuzzer attacks your database")
         yield said(self._command, "dim")
         yield from self.output()
-        yield Button("Stop" if self.running else "Done", CallPage(self._desk.pop))
+        yield Button("Stop" if self.running else "Done", CallPage(self._context.pop))
 
 
 class BreakPage(CommandPage):
     """Your break.scenario, tried each time you save it."""
 
-    def __init__(self, desk: Desk, mine: Workspace) -> None:
-        super().__init__(desk, "break")
-        self._file = mine.chapter_folder(desk.chapter) / "break.scenario"
+    def __init__(self, context: BookContext, mine: Workspace) -> None:
+        super().__init__(context, "break")
+        self._file = mine.chapter_folder(context.chapter) / "break.scenario"
         self._saves = Saves(self._file)
-        task = desk.chapter.file("break.scenario").read_text(encoding="utf-8")
+        task = context.chapter.file("break.scenario").read_text(encoding="utf-8")
         # The comment ends with commands for a terminal. This page has buttons for them.
         comments = takewhile(
             lambda line: line.startswith("#") and "kvlab break" not in line, task.splitlines()
@@ -177,20 +177,20 @@ class BreakPage(CommandPage):
 
     def blocks(self) -> Iterator[Block]:
         yield said(self._goal, "bold")
-        yield game_button(self._desk.chapter.number)
+        yield game_button(self._context.chapter.number)
         watch = Button("Watch my scenario", WatchRun(self._file))
         commands = Button("Show all commands", CallPage(self._commands))
-        yield Group([self._desk.edit_button(self._file, self._edit), watch, commands], tight=True)
+        yield Group([self._context.edit_button(self._file, self._edit), watch, commands], tight=True)
         yield from self.output()
 
     def _edit(self) -> None:
-        self._desk.edit(self._file, line=len(self._file.read_bytes().splitlines()))
+        self._context.edit(self._file, line=len(self._file.read_bytes().splitlines()))
 
     def _commands(self) -> None:
         folds = []
         for number, name in enumerate(USAGE):
             usage, *about = help_on(name).paragraphs
             folds.append(Fold(usage, Unfold(number), list(map(said, about))))
-        self._desk.push(
+        self._context.push(
             BookPage("commands", [Heading("The commands of a scenario"), Group(folds, tight=True)])
         )

@@ -14,7 +14,7 @@ from kvlab.course.path import Step, Stop, stop_of_code
 from kvlab.course.pieces import loader
 from kvlab.course.runner.hints import hints_for
 from kvlab.course.runner.watcher import PieceWatcher
-from kvlab.course.verdict import Check, CheckOutcome, PieceVerdict, TrailKind
+from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, PieceVerdict
 from kvlab.course.verdict_text import (
     LIKE_STARTER,
     Line,
@@ -28,12 +28,12 @@ from kvlab.course.workspace import Workspace
 from kvlab.errors import KvlabError, UserError
 from kvlab.lab.book import markdown, navigation_buttons
 from kvlab.lab.book.blocks import Block, Button, Code, Fold, Group, Heading, Prose, Verbatim, said
-from kvlab.lab.book.context import Desk
+from kvlab.lab.book.context import BookContext
 from kvlab.lab.book.links import CallPage, OpenPage, Unfold
 from kvlab.lab.book.page import BookPage
 from kvlab.lab.book.pages import folder
 from kvlab.lab.book.scenario_runs import Simulated, simulate
-from kvlab.script.validate import rehearsed
+from kvlab.script.validate import validated
 from kvlab.text.textfile import read_text
 
 FURTHER = {
@@ -66,13 +66,13 @@ def _has_a_run(check: Check | None) -> bool:
     """
     if check is None or check.failure is None or check.outcome is not CheckOutcome.FAILED:
         return False
-    return check.failure.kind is TrailKind.SCENARIO and bool(check.failure.trail and check.failure.scenario)
+    return check.failure.kind is CallLogKind.SCENARIO and bool(check.failure.trail and check.failure.scenario)
 
 
 def _calls(verdict: PieceVerdict) -> Sequence[str]:
     """Return the lines of Python that lead to the first failure, if it has any."""
     failure = verdict.first and verdict.first.failure
-    if not failure or failure.kind is not TrailKind.CALLS or failure.trail == (failure.call,):
+    if not failure or failure.kind is not CallLogKind.CALLS or failure.trail == (failure.call,):
         return ()
     return failure.trail
 
@@ -80,9 +80,9 @@ def _calls(verdict: PieceVerdict) -> Sequence[str]:
 class ExercisePage(BookPage):
     """One sign for each check, and the first failure in full."""
 
-    def __init__(self, desk: Desk, mine: Workspace, of: Exercise) -> None:
+    def __init__(self, context: BookContext, mine: Workspace, of: Exercise) -> None:
         super().__init__()
-        self._desk, self._chapter, self._of = desk, desk.chapter, of
+        self._context, self._chapter, self._of = context, context.chapter, of
         self._mine, self._watcher = mine, PieceWatcher(mine, of)
         self._done: Sequence[Check] = ()  # of a project's checks, while they run
         self._done_shown = 0
@@ -91,7 +91,7 @@ class ExercisePage(BookPage):
         self._has_run = False  # the servers, with your code
         self.keys = {"e": ("edit", self._edit), "h": ("tip", self._hint), "r": ("run", self._run_mine)}
         if isinstance(of, Chapter):
-            with desk.explained():
+            with context.explained():
                 mine.keep_track()
 
     # -- checking ----------------------------------------------------------------------------------
@@ -100,17 +100,17 @@ class ExercisePage(BookPage):
         if self._checking:
             if len(self._done) != self._done_shown:
                 self._done_shown = len(self._done)
-                self._desk.redraw()
+                self._context.redraw()
         elif self._watcher.saved():
             self._begin_check()
         elif not self._missing and not self._watcher.piece.is_file():
             self._missing = True
-            self._desk.redraw()
+            self._context.redraw()
 
     def _begin_check(self, *, whole: bool = False) -> None:
         self._checking, self._missing, self._done = True, False, ()
-        self._desk.redraw()
-        self._desk.app.begin(self._check(whole=whole))
+        self._context.redraw()
+        self._context.app.begin(self._check(whole=whole))
 
     async def _check(self, *, whole: bool) -> None:
         def report(done: Sequence[Check]) -> None:
@@ -124,7 +124,7 @@ class ExercisePage(BookPage):
         self._checking = False
         if self._verdict is not before:
             self._show_new_verdict()
-        self._desk.redraw()
+        self._context.redraw()
 
     def _show_new_verdict(self) -> None:
         self.viewport.top, self.viewport.chosen = 0, None
@@ -145,9 +145,9 @@ class ExercisePage(BookPage):
         if verdict is not None and verdict.passed:
             yield from (self._signs(verdict), *self._passed(path))
         else:
-            yield self._desk.edit_button(self._watcher.piece, self._edit)
+            yield self._context.edit_button(self._watcher.piece, self._edit)
             yield self._signs(verdict)
-            yield from self._failure(verdict, self._desk.columns)
+            yield from self._failure(verdict, self._context.columns)
         if verdict is not None and verdict.checks:
             signs = [(*sign_of(one), one.rule) for one in verdict.checks]
             rules = [Group([said(rule, color)], f"{sign} ", "  ") for sign, color, rule in signs]
@@ -163,7 +163,7 @@ class ExercisePage(BookPage):
         signs = Text(" ").join(Text.assemble(sign_of(check)) for check in verdict.checks)
         count = summary(verdict), "green" if verdict.passed else "bold"
         line = Text.assemble((checking, "dim") if self._checking else count)
-        if signs.cell_len + len(count[0]) + 3 <= self._desk.columns:
+        if signs.cell_len + len(count[0]) + 3 <= self._context.columns:
             return Verbatim([Text.assemble(signs, "   ", line)])
         return Group([Prose(signs), Prose(line)], tight=True)
 
@@ -191,9 +191,9 @@ class ExercisePage(BookPage):
             yield said(f"{self._chapter.older}.")
         buttons = [Button("Show a tip", CallPage(self._hint))]
         buttons += self._ways_to_start_over(verdict)
-        if (here := stop_of_code(self._of.key, self._desk.reader.noted)) is not None:
+        if (here := stop_of_code(self._of.key, self._context.reader.noted)) is not None:
             buttons.append(
-                navigation_buttons.skip_button(replace(self._desk.reader.way(here), is_done=False))
+                navigation_buttons.skip_button(replace(self._context.reader.way(here), is_done=False))
             )
         yield Group(buttons, tight=True)
 
@@ -208,7 +208,7 @@ class ExercisePage(BookPage):
 
     def _passed(self, path: str) -> Iterator[Block]:
         yield said(f"It works! Is it homework? Then hand in {path}")
-        way = replace(self._desk.reader.way(Stop(self._chapter.number, Step.BUILD)), is_done=True)
+        way = replace(self._context.reader.way(Stop(self._chapter.number, Step.BUILD)), is_done=True)
         run = Button("Run the servers with my code", CallPage(self._run_mine), optional=self._has_run)
         onward = [
             *navigation_buttons.after_step(way),
@@ -229,7 +229,7 @@ class ExercisePage(BookPage):
     def _further(self) -> Iterator[Block]:
         buttons = []
         for name, (label, about) in FURTHER.items():
-            is_done = name == "measure" and (self._chapter.number, name) in self._desk.reader.noted
+            is_done = name == "measure" and (self._chapter.number, name) in self._context.reader.noted
             buttons.append(Button(label, OpenPage(name), "✓ done" if is_done else about, optional=True))
         yield Heading("Go further", 3)
         yield Group([*buttons, *self._other_track()], tight=True)
@@ -240,22 +240,22 @@ class ExercisePage(BookPage):
         """Open your file at the line or the function of the first failure."""
         verdict = self._verdict
         failure = verdict and (verdict.problem or (verdict.first and verdict.first.failure))
-        self._desk.edit(self._watcher.piece, (failure.edit_line or failure.line) if failure else 0)
+        self._context.edit(self._watcher.piece, (failure.edit_line or failure.line) if failure else 0)
 
     def _copy(self) -> None:
         """Selecting the lines with the mouse would also take the margin and the scroll bar."""
         assert self._verdict is not None
         names = paste_line(self._chapter.number, str(self._watcher.piece))
-        self._desk.app.copy_to_clipboard("\n".join([names, *_calls(self._verdict), ""]))
-        self._desk.say(
+        self._context.app.copy_to_clipboard("\n".join([names, *_calls(self._verdict), ""]))
+        self._context.say(
             f"Copied, if your terminal allows it. `kvlab check {self._chapter.number}` prints them too."
         )
 
     def _hints_page(self) -> HintsPage:
-        return HintsPage(self._desk, self._mine, self._of, hints_for(self._of, self._verdict))
+        return HintsPage(self._context, self._mine, self._of, hints_for(self._of, self._verdict))
 
     def _hint(self) -> None:
-        self._desk.push(page := self._hints_page())
+        self._context.push(page := self._hints_page())
         if not page.seen:
             page.more()
         page.show_last()
@@ -263,16 +263,16 @@ class ExercisePage(BookPage):
     def _run_mine(self) -> None:
         self._must_be_runnable()
         mine, stage = self._mine, self._chapter.number
-        desk, code = self._desk, loader.all_own_code(stage, mine.running(stage), completed=True)
+        context, code = self._context, loader.all_own_code(stage, mine.running(stage), completed=True)
 
         def run() -> None:
             self._has_run, self.viewport.chosen = True, None
-            desk.redraw()
-            if here := stop_of_code(stage, desk.reader.noted):
-                desk.reader.go_to(here)
-            desk.app.begin(desk.runs.restart(stage, code))
+            context.redraw()
+            if here := stop_of_code(stage, context.reader.noted):
+                context.reader.go_to(here)
+            context.app.begin(context.runs.restart(stage, code))
 
-        desk.after_asking(NEEDS_A_CLUSTER, run)
+        context.after_asking(NEEDS_A_CLUSTER, run)
 
     def _must_be_runnable(self) -> None:
         # A file that can't even be loaded might hang, and the lab is about to load it.
@@ -287,7 +287,7 @@ class ExercisePage(BookPage):
             raise UserError(f"There is nothing to run yet. Press e, and work on {self._of.piece}")
 
     def _watch_failure(self) -> None:
-        self._desk.run(self._show_failure())
+        self._context.run(self._show_failure())
 
     def _check_to_watch(self, has_a_run: Callable[[Check], bool]) -> Check:
         """Return the first one that fails. Raises UserError."""
@@ -303,22 +303,22 @@ class ExercisePage(BookPage):
         assert self._verdict is not None
         run, sentence = await self._simulate(failure.scenario, self._verdict)
         # The number of the line that fails would mean nothing.
-        await self._desk.runs.show(run._replace(failure=""), "the check", sentence)
+        await self._context.runs.show(run._replace(failure=""), "the check", sentence)
 
     async def _simulate(self, text: str, verdict: PieceVerdict) -> tuple[Simulated, str]:
         """Run the scenario of the first failure. Also return what to say at its end."""
         assert verdict.first is not None
-        scenario, stage = rehearsed(text, "check"), self._chapter.number
+        scenario, stage = validated(text, "check"), self._chapter.number
         code = loader.all_own_code(stage, {stage: self._watcher.piece}, completed=True)
         run = await simulate(scenario, (), scenario.lines, code=code)
         return run, f"Your code breaks this rule: {verdict.first.rule}"
 
     def _solution(self) -> None:
-        self._desk.push(solution_page(self._of))
+        self._context.push(solution_page(self._of))
 
     def _reset(self) -> None:
         if kept := self._mine.reset(self._of):
-            self._desk.say(f"{self._of.piece} is fresh again. Your old file is now {kept.name}.")
+            self._context.say(f"{self._of.piece} is fresh again. Your old file is now {kept.name}.")
 
 
 def solution_page(of: Exercise) -> BookPage:
@@ -331,20 +331,25 @@ class HintsPage(BookPage):
     """The hints that you have asked for. After the last one, you can give up."""
 
     def __init__(
-        self, desk: Desk, mine: Workspace, of: Exercise, hints: Sequence[ExerciseHint], check: str = ""
+        self,
+        context: BookContext,
+        mine: Workspace,
+        of: Exercise,
+        hints: Sequence[ExerciseHint],
+        check: str = "",
     ) -> None:
         """`check` is the name of the one that they are about, in mydb."""
         super().__init__("tips")
-        self._desk, self._mine, self._of, self._hints, self._check = desk, mine, of, hints, check
+        self._context, self._mine, self._of, self._hints, self._check = context, mine, of, hints, check
         self.seen = min(mine.hints_seen(of.key, check), len(hints))
         self.keys = {"h": ("next tip", self.more)}
 
     def blocks(self) -> Iterator[Block]:
         count = len(self._hints)
         for number, hint in enumerate(self._hints[: self.seen], start=1):
-            text = markdown.blocks_of(hint.text, self._desk.chapter.folder)
+            text = markdown.blocks_of(hint.text, self._context.chapter.folder)
             yield Group([Heading(f"Tip {number} of {count}: {hint.title}", 2), *text])
-        buttons = [Button("Back to my code", CallPage(self._desk.pop))]
+        buttons = [Button("Back to my code", CallPage(self._context.pop))]
         if self.seen < count:
             buttons.append(Button("Show a bigger tip", CallPage(self.more)))
         elif solution_file(self._of) is not None:
@@ -359,10 +364,10 @@ class HintsPage(BookPage):
         self.show_last()
 
     def show_last(self) -> None:
-        self._desk.redraw()
+        self._context.redraw()
         self.viewport.go_to_block(max(0, self.seen - 1))
 
     def _give_up(self) -> None:
         if (self._of.key, "build") not in self._mine.noted():
             self._mine.note(self._of.key, "solution", "before it passed")
-        self._desk.push(solution_page(self._of))
+        self._context.push(solution_page(self._of))

@@ -9,7 +9,7 @@ from kvlab.course.finale import finale_command
 from kvlab.course.path import FINALE, PIECE_SECTION, SECTIONS, Lesson, Step, Stop, Track, ending_of, steps_of
 from kvlab.lab.book import markdown, navigation_buttons
 from kvlab.lab.book.blocks import Block, Button, Code, Group, GuessHere, Heading, StepHere
-from kvlab.lab.book.context import Desk
+from kvlab.lab.book.context import BookContext
 from kvlab.lab.book.links import CallPage
 from kvlab.lab.book.page import BookPage
 from kvlab.lab.book.pages.commands import AttackPage
@@ -20,9 +20,9 @@ from kvlab.lab.book.viewport import Viewport
 class _Sections(BookPage):
     """A Markdown file with a table of contents."""
 
-    def __init__(self, desk: Desk, path: Path) -> None:
-        super().__init__(blocks=markdown.read(path, ascii=desk.look.ascii))
-        self._desk = desk
+    def __init__(self, context: BookContext, path: Path) -> None:
+        super().__init__(blocks=markdown.read(path, ascii=context.look.ascii))
+        self._context = context
         self.keys = {"c": ("contents", self._contents)}
 
     def _headings(self) -> list[tuple[int, Heading]]:
@@ -42,18 +42,18 @@ class _Sections(BookPage):
             button = Button(heading.text if at else "The bad day", CallPage(self._go_to, (at,)))
             entries.append(Group([button], "   " if heading.level > 2 else ""))
         page = BookPage("contents", [Heading("Contents"), Group(entries, tight=True)])
-        self._desk.push(page, CallPage(self._go_to, (self._section()[0],)))
+        self._context.push(page, CallPage(self._go_to, (self._section()[0],)))
 
     def _go_to(self, block: int) -> None:
         self.viewport.go_to_block(block)
-        self._desk.pop()
+        self._context.pop()
 
 
 class LateLessonPage(_Sections):
     """A lesson after the chapters."""
 
-    def __init__(self, desk: Desk, lesson: Lesson) -> None:
-        super().__init__(desk, lesson.file)
+    def __init__(self, context: BookContext, lesson: Lesson) -> None:
+        super().__init__(context, lesson.file)
         self.lesson = lesson.title
 
 
@@ -65,24 +65,24 @@ class FinalePage(LateLessonPage):
             if isinstance(block, Code) and block.text.startswith(f"$ {finale_command(Track.MYDB)}"):
                 yield Button("Attack my database", CallPage(self._attack))
             yield block
-        yield navigation_buttons.end_of_lesson(self._desk.reader.way(FINALE))
+        yield navigation_buttons.end_of_lesson(self._context.reader.way(FINALE))
 
     def _attack(self) -> None:
-        self._desk.push(AttackPage(self._desk))
+        self._context.push(AttackPage(self._context))
 
 
 class LessonPage(_Sections):
     """lesson.md, opened where you left it."""
 
-    def __init__(self, desk: Desk) -> None:
-        super().__init__(desk, desk.chapter.file("lesson.md"))
-        number = desk.chapter.number
-        self.viewport = Viewport(desk.mark.places.get(number, 0))
-        self._quiz = Quiz(desk)
+    def __init__(self, context: BookContext) -> None:
+        super().__init__(context, context.chapter.file("lesson.md"))
+        number = context.chapter.number
+        self.viewport = Viewport(context.mark.places.get(number, 0))
+        self._quiz = Quiz(context)
         self._steps = steps_of(number)
 
     def blocks(self) -> Iterator[Block]:
-        number, you = self._desk.chapter.number, self._desk.reader
+        number, you = self._context.chapter.number, self._context.reader
         for block in self.fixed:
             match block:
                 case GuessHere():
@@ -104,7 +104,7 @@ class LessonPage(_Sections):
     def _is_at_your_piece(self) -> bool:
         at = self.viewport.block_in_use
         above = [heading.text for block, heading in self._headings() if block <= at and heading.level <= 3]
-        return self._desk.reader.track is Track.PIECES and above[-1:] == [PIECE_SECTION]
+        return self._context.reader.track is Track.PIECES and above[-1:] == [PIECE_SECTION]
 
     def step(self) -> Step:
         """Return the step whose part of the lesson you are reading."""
@@ -115,7 +115,7 @@ class LessonPage(_Sections):
 
     def is_at_its_end(self) -> bool:
         """Return whether all steps lie above what you are reading."""
-        ending = self._block_of(ending_of(self._desk.chapter.number))
+        ending = self._block_of(ending_of(self._context.chapter.number))
         return self.viewport.block_in_use >= ending and not self._is_at_your_piece()
 
     def show(self, heading: str) -> None:

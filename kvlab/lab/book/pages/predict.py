@@ -11,7 +11,7 @@ from kvlab.course import predict
 from kvlab.course.predict import Answered, Question
 from kvlab.course.progress.state import Bookmark
 from kvlab.lab.book.blocks import Block, Button, Group, Heading, Prose, barred, said
-from kvlab.lab.book.context import Desk
+from kvlab.lab.book.context import BookContext
 from kvlab.lab.book.links import Answer, CallPage, OpenPage
 from kvlab.lab.book.page import BookPage
 from kvlab.lab.book.scenario_runs import simulate
@@ -26,19 +26,19 @@ BRIEF_MAX = 105
 class Quiz:
     """The questions of a chapter, and your answers. The bookmark keeps that of the lesson's question."""
 
-    def __init__(self, desk: Desk) -> None:
-        self._desk, self._chapter = desk, desk.chapter
-        self._scenario = read_scenario(desk.chapter.file("predict.scenario"))
+    def __init__(self, context: BookContext) -> None:
+        self._context, self._chapter = context, context.chapter
+        self._scenario = read_scenario(context.chapter.file("predict.scenario"))
         self._lines = [lines for _, lines in predict.parts(self._scenario)]
         self.questions = predict.questions(self._scenario)
-        self._of_lesson = self.questions[desk.chapter.guess - 1]
+        self._of_lesson = self.questions[context.chapter.guess - 1]
         self._answers: dict[int, Answered] = {}
         self._waiting: dict[int, int] = {}  # your choice, until the film has ended
 
     @property
     def answers(self) -> dict[int, Answered]:
         """Your answers, by the number of their question."""
-        earlier = predict.recalled(self._of_lesson, self._desk.mark.guesses.get(self._chapter.number))
+        earlier = predict.recalled(self._of_lesson, self._context.mark.guesses.get(self._chapter.number))
         return self._answers if earlier is None else {self._of_lesson.number: earlier} | self._answers
 
     def in_lesson(self) -> Block:
@@ -46,7 +46,7 @@ class Quiz:
         block = self.block(self._of_lesson)
         if self._of_lesson.number not in self.answers or self._waiting:
             return block
-        is_done = (self._chapter.number, "predict") in self._desk.reader.noted
+        is_done = (self._chapter.number, "predict") in self._context.reader.noted
         label = f"Guess {len(self.questions) - 1} more"
         more = Button(label, OpenPage("predict"), "✓ done" if is_done else "if you like", optional=True)
         return Group([block, barred(more)], tight=True)
@@ -78,16 +78,16 @@ class Quiz:
         return CallPage(self._answer, (number, choice), "watch")
 
     def _answer(self, number: int, choice: int) -> None:
-        self._desk.run(self._act_out(self.questions[number - 1], choice))
+        self._context.run(self._act_out(self.questions[number - 1], choice))
 
     async def _act_out(self, question: Question, choice: int) -> None:
-        desk, number, new = self._desk, question.number, question.number not in self.answers
+        context, number, new = self._context, question.number, question.number not in self.answers
         *earlier, shown = (
             [line for line in lines if not isinstance(line.command, Say)]
             for lines in self._lines[: number + 1]
         )
-        self._waiting[number], viewport = choice, desk.page.viewport
-        desk.redraw()
+        self._waiting[number], viewport = choice, context.page.viewport
+        context.redraw()
         try:
             before = [line for lines in earlier for line in lines]
             intro = f"You say: {question.choices[choice]}. Let's see."
@@ -96,22 +96,24 @@ class Quiz:
             if new:
                 self._note(found)
             brief = f"{_verdict(found)} {re.split(r'(?<=[.!?]) ', self._why(question))[0]}"
-            await desk.runs.show(
+            await context.runs.show(
                 run, "your guess", brief if len(brief) <= BRIEF_MAX else _verdict(found), FILM_S_MAX
             )
         finally:
             del self._waiting[number]
-            desk.redraw(self._again(number, choice))
+            context.redraw(self._again(number, choice))
             viewport.go_past(self._again(number, choice))
-            desk.changed()
+            context.changed()
 
     def _note(self, found: Answered) -> None:
-        desk, number, answers = self._desk, self._chapter.number, self.answers.values()
+        context, number, answers = self._context, self._chapter.number, self.answers.values()
         if found.question == self._of_lesson:
-            desk.note(Bookmark(guesses={number: found.in_words}))
+            context.note(Bookmark(guesses={number: found.in_words}))
         if len(answers) == len(self.questions):
-            with desk.explained():
-                desk.reader.note(number, "predict", f"{sum(one.correct for one in answers)}/{len(answers)}")
+            with context.explained():
+                context.reader.note(
+                    number, "predict", f"{sum(one.correct for one in answers)}/{len(answers)}"
+                )
 
 
 def _verdict(found: Answered) -> str:
@@ -123,9 +125,9 @@ def _verdict(found: Answered) -> str:
 class PredictPage(BookPage):
     """All questions of the chapter, one after the other. If you have answered the lesson's, that counts."""
 
-    def __init__(self, desk: Desk) -> None:
+    def __init__(self, context: BookContext) -> None:
         super().__init__("guess")
-        self._desk, self._quiz = desk, Quiz(desk)
+        self._context, self._quiz = context, Quiz(context)
 
     def blocks(self) -> Iterator[Block]:
         answers, count = self._quiz.answers, len(self._quiz.questions)
@@ -138,4 +140,4 @@ class PredictPage(BookPage):
             if question.number not in answers:
                 return
         yield said(f"{sum(found.correct for found in answers.values())} of {count} right.", "bold")
-        yield Button("Done", CallPage(self._desk.pop))
+        yield Button("Done", CallPage(self._context.pop))

@@ -18,21 +18,21 @@ from kvlab.game.own_code.failure_playback import can_be_played
 from kvlab.game.own_code.repair_play import TRY_ATTACK, RepairPlay
 from kvlab.lab.book import markdown, navigation_buttons
 from kvlab.lab.book.blocks import Block, Button, Group, said
-from kvlab.lab.book.context import Desk
+from kvlab.lab.book.context import BookContext
 from kvlab.lab.book.links import CallPage
 from kvlab.lab.book.pages.exercise import NEEDS_A_CLUSTER, ExercisePage
 from kvlab.lab.book.scenario_runs import Simulated, simulate
 from kvlab.lab.defaults import default_config
 from kvlab.lab.game.own_code import Begin
 from kvlab.script.commands import Say, StartCluster, Wait
-from kvlab.script.validate import rehearsed
+from kvlab.script.validate import validated
 
 
 class ProjectPage(ExercisePage):
     """The checks end at the first failure, unless you ask for all."""
 
-    def __init__(self, desk: Desk, mine: Workspace, of: ProjectExercise) -> None:
-        super().__init__(desk, mine, of)
+    def __init__(self, context: BookContext, mine: Workspace, of: ProjectExercise) -> None:
+        super().__init__(context, mine, of)
         self._project = of.project
         self.keys |= {"w": ("watch", self._watch_failure), "a": ("all", self._check_all)}
 
@@ -45,8 +45,8 @@ class ProjectPage(ExercisePage):
         yield said(f"It works! Is it homework? Then hand in {path}")
         yield from self._first_when_passed()
         yield from markdown.blocks_of(self._project.after, self._project.path.parent)
-        if (here := self._desk.here_in_code()) is not None:
-            way = replace(self._desk.reader.way(here), is_done=True)
+        if (here := self._context.here_in_code()) is not None:
+            way = replace(self._context.reader.way(here), is_done=True)
             yield said(way.sentence, "bold")
             yield Group(navigation_buttons.after_step(way), tight=True)
         yield Button("Run the servers with my code", CallPage(self._run_mine), optional=here is not None)
@@ -68,13 +68,13 @@ class ProjectPage(ExercisePage):
         self._must_be_runnable()
         config = default_config(declared(self._watcher.piece))
         config = replace(config, nodes=self._project.nodes, timeout_ms=self._project.timeout_ms)
-        desk = self._desk
-        desk.after_asking(NEEDS_A_CLUSTER, lambda: desk.app.begin(desk.runs.replace_cluster(config)))
+        context = self._context
+        context.after_asking(NEEDS_A_CLUSTER, lambda: context.app.begin(context.runs.replace_cluster(config)))
 
     async def _simulate(self, text: str, verdict: PieceVerdict) -> tuple[Simulated, str]:
         failure = verdict.failures[0].failure
         assert failure is not None
-        scenario = rehearsed(text, "check", folder=self._watcher.piece.parent)
+        scenario = validated(text, "check", folder=self._watcher.piece.parent)
         # The check gives the nodes seconds to start. There is nothing to see in those.
         start = list(
             takewhile(lambda line: isinstance(line.command, StartCluster | Say | Wait), scenario.lines)
@@ -88,9 +88,9 @@ class CasePage(ProjectPage):
     """A failed check plays on the board of the case's game, which `open_game` shows. So does your attack."""
 
     def __init__(
-        self, desk: Desk, mine: Workspace, of: ProjectExercise, open_game: Callable[[Begin], None]
+        self, context: BookContext, mine: Workspace, of: ProjectExercise, open_game: Callable[[Begin], None]
     ) -> None:
-        super().__init__(desk, mine, of)
+        super().__init__(context, mine, of)
         self._open_game = open_game
 
     def _first_when_passed(self) -> Iterator[Block]:

@@ -22,7 +22,7 @@ from kvlab.game.own_code.failure_playback import can_be_played
 from kvlab.game.own_code.repair import text_in
 from kvlab.lab.book import markdown, navigation_buttons
 from kvlab.lab.book.blocks import Block, Button, Group, Heading, said
-from kvlab.lab.book.context import Desk
+from kvlab.lab.book.context import BookContext
 from kvlab.lab.book.links import CallPage, OpenPage
 from kvlab.lab.book.page import BookPage
 from kvlab.lab.book.pages.exercise import HintsPage, sign_of, verbatim
@@ -33,8 +33,8 @@ from kvlab.lab.game.screen import GameScreen
 class MydbPage(ProjectPage):
     """It shows the task until you have changed your file, and from then on the checks."""
 
-    def __init__(self, desk: Desk, mine: Workspace, of: ProjectExercise) -> None:
-        super().__init__(desk, mine, of)
+    def __init__(self, context: BookContext, mine: Workspace, of: ProjectExercise) -> None:
+        super().__init__(context, mine, of)
         assert isinstance(of.project, Task)
         self._step, self._task = of, of.project
         self._letter = markdown.blocks_of(of.letter, of.checks.parent)
@@ -48,7 +48,7 @@ class MydbPage(ProjectPage):
     # -- what you see ------------------------------------------------------------------------------
 
     def blocks(self) -> Iterator[Block]:
-        if trouble := self._desk.reader.trouble:
+        if trouble := self._context.reader.trouble:
             yield said(trouble, "red")
         elif self._missing:
             yield from (*super().blocks(), said(self._trouble, "red"))
@@ -74,8 +74,8 @@ class MydbPage(ProjectPage):
         yield title
         yield Group([said(mydb_files.origin(self._mine, self._of), "dim"), watch], tight=True)
         yield from task
-        yield self._desk.edit_button(self._watcher.piece, self._edit)
-        way = replace(self._desk.reader.way(Stop(self._task.chapter, Step.BUILD)), is_done=False)
+        yield self._context.edit_button(self._watcher.piece, self._edit)
+        way = replace(self._context.reader.way(Stop(self._task.chapter, Step.BUILD)), is_done=False)
         yield Group([*self._other_beginning(), navigation_buttons.skip_button(way)], tight=True)
         yield from self._further()
 
@@ -105,7 +105,7 @@ class MydbPage(ProjectPage):
             yield Button(f"Start over with our {before.piece}", CallPage(self._reset_to_ours), optional=True)
 
     def _passed(self, path: str) -> Iterator[Block]:
-        way = replace(self._desk.reader.way(Stop(self._task.chapter, Step.BUILD)), is_done=True)
+        way = replace(self._context.reader.way(Stop(self._task.chapter, Step.BUILD)), is_done=True)
         yield said(f"It works! Is it homework? Then hand in {path}")
         yield from markdown.blocks_of(self._task.after, self._task.path.parent)
         yield said(way.sentence, "bold")
@@ -126,7 +126,7 @@ class MydbPage(ProjectPage):
         checks = self._verdict.checks if self._verdict else ()
         if measured := [check.measurement for check in checks if check.passed and check.measurement]:
             yield Heading("Your numbers", 3)
-            yield from (verbatim(measurement_lines(one, self._desk.columns)) for one in measured)
+            yield from (verbatim(measurement_lines(one, self._context.columns)) for one in measured)
         yield from self._further()
 
     def _other_track(self) -> Iterator[Button]:
@@ -137,15 +137,15 @@ class MydbPage(ProjectPage):
     # -- what you can do ---------------------------------------------------------------------------
 
     def _show_task(self) -> None:
-        self._desk.push(
-            BookPage("task", [*self._letter, Button("Back to my code", CallPage(self._desk.pop))])
+        self._context.push(
+            BookPage("task", [*self._letter, Button("Back to my code", CallPage(self._context.pop))])
         )
 
     def _hints_page(self) -> HintsPage:
         if self._checking or self._verdict is None:
             raise UserError("Your file is being checked. Try again in a moment")
         check = check_to_help_with(self._verdict)
-        return HintsPage(self._desk, self._mine, self._of, self._task.tips(check.name), check.name)
+        return HintsPage(self._context, self._mine, self._of, self._task.tips(check.name), check.name)
 
     def _watch_failure(self) -> None:
         if self._verdict is not None and self._verdict.passed and not self._checking:
@@ -155,7 +155,7 @@ class MydbPage(ProjectPage):
 
     def _watch_bad_day(self) -> None:
         self.viewport.go_past(self._bad_day)  # so Enter leads on afterward
-        self._desk.run(self._check_and_play_bad_day())
+        self._context.run(self._check_and_play_bad_day())
 
     async def _check_and_play_bad_day(self) -> None:
         """The other checks may have ended before this one. Its own process protects the lab from a loop."""
@@ -171,7 +171,7 @@ class MydbPage(ProjectPage):
         if text_in(piece) != text:
             raise UserError("You have saved your file in the meantime. Press d again")
         if verdict.checks and can_be_played(verdict.checks[0]):
-            self._desk.say("")
+            self._context.say("")
             self._play(verdict.checks[0], text)
             return
         failure = verdict.problem or (verdict.first and verdict.first.failure)
@@ -179,18 +179,21 @@ class MydbPage(ProjectPage):
         raise UserError(f"The bad day can't play on your file: {why}")
 
     def _play(self, check: Check, text: str) -> None:
-        desk = self._desk
-        if not isinstance(desk.app.screen, GameScreen):  # a second key may have been on its way
+        context = self._context
+        if not isinstance(context.app.screen, GameScreen):  # a second key may have been on its way
             screen = GameScreen(
-                CheckPlay(self._step, text, check), desk.look, in_book=True, animate=desk.app.slow_motion
+                CheckPlay(self._step, text, check),
+                context.look,
+                in_book=True,
+                animate=context.app.slow_motion,
             )
-            desk.app.push_screen(screen, lambda _: desk.redraw())
+            context.app.push_screen(screen, lambda _: context.redraw())
 
     def _reset(self, *, ours: bool = False) -> None:
         kept = mydb_files.reset(self._mine, self._of, ours=ours)
         self.viewport.go_to_block(0)
         was = f" Your old file is now {kept.name}." if kept else ""
-        self._desk.say(mydb_files.origin(self._mine, self._of) + was)
+        self._context.say(mydb_files.origin(self._mine, self._of) + was)
 
     def _reset_to_ours(self) -> None:
         self._reset(ours=True)
