@@ -31,7 +31,8 @@ from kvlab.fuzz.search import SIZES, hurried, search
 from kvlab.promises import DENIED, Promised
 from kvlab.script.validate import read_scenario
 from kvlab.stages import find as find_stage
-from tests.pitfalls.designs import DESIGNS, MISTAKES, planted
+from tests.helpers.variants import design_files
+from tests.pitfalls.designs import DESIGNS, PLANTED
 from tests.projects import designs
 from tests.real_bugs import cites_the_bug, cites_the_method
 
@@ -46,9 +47,9 @@ def measure(groups: Iterable[str] = GROUPS) -> Iterator[Figure]:
             if group == "right":
                 yield from _false_alarms()
             elif group == "planted":
-                yield from _found(group, [planted(name, Path(folder)) for name in MISTAKES], folder)
+                yield from _found(group, list(PLANTED.values()), folder)
             else:
-                yield from _found(group, sorted((REAL / group).glob("*.py")), folder)
+                yield from _found(group, design_files(REAL / group), folder)
                 yield from _explained(group, folder)
 
 
@@ -63,7 +64,7 @@ def _found(group: str, paths: list[Path], folder: str) -> Iterator[Figure]:
 
 def _explained(group: str, folder: str) -> Iterator[Figure]:
     """Explain the runs that the search has just saved, and the scenarios that were written for each bug."""
-    wrong = sorted((REAL / group).glob("*.py"))
+    wrong = design_files(REAL / group)
     saved = [(path, run) for path in wrong for run in Path(folder).glob(f"fuzz-{path.stem}-*.scenario")]
     proofs = [(path, REAL / "proofs" / f"{path.stem}.scenario") for path in wrong]
     for name, runs in (("the search's runs", saved), ("the proofs", proofs)):

@@ -23,6 +23,7 @@ from kvlab.fuzz.plan import SETTLE_MS, SPAN_MS, plan
 from kvlab.fuzz.search import hurried, search
 from kvlab.fuzz.shrink import shrink
 from tests.fuzz.planted import Hasty, with_node
+from tests.helpers.variants import design_file, design_files
 from tests.pitfalls.designs import DESIGNS
 
 FOUR = ClusterConfig(stage=4, timeout_ms=200)
@@ -48,7 +49,7 @@ def measure() -> Iterator[Figure]:
 def _designs() -> Iterator[Figure]:
     runs = [_to_the_counterexample() for _ in range(3)]
     yield Figure("from a saved node with a mistake to its counterexample", runs, "s")
-    runs = sorted(seconds(partial(_find, path)) for path in (DESIGNS / "wrong").glob("*.py"))
+    runs = sorted(seconds(partial(_find, path)) for path in design_files(DESIGNS / "wrong"))
     yield Figure("ten wrong nodes, the ninth to be found", runs[8:9], "s")
     yield Figure("ten wrong nodes, the last to be found", runs[9:], "s")
 
@@ -56,7 +57,7 @@ def _designs() -> Iterator[Figure]:
 def _to_the_counterexample() -> float:
     """Return the real time from the start of `kvlab fuzz` to the first line of its report."""
     with TemporaryDirectory() as folder:
-        wrong = DESIGNS / "wrong" / "01_abd.py"
+        wrong = design_file(DESIGNS / "wrong" / "abd_no_write_back")
         command = [sys.executable, "-m", "kvlab", "fuzz", str(wrong), "--out", folder]
         begun = time.perf_counter()
         with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as fuzzing:

@@ -27,6 +27,7 @@ from kvlab.promises import Fault
 from kvlab.script.commands import At, StartCluster
 from kvlab.script.parse import parse_line
 from kvlab.world.sim import SimWorld
+from tests.helpers.variants import design_file
 
 FAILURES = Path(__file__).with_name("failures.json.gz")
 DESIGNS = Path(__file__).parents[1] / "tests" / "real_bugs"
@@ -44,7 +45,7 @@ class Saved(msgspec.Struct):
     ending: list[str]
 
     def plan(self) -> Plan:
-        cluster = StartCluster(declared(DESIGNS / f"{self.design}.py"), self.given)
+        cluster = StartCluster(declared(design_file(DESIGNS / self.design)), self.given)
         episodes = tuple(Episode(fault, _timeline(lines)) for fault, lines in self.episodes)
         ending = tuple(map(parse_line, self.ending))
         return Plan(cluster, _timeline(self.operations), episodes, self.settle_ms, self.checks, ending)

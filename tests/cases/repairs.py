@@ -1,6 +1,7 @@
 """Right and wrong repairs of each case. Each is a list of edits: a text of the starter, and its new text."""
 
 from kvlab.course.exercises import our_cases
+from tests.helpers.variants import edited
 
 FILL = """        value = await self.call(DATABASE, self.read, key)
         self.cache[key] = value
@@ -431,8 +432,4 @@ FAILS_FIRST = {
 
 def repaired(case: str, edits: list[tuple[str, str]]) -> str:
     """Return the text of a case's starter after these edits."""
-    text = our_cases()[case].starter_text
-    for old, new in edits:
-        assert text.count(old) == 1, old
-        text = text.replace(old, new)
-    return text
+    return edited(our_cases()[case].starter_text, edits)

@@ -19,6 +19,7 @@ from kvlab.course.runner.project_grader import grade_project
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
 from kvlab.course.verdict_text import failure_lines, verdict_lines
 from kvlab.design.examples import example
+from tests.helpers.variants import design_file
 
 WITH_PARTS = [number for number, of in chapters().items() if of.parts]
 ROUND = "check_round_gives_each_node_its_turn"
@@ -89,7 +90,7 @@ def test_figures_name_their_own_situations_and_the_projects_own_delay():
 
 @pytest.mark.long
 def test_random_run_that_was_not_shortened_is_not_shown():
-    piece = Path(__file__).parents[1] / "projects/designs/half/no_write_back.py"
+    piece = design_file(Path(__file__).parents[1] / "projects/designs/half/no_write_back")
     (check,) = run_checks(exercise("too-big").project, piece, only=["survives_anything"], shrinks=False)
     said = " ".join(" ".join(line for line, _ in failure_lines(check, "kvlab check too-big", 1)).split())
     assert "shortest" not in said

@@ -21,7 +21,7 @@ from kvlab.explain.explanation import Explanation
 from kvlab.explain.pipeline import explain
 from kvlab.script.validate import validated
 from tests.explain.sentences import falsehoods
-from tests.pitfalls.designs import MISTAKES, planted
+from tests.helpers.variants import design_file, design_files
 from tests.projects.designs import SUBTLE, design
 from tests.projects.mistakes import BIG, INTERRUPTED, ONE_MISTAKE, WRONG, changed, checked
 from tests.real_bugs import WRONG as REAL
@@ -31,7 +31,7 @@ pytestmark = pytest.mark.long
 TESTS = Path(__file__).parent.parent
 ROOT = TESTS.parent
 PROOFS = TESTS / "real_bugs" / "proofs"
-FAILING = {path: path.with_suffix(".scenario") for path in TESTS.glob("fuzz/designs/wrong/*.py")}
+FAILING = {design_file(path): path for path in TESTS.glob("fuzz/designs/*/*.scenario")}
 FAILING |= {ROOT / "docs" / "designs" / f"{path.stem}.py": path for path in TESTS.glob("explain/examples/*")}
 """Each wrong design with a run that fails. `kvlab fuzz` has saved those in examples/ and planted/."""
 
@@ -68,7 +68,9 @@ def explained(path):
 
 def test_no_wrong_design_is_left_out():
     files = [
-        path for folder in ("bench", "chapters", "docs", "tests") for path in ROOT.glob(f"{folder}/**/*.py")
+        path
+        for folder in ("bench", "chapters", "docs", "tests")
+        for path in design_files(ROOT / folder, "**/*")
     ]
     designs = {path for path in files if defines_a_node(path)}
     right = {path for path in designs if path.parent.name == "right"} | {ROOT / name for name in RIGHT}
@@ -86,14 +88,6 @@ def defines_a_node(path):
 def test_every_sentence_is_true(path):
     scenario, explanation = explained(path)
     assert falsehoods(scenario, explanation) == []
-
-
-@pytest.mark.parametrize("name", MISTAKES)
-def test_every_sentence_about_a_run_that_the_search_has_saved_is_true(name, tmp_path):
-    planted(name, tmp_path)
-    text = (TESTS / "explain" / "planted" / f"{name}.scenario").read_text(encoding="utf-8")
-    scenario = validated(text, folder=tmp_path)
-    assert falsehoods(scenario, explain(scenario)) == []
 
 
 def assert_true(project, piece, name, only):

@@ -6,11 +6,12 @@ from kvlab.explain.pipeline import explain
 from kvlab.script.validate import read_scenario
 from tests.explain.pinning import assert_pinned
 from tests.explain.sentences import falsehoods
+from tests.helpers.variants import design_file, design_files
 from tests.real_bugs import HERE, WRONG, cites_the_bug, wrong_acts
 
 pytestmark = pytest.mark.long
 
-BUGS = [*sorted(HERE.glob("wrong/*.py")), *sorted(HERE.glob("unseen/*.py"))]
+BUGS = [*design_files(HERE / "wrong"), *design_files(HERE / "unseen")]
 NOT_TOLD = {
     "isr_watermark_before_cut",
     "raft_commits_old_term",
@@ -47,7 +48,7 @@ def test_explanation_is_true_fits_and_tells_the_wrong_act_unless_it_is_known_not
 
 
 def test_line_of_the_bug_does_not_count_where_it_did_no_harm():
-    wrong = HERE / "wrong" / "raft_commits_old_term.py"
+    wrong = design_file(HERE / "wrong" / "raft_commits_old_term")
     scenario = proof_of(wrong)
     why = explain(scenario)
     (line,) = {act.line for act in wrong_acts(wrong, scenario)[0]}

@@ -19,6 +19,8 @@ from kvlab.fuzz.plan import calm_plan
 from kvlab.fuzz.search import hurried, played, search, sized
 from kvlab.script.commands import Cut, Get, Hold, Kill, Partition, Put
 from tests.fuzz.searching import REAL, first_failure, history_of, written
+from tests.helpers.variants import design_file
+from tests.real_bugs import without_the_bug
 
 ABD = example("abd").read_text(encoding="utf-8")
 
@@ -51,10 +53,10 @@ def test_a_played_run_is_a_scenario_in_which_clients_hear_the_same(name, nodes, 
 )  # fmt: skip
 def test_the_search_finds_a_bug_like_one_that_a_real_system_shipped(name):
     """For all twenty: python -m bench bugs."""
-    bad = first_failure(REAL / "wrong" / f"{name}.py")
+    wrong = design_file(REAL / "wrong" / name)
+    bad = first_failure(wrong)
     assert not history_of(bad.plan.text()).holds
-    right = bad.plan.text().replace(f"wrong{os.sep}{name}", f"right{os.sep}{name.partition('_')[0]}")
-    assert history_of(right).holds
+    assert history_of(without_the_bug(bad.plan.text(), wrong)).holds
 
 
 @pytest.mark.long
@@ -116,7 +118,7 @@ def test_the_timers_of_a_design_are_the_numbers_in_its_file(tmp_path, line, time
 
 @pytest.mark.long
 def test_a_node_restarts_right_after_it_has_answered_from_memory():
-    bad = first_failure(REAL.parent / "fuzz" / "designs" / "wrong" / "11_caspaxos.py")
+    bad = first_failure(design_file(REAL.parent / "fuzz/designs/wrong/caspaxos_promise_in_memory"))
     *_, small = find_counterexample(run for run in [bad])
     assert any(isinstance(at.command, Kill) for at in small.plan.fault_lines)
 

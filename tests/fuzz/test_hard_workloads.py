@@ -11,6 +11,8 @@ from kvlab.fuzz.judge import Kind, judge
 from kvlab.fuzz.search import hurried, search
 from kvlab.fuzz.statistics import FuzzTally
 from tests.fuzz.searching import REAL, SOLO, first_failure, history_of, written
+from tests.helpers.variants import design_files
+from tests.real_bugs import without_the_bug
 
 OUTBOX = """import kvlab
 
@@ -73,11 +75,11 @@ def summary(path, seed):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("path", sorted(REAL.glob("book/*.py")), ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", design_files(REAL / "book"), ids=lambda path: path.stem)
 def test_the_search_finds_a_bug_from_each_chapter(path):
     text = first_failure(path).plan.text()
     assert not history_of(text).holds
-    assert history_of(text.replace("/book/", "/right/")).holds
+    assert history_of(without_the_bug(text, path)).holds
 
 
 @pytest.mark.long

@@ -26,7 +26,8 @@ from kvlab.script.validate import read_scenario, validated
 from kvlab.trace import events
 from kvlab.world.sim import SimWorld
 from tests.fuzz.searching import SOLO
-from tests.pitfalls.designs import DESIGNS, MISTAKES, planted
+from tests.helpers.variants import design_file
+from tests.pitfalls.designs import DESIGNS, PLANTED
 
 pytestmark = pytest.mark.long
 
@@ -61,6 +62,7 @@ def kvlab_fuzz(path: Path, *arguments: str):
 
 @pytest.mark.parametrize("path", sorted(DESIGNS.glob("wrong/*.scenario")), ids=lambda path: path.stem)
 def test_a_saved_run_still_breaks_its_wrong_node(path) -> None:
+    design_file(path)  # writes the file that the scenario names
     scenario = read_scenario(path, trusted=True)
     world = SimWorld(scenario.cluster.config())
     assert world.run(_played(scenario, world)).failure.expected == "linearizable"
@@ -71,21 +73,19 @@ async def _played(scenario, world):
         return await run_scenario(scenario, world)
 
 
-@pytest.mark.parametrize("name", ["09_abd", "11_caspaxos", "19_chain"])
+@pytest.mark.parametrize(
+    "name", ["abd_awaits_after_comparing", "caspaxos_promise_in_memory", "chain_versions_in_memory"]
+)
 def test_the_search_finds_a_wrong_node(name) -> None:
     """For all that we have: python -m bench fuzz."""
-    assert first_failure(DESIGNS / "wrong" / f"{name}.py", range(1, 30)).violated == "linearizable"
+    assert first_failure(design_file(DESIGNS / "wrong" / name), range(1, 30)).violated == "linearizable"
 
 
 @pytest.mark.parametrize("name", ["raft_figure_8", "raft_vote_not_saved"])
-def test_the_search_finds_a_mistake_in_a_raft_that_it_does_not_know(name, tmp_path) -> None:
-    bad = first_failure(planted(name, tmp_path), range(1, 100))
-    right = replace(bad.plan.cluster, stage=declared(planted("raft", tmp_path)))
+def test_the_search_finds_a_mistake_in_a_raft_that_it_does_not_know(name) -> None:
+    bad = first_failure(PLANTED[name], range(1, 100))
+    right = replace(bad.plan.cluster, stage=declared(DESIGNS / "right" / "raft.py"))
     assert judge(replace(bad.plan, cluster=right)).kind is Kind.HOLDS
-
-
-def test_each_mistake_can_be_planted(tmp_path) -> None:
-    assert len({planted(name, tmp_path).read_text(encoding="utf-8") for name in MISTAKES}) == 10
 
 
 @pytest.mark.parametrize(

@@ -12,6 +12,7 @@ from kvlab.lab.design import background_fuzz
 from kvlab.lab.drivers.simulated import SimDriver
 from kvlab.script.parse import parse
 from kvlab.world.sim import SimWorld
+from tests.helpers.variants import design_file
 from tests.lab.pilot import lab, shows, text, until
 
 pytestmark = pytest.mark.long
@@ -33,7 +34,7 @@ wait 1s
 check linearizable
 """
 BUGS = Path(__file__).parents[1] / "real_bugs"
-RAFT = (BUGS / "wrong/raft_vote_cleared.py").read_text(encoding="utf-8")
+RAFT = design_file(BUGS / "wrong/raft_vote_cleared").read_text(encoding="utf-8")
 VOTES = re.sub(r"stage=\S+", "stage=mine.py", (BUGS / "proofs/raft_vote_cleared.scenario").read_text("utf-8"))
 
 

@@ -4,15 +4,18 @@ import sys
 from pathlib import Path
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from kvlab.explain.explanation import Explanation
-from kvlab.script.parse import Scenario
+from kvlab.script.parse import Scenario, parse_line
 from kvlab.script.run import config_of, run_scenario
 from kvlab.world.sim import START_MS, SimWorld
 from kvlab.world.sim.loop import life
+from tests.helpers.variants import design_files
 from tests.real_bugs.wrong_acts import WRONG_ACTS
 
 HERE = Path(__file__).parent
-WRONG = sorted(path for path in HERE.glob("*/*.py") if path.parent.name != "right")
+WRONG = [path for path in design_files(HERE, "*/*") if path.parent.name != "right"]
 """The designs with a bug. Each folder is a group."""
 
 
@@ -20,6 +23,12 @@ def right_twin(wrong: Path) -> Path:
     """Return the design without the bug. It has the same name, or else the name's first word."""
     same = HERE / "right" / wrong.name
     return same if same.exists() else same.with_stem(wrong.stem.split("_")[0])
+
+
+def without_the_bug(scenario: str, wrong: Path) -> str:
+    """Return the text of a scenario with the right twin in place of this wrong design."""
+    cluster, rest = scenario.split("\n", 1)
+    return f"{replace(parse_line(cluster), stage=str(right_twin(wrong)))}\n{rest}"
 
 
 class WrongAct(NamedTuple):

@@ -1,5 +1,7 @@
 """Each design with a real bug is wrong, and its bug is the cause."""
 
+from os.path import relpath
+
 import pytest
 
 from kvlab.check.history import Verdict
@@ -16,8 +18,8 @@ def played(wrong, design):
     """Run the proof of a wrong design, with `design` in its place."""
     proof = HERE / "proofs" / f"{wrong.stem}.scenario"
     text = proof.read_text(encoding="utf-8")
-    before, after = text.split(f"stage=../{wrong.parent.name}/{wrong.name}")
-    scenario = validated(f"{before}stage=../{design.parent.name}/{design.name}{after}", folder=proof.parent)
+    before, after = text.split(f"stage={relpath(wrong, proof.parent)}")
+    scenario = validated(f"{before}stage={relpath(design, proof.parent)}{after}", folder=proof.parent)
     return run_in("sim", config_of(scenario), lambda world: run_scenario(scenario, world))
 
 

@@ -2,9 +2,11 @@
 
 from pathlib import Path
 
+from tests.helpers.variants import design_files
+
 FOLDER = Path(__file__).parent
 FUZZED = FOLDER.parents[1] / "fuzz" / "designs"
-LAZY = sorted([*FOLDER.glob("lazy/*.py"), *FUZZED.glob("idle/*.py")])
+LAZY = [*design_files(FUZZED / "idle"), *design_files(FOLDER / "lazy")]
 
 RIGHT = {
     "always-open": ("gossip", "vectors", "outbox", "slow_pull", "cursors"),
@@ -42,5 +44,5 @@ SUBTLE = {
 
 
 def design(name: str) -> Path:
-    (path,) = {path for path in (*FOLDER.glob("*/*.py"), *LAZY) if path.stem == name}
+    (path,) = design_files(FOLDER, f"*/{name}") + design_files(FUZZED / "idle", name)
     return path
