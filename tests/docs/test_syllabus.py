@@ -66,7 +66,7 @@ def test_each_chapter_has_its_hours_and_points() -> None:
     total = table.pop(needed)
     for row, chapter in zip(table, chapters().values(), strict=True):
         assert (
-            row[0] == f"[{chapter.number}. {chapter.title}](tests/chapters/{chapter.folder.name}/lesson.md)"
+            row[0] == f"[{chapter.number}. {chapter.title}](chapters/{chapter.folder.name}/lesson.md)"
         )
         assert tuple(map(hours, row[1:4])) == times(chapter)
         assert int(row[4]) == build_points(chapter)
@@ -114,7 +114,7 @@ def test_each_case_has_its_chapter_its_system_and_its_points():
     assert rows("The cases") == [
         [
             str(of.number),
-            f"[{case.title}](tests/chapters/{case.place}/story.md)",
+            f"[{case.title}](chapters/{case.place}/story.md)",
             f"`{case.key}`",
             of.case_system,
             str(case.points),
