@@ -65,9 +65,7 @@ def test_each_chapter_has_its_hours_and_points() -> None:
     needed = sum(not chapter.optional for chapter in chapters().values())
     total = table.pop(needed)
     for row, chapter in zip(table, chapters().values(), strict=True):
-        assert (
-            row[0] == f"[{chapter.number}. {chapter.title}](chapters/{chapter.folder.name}/lesson.md)"
-        )
+        assert row[0] == f"[{chapter.number}. {chapter.title}](chapters/{chapter.folder.name}/lesson.md)"
         assert tuple(map(hours, row[1:4])) == times(chapter)
         assert int(row[4]) == build_points(chapter)
         assert (hours(row[5]), int(row[6])) == (halves(chapter.lines / LINES_AN_HOUR), chapter.points)
