@@ -22,7 +22,7 @@ from kvlab.fuzz.fault_episodes import Episode
 from kvlab.fuzz.judge import Judged, judge
 from kvlab.fuzz.plan import Plan
 from kvlab.fuzz.shrink import BLIND_SHARE, WORK, shrink
-from kvlab.fuzz.shrink_budget import Attempts
+from kvlab.fuzz.shrink_budget import ShrinkBudget
 from kvlab.promises import Fault
 from kvlab.script.commands import At, StartCluster
 from kvlab.script.parse import parse_line
@@ -83,7 +83,7 @@ def measure() -> Iterator[Figure]:
 
 def _blind(failing: Judged) -> Iterator[Plan]:
     """Yield what the blind passes leave with their share of the work, and then with all of it."""
-    attempts = Attempts(failing, SimWorld)
+    attempts = ShrinkBudget(failing, SimWorld)
     for share in (BLIND_SHARE, 1 - BLIND_SHARE):
         attempts.allow(share * WORK)
         yield blindly(failing.plan, attempts)

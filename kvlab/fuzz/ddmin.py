@@ -17,7 +17,7 @@ from msgspec.structs import replace
 
 from kvlab import stages
 from kvlab.fuzz.plan import Plan
-from kvlab.fuzz.shrink_budget import Attempts
+from kvlab.fuzz.shrink_budget import ShrinkBudget
 from kvlab.script.commands import LoseMessage
 from kvlab.script.noderef import NodeName
 from kvlab.trace.events import MessageDropped
@@ -25,7 +25,7 @@ from kvlab.trace.events import MessageDropped
 T = TypeVar("T")
 
 
-def blindly(plan: Plan, attempts: Attempts) -> Plan:
+def blindly(plan: Plan, attempts: ShrinkBudget) -> Plan:
     """Leave out all that the failure doesn't need."""
     plan = one_check(plan, attempts)
     if stages.find(plan.config().stage).file:  # a design's runs are long, and each step depends on the last
@@ -33,14 +33,14 @@ def blindly(plan: Plan, attempts: Attempts) -> Plan:
     return minimal(by_message(minimal(plan, attempts), attempts), attempts)
 
 
-def one_check(plan: Plan, attempts: Attempts) -> Plan:
+def one_check(plan: Plan, attempts: ShrinkBudget) -> Plan:
     """Leave out the ending and the other checks, unless their reads matter for this failure."""
     if attempts.failing.violated in plan.checks:
         plan = attempts.first(replace(plan, checks=(attempts.failing.violated,)), otherwise=plan)
     return attempts.first(replace(plan, ending=()), otherwise=plan)
 
 
-def sooner_over(plan: Plan, attempts: Attempts) -> Plan:
+def sooner_over(plan: Plan, attempts: ShrinkBudget) -> Plan:
     """Leave out all that begins after some moment. That changes nothing before it, so it's the safest cut."""
     moments = sorted({at.ms for at in plan.operations})
     first = bisect_left(moments, True, key=lambda ms: attempts.fails(before(plan, ms)))
@@ -54,7 +54,7 @@ def before(plan: Plan, ms: int) -> Plan:
     return replace(plan, operations=operations, episodes=episodes)
 
 
-def roughly(plan: Plan, attempts: Attempts) -> Plan:
+def roughly(plan: Plan, attempts: ShrinkBudget) -> Plan:
     """Leave out large pieces of both kinds before small ones of either, because the work may run out."""
     for pieces in (2, 4, 8, 16):
         for part in ("operations", "episodes"):
@@ -63,7 +63,7 @@ def roughly(plan: Plan, attempts: Attempts) -> Plan:
     return plan
 
 
-def minimal(plan: Plan, attempts: Attempts) -> Plan:
+def minimal(plan: Plan, attempts: ShrinkBudget) -> Plan:
     """Leave out operations, faults and lost messages until every part that's left is needed."""
     while True:
         larger = plan
@@ -73,14 +73,14 @@ def minimal(plan: Plan, attempts: Attempts) -> Plan:
             return plan
 
 
-def _fewer(plan: Plan, part: str, attempts: Attempts, choose: Callable[..., list[object]]) -> Plan:
+def _fewer(plan: Plan, part: str, attempts: ShrinkBudget, choose: Callable[..., list[object]]) -> Plan:
     def with_only(kept: Sequence[object]) -> Plan:
         return replace(plan, **{part: tuple(kept)})
 
     return with_only(choose(getattr(plan, part), lambda kept: attempts.fails(with_only(kept))))
 
 
-def by_message(plan: Plan, attempts: Attempts) -> Plan:
+def by_message(plan: Plan, attempts: ShrinkBudget) -> Plan:
     """If the plan still fails, lose a few single messages instead of cutting or losing a whole link."""
     if attempts.used_up or not plan.episodes:
         return plan

@@ -19,7 +19,7 @@ from kvlab.check.promises import Fault
 from kvlab.config import ClusterConfig
 from kvlab.copies import Key
 from kvlab.fuzz.fault_episodes import Episode
-from kvlab.fuzz.probabilities import CHANCES
+from kvlab.fuzz.probabilities import PROBABILITIES
 from kvlab.script.commands import At, Blackout, Elect, Get, Heal, Kill, Partition, Put, Restart, Slow
 from kvlab.script.noderef import NodeName
 
@@ -42,7 +42,7 @@ def conditional(operations: Sequence[At], random: Random) -> tuple[At, ...]:
     changed = []
     for at in operations:
         if isinstance(put := at.command, Put):
-            if put.ttl is not None or random.random() < CHANCES.conditional_put:
+            if put.ttl is not None or random.random() < PROBABILITIES.conditional_put:
                 at = At(at.ms, msgspec.structs.replace(put, ttl=None, only_if=last.get(put.key, ())))
             last[put.key] = (put.value,)
         changed.append(at)
@@ -82,7 +82,7 @@ def storm(
             side = (candidate, *voters[: len(nodes) // 2])
             cut = Partition((side, tuple(node for node in nodes if node not in side)))
             # Each time it asks, its term grows. Mostly it passes its rival, and sometimes they tie.
-            lead = 1 if random.random() < CHANCES.term_passes_rival else 0
+            lead = 1 if random.random() < PROBABILITIES.term_passes_rival else 0
             times = max(1, terms[rival] - terms[candidate] + lead)
             terms[candidate] += times
             asks = [At(ms, Elect(candidate))] * times
@@ -97,7 +97,7 @@ def storm(
             if (duel, turn) == forgetting:
                 lines = [At(ms - 2, Kill(voters[0])), At(ms - 1, Restart(voters[0], empty=True))]
                 episodes.append(Episode(Fault.AMNESIA, tuple(lines)))
-            elif random.random() < CHANCES.voters_restart:
+            elif random.random() < PROBABILITIES.voters_restart:
                 lines = [At(ms - 2, end(node)) for node in side[1:]]
                 lines += [At(ms - 1, Restart(node)) for node in side[1:]]
                 episodes.append(Episode(fault, tuple(lines)))
@@ -109,7 +109,7 @@ def storm(
 
 def _hops(random: Random, turn: int, *, forgets: bool) -> int:
     """Draw how many messages in a row a turn lasts. `forgets`: a voter loses its disk after it."""
-    at_once = {0: CHANCES.cut_first_winner_at_once, 1: CHANCES.cut_second_winner_at_once}
+    at_once = {0: PROBABILITIES.cut_first_winner_at_once, 1: PROBABILITIES.cut_second_winner_at_once}
     if random.random() < at_once.get(turn, 0):
         return 2  # it has just won, and none of its entries arrives
     return 10 if forgets else random.randint(3, 10)

@@ -16,7 +16,7 @@ from kvlab.check.promises import Fault
 from kvlab.config import ClusterConfig
 from kvlab.core.placement import Placement
 from kvlab.core.ring import Ring
-from kvlab.fuzz.probabilities import CHANCES, percent
+from kvlab.fuzz.probabilities import PROBABILITIES, percent
 from kvlab.messages import RingSpec
 from kvlab.script.commands import (
     Add,
@@ -83,7 +83,7 @@ def episodes(
     for fault, begins in zip(faults, moments, strict=True):
         ends = begins + span_ms // random.choice([40, 8, 3, 2])
         episode = _episode(config, random, fault, nodes, begins, ends)
-        if fault in (Fault.RESTART, Fault.PARTITION) and rare.happens(CHANCES.all_replicas_away):
+        if fault in (Fault.RESTART, Fault.PARTITION) and rare.happens(PROBABILITIES.all_replicas_away):
             episode = _without_replicas(config, fault, begins, ends) or episode
         found.append(episode)
     return tuple(found)
@@ -94,19 +94,19 @@ def _episode(
 ) -> Episode:
     """Draw one fault. If it adds or removes a node, update `nodes`."""
     node = NodeName(
-        random.choice(nodes[:CLIENTS] if random.random() < CHANCES.fault_at_coordinator else nodes)
+        random.choice(nodes[:CLIENTS] if random.random() < PROBABILITIES.fault_at_coordinator else nodes)
     )
     others = [NodeName(other) for other in nodes if other != node.name]
-    other = random.choice(others) if others and random.random() < CHANCES.fault_on_one_link else None
+    other = random.choice(others) if others and random.random() < PROBABILITIES.fault_on_one_link else None
     match fault:
         case Fault.DELAY:
             delay, jitter = random.choice([(20, 20), (60, 60), (100, 100), (150, 50), (300, 0)])
             lines: list[Command] = [Slow(node, other, (delay, jitter)), Slow(node, other, (0, 0))]
         case Fault.LOSS:
-            share = percent(random.choice(CHANCES.link_loses_message))
+            share = percent(random.choice(PROBABILITIES.link_loses_message))
             lines = [Lose(node, other, share), Lose(node, other, 0.0)]
         case Fault.DUPLICATION:
-            share = percent(random.choice(CHANCES.link_repeats_message))
+            share = percent(random.choice(PROBABILITIES.link_repeats_message))
             lines = [Duplicate(node, other, share), Duplicate(node, other, 0.0)]
         case Fault.PARTITION:
             lines = [partition(random, nodes), Heal()]
@@ -183,7 +183,7 @@ def _number(node: str) -> int:
 
 
 def _change(config: ClusterConfig, random: Random, nodes: list[str]) -> Add | Remove:
-    if len(nodes) > config.n + 1 and random.random() < CHANCES.node_leaves:
+    if len(nodes) > config.n + 1 and random.random() < PROBABILITIES.node_leaves:
         leaver = random.choice(nodes)
         nodes.remove(leaver)
         return Remove(NodeName(leaver))

@@ -24,7 +24,7 @@ class ByPace(NamedTuple):
         return self.slow if slow else self.quick
 
 
-class Chances(msgspec.Struct, frozen=True):
+class Probabilities(msgspec.Struct, frozen=True):
     # -- what a design's run has (options.py) ------------------------------------------------------
     slow_run_with_leader: float = 0.88
     slow_run_without_leader: float = 0.12
@@ -66,7 +66,7 @@ class Chances(msgspec.Struct, frozen=True):
     weather_loses_any_message: float = 0.2
     weather_loses_message_of_type: OneOf = (0.3, 0.6)
 
-    # -- its turns (turns.py) ----------------------------------------------------------------------
+    # -- rolling_outages.py ------------------------------------------------------------------------
     bring_back: float = 0.8
     stall_beginner: float = 0.7
     restart_returning: float = 0.7
@@ -81,7 +81,7 @@ class Chances(msgspec.Struct, frozen=True):
     wipe_holder: float = 0.4
     client_avoids_outage: float = 0.7
 
-    # -- its reactions (reactions.py) --------------------------------------------------------------
+    # -- triggered_faults.py -----------------------------------------------------------------------
     minority_loses_message: float = 0.5
     restart_after_change_in_memory: OneOf = (0, 0.5, 0.8)
     reaction_in_slow_run: OneOf = (0.5, 1)
@@ -107,7 +107,7 @@ class Chances(msgspec.Struct, frozen=True):
     customer_is_new: float = 0.15
     """In the same: another customer writes through the same node, and has seen nothing."""
 
-    # -- a run with absences in place of turns (schedule.py, absences.py) --------------------------
+    # -- long_outages.py and outage_schedule.py ----------------------------------------------------
     absences_with_consensus: float = 0.1
     absences_without_consensus: float = 0.4
     absences_in_graded_run: float = 0.15
@@ -174,7 +174,7 @@ class Chances(msgspec.Struct, frozen=True):
     outage_hits_all: float = 0.25
 
 
-CHANCES = Chances()
+PROBABILITIES = Probabilities()
 
 
 def percent(chance: float) -> float:

@@ -17,7 +17,7 @@ from kvlab import stages
 from kvlab.config import ClusterConfig
 from kvlab.fuzz import election_faults
 from kvlab.fuzz.fault_episodes import FORGETTING, Episode, partition
-from kvlab.fuzz.probabilities import CHANCES, percent
+from kvlab.fuzz.probabilities import PROBABILITIES, percent
 from kvlab.promises import Fault
 from kvlab.script.commands import (
     At,
@@ -74,10 +74,10 @@ class ShortRun:
     def _operations(self) -> Iterator[At]:
         """Draw any mix, or rounds: two writes race, and three reads look before the next write hides it."""
         random = self.random
-        rounds = random.random() < CHANCES.short_run_in_rounds
-        together = random.random() < CHANCES.short_run_with_ties
-        writes = random.choice(CHANCES.short_run_write)
-        deletes = random.choice(CHANCES.delete) if self.stage.deletes else 0
+        rounds = random.random() < PROBABILITIES.short_run_in_rounds
+        together = random.random() < PROBABILITIES.short_run_with_ties
+        writes = random.choice(PROBABILITIES.short_run_write)
+        deletes = random.choice(PROBABILITIES.delete) if self.stage.deletes else 0
         keys = random.choice([[b"k1"], [b"k1"], [b"k1"], [b"k1", b"k2"]])
         ms = self.begins_ms + 1.0
         for number in range(1, OPERATIONS + 1):
@@ -90,7 +90,7 @@ class ShortRun:
             else:
                 yield At(int(ms), Put(key, b"v%d" % number, via, f"w{number}"))
             if not rounds:
-                tied = together and random.random() < CHANCES.same_millisecond
+                tied = together and random.random() < PROBABILITIES.same_millisecond
                 ms += 0 if tied else random.expovariate(1 / self.pace_ms)
             elif number % 5 != 1:
                 ms += random.uniform(0.5, 1.5) * self.pace_ms
@@ -114,10 +114,10 @@ class ShortRun:
                 yield from ((Fault.DELAY, Slow(node, None, shaky)) for node in nodes[1:])
             case "one":
                 yield Fault.DELAY, Slow(nodes[0], None, shaky)
-        if repeated := percent(random.choice(CHANCES.short_run_repeats_message)):
+        if repeated := percent(random.choice(PROBABILITIES.short_run_repeats_message)):
             yield from ((Fault.DUPLICATION, Duplicate(node, None, repeated)) for node in nodes[1:])
-        if random.random() < CHANCES.short_run_with_losses:
-            lost = percent(CHANCES.short_run_loses_message)
+        if random.random() < PROBABILITIES.short_run_with_losses:
+            lost = percent(PROBABILITIES.short_run_loses_message)
             yield from ((Fault.LOSS, Lose(node, None, lost)) for node in nodes[1:])
 
     def _bridge(self, delay: tuple[int, int]) -> Iterator[tuple[Fault, Command]]:
@@ -129,17 +129,17 @@ class ShortRun:
     def _restarts(self, moments: Sequence[int]) -> Iterator[Episode]:
         """Restart a node near some of these moments. It's back before the operation that it served ends."""
         random = self.random
-        share = random.choice(CHANCES.restart_near_operation)
+        share = random.choice(PROBABILITIES.restart_near_operation)
         for moment in moments:
             if random.random() < share:
-                same = random.random() < CHANCES.restart_hits_same_node
+                same = random.random() < PROBABILITIES.restart_hits_same_node
                 node = self.nodes[-1] if same else random.choice(self.nodes)
                 yield _restart(node, moment + random.randint(0, 2 * self.pace_ms))
 
     def _outages(self, end_ms: int) -> Iterator[Episode]:
         """Draw one outage after the other, all of one kind."""
         random, kinds = self.random, [fault for fault in OUTAGES if fault in self.kinds]
-        if not kinds or random.random() > CHANCES.short_run_with_outages:
+        if not kinds or random.random() > PROBABILITIES.short_run_with_outages:
             return
         fault, ms = random.choice(kinds), self.begins_ms + random.randint(0, 4 * self.pace_ms)
         while ms < end_ms:
@@ -152,7 +152,7 @@ class ShortRun:
                 case _:
                     end = Kill if fault is Fault.RESTART else Blackout
                     away, back = [node], ends
-                    if random.random() < CHANCES.outage_hits_all:
+                    if random.random() < PROBABILITIES.outage_hits_all:
                         away, back = self.nodes, ms + self.pace_ms
                     lines = [At(ms, end(one)) for one in away] + [At(back, Restart(one)) for one in away]
             yield Episode(fault, tuple(lines))
@@ -168,7 +168,9 @@ class ShortRun:
         """In some runs, let one node lose its data, or die for good."""
         kinds = [fault for fault in FORGETTING if fault in self.kinds]
         only_death = kinds == [Fault.DEATH]
-        chance = CHANCES.short_run_with_death if only_death else CHANCES.short_run_with_loss_of_data
+        chance = (
+            PROBABILITIES.short_run_with_death if only_death else PROBABILITIES.short_run_with_loss_of_data
+        )
         if not kinds or self.random.random() > chance:
             return episodes
         fault, node = self.random.choice(kinds), self.random.choice([self.nodes[-1], *self.nodes])

@@ -15,10 +15,10 @@ from kvlab import stages
 from kvlab.fuzz import ddmin, shrink_guided
 from kvlab.fuzz.judge import Judged, MakeWorld, judge
 from kvlab.fuzz.plan import Plan
-from kvlab.fuzz.shrink_budget import Attempts
+from kvlab.fuzz.shrink_budget import ShrinkBudget
 from kvlab.world.sim import SimWorld
 
-Pass = Callable[[Plan, Attempts], Plan]
+Pass = Callable[[Plan, ShrinkBudget], Plan]
 
 WORK = 200_000
 """The most work for one failure, if a person waits (shrink_budget.py). No verdict depends on it."""
@@ -60,7 +60,7 @@ def shrink(failing: Judged, make_world: MakeWorld = SimWorld, *, work: float = W
     """
     if failing.stuck:  # the line of the loop says it all
         return failing
-    attempts = Attempts(failing, make_world)
+    attempts = ShrinkBudget(failing, make_world)
     attempts.allow(BLIND_SHARE * work)
     plan = ddmin.blindly(failing.plan, attempts)
     if stages.find(plan.config().stage).file:
@@ -72,7 +72,7 @@ def shrink(failing: Judged, make_world: MakeWorld = SimWorld, *, work: float = W
     return small if small.same_failure(failing) else replace(failing, repeats=False)
 
 
-def _aimed(plan: Plan, attempts: Attempts) -> Plan:
+def _aimed(plan: Plan, attempts: ShrinkBudget) -> Plan:
     """Go on from this plan. It may be a dead end, so then start again from the whole run.
 
     For example, the blind passes keep the first wrong answer with all its faults. A later one may need none.
@@ -85,7 +85,7 @@ def _aimed(plan: Plan, attempts: Attempts) -> Plan:
     return min(plan, _through(AIMED, start, attempts), key=_size)
 
 
-def _through(passes: Iterable[Pass], plan: Plan, attempts: Attempts) -> Plan:
+def _through(passes: Iterable[Pass], plan: Plan, attempts: ShrinkBudget) -> Plan:
     for smaller in passes:
         plan = smaller(plan, attempts)
     return plan

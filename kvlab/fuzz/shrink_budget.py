@@ -41,7 +41,7 @@ def attempt(plan: Plan, make_world: MakeWorld, *, recorded: bool = False) -> Att
     return Attempt(judged, work, frozenset(hit.name for hit in world.network.hits if isinstance(hit, Catch)))
 
 
-class Attempts:
+class ShrinkBudget:
     """Remembers each plan that has run, because each round tries many plans of the round before."""
 
     def __init__(self, failing: Judged, make_world: MakeWorld) -> None:

@@ -16,7 +16,7 @@ from kvlab.fuzz.ddmin import before, ddmin
 from kvlab.fuzz.fault_episodes import Episode
 from kvlab.fuzz.plan import AT_ONCE_CHECKS, Plan
 from kvlab.fuzz.renaming import renamed
-from kvlab.fuzz.shrink_budget import Attempts
+from kvlab.fuzz.shrink_budget import ShrinkBudget
 from kvlab.promises import LINEAR, ONWARDS, OWN
 from kvlab.script.commands import At, Get, Heal, Hold, Release
 from kvlab.script.noderef import NodeName
@@ -34,7 +34,7 @@ TURN_MS = 50
 # -- the start and the end -----------------------------------------------------------------------
 
 
-def later_start(plan: Plan, attempts: Attempts) -> Plan:
+def later_start(plan: Plan, attempts: ShrinkBudget) -> Plan:
     """Leave out all before one of the last faults, and let the nodes swap their roles.
 
     Early lines often only decide which node leads. Without them, the same fault must hit another node.
@@ -56,7 +56,7 @@ def later_start(plan: Plan, attempts: Attempts) -> Plan:
     return plan
 
 
-def shorter_ending(plan: Plan, attempts: Attempts) -> Plan:
+def shorter_ending(plan: Plan, attempts: ShrinkBudget) -> Plan:
     """If the ending fails, stop there. If it can't read a key, keep only its tries to read that one."""
     judged = attempts.of(plan).judged
     if not (ending := judged.ending_so_far):
@@ -68,7 +68,7 @@ def shorter_ending(plan: Plan, attempts: Attempts) -> Plan:
     return attempts.first(*guesses, otherwise=plan)
 
 
-def to_the_witness(plan: Plan, attempts: Attempts) -> Plan:
+def to_the_witness(plan: Plan, attempts: ShrinkBudget) -> Plan:
     """End the run, and each fault, right after the operations that the checker has named."""
     judged = attempts.of(plan).judged
     if judged.violated not in AT_ONCE_CHECKS or not judged.witness:
@@ -81,7 +81,7 @@ def to_the_witness(plan: Plan, attempts: Attempts) -> Plan:
 # -- operations ----------------------------------------------------------------------------------
 
 
-def fewer_keys(plan: Plan, attempts: Attempts) -> Plan:
+def fewer_keys(plan: Plan, attempts: ShrinkBudget) -> Plan:
     """Keep only the keys that went wrong. If the bug needs others, keep their writes, and only the first."""
     wrong = attempts.of(plan).judged.wrong_keys
     others = [at for at in plan.operations if _key(at) not in wrong]
@@ -106,7 +106,7 @@ def _without(plan: Plan, operations: Collection[At]) -> Plan:
 # -- faults --------------------------------------------------------------------------------------
 
 
-def without_faults(plan: Plan, attempts: Attempts) -> Plan:
+def without_faults(plan: Plan, attempts: ShrinkBudget) -> Plan:
     """Leave out all faults. They may only have kept the operations apart, so also let those take turns."""
     if not plan.episodes and not plan.losses:
         return plan
@@ -116,7 +116,7 @@ def without_faults(plan: Plan, attempts: Attempts) -> Plan:
     return attempts.first(calm, replace(calm, operations=turns), otherwise=plan)
 
 
-def without_idle_holds(plan: Plan, attempts: Attempts) -> Plan:
+def without_idle_holds(plan: Plan, attempts: ShrinkBudget) -> Plan:
     """Leave out each hold that has caught no message."""
     used = attempts.of(plan).used_holds
 
@@ -128,7 +128,7 @@ def without_idle_holds(plan: Plan, attempts: Attempts) -> Plan:
     return attempts.first(replace(plan, episodes=busy), otherwise=plan)
 
 
-def fewer_kinds(plan: Plan, attempts: Attempts) -> Plan:
+def fewer_kinds(plan: Plan, attempts: ShrinkBudget) -> Plan:
     """Leave out all faults of one kind at once."""
     for fault in plan.faults:
         others = tuple(episode for episode in plan.episodes if episode.fault is not fault)
@@ -136,7 +136,7 @@ def fewer_kinds(plan: Plan, attempts: Attempts) -> Plan:
     return plan
 
 
-def fewer_heals(plan: Plan, attempts: Attempts) -> Plan:
+def fewer_heals(plan: Plan, attempts: ShrinkBudget) -> Plan:
     """Leave out `heal` and `release`, if the only check is of a promise that holds during a fault too."""
     if plan.ending or plan.checks not in ((LINEAR,), (OWN,), (ONWARDS,)):
         return plan
@@ -157,7 +157,7 @@ def fewer_heals(plan: Plan, attempts: Attempts) -> Plan:
 # -- time ----------------------------------------------------------------------------------------
 
 
-def without_gaps(plan: Plan, attempts: Attempts) -> Plan:
+def without_gaps(plan: Plan, attempts: ShrinkBudget) -> Plan:
     """Shorten each long gap that the failure doesn't need. Heartbeats make gaps expensive."""
     gaps = _long_gaps(plan)
 
@@ -167,7 +167,7 @@ def without_gaps(plan: Plan, attempts: Attempts) -> Plan:
     return with_only(ddmin([*gaps], lambda kept: attempts.fails(with_only(kept))))
 
 
-def halved_gaps(plan: Plan, attempts: Attempts) -> Plan:
+def halved_gaps(plan: Plan, attempts: ShrinkBudget) -> Plan:
     """Halve each long gap while the plan still fails. What is left is close to the timer that matters."""
     shorter: dict[int, int] = {}
     for end_ms, gap_ms in _long_gaps(plan).items():

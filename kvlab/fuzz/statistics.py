@@ -16,7 +16,7 @@ NEVER = ("other numbers of nodes", "large or empty values", "keys that aren't AS
 """What no run has."""
 
 
-class FuzzTally:
+class FuzzStatistics:
     """The runs of one stage so far."""
 
     def __init__(self, stage: Stage) -> None:

@@ -20,7 +20,7 @@ from kvlab.fuzz import report
 from kvlab.fuzz.judge import Kind
 from kvlab.fuzz.pipeline import find_counterexample
 from kvlab.fuzz.search import hurried, search
-from kvlab.fuzz.statistics import FuzzTally
+from kvlab.fuzz.statistics import FuzzStatistics
 from kvlab.web.own_code import own_code
 from kvlab.web.workbench import PLAN, Workbench, failure_of, problem_of
 
@@ -48,7 +48,7 @@ class Finale(Workbench):
                 raise UserError("none of your pieces has code of yours")
         except KvlabError as error:
             return problem_of(error)
-        self._tally, self._survived = FuzzTally(stages.find(self._config.stage)), Survived()
+        self._tally, self._survived = FuzzStatistics(stages.find(self._config.stage)), Survived()
         self._text, self._last_seed, self._has_failed = text, 0, False
         return {"seeds": [*SEEDS]}
 

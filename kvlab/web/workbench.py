@@ -22,7 +22,7 @@ from kvlab.fuzz import report
 from kvlab.fuzz.judge import Judged, Kind
 from kvlab.fuzz.pipeline import find_counterexample
 from kvlab.fuzz.search import hurried, search
-from kvlab.fuzz.statistics import FuzzTally
+from kvlab.fuzz.statistics import FuzzStatistics
 from kvlab.script.parse import Scenario, ScriptError
 from kvlab.script.run import config_of
 from kvlab.script.validate import validated
@@ -92,7 +92,7 @@ class Workbench:
 
         If they leave a promise undecided, `inconclusive` says so.
         """
-        runs, tally = 0, FuzzTally(stages.find(declared(self.file)))
+        runs, tally = 0, FuzzStatistics(stages.find(declared(self.file)))
         for judged in find_counterexample(search(hurried(declared(self.file)), [seed])):
             if judged.kind is Kind.OURS:
                 return {"runs": runs, "headline": judged.headline}

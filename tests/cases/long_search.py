@@ -4,7 +4,7 @@ from msgspec.structs import replace
 
 from kvlab.course.projects.attacks.model import attack
 from kvlab.course.projects.fuzz_checks import random_runs
-from kvlab.course.projects.harness import Complaint, Visit
+from kvlab.course.projects.harness import CheckFailed, Visit
 from kvlab.course.projects.project import MOVES, CheckKind
 from kvlab.course.projects.run_checks import cluster_of
 from kvlab.course.projects.step_budget import METER
@@ -27,6 +27,6 @@ def mistake_in(project, piece, seed):
         attack(visit, search, only_follows_up=False)
         METER.renew()
         random_runs(visit, search, shrinks=False)
-    except Complaint as complaint:
+    except CheckFailed as complaint:
         return complaint
     return None

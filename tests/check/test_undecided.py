@@ -19,7 +19,7 @@ from kvlab.course.verdict import CheckOutcome
 from kvlab.fuzz.judge import Judged, Kind
 from kvlab.fuzz.plan import plan
 from kvlab.fuzz.search import hurried, search
-from kvlab.fuzz.statistics import FuzzTally
+from kvlab.fuzz.statistics import FuzzStatistics
 from kvlab.lab.design.background_fuzz import searching
 from kvlab.promises import BACK, DENIED, EXPIRED, LOST, SAME, SIBLINGS, TREES, Fault
 from kvlab.web.workbench import Workbench
@@ -91,7 +91,7 @@ def test_fuzzer_that_decides_nothing_exits_with_2(arguments, said, tmp_path, mon
 
 
 def test_each_promise_needs_one_run_that_decides_it():
-    tally, planned = FuzzTally(stages.find(5)), replace(plan(hurried(5), 1), checks=(SAME, LOST, DENIED))
+    tally, planned = FuzzStatistics(stages.find(5)), replace(plan(hurried(5), 1), checks=(SAME, LOST, DENIED))
     tally.add(Judged(planned, Kind.UNDECIDED, LOST, "couldn't read k"))
     assert tally.checks == {SAME: 1}
     tally.add(Judged(replace(planned, checks=(DENIED,)), Kind.HOLDS))

@@ -221,7 +221,7 @@ def test_workbench_reports_the_failure(trouble, design):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("part", ["fuzz.hunting.with_readable_names", "web.workbench.film_of"])
+@pytest.mark.parametrize("part", ["fuzz.pipeline.with_readable_names", "web.workbench.film_of"])
 def test_error_before_or_after_the_explanation_does_not_hide_the_failure(design, monkeypatch, tmp_path, part):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(f"kvlab.{part}", lambda *_: 1 / 0)

@@ -8,11 +8,11 @@ from textwrap import dedent, indent
 from kvlab.design.loader import declared
 from kvlab.fuzz.attack.clients import Clients
 from kvlab.fuzz.attack.faults import LiveFaults
-from kvlab.fuzz.attack.instrumentation import Spy
+from kvlab.fuzz.attack.instrumentation import Probe
 from kvlab.fuzz.attack.options import Habits, Options
-from kvlab.fuzz.attack.targeted_reads import Audit
+from kvlab.fuzz.attack.targeted_reads import TargetedReads
 from kvlab.fuzz.attack.timeline import Timeline, sleep
-from kvlab.fuzz.attack.triggered_faults import Reactions
+from kvlab.fuzz.attack.triggered_faults import TriggeredFaults
 from kvlab.fuzz.plan import empty_plan
 from kvlab.fuzz.search import hurried, sized
 from kvlab.promises import Fault
@@ -66,17 +66,17 @@ class Parts:
     def __init__(self, plan, *, memory=False, faults=USUAL, tour=False, **options):
         self.world = world = SimWorld(plan.config())
         self.signals, self.heard, self.listeners = [], [], []
-        self.spy = Spy(world, self.notice, memory=memory)
+        self.probe = Probe(world, self.notice, memory=memory)
         world.run(world.__aenter__())
         chosen, random = Options(faults=tuple(faults), tour=tour, **options), Random(1)
         self.habits = Habits([], [10])
         self.session = ScriptSession(world)
         self.timeline = Timeline(self.session)
         self.faults = LiveFaults(world, self.timeline, chosen, random)
-        shared = (self.timeline, self.spy, self.faults)
+        shared = (self.timeline, self.probe, self.faults)
         self.clients = Clients(world, *shared, chosen, random, lambda *heard: self.heard.append(heard))
-        self.reactions = Reactions(*shared, self.clients, chosen, random)
-        self.audit = Audit(*shared, self.clients, chosen, self.habits, random)
+        self.reactions = TriggeredFaults(*shared, self.clients, chosen, random)
+        self.audit = TargetedReads(*shared, self.clients, chosen, self.habits, random)
 
     def notice(self, *signal):
         self.signals.append(signal)

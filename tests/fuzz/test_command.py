@@ -12,7 +12,7 @@ from click.testing import CliRunner, Result
 from kvlab.cli import main
 from kvlab.course.chapters import chapter
 from kvlab.design.examples import example
-from kvlab.fuzz.statistics import FuzzTally
+from kvlab.fuzz.statistics import FuzzStatistics
 
 
 @pytest.fixture(autouse=True)
@@ -30,13 +30,13 @@ def source(name: str) -> str:
 
 
 def save_after_the_first_seed(monkeypatch: pytest.MonkeyPatch, text: str) -> None:
-    add = FuzzTally.add
+    add = FuzzStatistics.add
 
-    def add_and_save(tally: FuzzTally, run) -> None:
+    def add_and_save(tally: FuzzStatistics, run) -> None:
         add(tally, run)
         Path("mine.py").write_text(text, encoding="utf-8")
 
-    monkeypatch.setattr(FuzzTally, "add", add_and_save)
+    monkeypatch.setattr(FuzzStatistics, "add", add_and_save)
 
 
 @pytest.mark.parametrize("options", ["", "--faults partition,death,restart"])

@@ -15,7 +15,7 @@ def silent(parts):
     parts.wait()
     for node in parts.faults.nodes:
         parts.do(Put(node.encode(), b"%d" % parts.timeline.next_ms, NodeName(node)))
-    stored = parts.spy.stored
+    stored = parts.probe.stored
     pairs = permutations(parts.faults.nodes, 2)
     return {(one, to) for one, to in pairs if stored(to, one.encode()) != stored(one, one.encode())}
 
@@ -73,8 +73,8 @@ def test_what_a_stalled_node_sent_arrives_later_and_what_it_missed_only_if_nothi
     silent(parts)
     parts.faults.bring_back()
     parts.wait()
-    assert parts.spy.stored("n2", b"n1")
-    assert (bool(parts.spy.stored("n1", b"n2")), parts.kinds()) == (Fault.LOSS not in faults, faults)
+    assert parts.probe.stored("n2", b"n1")
+    assert (bool(parts.probe.stored("n1", b"n2")), parts.kinds()) == (Fault.LOSS not in faults, faults)
 
 
 @pytest.mark.parametrize("nodes", [[], ["n1", "n2", "n3"]])
@@ -145,10 +145,10 @@ def test_an_old_backup_comes_back_when_the_outages_end(start):
     parts.faults.forget("n1")
     parts.wait()
     new = parts.write().value
-    assert parts.spy.stored("n1", b"k1") == (new,)
+    assert parts.probe.stored("n1", b"k1") == (new,)
     parts.faults.bring_back()
     parts.wait()
-    assert parts.spy.stored("n1", b"k1") == (old,)
+    assert parts.probe.stored("n1", b"k1") == (old,)
 
 
 def test_a_dead_node_stays_dead_and_counts_against_the_majority(start):

@@ -9,7 +9,7 @@ from kvlab import stages
 from kvlab.design.loader import declared
 from kvlab.fuzz.judge import Kind, judge
 from kvlab.fuzz.search import hurried, search
-from kvlab.fuzz.statistics import FuzzTally
+from kvlab.fuzz.statistics import FuzzStatistics
 from tests.fuzz.searching import REAL, SOLO, first_failure, history_of, written
 from tests.helpers.variants import design_files
 from tests.real_bugs import without_the_bug
@@ -68,7 +68,7 @@ def solo(tmp_path, lines):
 
 def summary(path, seed):
     config = hurried(declared(path))
-    tally = FuzzTally(stages.find(config.stage))
+    tally = FuzzStatistics(stages.find(config.stage))
     for run in islice(search(config, [seed]), 2):
         tally.add(run)
     return tally.lines()

@@ -23,8 +23,8 @@ def seen(parts, verb):
 def test_it_sees_each_message_and_which_node_last_wrote_to_which(start):
     parts = start()
     parts.do(put(b"v100"), put(b"v101", via=N2))
-    assert seen(parts, Verb.SENDS) == [*parts.spy.sent] == [("n1", "keep")] * 2 + [("n2", "keep")] * 2
-    assert parts.spy.peers == {"n1": "n2", "n2": "n1", "n3": "n2"}
+    assert seen(parts, Verb.SENDS) == [*parts.probe.sent] == [("n1", "keep")] * 2 + [("n2", "keep")] * 2
+    assert parts.probe.peers == {"n1": "n2", "n2": "n1", "n3": "n2"}
 
 
 def test_a_node_begins_something_only_if_no_client_and_no_message_has_caused_it(start):
@@ -43,8 +43,8 @@ def test_the_busiest_node_has_sent_the_last_beat_or_else_most(start):
     parts = start(BEATS)
     parts.wait(60)
     parts.do(put(b"v100", via=NodeName("n3")))
-    assert parts.spy.busiest(["n1", "n2", "n3"], "beat") == "n2"
-    assert parts.spy.busiest(["n1", "n2", "n3"]) == parts.spy.busiest(["n1", "n3"], "beat") == "n3"
+    assert parts.probe.busiest(["n1", "n2", "n3"], "beat") == "n2"
+    assert parts.probe.busiest(["n1", "n2", "n3"]) == parts.probe.busiest(["n1", "n3"], "beat") == "n3"
 
 
 def test_only_the_first_node_that_stores_a_value_gives_a_signal_also_after_a_restart(start):
@@ -56,15 +56,15 @@ def test_only_the_first_node_that_stores_a_value_gives_a_signal_also_after_a_res
 def test_a_node_that_is_down_has_its_disk_but_no_store(start):
     parts = start()
     parts.do(put(b"v100"), Kill(N1))
-    assert (parts.spy.stored("n1", b"k1"), parts.spy.stored("n2", b"k1")) == ((), (b"v100",))
-    assert (parts.spy.has("n1", b"v100"), parts.spy.has("n1", b"v101")) == (True, False)
+    assert (parts.probe.stored("n1", b"k1"), parts.probe.stored("n2", b"k1")) == ((), (b"v100",))
+    assert (parts.probe.has("n1", b"v100"), parts.probe.has("n1", b"v101")) == (True, False)
 
 
 def test_it_finds_a_value_anywhere_on_a_disk(start):
     parts = start("async def put(self, key, value): self.disk.log.append({'entry': (1, value)})")
     parts.do(put(b"v100"))
-    assert (parts.spy.has("n1", b"v100"), parts.spy.has("n2", b"v100")) == (True, False)
-    assert (parts.spy.ever_saved, parts.spy.stored("n1", b"k1")) == ({b"v100"}, ())
+    assert (parts.probe.has("n1", b"v100"), parts.probe.has("n2", b"v100")) == (True, False)
+    assert (parts.probe.ever_saved, parts.probe.stored("n1", b"k1")) == ({b"v100"}, ())
 
 
 def test_a_node_forgets_a_value_when_the_last_row_with_it_goes(start):
@@ -72,7 +72,7 @@ def test_a_node_forgets_a_value_when_the_last_row_with_it_goes(start):
     parts.do(put(b"v100"), put(b"v100"), put(b"v100", b"k2"), put(b"v101"))
     assert seen(parts, Verb.FORGETS) == []
     parts.do(Delete(b"k2", N1))
-    assert (seen(parts, Verb.FORGETS), parts.spy.has("n1", b"v100")) == ([("n1", b"v100")], False)
+    assert (seen(parts, Verb.FORGETS), parts.probe.has("n1", b"v100")) == ([("n1", b"v100")], False)
 
 
 @pytest.mark.parametrize(("empty", "lost"), [(False, []), (True, [("n1", b"v101")])])
@@ -81,7 +81,7 @@ def test_a_restart_forgets_what_is_no_longer_on_the_disk(start, empty, lost):
     parts.do(put(b"v100"), put(b"v101"))
     parts.signals.clear()
     parts.do(Kill(N1), Restart(N1, empty=empty))
-    assert (seen(parts, Verb.FORGETS), parts.spy.has("n1", b"v101")) == (lost, not empty)
+    assert (seen(parts, Verb.FORGETS), parts.probe.has("n1", b"v101")) == (lost, not empty)
 
 
 def test_saves_that_differ_only_in_a_number_are_the_same_signal_and_a_delete_is_another(start):
@@ -93,7 +93,7 @@ def test_saves_that_differ_only_in_a_number_are_the_same_signal_and_a_delete_is_
 
 def test_a_node_may_save_before_it_is_ready(start):
     parts = start("def __init__(self): self.disk['first'] = 'v100'")
-    assert parts.spy.has("n1", b"v100")
+    assert parts.probe.has("n1", b"v100")
 
 
 def remembering(first, change):

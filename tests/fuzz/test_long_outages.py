@@ -6,7 +6,7 @@ import pytest
 
 from kvlab import stages
 from kvlab.fuzz.attack.design_constants import counts_of, waits_of
-from kvlab.fuzz.attack.long_outages import READ_ROUNDS, READS_MAX, Absences
+from kvlab.fuzz.attack.long_outages import READ_ROUNDS, READS_MAX, LongOutages
 from kvlab.fuzz.attack.options import OUTAGES, Habits, Options, Outage
 from kvlab.fuzz.attack.outage_schedule import (
     CHEAP_KEYS_MAX,
@@ -40,7 +40,7 @@ def drawn(faults=tuple(Fault), graded=False):
 
 
 def played(parts, *absences, **schedule):
-    attack = Absences(Schedule(absences=absences, **schedule), parts.audit, parts.reactions)
+    attack = LongOutages(Schedule(absences=absences, **schedule), parts.audit, parts.reactions)
     parts.listeners.append(attack.notice)
     parts.run(attack.play())
     return parts

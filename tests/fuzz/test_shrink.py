@@ -12,7 +12,7 @@ from kvlab.fuzz.fault_episodes import Episode
 from kvlab.fuzz.judge import Kind, judge
 from kvlab.fuzz.pipeline import find_counterexample
 from kvlab.fuzz.shrink import BLIND_SHARE, shrink
-from kvlab.fuzz.shrink_budget import GIVING_UP_WORK, Attempts, attempt
+from kvlab.fuzz.shrink_budget import GIVING_UP_WORK, ShrinkBudget, attempt
 from kvlab.promises import LINEAR, SAME, Fault
 from kvlab.script.parse import parse_line
 from kvlab.world.sim import SimWorld
@@ -63,7 +63,7 @@ def run(tmp_path):
 
 def after(one_pass, failing, work=math.inf):
     assert failing.failed
-    attempts = Attempts(failing, SimWorld)
+    attempts = ShrinkBudget(failing, SimWorld)
     attempts.allow(work)
     return one_pass(failing.plan, attempts)
 
@@ -175,7 +175,7 @@ def test_a_result_is_no_larger_than_after_the_blind_passes(run, work):
 def test_no_run_begins_when_the_work_is_used_up(run):
     bad = run(ALONE, STALE + writes(3))
     plans = [replace(bad.plan, operations=bad.plan.operations[:kept]) for kept in (4, 4, 3, 2)]
-    attempts = Attempts(bad, SimWorld)
+    attempts = ShrinkBudget(bad, SimWorld)
     attempts.allow(attempt(plans[0], SimWorld).work + 1)
     assert [*map(attempts.fails, plans)] == [True, True, True, False]
 

@@ -100,7 +100,7 @@ def test_a_half_write_loses_its_writer_and_if_a_client_finds_it_also_the_peer_th
     """
     parts = start(put, get, OWN)
     parts.run(parts.audit.half_write("n1"))
-    [peer] = [node for node in ("n2", "n3") if parts.spy.stored(node, b"k2")]
+    [peer] = [node for node in ("n2", "n3") if parts.probe.stored(node, b"k2")]
     assert (cut_off(parts), parts.faults.away) == (["n1", peer] if found else ["n1"], [])
 
 

@@ -94,4 +94,4 @@ def test_after_its_close_no_line_and_no_task_runs(start):
     parts.wait()
     parts.timeline.close()
     parts.wait(50)
-    assert (task.cancelled(), put.cancelled(), parts.spy.stored("n1", b"k")) == (True, True, ())
+    assert (task.cancelled(), put.cancelled(), parts.probe.stored("n1", b"k")) == (True, True, ())

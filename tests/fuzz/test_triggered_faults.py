@@ -86,7 +86,7 @@ def test_after_an_answer_from_memory_the_node_restarts_the_asker_is_slow_and_a_r
     parts = reacting(start, Extra.RESTART_SENDER, react_chance=0, key_writes=99)
     parts.write("n2")
     for signal in REMEMBERED:
-        parts.spy.peers["n1"] = "n2"
+        parts.probe.peers["n1"] = "n2"
         follow(parts, [signal], gap_ms=EFFECT_MS + 1)
     follow(parts, [STORES] * 60)
     slowed = parts.commands(Hold)
@@ -100,7 +100,7 @@ def test_after_an_answer_from_memory_the_node_restarts_the_asker_is_slow_and_a_r
 def test_the_asker_is_not_slowed_without_delays_or_without_a_rival(start, cluster):
     parts = reacting(start, Extra.RESTART_SENDER, **cluster)
     for signal in REMEMBERED:
-        parts.spy.peers["n1"] = "n2"
+        parts.probe.peers["n1"] = "n2"
         follow(parts, [signal], gap_ms=EFFECT_MS + 1)
     assert parts.kinds() == {Fault.RESTART}
 

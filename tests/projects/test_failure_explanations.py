@@ -73,7 +73,7 @@ def test_slow_answer_is_explained_though_no_line_fails(tmp_path: Path) -> None:
 def test_bug_in_the_explanation_changes_no_outcome(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, check: str
 ) -> None:
-    for module in ("course.projects.judging", "fuzz.hunting"):
+    for module in ("course.projects.run_checks", "fuzz.pipeline"):
         monkeypatch.setattr(f"kvlab.{module}.explain", lambda *_, **__: 1 / 0)
     verdict = graded(tmp_path, ALONE, check)
     assert (verdict.is_grade, verdict.checks[0].outcome) == (True, CheckOutcome.FAILED)
@@ -83,7 +83,7 @@ def test_bug_in_the_explanation_changes_no_outcome(
 @pytest.mark.parametrize("check", [SCRIPTED, RANDOM])
 def test_endless_loop_is_not_replayed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, check: str) -> None:
     replayed: list[object] = []
-    for module in ("course.projects.judging", "fuzz.hunting"):
+    for module in ("course.projects.run_checks", "fuzz.pipeline"):
         monkeypatch.setattr(f"kvlab.{module}.explain", lambda scenario, *_, **__: replayed.append(scenario))
     verdict = graded(tmp_path, ALONE.replace("self.store[key] = value", "while True: pass"), check)
     assert (verdict.checks[0].outcome, replayed) == (CheckOutcome.ENDLESS, [])

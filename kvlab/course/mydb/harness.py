@@ -18,7 +18,7 @@ from msgspec.structs import replace
 from kvlab import stages
 from kvlab.course.mydb.limits import COPY_MS, NOTICE_S, QUICK_MS
 from kvlab.course.mydb.task import Task
-from kvlab.course.projects.harness import Complaint, Shop, Visit
+from kvlab.course.projects.harness import CheckFailed, ProjectHarness, Visit
 from kvlab.course.projects.step_budget import METER
 from kvlab.course.verdict import CheckOutcome, Measurement
 from kvlab.errors import Outcome, OwnCodeFailed, listed
@@ -71,7 +71,7 @@ class Harness:
                     shop.judge(None)
                     raise
                 self.first_run = self.first_run or shop.lines
-        except Complaint as complaint:
+        except CheckFailed as complaint:
             complaint.config = config
             raise
 
@@ -84,12 +84,12 @@ class Harness:
         self.measurement = measurement
         if measurement.value > measurement.goal:
             unit = measurement.unit if measurement.unit == "%" else f" {measurement.unit}"
-            raise Complaint(f"at most {measurement.goal:g}{unit}", got, "", ())
+            raise CheckFailed(f"at most {measurement.goal:g}{unit}", got, "", ())
 
 
-def to_do(what: str) -> Complaint:
+def to_do(what: str) -> CheckFailed:
     """Return the complaint about something that the file doesn't have yet."""
-    complaint = Complaint("", what, "", ())
+    complaint = CheckFailed("", what, "", ())
     complaint.outcome = CheckOutcome.TO_DO
     return complaint
 
@@ -107,9 +107,9 @@ def _texts(values: Iterable[bytes]) -> list[str]:
 
 
 class Run:
-    """One cluster. Each method raises a Complaint if it finds something wrong."""
+    """One cluster. Each method raises CheckFailed if it finds something wrong."""
 
-    def __init__(self, shop: Shop) -> None:
+    def __init__(self, shop: ProjectHarness) -> None:
         self.shop, self.world = shop, shop.world
         self.nodes = [node.name for node in shop.visit.nodes]
 
@@ -123,7 +123,7 @@ class Run:
             self.shop.do(parse_line(line))
             self.shop.judge(self.shop.last_step.failure)
 
-    def wrong(self, expected: str, got: str, condition: str) -> Complaint:
+    def wrong(self, expected: str, got: str, condition: str) -> CheckFailed:
         """Return a complaint. `condition` should be true now, and isn't."""
         return self.shop.complaint(expected, got, parse_line(f"expect {condition}"))
 
@@ -282,7 +282,7 @@ class Run:
         (named,) = self.placement([key])
         if len(named) != replicas:
             expected = f"{replicas} different servers" if replicas > 1 else "a list with one server"
-            raise Complaint(expected, f"{list(named)}", f"your `@kvlab.replicas` method, for {key:.20}", ())
+            raise CheckFailed(expected, f"{list(named)}", f"your `@kvlab.replicas` method, for {key:.20}", ())
         return [*named, *(node for node in self.nodes if node not in named)]
 
     # -- beliefs ---------------------------------------------------------------------------------
@@ -290,7 +290,7 @@ class Run:
     def believes_alive(self, observer: str, node: str) -> bool:
         return self.world.run(self.world.belief(observer, node)) == "alive"
 
-    def wrong_belief(self, dead: Sequence[str] = ()) -> Complaint | None:
+    def wrong_belief(self, dead: Sequence[str] = ()) -> CheckFailed | None:
         """Return the complaint about a server that thinks a running one dead, or one of these alive."""
         running = self.running()
         for observer, node in permutations([*running, *dead], 2):

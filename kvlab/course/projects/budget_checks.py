@@ -9,7 +9,7 @@ from itertools import cycle
 from statistics import median
 
 from kvlab.copies import Key
-from kvlab.course.projects.harness import CALM, Shop, Visit
+from kvlab.course.projects.harness import CALM, ProjectHarness, Visit
 from kvlab.course.projects.project import CheckSpec
 from kvlab.course.projects.scripted_checks import read_everywhere, restart_all, stocked
 from kvlab.script.commands import Delete, Put, Slow
@@ -50,7 +50,7 @@ def data(visit: Visit, _: CheckSpec) -> None:
         raise complaint
 
 
-def _fullest(shop: Shop, carts: Mapping[Key, bytes]) -> tuple[float, NodeName]:
+def _fullest(shop: ProjectHarness, carts: Mapping[Key, bytes]) -> tuple[float, NodeName]:
     """Return the largest share of the data that a server has, in percent, and that server.
 
     A value counts once, however often it's on that disk. All other bytes count too, beyond those allowed for
@@ -66,7 +66,7 @@ def _fullest(shop: Shop, carts: Mapping[Key, bytes]) -> tuple[float, NodeName]:
     return max(shares, key=lambda pair: pair[0])
 
 
-def on_disk(shop: Shop, node: NodeName) -> bytes:
+def on_disk(shop: ProjectHarness, node: NodeName) -> bytes:
     disk = shop.world.disks[shop.world.info(node.name).node]
     return b"".join(key + row for table in TABLES for key, row in disk.kept(table).items())
 
@@ -123,7 +123,7 @@ def time(visit: Visit, _: CheckSpec) -> None:
 # -- measuring -------------------------------------------------------------------------------------
 
 
-def idle_messages(shop: Shop) -> float:
+def idle_messages(shop: ProjectHarness) -> float:
     """Return the messages in a second without customers."""
     shop.wait(1000)
     before = shop.world.network.messages
@@ -131,7 +131,7 @@ def idle_messages(shop: Shop) -> float:
     return (shop.world.network.messages - before) * 1000 / IDLE_MS
 
 
-def messages_of_a_change(shop: Shop) -> float:
+def messages_of_a_change(shop: ProjectHarness) -> float:
     """Return the messages of one change, without those that an idle cluster sends in that time."""
     key, world = _used_key(shop), shop.world
     per_second = idle_messages(shop)
@@ -145,7 +145,7 @@ def messages_of_a_change(shop: Shop) -> float:
     return sent
 
 
-def times_of_a_change(shop: Shop) -> dict[NodeName, float]:
+def times_of_a_change(shop: ProjectHarness) -> dict[NodeName, float]:
     """Return the median ms of a change at each server, on a network so slow that only its hops count."""
     key, hop_ms = _used_key(shop), shop.project.hop_ms
     for node in shop.visit.nodes:
@@ -160,12 +160,12 @@ def times_of_a_change(shop: Shop) -> dict[NodeName, float]:
     return {node: median(times) for node, times in took.items()}
 
 
-def _used_key(shop: Shop) -> Key:
+def _used_key(shop: ProjectHarness) -> Key:
     (key,) = shop.new_keys(1)
     shop.write(key, shop.visit.nodes[0])
     return key
 
 
-def _still_right(shop: Shop, key: Key) -> None:
+def _still_right(shop: ProjectHarness, key: Key) -> None:
     shop.agree()
     read_everywhere(shop, [key], shop.visit.nodes)

@@ -7,7 +7,7 @@ from contextlib import closing
 from msgspec.structs import replace
 
 from kvlab import stages
-from kvlab.course.projects.harness import PRINTED_MAX, Complaint, Visit, crashed
+from kvlab.course.projects.harness import PRINTED_MAX, CheckFailed, Visit, crashed
 from kvlab.course.projects.project import CheckSpec, Project
 from kvlab.course.projects.step_budget import METER
 from kvlab.course.verdict import CheckOutcome
@@ -15,7 +15,7 @@ from kvlab.fuzz.judge import UNREPEATABLE, Judged, Kind
 from kvlab.fuzz.pipeline import find_counterexample
 from kvlab.fuzz.search import search
 from kvlab.fuzz.shrink import WORK
-from kvlab.fuzz.statistics import FuzzTally
+from kvlab.fuzz.statistics import FuzzStatistics
 from kvlab.promises import BACK, DENIED, GUARANTEES, LINEAR, SAME, SIBLINGS, Promised
 from kvlab.trace import events
 
@@ -33,7 +33,7 @@ def random_runs(visit: Visit, spec: CheckSpec, *, shrinks: bool) -> None:
     config = replace(visit.config, stage=replace(stages.find(visit.config.stage), promises=promises))
     first = 1000 * config.seed + 100 * visit.project.checks.index(spec)
     runs = search(config, range(first, first + spec.seeds), sizes=(), graded=True)
-    tally, bad = FuzzTally(stages.find(config.stage)), None
+    tally, bad = FuzzStatistics(stages.find(config.stage)), None
     with closing(runs):
         for run in runs:
             if run.failed or run.kind is Kind.OURS or METER.error:
@@ -51,26 +51,28 @@ def random_runs(visit: Visit, spec: CheckSpec, *, shrinks: bool) -> None:
         raise _complaint(visit.project, run)
 
 
-def _complaint(project: Project, run: Judged) -> Complaint:
+def _complaint(project: Project, run: Judged) -> CheckFailed:
     why = f"a random run with {', '.join(run.plan.faults) or 'no fault at all'}"
     lines = run.plan.commands()[1:]
     if fault := next((event for event in run.events if isinstance(event, events.NodeFault)), None):
         complaint = crashed(fault, why, lines)
     elif run.kind is Kind.UNDECIDED:
-        complaint = Complaint(f"a run that shows {run.violated}", f"no run does: {run.sentence}", why, lines)
+        complaint = CheckFailed(
+            f"a run that shows {run.violated}", f"no run does: {run.sentence}", why, lines
+        )
     elif run.kind is not Kind.VIOLATED:
-        complaint = Complaint("a server that keeps running", run.sentence, why, lines)
+        complaint = CheckFailed("a server that keeps running", run.sentence, why, lines)
         complaint.outcome = CheckOutcome.OURS if run.kind is Kind.OURS else CheckOutcome.RAISED
     elif run.violated in GUARANTEES:
         noticed = NOTICED.get(run.violated, "a customer misses a write")
         if run.violated == LINEAR and project.cas:
             noticed = "a card can pay twice, or show an amount that can't be right"
-        complaint = Complaint(
+        complaint = CheckFailed(
             f"{run.violated}: {GUARANTEES[run.violated]}", f"{noticed}: {run.sentence}", why, lines
         )
     else:
         got = f"the shop doesn't work, long after the last fault: {run.sentence}"
-        complaint = Complaint(run.violated, got, why, lines)
+        complaint = CheckFailed(run.violated, got, why, lines)
     if not run.repeats:
         complaint.got += f". {UNREPEATABLE}"
     complaint.got += "".join(f"\n{operation}" for operation in run.witness)

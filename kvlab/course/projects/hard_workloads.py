@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from itertools import cycle
 
-from kvlab.course.projects.harness import Shop, Visit
+from kvlab.course.projects.harness import ProjectHarness, Visit
 from kvlab.course.projects.project import FAULTS, CheckKind, CheckSpec
 from kvlab.course.projects.scripted_checks import (
     KEYS,
@@ -114,6 +114,6 @@ def write_in_repair(visit: Visit, _: CheckSpec) -> None:
             shop.agree()
 
 
-def _until_another_saves(shop: Shop, node: NodeName) -> None:
+def _until_another_saves(shop: ProjectHarness, node: NodeName) -> None:
     shop.saved.clear()
     shop.until(lambda: bool(shop.saved - {node.name}), REPAIR_DELAY_MS // 2, within_s=shop.project.agree_s)

@@ -49,7 +49,7 @@ LOOK_MS = 100
 PRINTED_MAX = 8
 
 
-class Complaint(Exception):
+class CheckFailed(Exception):
     """What the shop would notice, and the run that shows it."""
 
     def __init__(self, expected: str, got: str, why: str, lines: Sequence[Command]) -> None:
@@ -67,14 +67,14 @@ class Complaint(Exception):
         self.explanation: Explanation | NoSteps | None = None
 
 
-def crashed(error: PieceError | events.NodeFault, why: str, lines: Sequence[Command]) -> Complaint:
+def crashed(error: PieceError | events.NodeFault, why: str, lines: Sequence[Command]) -> CheckFailed:
     """Return the complaint about an error in the reader's code."""
     if isinstance(error, PieceError):
         said, unwritten = error.what, isinstance(error, NotWritten)
     else:
         place = str(PieceError(error.file, error.line, ""))
         said, unwritten = error.error.removeprefix(place), error.unwritten
-    complaint = Complaint("a server that keeps running", said, why, lines)
+    complaint = CheckFailed("a server that keeps running", said, why, lines)
     complaint.outcome, complaint.line = CheckOutcome.TO_DO if unwritten else CheckOutcome.RAISED, error.line
     return complaint
 
@@ -83,7 +83,7 @@ class TimedRequests(msgspec.Struct):
     """Requests that should get their answer in time."""
 
     asked: int = 0
-    misses: list[Complaint] = []
+    misses: list[CheckFailed] = []
 
 
 class Visit:
@@ -111,15 +111,15 @@ class Visit:
             self.note(NoSteps.after(error))
 
     @contextmanager
-    def shop(self) -> Iterator[Shop]:
+    def shop(self) -> Iterator[ProjectHarness]:
         """Start a new cluster, and give it time to get ready. Each has the same seed, so the same leader."""
         with self.started() as shop:
             shop.recover()
             yield shop
 
     @contextmanager
-    def started(self) -> Iterator[Shop]:
-        shop = Shop(self)
+    def started(self) -> Iterator[ProjectHarness]:
+        shop = ProjectHarness(self)
         try:
             shop.world.run(shop.world.start())
             yield shop
@@ -143,8 +143,8 @@ class Visit:
         self.troubled = TimedRequests()  # the next trial has other trouble
 
 
-class Shop:
-    """A cluster and its customers. Each method raises a Complaint if they notice something wrong."""
+class ProjectHarness:
+    """A cluster and its customers. Each method raises CheckFailed if they notice something wrong."""
 
     def __init__(self, visit: Visit) -> None:
         self.visit, self.project, self.world = visit, visit.project, SimWorld(visit.config)
@@ -170,13 +170,13 @@ class Shop:
         elif type(event) is events.Said and event.node:
             self._printed.append(f"{event.node} at {event.at_ms:.0f} ms: {event.text}")
 
-    def complaint(self, expected: str, got: str, *ending: Command, key: Key | None = None) -> Complaint:
+    def complaint(self, expected: str, got: str, *ending: Command, key: Key | None = None) -> CheckFailed:
         """`ending`: lines that fail if you run them now."""
-        complaint = Complaint(expected, got, self.situation, [*self.lines, *ending])
+        complaint = CheckFailed(expected, got, self.situation, [*self.lines, *ending])
         complaint.key, complaint.printed = key, tuple(self._printed)
         return complaint
 
-    def crash(self, error: PieceError | events.NodeFault) -> Complaint:
+    def crash(self, error: PieceError | events.NodeFault) -> CheckFailed:
         complaint = crashed(error, self.situation, self.lines)
         complaint.printed = tuple(self._printed)
         return complaint
@@ -377,7 +377,7 @@ class Shop:
         """Return the running servers that have this key in their `store`."""
         return [node for node, value in self.stored(key) if value]
 
-    def _disagreement(self) -> Complaint | None:
+    def _disagreement(self) -> CheckFailed | None:
         for key in self._latest:
             stored = self.copies(key)
             wanted = next((value for _, value in stored if self.is_right(key, value)), self.right(key)[0])

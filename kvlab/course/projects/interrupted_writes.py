@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from itertools import product
 
-from kvlab.course.projects.harness import Nodes, Shop, Visit
+from kvlab.course.projects.harness import Nodes, ProjectHarness, Visit
 from kvlab.course.projects.project import CheckSpec
 from kvlab.course.projects.scripted_checks import bring_back, serve
 from kvlab.promises import LINEAR, Fault
@@ -45,7 +45,7 @@ def second_fault(visit: Visit, _: CheckSpec) -> None:
             mishap(shop, kind, ranked)
 
 
-def _failed_write_back(shop: Shop, kind: str, ranked: Nodes) -> None:
+def _failed_write_back(shop: ProjectHarness, kind: str, ranked: Nodes) -> None:
     busiest, *others, writer = ranked
     shop.situation = f"`{kind}` reaches only {busiest}, during a write and during the read after it"
     for node in (*others, writer):
@@ -54,7 +54,7 @@ def _failed_write_back(shop: Shop, kind: str, ranked: Nodes) -> None:
     _read_apart(shop, [busiest], writer)
 
 
-def _overtaken_retry(shop: Shop, kind: str, ranked: Nodes) -> None:
+def _overtaken_retry(shop: ProjectHarness, kind: str, ranked: Nodes) -> None:
     busiest, *others, writer = ranked
     step_ms = max(1, shop.project.timeout_ms // 8)
     shop.situation = f"a write's first `{kind}` has reached only {busiest}, and a newer write follows at once"
@@ -160,11 +160,11 @@ def _validate(visit: Visit) -> tuple[Nodes, list[str]]:
         return _busiest_first(shop, visit.nodes), sorted(kinds)
 
 
-def _busiest_first(shop: Shop, nodes: Nodes) -> Nodes:
+def _busiest_first(shop: ProjectHarness, nodes: Nodes) -> Nodes:
     return sorted(nodes, key=lambda node: -[sender for sender, _ in shop.sent].count(node.name))
 
 
-def _cut_minority(shop: Shop, old: NodeName, ranked: Nodes) -> tuple[Nodes, Nodes]:
+def _cut_minority(shop: ProjectHarness, old: NodeName, ranked: Nodes) -> tuple[Nodes, Nodes]:
     """Write, and cut `old` off with as many of the quietest as a majority can spare. Return both sides."""
     shop.write(KEY, old, FIRST)
     shop.wait(300)
@@ -175,7 +175,7 @@ def _cut_minority(shop: Shop, old: NodeName, ranked: Nodes) -> tuple[Nodes, Node
     return nodes[:count], nodes[count:]
 
 
-def _start(shop: Shop, nodes: Nodes) -> None:
+def _start(shop: ProjectHarness, nodes: Nodes) -> None:
     """Start dead servers. The first one begins alone, so its first messages are the first that all hear."""
     shop.sent.clear()
     shop.do(Hold("all", sender=nodes[0], name="first"), Restart(nodes[0]))
@@ -183,7 +183,7 @@ def _start(shop: Shop, nodes: Nodes) -> None:
     shop.do(Wait(5), *map(Restart, nodes[1:]), Release("first"))
 
 
-def _read_apart(shop: Shop, away: Nodes, via: NodeName) -> None:
+def _read_apart(shop: ProjectHarness, away: Nodes, via: NodeName) -> None:
     """Cut these servers off, read at another one, and judge all that customers have heard."""
     shop.cut(away)
     shop.insist(Get(KEY, via))

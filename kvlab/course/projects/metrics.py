@@ -9,7 +9,7 @@ from statistics import mean, median
 import msgspec
 
 from kvlab.course.projects import budget_checks, scripted_checks
-from kvlab.course.projects.harness import Complaint, Visit
+from kvlab.course.projects.harness import CheckFailed, Visit
 from kvlab.course.projects.project import Project
 from kvlab.course.projects.run_checks import cluster_of
 from kvlab.promises import Fault
@@ -45,7 +45,7 @@ def figures(project: Project, piece: Path, seed: int = 1) -> Figures | None:
             return None
         days = (Fault.DEATH, 1), (Fault.PARTITION, (project.nodes - 1) // 2), (None, 0)
         shares = [_available_percent(Visit(project, visit.config), *day) for day in days]
-    except (Complaint, PieceError, SystemExit):
+    except (CheckFailed, PieceError, SystemExit):
         return None
     return Figures(
         *(round(figure, 1) for figure in (mean(shares), *shares, messages, idle, ms, project.hop_ms))

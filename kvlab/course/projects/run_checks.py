@@ -23,7 +23,7 @@ from kvlab.course.mydb.task import Task
 from kvlab.course.projects import budget_checks, hard_workloads, interrupted_writes, scripted_checks
 from kvlab.course.projects.attacks.model import attack
 from kvlab.course.projects.fuzz_checks import random_runs
-from kvlab.course.projects.harness import Complaint, Visit, crashed
+from kvlab.course.projects.harness import CheckFailed, Visit, crashed
 from kvlab.course.projects.project import CheckKind, CheckSpec, Project
 from kvlab.course.projects.step_budget import METER, run_counted
 from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, Failure
@@ -160,7 +160,7 @@ def _checked(visit: Visit, spec: CheckSpec, piece: Path, shrinks: bool, run: Cal
     METER.begin(str(piece.absolute()), visit.project.steps)
     complaint = _complaint(spec, run)
     if METER.error is not None:
-        before = complaint or Complaint("", "", "", ())
+        before = complaint or CheckFailed("", "", "", ())
         complaint = crashed(METER.error, before.why, before.lines)
         complaint.outcome, complaint.printed = CheckOutcome.ENDLESS, before.printed
     if complaint is None:
@@ -169,21 +169,21 @@ def _checked(visit: Visit, spec: CheckSpec, piece: Path, shrinks: bool, run: Cal
     return Check(spec.name, spec.rule, complaint.outcome, time.perf_counter() - began, failure)
 
 
-def _complaint(spec: CheckSpec, run: Callable[[], None]) -> Complaint | None:
+def _complaint(spec: CheckSpec, run: Callable[[], None]) -> CheckFailed | None:
     try:
         run()
-    except Complaint as complaint:
+    except CheckFailed as complaint:
         return complaint
     except MemoryError:
         raise
     except Exception as error:
-        ours = Complaint("", described(error), f"the check {spec.name} has a bug", ())
+        ours = CheckFailed("", described(error), f"the check {spec.name} has a bug", ())
         ours.outcome = CheckOutcome.OURS
         return ours
     return None
 
 
-def _failure(visit: Visit, complaint: Complaint, piece: Path, explains: bool) -> Failure:
+def _failure(visit: Visit, complaint: CheckFailed, piece: Path, explains: bool) -> Failure:
     cluster = _cluster_line(complaint.config or visit.config, piece)
     commands = _joined(_smallest(visit, complaint))
     lines = [str(line) for line in (cluster, *commands)]
@@ -217,7 +217,7 @@ def _failure(visit: Visit, complaint: Complaint, piece: Path, explains: bool) ->
     )
 
 
-def _explained(visit: Visit, complaint: Complaint, commands: Sequence[Command]) -> Explanation | None:
+def _explained(visit: Visit, complaint: CheckFailed, commands: Sequence[Command]) -> Explanation | None:
     """Explain a wrong answer, a slow one, or an error. The outcome is certain before this runs."""
     if complaint.outcome not in (CheckOutcome.FAILED, CheckOutcome.RAISED):
         return None
@@ -239,7 +239,7 @@ def _explained(visit: Visit, complaint: Complaint, commands: Sequence[Command]) 
     return why and replace(why, moments=tuple(replace(moment, held={}) for moment in why.moments))
 
 
-def _smallest(visit: Visit, complaint: Complaint) -> Sequence[Command]:
+def _smallest(visit: Visit, complaint: CheckFailed) -> Sequence[Command]:
     """Return the run without the customers of other keys, if it still fails at its last line."""
     if complaint.key is None:
         return complaint.lines
@@ -247,7 +247,7 @@ def _smallest(visit: Visit, complaint: Complaint) -> Sequence[Command]:
     try:
         with METER.apart(), visit.started() as shop:
             shop.do(*lines)
-    except Complaint:
+    except CheckFailed:
         return complaint.lines
     last = shop.last_step
     too_slow = isinstance(last.command, Put | Get) and last.took_ms > visit.project.answer_ms

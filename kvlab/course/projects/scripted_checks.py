@@ -1,4 +1,4 @@
-"""The checks that follow a script. Each one raises a Complaint, or returns."""
+"""The checks that follow a script. Each one raises CheckFailed, or returns."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from itertools import combinations, cycle, product
 
 from kvlab.copies import Key
-from kvlab.course.projects.harness import CALM, Nodes, Shop, Visit
+from kvlab.course.projects.harness import CALM, Nodes, ProjectHarness, Visit
 from kvlab.course.projects.project import CheckSpec
 from kvlab.course.projects.scenario_variants import varied
 from kvlab.course.projects.teacher_scenario import parsed
@@ -214,7 +214,7 @@ def _play(visit: Visit, lines: Scenario, situation: str) -> None:
 # -- what customers do -----------------------------------------------------------------------------
 
 
-def stocked(shop: Shop, count: int = KEYS) -> list[Key]:
+def stocked(shop: ProjectHarness, count: int = KEYS) -> list[Key]:
     """Write some keys on a good day, and return them."""
     keys = shop.new_keys(count)
     for key, node in zip(keys, cycle(shop.visit.nodes)):
@@ -223,12 +223,12 @@ def stocked(shop: Shop, count: int = KEYS) -> list[Key]:
     return keys
 
 
-def read_everywhere(shop: Shop, keys: Sequence[Key], nodes: Nodes) -> None:
+def read_everywhere(shop: ProjectHarness, keys: Sequence[Key], nodes: Nodes) -> None:
     for key, node in product(keys, nodes):
         shop.read(key, node)
 
 
-def serve(shop: Shop, keys: Sequence[Key], nodes: Nodes) -> None:
+def serve(shop: ProjectHarness, keys: Sequence[Key], nodes: Nodes) -> None:
     """Read, change and read each key. If reads are never old, the last one asks another server."""
     for key, (node, *others) in zip(keys, cycle(turns(nodes))):
         shop.read(key, node)
@@ -236,7 +236,7 @@ def serve(shop: Shop, keys: Sequence[Key], nodes: Nodes) -> None:
         shop.read(key, others[0] if others and LINEAR in shop.project.promises else node)
 
 
-def _write_apart(shop: Shop, keys: Sequence[Key], rest: Nodes, gone: Nodes) -> None:
+def _write_apart(shop: ProjectHarness, keys: Sequence[Key], rest: Nodes, gone: Nodes) -> None:
     """Change all keys. If both sides of a cut must answer, a third is changed here, there and on both."""
     third = len(keys) // 3 if gone and shop.project.always_open else 0
     for key, node in zip(keys[third:], cycle(rest)):
@@ -246,7 +246,7 @@ def _write_apart(shop: Shop, keys: Sequence[Key], rest: Nodes, gone: Nodes) -> N
     shop.wait(OUTAGE_MS)
 
 
-def _nothing_crosses(shop: Shop, one: NodeName, other: NodeName) -> None:
+def _nothing_crosses(shop: ProjectHarness, one: NodeName, other: NodeName) -> None:
     """Only this shows that nodes share memory: they know what no message can have told them."""
     for key, (writer, reader) in zip(shop.new_keys(2), ((one, other), (other, one)), strict=True):
         value = shop.new_value()
@@ -265,7 +265,7 @@ def _nothing_crosses(shop: Shop, one: NodeName, other: NodeName) -> None:
 # -- what goes wrong -------------------------------------------------------------------------------
 
 
-def take_away(shop: Shop, fault: Fault, gone: Nodes, before: str = "") -> None:
+def take_away(shop: ProjectHarness, fault: Fault, gone: Nodes, before: str = "") -> None:
     """Kill, pause or cut off these servers, and give the others time to notice."""
     if fault is Fault.PARTITION:
         shop.cut(gone)
@@ -276,20 +276,20 @@ def take_away(shop: Shop, fault: Fault, gone: Nodes, before: str = "") -> None:
     shop.recover()
 
 
-def isolate(shop: Shop) -> None:
+def isolate(shop: ProjectHarness) -> None:
     shop.do(Partition(tuple((node,) for node in shop.visit.nodes)))
     shop.situation = "no server can reach any other"
     shop.recover()
 
 
-def restart_all(shop: Shop) -> None:
+def restart_all(shop: ProjectHarness) -> None:
     shop.do(*map(Kill, shop.visit.nodes), *map(Restart, shop.visit.nodes))
     before = "" if shop.situation == CALM else f"{shop.situation}, and "
     shop.situation = f"{before}all servers have restarted. Only `self.store` and `self.disk` survive that"
     shop.recover()
 
 
-def bring_back(shop: Shop, fault: Fault, gone: Nodes) -> None:
+def bring_back(shop: ProjectHarness, fault: Fault, gone: Nodes) -> None:
     if fault is Fault.PARTITION:
         shop.do(Heal())
     else:

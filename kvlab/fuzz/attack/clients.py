@@ -13,11 +13,11 @@ from msgspec.structs import replace
 from kvlab.copies import Key
 from kvlab.errors import Outcome, ValueDiffers
 from kvlab.fuzz.attack.faults import LiveFaults
-from kvlab.fuzz.attack.instrumentation import Spy
+from kvlab.fuzz.attack.instrumentation import Probe
 from kvlab.fuzz.attack.options import Options
 from kvlab.fuzz.attack.timeline import Timeline, sleep
 from kvlab.fuzz.attack.workload import Repeat, Supply
-from kvlab.fuzz.probabilities import CHANCES
+from kvlab.fuzz.probabilities import PROBABILITIES
 from kvlab.messages import NodeId
 from kvlab.script.commands import Delete, Get, Put
 from kvlab.script.noderef import NodeName
@@ -41,13 +41,13 @@ class Clients:
         self,
         world: SimWorld,
         timeline: Timeline,
-        spy: Spy,
+        probe: Probe,
         faults: LiveFaults,
         options: Options,
         random: Random,
         heard: Callable[[Result, bool], None],
     ) -> None:
-        self._world, self._timeline, self._spy, self._faults = world, timeline, spy, faults
+        self._world, self._timeline, self._probe, self._faults = world, timeline, probe, faults
         self._options, self._random, self._heard = options, random, heard
         self.known: dict[Key, tuple[bytes, ...]] = {}
         """What clients have heard last of each key."""
@@ -59,7 +59,7 @@ class Clients:
         self._reloaded: dict[tuple[NodeId, Key], tuple[bytes, ...]] = {}
         self._reloads = 0
         if options.workload.reads_each_change:
-            spy.on_change = self._reload
+            probe.on_change = self._reload
         self._last_via: dict[Key, NodeId] = {}
         self._supply = Supply(options.workload, random, self.written)
         self.move_on()
@@ -76,7 +76,7 @@ class Clients:
     def customer_of(self, key: Key) -> NodeId:
         """Draw a node for this key. Mostly it has written the key last, because a session is at one node."""
         last = self._last_via.get(key)
-        if last in self._faults.here and self._random.random() < CHANCES.same_customer_again:
+        if last in self._faults.here and self._random.random() < PROBABILITIES.same_customer_again:
             return last
         return self._random.choice(self._faults.here)
 
@@ -95,9 +95,9 @@ class Clients:
         """Put, delete or swap a key. If it's `plain`, only put."""
         random, options, stage = self._random, self._options, self._world.stage
         self._last_via[key] = via
-        if options.workload.reads_around_writes and random.random() < CHANCES.read_before_write:
+        if options.workload.reads_around_writes and random.random() < PROBABILITIES.read_before_write:
             self.read(key, via, after_ms)
-        if not plain and stage.contexts and random.random() < CHANCES.customer_reads_first:
+        if not plain and stage.contexts and random.random() < PROBABILITIES.customer_reads_first:
             self.read(key, via, after_ms)  # the write then replaces what this has found
             after_ms += READ_MS
         if not plain and stage.deletes and self.known[key] and random.random() < options.delete_chance:
@@ -106,9 +106,9 @@ class Clients:
         value, only_if = self._supply.value(key, repeat), None
         self._note_write(key, value)
         if not plain and stage.conditions and random.random() < options.swap_chance:
-            only_if = random.choice([self.known[key], self._spy.stored(via, key)])
+            only_if = random.choice([self.known[key], self._probe.stored(via, key)])
         put = Put(key, value, NodeName(via), self._name("w"), only_if=only_if, within=options.patience_ms)
-        if not plain and stage.contexts and random.random() < CHANCES.customer_is_new:
+        if not plain and stage.contexts and random.random() < PROBABILITIES.customer_is_new:
             put = replace(put, blind=True)
         done = self._begin(put, after_ms)
         if repeat is Repeat.OF_OTHER_CLIENT:
@@ -125,11 +125,11 @@ class Clients:
 
     def stop_reading(self) -> None:
         """From now on, read only when asked to. Otherwise, a read could follow the last line of the run."""
-        self._reads_back, self._spy.on_change = False, None
+        self._reads_back, self._probe.on_change = False, None
 
     def _reload(self, node: NodeId, key: Key) -> None:
         """Read a key that has had several values, if this node has another one than at the last time."""
-        there = self._spy.stored(node, key)
+        there = self._probe.stored(node, key)
         is_news = there and there != self._reloaded.get((node, key))
         if is_news and len(self.written.get(key, ())) > 1 and self._reloads < RELOADS_MAX:
             self._reloads += 1
@@ -147,7 +147,7 @@ class Clients:
         random, options, faults, failures = self._random, self._options, self._faults, 0
         while not self.tired:
             await sleep(options.think_ms * random.random() + min(100, 4**failures - 1))
-            avoids_outage = random.random() < CHANCES.client_avoids_outage
+            avoids_outage = random.random() < PROBABILITIES.client_avoids_outage
             via = random.choice(faults.here if avoids_outage else faults.nodes)
             if random.random() < options.write_chance:
                 operation = self.write(via)
@@ -198,12 +198,12 @@ class Clients:
     def odd(self, keys: Iterable[Key], nodes: Sequence[NodeId]) -> list[tuple[Key, NodeId]]:
         """Return the copies at running nodes that aren't what clients have heard last."""
         running = [node for node in nodes if node in self._world.network.lives]
-        places = [(key, node) for key in keys for node in self._spy.keepers(key, running)]
-        return [(key, node) for key, node in places if self._spy.stored(node, key) != self.known[key]]
+        places = [(key, node) for key in keys for node in self._probe.keepers(key, running)]
+        return [(key, node) for key, node in places if self._probe.stored(node, key) != self.known[key]]
 
     def is_wrong(self, key: Key, node: NodeId) -> bool:
         """Return whether no client should find this odd copy now: it's older, or its write has failed."""
-        there, known, order = self._spy.stored(node, key), self.known[key], self.written[key]
+        there, known, order = self._probe.stored(node, key), self.known[key], self.written[key]
         if not there or not known or there[0] in self.refused or not {*there, *known} <= {*order}:
             return True
         return order.index(there[0]) < order.index(known[0])
@@ -212,9 +212,9 @@ class Clients:
         """Return the nodes that have what clients have heard last, or a later value, anywhere on disk."""
         known, order, nodes = self.known[key], self.written[key], self._faults.nodes
         if not known or known[0] not in order:
-            return [node for node in nodes if not self._spy.stored(node, key)]
+            return [node for node in nodes if not self._probe.stored(node, key)]
         values = order[order.index(known[0]) :]
-        return [node for node in nodes if any(self._spy.has(node, value) for value in values)]
+        return [node for node in nodes if any(self._probe.has(node, value) for value in values)]
 
     def _note_write(self, key: Key, value: bytes) -> None:
         self.written[key] = [*(older for older in self.written[key] if older != value), value]
@@ -239,7 +239,7 @@ class Clients:
             self.found.update(found)
             self._heard(result, not isinstance(command, Get))
             may_read = self._reads_back and not isinstance(command, Get)
-            if may_read and self._random.random() < CHANCES.read_after_write:
+            if may_read and self._random.random() < PROBABILITIES.read_after_write:
                 self.read(command.key, result.via, self._random.choice([0, 10, self._options.tempo_ms]))
         elif isinstance(command, Put) and result.outcome is Outcome.FAILED:
             self.refused.add(command.value)

@@ -54,7 +54,7 @@ def _saving(table: str, row: bytes, deletes: bool) -> Signal:
     return Signal(Verb.SAVES, (table, _NUMBERED.sub(b"", row), deletes))
 
 
-class Spy:
+class Probe:
     """Tells `notice` each signal, and the node that gave it."""
 
     def __init__(self, world: SimWorld, notice: Callable[[NodeId, Signal], None], *, memory: bool) -> None:

@@ -14,10 +14,10 @@ from kvlab.copies import Key
 from kvlab.fuzz.attack.instrumentation import Signal, Verb
 from kvlab.fuzz.attack.options import Outage
 from kvlab.fuzz.attack.outage_schedule import NOTICE_MS_MAX, Absence, Schedule, Setback
-from kvlab.fuzz.attack.targeted_reads import Audit
+from kvlab.fuzz.attack.targeted_reads import TargetedReads
 from kvlab.fuzz.attack.timeline import sleep
-from kvlab.fuzz.attack.triggered_faults import Reactions
-from kvlab.fuzz.probabilities import CHANCES
+from kvlab.fuzz.attack.triggered_faults import TriggeredFaults
+from kvlab.fuzz.probabilities import PROBABILITIES
 from kvlab.messages import NodeId
 from kvlab.promises import Fault
 from kvlab.script.commands import Hold
@@ -36,12 +36,12 @@ SLICE_MS = 500
 """How often a wait looks at its cost."""
 
 
-class Absences:
-    def __init__(self, schedule: Schedule, audit: Audit, reactions: Reactions) -> None:
+class LongOutages:
+    def __init__(self, schedule: Schedule, audit: TargetedReads, reactions: TriggeredFaults) -> None:
         self.schedule, self.audit, self.reactions = schedule, audit, reactions
-        self.timeline, self.spy, self.faults, self.clients = (
+        self.timeline, self.probe, self.faults, self.clients = (
             audit.timeline,
-            audit.spy,
+            audit.probe,
             audit.faults,
             audit.clients,
         )
@@ -58,7 +58,7 @@ class Absences:
         await self._wait(self.schedule.uptime_ms)
         for absence in self.schedule.absences:
             await self._absence(absence)
-            if self.spy.work > PHASES_MAX * self.schedule.work_max:
+            if self.probe.work > PHASES_MAX * self.schedule.work_max:
                 return
 
     def notice(self, node: NodeId, signal: Signal) -> None:
@@ -97,7 +97,7 @@ class Absences:
     def _next_to_go(self) -> NodeId:
         """Often draw a node with a value that few others have, because they were away before."""
         holders = []
-        if (keys := self._weakest_keys()) and self.random.random() < CHANCES.absence_hits_holder:
+        if (keys := self._weakest_keys()) and self.random.random() < PROBABILITIES.absence_hits_holder:
             holders = self.clients.holders(keys[0])
         return self.random.choice(holders or self.faults.nodes)
 
@@ -109,9 +109,9 @@ class Absences:
 
     async def _wait(self, ms: int) -> None:
         """Let this time pass, or as much of it as the run can afford."""
-        most = self.spy.work + self.schedule.work_max / (1 + len(self.clients.known) / KEYS_PER_STEP)
+        most = self.probe.work + self.schedule.work_max / (1 + len(self.clients.known) / KEYS_PER_STEP)
         for passed_ms in range(0, ms, SLICE_MS):
-            if self.spy.work > most:
+            if self.probe.work > most:
                 return
             await sleep(min(SLICE_MS, ms - passed_ms))
 
@@ -153,10 +153,10 @@ class Absences:
                 await sleep(lasts_ms)
                 faults.bring_back()
             case Setback.RESTART:
-                if random.random() < CHANCES.restart_waits_for_repair:
+                if random.random() < PROBABILITIES.restart_waits_for_repair:
                     await self._until_repair_of(node)
                 peers = [other for other in faults.nodes if other != node]
-                for restarted in random.choice([[node], [self.spy.peers.get(node, node)], peers]):
+                for restarted in random.choice([[node], [self.probe.peers.get(node, node)], peers]):
                     faults.restart(restarted)
             case Setback.LOST_TYPE:
                 kind = random.choice([*self.habits.messages] or [ALL])
@@ -168,7 +168,7 @@ class Absences:
 
     async def _overtake_repair_of(self, node: NodeId, keys: Sequence[Key]) -> None:
         """Write these keys again: before the repair, or while its sender waits for the node's answer."""
-        if self.random.random() < CHANCES.writes_wait_for_repair:
+        if self.random.random() < PROBABILITIES.writes_wait_for_repair:
             await self._until_repair_of(node)
         held = None
         if Fault.DELAY in self.options.faults:

@@ -18,7 +18,7 @@ import msgspec
 from kvlab.fuzz.attack.workload import Workload
 from kvlab.fuzz.fault_episodes import FORGETTING
 from kvlab.fuzz.plan import PATIENCE_MS
-from kvlab.fuzz.probabilities import CHANCES, ByPace, percent
+from kvlab.fuzz.probabilities import PROBABILITIES, ByPace, percent
 from kvlab.promises import Fault
 from kvlab.script.commands import Hold
 from kvlab.world.sim.holds import ALL
@@ -77,17 +77,17 @@ class ExtraRow(NamedTuple):
 
 
 EXTRAS = {
-    Extra.RESTART_SENDER: ExtraRow(CHANCES.restart_sender, {Fault.RESTART}),
-    Extra.LOSE_MESSAGE: ExtraRow(CHANCES.lose_message, {Fault.LOSS}),
-    Extra.DELAY_MESSAGE: ExtraRow(CHANCES.delay_message, {Fault.DELAY}),
-    Extra.REPEAT_MESSAGE: ExtraRow(CHANCES.repeat_message, {Fault.DELAY, Fault.DUPLICATION}),
-    Extra.BARE_MAJORITY: ExtraRow(CHANCES.bare_majority, {Fault.DELAY}),
-    Extra.LOSSY_NETWORK: ExtraRow(CHANCES.lossy_network, {Fault.LOSS}),
-    Extra.SLOW_NETWORK: ExtraRow(CHANCES.slow_network, {Fault.DELAY}),
-    Extra.REPEATING_NETWORK: ExtraRow(CHANCES.repeating_network, {Fault.DUPLICATION}),
-    Extra.BRIDGE: ExtraRow(CHANCES.bridge, {Fault.LOSS}),
-    Extra.RESTARTS_AT_TURNS: ExtraRow(CHANCES.restarts_at_turns, {Fault.RESTART}),
-    Extra.SKEWS_AT_TURNS: ExtraRow(CHANCES.skews_at_turns, {Fault.SKEW}),
+    Extra.RESTART_SENDER: ExtraRow(PROBABILITIES.restart_sender, {Fault.RESTART}),
+    Extra.LOSE_MESSAGE: ExtraRow(PROBABILITIES.lose_message, {Fault.LOSS}),
+    Extra.DELAY_MESSAGE: ExtraRow(PROBABILITIES.delay_message, {Fault.DELAY}),
+    Extra.REPEAT_MESSAGE: ExtraRow(PROBABILITIES.repeat_message, {Fault.DELAY, Fault.DUPLICATION}),
+    Extra.BARE_MAJORITY: ExtraRow(PROBABILITIES.bare_majority, {Fault.DELAY}),
+    Extra.LOSSY_NETWORK: ExtraRow(PROBABILITIES.lossy_network, {Fault.LOSS}),
+    Extra.SLOW_NETWORK: ExtraRow(PROBABILITIES.slow_network, {Fault.DELAY}),
+    Extra.REPEATING_NETWORK: ExtraRow(PROBABILITIES.repeating_network, {Fault.DUPLICATION}),
+    Extra.BRIDGE: ExtraRow(PROBABILITIES.bridge, {Fault.LOSS}),
+    Extra.RESTARTS_AT_TURNS: ExtraRow(PROBABILITIES.restarts_at_turns, {Fault.RESTART}),
+    Extra.SKEWS_AT_TURNS: ExtraRow(PROBABILITIES.skews_at_turns, {Fault.SKEW}),
 }
 """The share of runs that have each, and the faults that it takes."""
 
@@ -199,49 +199,51 @@ def draw(random: Random, faults: Sequence[Fault], habits: Habits) -> Options:
         return Options(faults=tuple(faults))
     pick = random.choice
     allowed = allowed_outages(faults)
-    slow_chance = CHANCES.slow_run_with_leader if habits.has_leader else CHANCES.slow_run_without_leader
+    slow_chance = (
+        PROBABILITIES.slow_run_with_leader if habits.has_leader else PROBABILITIES.slow_run_without_leader
+    )
     slow = bool(allowed) and random.random() < slow_chance
     tempo_ms = pick([10, 25, 60, 150] if faults else [5, 10, 25])
     if slow:
         tempo_ms = _slow_tempo_ms(random, habits)
     outages = []
-    if allowed and (slow or random.random() < CHANCES.outages_in_quick_run):
+    if allowed and (slow or random.random() < PROBABILITIES.outages_in_quick_run):
         outages = random.choices(
             allowed, [OUTAGES[outage].weight for outage in allowed], k=pick([1, 1, 2, 3])
         )
     forgetting = [fault for fault in FORGETTING if fault in faults]
-    forget_chance = CHANCES.death if forgetting == [Fault.DEATH] else CHANCES.loss_of_data
+    forget_chance = PROBABILITIES.death if forgetting == [Fault.DEATH] else PROBABILITIES.loss_of_data
     forgets = bool(forgetting) and random.random() < forget_chance
     extras = _extras(random, faults, slow)
-    busy = slow and random.random() < CHANCES.busy_clients
+    busy = slow and random.random() < PROBABILITIES.busy_clients
     options = Options(
         faults=tuple(faults),
         slow=slow,
         tempo_ms=tempo_ms,
         turns=pick([8, 12]),
         long_ms=_long_turn_ms(random, habits, tempo_ms),
-        early=slow and random.random() < CHANCES.early_faults,
+        early=slow and random.random() < PROBABILITIES.early_faults,
         outages=tuple(outages),
         endings=_endings(random) if slow else (Ending.TIME,),
-        aim_chance=pick(CHANCES.aim),
+        aim_chance=pick(PROBABILITIES.aim),
         lags_ms=pick([(0,), (0,), (0, 0, 2), (0, 2, 4, 8), (4, 8)]),
         bursts=_bursts(random, slow, busy),
-        push_chance=pick(CHANCES.push) if busy else 0,
-        write_on_news_chance=pick(CHANCES.write_on_news) if busy else 0,
+        push_chance=pick(PROBABILITIES.push) if busy else 0,
+        write_on_news_chance=pick(PROBABILITIES.write_on_news) if busy else 0,
         extras=extras,
-        react_chance=pick(CHANCES.react),
+        react_chance=pick(PROBABILITIES.react),
         weather=tuple(_weather(random, extras, Fault.DELAY in faults, [*habits.messages], tempo_ms, slow)),
         forgetting=pick(forgetting) if forgets else None,
-        tour=slow and random.random() < CHANCES.tour,
+        tour=slow and random.random() < PROBABILITIES.tour,
         clients=_steady_clients(random, slow, busy),
         think_ms=int(tempo_ms * pick([0.3, 1] if slow else [0.5, 1, 2])),
-        write_chance=pick(CHANCES.write),
-        delete_chance=pick(CHANCES.delete),
-        swap_chance=pick(CHANCES.swap),
+        write_chance=pick(PROBABILITIES.write),
+        delete_chance=pick(PROBABILITIES.delete),
+        swap_chance=pick(PROBABILITIES.swap),
         key_writes=pick([2, 3, 5, 10]),
         patience_ms=_patience_ms(random, habits, tempo_ms),
     )
-    if slow and Fault.DELAY in faults and random.random() < CHANCES.rivals:
+    if slow and Fault.DELAY in faults and random.random() < PROBABILITIES.rivals:
         return _with_rivals(options)
     return options
 
@@ -263,7 +265,7 @@ def _extras(random: Random, faults: Sequence[Fault], slow: bool) -> frozenset[Ex
 
 def _long_turn_ms(random: Random, habits: Habits, tempo_ms: int) -> int:
     longer_ms = [ms for ms in habits.timers_ms if ms > max(2 * tempo_ms, 900)]
-    if longer_ms and random.random() < CHANCES.long_turn:
+    if longer_ms and random.random() < PROBABILITIES.long_turn:
         return int(random.choice(longer_ms) * random.uniform(1.1, 2.2))
     return 0
 
@@ -288,7 +290,7 @@ def _steady_clients(random: Random, slow: bool, busy: bool) -> int:
 
 
 def _patience_ms(random: Random, habits: Habits, tempo_ms: int) -> int | None:
-    if random.random() < CHANCES.patient_clients:
+    if random.random() < PROBABILITIES.patient_clients:
         return min(PATIENCE_MS, 2 * max([tempo_ms, 500, *habits.timers_ms]))
     return None
 
@@ -308,7 +310,7 @@ def _with_rivals(options: Options) -> Options:
         endings=(Ending.CONFIRMED,),
         aim_chance=1,
         bursts=(0,),
-        write_on_news_chance=max(CHANCES.write_on_news),
+        write_on_news_chance=max(PROBABILITIES.write_on_news),
         clients=0,
         extras=options.extras - {Extra.BRIDGE} | more,
     )
@@ -320,8 +322,8 @@ def _weather(
     """Draw what happens to all messages, or to some types. Without `late`, a copy comes at once."""
     pick = random.choice
     for extra in (Extra.LOSSY_NETWORK, Extra.SLOW_NETWORK, Extra.REPEATING_NETWORK):
-        types = [message for message in messages if random.random() < CHANCES.weather_hits_type]
-        everywhere = not types or random.random() < CHANCES.weather_hits_all_types.of(slow)
+        types = [message for message in messages if random.random() < PROBABILITIES.weather_hits_type]
+        everywhere = not types or random.random() < PROBABILITIES.weather_hits_all_types.of(slow)
         if extra not in extras:
             continue
         if everywhere:
@@ -329,14 +331,17 @@ def _weather(
         turns_late = [0.03, 0.1, 0.4] if slow and everywhere else [0.3, 0.6, 1, 2]
         for message in types:
             late_ms = max(1, int(tempo_ms * pick(turns_late))) if late else 1
-            hits = pick(CHANCES.weather_hits_message)
+            hits = pick(PROBABILITIES.weather_hits_message)
             share = percent(hits) if hits < 1 else None
             if extra is Extra.SLOW_NETWORK:
                 yield Fault.DELAY, Hold(message, percent=share, late=late_ms)
             elif extra is Extra.REPEATING_NETWORK:
                 yield Fault.DUPLICATION, Hold(message, percent=share, late=late_ms, copies=True)
             elif everywhere:
-                yield Fault.LOSS, Hold(message, percent=percent(CHANCES.weather_loses_any_message), lost=True)
+                yield (
+                    Fault.LOSS,
+                    Hold(message, percent=percent(PROBABILITIES.weather_loses_any_message), lost=True),
+                )
             else:
-                loses = pick(CHANCES.weather_loses_message_of_type)
+                loses = pick(PROBABILITIES.weather_loses_message_of_type)
                 yield Fault.LOSS, Hold(message, percent=percent(loses), lost=True)

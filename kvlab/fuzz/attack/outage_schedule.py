@@ -15,7 +15,7 @@ from msgspec.structs import replace
 from kvlab.fuzz.attack.design_constants import COUNT_MAX
 from kvlab.fuzz.attack.options import OUTAGES, Habits, Options, Outage, allowed_outages
 from kvlab.fuzz.fault_episodes import FORGETTING
-from kvlab.fuzz.probabilities import CHANCES
+from kvlab.fuzz.probabilities import PROBABILITIES
 from kvlab.promises import Fault
 
 USUAL_WORK, MOST_WORK = 3000, 30_000
@@ -69,20 +69,20 @@ class Schedule(msgspec.Struct, frozen=True, kw_only=True):
 def absences_chance(habits: Habits, *, graded: bool) -> float:
     """Return the share of runs with absences. The bugs of consensus need many turns, so it gets few."""
     if habits.has_leader or habits.has_cas:
-        return CHANCES.absences_with_consensus
-    return CHANCES.absences_in_graded_run if graded else CHANCES.absences_without_consensus
+        return PROBABILITIES.absences_with_consensus
+    return PROBABILITIES.absences_in_graded_run if graded else PROBABILITIES.absences_without_consensus
 
 
 def for_absences(random: Random, options: Options) -> Options:
     """Return the options with more deletes, reads of old keys and losses of data than turns have."""
     forgetting = [fault for fault in FORGETTING if fault in options.faults]
-    forgets = bool(forgetting) and random.random() < CHANCES.loss_of_data_after_absences
-    reads_all_keys = random.random() < CHANCES.reads_all_keys_after_absences
+    forgets = bool(forgetting) and random.random() < PROBABILITIES.loss_of_data_after_absences
+    reads_all_keys = random.random() < PROBABILITIES.reads_all_keys_after_absences
     return replace(
         options,
         early=False,
         forgetting=random.choice(forgetting) if forgets else None,
-        delete_chance=random.choice(CHANCES.delete_in_absence),
+        delete_chance=random.choice(PROBABILITIES.delete_in_absence),
         workload=replace(options.workload, varied_keys=True, reads_all_keys=reads_all_keys),
     )
 
@@ -116,14 +116,14 @@ def draw_schedule(random: Random, options: Options, habits: Habits, *, graded: b
         first_keys=new_keys[0],
         uptime_ms=phases_ms[0],
         absences=tuple(absences),
-        reads_meanwhile=random.random() < CHANCES.reads_during_absences,
-        work_max=MOST_WORK if random.random() < CHANCES.costly_wait and not graded else USUAL_WORK,
+        reads_meanwhile=random.random() < PROBABILITIES.reads_during_absences,
+        work_max=MOST_WORK if random.random() < PROBABILITIES.costly_wait and not graded else USUAL_WORK,
     )
 
 
 def _keys(random: Random, habits: Habits) -> int:
     """Draw enough keys for each part of a ring, or more than a batch."""
-    if habits.counts and random.random() < CHANCES.more_keys_than_a_count:
+    if habits.counts and random.random() < PROBABILITIES.more_keys_than_a_count:
         batches = random.choice([1, 1, 3])  # a node may get only its share of the keys
         keys = int(BEYOND * min(batches * random.choice(habits.counts), COUNT_MAX)) + 1
         if random.random() < CHEAP_KEYS_MAX / keys:
@@ -133,7 +133,7 @@ def _keys(random: Random, habits: Habits) -> int:
 
 def _short_ms(random: Random, habits: Habits) -> int:
     """Draw a moment, or enough time for one of the design's short timers."""
-    if random.random() < CHANCES.phase_is_a_moment:
+    if random.random() < PROBABILITIES.phase_is_a_moment:
         return random.choice([5, 50])
     timers_ms = [ms for ms in habits.timers_ms if ms <= NOTICE_MS_MAX] or [400]
     return int(random.choice([random.choice(timers_ms), max(timers_ms)]) * random.uniform(1, 2))
@@ -148,7 +148,7 @@ def _long_ms(random: Random, habits: Habits) -> int:
 def _outages(random: Random, options: Options) -> list[Outage]:
     """Draw one or two kinds. A crash also clears a node's memory, so it comes more often than in turns."""
     allowed = allowed_outages(options.faults)
-    if Outage.CRASH in allowed and random.random() < CHANCES.absences_are_crashes:
+    if Outage.CRASH in allowed and random.random() < PROBABILITIES.absences_are_crashes:
         return [Outage.CRASH]
     if not allowed:
         return []
@@ -157,4 +157,4 @@ def _outages(random: Random, options: Options) -> list[Outage]:
 
 def _setback(random: Random, options: Options) -> Setback | None:
     allowed = [setback for setback in Setback if SETBACK_NEEDS.get(setback) in (None, *options.faults)]
-    return random.choice(allowed) if random.random() < CHANCES.setback else None
+    return random.choice(allowed) if random.random() < PROBABILITIES.setback else None

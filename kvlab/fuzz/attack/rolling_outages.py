@@ -16,10 +16,10 @@ from typing import NamedTuple
 from kvlab.copies import Key
 from kvlab.fuzz.attack.instrumentation import Signal, Verb
 from kvlab.fuzz.attack.options import FURTHER, Ending, Extra, Outage
-from kvlab.fuzz.attack.targeted_reads import Audit
+from kvlab.fuzz.attack.targeted_reads import TargetedReads
 from kvlab.fuzz.attack.timeline import sleep
-from kvlab.fuzz.attack.triggered_faults import Reactions
-from kvlab.fuzz.probabilities import CHANCES
+from kvlab.fuzz.attack.triggered_faults import TriggeredFaults
+from kvlab.fuzz.probabilities import PROBABILITIES
 from kvlab.messages import NodeId
 from kvlab.promises import Fault
 from kvlab.world.control import Result
@@ -42,12 +42,12 @@ class Cue(NamedTuple):
     """The node has begun something by itself."""
 
 
-class Turns:
-    def __init__(self, world: SimWorld, audit: Audit, reactions: Reactions) -> None:
+class RollingOutages:
+    def __init__(self, world: SimWorld, audit: TargetedReads, reactions: TriggeredFaults) -> None:
         self.world, self.audit, self.reactions = world, audit, reactions
-        self.timeline, self.spy, self.faults, self.clients = (
+        self.timeline, self.probe, self.faults, self.clients = (
             audit.timeline,
-            audit.spy,
+            audit.probe,
             audit.faults,
             audit.clients,
         )
@@ -94,7 +94,7 @@ class Turns:
         faults.bring_back()
         await self.clients.served(3 * tempo_ms)
         await sleep(tempo_ms / 8)
-        busiest = self.spy.busiest(faults.here, self.habits.beat)
+        busiest = self.probe.busiest(faults.here, self.habits.beat)
         rival = self.random.choice([node for node in faults.nodes if node != busiest])
         faults.take_away([rival], Outage.STALL)
         await sleep(1.3 * tempo_ms)
@@ -102,28 +102,28 @@ class Turns:
     def _begin_turn(self, cue: Cue) -> NodeId:
         """Bring back the nodes that are away, and take another one. Return that."""
         options, random, pick, faults = self.options, self.random, self.random.choice, self.faults
-        lag_ms, victim = pick(options.lags_ms), cue.node or self.spy.busiest(faults.here, self.habits.beat)
+        lag_ms, victim = pick(options.lags_ms), cue.node or self.probe.busiest(faults.here, self.habits.beat)
         if random.random() > options.aim_chance:
-            victim = pick([self.spy.peers.get(victim, victim), pick(faults.here), pick(faults.here)])
+            victim = pick([self.probe.peers.get(victim, victim), pick(faults.here), pick(faults.here)])
         others = [node for node in faults.nodes if node != victim]
         returning, bystanders = faults.away, [node for node in others if node not in faults.away]
-        if random.random() < max(CHANCES.bring_back, options.aim_chance):
+        if random.random() < max(PROBABILITIES.bring_back, options.aim_chance):
             faults.bring_back(lag_ms)
         for _ in range(pick(options.bursts)):
             self.clients.write(victim, random.randint(0, lag_ms))
-        if cue.begins and Fault.DELAY in options.faults and random.random() < CHANCES.stall_beginner:
+        if cue.begins and Fault.DELAY in options.faults and random.random() < PROBABILITIES.stall_beginner:
             faults.take_away([victim], Outage.STALL)  # so a rival begins the same, and both meet
-            if Fault.RESTART in options.faults and random.random() < CHANCES.restart_returning:
+            if Fault.RESTART in options.faults and random.random() < PROBABILITIES.restart_returning:
                 for node in returning:
                     faults.restart(node, lag_ms)
             return victim
         if options.outages:
             more = random.sample(others, random.randint(0, max(0, faults.minority - 1)))
             faults.take_away([victim, *more], pick(options.outages), lag_ms)
-        if Extra.RESTARTS_AT_TURNS in options.extras and random.random() < CHANCES.restart_in_turn:
+        if Extra.RESTARTS_AT_TURNS in options.extras and random.random() < PROBABILITIES.restart_in_turn:
             for node in pick([[victim], bystanders, bystanders, bystanders, others, faults.nodes]):
                 faults.restart(node, lag_ms)
-        if Extra.SKEWS_AT_TURNS in options.extras and random.random() < CHANCES.skew_in_turn:
+        if Extra.SKEWS_AT_TURNS in options.extras and random.random() < PROBABILITIES.skew_in_turn:
             faults.skew(pick([victim, victim, pick(faults.nodes)]))
         return victim
 
@@ -134,7 +134,7 @@ class Turns:
         """
         options, random = self.options, self.random
         ending = Ending.TIME if long_ms else random.choice(options.endings)
-        if further and not long_ms and random.random() < CHANCES.step_further:
+        if further and not long_ms and random.random() < PROBABILITIES.step_further:
             ending = FURTHER.get(self._until, ending)
         self._until = ending
         signals = {
@@ -144,7 +144,7 @@ class Turns:
         }
         self._cue, self._looks = self.world.loop.create_future(), 0
         self._cues = {signals[ending]: True} if ending in signals else {}
-        self._cue_chance = random.choice(CHANCES.signal_ends_turn) if ending is Ending.SIGNAL else 0
+        self._cue_chance = random.choice(PROBABILITIES.signal_ends_turn) if ending is Ending.SIGNAL else 0
         limit_ms = long_ms or options.tempo_ms * (random.uniform(0.3, 1.7) if ending is Ending.TIME else 1.8)
         timer = self.world.loop.call_later(limit_ms / 1000, self._end_turn, Cue())
         pushes = long_ms or ending is Ending.CONFIRMED or random.random() < options.push_chance
@@ -195,15 +195,21 @@ class Turns:
         if was_a_write:
             self.notice(result.via, Signal(Verb.CONFIRMS), since_ms=math.inf)
         for key, node in clients.odd([result.key], faults.nodes):
-            chance = CHANCES.read_old_copy_away if node in faults.away else CHANCES.read_old_copy_here
+            chance = (
+                PROBABILITIES.read_old_copy_away if node in faults.away else PROBABILITIES.read_old_copy_here
+            )
             if not was_a_write:
-                chance *= CHANCES.look_after_read
+                chance *= PROBABILITIES.look_after_read
             if self._looks < LOOKS_MAX and clients.is_wrong(key, node) and random.random() < chance:
                 self._looks += 1
                 clients.read(key, node)
         holders = clients.holders(result.key)
         some_lack_it = 0 < len(holders) < len(faults.nodes)
-        if faults.forgetting is Fault.AMNESIA and some_lack_it and random.random() < CHANCES.wipe_holder:
+        if (
+            faults.forgetting is Fault.AMNESIA
+            and some_lack_it
+            and random.random() < PROBABILITIES.wipe_holder
+        ):
             faults.forget(random.choice(holders))
         self._look_at(result.key, None)
 

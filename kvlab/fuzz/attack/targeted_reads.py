@@ -10,7 +10,7 @@ from kvlab.copies import Key
 from kvlab.errors import Outcome
 from kvlab.fuzz.attack.clients import SPAN_MS_MAX, Clients
 from kvlab.fuzz.attack.faults import LiveFaults
-from kvlab.fuzz.attack.instrumentation import Spy
+from kvlab.fuzz.attack.instrumentation import Probe
 from kvlab.fuzz.attack.options import Habits, Options
 from kvlab.fuzz.attack.timeline import Timeline, sleep
 from kvlab.fuzz.plan import PATIENCE_MS
@@ -27,9 +27,9 @@ HALF_WRITE_MS = 6
 
 
 @dataclass
-class Audit:
+class TargetedReads:
     timeline: Timeline
-    spy: Spy
+    probe: Probe
     faults: LiveFaults
     clients: Clients
     options: Options
@@ -48,14 +48,14 @@ class Audit:
             habits.waits_ms.append(self.timeline.now_ms - began_ms if served else 0)
             faults.bring_back()
             await sleep(100)
-            self.spy.sent.clear()
+            self.probe.sent.clear()
             await sleep(max(300, *habits.waits_ms))
-            if self.spy.sent and not habits.beat:
-                _, habits.beat = mode(self.spy.sent)
+            if self.probe.sent and not habits.beat:
+                _, habits.beat = mode(self.probe.sent)
             habits.replicates_all |= len(self.clients.holders(self.clients.key)) == len(faults.nodes)
             if not served:
                 return
-            faults.cut_off([self.spy.busiest(faults.nodes, habits.beat)])
+            faults.cut_off([self.probe.busiest(faults.nodes, habits.beat)])
             limit_ms = min(PATIENCE_MS, 4 * max([500, *habits.waits_ms, *habits.timers_ms]))
 
     async def read_without_holders(self, key: Key, via: NodeId | None) -> None:
@@ -114,7 +114,7 @@ class Audit:
     async def _tour(self) -> None:
         """Cut off the busiest node again and again, so each one leads and is read."""
         for _ in self.faults.nodes:
-            self.faults.cut_off([self.spy.busiest(self.faults.here, self.habits.beat)])
+            self.faults.cut_off([self.probe.busiest(self.faults.here, self.habits.beat)])
             for key in self.random.sample([*self.clients.known], min(3, len(self.clients.known))):
                 await self._ask(key, None)
 
@@ -128,10 +128,10 @@ class Audit:
         return PATIENCE_MS
 
     def _copies(self, key: Key) -> set[frozenset[bytes]]:
-        return {frozenset(self.spy.stored(node, key)) for node in self.spy.keepers(key, self.faults.here)}
+        return {frozenset(self.probe.stored(node, key)) for node in self.probe.keepers(key, self.faults.here)}
 
     async def _read_odd_copies(self) -> None:
-        random, clients, faults, spy = self.random, self.clients, self.faults, self.spy
+        random, clients, faults, probe = self.random, self.clients, self.faults, self.probe
         for look in range(LOOKS):
             await sleep(max(self.habits.waits_ms) / 3 if self.habits.beat else 12)
             odd = [copy for copy in clients.odd(clients.known, faults.here) if self._is_suspect(*copy)]
@@ -139,8 +139,10 @@ class Audit:
                 return
             key, node = random.choice(odd)
             if look:
-                others = [other for other in faults.here if spy.stored(other, key) != spy.stored(node, key)]
-                others = sorted(others, key=lambda other: other != spy.busiest(others, self.habits.beat))
+                others = [
+                    other for other in faults.here if probe.stored(other, key) != probe.stored(node, key)
+                ]
+                others = sorted(others, key=lambda other: other != probe.busiest(others, self.habits.beat))
                 faults.cut_off(others)
             if await self._ask(key, node):
                 for other in [other for other, at in odd if at == node and other != key][:3]:
@@ -149,7 +151,7 @@ class Audit:
 
     def _is_suspect(self, key: Key, node: NodeId) -> bool:
         """An odd copy is harmless if all nodes have it and its write was unknown, or if it's no replica's."""
-        if not self.spy.stored(node, key) and not self.habits.replicates_all:
+        if not self.probe.stored(node, key) and not self.habits.replicates_all:
             return False
         copies = self._copies(key)
         if not self.habits.replicates_all:

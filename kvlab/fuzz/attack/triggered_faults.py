@@ -7,10 +7,10 @@ from typing import NamedTuple
 
 from kvlab.fuzz.attack.clients import Clients
 from kvlab.fuzz.attack.faults import LiveFaults
-from kvlab.fuzz.attack.instrumentation import Signal, Spy, Verb
+from kvlab.fuzz.attack.instrumentation import Probe, Signal, Verb
 from kvlab.fuzz.attack.options import REACTIONS, Extra, Options
 from kvlab.fuzz.attack.timeline import Begun, Timeline
-from kvlab.fuzz.probabilities import CHANCES
+from kvlab.fuzz.probabilities import PROBABILITIES
 from kvlab.messages import NodeId
 from kvlab.promises import Fault
 from kvlab.script.commands import Hold
@@ -38,17 +38,17 @@ class Held(NamedTuple):
     receiver: NodeId | None = None
 
 
-class Reactions:
+class TriggeredFaults:
     def __init__(
         self,
         timeline: Timeline,
-        spy: Spy,
+        probe: Probe,
         faults: LiveFaults,
         clients: Clients,
         options: Options,
         random: Random,
     ) -> None:
-        self._timeline, self._spy, self._faults, self._clients = timeline, spy, faults, clients
+        self._timeline, self._probe, self._faults, self._clients = timeline, probe, faults, clients
         self._options, self._random = options, random
         self._kinds = [reaction for reaction in REACTIONS if reaction in options.extras]
         self._chances: dict[tuple[Extra, Signal], float] = {}
@@ -88,7 +88,8 @@ class Reactions:
         for peer in self._random.sample(peers, len(peers) // 2):
             self._count += 1
             lost = (
-                Fault.LOSS in self._options.faults and self._random.random() < CHANCES.minority_loses_message
+                Fault.LOSS in self._options.faults
+                and self._random.random() < PROBABILITIES.minority_loses_message
             )
             self._catch(Extra.LOSE_MESSAGE if lost else Extra.DELAY_MESSAGE, kind, node, peer)
 
@@ -97,27 +98,29 @@ class Reactions:
         options, random = self._options, self._random
         if signal.verb is Verb.REMEMBERS:
             return (
-                random.choice(CHANCES.restart_after_change_in_memory)
+                random.choice(PROBABILITIES.restart_after_change_in_memory)
                 if reaction is Extra.RESTART_SENDER
                 else 0
             )
         if random.random() > options.react_chance * REACTION_FACTORS.get(reaction, 1):
             return 0
-        return random.choice(CHANCES.reaction_in_slow_run if options.slow else CHANCES.reaction_in_quick_run)
+        return random.choice(
+            PROBABILITIES.reaction_in_slow_run if options.slow else PROBABILITIES.reaction_in_quick_run
+        )
 
     def _restart(self, node: NodeId, *, has_answered: bool) -> None:
         """Restart a node. If it has answered from memory, often slow the asker, and let a rival ask next."""
         random, faults = self._random, self._faults
         faults.restart(node)
         self._quiet_ms += EFFECT_MS
-        asker = self._spy.peers.get(node, node)
+        asker = self._probe.peers.get(node, node)
         rivals = [other for other in faults.here if other not in (node, asker)]
         can_race = has_answered and rivals and Fault.DELAY in self._options.faults
-        if can_race and random.random() < CHANCES.rival_after_restart:
+        if can_race and random.random() < PROBABILITIES.rival_after_restart:
             slowed = faults.hold(Fault.DELAY, Hold(ALL, NodeName(asker), ms=EFFECT_MS // 2))
             self._held.append(Held(slowed, self._timeline.now_ms + EFFECT_MS * 0.75))
             self._clients.write(random.choice(rivals), 1, same_key=True)
-        elif random.random() < CHANCES.write_after_restart:
+        elif random.random() < PROBABILITIES.write_after_restart:
             self._clients.write(node, 1, same_key=True)
 
     def _catch(self, reaction: Extra, kind: str, sender: NodeId, to: NodeId | None) -> None:
@@ -129,14 +132,14 @@ class Reactions:
             return
         earliest_ms = self._timeline.now_ms + self._options.tempo_ms * self._random.choice([0.02, 0.3, 1, 3])
         episode = self._faults.hold(Fault.DUPLICATION if copies else Fault.DELAY, hold)
-        self._held.append(Held(episode, earliest_ms, to or self._spy.peers.get(sender)))
+        self._held.append(Held(episode, earliest_ms, to or self._probe.peers.get(sender)))
 
     def _release(self, sender: NodeId | None) -> None:
         """Let some held messages arrive, mostly at a node that asks again: it may take them for answers."""
         now_ms = self._timeline.now_ms
         for held in [held for held in self._held if held.earliest_ms <= now_ms]:
             asks_again = sender is not None and sender == held.receiver
-            chance = CHANCES.release_to_asker if asks_again else CHANCES.release_to_other
+            chance = PROBABILITIES.release_to_asker if asks_again else PROBABILITIES.release_to_other
             if self._random.random() < chance:
                 self._held.remove(held)
                 self._timeline.end(held.episode)

@@ -12,7 +12,7 @@ from random import Random
 import msgspec
 
 from kvlab.copies import Key
-from kvlab.fuzz.probabilities import CHANCES
+from kvlab.fuzz.probabilities import PROBABILITIES
 from kvlab.promises import ONWARDS
 
 VALUES = range(100, 1000)
@@ -45,14 +45,14 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True):
 def draw_workload(random: Random, promises: Collection[str], *, contexts: bool = False) -> Workload:
     """With `contexts`, no value repeats: no check could tell which of two equal ones a write replaces."""
     repeats = []
-    if random.random() < CHANCES.run_with_repeats and not contexts:
+    if random.random() < PROBABILITIES.run_with_repeats and not contexts:
         repeats = random.sample([*Repeat], random.randint(1, len(Repeat)))
     return Workload(
         repeats=tuple(repeats),
-        varied_keys=random.random() < CHANCES.varied_keys,
-        reads_around_writes=random.random() < CHANCES.reads_around_writes,
-        reads_each_change=ONWARDS in promises and random.random() < CHANCES.reads_each_change,
-        reads_all_keys=random.random() < CHANCES.reads_all_keys,
+        varied_keys=random.random() < PROBABILITIES.varied_keys,
+        reads_around_writes=random.random() < PROBABILITIES.reads_around_writes,
+        reads_each_change=ONWARDS in promises and random.random() < PROBABILITIES.reads_each_change,
+        reads_all_keys=random.random() < PROBABILITIES.reads_all_keys,
     )
 
 
@@ -74,7 +74,7 @@ class Supply:
 
     def repeat(self) -> Repeat | None:
         """Draw whether the next write repeats a value."""
-        if self._workload.repeats and self._random.random() < CHANCES.value_repeats:
+        if self._workload.repeats and self._random.random() < PROBABILITIES.value_repeats:
             return self._random.choice(self._workload.repeats)
         return None
 

@@ -1,6 +1,6 @@
 """Exam questions that need no cluster: compare vector clocks, and judge a history.
 
-`core.clocks` and `check.linear` give the answers.
+`core.clocks` and `check.linearizability` give the answers.
 
 Invariant: each choice is right equally often, so no guess is better than another.
 Invariant: a seed keeps its questions, because a teacher may print the key months after the paper.

@@ -30,7 +30,7 @@ class Pages(Protocol):
     def turn(self, side: links.Side) -> None: ...
 
 
-class Walk:
+class Navigation:
     """The lesson leads from step to step: each one begins at its heading, and has a button there."""
 
     def __init__(self, book: Pages, games: Games) -> None:

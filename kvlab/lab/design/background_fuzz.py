@@ -27,7 +27,7 @@ from kvlab.explain.explanation import Explanation
 from kvlab.fuzz.judge import Judged, Kind
 from kvlab.fuzz.pipeline import find_counterexample
 from kvlab.fuzz.search import hurried, search
-from kvlab.fuzz.statistics import FuzzTally
+from kvlab.fuzz.statistics import FuzzStatistics
 from kvlab.script.commands import StartCluster
 from kvlab.text.wrapping import short_path
 from kvlab.world.child_imports import same_imports
@@ -65,7 +65,7 @@ def _searching(path: Path, elsewhere: bool) -> Iterator[FuzzResult | None]:
         if (step := path.stem.replace("_", "-")) in MYDB:  # its task has the promises, and its class needn't
             yield FuzzResult("skipped", f"To check this file against its task, type: kvlab check {step}")
             return
-        tally = FuzzTally(stages.find(config.stage))
+        tally = FuzzStatistics(stages.find(config.stage))
         for run in find_counterexample(
             search(config, SEEDS, until=time.time() + SEARCH_S),
             elsewhere=passes_elsewhere if elsewhere else None,

@@ -8,7 +8,7 @@ from pathlib import Path
 from kvlab import stages
 from kvlab.config import ClusterConfig
 from kvlab.explain.explanation import Explanation
-from kvlab.lab.design.failure_stepper import Walk
+from kvlab.lab.design.failure_stepper import FailureStepper
 from kvlab.lab.drivers.base import Run
 from kvlab.lab.drivers.simulated import SimDriver
 from kvlab.lab.drivers.timeline import EVENTS_MAX
@@ -22,7 +22,7 @@ from kvlab.world.sim import SimWorld
 
 async def watch(
     runner: Runner, scenario: Scenario, config: ClusterConfig, why: Explanation | None
-) -> Walk | None:
+) -> FailureStepper | None:
     """Simulate the scenario on this cluster, up to its first failure. Then begin its film.
 
     With an explanation, the film ends at its last moment. The scenario's own `cluster` line doesn't count.
@@ -49,7 +49,7 @@ async def watch(
     await runner.visit(driver, since)
     if why is None or not why.moments:
         return None
-    walk = Walk(runner, why, source)
+    walk = FailureStepper(runner, why, source)
     runner.player.show(driver, since)
     runner.player.film.advance(SORT_S)  # it's busy from the first frame on
     return walk

@@ -26,7 +26,7 @@ CITED_ROWS = 2
 VALUE_ROWS_MAX = 4
 
 
-class Walk:
+class FailureStepper:
     """The run that the runner has just begun to show. Its film ends at the last moment."""
 
     def __init__(self, runner: Runner, why: Explanation, source: str) -> None:

@@ -17,7 +17,7 @@ from kvlab.lab.actions import DESIGNING
 from kvlab.lab.controls import Controls
 from kvlab.lab.design import background_fuzz, failed_run
 from kvlab.lab.design.background_fuzz import FuzzResult
-from kvlab.lab.design.failure_stepper import Walk
+from kvlab.lab.design.failure_stepper import FailureStepper
 from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.picture.scene import Scene
@@ -43,7 +43,7 @@ class Editing:
         self._found_at = -1  # how many lines had begun then
         self._watched = self._busy = False
         self._shown = ""  # the sentence about the run on the screen
-        self._walk: Walk | None = None
+        self._walk: FailureStepper | None = None
         self._compose, controls.compose = controls.compose, self._composed
         controls.keys += DESIGNING
         controls.handlers |= {
@@ -102,7 +102,7 @@ class Editing:
         self._controls.open_tab("cluster")
         self._watched, self._shown = True, found.sentence
 
-    def _walking(self) -> Walk:
+    def _walking(self) -> FailureStepper:
         assert self._walk is not None, "its keys are refused until then"
         self._controls.open_tab("cluster")
         return self._walk

@@ -1,6 +1,6 @@
 """The tours: a few steps at Plum for each stage, as data. To give a new stage its tour, add a row.
 
-A step's text is an order or a question, never a promise: tell.py says what really came of it. Words in braces
+A step's text is an order or a question, never a promise: the narrator says what came of it. Words in braces
 come from placeholders.py. Ann is the client without a name, so the reader's own keys are hers too.
 
 The text stands below the result of the step before. If that screen has the answer, give an order.

@@ -8,14 +8,14 @@ from kvlab.course.mydb.checks import cap, clocks, gossip, hashmap, merkle, quoru
 from kvlab.course.mydb.harness import Harness
 from kvlab.course.mydb.task import EARLIER
 from kvlab.course.projects.fuzz_checks import random_runs
-from kvlab.course.projects.harness import Complaint, Visit
+from kvlab.course.projects.harness import CheckFailed, Visit
 from kvlab.course.projects.project import CheckKind, CheckSpec
 
 CHAPTERS = dict(enumerate((hashmap, cap, ring, replication, quorum, clocks, gossip, sloppy, merkle), 1))
 
 
 def run_check(harness: Harness, check: CheckSpec, *, shrinks: bool) -> None:
-    """Raises Complaint."""
+    """Raises CheckFailed."""
     if check.trial is CheckKind.RANDOM:
         _fuzz(harness, check, shrinks)
     elif check.name == EARLIER:
@@ -28,7 +28,7 @@ def _run_earlier_checks(harness: Harness) -> None:
     for chapter, check in harness.task.earlier:
         try:
             getattr(CHAPTERS[chapter], check.name)(harness)
-        except Complaint as complaint:
+        except CheckFailed as complaint:
             complaint.why = f"From chapter {chapter}: {check.rule} {complaint.why}".strip()
             raise
         harness.measurement = None  # only one that fails is news

@@ -5,7 +5,7 @@ from __future__ import annotations
 from kvlab.course.mydb.harness import Harness, Run
 from kvlab.course.mydb.limits import CARTS_MAX
 from kvlab.course.projects.budget_checks import on_disk
-from kvlab.course.projects.harness import GROCERIES, Complaint
+from kvlab.course.projects.harness import GROCERIES, CheckFailed
 from kvlab.errors import listed
 from kvlab.script.noderef import NodeName
 
@@ -50,7 +50,7 @@ def keeps_to_the_limit(harness: Harness) -> None:
         disk = on_disk(run.shop, NodeName(SERVER))
         if left := [cart for cart in carts if not run.stored(SERVER, cart) and cart.encode() in disk]:
             got = f"`self.disk` still has something about {listed(left)}"
-            raise Complaint("nothing left of an evicted cart", got, run.shop.situation, ())
+            raise CheckFailed("nothing left of an evicted cart", got, run.shop.situation, ())
 
 
 def evicts_the_least_recently_used(harness: Harness) -> None:

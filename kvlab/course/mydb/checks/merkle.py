@@ -8,7 +8,7 @@ from itertools import cycle
 from kvlab.course.mydb.checks.quorum import TURNS, in_turn
 from kvlab.course.mydb.harness import CART, Harness, Message, Run
 from kvlab.course.mydb.limits import FEW_CARTS, GROWTH, MANY_CARTS, NAME_BYTES, REPAIR_KB, REPAIR_S
-from kvlab.course.projects.harness import Complaint
+from kvlab.course.projects.harness import CheckFailed
 from kvlab.course.verdict import Measurement
 
 REPAIR_MS = 1000 * REPAIR_S
@@ -147,7 +147,7 @@ def _repair_kb(run: Run, cart: str, place: int, idle_kb: float) -> float:
     with run.recording() as messages:
         if not run.until(lambda: run.stored(replica, cart) == ["bread"], REPAIR_MS):
             why = f"{replica} has missed a write of one cart among {MANY_CARTS}"
-            raise Complaint(f"a repair within {REPAIR_S} s", f"{replica} still has the old cart", why, ())
+            raise CheckFailed(f"a repair within {REPAIR_S} s", f"{replica} still has the old cart", why, ())
         run.wait(100)
     anyway_kb = idle_kb * (run.world.at_ms() - began_ms) / 1000
     return round(max(0, _kb(messages) - anyway_kb), 1)

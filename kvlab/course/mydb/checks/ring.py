@@ -8,7 +8,7 @@ import mmh3
 
 from kvlab.course.mydb.harness import CART, Harness
 from kvlab.course.mydb.limits import AGREE_S, MOVED_PERCENT, PLACED_CARTS, SHARE_PERCENT
-from kvlab.course.projects.harness import Complaint
+from kvlab.course.projects.harness import CheckFailed
 from kvlab.course.verdict import Measurement, RingKey
 from kvlab.errors import Outcome, listed
 
@@ -33,7 +33,7 @@ def expect_same_placement(harness: Harness, replicas: int) -> None:
             for cart, answer in zip(carts, run.placement(carts, node), strict=True):
                 if list(answer) != named[cart]:
                     got = f"{first} says {named[cart]}, but {node} says {list(answer)}"
-                    raise Complaint("the same list on every server", got, f"the servers of {cart}", ())
+                    raise CheckFailed("the same list on every server", got, f"the servers of {cart}", ())
 
 
 def stores_at_the_owner(harness: Harness) -> None:
@@ -106,11 +106,11 @@ def moves_few_carts(harness: Harness) -> None:
     measurement = Measurement(what, _percent(moved), MOVED_PERCENT, "%", ring=ring)
     harness.measured(measurement, f"{moved} of {len(CARTS)} carts get a new owner")
     if not moved:
-        raise Complaint(f"{newcomer} gets some carts", "it gets none. Do you use `self.nodes`?", "", ())
+        raise CheckFailed(f"{newcomer} gets some carts", "it gets none. Do you use `self.nodes`?", "", ())
     for cart, old, new in changes:
         if not set(new) <= {*old, newcomer}:
             got = f"{cart} moves from {listed(old)} to {listed(new)}"
-            raise Complaint(f"only {newcomer} gets carts that it didn't have", got, "", ())
+            raise CheckFailed(f"only {newcomer} gets carts that it didn't have", got, "", ())
 
 
 def _percent(carts: int) -> float:

@@ -14,7 +14,7 @@ from collections.abc import Sequence
 from kvlab.check.history import Operation, by_key, known_to
 from kvlab.check.writes import is_stale, latest_acknowledged
 from kvlab.copies import Key
-from kvlab.course.projects.harness import Complaint, Shop, short
+from kvlab.course.projects.harness import CheckFailed, ProjectHarness, short
 from kvlab.errors import Outcome
 from kvlab.fuzz.plan import PATIENCE_MS
 from kvlab.promises import SAME
@@ -26,8 +26,8 @@ WAITS_MS = (250, 500, 1000, 3000, PATIENCE_MS)
 """The waits between the tries. Time costs work, so the first ones are short."""
 
 
-def read_at_every_server(shop: Shop) -> None:
-    """Raises Complaint."""
+def read_at_every_server(shop: ProjectHarness) -> None:
+    """Raises CheckFailed."""
     written = [key for key, ops in by_key(shop.session.history).items() if any(op.is_write for op in ops)]
     for wait_ms in WAITS_MS:
         if _stores_agree(shop, written) and _wrong_end(shop, written) is None:
@@ -39,15 +39,15 @@ def read_at_every_server(shop: Shop) -> None:
         raise complaint
 
 
-def _stores_agree(shop: Shop, keys: Sequence[Key]) -> bool:
+def _stores_agree(shop: ProjectHarness, keys: Sequence[Key]) -> bool:
     """Return whether all running servers store the same, or needn't."""
     if SAME not in shop.project.promises:
         return True
     return all(len({frozenset(value) for _node, value in shop.copies(key)}) <= 1 for key in keys)
 
 
-def _wrong_end(shop: Shop, keys: Sequence[Key]) -> Complaint | None:
-    """Return what more time might repair. Raises Complaint about what it can't."""
+def _wrong_end(shop: ProjectHarness, keys: Sequence[Key]) -> CheckFailed | None:
+    """Return what more time might repair. Raises CheckFailed about what it can't."""
     converges = SAME in shop.project.promises
     for key in keys:
         reads: list[Operation] = []
@@ -68,7 +68,7 @@ def _wrong_end(shop: Shop, keys: Sequence[Key]) -> Complaint | None:
     return None
 
 
-def old_read(shop: Shop) -> Complaint | None:
+def old_read(shop: ProjectHarness) -> CheckFailed | None:
     """Return the complaint about the read that has just ended, if it has missed a write."""
     read = next(op for op in reversed(shop.session.history) if op.kind == "get")
     known = known_to(read, shop.session.all_begun())
@@ -83,12 +83,12 @@ def old_read(shop: Shop) -> Complaint | None:
     return _in_place_of_the_read(shop, expected, got, GetIs(read.key, NodeName(read.via), "!=", read.found))
 
 
-def _is_settled(shop: Shop, key: Key) -> bool:
+def _is_settled(shop: ProjectHarness, key: Key) -> bool:
     """Return whether each customer knows what became of their write."""
     return not any(op.is_write and op.outcome is Outcome.UNKNOWN for op in by_key(shop.session.history)[key])
 
 
-def _differs(shop: Shop, one: Operation, other: Operation) -> Complaint:
+def _differs(shop: ProjectHarness, one: Operation, other: Operation) -> CheckFailed:
     got = (
         f"long after the last write, {one.key.decode()} is {short(one.found)} at {one.via}, "
         f"but {short(other.found)} at {other.via}"
@@ -97,7 +97,7 @@ def _differs(shop: Shop, one: Operation, other: Operation) -> Complaint:
     return _in_place_of_the_read(shop, "the same answer at every server", got, same)
 
 
-def _in_place_of_the_read(shop: Shop, expected: str, got: str, condition: GetIs) -> Complaint:
+def _in_place_of_the_read(shop: ProjectHarness, expected: str, got: str, condition: GetIs) -> CheckFailed:
     """The `expect` is the read of the last line. A second one might find it repaired."""
     complaint = shop.complaint(expected, got, key=condition.key)
     complaint.lines = (*complaint.lines[:-1], Expect(condition))

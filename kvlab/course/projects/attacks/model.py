@@ -21,7 +21,7 @@ from kvlab.course.projects.attacks.run import play
 from kvlab.course.projects.attacks.scenario import Lines, in_turns
 from kvlab.course.projects.attacks.settings import Cast
 from kvlab.course.projects.attacks.shrink import shortened
-from kvlab.course.projects.harness import Complaint, Visit
+from kvlab.course.projects.harness import CheckFailed, Visit
 from kvlab.course.projects.project import CheckSpec
 from kvlab.course.projects.step_budget import METER
 from kvlab.design.rpc import words
@@ -40,7 +40,7 @@ class CastTable:
         self._visit, self._cast, self._lines, self._only_follows_up = visit, cast, lines, only_follows_up
         self._made: tuple[Move, ...] = ()
         self._seen: dict[tuple[Move, ...], Seen] = {}
-        self.complaint: Complaint | None = None
+        self.complaint: CheckFailed | None = None
 
     def start(self) -> None:
         self._made = ()
@@ -56,7 +56,7 @@ class CastTable:
             with self._visit.shop() as shop:
                 shop.situation = ". Then ".join([self._cast.about, *map(str, self._made)])
                 self._seen[self._made] = play(shop, self._lines, self._made)
-        except Complaint as complaint:
+        except CheckFailed as complaint:
             self.complaint = complaint
             return True
         return False
@@ -108,7 +108,7 @@ def _kinds_in(starter_text: str) -> Collection[str]:
 
 
 def attack(visit: Visit, spec: CheckSpec, *, only_follows_up: bool = True) -> None:
-    """Play the casts of this check. Raises Complaint."""
+    """Play the casts of this check. Raises CheckFailed."""
     for cast in visit.project.casts:
         if cast.check == spec.name:
             seed = visit.config.seed if cast.seed is None else cast.seed

@@ -8,7 +8,7 @@ from kvlab.check.writes import stale_reads
 from kvlab.course.projects.attacks.final_reads import old_read, read_at_every_server
 from kvlab.course.projects.attacks.message_faults import Arrival, Message, Move, Seen, with_moves
 from kvlab.course.projects.attacks.scenario import Lines
-from kvlab.course.projects.harness import Shop
+from kvlab.course.projects.harness import ProjectHarness
 from kvlab.messages import Frame, kind
 from kvlab.promises import LINEAR
 from kvlab.script.commands import Check, Command, Get
@@ -17,8 +17,8 @@ LOOK_MS = 20
 """How often to look whether all customers have their answers."""
 
 
-def play(shop: Shop, lines: Lines, moves: Sequence[Move]) -> Seen:
-    """Raises Complaint."""
+def play(shop: ProjectHarness, lines: Lines, moves: Sequence[Move]) -> Seen:
+    """Raises CheckFailed."""
     _follow(shop, lines.setup)
     before = len(shop.session.history)
     seen = _play_scenario(shop, lines.scenario, moves)
@@ -34,7 +34,7 @@ def play(shop: Shop, lines: Lines, moves: Sequence[Move]) -> Seen:
     return seen
 
 
-def _play_scenario(shop: Shop, scenario: Sequence[Command], moves: Sequence[Move]) -> Seen:
+def _play_scenario(shop: ProjectHarness, scenario: Sequence[Command], moves: Sequence[Move]) -> Seen:
     seen, world = Seen([], []), shop.world
 
     def note(sender: str, receiver: str, frame: Frame) -> None:
@@ -53,7 +53,7 @@ def _play_scenario(shop: Shop, scenario: Sequence[Command], moves: Sequence[Move
     return seen
 
 
-def _follow(shop: Shop, commands: Sequence[Command]) -> None:
+def _follow(shop: ProjectHarness, commands: Sequence[Command]) -> None:
     for command in commands:
         shop.do(command)
         shop.judge(shop.last_step.failure)

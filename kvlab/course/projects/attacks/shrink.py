@@ -6,13 +6,13 @@ from collections.abc import Hashable, Sequence
 
 from kvlab.copies import Key
 from kvlab.course.projects.attacks.scenario import request_of
-from kvlab.course.projects.harness import Complaint, Visit
+from kvlab.course.projects.harness import CheckFailed, Visit
 from kvlab.course.projects.step_budget import METER
 from kvlab.script.commands import Command, Delete, Expect, Get, Put
 from kvlab.script.conditions import GetIs
 
 
-def shortened(visit: Visit, complaint: Complaint) -> Complaint:
+def shortened(visit: Visit, complaint: CheckFailed) -> CheckFailed:
     """Leave out other keys, and then each read. What a failure rests on must stay as it was."""
     complaint.config, key, complaint.key = visit.config, complaint.key, None
     if key is None or (heard := _heard(visit, complaint.lines, key)) is None:
@@ -49,7 +49,7 @@ def _heard(visit: Visit, lines: Sequence[Command], key: Key) -> Hashable:
     try:
         with METER.apart(), visit.started() as shop:
             shop.do(*lines)
-    except Complaint:
+    except CheckFailed:
         return None
     if (failure := shop.last_step.failure) is None:
         return None

@@ -21,7 +21,7 @@ from pyodide.ffi import to_js
 
 pyodide_js.unpackArchive(to_js(pathlib.Path("/build/store.zip").read_bytes()), "zip", extractDir="/kvlab")
 sys.path.insert(0, "/kvlab")
-from kvlab.web import case_play, engine, figures, game, whole_library
+from kvlab.web import case_play, engine, figures, game, stdlib_fallback
 
 for figure in figures.FIGURES:
     engine.ask(figure, "begin")
