@@ -1,4 +1,4 @@
-"""Linearizability of registers: does one order of all operations explain every read?
+"""Does one order of all operations explain every read?
 
 Each operation takes effect at some moment between its call and its response. An unknown write may take effect
 at any later time, or never. If all values are unique, check/zones.py decides at once. If values repeat, this

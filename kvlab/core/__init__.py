@@ -1,1 +1,1 @@
-"""The course's ideas, each in its own file. They are pure: no await, socket, clock or global randomness."""
+"""The algorithms and data structures, one per file. All are pure: no I/O, clock or global randomness."""

@@ -1,4 +1,4 @@
-"""Trail: record what a check does with a piece, as lines of Python that the reader can run again.
+"""Record what a check does with a piece, as lines of Python that the reader can run again.
 
 A check makes thousands of calls, and shows a few. So a call becomes text only when a failure needs it.
 """

@@ -1,4 +1,4 @@
-"""Work: count what some code costs, without a clock. So a claim such as "log2(T), not T" can be checked.
+"""Count what some code costs, without a clock. So a claim such as "log2(T), not T" can be checked.
 
 One line of Python can hide a loop, so a step is any of these:
 

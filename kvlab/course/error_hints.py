@@ -1,4 +1,4 @@
-"""Mistakes: explain Python's errors in the reader's own code.
+"""Explain Python's errors in the reader's own code.
 
 Each check explains the usual misunderstandings of its own task. It can't explain a forgotten import.
 """

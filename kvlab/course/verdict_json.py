@@ -1,4 +1,4 @@
-"""Reports: a verdict for programs. The terminal shows the same values (course/verdict_text.py)."""
+"""A verdict for programs. The terminal shows the same values (course/verdict_text.py)."""
 
 from __future__ import annotations
 

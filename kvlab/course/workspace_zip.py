@@ -1,4 +1,4 @@
-"""Packed: read a workspace from a zip, made by the site's "Download my work" or by any program that zips.
+"""Read a workspace from a zip, made by the site's "Download my work" or by any program that zips.
 
 Invariant: a zip is read as a whole before anything is written, and nothing is ever overwritten.
 """

@@ -1,4 +1,4 @@
-"""Marks: a design marks the methods that answer kvlab's questions, so we take none of its names."""
+"""The decorators `kvlab.replicas` and `kvlab.alive`. With them, kvlab needn't reserve any method name."""
 
 from __future__ import annotations
 

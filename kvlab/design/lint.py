@@ -1,4 +1,4 @@
-"""Find slips in the text of a node that Python would let pass: a missing await, seconds for milliseconds.
+"""Lint a design for mistakes that Python accepts: a missing await, seconds in place of milliseconds.
 
 Invariant: only what is certain keeps a file from running. The rest are guesses, and become warnings.
 """

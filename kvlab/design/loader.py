@@ -1,4 +1,4 @@
-"""Find out which stage a file declares. This runs the file."""
+"""Load a design's file, and return the stage that it declares. This runs the file."""
 
 from __future__ import annotations
 

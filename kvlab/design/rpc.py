@@ -1,4 +1,4 @@
-"""Calls: the messages between nodes of your own. Each is a method's name and its packed arguments."""
+"""Remote procedure calls between the nodes of a design. Each has a method's name and its arguments."""
 
 from __future__ import annotations
 
@@ -68,7 +68,7 @@ class Calls:
         self.nodes: list[str] = [member.node for member in host.config.members()]
         self._loop = asyncio.get_running_loop()
         self._label = ""
-        self._slips: set[str] = set()
+        self._reported: set[str] = set()
         self._fitting: dict[tuple[object, int], str] = {}
 
     def show(self, label: str) -> None:
@@ -98,12 +98,12 @@ class Calls:
         timeout_ms: float | None,
     ) -> dict[str, Any]:
         if isinstance(nodes, str):
-            raise self._slip(f"expected a list of nodes, not {nodes!r}. For one node, use self.call")
+            raise self._misuse(f"expected a list of nodes, not {nodes!r}. For one node, use self.call")
         # The order of a set of texts differs from one Python to the next, and so would the run.
         ordered = sorted(nodes) if isinstance(nodes, (set, frozenset)) else nodes
         peers = [self._named(node) for node in dict.fromkeys(ordered)]
         if need is not None and not 0 <= need <= len(peers):
-            raise self._slip(f"need={need} is impossible: this calls {len(peers)} different nodes")
+            raise self._misuse(f"need={need} is impossible: this calls {len(peers)} different nodes")
         request = self._request(method, args)
         reasons: list[str] = []
         results: dict[str, Any] = {}
@@ -153,7 +153,7 @@ class Calls:
 
     def _named(self, node: str) -> NodeId:
         if node not in self.nodes:
-            raise self._slip(f"there is no node {node!r}. The nodes are {', '.join(self.nodes)}")
+            raise self._misuse(f"there is no node {node!r}. The nodes are {', '.join(self.nodes)}")
         return node  # type: ignore[return-value]
 
     def _request(self, method: Method, args: Sequence[object], *, waits: bool = True) -> Invoke:
@@ -163,7 +163,7 @@ class Calls:
         try:
             packed = self._packed(args)
         except (TypeError, ValueError) as error:
-            raise self._slip(str(error)) from None
+            raise self._misuse(str(error)) from None
         if not self.host.watched:
             return Invoke(name, packed, waits)
         shown = sendable(", ".join(map(_SHORT.repr, args)))[:PREVIEW]
@@ -174,25 +174,27 @@ class Calls:
         if inspect.iscoroutine(method):
             method.close()  # or Python warns that it never ran
             name = method.__name__
-            raise self._slip(f"write `self.{name}, key`, not `self.{name}(key)`: the other node calls it")
+            raise self._misuse(f"write `self.{name}, key`, not `self.{name}(key)`: the other node calls it")
         if not (inspect.ismethod(method) and method.__self__ is self.node):
-            raise self._slip("expected a method of your node, and then its arguments: self.keep, key, value")
+            raise self._misuse(
+                "expected a method of your node, and then its arguments: self.keep, key, value"
+            )
         kind, function = type(self.node), method.__func__
         names = [name for base in kind.__mro__[:-1] for name, of in vars(base).items() if of is function]
         name = min((name for name in names if getattr(kind, name) is function), default="")
         if not (name and inspect.iscoroutinefunction(method)):
-            raise self._slip(f"a message calls `{method.__name__}`, so write `async def {method.__name__}`")
+            raise self._misuse(f"a message calls `{method.__name__}`, so write `async def {method.__name__}`")
         try:
             require_fit(method, args)
         except TypeError as error:
-            raise self._slip(f"these arguments don't fit `{name}`: {error}") from None
+            raise self._misuse(f"these arguments don't fit `{name}`: {error}") from None
         return name
 
-    def _slip(self, what: str) -> PieceFailed:
+    def _misuse(self, what: str) -> PieceFailed:
         """Report a wrong call now, because an `except Exception` may swallow the error. Return that."""
         error = PieceFailed(self.host.stage.file, line_in(self.host.stage.file), what)
-        if str(error) not in self._slips:
-            self._slips.add(str(error))
+        if str(error) not in self._reported:
+            self._reported.add(str(error))
             self.host.fault(error)
         return error
 

@@ -1,4 +1,4 @@
-"""What a node's file gets in place of Python's clock, chance and tasks.
+"""Deterministic replacements for the standard library's clock, randomness and tasks, in a design's file.
 
 With the real ones, a seed wouldn't repeat its run, `skew` wouldn't reach the node, and a task would outlive a
 kill. So each of them works on the node's own, or says what to write instead.

@@ -1,1 +1,1 @@
-"""The facts: what follows from a cluster's events, worked out once. The lab and the site only show them."""
+"""State derived from a cluster's events, such as which replica is stale. The lab and the site display it."""

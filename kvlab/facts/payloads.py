@@ -1,4 +1,4 @@
-"""Cargo: the copies in a message, and which message has made a node store one.
+"""The copies in a message, and which message has made a node store one.
 
 Only a message's own event says what it carries. Its receiver has more after a merge, and its sender may have
 changed since. The event has the values of a single copy. Of several copies, it has only the number.
@@ -57,7 +57,7 @@ class Deliveries:
         """Take the next event."""
         if not isinstance(event, e.Sent | e.Delivered) or event.op or event.kind in self._ignored:
             return
-        if isinstance(event, e.Delivered):  # its cargo stays, because it may arrive twice
+        if isinstance(event, e.Delivered):  # its payload stays, because it may arrive twice
             self._last[event.node] = Delivery(event, self._payload.get(event.msg, Payload()))
             return
         self._payload[event.msg] = payload_of(event)

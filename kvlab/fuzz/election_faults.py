@@ -1,4 +1,4 @@
-"""Storms: what it takes to find a mistake in a stage with a leader.
+"""Fault schedules with many elections in a row ("storms"), for a stage with a leader.
 
 The faults of fault_episodes.py last long, so a run has only one or two elections. But most mistakes need
 several in a row, and a cut right after a certain message. A storm is a row of duels. In a duel, two nodes

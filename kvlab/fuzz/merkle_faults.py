@@ -1,4 +1,4 @@
-"""The drill: what it takes to find a mistake in the Merkle trees.
+"""Fault schedules that leave small differences between replicas, to test their Merkle trees.
 
 When a run is over, all replicas are equal, and its few keys are in different buckets. Such trees have little
 to get wrong. So after all other checks, some runs let one replica differ in ways that are easy to miss.

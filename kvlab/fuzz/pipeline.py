@@ -1,4 +1,4 @@
-"""Hunt: search until a run fails, make it small, explain and confirm it. Every user of the fuzzer comes here.
+"""The fuzzer's entry point: search for a failing run, then shrink, explain and confirm it.
 
     for run in find_counterexample(search(hurried(declared("mine.py")))):
         if run.failed:

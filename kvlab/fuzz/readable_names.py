@@ -1,4 +1,4 @@
-"""Groceries: give the keys and values of a small failure names that a person can keep apart."""
+"""Give the keys and values of a small failure names that a person can keep apart."""
 
 from __future__ import annotations
 

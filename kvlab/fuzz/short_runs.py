@@ -1,4 +1,4 @@
-"""Short runs: what the storms leave out, in a stage with a leader.
+"""Short runs with dense faults, for a stage with a leader. They complement election_faults.py.
 
 In a long run, the network is mostly healthy, so nearly every message reaches every node, and hides what a
 quorum lacks. A short run has one or two keys, and faults from its first operation to its last. On a shaky

@@ -1,4 +1,4 @@
-"""Attempts: run smaller plans of one failure, until an amount of work is used up.
+"""Run smaller plans of one failure, until an amount of work is used up.
 
 Work is counted, and never timed. So a slow laptop tries the same plans, and gets the same explanation.
 Its unit is one step of the simulator, such as a message that arrives.

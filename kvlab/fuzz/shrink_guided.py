@@ -1,4 +1,4 @@
-"""The aimed passes of shrinking: guess from a design's failure what it doesn't need.
+"""The guided passes of shrinking: use the way a design has failed to choose what to remove.
 
 Each pass takes a plan that fails, and returns one that fails. A right guess removes many lines in one run.
 Invariant: no pass turns a fault into a worse one. A node that was restarted is still restarted.

@@ -1,4 +1,4 @@
-"""Answers: ask about what isn't certain. kvlab adds lines to answers.csv, and a person fills in a cell.
+"""Ask about what isn't certain. kvlab adds lines to answers.csv, and a person fills in a cell.
 
 Invariant: an answer counts only for the files that its line names, by their content. The line's seal says
     which: in `ring.py [2:3f9a1c0b77de]`, that's the format of answers.csv, and a digest of the files.

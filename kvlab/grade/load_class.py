@@ -1,4 +1,4 @@
-"""Gathering: put a class together from its list, its submissions, and what you have written by hand."""
+"""Put a class together from its list, its submissions, and what you have written by hand."""
 
 from collections import Counter
 from collections.abc import Sequence

@@ -1,4 +1,4 @@
-"""Wins: find the games that students have handed in, and let `kvlab break` judge them on our code.
+"""Find the games that students have handed in, and let `kvlab break` judge them on our code.
 
 A scenario can wait forever, so each gets a process with limits.
 Invariant: a win changes no points.

@@ -1,4 +1,4 @@
-"""Same code: compare pieces, whatever their names, comments, docstrings and blank lines."""
+"""Compare pieces, whatever their names, comments, docstrings and blank lines."""
 
 import ast
 import builtins

@@ -1,4 +1,4 @@
-"""Sheet: read and write the rows of a spreadsheet, whatever program saved it.
+"""Read and write the rows of a spreadsheet, whatever program saved it.
 
 Excel saves a CSV file in the old code page of its Windows, and doesn't say which. Then the names have to
 tell: we take the code page in which most words could be from one language.

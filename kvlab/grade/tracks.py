@@ -1,4 +1,4 @@
-"""Ways of building: in chapters 1 to 9, a student writes a piece, or a step of their own database (mydb).
+"""The two tracks: in chapters 1 to 9, a student writes a piece, or a step of their own database (mydb).
 
 Each has its own checks and points. Where both are graded, they are alternatives: one of the two is enough.
 """

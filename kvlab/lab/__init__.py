@@ -1,1 +1,1 @@
-"""The lab: a cluster on one screen, to watch, cut in two and kill."""
+"""The lab: a terminal UI, built on Textual, to watch a cluster and inject faults. Start at app.py."""

@@ -1,4 +1,4 @@
-"""Lines: run what you typed, on a screen or as plain text."""
+"""Run what you typed, on a screen or as plain text."""
 
 from __future__ import annotations
 

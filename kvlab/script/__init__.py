@@ -1,1 +1,1 @@
-"""The scenario language. You type it in the lab, or write it to a `.scenario` file, one command per line."""
+"""The scenario language: a parser and an interpreter for scripts of requests, faults and assertions."""

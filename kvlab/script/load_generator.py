@@ -1,4 +1,4 @@
-"""Load: start many operations per second, on time, even if earlier ones haven't been answered.
+"""Start many operations per second, on time, even if earlier ones haven't been answered.
 
 Real clients work like this too. If the store gets slow, they don't send less. A load that waited for answers
 would hide the long latencies. There is still a limit on operations in flight. Above it, an operation is

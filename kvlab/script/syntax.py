@@ -1,4 +1,4 @@
-"""Forms: read, write and explain a line of the scenario language from the fields of its struct.
+"""Read, write and explain a line of the scenario language from the fields of its struct.
 
     class Rot(Command, frozen=True):
         '''Damages a value on one node.'''

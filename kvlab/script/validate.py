@@ -1,4 +1,4 @@
-"""Rehearsal: read a script without running it, and find the commands that make no sense.
+"""Validate a scenario without running it.
 
 Every stage understands the whole language. But a stage may lack what a command needs, or a node may not exist
 at that point of the file. We refuse such lines before anything starts.
@@ -62,7 +62,7 @@ _SHOWN = {
 
 
 def read_scenario(path: Path, *, trusted: bool = False) -> Scenario:
-    """Read a file and rehearse it. Raises ScriptError with every problem in it.
+    """Read a file and validate it. Raises ScriptError with every problem in it.
 
     It may be another person's file. Unless it's `trusted`, it must not name code.
     """
@@ -88,7 +88,7 @@ def read_source(path: Path) -> bytes:
 def validated(
     source: str | bytes, name: str = "script", *, trusted: bool = True, folder: Path = Path()
 ) -> Scenario:
-    """Parse and rehearse a text. Raises ScriptError with every problem in it.
+    """Parse and validate a text. Raises ScriptError with every problem in it.
 
     A program trusts its own text, so this loads the code that the text names. For other text, say that it
     isn't `trusted`. The path of a stage's file starts at `folder`.

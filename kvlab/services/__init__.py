@@ -1,1 +1,1 @@
-"""The parts of a node that several stages share, apart from serving clients."""
+"""The protocols between nodes: gossip, hinted handoff, read repair, anti-entropy, rebalancing and Raft."""

@@ -1,1 +1,1 @@
-"""What happened in a cluster: its events, recordings of them, and the model that they build."""
+"""Event tracing: the events of a cluster, their file format, and the state that is rebuilt from them."""

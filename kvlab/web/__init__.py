@@ -1,1 +1,1 @@
-"""What the book's pages run: figures and scenarios on the simulator, in Python compiled for browsers."""
+"""The site's back end. It runs the simulator in the reader's browser, on Pyodide. Start at engine.py."""

@@ -1,1 +1,1 @@
-"""The two worlds in which a node can run, behind one interface: `World`."""
+"""The two runtimes for nodes, real processes and a simulator. Both offer fault injection through `World`."""

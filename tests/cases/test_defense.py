@@ -51,7 +51,7 @@ def with_defense(old="", new="", *, fixed=SOLUTION):
 
 
 @pytest.mark.long
-def test_check_names_the_settings_that_content_the_boss():
+def test_check_names_the_settings_that_meet_the_goal():
     said, is_fit = proofread_level(with_defense())
     assert said.endswith(
         "In round 1 of its defense, kvlab finds no attack with delete = everywhere. "
@@ -68,7 +68,7 @@ def test_defense_that_no_one_can_win_fails_the_check():
 
 
 @pytest.mark.long
-def test_check_warns_of_a_wish_that_nothing_breaks():
+def test_check_warns_of_a_requirement_that_nothing_breaks():
     harmless = 'harm = "x"\nwins = { refused = ["ann"], broken = "No ok." }'
     said, _ = proofread_level(with_defense('harm = "ghost"', harmless))
     assert 'No setting breaks "No ghost".' in said
@@ -143,7 +143,7 @@ def test_manual_quotes_the_defense_of_chapter_5():
     assert quoted in Path(builtin_levels.level("5").folder, "level.toml").read_text(encoding="utf-8")
 
 
-def test_mistake_in_a_wish_is_named_with_its_own_line():
+def test_mistake_in_a_requirement_is_named_with_its_own_line():
     line = (LEVEL + DEFENSE).splitlines().index('harm = "ghost"') + 1
     with pytest.raises(UserError, match=f"line {line}: harn"):
         level_of(with_defense("harm", "harn"))

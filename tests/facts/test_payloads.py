@@ -24,7 +24,7 @@ def test_a_copy_has_no_values_of_another_key():
     assert [payload_of(SENT).values_of(key) for key in (b"k", b"other")] == [(b"milk",), ()]
 
 
-def test_a_message_keeps_its_cargo_if_it_comes_twice_or_left_before_we_looked():
+def test_a_message_keeps_its_payload_if_it_comes_twice_or_left_before_we_looked():
     assert after(SENT, ARRIVAL, ARRIVAL).before(STORED) == (ARRIVAL, MILK)
     assert after(ARRIVAL, in_flight=[SENT]).before(STORED) == (ARRIVAL, MILK)
 
@@ -40,7 +40,7 @@ def test_a_message_does_not_explain_what_is_stored_for_another_reason(other):
     assert after(SENT, ARRIVAL).before(replace(STORED, **other)) is None
 
 
-def test_the_cargo_of_the_oldest_message_is_forgotten():
+def test_the_payload_of_the_oldest_message_is_forgotten():
     others = [replace(SENT, msg=str(number)) for number in range(IN_FLIGHT_MAX)]
     assert after(SENT, *others[1:], ARRIVAL).before(STORED).payload == MILK
     assert after(SENT, *others, ARRIVAL).before(STORED).payload == Payload()

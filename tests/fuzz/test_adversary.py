@@ -157,7 +157,7 @@ def test_a_seed_has_the_same_runs_in_each_python():
 
 
 @pytest.mark.long
-def test_a_hunt_ends_its_search_at_the_first_failure_and_makes_that_small():
+def test_the_pipeline_ends_its_search_at_the_first_failure_and_makes_that_small():
     config, closed = hurried(declared(example("majority"))), []
 
     def runs():
@@ -173,6 +173,6 @@ def test_a_hunt_ends_its_search_at_the_first_failure_and_makes_that_small():
     assert history_of(last.plan.text()).failure.expected == "linearizable"
 
 
-def test_a_hunt_passes_on_a_bug_of_ours_as_it_is():
+def test_the_pipeline_passes_on_a_bug_of_ours_as_it_is():
     ours = Judged(calm_plan(config_of(example("abd")), 1), Kind.OURS)
     assert list(find_counterexample(run for run in [ours, ours])) == [ours]

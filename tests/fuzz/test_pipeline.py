@@ -1,4 +1,4 @@
-"""A hunt passes runs on until one fails. It makes that one small, and confirms it."""
+"""The pipeline passes runs on until one fails. It makes that one small, and confirms it."""
 
 from contextlib import contextmanager
 
@@ -19,7 +19,7 @@ def hunted(*runs, **more):
     return list(find_counterexample((run for run in runs), **more))
 
 
-def test_a_hunt_goes_on_after_an_undecided_run_and_yields_each_run_once(calm):
+def test_the_pipeline_goes_on_after_an_undecided_run_and_yields_each_run_once(calm):
     holds = calm()
     runs = [holds, Judged(holds.plan, Kind.UNDECIDED), holds]
     assert (hunted(*runs), hunted()) == (runs, [])

@@ -104,7 +104,7 @@ def test_extra_power_that_does_not_help_kvlab_is_said_not_to():
     assert (view.text, view.is_finished) == (f"With a wrong clock, it found none either. {boss.text}", True)
 
 
-def test_next_boss_has_a_new_grid_in_which_the_last_answer_loses():
+def test_next_round_has_a_new_grid_in_which_the_last_answer_loses():
     play = defending("2", rounds=tuple(replace(boss, extras=()) for boss in level("2").defense.rounds))
     assert main(after(play, "try write = two (CP)")) == "Meet your next boss"
     view = after(play, "next boss")
@@ -162,7 +162,7 @@ def test_grid_stays_until_the_defense_starts_again_and_a_fork_has_its_own():
     assert after(play, "again") == first
 
 
-def test_mistake_in_a_wish_ends_the_search_but_not_the_game():
+def test_mistake_in_a_requirement_ends_the_search_but_not_the_game():
     view = defending(wishes=(replace(level("5").defense.wishes[0], setup=("kill n7",)),)).view()
     assert view.phase == "defending"
     assert view.text.startswith("Nothing has changed, because the level has a mistake")

@@ -36,7 +36,7 @@ def broken(name):
 
 
 @pytest.mark.parametrize("name", ANSWERS)
-def test_only_the_known_answers_content_each_boss(name):
+def test_only_the_known_answers_meet_each_goal(name):
     for boss, answers in zip(level(name).defense.rounds, ANSWERS[name], strict=True):
         assert [choice.options for choice, found in table(name) if is_content(boss, found)] == answers
     for choice, findings in table(name):
@@ -49,7 +49,7 @@ def test_only_five_chapters_have_a_defense():
 
 
 @pytest.mark.parametrize("name", ANSWERS)
-def test_each_boss_begins_with_a_setting_that_loses(name):
+def test_each_round_begins_with_a_setting_that_loses(name):
     before = [Choice.first(level(name)).options]
     for answers in ANSWERS[name]:
         assert not set(before) & set(answers)
@@ -80,7 +80,7 @@ def test_text_before_the_grid_does_not_give_its_pattern_away():
     assert "+" not in "".join(before)
 
 
-def test_no_setting_of_chapter_2_grants_both_wishes():
+def test_no_setting_of_chapter_2_meets_both_requirements():
     assert broken("2") == {
         ("all (CP)",): (True, True),
         ("one (AP)",): (True, False),

@@ -1,1 +1,1 @@
-"""The path through the book, in the commands: how far you are, and the way on."""
+"""Progress through the course, for the commands: find the workspace, and print the next step."""

@@ -1,4 +1,4 @@
-"""Say: print sentences and errors in the width of the terminal (text/wrapping.py has the rule)."""
+"""Print sentences and errors in the width of the terminal (text/wrapping.py has the rule)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Inside: what the nodes did in an attempt that broke nothing. Who answered, and what did each replica have?
+"""What the nodes did in an attempt that broke nothing. Who answered, and what did each replica have?
 
 Each statement follows from the events. If they don't say something, we leave it out.
 """

@@ -1,4 +1,4 @@
-"""The finale after chapter 9: the fuzzer attacks the reader's database (attack.py), and it gets a card."""
+"""The last fuzzing run on the reader's database (attack.py), and an image of its result (card.py)."""
 
 from kvlab.course.path import FINALE, Track
 from kvlab.course.projects.project import MYDB

@@ -1,4 +1,4 @@
-"""Older: let pieces that were written for a released version fit today's starters."""
+"""Adapt pieces that were written for an earlier release to today's starters."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Unwritten: let kvlab's code stand in for functions that are still as in the starter.
+"""Fall back to kvlab's code for each function that is still as in the starter.
 
 So you can watch a cluster run with the part that you have written. The checks don't do this: they ask you for
 what is missing.

@@ -1,4 +1,4 @@
-"""Pieces: run a stage in which the reader has written a part.
+"""Run a stage in which the reader has written a part.
 
 Each chapter has a piece: one file that the reader writes. The chapter's `chapter.toml` says which of our
 names it replaces. We copy only the modules that use the old names, and put the reader's names into the

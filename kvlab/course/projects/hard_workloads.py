@@ -1,4 +1,4 @@
-"""The trials with rude customers, who repeat values, bring hundreds of keys, or write at a bad moment."""
+"""Checks with awkward workloads: repeated values, hundreds of keys, and writes during a repair."""
 
 from __future__ import annotations
 

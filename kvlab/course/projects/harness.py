@@ -1,4 +1,4 @@
-"""Shop: one run of the reader's cluster, with customers who know which answers are right.
+"""The test harness of a project: one simulated cluster, and clients that verify each response.
 
 All that happens in it is a line of a scenario, so the reader can watch a failure again.
 """

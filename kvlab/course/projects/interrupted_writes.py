@@ -1,4 +1,4 @@
-"""The trials that interrupt a design. What nodes send and save chooses the next line, but is never judged."""
+"""Checks that interrupt a write. What nodes send and save triggers the fault, but is never judged."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Figures: what a design costs and what it gives, to set it next to others. They are no part of a grade."""
+"""Measure a design's cost and performance, to compare it with others. This is no part of a grade."""
 
 from __future__ import annotations
 

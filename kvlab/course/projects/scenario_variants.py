@@ -1,4 +1,4 @@
-"""Varying: the same scenario with other keys and values. So a design can't pass by knowing them.
+"""The same scenario with other keys and values. So a design can't pass by knowing them.
 
 Invariant: a new key lies where the old one did, and the values keep their order. An attack may need both.
 """

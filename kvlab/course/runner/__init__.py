@@ -1,1 +1,1 @@
-"""Run a chapter's checks on a piece: in a process of its own, in a debugger, or at each save."""
+"""The test runner for exercises. It runs their checks in a child process, a debugger, or at each save."""

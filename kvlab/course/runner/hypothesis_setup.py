@@ -1,4 +1,4 @@
-"""Examples: set up hypothesis, so the same seed gives everyone the same examples, and nothing is saved.
+"""Set up hypothesis, so the same seed gives everyone the same examples, and nothing is saved.
 
 Two things here need private names of hypothesis. Students may have a later version that lacks them. Then the
 checks still work: they only take longer, and their examples may depend on the constants in the piece.

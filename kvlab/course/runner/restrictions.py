@@ -1,4 +1,4 @@
-"""Fence: what the reader's code must not do while it's checked.
+"""What the reader's code must not do while it's checked.
 
 It runs in the same process as the checks. So we look for forbidden imports before it runs. While it runs,
 Python refuses what no piece needs: processes, files, connections, the keyboard. Then tampering.py makes

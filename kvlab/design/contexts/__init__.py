@@ -1,1 +1,1 @@
-"""The contexts of a design, on their way to a client and back."""
+"""Causal contexts of a design: encode them for a client, and validate them when they come back."""

@@ -1,4 +1,4 @@
-"""Which parts of a saved value can the node's code still change?
+"""Find aliases: the parts of a saved value that the node's code still refers to, and so could change.
 
 It can change a part only through a reference. So we count the references that the value has to its own parts.
 If `sys.getrefcount` has more, something else holds that part.

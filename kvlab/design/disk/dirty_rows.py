@@ -1,8 +1,8 @@
-"""Rows: find what has changed in a node's `disk` and `disk.log`, for its next save.
+"""Dirty tracking: find the rows of `disk` and `disk.log` that the next save must write.
 
 A row is *due* if its value may differ from what the disk has. It's marked before it changes, and also when
 the node's code gets a value that it could change in place. The mark stays while the code holds a part of it,
-unless an alarm will tell us of each change (write_barrier.py).
+unless write_barrier.py will report each change.
 
 Invariant: a mark too many costs time, but never data. So an interrupt may come at any point.
 """

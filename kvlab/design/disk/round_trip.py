@@ -1,4 +1,4 @@
-"""Is a value the same after it was packed and unpacked?
+"""Check that a value is the same after serializing and deserializing it.
 
 `==` can't tell. Most objects are only equal to themselves, a set with a name is equal to one without, and a
 cycle never ends. So we compare part by part. Only a class with its own rules for pickle is judged by its

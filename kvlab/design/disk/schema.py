@@ -1,4 +1,4 @@
-"""The fields of your classes, and whether a saved object still fits them after an edit of the file.
+"""Schema evolution: check that a saved object still fits its class after the file was edited.
 
 A field is what a dataclass declares, or what making an object sets. We read that from the methods' code.
 """

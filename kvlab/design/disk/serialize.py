@@ -1,4 +1,4 @@
-"""Turn what a node sends or saves into bytes, and back: a tuple stays a tuple, and your class your class.
+"""Serialize messages and saved values with a restricted pickle. Each value keeps its type.
 
 Invariant: unpacking makes only plain data, and what the node's own file defines. So bytes from a peer or a
     disk can't name a function of Python, as they could with `pickle.loads`.

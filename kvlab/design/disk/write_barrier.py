@@ -1,4 +1,4 @@
-"""Alarms: hear when the node's code assigns to an object, so a save needn't look whether it has.
+"""A write barrier: intercept assignments to saved objects, so a save needn't scan them for changes.
 
 We give the object's class a `__setattr__` that tells us first. Code can get around that, as it can get around
 a frozen dataclass: with `vars(entry)` or `object.__setattr__`. `may_thaw` finds such code in the file, and

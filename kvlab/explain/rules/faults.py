@@ -1,4 +1,4 @@
-"""Rules about faults: what the scenario did, and what that did to the causes of the failure."""
+"""What the scenario did, and what that did to the causes of the failure."""
 
 from __future__ import annotations
 

@@ -1,23 +1,23 @@
-"""The parts of the adversary. None of them knows a design.
+"""Adaptive fault injection: the parts of the adversary. They work for any design.
 
 Before a run:
 
-    design_constants.py    guess the design's waits and counts
-    options.py    draw how the run behaves
-    workload.py   draw its keys and values
-    outage_schedule.py   draw its absences, if it has those
+    design_constants.py  find the design's timeouts and batch sizes in its source
+    options.py           choose the run's options at random, as in swarm testing
+    workload.py          choose its keys and values
+    outage_schedule.py   choose its long outages, if it has those
 
-The run itself:
+During the run:
 
-    rolling_outages.py      take one node after the other away, in the middle of its work
-    long_outages.py   or let a node miss much, for long
-    triggered_faults.py  small faults right after a node has done something
-    targeted_reads.py      turn damage inside the nodes into a wrong answer
+    rolling_outages.py   take one node after the other down, in the middle of its work
+    long_outages.py      or let one node miss many writes
+    triggered_faults.py  inject a small fault right after a node has done something
+    targeted_reads.py    read from damaged replicas, so a client sees the damage
 
-What these work with:
+Their tools:
 
-    instrumentation.py        look into the nodes
-    clients.py    write and read
-    faults.py     take nodes away, and bring them back
-    timeline.py   run each line, and write it down
+    instrumentation.py   observe the nodes' state
+    clients.py           write and read
+    faults.py            begin and end faults
+    timeline.py          run each line, and append it to the scenario
 """

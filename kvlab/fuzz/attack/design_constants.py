@@ -1,4 +1,4 @@
-"""Numbers: guess a design's waits and counts from its file, so a run can go beyond them.
+"""Guess a design's waits and counts from its file, so a run can go beyond them.
 
 A wrong guess only costs time.
 

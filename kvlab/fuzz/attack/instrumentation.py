@@ -1,4 +1,4 @@
-"""Spy: look into the nodes of a simulated cluster. What it sees chooses faults and reads, but never judges.
+"""Look into the nodes of a simulated cluster. What it sees chooses faults and reads, but never judges.
 
 It knows no design. A value that the search has written is `v` and three digits, so it finds the values in
 whatever a node saves.

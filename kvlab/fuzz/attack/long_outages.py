@@ -1,4 +1,4 @@
-"""Absences: a run in which a node misses many writes, stays away for long, and has a hard time catching up.
+"""A run in which a node misses many writes, stays away for long, and has a hard time catching up.
 
 In a run of turns, clients soon write each key again, and that heals it. Here, most keys are written or
 deleted once, and then only read. So the design's own repair has to work: its hints, gossip or catch-up.

@@ -1,4 +1,4 @@
-"""Turns: a run in which one node after the other is taken away, in the middle of its work.
+"""A run in which one node after the other is taken away, in the middle of its work.
 
 In each turn, some nodes are away. A turn ends when another node does something that it hasn't done for a
 while, and then that node is often the next to go.

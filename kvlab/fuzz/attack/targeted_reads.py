@@ -1,4 +1,4 @@
-"""Audit: turn damage inside the nodes into a wrong answer. Let a node with an odd copy lead, and read it."""
+"""Turn damage inside the nodes into a wrong answer. Let a node with an odd copy lead, and read it."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Reactions: small faults that hit a node, or its messages, right after it has done something."""
+"""Small faults that hit a node, or its messages, right after it has done something."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Exam: ask questions about a chapter, with other numbers for each seed. Runs give the answers.
+"""Ask questions about a chapter, with other numbers for each seed. Runs give the answers.
 
 A chapter's exam.toml has a template for each question: a text, the scenario behind it, and cases. A case says
 what stands in place of $name. The seed chooses the cases, so two groups get different papers.

@@ -1,1 +1,1 @@
-"""What a run writes for people to read."""
+"""The reports of a grading run: tables, a gradebook to import, and feedback for each student."""

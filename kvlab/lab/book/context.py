@@ -1,4 +1,4 @@
-"""Desk: what the pages of a chapter work with. It knows no kind of page, and no widget."""
+"""BookContext: the state that a chapter's pages share. It knows no kind of page, and no widget."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Walk: the path through the book. It knows the step on the screen, and opens the others."""
+"""Navigation: track the step of the course that is on the screen, and open the others."""
 
 from __future__ import annotations
 

@@ -40,7 +40,7 @@ def in_ascii(text: str) -> str:
 
 
 class TextPane(Widget, can_focus=True):
-    """It draws the desk. Keys go to `press`, and clicked links to `follow`."""
+    """It draws the open page. Keys go to `press`, and clicked links to `follow`."""
 
     ALLOW_SELECT = False
     DEFAULT_CSS = f"""

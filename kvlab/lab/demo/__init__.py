@@ -1,4 +1,4 @@
-"""Demos: a scenario as a talk, one step for each key press."""
+"""Presentation mode: run a scenario in front of a class, one step for each key press."""
 
 from kvlab.moved import names_of_old_file
 

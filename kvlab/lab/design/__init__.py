@@ -1,1 +1,1 @@
-"""The lab for a design of your own: save the file, and the fuzzer looks for a run that you can watch."""
+"""Watch mode for a design: fuzz it at each save, and step through the counterexample."""

@@ -1,4 +1,4 @@
-"""Walk: go through the explanation of a failed run, one moment at a time."""
+"""Go through the explanation of a failed run, one moment at a time."""
 
 from __future__ import annotations
 

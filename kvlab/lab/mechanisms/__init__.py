@@ -1,4 +1,4 @@
-"""Mechanisms: while a step is about how an idea works, its own picture takes the place of the servers.
+"""Diagrams of single algorithms: the ring, quorums, vector clocks, gossip and Merkle trees.
 
 The command `show` chooses it. Like the servers' picture, each one sees only the scene.
 """

@@ -1,1 +1,1 @@
-"""The path through the book, in the lab: how far you are, and what the end of a tour offers."""
+"""Progress through the course, in the lab: the reader's current step, and the next one after a tour."""

@@ -1,1 +1,1 @@
-"""The picture: events become a film, each frame of it a scene, and the scene is painted."""
+"""The animated view of the cluster. film.py turns events into scenes, and paint.py draws a scene."""

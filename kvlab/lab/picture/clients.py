@@ -1,4 +1,4 @@
-"""The clients: what each one asked last, what it heard, and the answers that its server has counted."""
+"""What each one asked last, what it heard, and the answers that its server has counted."""
 
 from __future__ import annotations
 

@@ -1,1 +1,1 @@
-"""What the lab says about a scene."""
+"""The lab's captions: generate a sentence from a scene. Start at scene.py."""

@@ -1,1 +1,1 @@
-"""The tabs after the picture: the view that they all look at, and one file that draws each."""
+"""The lab's detail tabs, each drawn by its own file from one view model (view.py)."""

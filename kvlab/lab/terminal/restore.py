@@ -1,4 +1,4 @@
-"""Guard: restore the terminal if the lab is killed.
+"""Restore the terminal if the lab is killed.
 
 The lab turns off echo, hides the cursor and uses another screen. After SIGKILL, it can't undo that. So a
 small shell waits at the end of a pipe. If the pipe closes without a word, the lab was killed, and the shell

@@ -1,1 +1,1 @@
-"""The tour of each stage: its steps, and where the reader is in it."""
+"""Guided tours: the steps of each stage's tour, and the code that runs and verifies them."""

@@ -1,4 +1,4 @@
-"""Figures with servers: figure.py takes the clicks, simulation.py runs the cluster."""
+"""Interactive figures with a cluster. figure.py handles clicks, and simulation.py runs the nodes."""
 
 from kvlab.moved import names_of_old_file
 

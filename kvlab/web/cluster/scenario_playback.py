@@ -1,4 +1,4 @@
-"""Film a scenario: what its cluster did at each line, as the scenes of a figure with servers (figure.py)."""
+"""What its cluster did at each line, as the scenes of a figure with servers (figure.py)."""
 
 from __future__ import annotations
 

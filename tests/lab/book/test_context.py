@@ -1,4 +1,4 @@
-"""The book's pages on a desk without a window. The verdicts are made up, so no grader has to start."""
+"""The book's pages without a window. The verdicts are made up, so no grader has to start."""
 
 from __future__ import annotations
 

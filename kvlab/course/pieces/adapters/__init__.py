@@ -1,1 +1,1 @@
-"""Fit the reader's pieces into a node: a file for each kind of piece. Read course/given.py first."""
+"""Adapters that fit the reader's components into a node. Read course/given.py first."""

@@ -1,13 +1,12 @@
-"""Casts: a few customers in a short scenario, in which the opponent meddles with a design's own messages.
+"""Systematic fault injection into a design's messages. A project's file calls such an attack a cast.
 
-A scenario alone catches the mistake that its author thought of. The opponent first watches which messages
-this design sends. Then it plays the scenario again and again, each time with one of them late, lost or twice.
+A fixed scenario only catches the bug that its author thought of. An attack first records which messages the
+design sends. Then it repeats the scenario many times, and delays, drops or duplicates one of them.
 
-settings.py         its settings
-scenario.py        the lines of a cast, and their mistakes
-message_faults.py     the opponent's moves, and the lines that make them
-run.py      play one game, and judge each read
-final_reads.py   the end of a game: a read at every server
-shrink.py   leave out what a failure doesn't need
-model.py        the games that the opponent tries
+    settings.py        the attack's settings
+    scenario.py        its requests, and their validation
+    message_faults.py  the faults, as lines of a scenario
+    model.py           the combinations of faults that modelcheck/ explores
+    run.py             one run, which checks each read. final_reads.py then reads at every node
+    shrink.py          remove what a failure doesn't need
 """

@@ -1,4 +1,4 @@
-"""The opponent's moves. Each is about a message that it has seen, and becomes a line or two of a scenario.
+"""The faults to inject. Each targets a message of an earlier run, and becomes lines of a scenario.
 
 Up to its first fault, a new game is the same as the one before it. So the message comes again.
 """

@@ -1,4 +1,4 @@
-"""A cast, as a project's file has it."""
+"""The schema of one attack, which a project's file calls a cast."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Make a lost game short: leave out the requests that don't matter."""
+"""Shrink a failing run: remove the requests that the failure doesn't need."""
 
 from __future__ import annotations
 

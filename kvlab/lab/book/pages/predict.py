@@ -1,4 +1,4 @@
-"""Guess: ask a question of predict.scenario, and let a film of the run answer it."""
+"""Ask a question of predict.scenario, and let a film of the run answer it."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The port for Redis clients. server.py reads their requests, and commands.py lists what they may ask."""
+"""A server for RESP, the protocol of Redis. server.py reads requests, and commands.py lists the commands."""
 
 from kvlab.moved import names_of_old_file
 
