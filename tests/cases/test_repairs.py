@@ -9,14 +9,14 @@ from kvlab.course.projects.run_checks import cluster_of, run_checks
 from kvlab.course.verdict import CheckOutcome
 from kvlab.grade.similarity import is_begun, is_small_repair
 from tests.cases.repairs import FAILS_FIRST, RIGHT, WRONG, repaired
-from tests.helpers.seeds import each_seed
+from tests.helpers.seeds import each_seed, sample
 
 CASES = our_cases()
 
 
-def each_of(repairs):
+def each_of(repairs, one_in=1):
     return pytest.mark.parametrize(
-        ("case", "name"), [(case, name) for case in CASES for name in repairs[case]]
+        ("case", "name"), [(case, name) for case in CASES for name in sample(repairs[case], one_in)]
     )
 
 
@@ -37,7 +37,7 @@ def test_starter_works_on_a_good_day_and_fails_in_the_attack(case, seed, tmp_pat
 
 @pytest.mark.long
 @each_seed(5)
-@each_of(RIGHT)
+@each_of(RIGHT, one_in=3)
 def test_right_repair_passes(case, name, seed, tmp_path):
     assert first_failure(case, RIGHT[case][name], seed, tmp_path) is None
 

@@ -21,6 +21,7 @@ from kvlab.explain.explanation import Explanation
 from kvlab.explain.pipeline import explain
 from kvlab.script.validate import validated
 from tests.explain.sentences import falsehoods
+from tests.helpers.seeds import sample
 from tests.helpers.variants import design_file, design_files
 from tests.projects.designs import SUBTLE, design
 from tests.projects.mistakes import BIG, INTERRUPTED, ONE_MISTAKE, WRONG, changed, checked
@@ -102,7 +103,10 @@ def assert_true(project, piece, name, only):
         assert falsehoods(scenario, explanation) == []
 
 
-@pytest.mark.parametrize(("project", "name", "only"), SOLUTIONS, ids=lambda of: getattr(of, "name", of))
+@pytest.mark.sweep
+@pytest.mark.parametrize(
+    ("project", "name", "only"), sample(SOLUTIONS, 4), ids=lambda of: getattr(of, "name", of)
+)
 def test_every_sentence_about_a_wrong_solution_of_a_project_is_true(project, name, only):
     assert_true(project, design(name), name, only)
 

@@ -15,3 +15,8 @@ def each_seed(count, fixed=(1,)):
     """
     seeds = range(FIRST, FIRST + count) if FIRST else fixed
     return lambda test: pytest.mark.sweep(pytest.mark.parametrize("seed", seeds)(test))
+
+
+def sample(variants, one_in):
+    """Return all variants in a sweep, and otherwise a fixed sample. Their test needs the mark `sweep`."""
+    return list(variants) if FIRST else list(variants)[::one_in]
