@@ -15,31 +15,31 @@ from kvlab.cli.file_arguments import HomePath
 from kvlab.errors import KvlabError
 
 COMMANDS = {
-    "lab": ("cli.lab", "Open the lab: watch a live cluster, kill nodes, cut cables."),
+    "lab": ("cli.lab", "Open the book, or watch a live cluster and inject faults."),
     "serve": ("cli.serve", "Open the lab in a browser on this machine."),
     "demo": ("cli.demo", "Present a stage to an audience, step by step."),
     "up": ("cli.up", "Run a cluster that Redis clients can use, until Ctrl-C."),
-    "run": ("cli.run", "Run a scenario and check what it expects."),
-    "replay": ("cli.replay", "Play back a recorded run, at any moment of it."),
-    "fuzz": ("cli.fuzz", "Run a stage with many random failures, and look for bugs."),
-    "new": ("cli.course", "Begin a design or a project, from an example."),
+    "run": ("cli.run", "Run a scenario, and check its expectations."),
+    "replay": ("cli.replay", "Replay a recorded run."),
+    "fuzz": ("cli.fuzz", "Search for bugs with random workloads and faults."),
+    "new": ("cli.course", "Create a design or a project from an example."),
     "stages": ("cli.stages", "List the stages and what each adds."),
     "diff": ("cli.stages", "Show the code that changes from one stage to another."),
     "scorecard": ("cli.scorecard", "Measure how fast, available and correct each stage is."),
-    "init": ("cli.course", "Make a workspace: a folder for your code."),
-    "watch": ("cli.watch", "Check your piece each time you save it."),
-    "check": ("cli.check", "Check your piece of a chapter."),
+    "init": ("cli.course", "Create a workspace: a folder for your code."),
+    "watch": ("cli.watch", "Check your code each time you save it."),
+    "check": ("cli.check", "Run the checks of an exercise on your code."),
     "hint": ("cli.course", "Show the next tip for a chapter."),
-    "reset": ("cli.course", "Start a chapter again, and keep a backup."),
-    "solution": ("cli.course", "Show our solution of a chapter."),
-    "progress": ("cli.path.progress", "Show how far you are, and what comes next."),
-    "predict": ("cli.exercises", "Guess what a cluster will do, then watch it."),
-    "break": ("cli.exercises", "Break a stage with a scenario of your own."),
+    "reset": ("cli.course", "Start an exercise again, and keep a backup of your code."),
+    "solution": ("cli.course", "Show our solution for an exercise."),
+    "progress": ("cli.path.progress", "Show your progress and your next step."),
+    "predict": ("cli.exercises", "Predict what a cluster will do, then watch it."),
+    "break": ("cli.exercises", "Make a stage violate a guarantee, in a game or a scenario."),
     "measure": ("cli.exercises", "Run a chapter's experiment."),
     "grade": ("cli.grade", "Grade a folder of submissions."),
-    "exam": ("cli.exam", "Write an exam, and a key with the answers."),
+    "exam": ("cli.exam", "Generate an exam and its answer key."),
     "doctor": ("cli.doctor", "Check whether kvlab works on this machine."),
-    "completion": ("cli.stages", "Print the line that makes your shell complete kvlab."),
+    "completion": ("cli.stages", "Print the line that sets up tab completion in your shell."),
 }
 """Each command: the module of kvlab that has it, and what it does."""
 
@@ -143,9 +143,10 @@ def _print_version(ctx: click.Context, _: click.Parameter, asked: bool) -> None:
 def main(ctx: click.Context) -> None:
     """kvlab: a textbook that runs.
 
-    Build a Dynamo-style key-value store in nine stages. An optional tenth elects a leader, with Raft. After
-    each one, run what you built as a real cluster on this machine. Begin with `kvlab lab`: it has the whole
-    book. If something doesn't work, try `kvlab doctor`.
+    Build a Dynamo-style key-value store in nine chapters. An optional tenth chapter covers Raft. A stage is
+    one chapter's version of our database, and you can run each stage as a real cluster on this machine.
+
+    Start with `kvlab lab`, which opens the book. If something doesn't work, run `kvlab doctor`.
     """
     if ctx.invoked_subcommand not in FOR_COLLECTED_FILES and "" not in sys.path:
         sys.path.append("")  # the current folder, for your own merge function (--resolve module:name)

@@ -41,7 +41,7 @@ def _short(name: str) -> str:
 @click.argument("chapter", required=False, callback=no_piece)
 @click.option("--piece", type=FILE, help="Check this file.")
 @click.option(
-    "--seed", type=click.IntRange(min=1), default=1, show_default=True, help="Choose other random examples."
+    "--seed", type=click.IntRange(min=1), default=1, show_default=True, help="Seed the random test cases."
 )
 @click.option("--only", multiple=True, metavar="CHECK", help="Run only this check.")
 @click.option("--all", "whole", is_flag=True, help="Explain every failure, not only the first.")
@@ -49,16 +49,17 @@ def _short(name: str) -> str:
     "--pdb",
     "debugged",
     is_flag=True,
-    help="Debug: stop in your code, at breakpoint() or at the failure.",
+    help="Open the debugger in your code, at breakpoint() or at the failure.",
 )
 @click.option(
     "--play",
     is_flag=True,
-    help="For mydb or a case: watch the first failure on the board, or else your success.",
+    help="For mydb or a case: replay the first failure step by step. If all checks pass, replay a successful "
+    "run.",
 )
-@click.option("--plain", is_flag=True, help="With --play: print a numbered list, and read from stdin.")
+@click.option("--plain", is_flag=True, help="With --play: print text, and read choices from stdin.")
 @click.option("--ascii", "ascii_only", is_flag=True, help="With --play: draw with ASCII characters only.")
-@click.option("--json", "as_json", is_flag=True, help="Print the verdict as a JSON object.")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as a JSON object.")
 @click.option("--junit", type=FILE, help="Write a JUnit XML file.")
 @click.option("--gradescope", type=FILE, help="Write Gradescope's results.json.")
 def check_command(
@@ -75,14 +76,20 @@ def check_command(
     junit: Path | None,
     gradescope: Path | None,
 ) -> None:
-    """Check your piece of CHAPTER. Without CHAPTER, check the piece in this folder or the one that you saved
-    last, or the next one if that passes.
+    """Run the checks of an exercise on your code.
 
-    CHAPTER may be a step of your own database, such as mydb-5, a project, such as gift-card, or a teacher's
-    project file. Its checks end at the first one that fails, unless you add --all. If a teacher's file names
-    a starter, --piece also shows that the starter fails.
+    CHAPTER names the exercise: a chapter of your database (mydb-5), a piece of ours (5), a project
+    (gift-card), a case (stale-cache) or a teacher's project file.
 
-    Exit code: 0 if everything passes, 1 if not, 2 if there is nothing to check or a file can't be written.
+    Without CHAPTER, kvlab checks the exercise in the current folder, or else the one that you are working on.
+    If that one has already passed, kvlab checks the next one.
+
+    For mydb, projects and cases, kvlab stops at the first failed check, unless you add --all.
+
+    For teachers: if your project file has starter code, --piece also verifies that the starter code fails.
+
+    Exit code: 0 if all checks pass, 1 if one fails, 2 if there is nothing to check or a file can't be
+    written.
     """
     if (plain or ascii_only) and not play:
         raise click.UsageError(f"{'--plain' if plain else '--ascii'} is for the board. Add --play")

@@ -46,16 +46,17 @@ from kvlab.text.wrapping import rewrapped, short_path, width, with_command
 @click.argument("folder", type=FOLDER)
 @click.option(
     "--from", "packed", metavar="ZIP", type=click.Path(path_type=Path),
-    help="Go on with your work from the site, or from another workspace.",
+    help="Import your work from the website, or from another workspace.",
 )  # fmt: skip
 @click.option(
-    "--update", is_flag=True, help="Renew the lessons of an existing workspace, and keep your own work."
+    "--update", is_flag=True, help="Update the lessons in an existing workspace, and keep your work."
 )
 @track_option
 def init_command(folder: Path, packed: Path | None, update: bool, track: str | None) -> None:
-    """Make FOLDER your workspace, with lessons, starters, and a text file for your progress.
+    """Create your workspace in FOLDER, with the lessons, starter code, and a text file for your progress.
 
-    It gets what you have won without one. The book and the commands then find it from any folder.
+    Any progress that you made without a workspace is carried over. kvlab remembers the location, so the book
+    and the commands work from any folder.
     """
     if packed is not None and update:
         raise UserError("--from makes a new workspace, and --update changes an old one. Choose one")
@@ -132,11 +133,11 @@ def _python() -> str:
 
 @click.command("hint")
 @click.argument("chapter", required=False, callback=no_piece)
-@click.option("--again", is_flag=True, help="Show the tips that you have seen, and no new one.")
+@click.option("--again", is_flag=True, help="Show only the tips that you have already seen.")
 def hint_command(chapter: str | None, again: bool) -> None:
-    """Show the next tip for CHAPTER or a project: first a nudge, then the idea, then nearly all.
+    """Show the next tip for CHAPTER or a project. Each tip reveals more, up to nearly the whole solution.
 
-    In a step of your own database, such as mydb-5, the tips are about the first check that fails.
+    For a chapter of your database, such as mydb-5, the tips are about the first check that fails.
     """
     mine = your_workspace()
     show_fitting_hint(mine, opened(mine, chapter), again=again)
@@ -197,11 +198,11 @@ def _fitting_hints(mine: Workspace, of: Exercise) -> tuple[list[ExerciseHint], C
 
 @click.command("reset")
 @click.argument("chapter", callback=no_piece)
-@click.option("--ours", is_flag=True, help="For mydb: begin with our file of the chapter before.")
+@click.option("--ours", is_flag=True, help="For mydb: start from our file of the previous chapter.")
 def reset_command(chapter: str, ours: bool) -> None:
-    """Put the starter of CHAPTER or of a project back, and keep your file as a backup.
+    """Restore the starter code of CHAPTER or a project. Your current file is kept as a backup.
 
-    A step of your own database, such as mydb-5, begins again with your file of the chapter before.
+    A chapter of your database, such as mydb-5, restarts from your file of the previous chapter.
     """
     mine = your_workspace()
     of = selection.chosen(mine, chapter)
@@ -218,11 +219,12 @@ def reset_command(chapter: str, ours: bool) -> None:
 
 @click.command("solution")
 @click.argument("chapter", callback=no_piece)
-@click.option("--give-up", is_flag=True, help="Show it even if your piece doesn't pass yet.")
+@click.option("--give-up", is_flag=True, help="Show the solution even if your code doesn't pass yet.")
 def solution_command(chapter: str, give_up: bool) -> None:
-    """Show our solution of CHAPTER, once yours passes (or with --give-up).
+    """Show our solution for CHAPTER. Your own must pass first, unless you add --give-up.
 
-    For a step of your own database, show our whole file. For a case, show what the real engineers did.
+    For a chapter of your database, such as mydb-5, you see our whole file. For a case, you see what the
+    engineers of the real system did.
     """
     of = exercise(typed := selection.resolved(chapter))
     if isinstance(of, ProjectExercise) and isinstance(of.project, Task):
@@ -247,18 +249,19 @@ def solution_command(chapter: str, give_up: bool) -> None:
 @click.option(
     "--from", "name", type=click.Choice([*EXAMPLES, *UNFINISHED, *OURS, *CASES]), default=EXAMPLES[0],
     metavar="NAME",
-    help=f"Begin with a design ({', '.join(EXAMPLES)}), an unfinished Dynamo ({UNFINISHED[0]} to "
+    help=f"Start from a design ({', '.join(EXAMPLES)}), an unfinished Dynamo ({UNFINISHED[0]} to "
     f"{UNFINISHED[-1]}), a project ({', '.join(OURS)}), or a case, such as {CASES[0]}.  "
     f"[default: {EXAMPLES[0]}]",
 )  # fmt: skip
 def new_command(file: Path, name: str) -> None:
-    """Write a node that runs to a new FILE, such as mine.py. Then change it into your design.
+    """Create FILE, such as mine.py, with a working design that you can change.
 
-    The file goes wherever a stage's number goes: `kvlab lab mine.py`, `kvlab fuzz mine.py`.
+    To run it, give the file instead of a stage number: `kvlab lab mine.py`, `kvlab fuzz mine.py`.
 
-    An unfinished Dynamo also gets a folder with its bad days, such as mine-days.
+    If you start from an unfinished Dynamo, you also get a folder of scenarios to test it with, such as
+    mine-days.
 
-    To write a project for a class, begin with one of ours: `kvlab new huge.toml --from too-big`.
+    To write a project for a class, start from one of ours: `kvlab new huge.toml --from too-big`.
     """
     source = example(name) if name in (*EXAMPLES, *UNFINISHED) else find(name).path
     if file.suffix != source.suffix:

@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 EPILOG = """\b
 Examples:
   kvlab demo 5                 present stage 5, and press the right arrow for each step
-  kvlab demo 5 --world sim     use the simulator, where going back takes no time
+  kvlab demo 5 --world sim     use the simulator, where you can step back instantly
   kvlab demo 5 --plain         print it as text, and press Enter for each step
   kvlab demo --list            list the demos
 """
@@ -37,12 +37,17 @@ Examples:
 @click.command("demo", epilog=EPILOG)
 @click.argument("stage", type=int, required=False)
 @click.option("--list", "listed", is_flag=True, help="List the demos.")
-@world_option("process", "Run real processes, or simulate all nodes.")
+@world_option("process", "Run the nodes as real processes, or in the simulator.")
 @mine_options
 @port_option
-@click.option("--plain", "--step", is_flag=True, help="Print text. Enter goes on. Other lines are commands.")
+@click.option(
+    "--plain",
+    "--step",
+    is_flag=True,
+    help="Print text. Press Enter for the next step, or type a scenario command.",
+)
 @click.option("--ascii", "ascii_only", is_flag=True, help="Draw with ASCII characters only.")
-@click.option("--no-animation", is_flag=True, help="Don't move anything on the screen.")
+@click.option("--no-animation", is_flag=True, help="Turn off animations.")
 def demo_command(
     stage: int | None,
     listed: bool,
@@ -54,9 +59,11 @@ def demo_command(
     mine: bool,
     piece: Path | None,
 ) -> None:
-    """Present STAGE to an audience: it shows what to say and what to ask, and a cluster does it.
+    """Present STAGE to an audience, step by step, with a live cluster, a narration and questions to ask.
 
-    Without STAGE, list the demos. With --plain, the exit code is 1 after a failed step or a crash.
+    Without STAGE, list the demos.
+
+    Exit code with --plain: 1 after a failed step or a crash.
     """
     if listed or stage is None:
         for path in demos().values():

@@ -419,15 +419,17 @@ def print_findings(findings: Iterable[Diagnosis]) -> None:
 
 
 @click.command("doctor", short_help="Check whether kvlab works on this machine.")
-@click.option("--json", "as_json", is_flag=True, help="Print the findings as JSON.")
+@click.option("--json", "as_json", is_flag=True, help="Print the results as JSON.")
 @click.option(
-    "--clean", "cleaning", is_flag=True, help="Remove the logs of clusters that are gone, and check nothing."
+    "--clean", "cleaning", is_flag=True, help="Only remove the logs that stopped clusters left behind."
 )
 def doctor_command(as_json: bool, cleaning: bool) -> None:
-    """Check whether kvlab works on this machine, and say what to do if it doesn't.
+    """Check whether kvlab works on this machine, and explain how to fix any problem.
 
-    Exit code: 0 unless a check fails. Warnings don't count. If a killed lab has left your terminal in a mess,
-    type `reset` and press Enter, even if you can't see what you type.
+    If your terminal is garbled after the lab was killed, type `reset` and press Enter. That works even if you
+    can't see what you type.
+
+    Exit code: 0 unless a check fails. A warning isn't a failure.
     """
     if cleaning:
         if as_json:

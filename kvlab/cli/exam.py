@@ -16,19 +16,23 @@ from kvlab.grade.exams.generate import write_exam
 @click.command("exam")
 @click.argument("numbers", metavar="CHAPTER...", nargs=-1, type=int, required=True)
 @click.option(
-    "--seed", type=click.IntRange(min=1), help="Choose the numbers in the questions.  [default: random]"
+    "--seed", type=click.IntRange(min=1), help="Seed the numbers in the questions.  [default: random]"
 )
-@click.option("--group", default="", help="Print this name on the exam and its key.  [default: four letters]")
+@click.option(
+    "--group",
+    default="",
+    help="Label the exam and its key with this group name.  [default: a four-letter code]",
+)
 @click.option(
     "--out", type=FOLDER, default=Path("exam"), show_default=True,
     help="Write the pages to this folder.",
 )  # fmt: skip
 def exam_command(numbers: tuple[int, ...], seed: int | None, group: str, out: Path) -> None:
-    """Write an exam about these chapters, with five to seven questions each, and a key with the answers.
+    """Generate an exam and its answer key, with five to seven questions for each CHAPTER.
 
-    Print both pages from your browser. Another seed gives other numbers and other answers, so each group can
-    have its own exam. The answers come from runs in the simulator, and from kvlab's vector clocks and its
-    checker of histories.
+    You get two pages to print from your browser. A different seed gives different numbers and answers, so
+    each group can have its own exam. kvlab computes the answers with its simulator, its vector clocks and its
+    history checker.
     """
     chapters = [loader.chapter(number) for number in dict.fromkeys(numbers)]
     seed = seed or random.randrange(1000, 10_000)

@@ -43,11 +43,13 @@ def _is_yours(file: Path) -> bool:
 
 @click.command("predict")
 @click.argument("chapter", callback=no_piece)
-@click.option("--answers", metavar="1,3,...", help="Give your answers here, without a keyboard.")
+@click.option("--answers", metavar="1,3,...", help="Use these answers instead of asking for them.")
 def predict_command(chapter: str, answers: str | None) -> None:
-    """Guess what a cluster of CHAPTER will do, in five questions. Then watch it.
+    """Answer five questions about what the cluster of CHAPTER will do, then see what it does.
 
-    The answers come from the run itself. Exit code: 0 if all five guesses are right.
+    kvlab gets the correct answers by running the cluster.
+
+    Exit code: 0 if all five of your answers are correct.
     """
     of = chapter_with("questions", selection.resolved(chapter))
     file = of.file("predict.scenario")
@@ -120,13 +122,15 @@ def _choices(answers: str | None, asked: Sequence[Question]) -> list[int] | None
 @click.command("break")
 @click.argument("chapter", callback=no_piece)
 @click.argument("file", type=click.Path(path_type=Path), required=False)
-@click.option("--play", is_flag=True, help="Play it as a game, in which you are the network.")
+@click.option("--play", is_flag=True, help="Attack in a game, in which you control the network.")
 @click.option("--second", is_flag=True, help="With --play: open the chapter's second level, which is harder.")
-@click.option("--mine", "with_mine", is_flag=True, help="With --play: run your pieces, or your repair.")
-@click.option("--piece", type=FILE, help="With --play: run only this file of yours.")
-@click.option("--plain", is_flag=True, help="With --play: print a numbered list, and read from stdin.")
+@click.option(
+    "--mine", "with_mine", is_flag=True, help="With --play: attack your pieces, or your repair of a case."
+)
+@click.option("--piece", type=FILE, help="With --play: attack your code in this file only.")
+@click.option("--plain", is_flag=True, help="With --play: print text, and read choices from stdin.")
 @click.option("--ascii", "ascii_only", is_flag=True, help="With --play: draw with ASCII characters only.")
-@click.option("--json", "as_json", is_flag=True, help="Print the verdict as a JSON object.")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as a JSON object.")
 def break_command(
     chapter: str,
     file: Path | None,
@@ -138,13 +142,16 @@ def break_command(
     ascii_only: bool,
     as_json: bool,
 ) -> None:
-    """Break a promise of stage CHAPTER: in a game with --play, or with the scenario in FILE.
+    """Make the database of CHAPTER violate a guarantee.
 
-    Without either, use your break.scenario. A win in the game is saved there. Exit code: 0 if the promise is
-    broken, 1 if not, 2 if FILE has a mistake.
+    With --play, you attack it in a game, and a win is saved as your break.scenario. Otherwise, kvlab runs the
+    attack in the scenario FILE, which defaults to your break.scenario.
 
-    CHAPTER may be a case, such as stale-cache. Then the servers run its starter, and FILE may have only the
-    moves of its game. In that game, m switches to your repair. Only a win against our code is saved.
+    CHAPTER can also be a case, such as stale-cache. The nodes then run the case's buggy starter code, and
+    FILE may contain only moves that its game allows. In the game, press m to switch to your repaired code.
+    Only a win against our code is saved.
+
+    Exit code: 0 if the guarantee is violated, 1 if it holds, 2 if FILE is invalid.
     """
     if play and file is not None:
         raise click.UsageError(f"--play takes no FILE. Leave out {file} to play, or --play to try that file")
@@ -239,9 +246,12 @@ def _report(of: Exercise, tried: Broken, file: Path) -> None:
 @click.command("measure")
 @click.argument("chapter", callback=no_piece)
 @click.option("--csv", "csv_file", type=FILE, help="Write the CSV to this file.")
-@click.option("--quick", is_flag=True, help="Take about a second, with less exact numbers.")
+@click.option("--quick", is_flag=True, help="Finish in about a second, with less precise results.")
 def measure_command(chapter: str, csv_file: Path | None, quick: bool) -> None:
-    """Run the experiment of CHAPTER. Shows a table and a plot next to the theory, and writes a CSV."""
+    """Run the experiment of CHAPTER, and compare the results with the theory.
+
+    You get a table, a plot and a CSV file.
+    """
     of = chapter_with("experiment", selection.resolved(chapter))
     if (mine := _mine()) is not None:
         csv_file = csv_file or mine.existing_folder(of) / "measure.csv"

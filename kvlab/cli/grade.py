@@ -62,47 +62,47 @@ def _score(one: Graded, chapter: Exercise) -> str:
 @click.argument("files", nargs=-1, type=click.Path(path_type=Path, exists=True))
 @click.option(
     "--chapter", "--project", "--case", "typed", multiple=True, metavar="WHICH",
-    help="Grade only this chapter, project or case: mydb-3, mydb for all nine, 3 for a piece, "
-    "gift-card, zombie, or a file. Can be repeated.  "
-    "[default: for each student, the chapters that they have begun, unless they are optional]",
+    help="Grade only this exercise: a chapter of the student's database (mydb-3), all nine (mydb), a piece "
+    "(3), a project (gift-card), a case (zombie) or a project file. Can be repeated.  [default: the "
+    "required chapters that each student has started]",
 )  # fmt: skip
 @click.option(
     "--seed",
     type=click.IntRange(min=1),
     default=1,
     show_default=True,
-    help="Choose the random examples. Keep it secret.",
+    help="Seed the random test cases. Keep the seed secret from students.",
 )
 @click.option(
     "--out",
     type=FOLDER,
-    help="Write everything to this folder. What's graded there isn't graded again.  [default: reports, or "
-    "reports/chapter-3 with --chapter 3]",
+    help="Write the results to this folder, and reuse the results that are already there.  [default: "
+    "reports, or reports/chapter-3 with --chapter 3]",
 )
 @click.option(
     "--column", "columns", multiple=True, metavar="NAME",
     help="Write the grades into this column of your gradebook. Give one for each --chapter.  [default: the "
-    "one that is called like the chapter]",
+    "column whose name matches the chapter]",
 )  # fmt: skip
 @click.option(
     "--limit",
     "limit_s",
     type=click.IntRange(min=1),
     metavar="SECONDS",
-    help="Stop a piece after this time.  [default: 60, and 300 for a project]",
+    help="Limit the run time of each submitted file.  [default: 60, or 300 for a project]",
 )
 @click.option(
     "--memory", "memory_mb", type=click.IntRange(min=256), default=1024, show_default=True, metavar="MB",
-    help="Limit the memory of a piece.",
+    help="Limit the memory of each submitted file.",
 )  # fmt: skip
 @click.option(
-    "--jobs", type=click.IntRange(min=1), help="Grade this many pieces at a time.  [default: one per core]"
+    "--jobs", type=click.IntRange(min=1), help="Grade this many files in parallel.  [default: one per core]"
 )
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object per student.")
 @click.option(
     "--autograder",
     type=click.Choice(["gradescope", "github"]),
-    help="Write an autograder for Gradescope or GitHub, and don't grade anything now.",
+    help="Generate an autograder for Gradescope or GitHub instead of grading.",
 )
 def grade_command(
     files: tuple[Path, ...],
@@ -116,15 +116,19 @@ def grade_command(
     as_json: bool,
     autograder: str | None,
 ) -> None:
-    """Grade the submissions in FILES: what Canvas, Moodle or Gradescope gives you, or folders of your own.
+    """Grade the submissions in FILES: downloads from Canvas, Moodle or Gradescope, or ordinary folders.
 
-    You needn't unpack zips. If one of FILES is a table (CSV, text or Excel), it's your class list: the
-    gradebook from Canvas, the grading worksheet from Moodle, or any list with names and IDs. You then see
-    who is missing, and get a file to import into the gradebook. If it isn't certain whose a file is, kvlab
-    asks you in answers.csv. Saved wins of the game are played again, and listed in wins.csv.
+    You don't need to unpack zip files. If kvlab can't tell which student a file belongs to, it asks you in
+    answers.csv. It also replays the students' saved game wins, and lists them in wins.csv.
 
-    Each piece runs in its own process, with limited time and memory. If you interrupt a run, the same command
-    continues it. Exit code: 0 if every submission has a grade, however low, and 1 if one needs a person.
+    FILES can include your class list as a CSV, text or Excel file. Use the Canvas gradebook, the Moodle
+    grading worksheet, or any table with names and IDs. kvlab then reports missing submissions, and writes a
+    file that you can import into the gradebook.
+
+    Each submitted file runs in its own process, with limited time and memory. If you interrupt grading, run
+    the same command again to resume.
+
+    Exit code: 0 if every submission got a grade, even a low one, and 1 if a submission needs your review.
     """
     named = chosen(typed)
     numbers = [one.key for one in named]

@@ -21,20 +21,20 @@ EPILOG = """\b
 Examples:
   kvlab lab 8 --record run.kvlab          record what you do and see
   kvlab run story.scenario --record run.kvlab
-  kvlab replay run.kvlab                  play it back: space plays and pauses, n and b are steps
+  kvlab replay run.kvlab                  replay it (space: pause, n: next, b: back)
   kvlab replay run.kvlab --plain | grep killed
 """
 
 
 @click.command("replay", epilog=EPILOG)
 @click.argument("file", type=FILE)
-@click.option("--plain", is_flag=True, help="Print everything as sentences.")
+@click.option("--plain", is_flag=True, help="Print the whole run as text.")
 @click.option("--ascii", "ascii_only", is_flag=True, help="Draw with ASCII characters only.")
-@click.option("--no-animation", is_flag=True, help="Don't move anything on the screen.")
+@click.option("--no-animation", is_flag=True, help="Turn off animations.")
 def replay_command(file: Path, plain: bool, ascii_only: bool, no_animation: bool) -> None:
-    """Play back what was recorded in FILE. It looks like the lab, but no cluster runs.
+    """Replay the recording in FILE. It looks like the lab, but no cluster runs.
 
-    --record writes such a file. If the lab crashes, it leaves one too.
+    To make a recording, add --record to `kvlab lab` or `kvlab run`. The lab also saves one if it crashes.
 
     Exit code: 2 if FILE can't be read.
     """

@@ -27,18 +27,18 @@ from kvlab.world.child_imports import same_imports
     "host_names",
     multiple=True,
     metavar="NAME",
-    help="Also serve browsers that know this machine by this name, for example that of your JupyterHub.",
+    help="Also accept requests for this host name, such as the name of your JupyterHub.",
 )
-@world_option("process", "Run real processes, or simulate all nodes.")
+@world_option("process", "Run the nodes as real processes, or in the simulator.")
 def serve_command(
     stage: int | Stage | None, port: int | None, host_names: tuple[str, ...], world_name: str
 ) -> None:
-    """Open the lab on STAGE in a browser on this machine. Without STAGE, open the book.
+    """Run `kvlab lab` in a browser on this machine.
 
-    STAGE is a number, or a file with a design.
+    STAGE is a stage number, or a Python file with your own design. Without STAGE, the book opens.
 
-    Each tab has its own cluster, which ends when you close the tab. Other machines can't connect, except
-    through a tunnel or proxy of yours.
+    Each browser tab gets its own cluster, which stops when you close the tab. Other machines can connect only
+    if you set up a tunnel or a proxy.
     """
     if importlib.util.find_spec("textual_serve") is None:
         raise KvlabError("kvlab serve needs one more package. Run: `python -m pip install textual-serve`")

@@ -19,10 +19,15 @@ from kvlab.text.wrapping import width, wrapped
 
 @click.command("stages")
 @click.argument("number", type=int, required=False, metavar="[STAGE]")
-@click.option("--claims", "with_claims", is_flag=True, help="Show what each stage promises, and when.")
+@click.option(
+    "--claims",
+    "with_claims",
+    is_flag=True,
+    help="Show each stage's guarantees, and the faults under which they hold.",
+)
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object per line.")
 def stages_command(number: int | None, with_claims: bool, as_json: bool) -> None:
-    """List the stages, or only STAGE: what each one adds and fixes, and what is still broken."""
+    """Show what each stage adds, what it fixes, and what is still broken. With STAGE, show only that one."""
     wanted = stages.STAGES if number is None else [stages.find(number)]
     for stage in wanted:
         promises = promises_of(stage.number) if with_claims else []
@@ -54,9 +59,9 @@ def stages_command(number: int | None, with_claims: bool, as_json: bool) -> None
 @click.argument("older", type=int)
 @click.argument("newer", type=int)
 def diff_command(older: int, newer: int) -> None:
-    """Print what changes from stage OLDER to stage NEWER.
+    """Show how the code changes from stage OLDER to stage NEWER.
 
-    Stages 7 to 9 extend the stage before them, so you see their whole file. Stage 10 starts again from
+    Stages 7 to 9 are each a subclass of the previous stage, so you see their whole file. Stage 10 builds on
     stage 2.
     """
     before, after = (stages.source_files(stages.find(number).load()) for number in (older, newer))
@@ -98,7 +103,7 @@ COMPLETION = {
 @click.command("completion")
 @click.argument("shell", type=click.Choice(list(COMPLETION)))
 def completion_command(shell: str) -> None:
-    """Print the line that makes SHELL complete kvlab's commands and options.
+    """Print a line for SHELL's startup file that turns on tab completion for kvlab.
 
     Example: kvlab completion bash >> ~/.bashrc
     """

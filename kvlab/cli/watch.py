@@ -156,11 +156,13 @@ def keys_of(way: Way) -> dict[str, str]:
 @click.command("watch")
 @click.argument("chapter", required=False, callback=no_piece)
 def watch_command(chapter: str | None) -> None:
-    """Check your code each time you save it. When it passes, you can go on.
+    """Check your code each time you save it, and offer the next step when it passes.
 
-    CHAPTER is a step of your own database, such as mydb-5, the number of a piece, a project or a case.
+    CHAPTER names an exercise: a chapter of your database (mydb-5), a piece of ours (5), a project (gift-card)
+    or a case (stale-cache).
 
-    Without CHAPTER, take the code that you are working on, or else lead you on from your next step.
+    Without CHAPTER, kvlab watches the exercise that you are working on. If there is none, it takes you to
+    your next step in the book.
     """
 
     with contextlib.suppress(KeyboardInterrupt):

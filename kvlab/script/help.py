@@ -9,11 +9,10 @@ from kvlab.script.conditions import CONDITION_USAGE
 from kvlab.script.parse import parse_line
 
 NODE = (
-    "NODE is a name such as n1, or a place of a key: `cart:42#1` is the key's first replica, `cart:42#out` "
-    "the first node that isn't a replica. A killed node keeps its place, so `restart cart:42#1` starts the "
-    "node that `kill cart:42#1` has ended. Only `add` and `remove` change places. In stage 10, NODE can "
-    "also be `leader`, `follower` or `follower2`. These wait for an election if there is no leader, and "
-    "`restart leader` starts the node that `kill leader` has ended."
+    "NODE is a name such as n1, or a position: `cart:42#1` is that key's first replica, and "
+    "`cart:42#out` the first non-replica. Only `add` and `remove` change positions, so a killed node "
+    "keeps its own. Stage 10 also accepts `leader`, `follower` and `follower2`, and waits for an "
+    "election if there is no leader. After `kill leader`, `restart leader` restarts that same node."
 )
 
 EXPLAINED = {name: kinds[0].explained() for name, kinds in COMMANDS.items()}
@@ -27,7 +26,7 @@ OVERVIEW = {name: usage for name, usage in USAGE.items() if name not in _NOT_LIS
     "repeat": "repeat MESSAGE from NODE to NODE",
     "hold": "hold MESSAGE [to NODE] as NAME",
     "wait": "wait 2s, or wait until CONDITION",
-    "check": "check PROMISE",
+    "check": "check GUARANTEE",
     "load": "load 200/s for 10s, or load stop",
     "show": "show servers|ring|quorum|clocks|...",
 }
@@ -46,13 +45,13 @@ def help_on(topic: str) -> Page:
     """Return the page about a command, or about all if `topic` is "". Raises ScriptError if there is none."""
     if not topic:
         typed = tuple(OVERVIEW.values())
-        return Page("LINES YOU CAN TYPE   [may be left out]   :help put says more", typed, short=True)
+        return Page("LINES YOU CAN TYPE   [optional]   details: :help put", typed, short=True)
     if topic not in USAGE:
         parse_line(topic)  # raises an error that names the nearest command
     paragraphs = [_breakable(USAGE[topic]), EXPLAINED[topic]]
     conditions = "CONDITION" in USAGE[topic]
     if conditions:
-        paragraphs.append("CONDITION is one of these. != can replace =. Before a number, so can < <= > >=")
+        paragraphs.append("CONDITION is one of these. All accept = and !=. Numbers also accept < <= > >=")
         paragraphs += CONDITION_USAGE.values()
     if "NODE" in " ".join(paragraphs):
         paragraphs.append(NODE)

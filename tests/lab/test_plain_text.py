@@ -79,7 +79,7 @@ def test_a_mistake_is_explained_and_the_next_commands_still_run() -> None:
     assert "hold: only the lab on a screen can do that." in lines
     assert [line for line in lines if line.startswith("get k = 1: no, found missing")]
     assert [line for line in lines if line.startswith("Saved in") and line.endswith("have 2.")]
-    assert "Ends a node's process at once (SIGKILL). Data that was only in memory is lost." in lines
+    assert "Kills a node's process immediately (SIGKILL). Data that was only in memory is lost." in lines
 
 
 def test_a_question_in_a_mistake_keeps_its_own_end() -> None:

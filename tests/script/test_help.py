@@ -32,7 +32,7 @@ def test_help_on_an_unknown_command_names_the_nearest() -> None:
 
 def test_help_offers_less_and_more_only_where_a_condition_takes_them():
     said = " ".join(help_on("expect").paragraphs)
-    assert "!= can replace =. Before a number, so can < <= > >=" in said
+    assert "All accept = and !=. Numbers also accept < <= > >=" in said
     for usage in CONDITION_USAGE.values():
         words = {"KEY": "k", "NODE": "n1", "NODE|total": "n1", "=": "<"}
         line = "expect " + " ".join(words.get(word, word) for word in re.sub(r"\[.*?]", "", usage).split())

@@ -16,7 +16,7 @@ track_option = click.option(
     "--build",
     "track",
     type=click.Choice([track.value for track in TRACKS]),
-    help="Choose what you write in Build: your own database, or pieces of ours.",
+    help="Choose what you write in each chapter's Build step: a whole database (mydb), or pieces of ours.",
 )
 
 

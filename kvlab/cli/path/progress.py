@@ -28,7 +28,7 @@ from kvlab.text.wrapping import short_path, width, with_command
 @click.option("--json", "as_json", is_flag=True, help="Print a JSON object.")
 @track_option
 def progress_command(as_json: bool, track: str | None) -> None:
-    """Show how far you are, and what comes next."""
+    """Show your progress and your next step."""
     mine = your_workspace()
     choose(mine, track)
     changed = mine.changed()

@@ -12,7 +12,6 @@ from pathlib import Path
 
 import click
 
-from kvlab import stages
 from kvlab.check.promises import GUARANTEES
 from kvlab.cli import GROUPS, main
 from kvlab.cli.options import OPTIONS
@@ -118,38 +117,54 @@ def cluster_settings() -> Iterator[tuple[str, str]]:
 
 
 def scenario_command(name: str, example: str) -> Iterator[str]:
-    shorter = {"cluster": "cluster stage=N [OPTION=VALUE]...", "check": "check PROMISE"}
+    shorter = {"cluster": "cluster stage=N [OPTION=VALUE]...", "check": "check GUARANTEE"}
     yield f"### {name}"
     yield EXPLAINED[name]
     yield code(*shorter.get(name, USAGE[name]).split(", or "))
     if example != USAGE[name]:
         yield f"Example: `{example}`"
     if name == "cluster":
-        yield "<details markdown>\n<summary>All options</summary>"
+        yield "<details markdown>\n<summary>All settings</summary>"
         yield defined(cluster_settings())
         yield "</details>"
     elif name == "check":
-        yield "The promises:"
+        yield "The guarantees:"
         yield defined((name, f"{text[0].upper()}{text[1:]}.") for name, text in GUARANTEES.items())
 
 
 def scenario_commands() -> Iterator[str]:
     yield "# Scenario commands"
     yield (
-        "A [scenario](scenarios.md) has one command per line. In the lab, type `:` and then the same lines."
+        "A [scenario](scenarios.md) has one command per line. In [the lab](lab.md), press `:` to type "
+        "the same commands. [Terms](command-line.md#terms) defines *stage* and *design*."
     )
-    yield "You can leave out what is in `[brackets]`. `a|b` means a or b. A value with spaces needs quotes."
+    yield "Parts in `[brackets]` are optional, and `a|b` means a or b. Quote a value that contains spaces."
     yield NODE.replace("NODE", "**NODE**")
+    yield "**MESSAGE** is a message type, such as `Keep`. In a design, it's the name of the called method."
     for group, examples in EXAMPLES.items():
         yield f"## {group}"
         for name, example in examples.items():
             yield from scenario_command(name, example)
     yield "## Conditions"
     yield (
-        "These follow `expect` or `wait until`. In place of `=`, you can use `!=`. "
-        "Before a number, you can also use `<`, `<=`, `>` or `>=`."
+        "Use a condition after `expect` or `wait until`. Every condition accepts `=` and `!=`. "
+        "A condition on a number also accepts `<`, `<=`, `>` and `>=`."
     )
     yield defined((kind.usage(), kind.explained()) for kind in CONDITIONS.values())
+
+
+TERMS = """\
+| term | meaning |
+| --- | --- |
+| stage | one chapter's version of our database, numbered 1 to 10 |
+| [design](node.md) | a database that you write as one Python class |
+| [scenario](scenarios.md) | a test script for a cluster |
+| [lab](lab.md) | the terminal interface that shows a live cluster |
+| [workspace](start.md#your-workspace) | the folder with your code and your progress |
+| [mydb](start.md#your-database) | your database: the design that you extend in each chapter |
+| [piece](start.md#the-pieces-of-our-database) | one module of our database, which you write as an exercise |
+| [case](game.md#bugs-of-real-systems) | an exercise in which you reproduce and fix a real system's bug |
+| [project](projects.md) | a larger exercise, in which you write a design to meet given requirements |"""
 
 
 def command_named(name: str) -> click.Command:
@@ -193,7 +208,9 @@ def command_line_command(name: str, shared: list[tuple[str, str]]) -> Iterator[s
 
 def command_line() -> Iterator[str]:
     yield "# The command line"
-    yield "`kvlab COMMAND --help` prints the same in your terminal, sometimes with examples."
+    yield "`kvlab COMMAND --help` prints the same text in your terminal, sometimes with examples."
+    yield "## Terms"
+    yield TERMS
     uses = Counter(one for name in sum(GROUPS.values(), ()) for one in options_of(command_named(name)))
     shared = [one for one, count in uses.items() if count > 1]
     for group, names in GROUPS.items():
@@ -204,8 +221,9 @@ def command_line() -> Iterator[str]:
     yield defined(shared)
     yield "## Options of a cluster"
     yield (
-        "These are the [options of `cluster`](scenario-commands.md#cluster) in a scenario. For `timeout=2s`, "
-        "type `--timeout 2s`, and for `hints=off`, `--no-hints`. `kvlab lab --help` shows the lab's defaults."
+        "Each of these options is a [cluster setting](scenario-commands.md#cluster). For example, the "
+        "setting `timeout=2s` becomes `--timeout 2s`, and `hints=off` becomes `--no-hints`. Some defaults "
+        "differ in the lab: see `kvlab lab --help`."
     )
     yield ", ".join(f"`--{setting.name}`" for setting in OPTIONS)
 
@@ -218,122 +236,154 @@ def _bytes(count: int) -> str:
     return f"{count:,} bytes"
 
 
-LIMITS = (
-    ("nodes in a cluster", str(NODES_MAX), "the command says so, and nothing starts"),
-    (
-        "a key, a value, and the rest of a request, together",
-        _bytes(resp_parser.REQUEST_BYTES_MAX),
-        "the node refuses the request and closes the connection. Nothing was written",
-    ),
-    ("words in a request", f"{resp_parser.WORDS_MAX:,}", "the same"),
-    (
-        "commands that a client sends while it reads no reply (a pipeline)",
-        _bytes(server.PIPELINE_BYTES_MAX),
-        f"after {server.STALL_S:g} s, the node drops the commands that wait. The client gets the replies so "
-        "far, then an error, and the connection closes",
-    ),
-    (
-        "keys whose context a client's connection remembers",
-        f"{resp_session.CONTEXTS_MAX:,}",
-        "the connection forgets the oldest. A write may then keep a sibling",
-    ),
-    *(
-        (f"nodes in {stage.short}", str(stage.nodes_max), "the command says so, and nothing starts")
-        for stage in stages.STAGES
-        if stage.elections
-    ),
-    (
-        "keys in stage 10",
-        f"{ledger.KEYS_MAX:,}",
-        "a write of a new key fails, and says why. You can still change and delete the others",
-    ),
-    (
-        "a key, a value, and the value after `IFEQ`, together, in stage 10",
-        _bytes(ledger.WRITE_BYTES_MAX),
-        "the node refuses the write. Nothing was written",
-    ),
-    (
-        "starts of each node whose last answers stage 10 remembers, so that no write happens twice",
-        str(ledger.STARTS_MAX),
-        "the nodes forget the oldest start. Its clients are long gone",
-    ),
-    (
-        "old values in those answers, as for `SET ... GET` and `GETDEL`",
-        _bytes(ledger.ANSWER_BYTES_MAX),
-        "the nodes forget the oldest values. If the first answer to such a write got lost, the write is "
-        "unknown. It never happens twice",
-    ),
-    (
-        "the arguments or the result of a call, in [a design](node.md)",
-        _bytes(rpc.PACKED_BYTES_MAX),
-        "an error names your line. The message isn't sent",
-    ),
-    (
-        "a context that a client sends to such a node",
-        f"{validate.PARTS_MAX:,} parts in {validate.DEPTH_MAX:,} levels. A part is a value, a "
-        f"number of a `range`, or {validate.PART_BYTES} bytes of a text. A shared value counts each "
-        "time, and a cycle counts all values again",
-        "the node refuses the write. Nothing was written",
-    ),
-    (
-        "messages and new tasks of such a node in one second",
-        f"{tasks.BUSY_MAX:,} in the simulator, {tasks.BUSY_MAX_REAL:,} on real processes, and "
-        f"{tasks.BUSY_PER_OPERATION} more for each operation of a client. For each key in its `store`, "
-        "it may also send one to each node",
-        "kvlab stops the node, and names your line",
-    ),
-    (
-        "the time that your code runs without an `await`",
-        f"about {guard.TICK_S * guard.TICKS_MAX:g} s. A design gets {node_host.ROW_S * 1000:g} ms more for "
-        f"each entry that its node has saved in `store`, `disk` and `disk.log`, and {node_host.MEGABYTE_S:g} "
-        "s for each MB",
-        "kvlab ends that call, and names your line",
-    ),
-    (
-        "the start of a real node",
-        f"{child.START_LIMIT_S:g} s, and 1 s more for each {child.START_BYTES_PER_S:,} bytes in its files",
-        "the command says so, and names the node's log",
-    ),
-    ("a scenario or a piece", _bytes(textfile.TEXT_BYTES_MAX), "the command says so, and reads no further"),
-    (
-        "a duration in a scenario",
-        f"{token_reader.DURATION_MAX_MS // 3_600_000} hours",
-        "the command names the line",
-    ),
-    (
-        "a workspace's zip, unpacked",
-        _bytes(workspace_zip.UNPACKED_BYTES_MAX),
-        "`kvlab init --from` says so, and writes nothing",
-    ),
-    (
-        "a file that a student hands in",
-        _bytes(archives.FILE_BYTES_MAX),
-        "`kvlab grade` names the student, and gives no grade",
-    ),
-    (
-        "a zip in a zip that a class hands in",
-        _bytes(archives.ZIP_BYTES_MAX),
-        "`kvlab grade` names it, and gives no grade",
-    ),
-    ("events of a recording", f"{replay.EVENTS_MAX:,}", "you see the last part of the recording"),
-)
+_NO_START = "you get an error, and no node starts"
+_CLOSES = "the node rejects the request, and closes the connection"
+_REJECTS = "the node rejects the write"
+
+
+def limits_table(*rows: tuple[str, str, str]) -> str:
+    head = ("quantity", "limit", "if you exceed it"), ("---", "---", "---")
+    return "\n".join(f"| {' | '.join(row)} |" for row in (*head, *rows))
+
+
+def cluster_limits() -> Iterator[str]:
+    yield "## Clusters and Redis clients"
+    yield limits_table(
+        ("nodes in a cluster", str(NODES_MAX), _NO_START),
+        (
+            "startup time of a node's process",
+            f"{child.START_LIMIT_S:g} s, plus 1 s per {child.START_BYTES_PER_S:,} bytes in its files",
+            "you get an error with the path of the node's log",
+        ),
+        ("size of a request, including key and value", _bytes(resp_parser.REQUEST_BYTES_MAX), _CLOSES),
+        ("arguments in a request, including the command", f"{resp_parser.WORDS_MAX:,}", _CLOSES),
+        (
+            "pipelined commands, while the client reads no replies",
+            _bytes(server.PIPELINE_BYTES_MAX),
+            f"the node drops the waiting commands after {server.STALL_S:g} s",
+        ),
+        (
+            "keys whose [context](clients.md#when-a-key-has-several-values) a connection remembers",
+            f"{resp_session.CONTEXTS_MAX:,}",
+            "the oldest context is forgotten, so a write to that key may create a sibling",
+        ),
+    )
+    yield (
+        "When a node drops pipelined commands, the client still gets the replies to the earlier ones. Then "
+        "it gets an error, and the connection closes."
+    )
+    yield "Each node needs about 40 MB of memory, plus its data. `kvlab doctor` checks your machine's memory."
+    yield (
+        "Replicating a value of many MB can take longer than the timeout. The outcome of the write is then "
+        "unknown. For such values, raise the timeout: `--timeout 5s`."
+    )
+
+
+def raft_limits() -> Iterator[str]:
+    yield "## Stage 10"
+    yield "Stage 10, the Raft-based store of chapter 10, has additional limits."
+    yield limits_table(
+        *(("nodes", str(stage.nodes_max), _NO_START) for stage in STAGES if stage.elections),
+        ("keys", f"{ledger.KEYS_MAX:,}", "adding a key fails, but updates and deletes still work"),
+        ("total size of a write's key, value and `IFEQ` value", _bytes(ledger.WRITE_BYTES_MAX), _REJECTS),
+    )
+    yield (
+        "Each node stores all keys, a snapshot of them, and a log. The log grows to the size of the data "
+        "before the next snapshot replaces it. So expect each node to use up to five times the size of your "
+        "data, both in memory and on disk."
+    )
+    yield (
+        "To avoid applying a write twice, the cluster caches the replies to recent writes. It groups them "
+        "into sessions: a node opens a new session each time it starts."
+    )
+    yield limits_table(
+        ("cached sessions per node", str(ledger.STARTS_MAX), "the oldest session is dropped"),
+        (
+            "values in cached replies, as from `SET ... GET` and `GETDEL`",
+            _bytes(ledger.ANSWER_BYTES_MAX),
+            "the oldest values are dropped",
+        ),
+    )
+    yield (
+        "A dropped session is harmless, because its clients disconnected long ago. A dropped value matters "
+        "only if the original reply was lost. The client then gets `UNKNOWN`, but the write is never applied "
+        "twice."
+    )
+
+
+def code_limits() -> Iterator[str]:
+    yield "## Your code"
+    yield "The first limit applies to all code that you write. The others apply to [designs](node.md)."
+    stops = "kvlab stops the node"
+    yield limits_table(
+        (
+            "run time without an `await`",
+            f"about {guard.TICK_S * guard.TICKS_MAX:g} s",
+            "kvlab stops the call",
+        ),
+        ("size of a call's arguments or result", _bytes(rpc.PACKED_BYTES_MAX), "the message isn't sent"),
+        ("a node's messages and new tasks per second, in the simulator", f"{tasks.BUSY_MAX:,}", stops),
+        ("the same on real processes", f"{tasks.BUSY_MAX_REAL:,}", stops),
+    )
+    yield "In each case, an error shows the line of your code. Two of these limits grow with the work:"
+    yield (
+        f"* **Run time.** A design gets {node_host.ROW_S * 1000:g} ms more for each entry in its `store`, "
+        f"`disk` and `disk.log`, and {node_host.MEGABYTE_S:g} s more for each MB of them.\n"
+        f"* **Messages and tasks.** A node gets {tasks.BUSY_PER_OPERATION} more for each client operation. "
+        "For each key in its `store`, it may also send one message to every node."
+    )
+    yield "kvlab also limits the [context](node.md#replicas-and-siblings) that a client sends to a design:"
+    yield limits_table(
+        ("nesting depth of a context", f"{validate.DEPTH_MAX:,}", _REJECTS),
+        ("parts in a context", f"{validate.PARTS_MAX:,}", _REJECTS),
+    )
+    yield (
+        "Each value in the context counts as one part. So does each number in a `range`, and every "
+        f"{validate.PART_BYTES} bytes of a string. A shared value counts once per reference. A circular "
+        "reference counts as much as all the values together."
+    )
+
+
+def file_limits() -> Iterator[str]:
+    yield "## Files"
+    yield limits_table(
+        (
+            "size of a [scenario or a piece](command-line.md#terms)",
+            _bytes(textfile.TEXT_BYTES_MAX),
+            "kvlab stops reading, and reports an error",
+        ),
+        (
+            "a duration in a scenario",
+            f"{token_reader.DURATION_MAX_MS // 3_600_000} hours",
+            "you get an error with the line number",
+        ),
+        (
+            "unpacked size of a workspace's zip file",
+            _bytes(workspace_zip.UNPACKED_BYTES_MAX),
+            "`kvlab init --from` reports an error, and writes nothing",
+        ),
+        (
+            "size of a file that a student submits",
+            _bytes(archives.FILE_BYTES_MAX),
+            "`kvlab grade` lists the student, and gives no grade",
+        ),
+        (
+            "size of a zip file nested in a zip file of submissions",
+            _bytes(archives.ZIP_BYTES_MAX),
+            "`kvlab grade` lists the file, and gives no grade",
+        ),
+        ("events in a recording", f"{replay.EVENTS_MAX:,}", "the replay shows only the last part"),
+    )
 
 
 def limits() -> Iterator[str]:
     yield "# Limits"
-    yield "Below these limits, time and memory grow with the work, and not faster."
-    rows = "\n".join(f"| {what} | {most} | {then} |" for what, most, then in LIMITS)
-    yield f"| what | at most | and if it's more |\n| --- | --- | --- |\n{rows}"
     yield (
-        "Your machine has limits of its own: a node takes about 40 MB of memory, and stores its data in "
-        "memory too. `kvlab doctor` checks whether there's enough. A value of many MB can take longer to "
-        "copy than a node waits, and then the write is unknown. Give the cluster more time: `--timeout 5s`."
+        "Within these limits, time and memory use grow at most linearly with the workload. A request that a "
+        "node rejects writes nothing."
     )
-    yield (
-        "In stage 10, every node has all keys, a snapshot of them, and a log that grows as large as they are "
-        "before the next snapshot replaces it. So expect up to five times your data on each node, both in "
-        "memory and on the disk."
-    )
+    for section in (cluster_limits, raft_limits, code_limits, file_limits):
+        yield from section()
 
 
 def chapters_script() -> Iterator[str]:
