@@ -26,6 +26,12 @@ def test_pages_have_every_command_once() -> None:
     assert sorted(chain(*GROUPS.values())) == sorted(COMMANDS)
 
 
+def test_each_section_of_the_command_line_page_defines_an_option_once() -> None:
+    for section in (DOCS / "command-line.md").read_text(encoding="utf-8").split("\n#"):
+        flags = re.findall(r"(?m)^`(--[\w-]+).*\n: ", section)
+        assert sorted(flags) == sorted(set(flags))
+
+
 def test_help_lists_each_command_under_those_who_need_it() -> None:
     parts = CliRunner().invoke(main, ["--help"]).output.split("\n\n")
     listed = {part.partition(":")[0]: re.findall(r"(?m)^  (\w+)  ", part) for part in parts}

@@ -192,6 +192,19 @@ def options_of(command: click.Command) -> list[tuple[str, str]]:
     return [option(param, click.Context(command)) for param in shown if param.name not in left_out]
 
 
+def shared_options() -> list[tuple[str, str]]:
+    """Return the options that several commands have, sorted by flag.
+
+    If a flag has several meanings, only the most common one is shared. The others stay with their commands.
+    """
+    uses = Counter(one for name in sum(GROUPS.values(), ()) for one in options_of(command_named(name)))
+    by_flag: dict[str, tuple[str, str]] = {}
+    for (usage, meaning), count in uses.most_common():
+        if count > 1:
+            by_flag.setdefault(usage.split()[0], (usage, meaning))
+    return sorted(by_flag.values())
+
+
 def command_line_command(name: str, shared: list[tuple[str, str]]) -> Iterator[str]:
     command = command_named(name)
     yield f"### kvlab {name}"
@@ -211,13 +224,13 @@ def command_line() -> Iterator[str]:
     yield "`kvlab COMMAND --help` prints the same text in your terminal, sometimes with examples."
     yield "## Terms"
     yield TERMS
-    uses = Counter(one for name in sum(GROUPS.values(), ()) for one in options_of(command_named(name)))
-    shared = [one for one, count in uses.items() if count > 1]
+    shared = shared_options()
     for group, names in GROUPS.items():
         yield f"## {group}"
         for name in names:
             yield from command_line_command(name, shared)
     yield "## Shared options"
+    yield "These descriptions apply to the commands that link here."
     yield defined(shared)
     yield "## Options of a cluster"
     yield (
