@@ -392,8 +392,8 @@ def file_limits() -> Iterator[str]:
 def limits() -> Iterator[str]:
     yield "# Limits"
     yield (
-        "Within these limits, time and memory use grow at most linearly with the workload. A request that a "
-        "node rejects writes nothing."
+        "Within these limits, time and memory use grow at most linearly with the workload. If a node "
+        "rejects a request because of a limit, nothing is written."
     )
     for section in (cluster_limits, raft_limits, code_limits, file_limits):
         yield from section()
