@@ -154,7 +154,7 @@ def _starting() -> Iterator[Figure]:
         empty.append(app.wait_for("empty", app.started))
         app.close()
         lab = Terminal("lab", "4")
-        paints.append(lab.wait_for("stage 4", lab.started))
+        paints.append(lab.wait_for("chapter 4", lab.started))
         ready.append(lab.wait_for("5/5 up", lab.started))
         lab.close()
     yield Ratio("start to first picture, lab / empty app", divided(paints, empty), at_most=START_AT_MOST)

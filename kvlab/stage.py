@@ -114,6 +114,11 @@ class Stage(msgspec.Struct, frozen=True, kw_only=True):
         return self.name if self.file else f"stage {self.number}"
 
     @property
+    def label(self) -> str:
+        """Return its name in the lab's header. Students read "chapter" where commands say "stage"."""
+        return self.name if self.file else f"chapter {self.number}"
+
+    @property
     def fixed(self) -> set[str]:
         """Return the fields of ClusterConfig that you can't choose."""
         return {*self.settings, "n"} if self.mirrored or self.fixed_members else {*self.settings}

@@ -106,7 +106,7 @@ class Plain:
             f"The cluster: {StartCluster.of(self.driver.config)}. Type a command, such as: put cart:42 milk"
         )
         self.print("help lists all commands, save FILE saves what you did, and quit ends the cluster.")
-        self.print("For a short tour of this stage, type: next")
+        self.print("For a short tour of this chapter, type: next")
         tour = Tour(self.driver.config.stage)
         while (text := await self.line()) not in (None, "quit"):
             await (self._next_step(tour) if text == "next" else self.do(text or ""))

@@ -49,7 +49,7 @@ def test_every_stage_has_a_demo_of_its_own() -> None:
     assert list(demos()) == list(STAGES)
     for number, path in demos().items():
         assert read_scenario(path).cluster.stage == number
-        assert about(path).startswith(f"Stage {number}, ")
+        assert about(path).startswith(f"Chapter {number}, ")
 
 
 @pytest.mark.parametrize(
@@ -213,7 +213,7 @@ def test_the_list_names_every_demo() -> None:
         done = CliRunner().invoke(main, ["demo", *arguments])
         assert done.exit_code == 0
         assert [line.partition(",")[0] for line in done.output.splitlines()[: len(STAGES)]] == [
-            f"Stage {number}" for number in STAGES
+            f"Chapter {number}" for number in STAGES
         ]
 
 

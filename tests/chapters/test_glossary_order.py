@@ -1,7 +1,8 @@
-"""A reader who follows the path meets each word of the glossary in its definition first."""
+"""On the path, a reader meets each word of the glossary in its definition first, and reads "chapter"."""
 
 from __future__ import annotations
 
+import ast
 import json
 import re
 import tomllib
@@ -84,3 +85,45 @@ def test_the_first_paragraph_with_a_term_defines_it(place: Place) -> None:
         if first and not any(word.search(one) and not one.endswith(("?", "...")) for one in stressed):
             too_early[term] = first
     assert too_early == {}
+
+
+STUDENTS_READ = (
+    "chapters/*/*.md",
+    "chapters/*/*.scenario",
+    "chapters/cases/*/*.md",
+    "chapters/**/*.toml",
+    "docs/index.md",
+    "docs/chapters.md",
+    "docs/your-*.md",
+    "docs/after-plum.md",
+    "docs/live/figures/*/*.json",
+    "kvlab/lab/tours/table.py",
+    "kvlab/lab/sentences/*.py",
+    "kvlab/lab/actions.py",
+)
+
+
+def prose_of(file: Path) -> str:
+    """Return a file's sentences for the reader, without commands, their output and code."""
+    text = file.read_text(encoding="utf-8")
+    match file.suffix:
+        case ".toml":
+            text = "\n".join(sentences(tomllib.loads(text)))
+        case ".json":
+            text = "\n".join(sentences(json.loads(text)))
+        case ".py":
+            nodes = list(ast.walk(ast.parse(text)))
+            docstrings = {node.value for node in nodes if isinstance(node, ast.Expr)}
+            constants = [
+                one.value for one in nodes if isinstance(one, ast.Constant) and one not in docstrings
+            ]
+            text = "\n".join(sentences(constants))
+    return re.sub(r"`.*?`|stage=", "", FENCE.sub("", text))
+
+
+@pytest.mark.parametrize("pattern", STUDENTS_READ)
+def test_the_path_says_chapter_and_leaves_stage_to_commands(pattern: str) -> None:
+    """Only its definition, in bold, has the word."""
+    lines = [line for file in ROOT.glob(pattern) for line in prose_of(file).splitlines()]
+    assert lines
+    assert [line for line in lines if re.search(r"\b[Ss]tages?\b(?!\*\*)", line)] == []

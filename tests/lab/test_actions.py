@@ -98,7 +98,7 @@ def test_an_action_offers_only_nodes_in_the_right_state() -> None:
         ("add", view(births(1), stage=1, nodes=1), "no ring"),
         ("remove", view(births(1), stage=1, nodes=1), "no ring"),
         ("add", view(births(NODES_MAX), nodes=NODES_MAX), "a cluster has at most 12 nodes"),
-        ("mechanism", view(births(3), stage=2, nodes=3), "only stages 3 to 9"),
+        ("mechanism", view(births(3), stage=2, nodes=3), "only chapters 3 to 9"),
         ("mechanism", view(births(), tab="load"), "open the picture first"),
         ("earlier", WELL, "no other operation"),
         ("show_messages", view(births(1), stage=1, nodes=1), "sends no messages"),

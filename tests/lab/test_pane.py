@@ -76,7 +76,7 @@ def test_without_a_book_enter_goes_through_the_tour_and_t_to_the_next_one() -> N
         await pilot.press("enter")
         assert app.driver.config.stage == 1, "the page has the way on"
         await pilot.press("t")
-        await shows(pilot, app, "stage 2", "3/3 up", "(1 of ")
+        await shows(pilot, app, "chapter 2", "3/3 up", "(1 of ")
 
     lab(tour, sim(1, 1))
 
@@ -147,7 +147,7 @@ def test_escape_leads_to_the_chapters_and_back_or_on() -> None:
         await pilot.press("escape")
         await shows(pilot, app, "Esc stay in chapter 4")
         await pilot.press("1", "enter")
-        await shows(pilot, app, "stage 1", "1/1 up", "(1 of ")
+        await shows(pilot, app, "chapter 1", "1/1 up", "(1 of ")
 
     lab(leave)
 
@@ -166,11 +166,11 @@ def test_a_finished_simulation_plays_as_a_film_while_your_cluster_waits() -> Non
         runner.player.rate = 1e-6
         await runner.visit(other, await other.run_at_once(script))
         runner.player.film.advance(0.5)
-        await shows(pilot, app, "stage 1", "0/1 up", "slow motion")
+        await shows(pilot, app, "chapter 1", "0/1 up", "slow motion")
         await pilot.press("enter")
         await shows(pilot, app, "1/1 up", "Go back to your own cluster.")
         await pilot.press("enter")
-        await shows(pilot, app, "stage 4", "5/5 up")
+        await shows(pilot, app, "chapter 4", "5/5 up")
         assert app.driver is own
 
     lab(visit, first_put=False, animate=True)

@@ -89,7 +89,7 @@ IDEAS = {
             ["n2 dead", "Phone unknown", "Phone failed"]),
     ],
     8: [
-        Idea(["Kill {a} and {b}", "In stage 7"], "guess 8", ["2 hints", "Phone saved"]),
+        Idea(["Kill {a} and {b}", "In chapter 7"], "guess 8", ["2 hints", "Phone saved"]),
         Idea(["Restart both, and watch"], "run 08_sloppy/handoff",
             ["n4 dead", "1 hints", "n4 has [milk,bread]", "0 hints"]),
         Idea(["Kill {a} again", "Now kill {keeper}", "Restart both. Does"], "figure stand_ins",

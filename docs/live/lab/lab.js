@@ -26,7 +26,7 @@ class Lab extends HTMLElement {
   async connectedCallback() {
     if (this.terminal) return;
     const stageLink = (stage) => `<a class="kv-reset" href="?stage=${stage}" ${stage === this.stage ? 'aria-current="page"' : ""}>${stage}</a>`;
-    this.innerHTML = `<nav class="kv-stages" aria-label="Stages">Stage ${CHAPTERS.map(stageLink).join("")}</nav>
+    this.innerHTML = `<nav class="kv-stages" aria-label="Chapters">Chapter ${CHAPTERS.map(stageLink).join("")}</nav>
       <div class="kv-controls"><label class="kv-switch"><input type="checkbox" role="switch"><span>With my code</span></label>
         <span class="kv-whose"></span></div>
       <p class="kv-said" role="status">Loading the lab …</p><div class="kv-terminal"></div>

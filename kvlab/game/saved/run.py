@@ -42,7 +42,7 @@ class SavedGame:
             waiting = attempt.session.all_begun()[len(attempt.session.history) :]
             verdict = attempt.finish()
         if verdict.became is Became.HELD:
-            said = [f"This game doesn't break {promise} in {piece or 'this stage'}."]
+            said = [f"This game doesn't break {promise} in {piece or 'this chapter'}."]
             said += [f"At its end, {op.client}'s {op.verb} still waits for its answer." for op in waiting]
             if piece:
                 said.append(f"`kvlab check {of.key}` tries other attacks.")

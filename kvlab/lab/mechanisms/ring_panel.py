@@ -131,7 +131,7 @@ def _with_usual_tokens(ring: RingSpec, walk: Walking) -> str:
     owner = owner_at(replace(ring, vnodes=usual), walk.way.start)
     if owner == walk.stops[0].node:
         return ""
-    return f"Tokens per server: {ring.vnodes}. With {usual}, as in stage 3, {owner} would be first."
+    return f"Tokens per server: {ring.vnodes}. With {usual}, as in chapter 3, {owner} would be first."
 
 
 def _stop(scene: Scene, walk: Walking, stop: Stop, width: int, *, zoned: bool) -> Line:

@@ -55,8 +55,9 @@ def header(canvas: Canvas, view: View, up: int, *, with_tabs: bool) -> None:
 
 def _title(view: View, width: int) -> str:
     """Return the title in this width. Of several parts, the last one says what the picture shows."""
-    title = view.title or view.stage.short
-    return first_that_fits(width, title) or fit(title.rpartition(" · ")[2], width)
+    title = view.title or view.stage.label
+    parts = title.split(" · ")
+    return first_that_fits(width, title, " · ".join(parts[-2:])) or fit(parts[-1], width)
 
 
 def _mine(view: View) -> str:

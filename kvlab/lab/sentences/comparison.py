@@ -71,7 +71,7 @@ def _none_behind(compared: list[StoredCopy], copies: KeyCopies) -> Remark:
             return Remark("No node stores this key.")
         return Remark("No replica that runs has reported a copy.", True)
     if any(one.standing != "current" for one in compared):
-        advice = " Stage 5 adds timestamps." if copies.replicas else ""
+        advice = " Chapter 5 adds timestamps." if copies.replicas else ""
         return Remark(f"The copies differ, and nothing on them says which is newer.{advice}", True)
     if len({one.values for one in compared}) > 1:
         return Remark("The copies have the same writes, but a value has expired on only some of them.", True)

@@ -29,7 +29,7 @@ def draw(canvas: Canvas, view: View) -> None:
     width, height = canvas.size
     source, op, event = view.source, view.op, view.chosen_event()
     if source is None:
-        waiting = "Reading this stage's file. If it doesn't appear, kvlab can't read it."
+        waiting = "Reading the source file. If it doesn't appear, kvlab can't read it."
         canvas.write(1, 0, ("CODE", *wrapped(waiting, width - 2)))
         return
     if (crash := _crash(view)) is not None and crash.line <= len(source.lines):

@@ -293,7 +293,7 @@ TOURS: dict[int, TourPlan] = {
         nodes=range(4, NODES_MAX + 1),
         steps=(
             step("Kill {a} and {b}, two of the cart's three replicas.", *KILL_TWO),
-            step("In stage 7, Ann couldn't add bread now. Can she here?", BREAD,
+            step("In chapter 7, Ann couldn't add bread now. Can she here?", BREAD,
                 expects=(SAVED, hints_for("{covered}", on="{keepers}"))),
             TourStep("Restart both, and watch the hints.",
                 ("restart {a} {empty}", "restart {b} {empty}", "wait until hints total = 0 {within}",

@@ -530,7 +530,7 @@ def test_each_save_of_your_scenario_ends_the_last_try(
     (file := reader.piece.with_name("break.scenario")).write_text("one\ntwo\n")
 
     async def save() -> None:
-        await reader.sees("make stage 1 lose a write", "break 1 77 kv Running ...")
+        await reader.sees("make this store lose a write", "break 1 77 kv Running ...")
         rows = reader.context.page.viewport.page.rows
         assert ["red" in [span.style for span in row.spans] for row in rows if row.plain == "77"] == [True]
         reader.presses("e")

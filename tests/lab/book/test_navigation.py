@@ -245,7 +245,7 @@ def test_instructor_goes_from_tour_to_tour_and_leaves_no_progress():
         assert "(S: skip it, t: next tour)" in text(app)
         assert "Next: Learn (Chapter 1, step 1 of 4)" in text(app), "the tour alone is not the lesson"
         await pilot.press("t")
-        await shows(pilot, app, "stage 2", "3/3 up", "(1 of ")
+        await shows(pilot, app, "chapter 2", "3/3 up", "(1 of ")
 
     book(present, sim(1, 1))
     assert state.bookmark() == state.Bookmark()

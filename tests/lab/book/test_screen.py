@@ -381,7 +381,9 @@ def test_a_guess_is_acted_out_and_counts_and_your_cluster_stays() -> None:
 def test_the_servers_of_a_figure_are_there_to_play_with() -> None:
     async def figure(pilot: Pilot[None], app: LabApp) -> None:
         await click_on(pilot, app, "Play with it")
-        await shows(pilot, app, "Chapter 5, step 1 of 4 · the story, on stage 4", "Watch what happens.")
+        await shows(
+            pilot, app, "Chapter 5, step 1 of 4 · the story · chapter 4's store", "Watch what happens."
+        )
         await pilot.press("k", "2")
         await did(pilot, app, "kill n2")
         await pilot.press("enter")

@@ -49,7 +49,7 @@ SCENARIOS = sorted(
     for path in ROOT.glob(pattern)
     if path.name != "demo.scenario"
 )
-TITLE = "Chapter 8, step 1 of 4 · the lesson's run, on stage 7"
+TITLE = "Chapter 8, step 1 of 4 · the lesson's run · chapter 7's store"
 
 
 @pytest.fixture(autouse=True)
@@ -169,7 +169,7 @@ def test_a_long_title_leaves_room_for_the_badge(name):
     view = replace(SCENES[name], title=TITLE)
     for width in range(60, 82):
         header = compose(view, (width, 24), Theme(), picture_of(view)).text()[0]
-        assert "the lesson's run, on stage 7  " in header
+        assert "chapter 7's store  " in header
         assert header.endswith(f"  {view.moment.badge}")
     assert TITLE in compose(view, (100, 28), Theme(), picture_of(view)).text()[0]
 

@@ -279,7 +279,7 @@ RULES = {
     r"The copies have the same writes, but a value has expired on only some of them":
         lambda f: len({frozenset(siblings(reported(f)[node])) for node in compared(f)}) == 1
             and any(x.lives_ms for x in f.ever(e.Stored, key=f.key)),
-    r"Stage 5 adds timestamps": lambda f: f.stage.number in (3, 4),
+    r"Chapter 5 adds timestamps": lambda f: f.stage.number in (3, 4),
     r"No node stores this key":
         lambda f: not reported(f) and not any(key == f.key for of in f.hints.values() for _, key in of),
     r"No replica that runs has reported a copy": lambda f: set(map(type, compared(f).values())) != {set}
