@@ -93,7 +93,7 @@ generated-golden: $(READY) generated-symptoms
 	GOLDEN=write $(RUN) pytest -q $$(grep -rl --include='test_*.py' -e '"GOLDEN"' -e assert_pinned tests)
 
 generated-movie: $(READY)
-	$(RUN) kvlab.lab.readme_animation docs/lab.svg
+	$(RUN) kvlab.lab.readme_animation docs/assets/images/lab.svg
 
 lint: $(READY)
 	$(RUN) ruff check .

@@ -1,4 +1,4 @@
-"""Film the lab on real processes, for the README: `python -m kvlab.lab.readme_animation docs/lab.svg`.
+"""Film the lab on real processes, for the README: `make generated-movie`.
 
 Next to the film, it writes a still picture from three other tours.
 """
@@ -75,7 +75,7 @@ def still(name: str) -> str:
 
 
 if __name__ == "__main__":
-    path = Path(sys.argv[1] if sys.argv[1:] else "docs/lab.svg")
+    path = Path(sys.argv[1] if sys.argv[1:] else "docs/assets/images/lab.svg")
     path.write_text(movie(LiveDriver(ProcessWorld(default_config(STAGE)))), encoding="utf-8")
     print(f"{path}: {path.stat().st_size // 1000} KB")
     for name in STILLS:

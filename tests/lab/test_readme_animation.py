@@ -32,13 +32,13 @@ def test_the_movie_writes_kills_reads_and_cuts_in_less_than_500_kb() -> None:
     made = movie(driver).encode()
     verbs = [event.line.split()[0] for event in driver.timeline if isinstance(event, ScriptLine)]
     assert verbs == ["cluster", "put", "show", "show", "kill", "get", "partition"]
-    for drawn in (made, (Path(__file__).parents[2] / "docs" / "lab.svg").read_bytes()):
+    for drawn in (made, (Path(__file__).parents[2] / "docs/assets/images/lab.svg").read_bytes()):
         assert b"@keyframes" in drawn
         assert len(drawn) < 500_000
 
 
 @pytest.mark.long
 def test_picture_of_the_ring_in_the_readme_is_what_the_tour_shows():
-    drawn = (Path(__file__).parents[2] / "docs" / "lab-ring.svg").read_text(encoding="utf-8")
+    drawn = (Path(__file__).parents[2] / "docs/assets/images/lab-ring.svg").read_text(encoding="utf-8")
     for picture in (drawn, still("ring")):
         assert "clockwise" in "".join(ElementTree.fromstring(picture).itertext())

@@ -29,6 +29,11 @@ def test_old_anchors_are_still_there(tmp_path):
     assert not gone, "Say in docs/moved.toml where these are now:\n" + "\n".join(gone)
 
 
+@pytest.mark.parametrize("name", ["card.png", "lab.svg", "your_store.svg"])
+def test_a_picture_is_still_at_its_old_address(site, name):
+    assert (site / name).read_bytes() == (ROOT / "docs/assets/images" / name).read_bytes()
+
+
 def test_the_built_site_has_all_old_addresses(site):
     assert sorted(set(promised("addresses")) - set(addresses(site))) == []
 

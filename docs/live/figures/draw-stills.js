@@ -19,6 +19,6 @@ for (const file of readdirSync(here("recordings/"))) {
   const first = JSON.parse(read(`recordings/${file}`));
   const { still } = await import(`./${first.logs ? "logs" : first.element}-drawing.js`);
   const drawn = still(first, 668).replace("<svg ", '<svg xmlns="http://www.w3.org/2000/svg" ').replace(/(<svg[^>]*>)/, `$1${style(first)}`);
-  const folder = first.chapter ? `../../../chapters/${first.chapter}/` : "../../";
+  const folder = first.chapter ? `../../../chapters/${first.chapter}/` : "../../assets/images/";
   writeFileSync(here(`${folder}${file.replace(".json", ".svg")}`), `${drawn}\n`);
 }

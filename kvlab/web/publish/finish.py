@@ -11,7 +11,7 @@ from kvlab.web.publish.lazy_search import defer_search
 from kvlab.web.publish.licenses import write_page
 from kvlab.web.publish.offline import list_files, size_of_copy
 from kvlab.web.publish.preload import preload
-from kvlab.web.publish.redirects import keep_pages, keep_wheels
+from kvlab.web.publish.redirects import keep_pages, keep_pictures, keep_wheels
 from kvlab.web.publish.search import index_terms
 
 
@@ -25,6 +25,7 @@ def main(site: Path) -> None:
     if not defer_search(site):
         click.echo("This theme's search is left as it is, so each page may download its index.")
     keep_pages(site)
+    keep_pictures(site)
     keep_wheels(site)
     click.echo(f"The database for the site's pages: {pack(site) / 1e6:.1f} MB to download.")
     click.echo(f"Licenses: {len(write_page(site))} packages.")

@@ -9,7 +9,9 @@ from pathlib import Path
 
 import click
 
-NOT_LISTED = ("404.html", "assets/javascripts/lunr/", "service-worker.js", "sitemap")
+from kvlab.web.publish.redirects import OLD_PICTURES
+
+NOT_LISTED = ("404.html", "assets/javascripts/lunr/", "service-worker.js", "sitemap", *OLD_PICTURES)
 """Files that an offline reader doesn't need."""
 
 PACKED = ".bin"

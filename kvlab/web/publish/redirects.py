@@ -1,4 +1,4 @@
-"""Keep the addresses of earlier releases working: their pages, their anchors and their wheels.
+"""Keep the addresses of earlier releases working: their pages, anchors, pictures and wheels.
 
 docs/moved.toml says where each one leads today.
 """
@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import posixpath
 import re
+import shutil
 import tomllib
 import zipfile
 from html import escape
@@ -21,6 +22,12 @@ MOVED = Path(__file__).parents[3] / "docs" / "moved.toml"
 
 OLD_VERSIONS = ("0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0")
 """The versions whose wheel was on the site. To update, readers type the same `pip` line again."""
+
+OLD_PICTURES = (
+    "card.png", "home.svg", "lab.svg", "lab-gossip.svg", "lab-ring.svg", "lab-trees.svg", "my-store.svg",
+    "one_page.svg", "own_server.svg", "two_of_three.svg", "two_primaries.svg", "your_store.svg",
+)  # fmt: skip
+"""The pictures that releases had at the site's root."""
 
 SIGNPOST = """<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><title>This page has moved</title>
@@ -72,6 +79,12 @@ def _with_anchor(text: str, old: str, link: str) -> str:
     heading = rf'<\w+[^<>]* id="{re.escape(link[1:])}"[^<>]*>' if here else "<h1[^<>]*>"
     leads_on = "" if here else f' data-moved="{escape(link)}"'
     return re.sub(heading, lambda found: f'{found[0]}<span id="{old}"{leads_on}></span>', text, count=1)
+
+
+def keep_pictures(site: Path) -> None:
+    """Copy each picture to its old address. A static host can't redirect an image."""
+    for name in OLD_PICTURES:
+        shutil.copyfile(site / "assets" / "images" / name, site / name)
 
 
 def keep_wheels(site: Path) -> None:
