@@ -36,7 +36,7 @@ def project() -> dict[str, Any]:
 
 def test_mypy_checks_every_folder_with_python() -> None:
     folders = {path.relative_to(ROOT).parts[0] for path in ROOT.glob("[a-z]*/**/*.py")}
-    assert folders - {"chapters", "docs", "site", "tests"} == set(project()["tool"]["mypy"]["files"])
+    assert folders - {"build", "chapters", "docs", "site", "tests"} == set(project()["tool"]["mypy"]["files"])
 
 
 def canonical(name: str) -> str:
