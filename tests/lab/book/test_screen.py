@@ -630,6 +630,7 @@ def test_the_other_guesses_leave_out_the_lessons_and_all_five_count():
             await pilot.press("1")
             await shows(pilot, app, "Back to the questions.")
             await press_enter(pilot, app)
+            await shows(pilot, app, " of 5: ")  # the book is blank until it has its size again
         assert app.book.context.reader.noted[1, "predict"] == "2/5"
         for _ in range(PRESSES_MAX):
             await press_enter(pilot, app)
