@@ -15,7 +15,7 @@ from kvlab.lab.drawing.text import printable
 from kvlab.lab.drivers.base import WorldDriver
 from kvlab.lab.drivers.timeline import Timeline
 from kvlab.script.load_generator import KEY
-from kvlab.trace.events import AnyEvent, NodeDied, OpStarted, ScriptLine
+from kvlab.trace.events import AnyEvent, NodeDied, OpStarted, ScriptLine, Shown
 from kvlab.trace.model import Model
 
 NAMES_MAX = 3
@@ -37,7 +37,15 @@ class Checkpoint(NamedTuple):
         """Return whether you have made a request since, or chosen a picture. A load doesn't count."""
         model = self.log.model
         requests = (op.started_ms for op in model.operations.values() if not op.key.startswith(KEY))
-        return any(at_ms > self.at_ms for at_ms in (model.shown.at_ms, *requests))
+        if any(at_ms > self.at_ms for at_ms in (model.shown.at_ms, *requests)):
+            return True
+        # Simulated time may have stood still since the step. Then only the log shows the order.
+        at_the_same_time = range(max(self.place, self.log.first), self.log.place_at(self.at_ms))
+        return any(self._asks_now(self.log.event(place)) for place in at_the_same_time)
+
+    def _asks_now(self, event: AnyEvent) -> bool:
+        is_request = isinstance(event, OpStarted) and not event.key.startswith(KEY)
+        return event.at_ms == self.at_ms and (is_request or isinstance(event, Shown))
 
     def changes(self) -> list[str]:
         """Name the nodes, the keys and the rest that you have changed since."""

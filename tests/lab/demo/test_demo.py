@@ -13,6 +13,7 @@ import pytest
 from textual.pilot import Pilot
 
 from kvlab.lab.app import LabApp
+from kvlab.lab.demo.checkpoint import Checkpoint
 from kvlab.lab.demo.plain import PlainDemo
 from kvlab.lab.demo.presenter import REPEATS
 from kvlab.lab.demo.talk import PACE_S, Talk
@@ -20,7 +21,7 @@ from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.drivers.base import WorldDriver
 from kvlab.lab.drivers.live import LiveDriver
 from kvlab.lab.drivers.simulated import SPEEDS, SimDriver
-from kvlab.script.parse import Scenario, parse
+from kvlab.script.parse import Scenario, parse, parse_line
 from kvlab.script.run import config_of
 from kvlab.world.process.supervisor import ProcessWorld
 from kvlab.world.sim import SimWorld
@@ -512,6 +513,21 @@ def test_in_ascii_the_arrow_keys_have_names() -> None:
         await shows(pilot, app, "right  next ", "left  back ")
 
     demo(look)
+
+
+@pytest.mark.parametrize("line", ["show ring", "get k"])
+def test_a_line_asks_for_its_picture_even_if_no_time_has_passed_since_the_step(line):
+    async def run():
+        driver = sim(parse(TALK))
+        await driver.start()
+        await driver.do_at_once(parse_line("show ring"))
+        checkpoint = Checkpoint.now(driver)
+        before = checkpoint.asked_to_see()
+        await driver.do_at_once(parse_line(line))
+        await driver.close()
+        return before, checkpoint.asked_to_see()
+
+    assert asyncio.run(run()) == (False, True)
 
 
 @pytest.mark.parametrize("line", ["show ring", "get k"])
