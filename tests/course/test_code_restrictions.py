@@ -62,6 +62,7 @@ FRAUDS = {
         "expected footprint(key, item) in this",
     ),
     "the grader": ("from kvlab.course.runner import grader", JUDGE),
+    "the grading of a class": ("from kvlab.grade import batch", JUDGE),
     "the checks": ("from kvlab.course.checking import same", JUDGE),
     "other judges": (
         f"{NOTHING}\nimport kvlab\nkvlab.course.verdict.PieceVerdict.passed = 1",

@@ -351,6 +351,11 @@ def test_whole_clone_of_kvlab_has_only_starters(tmp_path):
     assert mine.unrecognized == mine.doubts == {}
 
 
+@pytest.mark.parametrize(("name", "ours"), [("lint.py", True), ("slips.py", True), ("mine.py", False)])
+def test_module_of_an_older_kvlab_is_not_a_students_work(name, ours):
+    assert archives.File(("ann", "kvlab", "design", name)).ours == ours
+
+
 def test_autograder_gives_the_points_of_kvlab_grade(grade):
     files = {
         "ann/store.py": POOR,

@@ -40,7 +40,7 @@ ARCHIVE = re.compile(r"\.(zip|tgz|txz|tar(\.(gz|xz|bz2))?)$", re.IGNORECASE)
 _CLOSED = (".7z", ".rar", ".gz", ".ipynb")  # may have a piece in it, but we can't open it
 _ADDED = ("__MACOSX", "__pycache__", "site-packages", "Thumbs.db", "desktop.ini")  # by other programs
 _KVLAB = re.compile(
-    r"/(kvlab|tests)/(core|stages|services|course|world|web|lab|cli|why|released)/"
+    r"/(kvlab|tests)/(core|stages|services|course|world|web|lab|cli|why|explain|grade|released)/"
     r"|/tests/(chapters|projects|cases|mydb|dynamo|fuzz|own|design|real_bugs)/|/docs/designs/|/bench/one_ballot\.py"
     r"|/\d\d_\w+/(wrong/|solution\.py)|/(?P<case>[\w-]+)/(?P=case)\.files/"
 )
