@@ -185,7 +185,7 @@ def test_mistake_in_the_file_is_named(old, new, why):
 
 @pytest.mark.parametrize(
     ("starter", "why"),
-    [("def (", "Python can't read fixtures.py"), ("#" * 1_000_001, "more than")],
+    [("def (", "Python can't read seats.py"), ("#" * 1_000_001, "more than")],
     ids=["syntax", "size"],
 )
 def test_starter_that_is_no_design_is_refused(starter, why):
@@ -261,7 +261,7 @@ def test_handout_works_without_the_teachers_files_also_if_the_starter_has_the_na
     put("projects/seats/seats.py", SOLUTION)
     assert exercise(selection.resolved("seats")).starter_text == STARTER
     assert "You broke it" in kvlab("break seats --play --plain", "1\n1\nq\n").output
-    assert "stage=fixtures.py" in Path("projects/seats/break.scenario").read_text()
+    assert "stage=seats.py" in Path("projects/seats/break.scenario").read_text()
     kvlab("reset seats")
     assert Path("projects/seats/seats.py").read_text() == STARTER
 
@@ -313,7 +313,7 @@ def test_new_copies_a_case_with_its_files_or_nothing():
     [
         ({}, 0, "The starter fails 1 of 2 checks: frees. The level's solution wins"),
         ({"starter": SOLUTION}, 1, "The starter passes all checks"),
-        ({"starter": STARTER.replace("had = key", "had = kye")}, 1, "crash? fixtures.py, line 14: NameError"),
+        ({"starter": STARTER.replace("had = key", "had = kye")}, 1, "crash? seats.py, line 14: NameError"),
         ({"starter": "import nowhere"}, 1, "The starter doesn't run"),
         ({"level": LEVEL.replace("via n2", "via n1")}, 1, "The level's solution doesn't win"),
         ({"level": LEVEL.replace('"begin del', '"del')}, 1, "move 1 of the solution"),

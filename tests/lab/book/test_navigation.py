@@ -150,7 +150,6 @@ def test_first_start_leads_through_chapter_1_with_few_words_of_our_own():
         assert OUR_WORDS & set(re.findall(r"([a-z]+?)s?\b", prose.lower())) == {
             "lab",
             "tour",
-            "stage",
             "case",
             "par",
         }
