@@ -1,6 +1,6 @@
-"""The opponent: kvlab plays the network, and looks for the shortest game that breaks a promise.
+"""A bounded model checker: it looks for the shortest sequence of transitions that violates an invariant.
 
-search.py chooses the games, and fingerprint.py says which positions count as one. What the moves are is up
-to a
-`Table`: game/defense/model.py has that of a level.
+search.py explores the state space of a `Model`, and fingerprint.py recognizes states that it has visited.
+The models are a level of the game (game/defense/model.py), and an attack on a student's design
+(course/projects/attacks/model.py).
 """

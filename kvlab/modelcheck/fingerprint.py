@@ -1,9 +1,8 @@
-"""Sameness: when two positions of a simulated cluster count as one.
+"""Fingerprint the state of a simulated cluster, so the model checker can skip states that it has visited.
 
-A picture can't decide that. It doesn't show a tombstone's age, a timer, or the line at which a method waits.
-But all of those follow from what has happened at a node. So two positions are the same if the same things
-have happened at each node, in the same order and in the same millisecond. Then it doesn't matter whether n1
-or n3 got its message first.
+The stored values aren't enough: a state also has the ages of tombstones, timers, and suspended methods. But
+all of those follow from a node's history. So two states are equal if each node has had the same events, in
+the same order and in the same millisecond. It doesn't matter whether n1 or n3 got its message first.
 """
 
 from __future__ import annotations
@@ -14,19 +13,19 @@ from kvlab.trace import events as e
 from kvlab.world.sim import SimWorld
 
 
-def key_of(world: SimWorld, happened: Iterable[e.AnyEvent]) -> Hashable:
-    """Return what is equal for the same positions. `happened` are the events since their common start.
+def fingerprint_of(world: SimWorld, happened: Iterable[e.AnyEvent]) -> Hashable:
+    """Return the fingerprint of the current state. `happened` are the events since the initial state.
 
-    No event shows that a disk was wiped or restored. If a game has such moves, add them to this key.
+    No event shows that a disk was wiped or restored. A model with such transitions must add them.
     """
     histories: dict[str, list[str]] = {}
     requests = []  # their order decides what a read may find, also if they are at different nodes
     for event in happened:
         if isinstance(event, e.OpStarted | e.OpEnded):
-            requests.append(f"{event.node} {_what(event)}")
+            requests.append(f"{event.node} {_describe(event)}")
         # A message that gets lost is only missing: from the network, and from its receiver's history.
         if event.node and not isinstance(event, e.MessageDropped):
-            histories.setdefault(event.node, []).append(f"{event.at_ms:.0f} {_what(event)}")
+            histories.setdefault(event.node, []).append(f"{event.at_ms:.0f} {_describe(event)}")
     in_flight = sorted((message.msg, round(message.due_ms)) for message in world.in_flight())
     return (
         tuple((node, ";".join(history)) for node, history in sorted(histories.items())),
@@ -37,7 +36,7 @@ def key_of(world: SimWorld, happened: Iterable[e.AnyEvent]) -> Hashable:
     )
 
 
-def _what(event: e.AnyEvent) -> str:
+def _describe(event: e.AnyEvent) -> str:
     """Describe an event without its exact time. What a message carries follows from its sender's history."""
     match event:
         case e.Sent() | e.Delivered():

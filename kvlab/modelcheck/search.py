@@ -1,10 +1,10 @@
-"""Search: try the moves of a game, the shortest games first.
+"""Explore the state space of a model up to a depth bound, and keep the shortest counterexample.
 
-A simulated cluster can't go back, so the way to an earlier position costs a new cluster and all its moves.
-One more move costs little. So the search plays each game that it has begun to its end, and notes the moves
-that it has passed by. Then it goes on with the one that is nearest to the start.
+A simulated cluster can't restore a state. Backtracking costs a new cluster and a replay of the trace, while
+one more transition is cheap. So the checker follows each trace to its end, and adds the transitions that it
+skips to the frontier. Then it continues with the frontier's trace of the lowest rank.
 
-It never looks at a clock. The caller counts the work, so each machine gets the same answer.
+It never reads a clock. The caller bounds the number of states, so every machine gets the same result.
 """
 
 from __future__ import annotations
@@ -13,99 +13,98 @@ import heapq
 from collections.abc import Callable, Hashable, Sequence
 from typing import Generic, Protocol, TypeVar
 
-Move = TypeVar("Move")
+Transition = TypeVar("Transition")
 
 
-class Table(Protocol[Move]):
-    """One game at a time. The same moves must always lead to the same position."""
+class Model(Protocol[Transition]):
+    """A deterministic transition system, with one current state."""
 
-    def start(self) -> None:
-        """Leave the present game, and begin a new one."""
+    def reset(self) -> None:
+        """Go to the initial state."""
 
-    def make(self, move: Move) -> None:
-        """Make a move that `moves` has offered in this position, maybe in an earlier game."""
+    def apply(self, transition: Transition, /) -> None:
+        """Take a transition that `transitions` has returned for this state, maybe before a reset."""
 
-    def is_won(self) -> bool:
-        """Return whether the promise is broken. If the game is over, this may use up its cluster."""
+    def violates_invariant(self) -> bool:
+        """Check the current state. In a terminal state, this may close the cluster."""
 
-    def moves(self) -> Sequence[Move]:
-        """Return the moves that are possible now, the most promising first. A game that is over has none."""
+    def transitions(self) -> Sequence[Transition]:
+        """Return the enabled transitions, the most promising first. A terminal state has none."""
 
-    def key(self) -> Hashable:
-        """Return what is equal for two positions only if each move has the same effect in both."""
+    def fingerprint(self) -> Hashable:
+        """Return a value that two states share only if each transition has the same effect in both."""
 
 
-class Search(Generic[Move]):
-    """Call `try_one` until it `is_done`, or until you have no more work to give."""
+class ModelChecker(Generic[Transition]):
+    """Call `step` until the state space `is_exhausted`, or until `states_explored` reaches your bound."""
 
     def __init__(
         self,
-        table: Table[Move],
-        moves_max: int,
+        model: Model[Transition],
+        depth_max: int,
         *,
-        merges: bool = True,
-        rank: Callable[[Sequence[Move]], int] = len,
+        skips_visited: bool = True,
+        rank: Callable[[Sequence[Transition]], int] = len,
     ) -> None:
-        """No game has more than `moves_max` moves. Without `merges`, equal positions are tried again.
+        """No trace has more than `depth_max` transitions. Only `skips_visited` needs fingerprints.
 
-        Games of a low `rank` come first. That only changes how soon it finds the shortest win.
+        Traces of a low `rank` come first. That only changes how soon a shortest counterexample is found.
         """
-        self.shortest: tuple[Move, ...] | None = None
-        """The shortest win so far."""
-        self.tried = 0
-        """Positions."""
-        self._table, self._moves_max, self._merges, self._rank = table, moves_max, merges, rank
-        self._seen: set[Hashable] = set()
-        self._next: tuple[Move, ...] | None = None  # the game on the table, with one more move
-        self._passed_by: list[tuple[int, int, tuple[Move, ...]]] = [(0, 0, ())]  # rank, number, game
-        self._noted = 0  # games
+        self.counterexample: tuple[Transition, ...] | None = None
+        """The shortest one so far."""
+        self.states_explored = 0
+        self._model, self._depth_max, self._skips_visited, self._rank = model, depth_max, skips_visited, rank
+        self._visited: set[Hashable] = set()
+        self._next: tuple[Transition, ...] | None = None  # the current trace, with one more transition
+        self._frontier: list[tuple[int, int, tuple[Transition, ...]]] = [(0, 0, ())]  # rank, number, trace
+        self._traces_queued = 0
 
     @property
-    def is_done(self) -> bool:
-        """Return whether no game is left that could be a shorter win."""
-        return self._next is None and not self._passed_by
+    def is_exhausted(self) -> bool:
+        """Return whether no trace within the bound is left that could be a shorter counterexample."""
+        return self._next is None and not self._frontier
 
-    def try_one(self) -> None:
-        """Go to one more position."""
-        game = self._go_on()
-        self.tried += 1
-        if self._table.is_won():
-            self.shortest = game
-            self._passed_by = sorted(entry for entry in self._passed_by if len(entry[2]) < len(game))
+    def step(self) -> None:
+        """Explore one more state."""
+        trace = self._advance()
+        self.states_explored += 1
+        if self._model.violates_invariant():
+            self.counterexample = trace
+            self._frontier = sorted(entry for entry in self._frontier if len(entry[2]) < len(trace))
         elif (
-            self._is_worth_trying(len(game) + 1)
-            and (moves := self._table.moves())
-            and self._is_new(len(game))
+            self._is_within_bound(len(trace) + 1)
+            and (transitions := self._model.transitions())
+            and self._is_new(len(trace))
         ):
-            self._note(game, moves)
+            self._expand(trace, transitions)
 
-    def _go_on(self) -> tuple[Move, ...]:
-        """Put the next game on the table, and return it."""
-        game, self._next = self._next, None
-        if game is not None:
-            self._table.make(game[-1])
-            return game
-        _, _, game = heapq.heappop(self._passed_by)
-        self._table.start()
-        for move in game:
-            self._table.make(move)
-        return game
+    def _advance(self) -> tuple[Transition, ...]:
+        """Bring the model to the next state, and return the trace that leads there."""
+        trace, self._next = self._next, None
+        if trace is not None:
+            self._model.apply(trace[-1])
+            return trace
+        _, _, trace = heapq.heappop(self._frontier)
+        self._model.reset()
+        for transition in trace:
+            self._model.apply(transition)
+        return trace
 
-    def _is_worth_trying(self, length: int) -> bool:
-        return length <= self._moves_max if self.shortest is None else length < len(self.shortest)
+    def _is_within_bound(self, depth: int) -> bool:
+        return depth <= self._depth_max if self.counterexample is None else depth < len(self.counterexample)
 
-    def _is_new(self, length: int) -> bool:
-        """A shorter way to a known position is new, because a win behind it is shorter too."""
-        if not self._merges:
+    def _is_new(self, depth: int) -> bool:
+        """A visited state counts as new at another depth, because it may lead to a shorter counterexample."""
+        if not self._skips_visited:
             return True
-        key = length, self._table.key()
-        is_new = key not in self._seen
-        self._seen.add(key)
+        key = depth, self._model.fingerprint()
+        is_new = key not in self._visited
+        self._visited.add(key)
         return is_new
 
-    def _note(self, game: tuple[Move, ...], moves: Sequence[Move]) -> None:
-        self._next = (*game, moves[0])
-        for move in moves[1:]:
-            self._noted += 1
-            longer = (*game, move)
-            heapq.heappush(self._passed_by, (self._rank(longer), self._noted, longer))
+    def _expand(self, trace: tuple[Transition, ...], transitions: Sequence[Transition]) -> None:
+        self._next = (*trace, transitions[0])
+        for transition in transitions[1:]:
+            self._traces_queued += 1
+            longer = (*trace, transition)
+            heapq.heappush(self._frontier, (self._rank(longer), self._traces_queued, longer))

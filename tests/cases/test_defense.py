@@ -92,7 +92,7 @@ def test_design_that_crashes_gets_no_green_mark():
 
 @pytest.mark.long
 def test_check_says_where_the_search_stops(monkeypatch):
-    monkeypatch.setattr("kvlab.game.defense.requirement_check.POSITIONS_MAX", 1)
+    monkeypatch.setattr("kvlab.game.defense.requirement_check.STATES_MAX", 1)
     assert 'can\'t try all moves of "No ghost" with delete = here; d' in proofread_level(with_defense())[0]
 
 

@@ -134,7 +134,7 @@ def test_dial_with_many_options_gets_rows(seeds, columns, label):
 
 
 def test_search_that_reaches_its_limit_says_that_it_has_stopped(monkeypatch):
-    monkeypatch.setattr("kvlab.game.defense.requirement_check.POSITIONS_MAX", 20)
+    monkeypatch.setattr("kvlab.game.defense.requirement_check.STATES_MAX", 20)
     view = after(defending(), ANSWER)
     assert view.text.startswith("It stopped after 20 positions, so there may still be one.")
     assert view.defense.rows[1].cells[1].mark.state == "open"

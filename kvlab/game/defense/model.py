@@ -1,4 +1,4 @@
-"""Opponent: kvlab plays a level, by the rules of game.py, but without a picture and without a word."""
+"""A level as a model for the model checker: the rules of game.py, without pictures or narration."""
 
 from __future__ import annotations
 
@@ -13,16 +13,16 @@ from kvlab.game.game import MOVES_MAX
 from kvlab.game.level import Level
 from kvlab.game.level.move_kinds import Kind
 from kvlab.game.moves import Move, moves_on
-from kvlab.modelcheck.fingerprint import key_of
-from kvlab.modelcheck.search import Search
+from kvlab.modelcheck.fingerprint import fingerprint_of
+from kvlab.modelcheck.search import ModelChecker
 from kvlab.script.commands import Deliver, Get
 
 LOSS_COUNTS_AS = 4
 """More moves, in the order of the search."""
 
 
-class LevelTable:
-    """The `Table` of a level. Close it when you're done."""
+class LevelModel:
+    """The transitions are the level's moves, and a win violates the invariant. Close it when you're done."""
 
     def __init__(self, level: Level) -> None:
         self._level = level
@@ -48,14 +48,14 @@ class LevelTable:
             self._board.close()
             self._board = None
 
-    def start(self) -> None:
+    def reset(self) -> None:
         self.close()
         self._board, self._made, self._is_proven = Board(self._level), [], False
         self._games += 1
         self.servers = list(self._board.model.nodes)
         self._setup = len(self._board.attempt.events)
 
-    def make(self, move: Move) -> None:
+    def apply(self, move: Move) -> None:
         board = self.board
         board.run(move.lines)
         board.wait_for_answers()
@@ -66,16 +66,16 @@ class LevelTable:
         while not self._is_proven and (leftovers := board.leftovers()):
             board.run([board.line_for(Deliver, leftovers[0])])
 
-    def is_won(self) -> bool:
+    def violates_invariant(self) -> bool:
         if self._is_proven:
             return True
-        if self.moves():
+        if self.transitions():
             return False
         is_broken = self.board.finish().became is Became.BROKEN
         self.close()
         return is_broken
 
-    def moves(self) -> Sequence[Move]:
+    def transitions(self) -> Sequence[Move]:
         if self._board is None or self._board.is_decided() or len(self._made) == MOVES_MAX:
             return []
         if self._lacks_its_ok():
@@ -105,19 +105,19 @@ class LevelTable:
         branches = self.board.forest().rows(may_look=True)[-1]
         return any(branch.offer == move.line and len(set(branch.hashes)) == 1 for branch in branches)
 
-    def key(self) -> Hashable:
+    def fingerprint(self) -> Hashable:
         """Add what no node notices: a look, whether its disk was wiped, and which moves are left."""
         used = Counter(move.kind for move in self._made)
         without_messages = [move for move in self._made if move.message is None]
         lines = [move.line for move in sorted(without_messages, key=lambda move: move.about)]
-        cluster = key_of(self.board.attempt.world, self.board.attempt.events[self._setup :])
+        cluster = fingerprint_of(self.board.attempt.world, self.board.attempt.events[self._setup :])
         return cluster, frozenset(used.items()), tuple(lines)
 
 
-def search_on(table: LevelTable) -> Search[Move]:
-    return Search(table, MOVES_MAX, rank=_rank)
+def checker_for(model: LevelModel) -> ModelChecker[Move]:
+    return ModelChecker(model, MOVES_MAX, rank=_rank)
 
 
 def _rank(game: Sequence[Move]) -> int:
-    """Put a game with a lost message back. To leave it in its inbox often does as much, and takes no move."""
+    """Explore traces with a lost message later. Not delivering it often does the same, and takes no move."""
     return len(game) + LOSS_COUNTS_AS * sum(move.kind == "lose" for move in game)

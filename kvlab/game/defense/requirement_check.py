@@ -1,4 +1,4 @@
-"""Trial: kvlab attacks one wish under one choice, in small steps."""
+"""Model-check one requirement under one configuration, a few states at a time."""
 
 from __future__ import annotations
 
@@ -9,28 +9,28 @@ from typing import NamedTuple
 from kvlab.errors import UserError
 from kvlab.game.defense.configuration import Choice, defense_of
 from kvlab.game.defense.fault_model import fault_model_of
-from kvlab.game.defense.model import LevelTable, search_on
+from kvlab.game.defense.model import LevelModel, checker_for
 from kvlab.game.game import Game
 from kvlab.game.level import Requirement, Round
 from kvlab.game.moves import Move
 from kvlab.game.view import Mark
 
-POSITIONS_MAX = 1000
-"""For one wish. That takes a few seconds."""
+STATES_MAX = 1000
+"""The bound on the states for one requirement. Exploring them takes a few seconds."""
 
-POSITIONS_PER_STEP = 10
+STATES_PER_STEP = 10
 """Between two steps, a screen can show the progress and read a key."""
 
 
 class Finding(NamedTuple):
-    """What the search for one wish has found."""
+    """The model checker's result for one requirement."""
 
     requirement: Requirement
     attack: tuple[Move, ...] | None
     tried: int
-    """Positions."""
+    """The number of explored states."""
     is_done: bool
-    """It has tried all moves, or all that could make its attack shorter."""
+    """The state space is exhausted: within the depth bound, there is no attack, or no shorter one."""
     fault_model: str
     error: str
     """The first one that the code of a server has raised. A crash can stop an attack, but is no defense."""
@@ -53,49 +53,54 @@ class RequirementCheck:
     """Call `step` until it returns a finding. Close it if you stop earlier."""
 
     def __init__(self, choice: Choice, requirement: Requirement) -> None:
-        self._template, self._level = requirement, choice.level_for(requirement)
-        self._table = LevelTable(self._level)
-        self.search = search_on(self._table)
+        self._requirement, self._level = requirement, choice.level_for(requirement)
+        self._model = LevelModel(self._level)
+        self.checker = checker_for(self._model)
 
     def step(self) -> Finding | None:
         """Raises UserError if the level has a mistake."""
-        search = self.search
-        for _ in range(POSITIONS_PER_STEP):
-            search.try_one()
-            if search.is_done or search.tried == POSITIONS_MAX:
+        checker = self.checker
+        for _ in range(STATES_PER_STEP):
+            checker.step()
+            if checker.is_exhausted or checker.states_explored == STATES_MAX:
                 self.close()
                 return self._finding()
         return None
 
     def _finding(self) -> Finding:
         """An attack cuts the search short. Without one, only the moves that came up count as tried."""
-        search, table = self.search, self._table
+        checker, model = self.checker, self._model
         fault_model = fault_model_of(
-            self._level, table.servers, table.most if search.shortest is None else None
+            self._level, model.servers, model.most if checker.counterexample is None else None
         )
         return Finding(
-            self._template, search.shortest, search.tried, search.is_done, fault_model, table.error
+            self._requirement,
+            checker.counterexample,
+            checker.states_explored,
+            checker.is_exhausted,
+            fault_model,
+            model.error,
         )
 
     def close(self) -> None:
-        self._table.close()
+        self._model.close()
 
 
 def finding_on(choice: Choice, requirement: Requirement) -> Finding:
-    """Run a whole trial. Raises UserError."""
-    with closing(RequirementCheck(choice, requirement)) as trial:
+    """Run the check to its end. Raises UserError."""
+    with closing(RequirementCheck(choice, requirement)) as check:
         while True:
-            if (finding := trial.step()) is not None:
+            if (finding := check.step()) is not None:
                 return finding
 
 
 def findings_on(choice: Choice) -> list[Finding]:
-    """Return one for each wish of the defense. Raises UserError."""
+    """Check each requirement of the defense. Raises UserError."""
     return [finding_on(choice, requirement) for requirement in defense_of(choice.level).wishes]
 
 
 def wanted_by(boss: Round, findings: Sequence[Finding]) -> list[Finding]:
-    """Return those for the wishes of this boss."""
+    """Return the findings for the requirements of this round."""
     return [finding for finding in findings if boss.cares_for(finding.requirement)]
 
 

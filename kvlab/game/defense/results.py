@@ -26,7 +26,7 @@ class Results:
         self.waiting: list[Job] = []
         self.prices: dict[Options, Costs] = {}
         self._found: list[tuple[Job, Finding]] = []
-        self._trial: RequirementCheck | None = None
+        self._check: RequirementCheck | None = None
 
     def finding(self, choice: Choice, requirement: Requirement) -> Finding | None:
         return next((finding for job, finding in self._found if job == (choice, requirement)), None)
@@ -46,7 +46,7 @@ class Results:
     @property
     def positions(self) -> int:
         """Return how many the present search has tried."""
-        return 0 if self._trial is None else self._trial.search.tried
+        return 0 if self._check is None else self._check.checker.states_explored
 
     def ask(self, choice: Choice, wishes: Iterable[Requirement]) -> None:
         for requirement in wishes:
@@ -59,16 +59,16 @@ class Results:
         if job.choice.options not in self.prices:
             self.prices[job.choice.options] = price_of(job.choice)
             return
-        self._trial = self._trial or RequirementCheck(*job)
-        if (finding := self._trial.step()) is not None:
+        self._check = self._check or RequirementCheck(*job)
+        if (finding := self._check.step()) is not None:
             self._found.append((self.waiting.pop(0), finding))
-            self._trial = None
+            self._check = None
 
     def close(self) -> None:
         """Free the cluster of the present search. The next `work` begins that search again."""
-        if self._trial is not None:
-            self._trial.close()
-            self._trial = None
+        if self._check is not None:
+            self._check.close()
+            self._check = None
 
     def fork(self) -> Results:
         self.close()

@@ -25,15 +25,15 @@ from kvlab.course.projects.harness import CheckFailed, Visit
 from kvlab.course.projects.project import CheckSpec
 from kvlab.course.projects.step_budget import METER
 from kvlab.design.rpc import words
-from kvlab.modelcheck.search import Search
+from kvlab.modelcheck.search import ModelChecker
 
 MOVES_MAX = 3
 TURNS_OF_A_NEW_KIND = 3
 """How many moves on a type of message that the starter lacks come before one on each of the others."""
 
 
-class CastTable:
-    """A `Table` for the search. The moves only change the scenario, and `is_won` plays it."""
+class AttackModel:
+    """A `Model` whose transitions only change the scenario. `violates_invariant` runs it."""
 
     def __init__(self, visit: Visit, cast: Cast, lines: Lines, only_follows_up: bool) -> None:
         """Without `only_follows_up`, any later message can be the next move. That's for a long search."""
@@ -42,16 +42,16 @@ class CastTable:
         self._seen: dict[tuple[Move, ...], Seen] = {}
         self.complaint: CheckFailed | None = None
 
-    def start(self) -> None:
+    def reset(self) -> None:
         self._made = ()
 
-    def make(self, move: Move) -> None:
+    def apply(self, move: Move) -> None:
         self._made += (move,)
 
-    def key(self) -> Hashable:
+    def fingerprint(self) -> Hashable:
         return self._made
 
-    def is_won(self) -> bool:
+    def violates_invariant(self) -> bool:
         try:
             with self._visit.shop() as shop:
                 shop.situation = ". Then ".join([self._cast.about, *map(str, self._made)])
@@ -61,7 +61,7 @@ class CastTable:
             return True
         return False
 
-    def moves(self) -> Sequence[Move]:
+    def transitions(self) -> Sequence[Move]:
         seen = self._seen[self._made]
         moves = list(moves_in(self._lines.scenario, seen, self._cast.faults))
         if self._made:
@@ -115,16 +115,16 @@ def attack(visit: Visit, spec: CheckSpec, *, only_follows_up: bool = True) -> No
             # With `chance=named`, the name after `as` would be that of one request, and not a customer.
             theirs = Visit(visit.project, replace(visit.config, chance="stream", seed=seed))
             for lines in in_turns(cast, visit.project.nodes):
-                _play_games(theirs, CastTable(theirs, cast, lines, only_follows_up), cast.games)
+                _play_games(theirs, AttackModel(theirs, cast, lines, only_follows_up), cast.games)
 
 
-def _play_games(visit: Visit, table: CastTable, games: int) -> None:
-    search = Search(table, MOVES_MAX, merges=False)
+def _play_games(visit: Visit, model: AttackModel, games: int) -> None:
+    checker = ModelChecker(model, MOVES_MAX, skips_visited=False)
     METER.renew()
-    while not search.is_done and search.tried < games:
-        search.try_one()
-        if table.complaint is not None:
-            raise shortened(visit, table.complaint)
+    while not checker.is_exhausted and checker.states_explored < games:
+        checker.step()
+        if model.complaint is not None:
+            raise shortened(visit, model.complaint)
         if METER.is_half_used:  # it's our idea to play so often, so that must not end a busy design
             break
     METER.renew()
