@@ -1,9 +1,11 @@
-"""The game: you are the network, and make a store break its promise, one move at a time.
+"""The game: interactive fault injection. The player controls the network, and tries to violate a guarantee.
 
-A level is data (level/). Each move is a line of a scenario, so `kvlab break` can judge a game (game.py).
-The terminal and the site both draw the `View` of a `Play`, and know nothing else (play.py).
-After a win, the player defends, and kvlab attacks (defense/).
-The board has the picture of its chapter's idea (sketches/), and marks the broken promise (violation.py).
-If the servers run a design, the view has its code (source_view.py), and the cards its variables
-(node_variables.py).
+A level (level/) configures a simulated cluster, its clients ("customers"), their requests ("errands") and the
+allowed faults. Each move is a scenario command or two, so `kvlab break` can check a game like any scenario.
+
+board.py    runs the cluster, and moves.py lists the legal moves
+game.py     has the move history, undo and the verdict
+play.py     is the controller. The terminal and the site only render its `View` (view.py)
+defense/    swaps the roles after a win: the player chooses settings, and the model checker attacks
+own_code/   runs the student's code in the servers
 """

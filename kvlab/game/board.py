@@ -1,4 +1,4 @@
-"""Board: the running cluster of one game, its customers, and the messages that wait."""
+"""The simulated cluster of one game, with its clients and its undelivered messages."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ _parsed = lru_cache(maxsize=512)(parse_line)
 
 
 class Role(NamedTuple):
-    """The part that a message plays. In the same game on another cluster, its name differs, but not this."""
+    """Identifies a message across replays of a game on different clusters, where its id differs."""
 
     errand: tuple[str, int] | None
     """The customer, and which of their errands. None: it's background work."""

@@ -1,4 +1,4 @@
-"""Clicks: what each part of the picture offers. A server offers its move, or a menu if it has several."""
+"""Map the clickable parts of the picture to moves. A server with several moves opens a menu."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def _server_of(move: Move) -> str:
 
 
 class Clicks:
-    """`moves` are those that the player can make now. If the `menu` of a kind is open, only its own count."""
+    """`moves` are the legal moves. While the `menu` of a kind is open, servers offer only that kind."""
 
     def __init__(self, moves: Sequence[Move], menu: str | None) -> None:
         self._moves: dict[str, list[Move]] = {}  # by server

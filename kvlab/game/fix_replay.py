@@ -1,7 +1,7 @@
-"""Cure: the player's attack again, on a cluster with the setting or the stage that should stop it.
+"""Replay the player's attack on a cluster with the level's fix (`cure`): another setting or stage.
 
-That cluster sends other messages. Each one that the attack also had gets the same fate, at the same move. The
-attack says nothing about the others, so they arrive at once.
+That cluster sends different messages. A message that also occurred in the attack is delivered, lost or
+duplicated at the same move. All other messages arrive at once.
 """
 
 from __future__ import annotations

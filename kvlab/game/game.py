@@ -1,7 +1,7 @@
-"""Game: the moves of one player, the position after each, and the verdict.
+"""One player's move history, with the position after each move, and the verdict.
 
-A simulated cluster can't go back. So an undo shows the position that it has kept, and the next move plays the
-others again on a new cluster.
+A simulated cluster can't restore a state. So undo shows a cached position, and the next move first replays
+the earlier moves on a new cluster.
 """
 
 from __future__ import annotations
@@ -58,9 +58,9 @@ class Position(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Game:
-    """Raises UserError if the level has a mistake. `pieces` are the reader's, and run in each server.
+    """Raises UserError if the level is invalid. `pieces` are the student's, and run in each server.
 
-    A game that `is_watched` is no puzzle, so its cards hide nothing.
+    If the game `is_watched`, it shows the values that the level hides from a player.
     """
 
     def __init__(self, level: Level, pieces: OwnCode | None = None, *, is_watched: bool = False) -> None:

@@ -1,4 +1,4 @@
-"""Aims: judge a level whose goal is narrower than a promise of `check`, or has none."""
+"""Check a level's own win condition, if no guarantee of `kvlab.check` expresses its goal."""
 
 from __future__ import annotations
 

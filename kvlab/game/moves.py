@@ -1,4 +1,4 @@
-"""Moves: what the player can do now. Each move is a line or two of a scenario."""
+"""List the legal moves of a position. Each move is one or two scenario commands."""
 
 from __future__ import annotations
 

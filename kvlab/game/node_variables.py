@@ -1,4 +1,4 @@
-"""Variables: what the nodes of a design have besides their store, in a few words for their cards."""
+"""Summarize the attributes of a design's nodes, for the servers' cards."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ ADDED_ROOM = 24
 
 
 class Inspector:
-    """Looks into the nodes of a level's `design`. Without that file, they have no variables."""
+    """Reads the attributes of the nodes of a level's `design`. Without a design, there are none."""
 
     def __init__(self, level: Level, design: str, world: SimWorld) -> None:
         self._level, self._design, self._world = level, design, world

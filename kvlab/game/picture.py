@@ -1,4 +1,4 @@
-"""Picture: the servers with their inboxes, and the customers, as they are now."""
+"""Build the `Picture` of the current state: the servers, their inboxes and the clients."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Play: one level on a screen, with its menus, hints, solution and defense. It doesn't know what draws it."""
+"""The controller of one level, with its menus, hints, solution and defense. It does no rendering."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ from kvlab.script.parse import ScriptError
 
 
 class Play:
-    """`on_win` gets the scenario of each win, and returns a sentence on what became of it."""
+    """`on_win` gets the scenario of each win, and returns a message that says whether it was saved."""
 
     mistaken = "the level has a mistake"
     """Why a choice can raise an error."""

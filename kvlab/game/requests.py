@@ -1,4 +1,4 @@
-"""Errands: what a level's customers want to do, and the line of a scenario that each becomes."""
+"""Parse the requests ("errands") of a level's clients into scenario commands."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ CHANGE = re.compile(r"(?:add (?P<added>\w+) to|take (?P<taken>\w+) from) (?P<key
 
 
 class RequestTemplate(NamedTuple):
-    """One way to do an errand. The board fills in what depends on the game."""
+    """One alternative for a request. The board fills in what depends on the game's state."""
 
     command: Request
     added: bytes = b""

@@ -1,4 +1,4 @@
-"""Show: moves that the player only watches."""
+"""A replay that the player steps through, such as the solution or an attack."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from kvlab.game.view import Code, FaultModel, Offer, Outcome, Phase, Picture, Vi
 
 
 class Show(NamedTuple):
-    """Pictures to watch one after the other, and the words above the last one."""
+    """The frames of a replay, and the text above the last one."""
 
     phase: Phase
     banner: str

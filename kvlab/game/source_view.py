@@ -1,4 +1,4 @@
-"""Code: the design of a level, for the player to read, and the lines of it that a move has run."""
+"""The source code of a level's design, and the lines that a move has executed."""
 
 from __future__ import annotations
 
@@ -54,11 +54,10 @@ def _words(line: str, kinds: list[WordKind]) -> tuple[Word, ...]:
 
 
 class LineWatch:
-    """Notes the lines that the nodes of a design run.
+    """Traces the lines that the nodes of a design execute.
 
-    The one to point at is the last that has changed a store, or else one of the `attributes`, the first
-    of which counts most. If none has, it's the last one of the node that got the player's message, or else
-    the last one of all.
+    It highlights the last line that changed a store, or else one of `attributes`, in their order of priority.
+    Without such a change, it takes the last line of the node that got the player's message, or of any node.
     """
 
     def __init__(self, file: str, attributes: Sequence[str] = ()) -> None:

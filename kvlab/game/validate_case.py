@@ -1,4 +1,4 @@
-"""Proofreading: show a teacher that the starter of their case fails, and that its level can be played."""
+"""Check for a case's author that the starter code fails, and that the level is playable."""
 
 from __future__ import annotations
 

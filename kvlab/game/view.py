@@ -1,4 +1,4 @@
-"""What a player sees and can choose, as plain data. It has words, but no columns and no colors."""
+"""The view model: what the player sees and can choose. It has text, but no layout and no colors."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ class Variable(msgspec.Struct, frozen=True):
 
 
 class Uplink(msgspec.Struct, frozen=True):
-    """The cable from a server to all others."""
+    """The network link from a server to all others."""
 
     cut: bool = False
     offer: str = ""
@@ -78,7 +78,7 @@ class Card(msgspec.Struct, frozen=True):
 
 
 class Errand(msgspec.Struct, frozen=True):
-    """One thing that a customer has done, is doing, or will do."""
+    """A client's request: finished, pending, or not yet started."""
 
     text: str
     state: Literal["later", "waiting", "ok", "no ok", "wrong"]
@@ -105,7 +105,7 @@ class Code(msgspec.Struct, frozen=True):
 
 
 class Ran(msgspec.Struct, frozen=True):
-    """The lines of the design that the last move has run, counted from 1, and the one to point at."""
+    """The design's lines that the last move has executed, counted from 1, and the one to highlight."""
 
     lines: tuple[int, ...]
     node: str
@@ -119,7 +119,7 @@ class Ran(msgspec.Struct, frozen=True):
 
 
 class Picture(msgspec.Struct, frozen=True):
-    """The servers and customers at one moment, and what has just happened."""
+    """One frame: the servers, the clients, and what has just happened."""
 
     servers: tuple[Card, ...]
     """(): the sketch shows the servers."""
@@ -135,7 +135,7 @@ class Picture(msgspec.Struct, frozen=True):
 
 
 class Offer(msgspec.Struct, frozen=True):
-    """Something to choose. `Play.choose` takes its id."""
+    """An action that the player can choose. `Play.choose` takes its id."""
 
     id: str
     label: str
@@ -143,7 +143,7 @@ class Offer(msgspec.Struct, frozen=True):
 
 
 class Mark(msgspec.Struct, frozen=True):
-    """What became of one wish under some settings."""
+    """The result of checking one requirement under one configuration."""
 
     state: Literal["broken", "partly", "held", "open"]
     """held: kvlab has tried all moves. open: it has stopped before that, or the code has raised an error.
@@ -152,7 +152,7 @@ class Mark(msgspec.Struct, frozen=True):
 
 
 class FaultModel(msgspec.Struct, frozen=True):
-    """What kvlab may do against one requirement. No screen shows a result without it."""
+    """The faults under which a requirement was checked. No screen shows a result without them."""
 
     requirement: str
     words: str
@@ -178,7 +178,7 @@ class GridRow(msgspec.Struct, frozen=True):
 
 
 class Defending(msgspec.Struct, frozen=True, kw_only=True):
-    """The defender's grid. The view's goal says what the boss wants."""
+    """The grid of configurations in the defense. The view's goal is that of the current round."""
 
     columns: tuple[str, ...]
     """Their heads. ("",): the labels of the rows say it all."""

@@ -1,4 +1,4 @@
-"""Blame: mark the answer that breaks a promise, and put it next to the write that it contradicts."""
+"""Mark the response that violates a guarantee, and show it next to the write that it contradicts."""
 
 from __future__ import annotations
 

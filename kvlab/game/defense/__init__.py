@@ -1,7 +1,10 @@
-"""The defense: after a win, you choose the settings, and kvlab attacks them.
+"""The defense: after a win, the player chooses settings, and the model checker attacks them.
 
-session.py leads the player from boss to boss. configuration.py turns settings into a cluster, and a wish
-into a level.
-requirement_check.py lets model.py play such a level, and fault_model.py says what it may do there.
-results.py collects the findings and the prices (cost.py), and grid.py lays them out.
+In a level's file, `dials` are the settings, and `wishes` are the requirements. Each of the `rounds` (a
+"boss") has a goal, which is a set of requirements.
+
+session.py            leads the player through the rounds
+configuration.py      turns settings into a cluster, and a requirement into a level
+requirement_check.py  model-checks that level (model.py). fault_model.py describes the allowed faults
+results.py            collects the results and the costs (cost.py), and grid.py arranges them
 """

@@ -1,4 +1,4 @@
-"""Attacks: turn what kvlab has found into something to watch."""
+"""Turn a counterexample of the model checker into a step-by-step replay."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Proofreading: show a teacher what their defense does with each setting."""
+"""Report to a level's author which configurations meet which requirements."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Choice: one option of each dial, and the cluster that they make."""
+"""A configuration: one option for each setting, and the resulting cluster."""
 
 from __future__ import annotations
 

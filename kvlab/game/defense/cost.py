@@ -1,4 +1,4 @@
-"""Price: what a choice costs on a good day, measured in a run without any fault."""
+"""Measure what a configuration costs, in a run without faults."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ Costs = tuple[float, ...]
 
 
 class GoodDay:
-    """A run in which Ann writes a key and reads it, equally often at each server. Then it's idle."""
+    """A fault-free workload: one client writes and reads a key, equally often at each server, then idles."""
 
     def __init__(self, board: Board) -> None:
         self.board = board

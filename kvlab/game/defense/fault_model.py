@@ -1,6 +1,6 @@
-"""Fault model: say what kvlab may do in a level.
+"""Describe the fault model of a level: what the model checker may do there.
 
-The words come from the same settings and the same table as the moves, so an author can't promise more.
+The text and the legal moves come from the same settings and the same table, so an author can't overstate it.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Grid: a cell for each choice. The last dial has the columns, and all others have the rows."""
+"""Arrange the configurations in a grid. The last setting has the columns, and the others have the rows."""
 
 from __future__ import annotations
 

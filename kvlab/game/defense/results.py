@@ -1,4 +1,4 @@
-"""Results: what kvlab has found for one boss, and the searches that it still has to do."""
+"""The model checker's results for one round, and the queue of pending checks."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ class Job(NamedTuple):
 
 
 class Results:
-    """`ask` for findings, and call `work` until no job is `waiting`."""
+    """Queue checks with `ask`, and call `work` until no job is `waiting`."""
 
     def __init__(self, level: Level, boss: Round) -> None:
         self.boss = boss

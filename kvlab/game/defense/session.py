@@ -1,7 +1,7 @@
-"""Desk: where the player defends.
+"""The controller of the defense.
 
-Each boss has three parts. kvlab breaks the present setting. The player finds one that holds. Then kvlab
-asks for extra powers, one at a time, and beats that one too.
+Each round has three phases. The model checker breaks the current configuration. The player finds one that
+meets the requirements. Then the fault model grows, by one of the `extras` at a time, and that one breaks too.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ WATCH, STOP, FILL, EXTRA, NEXT_BOSS = "watch", "stop", "fill", "extra", "next bo
 
 
 class DefenseSession:
-    """A choice, or the end of a search, may return an attack to show. After that, the desk is back."""
+    """A choice, or the end of a search, may return an attack to replay. The session then resumes."""
 
     def __init__(self, level: Level) -> None:
         self._level, self._defense = level, defense_of(level)

@@ -1,7 +1,7 @@
-"""Level: a goal, a cluster, its customers, and what the player may do.
+"""A level's definition: a goal, a cluster, its clients, and the allowed faults.
 
-A chapter has one in level.toml, and maybe a harder one in second_level.toml. A case names its own, in
-which the servers run its starter. docs/own-level.md explains the file.
+A chapter has one in level.toml, and maybe a harder one in second_level.toml. A case names its own level,
+whose servers run the case's starter code. docs/own-level.md describes the format.
 """
 
 from kvlab.game.level.load import level_of, levels_of, read_level

@@ -1,4 +1,4 @@
-"""Read the level of a chapter or a case. That runs no code."""
+"""Load the level of a chapter or a case, without running any of its code."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The tables of a level's file, each with its settings."""
+"""The schema of a level's TOML file: one class for each table."""
 
 from __future__ import annotations
 
@@ -20,14 +20,14 @@ Customers: TypeAlias = dict[str, tuple[str | tuple[str, ...], ...]]
 
 
 class Allowed(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """To which servers the player may do something, and how often in all."""
+    """The servers that a fault may hit, and how often in total."""
 
     nodes: tuple[str, ...] = ()
     times: int = 1
 
 
 class May(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """What the player may do, besides delivering messages and letting customers go on."""
+    """The allowed moves, besides delivering messages and starting client requests."""
 
     lose: int = 0
     repeat: int = 0
@@ -65,7 +65,7 @@ class May(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class Wins(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """What must be true for a win, in a level that no promise of `check` fits (goals.py)."""
+    """The win condition of a level whose goal isn't a guarantee of `kvlab.check` (goals.py)."""
 
     reads: dict[str, str] = {}
     """What the last errand of each of these customers must read."""
@@ -86,7 +86,7 @@ class Wins(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class Cure(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """What stops the attack."""
+    """The fix that stops the attack."""
 
     text: str
     """How it does that, and what it costs. Or that this book has no cure."""
@@ -98,7 +98,7 @@ class Cure(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class Dial(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """Something that the defender chooses."""
+    """A setting that the player chooses in the defense."""
 
     name: str
     options: dict[str, str]
@@ -107,7 +107,7 @@ class Dial(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class Requirement(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=True):
-    """Something that must never happen: a small level, which kvlab plays. None: as in the level itself."""
+    """A small level that the model checker must fail to win. A field that is None is inherited."""
 
     text: str
     harm: str
@@ -121,7 +121,7 @@ class Requirement(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_on
 
 
 class Extra(Requirement, frozen=True, kw_only=True):
-    """One more power that kvlab asks for, once a boss is content."""
+    """A requirement with a stronger fault model. It's checked after the player has met the round's goal."""
 
     power: str
     """It follows "Give kvlab"."""
@@ -132,7 +132,7 @@ class Extra(Requirement, frozen=True, kw_only=True):
 
 
 class Round(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """One boss."""
+    """One goal of the defense: the requirements that a configuration must meet together."""
 
     goal: str
     text: str
@@ -146,7 +146,7 @@ class Round(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class Defense(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """What the player chooses after a win, and what kvlab attacks then (defense/)."""
+    """The settings that the player chooses after a win, and the requirements to check (defense/)."""
 
     rule: str
     dials: tuple[Dial, ...]

@@ -1,7 +1,7 @@
-"""Snapshots: a level that begins by loading many keys runs that load only once.
+"""Cache the cluster's state after a setup that loads many keys.
 
-An undo, the solution and the cure each need a new cluster, and a thousand writes take most of a second. So we
-keep what the load has left behind, and restore it. The new cluster lacks the load's events and history.
+Undo, the solution and the replay with the fix each need a new cluster, and a thousand writes take most of a
+second. So the load runs once, and later clusters restore its snapshot. They lack its events and history.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Find the mistakes in a level that show without playing it. Each function raises Mistake."""
+"""Validate a level without running it. Each function raises Mistake."""
 
 from __future__ import annotations
 

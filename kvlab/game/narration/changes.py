@@ -1,4 +1,4 @@
-"""Changes: a sentence for everything that a move has changed on a card, or has failed to change."""
+"""Describe each change that a move made to a server's visible state, or failed to make."""
 
 from __future__ import annotations
 

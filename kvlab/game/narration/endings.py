@@ -1,4 +1,4 @@
-"""Endings: what a player reads after a win or a loss."""
+"""The texts after a win or a loss."""
 
 from __future__ import annotations
 

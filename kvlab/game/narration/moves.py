@@ -1,4 +1,4 @@
-"""Telling: say what a move did, from the events that it caused."""
+"""Describe what a move did, from the events that it caused."""
 
 from __future__ import annotations
 

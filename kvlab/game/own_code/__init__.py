@@ -1,11 +1,10 @@
-"""Your code on the board: a chapter's pieces, or a case's repair.
+"""Run the student's code in the game: a chapter's pieces, a case's repair, or their own database.
 
-own_play.py     a level whose servers run your code. Its wins aren't saved
-repair.py       a case's level, fitted to your file
-repair_play.py  a case's game, in which one key switches between the starter and your repair
-playback.py         pictures to watch, one after the other
-attack_replay.py       a win against the starter, again on your repair
-failure_playback.py      the run of a check as a film, made of the moments of its explanation
-server_cards.py        its servers at one moment. client_history.py has its customers
-check_play.py   that film alone, for your own database, which has no level
+own_play.py          a level whose servers run that code
+repair.py            adapts a case's level to the student's file
+repair_play.py       switches a case's game between the starter code and the repair
+attack_replay.py     replays a win against the starter code on the repair
+failure_playback.py  builds the frames of a check's run, with server_cards.py and client_history.py
+playback.py          steps through frames
+check_play.py        shows a check of the student's database, which has no level
 """

@@ -1,4 +1,4 @@
-"""Attack: a win against the starter, played again on your repair."""
+"""Replay a win against the starter code on the student's repair."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""CheckPlay: a check of the reader's own database on the board. There is no level, so it's only a film."""
+"""Play back a check of the student's own database. There is no level, so there are no moves."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ REPAIR = "repair"
 
 
 class CheckPlay:
-    """Runs the check's scenario on this text of your file. Raises KvlabError."""
+    """Runs the check's scenario on the given source code. Raises KvlabError."""
 
     def __init__(self, of: ProjectExercise, text: str, check: Check) -> None:
         banner = "The bad day" if check.name == getattr(of.project, "bad_day", "") else FAILS

@@ -1,4 +1,4 @@
-"""Customers: what each client of a recorded run has done, up to some position in it."""
+"""List each client's requests, up to any position in a recorded run."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ CUSTOMERS_SHOWN = 3
 
 
 class Customers:
-    """They have the same names as in the check's text."""
+    """The clients have the same names as in the check's report."""
 
     def __init__(self, findings: Findings) -> None:
         self._findings = findings

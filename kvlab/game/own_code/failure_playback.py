@@ -1,6 +1,6 @@
-"""Failure: the run of a failed check, or of a bad day that has ended well, as a film on the board.
+"""Play back a check on the board: a failed run, or a fault scenario that the code has survived.
 
-It's recorded as for an explanation, and each step is a moment of its timeline (explain/timeline.py).
+The run is recorded as for an explanation. Each frame is a moment of its timeline (explain/timeline.py).
 """
 
 from __future__ import annotations

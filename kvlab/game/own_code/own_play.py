@@ -1,4 +1,4 @@
-"""OwnPlay: a level whose servers run your code. A win against that isn't saved."""
+"""A level whose servers run the student's code. Wins against that code aren't saved."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Film: a run that has ended already, to watch step by step."""
+"""Step through the frames of a finished run."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ NEXT, LAST, RESUME = "next", "last", "resume"
 
 
 class Ending(NamedTuple):
-    """The words above the last picture."""
+    """The text above the last picture."""
 
     banner: str
     text: str

@@ -1,4 +1,4 @@
-"""Repair: your file of a case as it is now, and the case's level with that file in its servers."""
+"""A snapshot of the student's file for a case, and the case's level adapted to run it."""
 
 from __future__ import annotations
 
@@ -47,9 +47,9 @@ def starter_of(level: Level) -> Path:
 
 
 class Repair:
-    """Keeps a copy of this text. A server reads its file at each start, and a game must have only one code.
+    """Copies the source code, because a server reloads it at each start, and a game must run one version.
 
-    Nothing runs before you ask for `level`.
+    No code runs until `level` is used.
     """
 
     def __init__(self, case: Level, text: str) -> None:

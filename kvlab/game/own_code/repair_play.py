@@ -1,4 +1,4 @@
-"""RepairPlay: a case's game, in which one key switches between the starter and your repair."""
+"""The controller of a case's game. One key switches between the starter code and the student's repair."""
 
 from __future__ import annotations
 
@@ -34,10 +34,10 @@ def which_of_ours(view: View) -> str:
 
 
 class RepairPlay:
-    """Has `view`, `choose`, `prepare` and `close`, as a `Play` does. It begins with the starter.
+    """Has `view`, `choose`, `prepare` and `close`, like `Play`. It begins with the starter code.
 
-    `piece` is your file. It runs only after you have asked for that. `saved_win` returns the scenario of
-    your last win, or "". What can't be done becomes the view's `notice`, so no method raises for your file.
+    `piece` is the student's file, which runs only when they ask for it. `saved_win` returns the scenario of
+    their last win, or "". An error in that file becomes the view's `notice`, and raises no exception.
     """
 
     def __init__(self, starter: Play, piece: Path, saved_win: Callable[[], str] = str) -> None:

@@ -1,4 +1,4 @@
-"""Cards: the servers of a recorded run, at some position in it."""
+"""Build the servers' cards for any position in a recorded run."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ KEYS_NAMED = 5
 
 
 class Cards:
-    """They show the key of the findings. A case's `level` adds its roles, and the variables that it shows."""
+    """The cards show the key of the findings. A case's `level` adds roles and variables."""
 
     def __init__(self, findings: Findings, level: Level | None) -> None:
         self._findings, self._level, self._key = findings, level, findings.place.key

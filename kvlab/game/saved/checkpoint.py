@@ -1,6 +1,6 @@
-"""Checkpoint: a half-played game, as a screen stores it.
+"""Serialize an unfinished game.
 
-It has the player's choices, and no result. So after an update, each mark is still true.
+Only the player's choices are stored. The results are computed again, so they are still true after an update.
 """
 
 from __future__ import annotations

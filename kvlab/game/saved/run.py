@@ -1,4 +1,4 @@
-"""`kvlab run` with a saved game. Its lines expect nothing, so the promise of its level judges the run."""
+"""`kvlab run` for a saved game. It has no assertions, so the run is checked against its level's guarantee."""
 
 from __future__ import annotations
 

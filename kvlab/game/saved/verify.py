@@ -1,8 +1,8 @@
-"""Wins: judge a saved game.
+"""Verify that a saved game is a win.
 
-A chapter has rules for any scenario (course/breaking). A case has only its level, so each line must be a move
-of that. Otherwise, wiping all disks would win each case. The same goes for a chapter's level that has a goal
-of its own.
+A chapter has rules for arbitrary scenarios (course/breaking). A case has only its level, so each line must be
+a legal move there. Otherwise, wiping all disks would win every case. The same applies to a chapter's level
+with its own win condition.
 """
 
 from __future__ import annotations

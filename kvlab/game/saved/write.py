@@ -1,4 +1,4 @@
-"""Saving: a win becomes the break.scenario of its chapter or case, and counts as a typed one does."""
+"""Save a win as the break.scenario of its chapter or case. It counts like a handwritten one."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Sketches: the picture of a chapter's idea on the board, as plain data. from_facts.py fills them in."""
+"""The data for each chapter's diagram ("sketch"), such as the ring. from_facts.py computes it."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ class Ring(Sketch, frozen=True, kw_only=True):
 
 
 class Overlap(Sketch, frozen=True, kw_only=True):
-    """The last write of a customer, and the last read after it."""
+    """The quorums of a client's last write, and of the last read after it."""
 
     replicas: tuple[str, ...]
     quorums: Quorums
@@ -95,7 +95,7 @@ class Clocks(Sketch, frozen=True, kw_only=True):
 
 
 class Beat(msgspec.Struct, frozen=True):
-    """The row of one server's table about another server."""
+    """One server's gossip entry for another server."""
 
     node: str
     about: str
@@ -157,7 +157,7 @@ class Branch(msgspec.Struct, frozen=True):
 
 
 class Trees(Sketch, frozen=True, kw_only=True):
-    """The replicas' trees, as far as the player has looked into them."""
+    """The replicas' Merkle trees, as far as the player has expanded them."""
 
     nodes: tuple[str, ...]
     rows: tuple[tuple[Branch, ...], ...]

@@ -1,4 +1,4 @@
-"""Ideas: sketch the picture of a level's chapter, from the facts that the tours and the figures show too."""
+"""Compute a level's diagram from `kvlab.facts`, which the tours and the site's figures also use."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
-"""Trees: the player's way down the Merkle trees of the replicas, which are the nodes' own.
+"""Let the player expand the replicas' real Merkle trees, level by level.
 
-Each step is the line `show trees of top.7.12`: the buckets that are open, counted from 1 on each level.
+Each step is a command like `show trees of top.7.12`. It lists the open buckets, counted from 1 on each level.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Autoplay: when an attack, a cure or a replay takes its next step by itself."""
+"""Decide when a replay advances to its next step automatically."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def is_watched(view: View) -> bool:
 
 
 class Autoplay:
-    """Has no timer: the screen passes the time. Unless it `is_on`, each replay begins with a pause."""
+    """The caller passes the time. Unless `is_on`, each replay starts paused."""
 
     def __init__(self, *, is_on: bool) -> None:
         self._is_on = is_on

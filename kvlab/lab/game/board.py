@@ -1,4 +1,4 @@
-"""The board: the customers, the chapter's picture with the servers, and what has just happened."""
+"""Draw the board: the clients, the chapter's diagram with the servers, and the narration of the last move."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The body of a screen. The words take the rows that they need, and the board gets the others."""
+"""Lay out the body of a screen. The text takes the rows that it needs, and the board gets the rest."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ class Layout(NamedTuple):
 
 
 class Body:
-    """All between the header and the footer."""
+    """Everything between the header and the footer."""
 
     def __init__(self, view: View, chosen: str, size: Size, theme: Theme) -> None:
         self._view, self._room = view, Room(*size, theme, keys_of(view), chosen)

@@ -1,4 +1,4 @@
-"""Cards: one server in a frame. What decides the game is the largest thing in it."""
+"""Draw one server as a card. The value that decides the game gets the largest font."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ HIDDEN = Span("?", DIM, bold=True)
 
 
 class Letters(Enum):
-    """The size of a card's headline."""
+    """The font size of a card's headline."""
 
     SMALL = auto()
     NARROW = auto()

@@ -1,6 +1,6 @@
-"""Checkpoints: the files of half-played games, one for each workspace and level.
+"""Store unfinished games, in one file for each workspace and level.
 
-They are in kvlab's state folder, because a workspace is handed in, and merged by git.
+The files are in kvlab's state folder, because students submit their workspace, and merge it with git.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from kvlab.course.workspace import Workspace
 
 
 class Checkpoints:
-    """`workspace` returns yours. If you make one in the middle of a game, that game goes on in it."""
+    """`workspace` returns the current workspace. If one is created during a game, the game moves there."""
 
     def __init__(self, workspace: Callable[[], Workspace | None]) -> None:
         self._workspace = workspace

@@ -1,4 +1,4 @@
-"""Listing: a window on the design's code. It marks the lines that have just run, and points at one."""
+"""Draw a part of the design's source code. Mark the lines that have just run, and highlight one."""
 
 from __future__ import annotations
 

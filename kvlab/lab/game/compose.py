@@ -33,7 +33,7 @@ BOARD_ROWS, VERDICT_ROWS = 16, 18
 
 
 class Focus(NamedTuple):
-    """What the screen knows besides the view."""
+    """The UI state that isn't part of the view."""
 
     chosen: str = ""  # the id that Enter would choose
     notice: str = ""  # it stands in the header until the next key

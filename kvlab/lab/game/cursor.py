@@ -1,4 +1,4 @@
-"""The cursor: which offer or cell Enter would choose, and where an arrow leads from there."""
+"""Keyboard navigation: which action or cell is selected, and where each arrow key moves the selection."""
 
 from __future__ import annotations
 

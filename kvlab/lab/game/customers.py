@@ -1,4 +1,4 @@
-"""The customers: a line of errands for each, and below them the promise that is broken."""
+"""Draw the clients: a line of requests for each, and below them the violated guarantee."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The defender's desk: the boss's goal, the grid, and the result with what kvlab was allowed to do."""
+"""Draw the defense: the round's goal, the grid, and the result with its fault model."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Room: what each part of the board has to know to draw itself."""
+"""The context that each drawing function gets: the available size, the theme and the key bindings."""
 
 from __future__ import annotations
 

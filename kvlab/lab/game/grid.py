@@ -1,4 +1,4 @@
-"""The defender's grid: a cell for each setting, with what kvlab's attack on it has found."""
+"""Draw the grid of the defense: a cell for each configuration, with the model checker's result."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ PRICE_ROWS = 2
 
 
 class Grid:
-    """The cursor is at the room's chosen offer, if that is a cell."""
+    """The cursor is on the selected action, if that is a cell."""
 
     def __init__(self, defense: Defending, room: Room, *, has_frames: bool) -> None:
         self._defense, self._room, self._has_frames = defense, room, has_frames

@@ -1,4 +1,4 @@
-"""Inboxes: the messages that wait at a server. Each shows the key that delivers it."""
+"""Draw the undelivered messages of a server, each with the key that delivers it."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Levels: the level that you play now, and the way to the next one."""
+"""Track the open level, and advance to the next one."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Lines: text in colors that you may click on. The screen is measured in lines before anything is drawn."""
+"""Layout primitives for styled, clickable lines of text. A screen is measured before it's drawn."""
 
 from __future__ import annotations
 

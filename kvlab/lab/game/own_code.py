@@ -1,4 +1,4 @@
-"""Yours: which of your files a game can run, and the play that runs them."""
+"""Find the student's files that a game can run, and create the controller that runs them."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The words around the board: the goal, what just happened, the verdict, the hint, and the offers."""
+"""Draw the text around the board: the goal, the narration, the verdict, the hint and the actions."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""GameScreen: the game's keys and its mouse. The book opens it, and GameApp shows it alone."""
+"""Handle the game's keyboard and mouse input. The book opens this screen, and GameApp runs it standalone."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The servers: their cards side by side across the room, each with its inbox below it.
+"""Lay out the servers' cards side by side, each with its inbox below it.
 
 Each function returns [] if its drawing doesn't fit.
 """
@@ -86,7 +86,7 @@ def _shelves(all_cards: Sequence[Card], room: Room, count: int, rows: int, *, la
 
 
 class Shelf:
-    """Cards next to each other, all of one height. `tight`: each message takes one line, if it can."""
+    """A row of cards of equal height. With `tight`, each message takes one line if it can."""
 
     def __init__(
         self, group: Sequence[Card], room: Room, pitch: int, *, large: bool, footer: Footer = _no_footer

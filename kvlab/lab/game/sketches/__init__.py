@@ -1,4 +1,4 @@
-"""The picture of each chapter, with the servers around it. The marks are those of the tours.
+"""Draw each chapter's diagram with the servers around it, using the same symbols as the tours.
 
-Each file has a function `board`, which returns the best drawing that fits into a room, or [].
+A diagram's function `board` returns the best drawing that fits the available size, or [].
 """

@@ -1,4 +1,4 @@
-"""The cables: the servers on a circle, with a line between each two. A cut one is faint, and has a cross."""
+"""Draw the servers on a circle, with a link between each pair. A cut link is dim, and has a cross."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The heartbeats: each server's table in one row, with a bar for each age. The cables stand next to it."""
+"""Draw each server's gossip table as a row, with a bar for each heartbeat's age, next to the links."""
 
 from __future__ import annotations
 

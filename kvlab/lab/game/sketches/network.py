@@ -1,4 +1,4 @@
-"""The network above a shelf of cards, with a cable down to each. It's only drawn while one is cut."""
+"""Draw the network above a row of cards, with a link to each. It only appears while a link is cut."""
 
 from __future__ import annotations
 

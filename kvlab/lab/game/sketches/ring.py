@@ -1,4 +1,4 @@
-"""The ring with its tokens and carts. It's round, so it stands next to the customers and the servers."""
+"""Draw the hash ring with its tokens and keys, next to the clients and the servers."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The Merkle trees, as far as the player has looked. Only an open pair is marked if it differs."""
+"""Draw the Merkle trees, as far as they are expanded. Only an expanded pair is marked if it differs."""
 
 from __future__ import annotations
 
