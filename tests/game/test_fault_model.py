@@ -56,6 +56,13 @@ def test_sentence_follows_the_level(changes, said, not_said):
     assert not_said not in words(**changes)
 
 
+@pytest.mark.parametrize("kind", ["kill", "slow", "skew"])
+def test_sentence_depends_on_the_row_of_a_kind_and_not_on_its_name(kind, monkeypatch):
+    expected = words(may=May(**{kind: N1}), inbox=())
+    monkeypatch.setitem(KINDS, "wipe", KINDS[kind])
+    assert words(may=May(wipe=N1), inbox=()) == expected
+
+
 def test_each_move_that_a_level_can_allow_has_its_words():
     counted = {kind for kind, declared in KINDS.items() if declared.counted_as}
     assert set(May.__struct_fields__) - counted == {"look", "repair", "later"}

@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterator, Sequence
 
 from kvlab.errors import listed
 from kvlab.game.level import Level
-from kvlab.game.level.move_kinds import KINDS, Kind
+from kvlab.game.level.move_kinds import KINDS, Kind, MoveKind
 from kvlab.game.requests import RequestTemplate, errands_of
 from kvlab.script import commands as c
 from kvlab.script.parse import parse_line
@@ -35,7 +35,7 @@ def fault_model_of(level: Level, servers: Collection[str], made: Counter[Kind] |
     parts = [*_requests(level, servers), *_faults(level, servers, most), *_repairs(level), _messages(level)]
     if prepared := [line for line in level.setup if not isinstance(parse_line(line), HARMLESS)]:
         return "; ".join([f"after `{', '.join(prepared)}`", *parts, "no other fault"])
-    if not most["skew"]:
+    if not any(times and KINDS[kind].affects == "clock" for kind, times in most.items()):
         parts.append("clocks are right")
     return "; ".join([*parts, "no other fault"])
 
@@ -72,11 +72,15 @@ def _when(level: Level) -> str:
     return "" if level.inbox else " before a request"
 
 
+def _allowed(level: Level) -> list[MoveKind]:
+    return [declared for kind, declared in KINDS.items() if level.may.times(kind)]
+
+
 def _repairs(level: Level) -> Iterator[str]:
     if not level.may.repair:
         return
-    allowed = [declared for kind, declared in KINDS.items() if level.may.times(kind)]
-    if level.may.times("kill"):
+    allowed = _allowed(level)
+    if any(declared.affects == "uptime" for declared in allowed):
         yield "restarts"
     if any(declared.harms_cables or declared.about == "cable" for declared in allowed):
         yield "the network may heal"
@@ -84,6 +88,7 @@ def _repairs(level: Level) -> Iterator[str]:
 
 def _messages(level: Level) -> str:
     if not level.inbox:
-        return "no other late message" if level.may.times("slow") else "no late message"
+        may_delay = any(declared.affects == "latency" for declared in _allowed(level))
+        return "no other late message" if may_delay else "no late message"
     which = "messages" if set(level.inbox) >= TO_REPLICAS else f"{listed(level.inbox)} messages"
     return f"{which} in any order" if level.may.wait else f"{which} in any order, but no timeout"

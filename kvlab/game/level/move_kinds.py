@@ -1,4 +1,7 @@
-"""The kinds of moves. A new fault of one server needs only a row here, and its setting in `May`."""
+"""The table of move kinds.
+
+A new fault of one server needs its name in `Kind`, a row in `KINDS`, and a field of `May` (schema.py).
+"""
 
 from __future__ import annotations
 
@@ -16,12 +19,12 @@ SLOW_S = 5
 
 
 class MoveKind(NamedTuple):
-    """In each text, {} stands for what the move is about."""
+    """In each text, {} stands for the move's target."""
 
     about: Literal["customer", "message", "server", "cable", "hashes", "cluster"]
     label: str = ""
     lines: tuple[str, ...] = ()
-    """Of a scenario. Without them, moves.py makes the label and the lines from the position."""
+    """Its scenario commands. Without them, moves.py makes the label and the lines from the position."""
     told: str = ""
     """The first sentence after the move. "": it depends on what has happened."""
     menu: str = ""
@@ -30,6 +33,8 @@ class MoveKind(NamedTuple):
     """What a fault model calls one such move, and several. None: `May` has no number for it."""
     needs: Literal["", "running", "stopped", "absent"] = ""
     """The state that its server must be in."""
+    affects: Literal["", "uptime", "clock", "latency", "role"] = ""
+    """Of its server. With "uptime", it stays down. The fault model and the narration depend on this."""
     harms_cables: bool = False
     """It's only possible while the network works."""
     starts_server: bool = False
@@ -71,6 +76,7 @@ KINDS: dict[Kind, MoveKind] = {
         menu="Kill a server",
         counted_as=("death", "deaths"),
         needs="running",
+        affects="uptime",
     ),
     "wipe": MoveKind(
         "server",
@@ -90,6 +96,7 @@ KINDS: dict[Kind, MoveKind] = {
         menu="Start an election",
         counted_as=("election", "elections"),
         needs="running",
+        affects="role",
         only_in_stages=True,
     ),
     "add": MoveKind(
@@ -120,6 +127,7 @@ KINDS: dict[Kind, MoveKind] = {
         menu="Make a server slow",
         counted_as=("slow server", "slow servers in turn"),
         needs="running",
+        affects="latency",
         harms_cables=True,
     ),
     "skew": MoveKind(
@@ -130,6 +138,7 @@ KINDS: dict[Kind, MoveKind] = {
         menu="Set a clock back",
         counted_as=("wrong clock", "wrong clocks"),
         needs="running",
+        affects="clock",
     ),
     "restart": MoveKind(
         "server", "Restart {}", ("restart {}",), told="{} runs again.", needs="stopped", starts_server=True

@@ -34,7 +34,7 @@ def told(board: Board, move: Move, happened: Sequence[e.AnyEvent], ended: Iterab
     endings = [ending(operation) + _reason(board, operation, happened) for operation in ended]
     started = move.about if KINDS[move.kind].starts_server else ""
     causes = [*_errors(happened), *_passed_on(happened), *_pruned(board, happened)]
-    changes = on_the_cards(board, happened, started, move.about if move.kind == "elect" else "")
+    changes = on_the_cards(board, happened, started, move.about if KINDS[move.kind].affects == "role" else "")
     extras = [
         *_seen_in_the_trees(board, move),
         *_confirmed(move, happened),
