@@ -34,7 +34,7 @@ class Checkpoint(Versioned, frozen=True):
     moves: tuple[str, ...]
     hints_seen: Count
     defense: DefenseState | None
-    is_choosing_settings: bool
+    is_choosing_settings: bool = msgspec.field(name="is_at_the_desk")
 
     def text(self) -> str:
         return msgspec.json.encode(self).decode()
