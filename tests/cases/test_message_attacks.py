@@ -12,6 +12,7 @@ from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.projects.step_budget import METER
 from kvlab.errors import UserError
 from tests.cases.fixtures import kvlab
+from tests.helpers.variants import edited
 
 pytestmark = pytest.mark.long
 
@@ -73,10 +74,7 @@ def folder(tmp_path, monkeypatch):
 
 
 def project(folder, *edits):
-    text = PROJECT
-    for old, new in edits:
-        assert text.count(old) == 1
-        text = text.replace(old, new)
+    text = edited(PROJECT, edits)
     (folder / "copies.toml").write_text(text)
     (folder / "starter.py").write_text(DESIGN.format(write=HOPES, read=STORED))
     return find(folder / "copies.toml")

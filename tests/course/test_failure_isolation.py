@@ -10,15 +10,13 @@ from kvlab.course.runner.debugging import run_here
 from kvlab.course.verdict import Check, CheckOutcome
 from kvlab.course.verdict_text import failure_lines, verdict_lines
 from tests.helpers.pasting import isolated
+from tests.helpers.variants import edited
 
 
 def graded(tmp_path, number, *changes, only=()):
     """Check our solution, after each (old, new) was replaced in it."""
     chapter = loader.chapter(number)
-    text = chapter.file("solution.py").read_text(encoding="utf-8")
-    for old, new in changes:
-        assert text.count(old) == 1
-        text = text.replace(old, new)
+    text = edited(chapter.file("solution.py").read_text(encoding="utf-8"), changes)
     (piece := tmp_path / chapter.piece).write_text(text, encoding="utf-8")
     with isolated():
         return run_here(chapter, piece, 1, only, limited=True)
