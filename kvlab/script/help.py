@@ -10,8 +10,8 @@ from kvlab.script.parse import parse_line
 
 NODE = (
     "NODE is a name such as n1, or a position: `cart:42#1` is that key's first replica, and "
-    "`cart:42#out` the first non-replica. Only `add` and `remove` change positions, so a killed node "
-    "keeps its own. Stage 10 also accepts `leader`, `follower` and `follower2`, and waits for an "
+    "`cart:42#out` the first non-replica. Only `add` and `remove` change positions. Killing a node "
+    "doesn't. Stage 10 also accepts `leader`, `follower` and `follower2`, and waits for an "
     "election if there is no leader. After `kill leader`, `restart leader` restarts that same node."
 )
 
