@@ -118,7 +118,7 @@ site: $(READY)-docs  ## build the course site into site/: docs/publish.md explai
 	@! grep -rnEo --include='*.css' '(@import|url\()[^;)]*(https?:)?//[^;)]+' site
 	@# The book brings the program: docs/start.md links to this file.
 	@$(RUN) hatchling build -t wheel -d site
-	@$(RUN) kvlab.web.publish.finish site
+	@$(RUN) kvlab.web.publish.postprocess site
 
 zensical: $(READY)-zensical  ## build the same site with Zensical, to see that we could move
 	@$(MAKE) site PAGES='$(ZENSICAL)'

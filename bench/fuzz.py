@@ -14,7 +14,7 @@ from tempfile import TemporaryDirectory
 from bench.figure import Figure, seconds
 from kvlab.check.history import Operation
 from kvlab.check.linearizability import by_search
-from kvlab.check.zones import by_zones
+from kvlab.check.linearizability_zones import by_zones
 from kvlab.config import ClusterConfig
 from kvlab.design.loader import declared
 from kvlab.errors import Outcome

@@ -18,14 +18,14 @@ from unittest.mock import patch
 from bench.figure import Figure, Ratio, divided
 from bench.lab import AT_REST, QUIET_S, Terminal, key_to_paint
 from kvlab.course.chapters import Chapter, chapters
+from kvlab.game.controller import Play
 from kvlab.game.defense.attack_replay import DEFEND
 from kvlab.game.level import level_of
-from kvlab.game.play import Play
-from kvlab.game.view import View
+from kvlab.game.view_model import View
 from kvlab.lab.game import cursor
 from kvlab.lab.game.autoplay import LATE_S
 from kvlab.lab.game.draw_context import OFFER_KEYS, keys_of
-from kvlab.lab.game.levels import Levels
+from kvlab.lab.game.level_navigation import Levels
 
 ROUNDS = 3
 AT_MOST = 2

@@ -30,11 +30,11 @@ import psutil
 from msgspec.structs import replace
 
 from bench.figure import Figure, Ratio, divided
+from kvlab.lab.cluster_lifecycle import Runner
 from kvlab.lab.controls import Controls
 from kvlab.lab.defaults import default_config
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.drivers.simulated import SimDriver
-from kvlab.lab.runner import Runner
 from kvlab.trace.events import OpStarted
 from kvlab.trace.recording import Recording
 from kvlab.world.sim import SimWorld

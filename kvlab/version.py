@@ -7,7 +7,7 @@ import re
 from pathlib import Path
 
 from kvlab import __version__
-from kvlab.script.demos import chapters_folder
+from kvlab.script.find_demos import chapters_folder
 
 _COUNTS = re.compile(r"(?!chapters/|docs/|[^/]+/wrong/).*\.(py|toml)")
 """Only a wheel has chapters and docs inside the package, and only a clone has the wrong answers."""

@@ -21,7 +21,7 @@ import kvlab
 from kvlab import errors
 from kvlab.script.session import ScriptSession
 from kvlab.stages.s07_gossip import GossipNode
-from kvlab.usercode.files import PieceFailed
+from kvlab.usercode.load_file import PieceFailed
 
 ROOT = Path(__file__).parents[1]
 WORLDS = ["sim", "process"]

@@ -1,4 +1,4 @@
-// Where the reader is, and what comes next. It follows `way` in kvlab/course/path.py, whose steps are in stops.js.
+// Where the reader is, and what comes next. It follows `way` in kvlab/course/curriculum.py, whose steps are in stops.js.
 // tests/site/test_navigation.py compares the two.
 import { MYDB } from "./chapters.js";
 import { PATH, WORDS } from "./stops.js";

@@ -1,4 +1,4 @@
-// The steps of kvlab/course/path.py. `python -m kvlab.web.publish.reference` writes this file.
+// From kvlab/course/curriculum.py. `python -m kvlab.web.publish.reference` writes this file.
 
 export const PATH = [
   {"chapter": 1, "step": "Learn", "where": "Chapter 1, step 1 of 4", "title": "Chapter 1, step 1 of 4: Learn", "name": "Learn (Chapter 1, step 1 of 4)", "advice": "", "key": "1", "at": "learn", "marks": ["1 learn", "1 predict"], "address": "chapters/01_hashmap/lesson/", "ending": "chapters/01_hashmap/lesson/#still-broken"},

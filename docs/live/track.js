@@ -1,4 +1,4 @@
-// What the reader writes in Build: their own database, or pieces of ours. It follows `track_of` in kvlab/course/path.py.
+// What the reader writes in Build: their own database, or pieces of ours. It follows `track_of` in kvlab/course/curriculum.py.
 import { MYDB } from "./chapters.js";
 import { TRACKS, WHICH_TRACK, WORDS } from "./stops.js";
 import { isDone, kept, noteOf, notePlace } from "./work.js";

@@ -23,7 +23,7 @@ from kvlab.errors import KvlabError, Outcome
 from kvlab.text.quoting import listed, quoted
 
 WITNESS_MAX = 4
-"""The operations that a proof shows. Only one against `linearizable` can need more (check/proofs.py)."""
+"""The operations that a proof shows. Only one against `linearizable` can need more (minimal_violation.py)."""
 
 
 class Operation(msgspec.Struct, frozen=True):

@@ -1,9 +1,10 @@
 """Does one order of all operations explain every read?
 
 Each operation takes effect at some moment between its call and its response. An unknown write may take effect
-at any later time, or never. If all values are unique, check/zones.py decides at once. If values repeat, this
-file searches the possible orders. Values repeat after deletes (no value is left after any of them) and with
-compare-and-set. While a cluster has no leader, dozens of writes overlap, and that search can take too long.
+at any later time, or never. If all values are unique, linearizability_zones.py decides at once. If values
+repeat, this file searches the possible orders. Values repeat after deletes (no value is left after any of
+them) and with compare-and-set. While a cluster has no leader, dozens of writes overlap, and that search can
+take too long.
 But the store may say in which order it has carried them out. That order is tried first, and never trusted.
 
 Source: Wing and Gong 1993, "Testing and Verifying Concurrent Objects": take any operation that doesn't have
@@ -24,8 +25,8 @@ from typing import TypeAlias
 import msgspec
 
 from kvlab.check.history import Judgement, Operation, Verdict, by_key, combined, illegal, in_words
-from kvlab.check.proofs import prove
-from kvlab.check.zones import by_zones, suits
+from kvlab.check.linearizability_zones import by_zones, suits
+from kvlab.check.minimal_violation import prove
 from kvlab.copies import Key
 from kvlab.errors import Outcome
 

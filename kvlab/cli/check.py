@@ -12,16 +12,16 @@ from pathlib import Path
 import click
 
 from kvlab.cli.options import FILE
-from kvlab.cli.path.find_workspace import your_workspace
-from kvlab.cli.path.mydb import opened
-from kvlab.cli.path.next_step import way_after
+from kvlab.cli.progress.find_workspace import your_workspace
+from kvlab.cli.progress.next_step import way_after
+from kvlab.cli.progress.start_mydb import opened
 from kvlab.cli.terminal.output import no_piece, not_written, say, show_lines
 from kvlab.course import verdict_json, workspace
 from kvlab.course.exercises import Exercise, ProjectExercise, exercise, scenario_in
-from kvlab.course.progress import selection
+from kvlab.course.progress import current_exercise
 from kvlab.course.projects.project import MYDB
-from kvlab.course.released import checks_named
-from kvlab.course.runner.grader_process import Report, check_piece, ignore
+from kvlab.course.released_files import checks_named
+from kvlab.course.runner.child_process import Report, check_piece, ignore
 from kvlab.course.verdict import Check, PieceVerdict
 from kvlab.course.verdict_text import Line, list_line, next_steps, verdict_lines
 from kvlab.errors import KvlabError, UserError
@@ -138,7 +138,7 @@ def check_command(
     for why in unsaved:
         say(f"kvlab check: {why}", err=True)
     if play:
-        from kvlab.cli.play import play_verdict  # a check doesn't wait for the game's imports
+        from kvlab.cli.play_level import play_verdict  # a check doesn't wait for the game's imports
 
         play_verdict(of, mine, verdict, plain=plain, ascii_only=ascii_only)
     elif not as_json and (way := way_to_the_board(of, verdict)):
@@ -177,7 +177,7 @@ def _to_check(chapter: str | None, piece: Path | None) -> tuple[workspace.Worksp
         )
     if not piece.is_file():
         raise UserError(f"there is no file {piece}")
-    return None, exercise(selection.resolved(chapter)), piece.resolve()
+    return None, exercise(current_exercise.resolved(chapter)), piece.resolve()
 
 
 def _proofread(of: Exercise, seed: int) -> tuple[list[str], bool]:

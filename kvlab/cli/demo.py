@@ -17,7 +17,7 @@ from kvlab.cli.options import mine_of, mine_options, port_option, require_ports,
 from kvlab.cli.terminal.output import say
 from kvlab.config_check import checked
 from kvlab.errors import KvlabError
-from kvlab.script.demos import about, demo, demos
+from kvlab.script.find_demos import about, demo, demos
 from kvlab.script.parse import Scenario
 from kvlab.script.run import config_of
 from kvlab.script.validate import read_scenario
@@ -78,7 +78,7 @@ def demo_command(
         sys.exit(0 if asyncio.run(_printed(scenario, make_driver)) else 1)
     if not (sys.stdin.isatty() and sys.stdout.isatty()):
         raise KvlabError("a demo needs a terminal. `kvlab demo N --plain` also works in a pipe")
-    from kvlab.lab.demo.talk import Talk  # --list doesn't wait for the lab's imports
+    from kvlab.lab.demo.controller import Talk  # --list doesn't wait for the lab's imports
 
     talk = Talk(scenario, make_driver)
     asyncio.run(on_screen(talk.driver, ascii_only, no_animation, talk=talk))
@@ -87,7 +87,7 @@ def demo_command(
 async def _printed(scenario: Scenario, make_driver: Callable[[], WorldDriver[Any]]) -> bool:
     """Print the demo step by step. Returns whether every check passed."""
     from kvlab.lab.demo.plain import PlainDemo
-    from kvlab.lab.plain import run_plain
+    from kvlab.lab.plain_text import run_plain
 
     demo = PlainDemo(scenario, make_driver, sys.stdin, sys.stdout)
     await run_plain(demo)

@@ -15,10 +15,12 @@ def course_file(typed: str) -> str:
     """
     if not typed.startswith(("chapters/", "cases/", "projects/")) or os.path.lexists(typed):
         return typed
-    from kvlab.course.progress import state  # only now: most commands don't wait for the course's imports
-    from kvlab.script.demos import chapters_folder
+    from kvlab.course.progress import (
+        user_state,  # only now: most commands don't wait for the course's imports
+    )
+    from kvlab.script.find_demos import chapters_folder
 
-    mine = state.reader_workspace()
+    mine = user_state.reader_workspace()
     found = (mine.folder if mine else chapters_folder().parent) / typed
     if not found.is_file():
         return typed

@@ -52,7 +52,7 @@ def replay_command(file: Path, plain: bool, ascii_only: bool, no_animation: bool
 
 def _tell(recording: Recording) -> None:
     from kvlab.lab.drivers.replay import checked
-    from kvlab.lab.plain import Narrator
+    from kvlab.lab.plain_text import Narrator
     from kvlab.script.commands import StartCluster
     from kvlab.trace.model import Model
 

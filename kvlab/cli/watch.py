@@ -15,24 +15,25 @@ import msgspec
 from msgspec.structs import replace
 
 from kvlab.cli.check import saved_failure, showing_progress, way_to_the_board
-from kvlab.cli.course import show_fitting_hint, show_hint, solution_command
-from kvlab.cli.path.choose_track import ask_once
-from kvlab.cli.path.find_workspace import reader_in, your_workspace
-from kvlab.cli.path.mydb import origin_and_choice
-from kvlab.cli.path.next_step import way_lines
+from kvlab.cli.progress.choose_track import ask_once
+from kvlab.cli.progress.find_workspace import reader_in, your_workspace
+from kvlab.cli.progress.next_step import way_lines
+from kvlab.cli.progress.start_mydb import origin_and_choice
 from kvlab.cli.terminal import keyboard
 from kvlab.cli.terminal.output import no_piece, say, show_lines
+from kvlab.cli.workspace_commands import show_fitting_hint, show_hint, solution_command
+from kvlab.course.curriculum import TRACK, Step, Stop, Way, stop_of, stop_of_code
 from kvlab.course.exercises import LETTER, Exercise, ProjectExercise, exercise
+from kvlab.course.mydb import starting_file
 from kvlab.course.mydb.task import Task
-from kvlab.course.path import TRACK, Step, Stop, Way, stop_of, stop_of_code
-from kvlab.course.progress import mydb_files, selection
+from kvlab.course.progress import current_exercise
 from kvlab.course.projects.project import MYDB
 from kvlab.course.runner.watcher import LOOK_S, PieceWatcher
 from kvlab.course.verdict import CheckOutcome, PieceVerdict
 from kvlab.course.verdict_text import ROWS, Line, colored, next_steps, verdict_lines
 from kvlab.course.workspace import Workspace
 from kvlab.errors import listed
-from kvlab.lab.path.progress import Reader
+from kvlab.lab.progress.reader_progress import Reader
 from kvlab.text.wrapping import WIDTH_MAX, short_path, width, with_command, wrapped
 
 
@@ -167,7 +168,7 @@ def watch_command(chapter: str | None) -> None:
 
     with contextlib.suppress(KeyboardInterrupt):
         mine = your_workspace()
-        of: Exercise | None = selection.chosen(mine, chapter)
+        of: Exercise | None = current_exercise.chosen(mine, chapter)
         you = reader_in(mine)
         if chapter is not None and of is not None and (named := stop_of_code(of.key, you.noted)):
             you.go_to(named)
@@ -175,7 +176,7 @@ def watch_command(chapter: str | None) -> None:
             if chapter is None and of is not None and _follows_the_path(mine, of):
                 of = _next_code(mine, you.way().on)
             while of is not None:
-                mydb_files.begin(mine, of)
+                starting_file.begin(mine, of)
                 with PieceWatcher(mine, of) as watcher:
                     stop = _watch(watcher)
                 of = _next_code(mine, stop)
@@ -221,7 +222,7 @@ def _without_code(you: Reader, stop: Stop) -> Stop | None:
     if stop.step is Step.LEARN:
         you.note(stop.key, "learn")
     else:
-        from kvlab.cli.play import play_level  # a check doesn't wait for the game's imports
+        from kvlab.cli.play_level import play_level  # a check doesn't wait for the game's imports
 
         play_level(exercise(stop.key), you.mine, plain=False, ascii_only=False)
         you.look()
@@ -265,7 +266,7 @@ def _watch(watcher: PieceWatcher) -> Stop | None:
         elif key in ("n", "S") and now.way is not None:
             return now.way.on if key == "n" else now.way.skip
         elif key == "p":
-            from kvlab.cli.play import play_verdict  # a check doesn't wait for the game's imports
+            from kvlab.cli.play_level import play_verdict  # a check doesn't wait for the game's imports
 
             play_verdict(watcher.chapter, watcher.workspace, now.verdict, plain=False, ascii_only=False)
             _show(now, watcher.piece)

@@ -5,8 +5,8 @@ Source: DeCandia et al. 2007, section 4.4, for vector clocks. Preguica et al. 20
 Invariant: `merged` is commutative, associative and idempotent, and its result has only one valid form.
     So replicas that got the same writes store the same bytes, whatever the order, and however often.
 Invariant: a write replaces another one only if its writer had seen it.
-Invariant: no dot is given out twice. `next_dot` sees to it, and services/actors.py for dots that a node has
-    forgotten.
+Invariant: no dot is given out twice. `next_dot` sees to it, and services/actor_ids.py for dots that a node
+    has forgotten.
 Deviation: with more than ten pairs, Dynamo drops the oldest, by a timestamp in each. `pruned` drops the
     actors with the fewest writes, because all replicas agree on these. It's off by default.
 

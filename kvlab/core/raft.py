@@ -11,17 +11,17 @@ Invariant: the log of a leader has every entry that was committed in an earlier 
     currentTerm, votedFor    Ballot.term, Ballot.vote      messages.py
     lastLogIndex, and Term   AskVote.last, a Place         messages.py
     prevLogIndex, and Term   Append.after, a Place         messages.py
-    RequestVote              AskVote, answered by Voted    services/election.py
-    AppendEntries            Append and Heartbeat          services/following.py
-    InstallSnapshot          Restore                       services/following.py
+    RequestVote              AskVote, answered by Voted    services/raft_election.py
+    AppendEntries            Append and Heartbeat          services/raft_follower.py
+    InstallSnapshot          Restore                       services/raft_follower.py
     leaderCommit             Append.committed              messages.py
     commitIndex              Log.committed                 core/log.py
     lastIncludedIndex        Log.base.index                core/log.py
-    lastApplied              Journal._applied              services/journal.py
-    nextIndex                Follower.after + 1            services/leading.py
-    matchIndex               Follower.stored               services/leading.py
-    state machine, command   Ledger, Order                 core/ledger.py
-    (not in the paper)       Remind, Promises.owed         services/election.py: after a lost disk
+    lastApplied              Journal._applied              services/raft_storage.py
+    nextIndex                Follower.after + 1            services/raft_leader.py
+    matchIndex               Follower.stored               services/raft_leader.py
+    state machine, command   Ledger, Order                 core/raft_state_machine.py
+    (not in the paper)       Remind, Promises.owed         services/raft_election.py: after a lost disk
 """
 
 from __future__ import annotations

@@ -14,8 +14,8 @@ from typing import Any
 import pytest
 
 from kvlab.course.exercises import PROJECT_ENDING, exercise
-from kvlab.course.projects import handouts
-from kvlab.course.released import checks_named
+from kvlab.course.projects import workspace_files
+from kvlab.course.released_files import checks_named
 from kvlab.course.runner.debugging import run_here
 from kvlab.course.verdict import Key
 from kvlab.course.verdict_json import problem
@@ -29,7 +29,7 @@ def check(chapter: Key, name: str, test_file: str) -> None:
     __tracebackhide__ = True
     folder = Path(test_file).resolve().parent
     if str(chapter).endswith(PROJECT_ENDING):
-        chapter = str(short_path(handouts.project_file(folder) or (folder / str(chapter)).resolve()))
+        chapter = str(short_path(workspace_files.project_file(folder) or (folder / str(chapter)).resolve()))
     of = exercise(chapter)
     piece = folder / of.piece
     with _quitting_ends_pytest():

@@ -19,7 +19,7 @@ import msgspec
 
 from kvlab.course.verdict import CallLogKind, Failure
 from kvlab.moved import also_takes
-from kvlab.usercode.files import execute
+from kvlab.usercode.load_file import execute
 
 T = TypeVar("T")
 

@@ -10,7 +10,7 @@ from typing import Any
 import msgspec
 
 from kvlab.errors import KvlabError, UserError
-from kvlab.script.demos import chapters_folder
+from kvlab.script.find_demos import chapters_folder
 
 LEVEL = "level.toml"
 """A chapter's game. One that was written before 0.6.0 has none."""

@@ -27,7 +27,7 @@ from traceback import walk_stack
 from types import FrameType
 from typing import Any
 
-from kvlab.usercode import guard
+from kvlab.usercode import loop_guard
 
 BLOCK_BYTES = 2048
 """Memory counts in whole blocks. Smaller amounts depend on what Python has left over from earlier work."""
@@ -103,7 +103,7 @@ class _Meter:
         if caller is not None and caller.f_code is _RUN:
             self._forget_memory()
         followed = caller is not None and (caller.f_trace is not None or caller.f_code is _RUN)
-        return self._on_line if followed and frame.f_code.co_filename != guard.__file__ else None
+        return self._on_line if followed and frame.f_code.co_filename != loop_guard.__file__ else None
 
     def _on_line(self, frame: FrameType, event: str, _: object) -> Any:
         self.steps += event == "line"

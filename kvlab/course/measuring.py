@@ -22,7 +22,7 @@ import msgspec
 
 from kvlab.course.pieces.loader import Chapter
 from kvlab.text.wrapping import WIDTH_MAX, item, wrapped
-from kvlab.usercode.files import execute
+from kvlab.usercode.load_file import execute
 
 Cell = float | int | str
 BAR_MAX = 60

@@ -13,8 +13,8 @@ from pathlib import Path
 from kvlab import copies, errors, messages
 from kvlab.course.checking import done
 from kvlab.course.pieces import loader
-from kvlab.course.progress import state
-from kvlab.usercode.files import execute
+from kvlab.course.progress import user_state
+from kvlab.usercode.load_file import execute
 
 
 def names(chapter: int, piece: str | Path | None = None) -> None:
@@ -23,7 +23,7 @@ def names(chapter: int, piece: str | Path | None = None) -> None:
     Without `piece`, load the one in your workspace. Call it again after you have changed your file.
     """
     of, caller = loader.chapter(chapter), sys._getframe(1).f_globals
-    path = Path(piece).resolve() if piece else state.find_workspace().piece(of)
+    path = Path(piece).resolve() if piece else user_state.find_workspace().piece(of)
     if Path(caller.get("__file__", "")).resolve() == path:
         raise errors.UserError(f"these lines load {path.name}. Paste them into python, or into another file")
     module = loader.load_answer(of, path)

@@ -9,10 +9,10 @@ import zipfile
 import zlib
 from pathlib import Path, PurePosixPath
 
+from kvlab.course.curriculum import AT
 from kvlab.course.exercises import exercises, our_mydb
-from kvlab.course.path import AT
 from kvlab.course.progress.file import PROGRESS, done_in
-from kvlab.course.progress.git_rules import RULES, add_git_rules
+from kvlab.course.progress.git_merge_rules import RULES, add_git_rules
 from kvlab.course.workspace import Updated, Workspace, begin
 from kvlab.errors import UserError
 from kvlab.text.textfile import text_of

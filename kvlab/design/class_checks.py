@@ -17,7 +17,7 @@ from kvlab.design.node import Node
 from kvlab.errors import listed
 from kvlab.promises import GUARANTEES, ONE_LEADER, SIBLINGS, TREES, Fault
 from kvlab.stage import TAKE_A_CONTEXT
-from kvlab.usercode.files import PieceError
+from kvlab.usercode.load_file import PieceError
 
 WRITTEN = {"put": "key value", "get": "key", "delete": "key", "cas": "key old new", "run": ""}
 """The methods that kvlab calls, and their parameters."""

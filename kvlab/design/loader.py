@@ -14,8 +14,8 @@ from kvlab.errors import UserError
 from kvlab.promises import DENIED, Fault, Promised
 from kvlab.stage import Stage
 from kvlab.text.textfile import read_text
-from kvlab.usercode.files import PieceError, execute, file_state
-from kvlab.usercode.guard import Guard
+from kvlab.usercode.load_file import PieceError, execute, file_state
+from kvlab.usercode.loop_guard import Guard
 
 WARNINGS: dict[Path, list[PieceError]] = {}
 """What looks like a mistake in each design, as it was read last. Each is printed once."""

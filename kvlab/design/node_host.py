@@ -17,12 +17,12 @@ from kvlab.config import ClusterConfig
 from kvlab.copies import Copy, Item, Key, Siblings
 from kvlab.core.store import Store
 from kvlab.design.class_checks import node_in, writes
+from kvlab.design.client_requests import Requests
 from kvlab.design.disk.containers import NodeDisk, Values, made
 from kvlab.design.disk.dirty_rows import Saver
 from kvlab.design.disk.serialize import MODULE, Packer, sendable
 from kvlab.design.disk.write_barrier import may_thaw
 from kvlab.design.node import Node, started
-from kvlab.design.requests import Requests
 from kvlab.design.rpc import NO_REPLY, Calls, Invoke, Invoked, came_from_a_call
 from kvlab.design.stdlib_shims import builtins_for, compiled
 from kvlab.design.tasks import Tasks, crash_of, stop
@@ -32,9 +32,9 @@ from kvlab.messages import Decided, Frame, NodeId, RingSpec, Write
 from kvlab.stage import Stage
 from kvlab.stages.protocols import StageNode
 from kvlab.trace import events
-from kvlab.usercode.files import PieceError, PieceFailed, execute
-from kvlab.usercode.guard import WORKLOAD, Endless, Guard, Workload
 from kvlab.usercode.host import OwnHost
+from kvlab.usercode.load_file import PieceError, PieceFailed, execute
+from kvlab.usercode.loop_guard import WORKLOAD, Endless, Guard, Workload
 from kvlab.world.observer import current_op, unwatched
 
 T = TypeVar("T")

@@ -14,8 +14,8 @@ from kvlab.design.tasks import Tasks, is_meant, line_in, require_fit
 from kvlab.errors import OperationError, PeerRefused, PeerSilent, Unknown
 from kvlab.messages import FRAME_BYTES_MAX, NodeId, Reply, Request
 from kvlab.trace.events import PREVIEW, Labeled
-from kvlab.usercode.files import PieceFailed
 from kvlab.usercode.host import OwnHost
+from kvlab.usercode.load_file import PieceFailed
 
 Method: TypeAlias = Callable[..., Any]
 

@@ -10,8 +10,8 @@ from types import ModuleType
 from kvlab import messages
 from kvlab.stage import Stage
 from kvlab.stages.protocols import StageNode
-from kvlab.usercode.files import PieceError, execute, file_state
 from kvlab.usercode.host import OwnHost
+from kvlab.usercode.load_file import PieceError, execute, file_state
 
 
 @lru_cache(maxsize=4)

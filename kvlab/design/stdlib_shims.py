@@ -28,7 +28,7 @@ import mmh3
 from kvlab.design.disk.containers import DiskLog
 from kvlab.design.disk.serialize import MODULE
 from kvlab.design.tasks import Tasks
-from kvlab.usercode.guard import Endless
+from kvlab.usercode.loop_guard import Endless
 
 _FILES = "Nodes share no files. Use self.disk"
 _THREADS = "It would outlive a kill of the node. Use self.spawn"

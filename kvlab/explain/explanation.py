@@ -10,7 +10,7 @@ import msgspec
 
 from kvlab.explain.text.times import in_a_column
 from kvlab.text.cells import beginning, columns_of, filled, padded, writable
-from kvlab.usercode.files import described
+from kvlab.usercode.load_file import described
 
 COLUMNS, ROWS = 80, 34
 """The size of an explanation. With the lines around it, a failure fits into 40 rows."""

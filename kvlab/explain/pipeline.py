@@ -13,7 +13,7 @@ from kvlab.design.node_host import NodeHost
 from kvlab.explain.analysis.findings import Findings
 from kvlab.explain.explanation import NONE_FOUND, Explanation, NoSteps
 from kvlab.explain.recording.replay import Replay, Reported, replayed
-from kvlab.explain.text.page import page_of
+from kvlab.explain.text.fit_to_page import page_of
 from kvlab.script.parse import Scenario
 from kvlab.script.run import config_of
 from kvlab.world.host import host_class

@@ -6,10 +6,10 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from kvlab.explain.analysis.causes import is_timer
-from kvlab.explain.analysis.faults import FaultSpan
+from kvlab.explain.analysis.describe_faults import FaultSpan
 from kvlab.explain.analysis.findings import Findings
 from kvlab.explain.recording.steps import Assignment, NodeStep, Stack, StepOrder
-from kvlab.explain.recording.value_copies import MISSING
+from kvlab.explain.recording.value_snapshots import MISSING
 from kvlab.explain.text import times
 from kvlab.explain.text.words import cited, deeds, occasion
 

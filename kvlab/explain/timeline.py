@@ -15,7 +15,13 @@ from kvlab.explain.explanation import KeyMoment
 from kvlab.explain.recording.steps import StepOrder
 from kvlab.explain.rules import faults, routine_steps
 from kvlab.explain.statement import Statement
-from kvlab.explain.text.page import groups_of, moment_of, place_of, statements_on_the_page, tell_the_same
+from kvlab.explain.text.fit_to_page import (
+    groups_of,
+    moment_of,
+    place_of,
+    statements_on_the_page,
+    tell_the_same,
+)
 from kvlab.trace.events import ScriptLine
 
 NARRATION_MIN = 2

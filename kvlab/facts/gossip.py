@@ -5,8 +5,8 @@ from __future__ import annotations
 import msgspec
 
 from kvlab.messages import NodeId, Row
+from kvlab.trace.heartbeat_tables import Told
 from kvlab.trace.model import Model, State, TracedNode
-from kvlab.trace.tables import Told
 
 DOUBTS = ("suspect", "failed")
 

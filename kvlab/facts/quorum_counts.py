@@ -6,7 +6,7 @@ import msgspec
 
 from kvlab import stages
 from kvlab.core.raft import majority
-from kvlab.facts.requests import CONFIRMS, FINDS, PASSES_ON, answers_to, requests_of
+from kvlab.facts.operation_requests import CONFIRMS, FINDS, PASSES_ON, answers_to, requests_of
 from kvlab.messages import NodeId
 from kvlab.trace.model import Model, TracedNode
 from kvlab.trace.operation import TracedOperation

@@ -14,9 +14,9 @@ from msgspec.structs import replace
 
 from kvlab.config import ClusterConfig
 from kvlab.copies import Key
-from kvlab.facts.copies import replicas_of
+from kvlab.facts.operation_requests import CONFIRMS, FINDS, RoundTrip, answers_to, requests_of
 from kvlab.facts.quorum_counts import answers_needed
-from kvlab.facts.requests import CONFIRMS, FINDS, RoundTrip, answers_to, requests_of
+from kvlab.facts.stale_replicas import replicas_of
 from kvlab.messages import NodeId
 from kvlab.trace.events import Sent
 from kvlab.trace.model import Model

@@ -14,7 +14,7 @@ import msgspec
 from kvlab.copies import Key
 from kvlab.core.hashing import RING_SIZE, Token, token
 from kvlab.core.placement import preference_list
-from kvlab.facts.copies import ring_of
+from kvlab.facts.stale_replicas import ring_of
 from kvlab.messages import NodeId, RingSpec
 from kvlab.trace.model import Model, RingChange
 

@@ -25,7 +25,7 @@ class ByPace(NamedTuple):
 
 
 class Probabilities(msgspec.Struct, frozen=True):
-    # -- what a design's run has (options.py) ------------------------------------------------------
+    # -- what a design's run has (run_options.py) --------------------------------------------------
     slow_run_with_leader: float = 0.88
     slow_run_without_leader: float = 0.12
     outages_in_quick_run: float = 0.3

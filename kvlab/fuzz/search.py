@@ -21,8 +21,8 @@ from kvlab.check.promises import IN_FLIGHT_MS_MAX
 from kvlab.config import ClusterConfig
 from kvlab.fuzz.adversary import Adversary
 from kvlab.fuzz.attack.design_constants import counts_of, timers_of, waits_of
-from kvlab.fuzz.attack.options import Habits, draw
 from kvlab.fuzz.attack.outage_schedule import absences_chance, draw_schedule, for_absences
+from kvlab.fuzz.attack.run_options import Habits, draw
 from kvlab.fuzz.attack.workload import draw_workload
 from kvlab.fuzz.judge import Judged, Kind, judge
 from kvlab.fuzz.plan import (

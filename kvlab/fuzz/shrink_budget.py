@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from kvlab.fuzz.judge import Judged, Kind, MakeWorld, judge
 from kvlab.fuzz.plan import Plan
 from kvlab.trace.events import AnyEvent
-from kvlab.world.sim.holds import Catch
+from kvlab.world.sim.held_messages import Catch
 
 START_WORK, LINE_WORK = 50, 6
 """The work to start a cluster, and to run and check one line."""

@@ -8,10 +8,10 @@ from typing import TypeVar
 
 from msgspec.structs import replace
 
+from kvlab.game.diagrams import AnySketch, Branch, Cable, Heartbeats, Ring, Trees
 from kvlab.game.level.move_kinds import KINDS
 from kvlab.game.moves import Move
-from kvlab.game.sketches import AnySketch, Branch, Cable, Heartbeats, Ring, Trees
-from kvlab.game.view import Card, Message, Offer, Picture, Uplink
+from kvlab.game.view_model import Card, Message, Offer, Picture, Uplink
 
 Part = TypeVar("Part", Message, Cable, Branch, Uplink)
 

@@ -14,15 +14,15 @@ import msgspec
 
 from kvlab.course.breaking import Broken
 from kvlab.errors import UserError, listed
-from kvlab.game.board import Board, Role
-from kvlab.game.game import Game, Position, ended_since, running_errands, sent_names
+from kvlab.game.build_picture import picture_of
 from kvlab.game.level import Cure
 from kvlab.game.level.move_kinds import KINDS
+from kvlab.game.move_history import Game, Position, ended_since, running_errands, sent_names
 from kvlab.game.moves import Move, errands_on, message_line, moves_on
 from kvlab.game.narration.moves import ending, told, told_at_rest
-from kvlab.game.picture import picture_of
+from kvlab.game.simulated_cluster import Board, Role
 from kvlab.game.source_view import code_of
-from kvlab.game.view import Code, Picture
+from kvlab.game.view_model import Code, Picture
 from kvlab.game.violation import with_the_broken_promise
 from kvlab.script.commands import Deliver
 from kvlab.trace.events import AnyEvent, NodeFault, Sent

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 
 from kvlab.course.breaking.attempt import Became, Broken
-from kvlab.facts.copies import copies_of
-from kvlab.facts.message_words import values_shown
-from kvlab.facts.servers import servers_of
+from kvlab.facts.message_labels import values_shown
+from kvlab.facts.server_status import servers_of
+from kvlab.facts.stale_replicas import copies_of
 from kvlab.game.level import Wins
 from kvlab.trace.model import Model
 from kvlab.trace.operation import TracedOperation

@@ -8,12 +8,12 @@ from itertools import combinations
 
 import msgspec
 
-from kvlab.facts.message_words import asks_for
-from kvlab.facts.servers import cut_cables
-from kvlab.game.board import Board
+from kvlab.facts.message_labels import asks_for
+from kvlab.facts.server_status import cut_cables
 from kvlab.game.level import May
 from kvlab.game.level.move_kinds import KINDS, Kind
 from kvlab.game.node_variables import with_short_times
+from kvlab.game.simulated_cluster import Board
 from kvlab.messages import NodeId
 from kvlab.script.commands import Begin
 from kvlab.trace.events import Sent

@@ -15,7 +15,7 @@ from kvlab.errors import UserError
 from kvlab.explain.analysis.source_code import Additions, additions, has_data_elsewhere
 from kvlab.explain.recording.change_detection import GIVEN
 from kvlab.explain.recording.steps import Variable
-from kvlab.explain.recording.value_copies import MISSING, PLAIN, UNSEEN, copied, is_whole
+from kvlab.explain.recording.value_snapshots import MISSING, PLAIN, UNSEEN, copied, is_whole
 from kvlab.explain.text.times import time_of_day
 from kvlab.explain.text.words import name_of, short
 from kvlab.game.level import Level

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from kvlab.game.view import Code, FaultModel, Offer, Outcome, Phase, Picture, View
+from kvlab.game.view_model import Code, FaultModel, Offer, Outcome, Phase, Picture, View
 
 
 class Show(NamedTuple):

@@ -15,8 +15,8 @@ from typing import Any
 
 from kvlab.design.node import Node
 from kvlab.explain.recording.change_detection import GIVEN
-from kvlab.explain.recording.value_copies import copied
-from kvlab.game.view import Code, Ran, Word, WordKind
+from kvlab.explain.recording.value_snapshots import copied
+from kvlab.game.view_model import Code, Ran, Word, WordKind
 from kvlab.text.cells import without_controls
 from kvlab.text.textfile import read_text
 

@@ -7,15 +7,15 @@ from random import Random
 from kvlab.course import verdict_json
 from kvlab.course.breaking import Became
 from kvlab.course.exercises import ProjectExercise
-from kvlab.course.runner.grader_process import check_piece
+from kvlab.course.runner.child_process import check_piece
 from kvlab.course.verdict import CheckOutcome
 from kvlab.errors import UserError, listed
+from kvlab.game.controller import reason_of, solved
 from kvlab.game.defense.author_report import proofread_defense
 from kvlab.game.fix_replay import with_cure
-from kvlab.game.game import Game
 from kvlab.game.level import Level, level_of
+from kvlab.game.move_history import Game
 from kvlab.game.moves import Move
-from kvlab.game.play import reason_of, solved
 from kvlab.text.wrapping import short_path
 
 GAMES_MAX = 200

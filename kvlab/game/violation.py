@@ -10,9 +10,9 @@ from kvlab.check.history import Operation
 from kvlab.course.breaking import Became, Broken
 from kvlab.course.breaking.diagnostics import DIGITS
 from kvlab.errors import listed
-from kvlab.facts.message_words import shown, values_shown
-from kvlab.game.board import Board
-from kvlab.game.view import Customer, Picture
+from kvlab.facts.message_labels import shown, values_shown
+from kvlab.game.simulated_cluster import Board
+from kvlab.game.view_model import Customer, Picture
 
 
 def with_the_broken_promise(picture: Picture, board: Board, verdict: Broken) -> Picture:

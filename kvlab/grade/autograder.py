@@ -21,7 +21,7 @@ from kvlab.errors import UserError
 from kvlab.grade.batch import SITE_PYTHON
 from kvlab.grade.one_submission import Settings
 from kvlab.grade.tracks import one_for_each_chapter
-from kvlab.script.demos import chapters_folder
+from kvlab.script.find_demos import chapters_folder
 
 _PYTHON = "{}.{}".format(*SITE_PYTHON)
 

@@ -20,12 +20,12 @@ import msgspec
 from msgspec.structs import replace
 
 from kvlab.course.exercises import Exercise, ProjectExercise, label, unchecked
-from kvlab.course.runner.grader_process import MEMORY_MB, check_piece
+from kvlab.course.runner.child_process import MEMORY_MB, check_piece
 from kvlab.course.verdict import Check, Key, PieceVerdict
 from kvlab.errors import KvlabError, listed
 from kvlab.grade.similarity import syntax_error
 from kvlab.grade.submissions import Submission
-from kvlab.usercode.files import described
+from kvlab.usercode.load_file import described
 from kvlab.version import exact_version
 
 SITE_PYTHON = (3, 14)

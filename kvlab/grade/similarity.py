@@ -11,7 +11,7 @@ from functools import cache
 
 from kvlab.course.exercises import Exercise, ProjectExercise
 from kvlab.course.projects.project import MYDB
-from kvlab.course.released import digest, released
+from kvlab.course.released_files import digest, released
 from kvlab.design.examples import AFTER_CHAPTER, example
 from kvlab.text.textfile import text_of
 

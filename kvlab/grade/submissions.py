@@ -23,7 +23,7 @@ from kvlab.grade.roster.lookup import Student, joined
 from kvlab.grade.similarity import is_begun, may_be_for, own_lines, syntax_error
 from kvlab.grade.tracks import OTHER_WAY, required
 from kvlab.grade.uploads.archives import ARCHIVE, Place, some_names
-from kvlab.grade.uploads.file_names import Upload
+from kvlab.grade.uploads.lms_file_names import Upload
 from kvlab.grade.uploads.owners import SubmittedFile
 from kvlab.grade.uploads.piece_names import (
     all_chapters,

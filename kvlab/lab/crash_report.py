@@ -12,7 +12,7 @@ from datetime import datetime
 
 import msgspec
 
-from kvlab.course.progress import state
+from kvlab.course.progress import user_state
 from kvlab.errors import KvlabError
 from kvlab.lab.drivers.base import Driver
 from kvlab.trace.events import AnyEvent
@@ -30,7 +30,7 @@ def crashed(error: BaseException, driver: Driver) -> LabCrashed:
     """Write a report and a recording, as far as possible, and return the error to raise."""
     events = list(driver.timeline.with_summary())
     what = f"the lab crashed: {type(error).__name__}: {error}. All nodes have ended."
-    name = state.folder() / f"crash-{datetime.now():%Y-%m-%d-%H%M%S}"
+    name = user_state.folder() / f"crash-{datetime.now():%Y-%m-%d-%H%M%S}"
     report, recording = name.with_suffix(".txt"), name.with_suffix(".kvlab")
     try:
         report.parent.mkdir(parents=True, exist_ok=True)

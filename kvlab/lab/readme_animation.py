@@ -10,6 +10,7 @@ import sys
 from collections.abc import Sequence
 from pathlib import Path
 
+from kvlab.lab.cluster_lifecycle import Runner
 from kvlab.lab.controls import Controls
 from kvlab.lab.defaults import default_config
 from kvlab.lab.drawing import svg
@@ -18,7 +19,6 @@ from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.drivers.base import Driver
 from kvlab.lab.drivers.live import LiveDriver
 from kvlab.lab.drivers.simulated import SimDriver
-from kvlab.lab.runner import Runner
 from kvlab.world.process.supervisor import ProcessWorld
 from kvlab.world.sim import SimWorld
 

@@ -8,7 +8,7 @@ from typing import TypeVar
 import msgspec
 
 from kvlab.copies import Key
-from kvlab.lab.tabs.view import View
+from kvlab.lab.tabs.view_model import View
 from kvlab.messages import OpId
 
 T = TypeVar("T")

@@ -5,11 +5,11 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 
-from kvlab.lab.picture.film import SORT_S
-from kvlab.lab.runner import Runner
-from kvlab.lab.tours.stepping import Interrupted, Stepper, verb
+from kvlab.lab.cluster_lifecycle import Runner
+from kvlab.lab.picture.animation import SORT_S
+from kvlab.lab.tours.run_step import Interrupted, Stepper, verb
 from kvlab.lab.tours.tour import Offer, Tour
-from kvlab.script.step import Step
+from kvlab.script.step_result import Step
 
 READ_S = 1.2
 """Seconds to read a sentence before the next line of the same step."""

@@ -12,7 +12,7 @@ from kvlab.errors import KvlabError, UserError
 from kvlab.lab.drawing.text import counted
 from kvlab.lab.drivers.base import Driver
 from kvlab.script.parse import ScriptError, changed_config, parse_line
-from kvlab.script.step import Step
+from kvlab.script.step_result import Step
 from kvlab.script.validate import Validator
 
 

@@ -9,9 +9,9 @@ from kvlab.errors import NoSuchReplica, OperationError, Outcome, UserError
 from kvlab.script import conditions
 from kvlab.script.client import Client
 from kvlab.script.commands import Get
-from kvlab.script.step import Finding
+from kvlab.script.step_result import Finding
 from kvlab.text.quoting import listed
-from kvlab.world.control import Changed, Result
+from kvlab.world.control_messages import Changed, Result
 
 _COMPARE: dict[str, Callable[[int, int], bool]] = {
     "=": operator.eq, "!=": operator.ne, "<": operator.lt, "<=": operator.le, ">": operator.gt,

@@ -7,6 +7,8 @@ from collections.abc import Sequence
 import msgspec
 
 from kvlab.check.convergence import convergence, disputed_replicas, only_lack_copies
+from kvlab.check.durability import expired_is_gone, failed_is_failed, no_lost_writes, no_resurrection
+from kvlab.check.election_safety import one_leader
 from kvlab.check.history import (
     CheckerFailed,
     Judgement,
@@ -17,19 +19,17 @@ from kvlab.check.history import (
     in_words,
     known_to,
 )
-from kvlab.check.leaders import one_leader
 from kvlab.check.linearizability import linearizable
 from kvlab.check.sessions import monotonic_reads, read_your_writes
 from kvlab.check.siblings import all_siblings
-from kvlab.check.writes import expired_is_gone, failed_is_failed, no_lost_writes, no_resurrection
 from kvlab.copies import Key
 from kvlab.errors import KvlabError, Outcome, UserError
 from kvlab.messages import NodeId
 from kvlab.script.client import Client
 from kvlab.stage import NAME_REPLICAS
-from kvlab.world import calls
+from kvlab.world import node_calls
 from kvlab.world.sim import as_simulator
-from kvlab.world.sim.trees import wrong_exchange
+from kvlab.world.sim.merkle_check import wrong_exchange
 from kvlab.world.world import World
 
 AS_SEEN = ("read-your-writes", "monotonic-reads", "linearizable")
@@ -150,7 +150,7 @@ async def _convergence(world: World) -> Judgement:
 
 async def named_replicas(world: World, key: Key) -> dict[NodeId, tuple[NodeId, ...]]:
     """Return what each running node takes for the key's replicas."""
-    return {node: await world.at(node, calls.replicas, key) for node in world.up()}
+    return {node: await world.at(node, node_calls.replicas, key) for node in world.up()}
 
 
 async def copies(world: World) -> dict[Key, dict[NodeId, Sequence[bytes] | None]]:

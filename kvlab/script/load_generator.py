@@ -18,8 +18,8 @@ from random import Random
 from kvlab.copies import Key
 from kvlab.errors import Outcome
 from kvlab.script.commands import Load
-from kvlab.trace.series import percentile
-from kvlab.world.control import Result
+from kvlab.trace.time_series import percentile
+from kvlab.world.control_messages import Result
 from kvlab.world.world import World
 
 IN_FLIGHT_MAX = 512

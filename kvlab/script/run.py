@@ -15,7 +15,7 @@ from kvlab.errors import KvlabError, OwnCodeFailed, UserError
 from kvlab.script.commands import At, Hold, StartCluster, Then
 from kvlab.script.parse import Line, Problem, Scenario, ScriptError
 from kvlab.script.session import ScriptSession
-from kvlab.script.step import Step, StepFailure
+from kvlab.script.step_result import Step, StepFailure
 from kvlab.script.unused_faults import IdleFault
 from kvlab.world.world import World
 

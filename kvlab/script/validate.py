@@ -34,7 +34,7 @@ from kvlab.text.quoting import quoted
 from kvlab.text.textfile import read_data, unmarked
 from kvlab.trace.events import TREE_PARTS, RingPart
 from kvlab.trace.recording import RECORDING_BEGINS
-from kvlab.world.sim.holds import ALL
+from kvlab.world.sim.held_messages import ALL
 
 _NEEDS = {
     "WritesLocked": Stage.mirrored,

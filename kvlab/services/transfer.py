@@ -63,7 +63,7 @@ from kvlab.messages import (
     Take,
     Took,
 )
-from kvlab.services.asking import Asking
+from kvlab.services.replica_requests import Asking
 
 CHUNK_KEYS = 200
 CHUNK_BYTES = 256 * 1024

@@ -15,9 +15,9 @@ from kvlab.messages import Decided, NodeId, RingSpec, Write
 
 if TYPE_CHECKING:  # so the nodes of other stages don't load them
     from kvlab.services.anti_entropy import AntiEntropy
-    from kvlab.services.election import Election
+    from kvlab.services.gossip import Members
     from kvlab.services.handoff import Handoff
-    from kvlab.services.members import Members
+    from kvlab.services.raft_election import Election
     from kvlab.services.transfer import Transfer
 
 

@@ -22,7 +22,7 @@ from kvlab.core.versions import reconcile
 from kvlab.env import Env
 from kvlab.errors import Busy, WritesLocked
 from kvlab.messages import NodeId, RingSpec
-from kvlab.services.mirror import Mirror
+from kvlab.services.full_replication import Mirror
 
 
 class CapNode:

@@ -12,16 +12,16 @@ from __future__ import annotations
 
 from kvlab.config import ClusterConfig
 from kvlab.copies import Item, Key
-from kvlab.core.ledger import error_of, require_small
+from kvlab.core.raft_state_machine import error_of, require_small
 from kvlab.core.store import Store
 from kvlab.env import Env, Handlers
 from kvlab.errors import NO_EXPIRY, NotInThisStage, NotLeader
 from kvlab.messages import Decided, Fetched, NodeId, Read, RingSpec, Submit, Verdict, Write
-from kvlab.services.election import Election
-from kvlab.services.following import Following
-from kvlab.services.journal import Journal
-from kvlab.services.leader_client import LeaderClient
-from kvlab.services.leading import Lead
+from kvlab.services.raft_client import LeaderClient
+from kvlab.services.raft_election import Election
+from kvlab.services.raft_follower import Following
+from kvlab.services.raft_leader import Lead
+from kvlab.services.raft_storage import Journal
 
 
 class LeaderNode:

@@ -13,9 +13,9 @@ from kvlab.copies import Context, Copy, Item, Key
 from kvlab.errors import KvlabError, Outcome, OwnCodeFailed
 from kvlab.messages import Member, Refused
 from kvlab.stages import Stage
-from kvlab.usercode import files
-from kvlab.usercode.files import NotWritten, PieceFailed
-from kvlab.usercode.guard import Guard
+from kvlab.usercode import load_file
+from kvlab.usercode.load_file import NotWritten, PieceFailed
+from kvlab.usercode.loop_guard import Guard
 from kvlab.world.host import Host
 
 T = TypeVar("T")
@@ -56,7 +56,7 @@ class OwnHost(Host):
         """Turn an error of the reader's code into one that names the line. Keeps errors of kvlab."""
         if isinstance(error, KvlabError):
             return error
-        return files.failed(error, *self._files)
+        return load_file.failed(error, *self._files)
 
     def refusal(self, error: BaseException) -> Refused:
         explained = self._explained(error)

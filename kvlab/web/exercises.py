@@ -17,17 +17,17 @@ from msgspec.structs import replace
 
 from kvlab.course import breaking, measuring, predict, workspace_zip
 from kvlab.course.chapters import ExerciseHint, rule_and_likely
+from kvlab.course.curriculum import Noted
 from kvlab.course.exercises import Exercise, ProjectExercise, exercise, exercises, our_mydb
 from kvlab.course.mydb.task import Task, task
-from kvlab.course.path import Noted
 from kvlab.course.pieces import loader
 from kvlab.course.progress.file import FROM, PROGRESS, done_in
 from kvlab.course.projects.project import MYDB
 from kvlab.course.projects.step_budget import METER
-from kvlab.course.released import digest, is_given
-from kvlab.course.runner import grader
-from kvlab.course.runner.hints import hints_for
-from kvlab.course.runner.project_grader import grade_project
+from kvlab.course.released_files import digest, is_given
+from kvlab.course.runner import piece_checker
+from kvlab.course.runner.choose_hint import hints_for
+from kvlab.course.runner.project_checker import grade_project
 from kvlab.course.verdict import Check, CheckOutcome, Key, PieceVerdict
 from kvlab.course.verdict_text import ROWS, Line, failure_lines, summary, verdict_lines
 from kvlab.design.examples import EXAMPLES, UNFINISHED
@@ -36,8 +36,8 @@ from kvlab.script.parse import ScriptError
 from kvlab.script.validate import read_scenario, validated
 from kvlab.text.textfile import text_of
 from kvlab.text.wrapping import UNBROKEN, rewrapped, sentences
-from kvlab.usercode.files import described
-from kvlab.web import run
+from kvlab.usercode.load_file import described
+from kvlab.web import run_scenario
 from kvlab.web.cluster.failure_playback import film_of
 from kvlab.web.cluster.scenario_playback import ScenarioFilm
 from kvlab.web.cluster.scene_schema import Sentence
@@ -137,7 +137,7 @@ class Exercises:
             with METER.pulsing(pulse):
                 verdict = grade_project(chapter, path, whole=False, report=hear)
         else:
-            verdict = grader.PieceRun(chapter, path, whole=False, report=hear).grade()
+            verdict = piece_checker.PieceRun(chapter, path, whole=False, report=hear).grade()
         found = verdict.problem or (verdict.first and verdict.first.failure)
         lines, film = _explained(verdict, columns), {}
         try:
@@ -283,7 +283,7 @@ def _film(check: Check | None, folder: Path) -> dict[str, Any]:
     if why := check.failure.explanation:
         return {"film": msgspec.json.encode(film_of(scenario, why)).decode()}
     film = ScenarioFilm(scenario)
-    run.play(scenario, film.shop.world)
+    run_scenario.play(scenario, film.shop.world)
     film.cut("run", "The check's run begins.")
     scene = film.opening[-1]
     scene.said.append(Sentence(max(one.t for one in scene.said), check.failure.got))

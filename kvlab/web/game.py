@@ -14,14 +14,14 @@ from kvlab.course.chapters import Chapter, chapters
 from kvlab.course.exercises import ProjectExercise, exercise
 from kvlab.course.verdict import Check, Key
 from kvlab.errors import UserError
-from kvlab.game import game as rules
+from kvlab.game import move_history as rules
+from kvlab.game.controller import Play
 from kvlab.game.level import level_of
-from kvlab.game.play import Play
-from kvlab.game.view import Offer, View
+from kvlab.game.view_model import Offer, View
 
 if TYPE_CHECKING:
-    from kvlab.game.own_code.check_play import CheckPlay
-    from kvlab.web.case_play import CasePlay
+    from kvlab.game.own_code.check_controller import CheckPlay
+    from kvlab.web.case_game import CasePlay
 
 WORK = "work"
 """The choice that lets kvlab's search go on for a moment. Its work is counted, so the same choices lead to
@@ -120,7 +120,7 @@ class Game:
         )
 
     def _open_check(self, of: ProjectExercise, text: str, check: str, choices: Sequence[str]) -> Turn:
-        from kvlab.game.own_code.check_play import (
+        from kvlab.game.own_code.check_controller import (
             CheckPlay,  # a chapter's level shouldn't wait for its imports
         )
 
@@ -164,7 +164,7 @@ def on_a_page(play: Play, saved_win: str = "") -> Play | CasePlay:
     """Return a chapter's play as it is, and a case's with the switch to your repair."""
     if not play.level.piece:
         return play
-    from kvlab.web.case_play import CasePlay  # only now: a chapter's level shouldn't wait for its imports
+    from kvlab.web.case_game import CasePlay  # only now: a chapter's level shouldn't wait for its imports
 
     return CasePlay(play, saved_win)
 

@@ -27,12 +27,12 @@ from kvlab.script.parse import Scenario, ScriptError
 from kvlab.script.run import config_of
 from kvlab.script.validate import validated
 from kvlab.trace import events as e
-from kvlab.usercode.files import PieceError
-from kvlab.usercode.guard import Guard
-from kvlab.web import run
-from kvlab.web.cluster.design import PHONES, DesignFigure
+from kvlab.usercode.load_file import PieceError
+from kvlab.usercode.loop_guard import Guard
+from kvlab.web import run_scenario
+from kvlab.web.cluster.design_figure import PHONES, DesignFigure
 from kvlab.web.cluster.failure_playback import film_of, steps_of
-from kvlab.web.cluster.plan import FigurePlan
+from kvlab.web.cluster.figure_spec import FigurePlan
 from kvlab.world.sim import SimWorld
 
 FILE = Path("mine.py")
@@ -128,7 +128,7 @@ class Workbench:
 
         world.tell_prints()
         world.watch(note, traffic=False)
-        failure = run.play(scenario, world).failure
+        failure = run_scenario.play(scenario, world).failure
         if world.crash:
             headline = world.crash
         elif failure is not None:
@@ -161,7 +161,7 @@ def failure_of(judged: Judged, replay: str, file: Path) -> dict[str, Any]:
             if judged.why:
                 found |= _with_steps(scenario, judged.why, file)
             elif judged.repeats:
-                run.play(scenario, SimWorld(judged.plan.config()))
+                run_scenario.play(scenario, SimWorld(judged.plan.config()))
     except KvlabError as error:
         return problem_of(error)
     except Exception as error:  # the diagram still shows the failure

@@ -20,9 +20,9 @@ from kvlab.env import Work
 from kvlab.errors import NoSuchNode, OperationError, OwnCodeFailed, UserError
 from kvlab.messages import Member, NodeId, Refused, RingSpec
 from kvlab.trace.events import AnyEvent, NodeDied, NodeFault
-from kvlab.world import calls
-from kvlab.world.control import Command, Response
-from kvlab.world.faults import Faults
+from kvlab.world import node_calls
+from kvlab.world.control_messages import Command, Response
+from kvlab.world.message_faults import Faults
 
 T = TypeVar("T")
 Watcher = Callable[[AnyEvent], None]
@@ -164,19 +164,19 @@ class BaseWorld(ABC):
     async def at(
         self, node: NodeId, call: Callable[..., Work[T]], *arguments: object, timeout_ms: float | None = None
     ) -> T:
-        """Call one of the functions in calls.py at this node. Raises UserError if it fails."""
-        response = await self.call(node, calls.call(call, *arguments), timeout_ms)
+        """Call one of the functions in node_calls.py at this node. Raises UserError if it fails."""
+        response = await self.call(node, node_calls.call(call, *arguments), timeout_ms)
         if isinstance(response, Refused):
             own = response.error == OwnCodeFailed.__name__
             raise OwnCodeFailed(response.text) if own else UserError(response.text)
-        result: T = calls.result_of(call, response)
+        result: T = node_calls.result_of(call, response)
         return result
 
     async def _learn_ring(self) -> None:
         """Ask the running nodes for the ring. One of them may know of a change whose driver died."""
         for node in self.up():
             try:
-                ring = await self.at(node, calls.ring, timeout_ms=self.config.timeout_ms)
+                ring = await self.at(node, node_calls.ring, timeout_ms=self.config.timeout_ms)
             except OperationError:
                 continue  # another node will answer
             if ring.epoch > self.ring.epoch:

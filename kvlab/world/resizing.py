@@ -13,9 +13,9 @@ from kvlab.errors import (
 )
 from kvlab.messages import Member, NodeId
 from kvlab.trace import events
-from kvlab.world import calls
+from kvlab.world import node_calls
 from kvlab.world.base import BaseWorld, NodeInfo, NodeState
-from kvlab.world.control import Changed
+from kvlab.world.control_messages import Changed
 
 ZONE_NAMES_MAX = 20
 
@@ -52,7 +52,7 @@ class ResizeCommands(BaseWorld):
                     f"Heal the network, then add {name} again"
                 ) from error
             await self._push_faults()
-            return await self._change_ring(name, calls.join, info.member)
+            return await self._change_ring(name, node_calls.join, info.member)
         except BaseException as error:
             await self._end(info)
             await self._learn_ring()
@@ -88,7 +88,7 @@ class ResizeCommands(BaseWorld):
             dead, driver = (info.node,), self._any_up()
         self._leaving.add(info.node)
         try:
-            changed = await self._change_ring(driver, calls.leave, info.node, dead)
+            changed = await self._change_ring(driver, node_calls.leave, info.node, dead)
             if not dead:  # it must still answer requests that used the old ring
                 await self.sleep(self.config.timeout_ms / 1000)
             info.state = NodeState.LEFT

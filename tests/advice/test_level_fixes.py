@@ -2,8 +2,8 @@
 
 import pytest
 
+from kvlab.game.controller import solved
 from kvlab.game.fix_replay import with_cure
-from kvlab.game.play import solved
 from tests.advice import assert_quoted, claims_in, each_run
 from tests.chapters.claims import assert_passes
 from tests.game.builtin_levels import OF_CHAPTERS, cure_of, level

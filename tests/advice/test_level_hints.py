@@ -6,7 +6,7 @@ from itertools import chain, permutations, product
 
 import pytest
 
-from kvlab.game.game import Game
+from kvlab.game.move_history import Game
 from tests.advice import FOLDER
 from tests.game import builtin_levels
 

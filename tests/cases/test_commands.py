@@ -9,9 +9,9 @@ import pytest
 
 from kvlab.course import workspace_zip
 from kvlab.course.exercises import exercise, our_cases
-from kvlab.course.progress import selection
+from kvlab.course.progress import current_exercise
 from kvlab.course.projects.run_checks import run_checks
-from kvlab.course.runner.project_grader import grade_project
+from kvlab.course.runner.project_checker import grade_project
 from kvlab.errors import UserError
 from kvlab.game.level import level_of
 from kvlab.grade import batch
@@ -21,7 +21,7 @@ from kvlab.grade.roster.lookup import Student
 from kvlab.grade.similarity import is_begun, is_small_repair
 from kvlab.grade.submissions import SubmittedFile, submission
 from kvlab.grade.uploads.archives import files_in
-from kvlab.usercode.files import PieceError
+from kvlab.usercode.load_file import PieceError
 from kvlab.web.exercises import Exercises
 from tests.cases.fixtures import (
     CACHE,
@@ -259,7 +259,7 @@ def test_handout_works_without_the_teachers_files_also_if_the_starter_has_the_na
     kvlab("reset ../teacher/seats.toml")
     shutil.rmtree("../teacher")
     put("projects/seats/seats.py", SOLUTION)
-    assert exercise(selection.resolved("seats")).starter_text == STARTER
+    assert exercise(current_exercise.resolved("seats")).starter_text == STARTER
     assert "You broke it" in kvlab("break seats --play --plain", "1\n1\nq\n").output
     assert "stage=seats.py" in Path("projects/seats/break.scenario").read_text()
     kvlab("reset seats")

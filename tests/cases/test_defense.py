@@ -5,11 +5,11 @@ from pathlib import Path
 import pytest
 
 from kvlab.errors import UserError
+from kvlab.game.controller import Play
 from kvlab.game.defense.configuration import Choice
 from kvlab.game.defense.requirement_check import findings_on
 from kvlab.game.level import level_of, read_level
-from kvlab.game.own_code.repair_play import RepairPlay
-from kvlab.game.play import Play
+from kvlab.game.own_code.repair_controller import RepairPlay
 from kvlab.game.validate_case import proofread_level
 from tests.cases.fixtures import LEVEL, SOLUTION, WITH_LEVEL, teachers
 from tests.cases.fixtures import mine as mine

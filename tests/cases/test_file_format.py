@@ -6,7 +6,7 @@ import pytest
 
 from kvlab.course.chapters import Break
 from kvlab.errors import UserError
-from kvlab.game.game import MOVES_MAX
+from kvlab.game.controller import Play
 from kvlab.game.level import (
     Allowed,
     Cure,
@@ -20,7 +20,7 @@ from kvlab.game.level import (
     Wins,
     level_of,
 )
-from kvlab.game.play import Play
+from kvlab.game.move_history import MOVES_MAX
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.game.compose import Focus, compose
 from tests.cases.fixtures import LEVEL, STARTER, WITH_LEVEL, kvlab, teachers

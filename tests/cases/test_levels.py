@@ -6,10 +6,10 @@ import pytest
 from msgspec.structs import replace
 
 from kvlab.course.exercises import our_cases
-from kvlab.game.game import Game
+from kvlab.game.controller import Play, solved
 from kvlab.game.level import level_of
+from kvlab.game.move_history import Game
 from kvlab.game.node_variables import in_words, with_short_times
-from kvlab.game.play import Play, solved
 from kvlab.game.saved.verify import replayed
 from kvlab.game.source_view import code_of
 from kvlab.script.parse import parse

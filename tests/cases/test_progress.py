@@ -6,7 +6,7 @@ import os
 import pytest
 
 from kvlab.course import workspace
-from kvlab.course.progress import selection
+from kvlab.course.progress import current_exercise
 from kvlab.course.progress.file import EXERCISES
 from tests.cases.fixtures import CACHE, SOLUTION, WITH_LEVEL, kvlab, put, teachers
 from tests.cases.fixtures import mine as mine
@@ -27,7 +27,7 @@ def test_case_is_next_until_it_passes(mine, monkeypatch, folder):
     assert "Next: Repair (Chapter 1, step 4 of 4): kvlab watch stale-cache" in said(kvlab("progress"))
     passes(mine, CACHE)
     assert "Next: Learn (Chapter 2, step 1 of 4)" in said(kvlab("progress"))
-    assert selection.chosen(mine, None) == CACHE  # `kvlab check` can still try another seed
+    assert current_exercise.chosen(mine, None) == CACHE  # `kvlab check` can still try another seed
 
 
 @pytest.mark.long

@@ -7,8 +7,8 @@ from msgspec.structs import replace
 from kvlab.course.exercises import our_cases
 from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.verdict_text import failure_lines
-from kvlab.game.game import Game
 from kvlab.game.level import level_of
+from kvlab.game.move_history import Game
 from tests.cases.repairs import FORGET, GENERATION, NEW_CACHE, repaired
 
 MARKS = [

@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 
 from kvlab.course.exercises import exercise, our_cases
+from kvlab.game.controller import solved
 from kvlab.game.level import level_of
-from kvlab.game.play import solved
 from kvlab.grade import batch, one_submission
 from kvlab.grade.load_class import gather
 from kvlab.grade.saved_games import wins_in

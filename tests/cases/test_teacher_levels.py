@@ -5,11 +5,11 @@ import shutil
 import pytest
 
 from kvlab.course.exercises import exercise
-from kvlab.course.progress import selection
+from kvlab.course.progress import current_exercise
 from kvlab.errors import UserError
 from kvlab.game import validate_case
+from kvlab.game.controller import Play, solved
 from kvlab.game.level import level_of
-from kvlab.game.play import Play, solved
 from tests.cases.fixtures import LEVEL, SOLUTION, STARTER, WITH_LEVEL, kvlab, put, teachers
 from tests.cases.fixtures import mine as mine
 from tests.game import builtin_levels
@@ -102,7 +102,7 @@ def test_handout_without_the_cures_file_only_tells_of_the_cure():
     assert (is_fit, "doesn't have fixed.py" in said, "also wins" in said) == (True, True, False)
     kvlab("reset ../teacher/seats.toml")
     shutil.rmtree("../teacher")
-    view = played(exercise(selection.resolved("seats")), *solution)
+    view = played(exercise(current_exercise.resolved("seats")), *solution)
     assert ([offer.id for offer in view.offers], view.text.endswith("It helps.")) == (["retry"], True)
 
 

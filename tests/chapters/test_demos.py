@@ -15,17 +15,17 @@ from kvlab import stages
 from kvlab.cli import main
 from kvlab.config_check import checked
 from kvlab.lab.demo.narration import TEXT_ROWS, narration
-from kvlab.lab.demo.presenter import CHECKS, Presenter, steps_of
 from kvlab.lab.demo.screen import compose
-from kvlab.lab.drawing.font import large_lines
+from kvlab.lab.demo.state_machine import CHECKS, Presenter, steps_of
+from kvlab.lab.drawing.large_font import large_lines
 from kvlab.lab.drawing.theme import Theme
-from kvlab.lab.tabs.view import Narration
+from kvlab.lab.tabs.view_model import Narration
 from kvlab.script.commands import Delete, Get, Put
-from kvlab.script.demos import about, chapters_folder, demo, demos
+from kvlab.script.find_demos import about, chapters_folder, demo, demos
 from kvlab.script.run import Report, config_of, play, run_scenario
 from kvlab.script.session import ScriptSession
 from kvlab.script.validate import read_scenario
-from kvlab.web.publish.demos import page
+from kvlab.web.publish.demo_pages import page
 from kvlab.world.process.supervisor import ProcessWorld
 from kvlab.world.sim import SimWorld
 from kvlab.world.world import World
@@ -262,8 +262,10 @@ def test_demos_are_found_inside_a_wheel(monkeypatch: pytest.MonkeyPatch, tmp_pat
     inside = tmp_path / "kvlab" / "chapters" / "03_ring"
     inside.mkdir(parents=True)
     (inside / "demo.scenario").write_text("# Stage 3\ncluster stage=3\n", encoding="utf-8")
-    monkeypatch.setattr("kvlab.script.demos.__file__", str(tmp_path / "kvlab" / "script" / "demos.py"))
-    monkeypatch.setattr("kvlab.script.demos.chapters_folder", chapters_folder.__wrapped__)  # it's cached
+    monkeypatch.setattr(
+        "kvlab.script.find_demos.__file__", str(tmp_path / "kvlab" / "script" / "find_demos.py")
+    )
+    monkeypatch.setattr("kvlab.script.find_demos.chapters_folder", chapters_folder.__wrapped__)  # it's cached
     assert demos() == {3: inside / "demo.scenario"}
 
 

@@ -19,12 +19,12 @@ from kvlab.course.breaking import Became, try_to_break
 from kvlab.course.measuring import Table, as_csv, as_lines, explained, measured
 from kvlab.course.pieces import loader
 from kvlab.course.predict import COUNT, Answered, ask_all, with_answers
-from kvlab.course.runner.grader_process import run
+from kvlab.course.runner.child_process import run
 from kvlab.errors import UserError
 from kvlab.script.commands import Predict
 from kvlab.script.parse import ScriptError
 from kvlab.script.validate import read_scenario, validated
-from kvlab.usercode.files import execute
+from kvlab.usercode.load_file import execute
 from kvlab.web.exercises import Exercises
 
 CHAPTERS = loader.chapters()

@@ -97,8 +97,8 @@ STUDENTS_READ = (
     "docs/your-*.md",
     "docs/after-plum.md",
     "docs/live/figures/*/*.json",
-    "kvlab/lab/tours/table.py",
-    "kvlab/lab/sentences/*.py",
+    "kvlab/lab/tours/definitions.py",
+    "kvlab/lab/captions/*.py",
     "kvlab/lab/actions.py",
 )
 

@@ -13,9 +13,9 @@ from click.testing import CliRunner
 from kvlab.cli import main
 from kvlab.course import workspace
 from kvlab.course.pieces import loader
-from kvlab.course.progress import selection
+from kvlab.course.progress import current_exercise
 from kvlab.course.progress.file import EXERCISES
-from kvlab.course.runner.grader_process import run
+from kvlab.course.runner.child_process import run
 from kvlab.grade.load_class import gather
 from tests.helpers.archives import AS_DATA
 
@@ -106,7 +106,7 @@ def finished(mine, tmp_path):
 def test_chapter_10_counts_for_a_reader_only_once_it_is_begun(finished):
     assert "27 of 27 steps are done" in kvlab("progress")
     assert list(json.loads(kvlab("progress", "--json"))["chapters"]) == list(map(str, NINE))
-    assert selection.next_after(finished, 9) is None
+    assert current_exercise.next_after(finished, 9) is None
     finished.piece(LEADER).write_text(written_until("take"))
     os.utime(finished.piece(LEADER), (2**32, 2**32))  # the clock of files may be too coarse to tell
     assert "27 of 30 steps are done" in kvlab("progress")

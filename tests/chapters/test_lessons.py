@@ -16,7 +16,7 @@ from click.testing import CliRunner
 
 from kvlab.cli import main
 from kvlab.course.chapters import chapter
-from kvlab.course.path import Step, steps_of
+from kvlab.course.curriculum import Step, steps_of
 from kvlab.course.predict import questions
 from kvlab.script.validate import read_scenario
 from tests.chapters.lessons import FENCE, LESSONS, ROOT, each_lesson

@@ -5,7 +5,7 @@ from collections import Counter
 
 import pytest
 
-from kvlab.course.path import Step
+from kvlab.course.curriculum import Step
 from kvlab.lab.book import markdown
 from kvlab.lab.book.blocks import Button, Code, Fold, StepHere
 from tests.chapters.lessons import LESSONS, ROOT, each_lesson

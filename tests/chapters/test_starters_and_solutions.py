@@ -16,14 +16,14 @@ from kvlab.course import call_log
 from kvlab.course.chapters import Chapter
 from kvlab.course.checking import ROWS_DRAWN
 from kvlab.course.pieces import loader
-from kvlab.course.released import released
-from kvlab.course.runner import isolation, symptoms
+from kvlab.course.released_files import released
+from kvlab.course.runner import substitute_solution, symptoms
+from kvlab.course.runner.child_process import run
 from kvlab.course.runner.debugging import run_here
-from kvlab.course.runner.grader import PieceRun
-from kvlab.course.runner.grader_process import run
+from kvlab.course.runner.piece_checker import PieceRun
 from kvlab.course.verdict import Check, CheckOutcome
 from kvlab.course.verdict_text import verdict_lines
-from kvlab.usercode.files import execute
+from kvlab.usercode.load_file import execute
 from tests.helpers.pasting import isolated, not_shown
 
 CHAPTERS = loader.chapters()
@@ -90,7 +90,7 @@ def test_answer_without_the_main_idea_gets_less_than_half_of_the_points(number: 
     with isolated():
         verdict = run_here(chapter, piece, 1, chapter.idea, limited=True)
         name = verdict.missed_idea[0].name
-        about = isolation.functions(chapter, getattr(call_log.setup.names[name], "about", ()))
+        about = substitute_solution.functions(chapter, getattr(call_log.setup.names[name], "about", ()))
         assert not PieceRun(chapter, piece, fenced=False).passes_with_only(name, about), (
             "a second try excuses it"
         )
@@ -112,7 +112,9 @@ def test_each_wrong_answer_names_a_check_that_is_about_its_mistake(number: int) 
         checks = vars(execute(chapter.checks, chapter.checks.stem))
     for path in symptoms.wrong_answers(chapter):
         named = [getattr(checks[name], "about", ()) for name in symptoms.caught_by(path)]
-        assert any(rewritten(path) & {*isolation.functions(chapter, about)} for about in named), path.name
+        assert any(rewritten(path) & {*substitute_solution.functions(chapter, about)} for about in named), (
+            path.name
+        )
 
 
 def rewritten(wrong: Path) -> set[str]:

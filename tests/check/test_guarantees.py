@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 
 from kvlab.check.convergence import Copies, convergence, differences
+from kvlab.check.durability import failed_is_failed, no_lost_writes, no_resurrection
 from kvlab.check.history import Operation, Verdict
 from kvlab.check.sessions import monotonic_reads, read_your_writes
 from kvlab.check.siblings import all_siblings
-from kvlab.check.writes import failed_is_failed, no_lost_writes, no_resurrection
 from kvlab.errors import Outcome
 from kvlab.messages import NodeId
 

@@ -12,7 +12,7 @@ import pytest
 
 from kvlab.check.history import Operation, Verdict
 from kvlab.check.linearizability import by_glance, by_search, linearizable
-from kvlab.check.zones import by_zones, suits
+from kvlab.check.linearizability_zones import by_zones, suits
 from tests.check.histories import OK, UNKNOWN, cas, delete, get, has_an_order, put, repeating, unique
 
 

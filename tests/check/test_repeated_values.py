@@ -6,11 +6,11 @@ from random import Random
 import pytest
 from msgspec.structs import replace
 
+from kvlab.check.durability import expired_is_gone, failed_is_failed, no_lost_writes, no_resurrection
 from kvlab.check.history import Verdict
 from kvlab.check.linearizability import linearizable
 from kvlab.check.sessions import monotonic_reads, read_your_writes
 from kvlab.check.siblings import all_siblings
-from kvlab.check.writes import expired_is_gone, failed_is_failed, no_lost_writes, no_resurrection
 from tests.check.histories import FAILED, OK, UNKNOWN, cas, delete, get, put
 
 EMPTY = delete(-2, -1)

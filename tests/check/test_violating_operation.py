@@ -3,11 +3,11 @@
 import pytest
 from msgspec.structs import replace
 
+from kvlab.check.durability import failed_is_failed, no_lost_writes, no_resurrection
 from kvlab.check.history import Operation
 from kvlab.check.linearizability import linearizable
 from kvlab.check.sessions import monotonic_reads, read_your_writes
 from kvlab.check.siblings import all_siblings
-from kvlab.check.writes import failed_is_failed, no_lost_writes, no_resurrection
 from kvlab.errors import Outcome
 
 

@@ -9,8 +9,8 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab import scorecard
+from kvlab.check.durability import stale_reads
 from kvlab.check.history import Operation
-from kvlab.check.writes import stale_reads
 from kvlab.cli import main
 from kvlab.cli.scorecard import LEGEND
 from kvlab.errors import Outcome, UserError

@@ -18,7 +18,7 @@ from kvlab.script.parse import ScriptError
 from kvlab.script.validate import read_scenario, validated
 from kvlab.trace.events import NodeStarting
 from kvlab.trace.recording import Recorder, Recording
-from kvlab.web import run as page
+from kvlab.web import run_scenario as page
 
 ROOT = Path(__file__).parents[2]
 SCENARIO = "cluster stage=6 resolve=theirs:first\nput cart milk\n"

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from kvlab import version
-from kvlab.script.demos import chapters_folder
+from kvlab.script.find_demos import chapters_folder
 
 ROOT = Path(__file__).parents[2]
 

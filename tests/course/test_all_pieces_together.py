@@ -21,7 +21,7 @@ from kvlab.fuzz.judge import judge
 from kvlab.fuzz.plan import plan
 from kvlab.fuzz.search import hurried
 from kvlab.trace.events import NodeKilled
-from kvlab.usercode.files import PieceError
+from kvlab.usercode.load_file import PieceError
 from tests.helpers.wrong_answers import wrong_answer
 
 pytestmark = pytest.mark.long

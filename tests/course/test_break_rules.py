@@ -11,7 +11,7 @@ from kvlab.course.chapters import Break, chapters
 from kvlab.errors import UserError
 from kvlab.script.run import config_of
 from kvlab.script.validate import validated
-from kvlab.web.run import play
+from kvlab.web.run_scenario import play
 from kvlab.world.sim import SimWorld
 
 CHAPTERS = chapters()

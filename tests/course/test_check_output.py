@@ -15,9 +15,9 @@ from hypothesis import settings
 
 from kvlab.course import checking, verdict_json
 from kvlab.course.pieces import loader
-from kvlab.course.runner import grader_process, hypothesis_setup
+from kvlab.course.runner import child_process, hypothesis_setup
+from kvlab.course.runner.child_process import GraderOutput, PieceGone, check_piece
 from kvlab.course.runner.debugging import run_here
-from kvlab.course.runner.grader_process import GraderOutput, PieceGone, check_piece
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
 from kvlab.course.verdict_text import verdict_lines
 from kvlab.errors import KvlabError
@@ -70,7 +70,7 @@ def test_file_that_disappears_during_its_check_has_no_verdict(
         ours = Failure(got="the check has a bug")
         return GraderOutput((PieceVerdict(1, "", str(piece), 1, (), problem=ours),), "", "")
 
-    monkeypatch.setattr(grader_process, "run", broken)
+    monkeypatch.setattr(child_process, "run", broken)
     with pytest.raises(PieceGone, match="Put it back"):
         check_piece(STORE, piece)
 
@@ -262,7 +262,7 @@ def test_file_that_cannot_be_checked_is_reported_with_its_line(
 def test_solution_is_right_however_an_editor_saves_it(tmp_path: Path) -> None:
     text = piece(tmp_path, '"""', '"""Müller\'s. ').read_text(encoding="utf-8")
     files = saved(tmp_path, text)
-    answer = grader_process.run({"chapter": 1, "pieces": list(map(str, files.values())), "small": False}, 60)
+    answer = child_process.run({"chapter": 1, "pieces": list(map(str, files.values())), "small": False}, 60)
     assert {name for name, found in zip(files, answer.verdicts, strict=True) if found.passed} == set(files)
 
 
@@ -421,7 +421,7 @@ def test_process_that_the_system_kills_is_an_accident_but_a_crash_is_a_fact(tmp_
 
 @pytest.mark.processes
 def test_time_by_the_clock_is_an_accident(tmp_path: Path, monkeypatch) -> None:
-    monkeypatch.setattr(grader_process, "patience_s", lambda _: 0.3)
+    monkeypatch.setattr(child_process, "patience_s", lambda _: 0.3)
     waiting = "import threading\n\nthreading.Event().wait()\n\n\nclass Store("
     verdict = check_piece(STORE, piece(tmp_path, "class Store(", waiting))
     assert "Is this machine very busy?" in verdict.accident

@@ -13,8 +13,8 @@ import psutil
 import pytest
 
 from kvlab.course.pieces import loader
-from kvlab.course.runner import grader_process
-from kvlab.course.runner.grader_process import check_piece
+from kvlab.course.runner import child_process
+from kvlab.course.runner.child_process import check_piece
 from kvlab.course.verdict_text import verdict_lines
 from kvlab.world.child_imports import same_imports
 from tests.helpers.real_grader import RealGraders
@@ -107,7 +107,7 @@ def graders(classroom: Path) -> Iterator[RealGraders]:
 def _real_graders(graders: RealGraders, classroom: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     """The usual forks of the tests have other modules and files than the grader that a piece really meets."""
     forks = SimpleNamespace(**vars(subprocess) | {"Popen": lambda *_, **__: graders})
-    monkeypatch.setattr(grader_process, "subprocess", forks)
+    monkeypatch.setattr(child_process, "subprocess", forks)
     yield
     written = [path for path in classroom.iterdir() if path.name != "ann"]
     for path in written:
@@ -118,7 +118,7 @@ def _real_graders(graders: RealGraders, classroom: Path, monkeypatch: pytest.Mon
 @pytest.fixture
 def _new_python(_real_graders: None, monkeypatch: pytest.MonkeyPatch) -> None:
     """For a test that sets up the grader's start."""
-    monkeypatch.setattr(grader_process, "subprocess", subprocess)
+    monkeypatch.setattr(child_process, "subprocess", subprocess)
 
 
 @pytest.mark.parametrize("reader", READERS)

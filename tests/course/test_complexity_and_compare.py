@@ -10,7 +10,7 @@ from kvlab.course.checking import Wrong, watch
 from kvlab.course.compare import agree, for_sequences
 from kvlab.course.complexity import Key, work
 from kvlab.errors import ItemTooLarge
-from kvlab.usercode.guard import Guard
+from kvlab.usercode.loop_guard import Guard
 
 LINEAR = {
     "comprehension": lambda keys: [key for key in keys if not key],

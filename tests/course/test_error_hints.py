@@ -10,7 +10,7 @@ import pytest
 from kvlab.course.error_hints import likely, returned
 from kvlab.course.pieces.loader import chapters
 from kvlab.course.runner.silent_mistakes import shared, uncalled
-from kvlab.usercode.files import execute
+from kvlab.usercode.load_file import execute
 
 
 @pytest.mark.parametrize(

@@ -14,8 +14,8 @@ from kvlab.course.chapters import chapter, chapters, read_toml
 from kvlab.course.exercises import exercise, unchecked
 from kvlab.course.projects.metrics import figures
 from kvlab.course.projects.run_checks import run_checks
-from kvlab.course.runner.hints import NUDGES, hints_for
-from kvlab.course.runner.project_grader import grade_project
+from kvlab.course.runner.choose_hint import NUDGES, hints_for
+from kvlab.course.runner.project_checker import grade_project
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
 from kvlab.course.verdict_text import failure_lines, verdict_lines
 from kvlab.design.examples import example

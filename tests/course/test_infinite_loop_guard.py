@@ -13,13 +13,13 @@ import pytest
 from kvlab.config import ClusterConfig
 from kvlab.course.pieces import loader
 from kvlab.errors import Outcome
-from kvlab.lab.tabs.source import source_of
+from kvlab.lab.tabs.source_lines import source_of
 from kvlab.script.run import Report, run_scenario
 from kvlab.script.validate import validated
 from kvlab.stages import find
 from kvlab.trace import events
-from kvlab.usercode.files import PieceFailed, execute
-from kvlab.usercode.guard import Guard
+from kvlab.usercode.load_file import PieceFailed, execute
+from kvlab.usercode.loop_guard import Guard
 from kvlab.world.sim import SimWorld
 from tests.helpers.worlds import run_in
 

@@ -11,17 +11,18 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab.cli import main
-from kvlab.cli.path.choose_track import ask_once
+from kvlab.cli.progress.choose_track import ask_once
 from kvlab.cli.terminal import keyboard
 from kvlab.course import workspace
 from kvlab.course.chapters import chapter
+from kvlab.course.curriculum import FINALE, Step, Stop, Track, track_of
 from kvlab.course.exercises import mydb
-from kvlab.course.path import FINALE, Step, Stop, Track, track_of
-from kvlab.course.progress import mydb_files, selection
+from kvlab.course.mydb import starting_file
+from kvlab.course.progress import current_exercise
 from kvlab.course.progress.file import done_in
 from kvlab.course.workspace_zip import unpack
 from kvlab.errors import UserError
-from kvlab.lab.path.progress import Reader
+from kvlab.lab.progress.reader_progress import Reader
 
 OURS = mydb(1).project.solution_file.read_text()
 WITHOUT_A_LIMIT = """import kvlab
@@ -48,7 +49,7 @@ def kvlab(line):
 
 def write(mine, of, code, *, passes=False):
     """Save this code, later than all other files."""
-    mydb_files.begin(mine, of)
+    starting_file.begin(mine, of)
     for file in (*mine.folder.rglob("*.py"), mine.folder / "kvlab.txt"):
         os.utime(file, ns=(file.stat().st_mtime_ns - 10**9,) * 2)
     mine.piece(of).write_text(code)
@@ -57,7 +58,7 @@ def write(mine, of, code, *, passes=False):
 
 
 def begun_with(mine, number):
-    mydb_files.begin(mine, mydb(number))
+    starting_file.begin(mine, mydb(number))
     return mine.piece(mydb(number)).read_text()
 
 
@@ -65,7 +66,7 @@ def test_new_reader_gets_no_file_of_ours_and_hears_of_no_pieces(mine):
     mine.update()
     assert not (mine.folder / "mydb").exists()
     assert "piece" not in kvlab("progress")
-    assert selection.chosen(mine, None).key == "mydb-1"
+    assert current_exercise.chosen(mine, None).key == "mydb-1"
 
 
 def test_piece_that_you_try_changes_neither_your_track_nor_your_place(mine):
@@ -73,9 +74,9 @@ def test_piece_that_you_try_changes_neither_your_track_nor_your_place(mine):
     mine.note_checked(mydb(1), "", False)
     write(mine, chapter(3), "ROOM = 3\n")
     assert (mine.track(), Reader(mine).way().on) == (Track.MYDB, Stop(1, Step.BUILD))
-    assert selection.chosen(mine, None).key == 3
+    assert current_exercise.chosen(mine, None).key == 3
     write(mine, mydb(1), "# again\n")
-    assert selection.chosen(mine, None).key == "mydb-1"
+    assert current_exercise.chosen(mine, None).key == "mydb-1"
 
 
 def test_reader_of_the_pieces_is_told_how_to_choose_until_they_have(mine):
@@ -84,7 +85,7 @@ def test_reader_of_the_pieces_is_told_how_to_choose_until_they_have(mine):
     assert all(words in kvlab("progress") for words in ("--build mydb", "kvlab watch 3"))
     assert "--build" not in kvlab("progress --build pieces")
     assert "kvlab watch mydb-3" in kvlab("progress --build mydb")
-    assert selection.chosen(mine, None).key == "mydb-3"
+    assert current_exercise.chosen(mine, None).key == "mydb-3"
 
 
 @pytest.mark.parametrize(("key", "track"), [("1", Track.MYDB), ("2", Track.PIECES), ("q", Track.UNDECIDED)])
@@ -120,12 +121,12 @@ def test_merge_keeps_the_newest_track_and_all_tips():
 @pytest.mark.parametrize("passes", [True, False])
 def test_chapter_begins_with_your_file_and_says_if_it_has_not_passed(mine, passes):
     write(mine, mydb(1), "# mine\n", passes=passes)
-    assert selection.chosen(mine, None).key == ("mydb-2" if passes else "mydb-1")
+    assert current_exercise.chosen(mine, None).key == ("mydb-2" if passes else "mydb-1")
     assert begun_with(mine, 2) == "# mine\n"
-    said = mydb_files.origin(mine, mydb(2))
+    said = starting_file.origin(mine, mydb(2))
     assert ("your mydb_1.py" in said, "hasn't passed" in said) == (True, not passes)
     assert begun_with(mine, 3) == mydb(3).starter_text, "an unchanged copy is no file of yours"
-    assert "of our mydb_2.py, because" in mydb_files.origin(mine, mydb(3))
+    assert "of our mydb_2.py, because" in starting_file.origin(mine, mydb(3))
     assert Reader(mine).way().here == Stop(1, Step.BUILD)
 
 
@@ -135,7 +136,7 @@ def test_copy_that_you_only_looked_at_follows_your_file_once_that_passes(mine):
     assert begun_with(mine, 2) == OURS
     write(mine, mydb(1), "# whole\n", passes=True)
     assert begun_with(mine, 2) == "# whole\n"
-    assert not mydb_files.begin(mine, mydb(2))
+    assert not starting_file.begin(mine, mydb(2))
 
 
 @pytest.mark.parametrize("how", ["changed", "passed", "chosen"])
@@ -161,7 +162,7 @@ def test_reset_takes_your_file_or_ours_and_keeps_each_old_one(mine):
 
 def test_of_several_windows_only_one_makes_the_file(mine):
     with ThreadPoolExecutor() as windows:
-        assert sum(windows.map(lambda _: mydb_files.begin(mine, mydb(2)), range(4))) == 1
+        assert sum(windows.map(lambda _: starting_file.begin(mine, mydb(2)), range(4))) == 1
 
 
 def test_file_from_a_zip_gets_its_task_and_is_carried_on(tmp_path):
@@ -212,6 +213,6 @@ def test_last_step_comes_with_the_shop_and_never_overwrites_it(mine):
     shop = mine.piece(mydb(9)).with_name("shop.py")
     assert "import redis" in shop.read_text()
     shop.write_text("mine")
-    mydb_files.reset(mine, mydb(9))
+    starting_file.reset(mine, mydb(9))
     mine.update()
     assert shop.read_text() == "mine"

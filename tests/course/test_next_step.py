@@ -13,12 +13,12 @@ from click.testing import CliRunner
 from kvlab.cli import main
 from kvlab.course import workspace
 from kvlab.course.chapters import chapter, chapters
+from kvlab.course.curriculum import FINALE, Step, Stop, path, way
 from kvlab.course.exercises import case_of
-from kvlab.course.path import FINALE, Step, Stop, path, way
-from kvlab.course.progress import state
+from kvlab.course.progress import user_state
 from kvlab.course.progress.file import done_in
 from kvlab.course.workspace_zip import unpack
-from kvlab.lab.path.progress import Reader
+from kvlab.lab.progress.reader_progress import Reader
 from tests.lab.game.playing import digits
 
 AGAIN = Stop(1, Step.REPAIR, again=True)
@@ -155,7 +155,7 @@ def test_what_you_did_without_a_folder_survives_a_restart_and_goes_into_the_firs
     assert "Next: Build (Chapter 1, step 3 of 4): kvlab watch mydb-1" in said
     assert (tmp_path / "kv" / "chapters" / "01_hashmap" / "break.scenario").read_text() == "kill n1\n"
     assert list(workspace.find(tmp_path / "kv").noted()) == [(1, "learn"), (1, "break")]
-    assert (state.bookmark().notes, state.bookmark().wins) == ([], {})
+    assert (user_state.bookmark().notes, user_state.bookmark().wins) == ([], {})
     assert "so far" not in kvlab(f"init {tmp_path / 'other'}")
 
 
@@ -177,7 +177,7 @@ def test_path_goes_on_with_a_home_that_cannot_be_written(tmp_path, monkeypatch):
 
 @pytest.mark.parametrize("damaged", ["nonsense", "77 break x", "format 99"])
 def test_damaged_note_in_the_bookmark_costs_no_other_one(damaged, tmp_path):
-    state.save(state.Bookmark(notes=[damaged, "1 learn"], wins={"77": "x"}))
+    user_state.save(user_state.Bookmark(notes=[damaged, "1 learn"], wins={"77": "x"}))
     assert Reader(None).noted == {(1, "learn"): ""}
     assert "so far is now in this folder" in kvlab(f"init {tmp_path / 'kv'}")
     assert list(workspace.find(tmp_path / "kv").noted()) == [(1, "learn")]
@@ -216,7 +216,7 @@ def test_progress_at_the_end_of_the_book_names_the_first_step_that_you_skipped(m
 
 
 def test_predict_does_not_ask_again_what_the_lesson_has_asked(mine):
-    state.save(state.Bookmark(guesses={5: ("missing", "missing")}))
+    user_state.save(user_state.Bookmark(guesses={5: ("missing", "missing")}))
     first = kvlab("predict 5", "1\n1\n3\n1\n")
     assert (first.count("or q to quit"), "In the lesson, you said: missing" in first) == (4, True)
     assert "5 of 5 right" in first
@@ -226,7 +226,7 @@ def test_predict_does_not_ask_again_what_the_lesson_has_asked(mine):
 
 def test_lesson_remembers_what_you_told_predict(mine):
     kvlab("predict 5 --answers 1,2,1,1,1")
-    assert state.bookmark().guesses == {5: ("milk", "missing")}
+    assert user_state.bookmark().guesses == {5: ("milk", "missing")}
 
 
 def test_skipped_game_moves_your_place_and_is_not_done(mine):

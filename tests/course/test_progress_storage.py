@@ -16,10 +16,10 @@ from click.testing import CliRunner
 from kvlab.cli import main
 from kvlab.course import paste, workspace
 from kvlab.course.chapters import chapter
-from kvlab.course.path import Step, Stop
-from kvlab.course.progress import state
-from kvlab.lab.book.pages.folder import make_or_use
-from kvlab.lab.path.progress import Reader
+from kvlab.course.curriculum import Step, Stop
+from kvlab.course.progress import user_state
+from kvlab.lab.book.pages.create_workspace import make_or_use
+from kvlab.lab.progress.reader_progress import Reader
 from tests.lab.game.playing import digits
 
 WIN = "kill n1\n"
@@ -68,7 +68,7 @@ def done(word):
 
 
 def write(number, *, solves=False):
-    mine, of = state.reader_workspace(), chapter(number)
+    mine, of = user_state.reader_workspace(), chapter(number)
     for file in (mine.folder / "kvlab.txt", *mine.begun().values()):  # the clock of files is coarse
         os.utime(file, ns=(file.stat().st_mtime_ns - 10**9,) * 2)
     piece = mine.piece(of)
@@ -131,7 +131,7 @@ def test_term_loses_nothing_and_the_place_is_right_each_time():
     assert [one["result"] for one in graded["wins"]] == ["won"]
     kvlab("init --from class/ann.zip again")
     assert (done("break"), done("build"), next_step()) == whole
-    assert [state.reader_workspace().hints_seen(number) for number in (4, 5)] == [1, 1]
+    assert [user_state.reader_workspace().hints_seen(number) for number in (4, 5)] == [1, 1]
     for number in done("break"):
         kvlab(f"break {number}")
 
@@ -165,18 +165,18 @@ def test_each_way_to_a_workspace_remembers_it_and_brings_the_wins(way, tmp_path)
     open_book = Reader(None)
     open_book.save_win(chapter(1), WIN)
     WAYS[way]()
-    assert state.reader_workspace() == workspace.Workspace(tmp_path / "kv")
+    assert user_state.reader_workspace() == workspace.Workspace(tmp_path / "kv")
     assert Path("kv/chapters/01_hashmap/break.scenario").read_text() == WIN
     open_book.save_win(chapter(3), WIN)
     assert Path("kv/chapters/03_ring/break.scenario").read_text() == WIN
-    assert (done("break"), state.bookmark().wins) == ([1, 3], {})
+    assert (done("break"), user_state.bookmark().wins) == ([1, 3], {})
 
 
 def test_stranded_win_replaces_neither_a_win_in_the_folder_nor_the_place(mine):
     Reader(mine).save_win(chapter(1), WIN)
     mine.note(4, "at", "build")
     notes = ["1 break break.scenario", "2 at break", "2 break break.scenario", "9 learn"]
-    state.save(state.Bookmark(notes=notes, wins={"1": "other", "2": WIN}))
+    user_state.save(user_state.Bookmark(notes=notes, wins={"1": "other", "2": WIN}))
     assert (done("break"), next_step()) == ([1, 2], "4 build")
     folder = Path("chapters/01_hashmap")
     assert [(folder / name).read_text() for name in ("break.scenario", "break.1.bak")] == [WIN, "other"]
@@ -186,15 +186,15 @@ def test_stranded_win_replaces_neither_a_win_in_the_folder_nor_the_place(mine):
 def test_visit_to_another_workspace_leaves_yours_remembered(mine):
     with chdir(workspace.begin(Path("../ben")).folder):
         assert json.loads(kvlab("progress --json").stdout)["folder"].endswith("ben")
-    assert state.bookmark().folder == str(mine.folder)
+    assert user_state.bookmark().folder == str(mine.folder)
     assert "kvlab init --update " in kvlab("init ../new").stdout
 
 
 @pytest.mark.long
 def test_two_windows_without_a_folder_keep_all_wins():
     with ThreadPoolExecutor(2) as windows:
-        list(windows.map(state.save, [state.Bookmark(wins={str(key): WIN}) for key in range(100)]))
-    assert len(state.bookmark().wins) == 100
+        list(windows.map(user_state.save, [user_state.Bookmark(wins={str(key): WIN}) for key in range(100)]))
+    assert len(user_state.bookmark().wins) == 100
 
 
 @pytest.mark.long

@@ -22,7 +22,7 @@ from click.testing import CliRunner
 
 from kvlab.cli import main
 from kvlab.course import workspace
-from kvlab.course.path import Track
+from kvlab.course.curriculum import Track
 from kvlab.course.pieces import loader
 from kvlab.course.workspace import Workspace
 from tests.resp.port import wait_until

@@ -15,7 +15,7 @@ from click.testing import CliRunner, Result
 from kvlab.cli import check, main
 from kvlab.course import workspace
 from kvlab.course.exercises import exercise, unchecked
-from kvlab.course.projects import handouts
+from kvlab.course.projects import workspace_files
 from kvlab.design.examples import example
 from kvlab.grade import batch
 from kvlab.grade.load_class import gather
@@ -136,7 +136,7 @@ def test_update_repairs_tests_that_name_the_place_where_the_workspace_was() -> N
     today = TESTS.read_text()
     TESTS.write_text(today.replace('"quick.toml"', json.dumps("/gone/kv/quick.toml")))
     TESTS.with_name("quick.toml").unlink()
-    Path(handouts.SOURCES).unlink()
+    Path(workspace_files.SOURCES).unlink()
     assert "new files: 1, renewed: 1" in said(kvlab("init --update ."))
     assert TESTS.read_text() == today
 

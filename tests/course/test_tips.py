@@ -7,7 +7,7 @@ import pytest
 from kvlab.course.chapters import chapter, chapters
 from kvlab.course.error_hints import of_another_kind
 from kvlab.course.pieces.fallbacks import unwritten
-from kvlab.course.runner.grader import PieceRun
+from kvlab.course.runner.piece_checker import PieceRun
 from tests.helpers.pasting import isolated
 
 pytestmark = pytest.mark.long

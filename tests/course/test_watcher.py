@@ -9,7 +9,7 @@ import pytest
 
 from kvlab.course import workspace
 from kvlab.course.pieces import loader
-from kvlab.course.runner import grader_process, watcher
+from kvlab.course.runner import child_process, watcher
 from kvlab.course.runner.watcher import PieceWatcher
 
 pytestmark = pytest.mark.processes
@@ -28,9 +28,9 @@ def is_saved(watching):
 
 def test_each_save_is_checked_once_by_a_process_that_began_before_it(mine, monkeypatch):
     started = []
-    popen = grader_process.subprocess.Popen
+    popen = child_process.subprocess.Popen
     monkeypatch.setattr(
-        grader_process.subprocess, "Popen", lambda *a, **k: started.append(popen(*a, **k)) or started[-1]
+        child_process.subprocess, "Popen", lambda *a, **k: started.append(popen(*a, **k)) or started[-1]
     )
     with PieceWatcher(mine, PLACEMENT) as watching:
         assert watching.saved()
@@ -49,7 +49,7 @@ def test_each_save_is_checked_once_by_a_process_that_began_before_it(mine, monke
 
 def test_file_that_is_saved_during_its_check_has_no_verdict_and_is_due_again(mine, monkeypatch):
     def while_it_is_saved(chapter, piece, **options):
-        verdict = grader_process.check_piece(chapter, piece, **options)
+        verdict = child_process.check_piece(chapter, piece, **options)
         piece.write_text("def (\n")
         return verdict
 

@@ -17,9 +17,9 @@ from click.testing import CliRunner, Result
 from kvlab.cli import main
 from kvlab.cli.watch import Progress
 from kvlab.course import workspace
-from kvlab.course.path import TRACK, Step, Stop, Track, way
+from kvlab.course.curriculum import TRACK, Step, Stop, Track, way
 from kvlab.course.pieces import loader
-from kvlab.course.progress import selection
+from kvlab.course.progress import current_exercise
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
 
 STORE = loader.chapter(1)
@@ -108,7 +108,7 @@ def test_check_saves_what_passes_and_goes_on_to_the_next_chapter(mine: workspace
     shutil.copyfile(REFERENCE, mine.piece(STORE))
     assert kvlab("check", "1").exit_code == 0
     assert (1, "build") in mine.done()
-    assert selection.current(mine) != 1
+    assert current_exercise.current(mine) != 1
 
 
 @pytest.mark.processes
@@ -121,7 +121,7 @@ def test_check_goes_on_with_the_piece_that_was_saved_last(mine: workspace.Worksp
     shutil.copyfile(ring.file("solution.py"), mine.piece(ring))
     assert "hand in chapters/03_ring/ring.py" in kvlab("check").output
     assert "chapter 4: " in kvlab("check").output
-    assert selection.next_after(mine, 9) == 1
+    assert current_exercise.next_after(mine, 9) == 1
 
 
 @pytest.mark.parametrize("command", ["check", "hint", "watch"])

@@ -5,7 +5,7 @@ import pytest
 import kvlab
 from kvlab.design.loader import declared
 from kvlab.fuzz.search import hurried
-from kvlab.usercode.files import PieceError
+from kvlab.usercode.load_file import PieceError
 
 PINGS = """
 answered = ()

@@ -18,7 +18,7 @@ from kvlab.design.contexts.encoding import opened, sealed
 from kvlab.design.disk import serialize
 from kvlab.design.loader import declared
 from kvlab.errors import BadContext
-from kvlab.usercode.files import execute
+from kvlab.usercode.load_file import execute
 from kvlab.world.sim import SimWorld
 from tests.released import contexts
 

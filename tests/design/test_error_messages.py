@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 import kvlab
-from kvlab.usercode.files import PieceFailed, described, failed
+from kvlab.usercode.load_file import PieceFailed, described, failed
 
 PUT = "async def put(self, key, value):\n    "
 KEEP = "\n\nasync def keep(self, key):\n    pass"
@@ -195,7 +195,7 @@ def test_a_value_on_the_disk_that_can_no_longer_be_saved_stops_the_node(start):
 
 @pytest.fixture
 def impatient(monkeypatch):
-    monkeypatch.setattr("kvlab.usercode.guard.TICKS_MAX", 2)
+    monkeypatch.setattr("kvlab.usercode.loop_guard.TICKS_MAX", 2)
 
 
 @pytest.mark.usefixtures("impatient")

@@ -8,8 +8,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from kvlab.usercode import guard
-from kvlab.usercode.files import PieceFailed
+from kvlab.usercode import loop_guard
+from kvlab.usercode.load_file import PieceFailed
 
 
 class Monitoring:
@@ -55,9 +55,9 @@ def browser(monkeypatch):
     """Each look at the clock takes half a tick."""
     monitoring = Monitoring()
     monkeypatch.setattr(sys, "monitoring", monitoring, raising=False)
-    monkeypatch.setattr(time, "perf_counter", count(0, guard.TICK_S / 2).__next__)
+    monkeypatch.setattr(time, "perf_counter", count(0, loop_guard.TICK_S / 2).__next__)
     monkeypatch.setattr(time, "process_time", float)
-    made = runpy.run_path(guard.__file__)["Guard"]
+    made = runpy.run_path(loop_guard.__file__)["Guard"]
 
     def loop(turns):
         exec(LOOP, {"turns": turns, "jump": lambda: monitoring.jump(LOOP)})
@@ -68,16 +68,16 @@ def browser(monkeypatch):
 def test_guard_ends_a_loop_after_its_ticks_and_then_gives_the_tool_back(browser):
     with pytest.raises(PieceFailed, match="line 1: this never returns"), browser.guard("mine.py"):
         browser.loop(turns := iter(range(100)))
-    assert next(turns) == 2 * guard.TICKS_MAX
+    assert next(turns) == 2 * loop_guard.TICKS_MAX
     assert (browser.monitoring.tool, browser.monitoring.wanted) == (None, 0)
 
 
-@pytest.mark.parametrize(("slower", "longer"), [(10, 10), (10**6, guard.SLOWNESS_MAX)])
+@pytest.mark.parametrize(("slower", "longer"), [(10, 10), (10**6, loop_guard.SLOWNESS_MAX)])
 def test_a_slower_machine_gives_a_call_as_much_more_time(browser, monkeypatch, slower, longer):
-    monkeypatch.setattr(time, "process_time", count(0, slower * guard.PROBE_S).__next__)
+    monkeypatch.setattr(time, "process_time", count(0, slower * loop_guard.PROBE_S).__next__)
     with pytest.raises(PieceFailed, match="this never returns"), browser.guard("mine.py"):
         browser.loop(turns := iter(range(10_000)))
-    assert next(turns) >= 2 * (guard.TICKS_MAX - 1) * longer
+    assert next(turns) >= 2 * (loop_guard.TICKS_MAX - 1) * longer
 
 
 def test_a_file_that_one_guard_has_ignored_is_watched_by_the_next(browser):

@@ -10,8 +10,8 @@ from itertools import count
 import pytest
 
 from kvlab.design.disk.serialize import MODULE, Packer
-from kvlab.usercode.files import PieceFailed
-from kvlab.usercode.guard import TICKS_MAX, Endless, Guard, line_now
+from kvlab.usercode.load_file import PieceFailed
+from kvlab.usercode.loop_guard import TICKS_MAX, Endless, Guard, line_now
 
 
 def run(code, **names):

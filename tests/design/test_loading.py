@@ -10,7 +10,7 @@ import kvlab
 from kvlab.design import examples
 from kvlab.design.loader import declared
 from kvlab.promises import Fault
-from kvlab.usercode.files import PieceError, execute
+from kvlab.usercode.load_file import PieceError, execute
 
 
 @pytest.mark.parametrize(
@@ -22,7 +22,8 @@ from kvlab.usercode.files import PieceError, execute
         ("if True:\n    one = = 1", 2, "can't read this: invalid syntax\n    one = = 1"),
         ("\nreturn 1", 2, "\n    return 1"),
         ('one = """a', 1, 'was never closed, and this one closes it\n    one = """a'),
-        ("from kvlab.usercode.files import PieceError as E\nraise E('a.py', 7, 'its own')", 7, "7: its own"),
+        ("from kvlab.usercode.load_file import PieceError as E\nraise E('a.py', 7, 'its own')",
+         7, "7: its own"),
     ],
 )  # fmt: skip
 def test_a_file_that_does_not_load_says_why_and_leaves_no_module(tmp_path, text, line, ending):

@@ -4,10 +4,10 @@ import pytest
 
 import kvlab
 from kvlab.design.loader import declared
-from kvlab.facts.copies import copies_of
-from kvlab.facts.servers import servers_of
+from kvlab.facts.server_status import servers_of
+from kvlab.facts.stale_replicas import copies_of
 from kvlab.trace.model import Model, summary_events
-from kvlab.usercode.files import PieceError
+from kvlab.usercode.load_file import PieceError
 
 ON_N2_AND_N3 = """
 async def put(self, key, value):

@@ -8,10 +8,10 @@ from kvlab.design.contexts.encoding import opened, sealed
 from kvlab.design.disk.serialize import Packer
 from kvlab.design.loader import declared
 from kvlab.errors import BadContext
-from kvlab.facts.copies import copies_of
-from kvlab.lab.sentences.comparison import verdict
+from kvlab.facts.stale_replicas import copies_of
+from kvlab.lab.captions.replica_comparison import verdict
 from kvlab.trace.model import Model
-from kvlab.usercode.files import PieceError
+from kvlab.usercode.load_file import PieceError
 
 CARTS = """
 async def get(self, key):

@@ -5,7 +5,7 @@ import textwrap
 from pathlib import Path
 
 from kvlab.course.chapters import chapters
-from kvlab.course.path import STEPS
+from kvlab.course.curriculum import STEPS
 from kvlab.design.examples import AFTER_CHAPTER, example
 
 ROOT = Path(__file__).parents[2]

@@ -7,9 +7,9 @@ from collections import defaultdict
 from itertools import pairwise, product
 from pathlib import Path
 
+from kvlab.check.durability import stale_reads
 from kvlab.check.history import Verdict
 from kvlab.check.linearizability import linearizable
-from kvlab.check.writes import stale_reads
 from kvlab.trace import events
 from tests.explain.evidence import ABSENT, LOG, SHOWS, Evidence, events_of, fits, has, hides, near
 

@@ -4,7 +4,7 @@ import pytest
 
 from kvlab.check.history import Operation
 from kvlab.explain.analysis.value_search import Presence, ValueSearch
-from kvlab.explain.recording.value_copies import UNSEEN, copied
+from kvlab.explain.recording.value_snapshots import UNSEEN, copied
 from tests.explain.small import COPIES, STALE, texts
 
 SLOTS = """

@@ -6,7 +6,7 @@ import pytest
 
 from kvlab.explain.analysis.findings import Findings
 from kvlab.explain.pipeline import replay_of
-from kvlab.explain.text.page import page_of
+from kvlab.explain.text.fit_to_page import page_of
 
 pytestmark = pytest.mark.long
 
@@ -33,7 +33,7 @@ SHAPES = {
 @pytest.fixture(autouse=True)
 def _small_limits(monkeypatch):
     """So a short run already has values that are too large to copy whole."""
-    monkeypatch.setattr("kvlab.explain.recording.value_copies.PARTS_MAX", 80)
+    monkeypatch.setattr("kvlab.explain.recording.value_snapshots.PARTS_MAX", 80)
     monkeypatch.setattr("kvlab.explain.recording.change_detection.RECENT_ROWS", 5)
 
 
@@ -59,9 +59,9 @@ def lines_run_by(function):
 def test_each_forty_more_keys_add_the_same_work(scenario_of, monkeypatch, shape):
     line, each_key = SHAPES[shape]
     parts_copied = []
-    copy = sys.modules["kvlab.explain.recording.value_copies"]._Copier.copy  # noqa: SLF001
+    copy = sys.modules["kvlab.explain.recording.value_snapshots"]._Copier.copy  # noqa: SLF001
     monkeypatch.setattr(
-        "kvlab.explain.recording.value_copies._Copier.copy",
+        "kvlab.explain.recording.value_snapshots._Copier.copy",
         lambda *parts: parts_copied.append(1) or copy(*parts),
     )
 

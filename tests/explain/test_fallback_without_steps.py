@@ -8,7 +8,7 @@ from click.testing import CliRunner
 
 from kvlab.cli import main
 from kvlab.course.exercises import exercise
-from kvlab.course.runner.project_grader import grade_project
+from kvlab.course.runner.project_checker import grade_project
 from kvlab.course.verdict import CheckOutcome
 from kvlab.course.verdict_text import verdict_lines
 from kvlab.explain import explanation
@@ -137,7 +137,7 @@ def trouble(request, monkeypatch, tmp_path):
     """Let each explanation fail. Return the line that says so."""
     monkeypatch.chdir(tmp_path)
     if request.param == "crashes":
-        monkeypatch.setattr("kvlab.explain.text.page.headline_of", lambda _: 1 / 0)
+        monkeypatch.setattr("kvlab.explain.text.fit_to_page.headline_of", lambda _: 1 / 0)
         return "No steps: kvlab's explanation has a bug (ZeroDivisionError: division by zero)."
     if request.param == "costs too much":
         monkeypatch.setattr("kvlab.explain.recording.record.WORK_MAX", 100)
@@ -175,7 +175,7 @@ def test_run_reports_the_failure_after_a_ctrl_c_in_the_explanation(scenario_of, 
         raise KeyboardInterrupt
 
     scenario_of(COPIES, STALE)
-    monkeypatch.setattr("kvlab.explain.text.page.headline_of", interrupt)
+    monkeypatch.setattr("kvlab.explain.text.fit_to_page.headline_of", interrupt)
     assert "line 5 fails" in kvlab("run", str(tmp_path / "a.scenario"), "--world", "sim")
 
 

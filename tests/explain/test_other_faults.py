@@ -1,6 +1,6 @@
 """Faults that have no room for a sentence are listed in one."""
 
-from kvlab.explain.analysis.faults import TIMES_MAX, FaultSpan, in_brief
+from kvlab.explain.analysis.describe_faults import TIMES_MAX, FaultSpan, in_brief
 
 
 def fault(kind, ms, node=""):

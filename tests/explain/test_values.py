@@ -7,7 +7,7 @@ from enum import Enum
 import pytest
 
 from kvlab.design.disk.serialize import MODULE
-from kvlab.explain.recording.value_copies import MISSING, PARTS_MAX, contains, copied, copy_of, smaller
+from kvlab.explain.recording.value_snapshots import MISSING, PARTS_MAX, contains, copied, copy_of, smaller
 from kvlab.explain.text.words import arguments, short
 from kvlab.world.sim import START_MS
 

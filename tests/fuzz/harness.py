@@ -8,10 +8,10 @@ from textwrap import dedent, indent
 from kvlab.design.loader import declared
 from kvlab.fuzz.attack.clients import Clients
 from kvlab.fuzz.attack.faults import LiveFaults
+from kvlab.fuzz.attack.incremental_scenario import Timeline, sleep
 from kvlab.fuzz.attack.instrumentation import Probe
-from kvlab.fuzz.attack.options import Habits, Options
+from kvlab.fuzz.attack.run_options import Habits, Options
 from kvlab.fuzz.attack.targeted_reads import TargetedReads
-from kvlab.fuzz.attack.timeline import Timeline, sleep
 from kvlab.fuzz.attack.triggered_faults import TriggeredFaults
 from kvlab.fuzz.plan import empty_plan
 from kvlab.fuzz.search import hurried, sized

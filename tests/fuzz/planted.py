@@ -13,7 +13,7 @@ from kvlab.env import Env
 from kvlab.errors import Outcome, QuorumNotReached
 from kvlab.fuzz.judge import MakeWorld
 from kvlab.messages import FindHint, FoundHint, Keep, Kept, NodeId
-from kvlab.services.actors import Actors
+from kvlab.services.actor_ids import Actors
 from kvlab.services.anti_entropy import AntiEntropy
 from kvlab.services.handoff import Handoff
 from kvlab.stages.s04_replication import ReplicationNode

@@ -5,7 +5,7 @@ from itertools import pairwise
 import pytest
 
 from kvlab.fuzz.attack.clients import OPERATIONS_MAX, SPAN_MS_MAX
-from kvlab.fuzz.attack.options import Outage
+from kvlab.fuzz.attack.run_options import Outage
 from kvlab.script.commands import Delete, Get, Kill, Put
 from kvlab.script.noderef import NodeName
 from tests.fuzz.harness import ALONE, DELETES, REFUSES

@@ -4,7 +4,7 @@ from itertools import permutations
 
 import pytest
 
-from kvlab.fuzz.attack.options import Outage
+from kvlab.fuzz.attack.run_options import Outage
 from kvlab.promises import Fault
 from kvlab.script.commands import Kill, Put, Skew
 from kvlab.script.noderef import NodeName

@@ -7,7 +7,6 @@ import pytest
 from kvlab import stages
 from kvlab.fuzz.attack.design_constants import counts_of, waits_of
 from kvlab.fuzz.attack.long_outages import READ_ROUNDS, READS_MAX, LongOutages
-from kvlab.fuzz.attack.options import OUTAGES, Habits, Options, Outage
 from kvlab.fuzz.attack.outage_schedule import (
     CHEAP_KEYS_MAX,
     MOST_WORK,
@@ -20,6 +19,7 @@ from kvlab.fuzz.attack.outage_schedule import (
     draw_schedule,
     for_absences,
 )
+from kvlab.fuzz.attack.run_options import OUTAGES, Habits, Options, Outage
 from kvlab.promises import Fault
 from kvlab.script.commands import Get, Hold, Kill, Partition, Put, Release
 from tests.fuzz.harness import ALONE, BEATS, plan_for

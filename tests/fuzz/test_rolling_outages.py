@@ -5,7 +5,7 @@ from random import Random
 import pytest
 
 from kvlab.fuzz.adversary import Adversary
-from kvlab.fuzz.attack.options import Ending, Habits, Options
+from kvlab.fuzz.attack.run_options import Ending, Habits, Options
 from kvlab.fuzz.judge import Kind, judge
 from kvlab.script.commands import Put
 from tests.fuzz.harness import plan_for

@@ -130,14 +130,14 @@ def test_a_crash_ends_the_run_and_names_its_line(solo) -> None:
 
 
 def test_an_endless_loop_names_its_line(solo, monkeypatch) -> None:
-    monkeypatch.setattr("kvlab.usercode.guard.TICKS_MAX", 1)
+    monkeypatch.setattr("kvlab.usercode.loop_guard.TICKS_MAX", 1)
     bad = first_failure(solo("async def keep(self, key, value):\n    while True: pass"))
     assert "mine.py, line 16: this never returns" in bad.headline
 
 
 def test_an_endless_loop_is_waited_for_only_once(solo, monkeypatch) -> None:
     """Each wait takes seconds, so neither the other nodes nor a smaller plan get their turn."""
-    monkeypatch.setattr("kvlab.usercode.guard.TICKS_MAX", 1)
+    monkeypatch.setattr("kvlab.usercode.loop_guard.TICKS_MAX", 1)
     bad = first_failure(solo("async def run(self):\n    print('begun')\n    while True: pass"))
     assert shrink(bad) is bad
     assert sum(isinstance(event, events.Said) for event in judge(bad.plan, recorded=True).events) == 1

@@ -3,7 +3,7 @@
 import pytest
 
 from kvlab.fuzz.attack.clients import SPAN_MS_MAX
-from kvlab.fuzz.attack.options import Outage
+from kvlab.fuzz.attack.run_options import Outage
 from kvlab.fuzz.attack.targeted_reads import LOOKS
 from kvlab.fuzz.attack.workload import Workload
 from kvlab.fuzz.plan import PATIENCE_MS

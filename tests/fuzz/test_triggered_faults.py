@@ -4,7 +4,7 @@ import pytest
 
 from kvlab.fuzz.attack.clients import SPAN_MS_MAX
 from kvlab.fuzz.attack.instrumentation import Signal, Verb
-from kvlab.fuzz.attack.options import Extra
+from kvlab.fuzz.attack.run_options import Extra
 from kvlab.fuzz.attack.triggered_faults import EFFECT_MS, FLIGHT_MS, REACTIONS_MAX
 from kvlab.promises import Fault
 from kvlab.script.commands import Hold, Kill, Put, Release

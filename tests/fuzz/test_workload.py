@@ -5,7 +5,7 @@ from random import Random
 import pytest
 
 from kvlab.fuzz.attack.clients import RELOADS_MAX
-from kvlab.fuzz.attack.options import Outage
+from kvlab.fuzz.attack.run_options import Outage
 from kvlab.fuzz.attack.workload import VALUES, Repeat, Supply, Workload, draw_workload
 from kvlab.script.commands import Get, Put
 

@@ -5,8 +5,8 @@ from functools import cache
 from kvlab.course.chapters import chapters
 from kvlab.course.exercises import exercise, our_cases
 from kvlab.game.defense.configuration import Choice
-from kvlab.game.game import Game
 from kvlab.game.level import Cure, level_of
+from kvlab.game.move_history import Game
 
 FIRST = [str(number) for number in chapters()]
 SECOND = [f"{number}b" for number, of in chapters().items() if of.has_second_level]

@@ -5,8 +5,8 @@ from contextlib import closing
 from msgspec.structs import replace
 
 from kvlab.course.chapters import Break
+from kvlab.game.controller import Play
 from kvlab.game.level import Allowed, May
-from kvlab.game.play import Play
 from tests.game.builtin_levels import level
 
 CUT, SKEW = "partition n3 | others", "skew n2 -1s"

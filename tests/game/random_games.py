@@ -6,8 +6,8 @@ from random import Random
 
 from msgspec.structs import replace
 
-from kvlab.facts.message_words import shown
-from kvlab.game.play import Play
+from kvlab.facts.message_labels import shown
+from kvlab.game.controller import Play
 
 OFFERS_MAX = 9
 """Each has a digit as its key. Only a row of hashes has more."""

@@ -3,9 +3,9 @@
 import pytest
 
 from kvlab.course.exercises import our_cases
+from kvlab.game.controller import Play
 from kvlab.game.level import level_of
-from kvlab.game.own_code.repair_play import RepairPlay
-from kvlab.game.play import Play
+from kvlab.game.own_code.repair_controller import RepairPlay
 from tests.cases.repairs import repaired
 
 

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from kvlab.cli import main
 from kvlab.course.chapters import chapters
 from kvlab.game.level import level_of
-from kvlab.lab.game.levels import NEXT_LEVEL, Levels
+from kvlab.lab.game.level_navigation import NEXT_LEVEL, Levels
 from kvlab.web import game
 from tests.helpers.fake_grading import said
 

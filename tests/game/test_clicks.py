@@ -4,9 +4,9 @@ from contextlib import closing
 
 import pytest
 
+from kvlab.game.controller import Play
 from kvlab.game.level.move_kinds import KINDS
-from kvlab.game.play import Play
-from kvlab.game.view import Uplink
+from kvlab.game.view_model import Uplink
 from kvlab.web.game import on_a_page
 from tests.game.builtin_levels import ALL, level
 from tests.game.levels_with_other_faults import CUT, faulty_view, view_after

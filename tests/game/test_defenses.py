@@ -10,13 +10,13 @@ import pytest
 from msgspec.structs import replace
 
 from kvlab.course.breaking import Became
-from kvlab.game.board import Board
+from kvlab.game.controller import solved
 from kvlab.game.defense.configuration import Choice
 from kvlab.game.defense.cost import GoodDay, differences, method_of, price_of
 from kvlab.game.defense.requirement_check import finding_on, findings_on, is_content, played
 from kvlab.game.fix_replay import with_cure
 from kvlab.game.level import Cure
-from kvlab.game.play import solved
+from kvlab.game.simulated_cluster import Board
 from tests.game.builtin_levels import ANSWERS, FIRST, level
 
 pytestmark = pytest.mark.long

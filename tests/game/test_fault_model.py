@@ -8,9 +8,9 @@ from msgspec.structs import replace
 from kvlab.game.defense.configuration import Choice
 from kvlab.game.defense.fault_model import fault_model_of
 from kvlab.game.defense.requirement_check import finding_on
-from kvlab.game.game import Game
 from kvlab.game.level import Allowed, May
 from kvlab.game.level.move_kinds import KINDS
+from kvlab.game.move_history import Game
 from tests.game.builtin_levels import ANSWERS, level
 
 SERVERS = ("n1", "n2", "n3", "n4")

@@ -9,9 +9,9 @@ import pytest
 from kvlab.course.breaking import Became
 from kvlab.course.chapters import chapter
 from kvlab.errors import UserError
-from kvlab.game.game import Game
+from kvlab.game.controller import Play
 from kvlab.game.level import read_level
-from kvlab.game.play import Play
+from kvlab.game.move_history import Game
 from tests.game.builtin_levels import ALL, FIRST, after, level
 from tests.helpers.seeds import each_seed
 

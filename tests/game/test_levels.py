@@ -4,9 +4,9 @@ import pytest
 from msgspec.structs import replace
 
 from kvlab.course.breaking import Became
+from kvlab.game.controller import solved
 from kvlab.game.fix_replay import with_cure
-from kvlab.game.game import Game
-from kvlab.game.play import solved
+from kvlab.game.move_history import Game
 from kvlab.game.saved.verify import judge_scenario
 from kvlab.script.validate import validated
 from tests.game.builtin_levels import OF_CHAPTERS, cure_of, exercise_of, level

@@ -2,8 +2,8 @@
 
 import pytest
 
-from kvlab.game.own_code.own_play import NOT_SAVED
-from kvlab.game.play import solved
+from kvlab.game.controller import solved
+from kvlab.game.own_code.level_controller import NOT_SAVED
 from tests.cases.repairs import RIGHT
 from tests.game.repairing import table as table
 from tests.game.repairing import wrong_errands

@@ -5,9 +5,9 @@ import pytest
 from kvlab.course import workspace
 from kvlab.course.breaking import Became
 from kvlab.course.chapters import chapter
-from kvlab.game.play import solved
+from kvlab.game.controller import solved
 from kvlab.game.saved.verify import judge_scenario
-from kvlab.lab.game.levels import SECOND_LEVEL, Levels
+from kvlab.lab.game.level_navigation import SECOND_LEVEL, Levels
 from kvlab.script.validate import validated
 from kvlab.web.exercises import Exercises
 from tests.cases.fixtures import kvlab, put

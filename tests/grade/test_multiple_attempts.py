@@ -8,7 +8,7 @@ import pytest
 
 from kvlab.course.exercises import exercise
 from kvlab.course.pieces import loader
-from kvlab.course.released import Released, digest
+from kvlab.course.released_files import Released, digest
 from kvlab.grade import similarity
 from kvlab.grade.load_class import gather
 from kvlab.grade.submissions import Submission

@@ -5,7 +5,7 @@ import pytest
 from kvlab.course.chapters import chapter
 from kvlab.grade.roster.lookup import Names
 from kvlab.grade.uploads.archives import File
-from kvlab.grade.uploads.folders import read_folders
+from kvlab.grade.uploads.student_folders import read_folders
 
 
 def uploads(paths):

@@ -20,9 +20,9 @@ from types import SimpleNamespace
 from unittest import mock
 
 from kvlab import cli
-from kvlab.course.runner import grader_process
+from kvlab.course.runner import child_process
 from kvlab.world.child_imports import same_imports
-from kvlab.world.process import child, node
+from kvlab.world.process import child_handle, node
 
 FORKS = multiprocessing.get_context("forkserver")
 IMPORTED = [
@@ -30,7 +30,7 @@ IMPORTED = [
     "kvlab.world.process.disk",
     "kvlab.stages.s09_merkle",
     "kvlab.stages.s10_leader",
-    "kvlab.course.runner.grader",
+    "kvlab.course.runner.piece_checker",
     *(f"kvlab.{module}" for module, _ in cli.COMMANDS.values()),
 ]
 FILES_MAX = 1024
@@ -42,8 +42,8 @@ def start_forking() -> None:
     # It imports the same kvlab as we do. Its socket needs a short path.
     with mock.patch.dict(os.environ, same_imports()), mock.patch("tempfile.tempdir", "/tmp"):
         forkserver.ensure_running()
-    child.subprocess = SimpleNamespace(**vars(subprocess) | {"Popen": ForkedNode})
-    grader_process.subprocess = SimpleNamespace(**vars(subprocess) | {"Popen": ForkedGrader})
+    child_handle.subprocess = SimpleNamespace(**vars(subprocess) | {"Popen": ForkedNode})
+    child_process.subprocess = SimpleNamespace(**vars(subprocess) | {"Popen": ForkedGrader})
 
 
 class Inherited(int):

@@ -9,7 +9,7 @@ from kvlab.config import ClusterConfig
 from kvlab.errors import Outcome
 from kvlab.messages import NodeId
 from kvlab.stages import Stage
-from kvlab.world.control import Result
+from kvlab.world.control_messages import Result
 from kvlab.world.sim import SimWorld
 from kvlab.world.world import World
 from tests.helpers.worlds import until

@@ -20,7 +20,7 @@ from kvlab.course import call_log, checking
 from kvlab.course.pieces import loader
 from kvlab.course.verdict import CallLogKind, CheckOutcome
 from kvlab.course.verdict_text import HEADINGS, failure_lines, paste_line
-from kvlab.usercode.files import execute
+from kvlab.usercode.load_file import execute
 
 
 @contextlib.contextmanager

@@ -9,10 +9,10 @@ import subprocess
 import sys
 from pathlib import Path
 
-from kvlab.course.runner import grader_process
+from kvlab.course.runner import child_process
 from kvlab.world.child_imports import same_imports
 
-IMPORTS, _, MAIN = grader_process.START.format(None).rpartition("; ")
+IMPORTS, _, MAIN = child_process.START.format(None).rpartition("; ")
 SERVER = f"""
 {IMPORTS}
 import io, os, sys

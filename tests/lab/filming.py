@@ -8,11 +8,11 @@ from collections.abc import Callable
 from kvlab.cli.options import config_of
 from kvlab.config_check import checked
 from kvlab.errors import KvlabError
-from kvlab.lab import mechanisms
+from kvlab.lab import diagrams
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.drivers.simulated import SimDriver
-from kvlab.lab.picture.film import Film
+from kvlab.lab.picture.animation import Film
 from kvlab.lab.picture.scene import Scene, scene_of
 from kvlab.script.parse import parse_line
 from kvlab.trace.model import Model
@@ -56,7 +56,7 @@ def filmed(
 
 def painted(scene: Scene, size: tuple[int, int] = SMALL, theme: Theme | None = None, **how: bool) -> Canvas:
     canvas = Canvas(size, theme or Theme())
-    mechanisms.draw(canvas, scene, **how)
+    diagrams.draw(canvas, scene, **how)
     return canvas
 
 

@@ -2,14 +2,14 @@
 
 from kvlab.config import ClusterConfig
 from kvlab.config_check import checked
+from kvlab.lab.captions.scene import sentence
 from kvlab.lab.defaults import defaults_for
-from kvlab.lab.demo.presenter import steps_of
+from kvlab.lab.demo.state_machine import steps_of
 from kvlab.lab.drivers.base import Run
-from kvlab.lab.picture.film import Film
+from kvlab.lab.picture.animation import Film
 from kvlab.lab.picture.scene import scene_of
-from kvlab.lab.sentences.scene import sentence
 from kvlab.lab.tours.tour import Tour
-from kvlab.script.demos import demo
+from kvlab.script.find_demos import demo
 from kvlab.script.parse import changed_config, parse_line
 from kvlab.script.run import config_of, play
 from kvlab.script.validate import read_scenario

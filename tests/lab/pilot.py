@@ -12,12 +12,12 @@ from textual import events as ui
 from textual.pilot import Pilot
 
 from kvlab.lab.app import LabApp
+from kvlab.lab.chapter_picker import StartScreen
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.drivers.base import Driver
 from kvlab.lab.drivers.simulated import SimDriver
 from kvlab.lab.game.screen import GameScreen
-from kvlab.lab.start import StartScreen
-from kvlab.lab.tabs.view import View
+from kvlab.lab.tabs.view_model import View
 from kvlab.lab.widgets import LabCanvas
 from kvlab.trace.events import ScriptLine
 from kvlab.trace.recording import Recorder

@@ -10,12 +10,12 @@ import msgspec
 from kvlab.config import ClusterConfig
 from kvlab.config_check import checked
 from kvlab.copies import Actor, Context, Dot, Sibling, Siblings, Version
-from kvlab.facts.copies import all_keys
+from kvlab.facts.stale_replicas import all_keys
 from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.theme import Theme
+from kvlab.lab.tabs.build_view import view_of
 from kvlab.lab.tabs.message_rows import in_flight
-from kvlab.lab.tabs.snapshot import view_of
-from kvlab.lab.tabs.view import View
+from kvlab.lab.tabs.view_model import View
 from kvlab.messages import NodeId, OpId
 from kvlab.trace.events import (
     AnyEvent,

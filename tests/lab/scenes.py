@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import msgspec
 
-from kvlab.lab.demo.presenter import REPEATS
-from kvlab.lab.drivers.moments import Moment
-from kvlab.lab.picture.film import Film
+from kvlab.lab.demo.state_machine import REPEATS
+from kvlab.lab.drivers.seek_targets import Moment
+from kvlab.lab.picture.animation import Film
 from kvlab.lab.picture.scene import Scene, scene_of
-from kvlab.lab.tabs.source import parsed
-from kvlab.lab.tabs.view import Narration, View
+from kvlab.lab.tabs.source_lines import parsed
+from kvlab.lab.tabs.view_model import Narration, View
 from kvlab.trace.events import NodeStarting
 from tests.lab.sample_events import (
     CODE,

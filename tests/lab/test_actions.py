@@ -7,8 +7,8 @@ import pytest
 
 from kvlab.config import NODES_MAX
 from kvlab.lab.actions import ACTIONS, Action, find, find_word, footer
-from kvlab.lab.drivers.moments import Moment
-from kvlab.lab.tabs.view import View
+from kvlab.lab.drivers.seek_targets import Moment
+from kvlab.lab.tabs.view_model import View
 from kvlab.messages import NodeId
 from kvlab.script.parse import ScriptError, parse_line
 from kvlab.trace.events import NodePaused, Shown

@@ -211,7 +211,7 @@ def test_a_replay_shows_a_crash_at_a_peer_and_never_runs_the_file(mine, afterwar
     assert "the file runs" in run.output
     mine.unlink() if afterward is None else mine.write_text(afterward + "\n", encoding="utf-8")
     ran = []
-    monkeypatch.setattr("kvlab.usercode.files.compiled", lambda *file: ran.append(file))
+    monkeypatch.setattr("kvlab.usercode.load_file.compiled", lambda *file: ran.append(file))
     told = CliRunner().invoke(main, "replay s.kvlab --plain").output
     assert "n1 calls ok('a') on n2." in told
     assert "n2 failed in your mine.py, line 11: KeyError" in told

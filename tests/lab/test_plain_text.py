@@ -17,9 +17,9 @@ from click.testing import CliRunner
 
 from kvlab.cli import main
 from kvlab.lab.crash_report import LabCrashed
-from kvlab.lab.drivers.scripted import ScriptedDriver
+from kvlab.lab.drivers.piped_input import ScriptedDriver
 from kvlab.lab.drivers.simulated import SimDriver
-from kvlab.lab.plain import Narrator, Plain, run_plain
+from kvlab.lab.plain_text import Narrator, Plain, run_plain
 from kvlab.messages import NodeId, OpId
 from kvlab.trace.events import Delivered, OpEnded, OpStarted, Sent, Stored
 from kvlab.trace.model import Model
@@ -55,8 +55,8 @@ def test_piped_lines_give_the_same_run_on_a_busy_machine(monkeypatch: pytest.Mon
     usual = output()
     assert "Ann gets 1 for k" in usual
     busy = SimpleNamespace(monotonic=count().__next__, perf_counter=count().__next__)  # a second per reading
-    monkeypatch.setattr("kvlab.lab.plain.time", busy)
-    monkeypatch.setattr("kvlab.lab.drivers.scripted.time", busy)
+    monkeypatch.setattr("kvlab.lab.plain_text.time", busy)
+    monkeypatch.setattr("kvlab.lab.drivers.piped_input.time", busy)
     assert output() == usual
 
 

@@ -14,11 +14,11 @@ from textual.pilot import Pilot
 from kvlab.errors import UserError
 from kvlab.lab.actions import ACTIONS, find
 from kvlab.lab.app import LabApp
-from kvlab.lab.drivers import timeline
+from kvlab.lab.drivers import event_log
 from kvlab.lab.drivers.live import LiveDriver
-from kvlab.lab.drivers.moments import Moment, clock, time_of
+from kvlab.lab.drivers.seek_targets import Moment, clock, time_of
 from kvlab.lab.drivers.simulated import SimDriver
-from kvlab.lab.tabs.view import View
+from kvlab.lab.tabs.view_model import View
 from kvlab.messages import NodeId
 from kvlab.script.parse import parse_line
 from kvlab.trace.events import AnyEvent, Said, Sent, Used
@@ -354,7 +354,7 @@ def test_the_simulator_runs_to_a_moment_in_the_future() -> None:
 
 @pytest.mark.long
 def test_a_shortened_log_says_where_it_starts(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(timeline, "CHUNK", 10)
+    monkeypatch.setattr(event_log, "CHUNK", 10)
 
     async def look(pilot: Pilot[None], app: LabApp) -> None:
         app.driver.timeline.limit = 20

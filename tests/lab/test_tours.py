@@ -6,7 +6,7 @@ import pytest
 
 from kvlab.facts.ring import last_moves
 from kvlab.lab.sample_writes import next_cart
-from kvlab.lab.tours.table import TOURS
+from kvlab.lab.tours.definitions import TOURS
 from kvlab.stages import STAGES
 from tests.lab.filming import drawn
 from tests.lab.headless_lab import Reader

@@ -14,12 +14,12 @@ from msgspec.structs import replace
 from kvlab.course import workspace
 from kvlab.course.chapters import chapter, chapters
 from kvlab.course.pieces import loader
+from kvlab.lab.captions.scene import sentence
+from kvlab.lab.cluster_lifecycle import Runner
 from kvlab.lab.defaults import default_config
 from kvlab.lab.drivers.live import LiveDriver
 from kvlab.lab.drivers.simulated import SimDriver
-from kvlab.lab.plain import Plain
-from kvlab.lab.runner import Runner
-from kvlab.lab.sentences.scene import sentence
+from kvlab.lab.plain_text import Plain
 from kvlab.lab.tour_runner import Touring
 from kvlab.trace.events import OpEnded
 from kvlab.world.process.supervisor import ProcessWorld
@@ -35,8 +35,8 @@ KEYS = (b"cart:42", b"card:7", b"offer:1")
 
 @pytest.fixture(autouse=True)
 def no_pauses(monkeypatch):
-    monkeypatch.setattr("kvlab.lab.plain.SETTLE_MS", 0)
-    monkeypatch.setattr("kvlab.lab.tours.stepping.POLL_S", 0)
+    monkeypatch.setattr("kvlab.lab.plain_text.SETTLE_MS", 0)
+    monkeypatch.setattr("kvlab.lab.tours.run_step.POLL_S", 0)
 
 
 class Taken(NamedTuple):
@@ -159,7 +159,7 @@ def test_a_tour_ends_with_a_right_piece_but_only_calls_our_code_fixed(stage):
 @pytest.mark.sweep
 @pytest.mark.parametrize("stage", chapters() if FIRST else [1])
 def test_a_right_piece_is_not_stopped_on_real_processes(stage, monkeypatch):
-    monkeypatch.setattr("kvlab.lab.tours.stepping.POLL_S", 0.02)
+    monkeypatch.setattr("kvlab.lab.tours.run_step.POLL_S", 0.02)
     make = partial(ProcessWorld, port=next_ports())
     tourist = Tourist(LiveDriver(make(config_with(stage, chapter(stage).file("solution.py"))), make))
     asyncio.run(tourist.run())

@@ -10,7 +10,7 @@ from kvlab.errors import Outcome, UserError
 from kvlab.lab.drivers.transcript import Transcript
 from kvlab.script.parse import parse_line
 from kvlab.script.run import config_of, run_scenario
-from kvlab.script.step import Step, StepFailure
+from kvlab.script.step_result import Step, StepFailure
 from kvlab.script.validate import read_scenario, validated
 from kvlab.world.sim import SimWorld
 from tests.lab.sample_events import config

@@ -5,8 +5,8 @@ from contextlib import closing
 import pytest
 
 from kvlab.game.defense.configuration import Choice
-from kvlab.game.defense.model import LevelModel, checker_for
-from kvlab.game.game import MOVES_MAX, Game
+from kvlab.game.defense.level_model import LevelModel, checker_for
+from kvlab.game.move_history import MOVES_MAX, Game
 from kvlab.modelcheck.search import ModelChecker
 from tests.game.builtin_levels import ALL, ANSWERS, after, level
 from tests.helpers import seeds

@@ -6,7 +6,7 @@ from kvlab.course.exercises import mydb
 from kvlab.course.mydb.task import EARLIER, task
 from kvlab.course.projects.project import CheckKind
 from kvlab.course.projects.run_checks import run_checks
-from kvlab.course.runner.project_grader import grade_project
+from kvlab.course.runner.project_checker import grade_project
 from kvlab.course.verdict import CheckOutcome
 from tests.cases.fixtures import kvlab
 from tests.helpers.seeds import FIRST, each_seed

@@ -10,9 +10,9 @@ from click.testing import CliRunner
 from msgspec.structs import replace
 
 from kvlab.cli import fuzz, main
+from kvlab.course.curriculum import FINALE
 from kvlab.course.exercises import exercise, mydb
-from kvlab.course.finale import attack
-from kvlab.course.path import FINALE
+from kvlab.course.finale import final_fuzz
 from kvlab.course.workspace import PROGRESS, Workspace
 from kvlab.fuzz.search import search
 from kvlab.web import finale
@@ -71,7 +71,7 @@ def test_terminal_and_site_draw_the_same_card_from_the_runs_with_faults(runs):
     assert is_done()
     calm, bad = runs
     assert not calm.plan.faults
-    unchecked = attack.Survived()
+    unchecked = final_fuzz.Survived()
     unchecked.add(replace(bad, plan=replace(bad.plan, checks=())))
     assert unchecked.days == 0
     assert bad.plan.config().nodes == 5
@@ -83,7 +83,7 @@ def test_terminal_and_site_draw_the_same_card_from_the_runs_with_faults(runs):
     counts = [int(one.split()[0]) for one in shown if re.match(r"\d+ (server|network|clock)", one)]
     assert sorted(counts) == sorted(bad.struck.values())
     page = finale.Finale()
-    assert page.start(text) == {"seeds": [*attack.SEEDS]}
+    assert page.start(text) == {"seeds": [*final_fuzz.SEEDS]}
     assert "svg" not in page.card()
     assert page.attack(1) == {"days": 1}
     assert page.card() == {"svg": svg, "days": 1}

@@ -21,12 +21,12 @@ from kvlab.core.ring import Ring
 from kvlab.errors import OperationError, Outcome, ReplicasMissing
 from kvlab.messages import HandBack, KeyRange, NodeId, Row, TookBack
 from kvlab.services import anti_entropy, ring_change, transfer
-from kvlab.services.actors import Actors
+from kvlab.services.actor_ids import Actors
 from kvlab.services.anti_entropy import AntiEntropy
+from kvlab.services.gossip import Members
 from kvlab.services.handoff import Handoff
-from kvlab.services.members import Members
 from kvlab.services.read_repair import ReadRepair
-from kvlab.services.reaping import Reaper
+from kvlab.services.tombstone_gc import Reaper
 from kvlab.services.transfer import Transfer
 from kvlab.stages import s05_quorum, s06_clocks
 from kvlab.stages.s06_clocks import ClocksNode

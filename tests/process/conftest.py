@@ -6,9 +6,9 @@ import subprocess
 
 import pytest
 
-from kvlab.world.process import child
+from kvlab.world.process import child_handle
 
 
 @pytest.fixture(autouse=True)
 def _new_pythons(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(child, "subprocess", subprocess)
+    monkeypatch.setattr(child_handle, "subprocess", subprocess)

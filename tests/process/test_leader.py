@@ -14,7 +14,7 @@ import redis
 
 from kvlab.config import ClusterConfig
 from kvlab.errors import NotKept, Outcome, UserError
-from kvlab.services import journal_rows
+from kvlab.services import raft_storage_rows
 from kvlab.trace import events
 from kvlab.world.process.disk import SqliteDisk, erase
 from kvlab.world.process.supervisor import ProcessWorld
@@ -143,7 +143,7 @@ def test_a_full_file_takes_all_rows_of_a_write_or_none(tmp_path, monkeypatch) ->
     opened, connect = [], sqlite3.connect
     monkeypatch.setattr(sqlite3, "connect", lambda *a, **k: opened.append(connect(*a, **k)) or opened[-1])
     with closing(SqliteDisk(tmp_path / "n1.sqlite", large_rows=True)) as disk:
-        disk.keep_all(journal_rows.promises_rows(journal_rows.Promises()))
+        disk.keep_all(raft_storage_rows.promises_rows(raft_storage_rows.Promises()))
         before = disk.kept("raft")
         rows = [("raft", b"promises", None), ("raft", b"new", b"v"), ("log", b"1", b"v" * 1_000_000)]
         opened[-1].execute("PRAGMA max_page_count = 20")  # SQLite's own way to be full

@@ -17,7 +17,7 @@ from kvlab.config import ClusterConfig
 from kvlab.config_check import checked
 from kvlab.errors import UserError
 from kvlab.messages import Place
-from kvlab.services.journal_rows import Promises, promises_rows
+from kvlab.services.raft_storage_rows import Promises, promises_rows
 from kvlab.world.process.data_folder import overruled
 from kvlab.world.process.disk import SqliteDisk, erase
 from tests.helpers.data_folder import files, opened

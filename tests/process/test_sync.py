@@ -16,7 +16,7 @@ from kvlab.config import ClusterConfig
 from kvlab.script.commands import Blackout
 from kvlab.script.session import ScriptSession
 from kvlab.trace import events
-from kvlab.world.process import syncing
+from kvlab.world.process import fsync_thread
 from kvlab.world.process.disk import SqliteDisk
 from kvlab.world.process.disk_reader import log_of
 from kvlab.world.process.supervisor import ProcessWorld
@@ -30,7 +30,7 @@ def synced(file, times=1) -> list[str]:
 
     async def main():
         ended = asyncio.Queue()
-        thread = syncing.SyncThread(file, ended.put_nowait)
+        thread = fsync_thread.SyncThread(file, ended.put_nowait)
         for _ in range(times):
             disk.keep("store", b"k", os.urandom(4_200_000))  # so a new log begins each time
             thread.begin(lambda: ended.put_nowait(""))
@@ -48,7 +48,7 @@ def test_each_sync_is_of_the_log_and_the_first_also_of_new_folders(tmp_path, mon
     file, done = folder / "n1.sqlite", []
     paths = (log_of(file), folder, folder.parent, tmp_path)
     monkeypatch.setattr(
-        syncing,
+        fsync_thread,
         "sync",
         lambda opened: done.extend(p for p in paths if os.path.samestat(p.stat(), os.fstat(opened))),
     )
@@ -60,7 +60,7 @@ def test_a_sync_that_fails_confirms_nothing(tmp_path, monkeypatch) -> None:
     def fail(opened):
         raise OSError(errno.EIO, "Input/output error")
 
-    monkeypatch.setattr(syncing, "sync", fail)
+    monkeypatch.setattr(fsync_thread, "sync", fail)
     [why] = synced(tmp_path / "n1.sqlite")
     assert why.startswith(f"it couldn't sync {tmp_path}/n1.sqlite: Input/output error.")
 
@@ -80,7 +80,7 @@ def test_on_macos_a_sync_empties_the_cache_of_the_drive(error, expected, monkeyp
     monkeypatch.setattr(fcntl, "fcntl", control)
     monkeypatch.setattr(os, "fsync", lambda opened: done.append("fsync"))
     try:
-        syncing.sync(0)
+        fsync_thread.sync(0)
     except OSError:
         done.append("raised")
     assert done == expected

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from kvlab.course.exercises import ProjectExercise
 from kvlab.course.projects.project import Project
-from kvlab.course.runner.project_grader import grade_project
+from kvlab.course.runner.project_checker import grade_project
 from kvlab.course.verdict import PieceVerdict
 from kvlab.script.parse import parse
 from kvlab.script.run import config_of, run_scenario

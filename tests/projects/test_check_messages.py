@@ -17,7 +17,7 @@ from kvlab.course.verdict import CheckOutcome, Failure
 from kvlab.design.examples import EXAMPLES, example
 from kvlab.errors import UserError
 from kvlab.script.parse import parse
-from kvlab.usercode.files import PieceError
+from kvlab.usercode.load_file import PieceError
 from tests.projects.designs import FUZZED, SUBTLE, design
 from tests.projects.grading import fails_again, graded
 from tests.projects.mistakes import (

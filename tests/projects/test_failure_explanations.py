@@ -9,8 +9,8 @@ import pytest
 
 from kvlab.course import verdict_json
 from kvlab.course.exercises import exercise
-from kvlab.course.runner.grader_process import check_piece
-from kvlab.course.runner.project_grader import grade_project
+from kvlab.course.runner.child_process import check_piece
+from kvlab.course.runner.project_checker import grade_project
 from kvlab.course.verdict import CheckOutcome, Failure, PieceVerdict
 from kvlab.course.verdict_text import ROWS, verdict_lines
 from kvlab.grade.output.feedback import report

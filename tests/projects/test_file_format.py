@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from kvlab.course.projects.attacks.settings import Cast
+from kvlab.course.projects.attacks.schema import Cast
 from kvlab.course.projects.project import (
     CASES,
     NUMBERS,

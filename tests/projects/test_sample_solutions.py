@@ -11,7 +11,7 @@ from kvlab.course.projects.project import CheckKind, find, projects
 from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.verdict import CheckOutcome, PieceVerdict
 from kvlab.design.examples import EXAMPLES, example
-from kvlab.usercode.files import PieceError
+from kvlab.usercode.load_file import PieceError
 from tests.helpers.seeds import FIRST, each_seed
 from tests.projects.designs import HALF, LAZY, RIGHT, design
 from tests.projects.grading import graded

@@ -210,7 +210,7 @@ def projects():
     yield from _settings(types.type_info(module.Written), "project")
     for trial, faults in module.FAULTS.items():
         yield from (f"trial {trial} takes {fault}" for fault in faults)
-    released = import_module("kvlab.course.released").released
+    released = import_module("kvlab.course.released_files").released
     ours = import_module("kvlab.course.exercises")
     for name, exercise in (ours.our_projects() | ours.our_cases()).items():
         yield f"{name} {exercise.piece}"

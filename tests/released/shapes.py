@@ -11,15 +11,15 @@ import msgspec
 from msgspec import inspect as types
 
 from kvlab.copies import Copy
-from kvlab.core.ledger import Session
+from kvlab.core.raft_state_machine import Session
 from kvlab.messages import RingSpec
-from kvlab.services import journal_rows as journal
+from kvlab.services import raft_storage_rows as journal
 from kvlab.services.handoff import _Row
 from kvlab.trace import recording
 from kvlab.trace.events import AnyEvent
-from kvlab.world.machine import Past
+from kvlab.world.machine_interfaces import Past
 from kvlab.world.process import disk
-from kvlab.world.process.label import Label
+from kvlab.world.process.disk_label import Label
 
 
 def fields(kind, path):

@@ -16,7 +16,7 @@ import msgspec
 import pytest
 
 from kvlab.course.pieces import loader
-from kvlab.course.released import released
+from kvlab.course.released_files import released
 from tests.released import offers
 from tests.released.freeze import HERE, LISTS, digest, frozen, promised, released_formats, write_shapes
 from tests.released.shapes import fields, shapes

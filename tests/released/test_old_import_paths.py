@@ -22,7 +22,7 @@ def test_folder_in_which_git_has_left_only_compiled_files_hides_no_old_path(tmp_
     lab = import_module("kvlab.lab")
     monkeypatch.setattr(lab, "__path__", [*lab.__path__, str(tmp_path)])
     monkeypatch.delitem(sys.modules, "kvlab.lab.view", raising=False)
-    assert import_module("kvlab.lab.view").View is import_module("kvlab.lab.tabs.view").View
+    assert import_module("kvlab.lab.view").View is import_module("kvlab.lab.tabs.view_model").View
 
 
 def test_path_that_never_existed_is_still_an_error():

@@ -13,9 +13,9 @@ from textual.pilot import Pilot
 
 from kvlab.cli import main
 from kvlab.course.pieces import loader
-from kvlab.course.progress import state
-from kvlab.course.released import given_files, is_older, released
-from kvlab.course.runner.grader_process import run
+from kvlab.course.progress import user_state
+from kvlab.course.released_files import given_files, is_older, released
+from kvlab.course.runner.child_process import run
 from kvlab.course.workspace import Workspace
 from kvlab.lab.app import LabApp
 from tests.helpers.archives import AS_DATA
@@ -160,9 +160,9 @@ def test_book_opens_where_it_was_left_and_keeps_the_guess(
         await shows(pilot, app, "raft.py")
 
     lab(look, lambda stage: sim(stage, 3), with_book=True)
-    mark = state.bookmark()
+    mark = user_state.bookmark()
     assert (mark.chapter, mark.side, mark.guesses) == (10, "exercise", {10: ("ok", "unknown")})
-    assert 10 in state.opened()
+    assert 10 in user_state.opened()
 
 
 @pytest.mark.long
@@ -173,9 +173,9 @@ def test_book_keeps_its_place_in_a_lesson(tmp_path: Path, monkeypatch: pytest.Mo
         await until(pilot, app, lambda: app.driver.model.config.stage == 3, "the cluster of chapter 3")
 
     lab(look, lambda stage: sim(stage, 3), with_book=True)
-    mark = state.bookmark()
+    mark = user_state.bookmark()
     assert (mark.chapter, mark.places, mark.guesses) == (3, {3: 24}, {3: ("ok", "unknown")})
-    assert 3 in state.opened()
+    assert 3 in user_state.opened()
 
 
 def test_download_of_the_site_goes_on_in_a_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -9,7 +9,7 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 
 from kvlab.errors import BadFrame
-from kvlab.world.process.resp.numbers import glob
+from kvlab.world.process.resp.argument_parsing import glob
 from kvlab.world.process.resp.parser import (
     REQUEST_BYTES_MAX,
     WORDS_MAX,

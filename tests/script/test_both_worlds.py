@@ -19,7 +19,7 @@ from kvlab.design.loader import declared
 from kvlab.fuzz.search import hurried
 from kvlab.lab.defaults import default_config
 from kvlab.script.validate import validated
-from kvlab.web.cluster.design import DesignFigure
+from kvlab.web.cluster.design_figure import DesignFigure
 from kvlab.web.workbench import PLAN
 
 DESIGN = """import kvlab

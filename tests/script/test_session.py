@@ -26,12 +26,12 @@ from kvlab.script.load_generator import LoadSummary, run_load
 from kvlab.script.parse import ScriptError, parse_line
 from kvlab.script.run import Report, config_of, run_scenario
 from kvlab.script.session import ScriptSession
-from kvlab.script.step import Step
+from kvlab.script.step_result import Step
 from kvlab.script.validate import read_scenario, validated
 from kvlab.trace import events
 from kvlab.trace.events import AnyEvent
-from kvlab.trace.series import percentile
-from kvlab.world.control import Result
+from kvlab.trace.time_series import percentile
+from kvlab.world.control_messages import Result
 from kvlab.world.sim import SimWorld
 
 SCENARIOS = sorted((Path(__file__).parent / "scenarios").glob("*.scenario"))

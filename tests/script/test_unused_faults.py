@@ -6,7 +6,7 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab.cli import main
-from kvlab.web import run as in_a_page
+from kvlab.web import run_scenario as in_a_page
 from tests.script.simulated import run
 
 WRITE = "put k a via n1 as w1; wait 50ms"

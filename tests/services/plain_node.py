@@ -13,7 +13,7 @@ from kvlab.core.store import Store
 from kvlab.env import Env
 from kvlab.errors import OperationError
 from kvlab.messages import Keep, Kept, NodeId, RingSpec
-from kvlab.services.actors import Actors
+from kvlab.services.actor_ids import Actors
 from kvlab.services.anti_entropy import AntiEntropy
 from kvlab.services.transfer import Transfer
 from kvlab.stages import Stage

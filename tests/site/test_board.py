@@ -14,8 +14,8 @@ from playwright.sync_api import Browser, Page, expect
 
 from kvlab.course.exercises import exercise
 from kvlab.course.verdict import Key
+from kvlab.game.controller import Play
 from kvlab.game.level import level_of
-from kvlab.game.play import Play
 from tests.game.levels_with_other_faults import CUT, SKEW, faulty_view
 from tests.site.game_page import PHONE
 from tests.site.text_size import too_small

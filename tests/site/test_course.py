@@ -12,7 +12,7 @@ from playwright.sync_api import Page, expect
 
 from kvlab.course import workspace
 from kvlab.course.pieces import loader
-from kvlab.course.progress import selection
+from kvlab.course.progress import current_exercise
 from kvlab.course.progress.file import TITLE
 from kvlab.course.workspace_zip import unpack
 from tests.site.exercise_page import (
@@ -245,7 +245,7 @@ def test_work_from_the_page_goes_on_in_a_terminal_and_comes_back(page: Page, tmp
     assert download.suggested_filename == "kvlab-work.zip"
     mine = unpack(download.path(), tmp_path / "kv")
     assert mine.piece(RING).read_text(encoding="utf-8") == "mine = 'Grüße'\n"
-    assert selection.current(mine) == 3
+    assert current_exercise.current(mine) == 3
     assert (mine.folder / workspace.PROGRESS).read_text().startswith(TITLE)
 
     mine.piece(RING).write_text("mine = 2\n")

@@ -10,7 +10,7 @@ import pytest
 from playwright.sync_api import Browser, Page
 
 from kvlab.course.pieces import loader
-from kvlab.script.demos import demo
+from kvlab.script.find_demos import demo
 from kvlab.web import engine
 from kvlab.web.figures import FIGURES
 from tests.site.visit import ask, visit

@@ -7,11 +7,11 @@ from itertools import pairwise, product
 import pytest
 from playwright.sync_api import expect
 
+from kvlab.course.curriculum import FINALE, Step, Stop, path, way
 from kvlab.course.exercises import mydb, our_cases
-from kvlab.course.path import FINALE, Step, Stop, path, way
 from kvlab.course.progress.file import done_in
 from kvlab.course.workspace_zip import unpack
-from kvlab.lab.path.progress import Reader
+from kvlab.lab.progress.reader_progress import Reader
 from tests.site.exercise_page import PATIENCE_MS, button, downloaded, open_page, says, write
 from tests.site.game_page import PHONE, choose
 from tests.web.playing import way_to_win

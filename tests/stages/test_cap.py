@@ -10,14 +10,14 @@ from random import Random
 import pytest
 import redis
 
+from kvlab.check.durability import stale_reads
 from kvlab.check.history import Operation
-from kvlab.check.writes import stale_reads
 from kvlab.config import ClusterConfig
 from kvlab.config_check import checked
 from kvlab.errors import Outcome, UserError
 from kvlab.messages import NodeId
 from kvlab.trace.events import AnyEvent, Believed, Locked, Overwritten, Sent
-from kvlab.world.control import Result
+from kvlab.world.control_messages import Result
 from kvlab.world.sim import SimWorld
 from kvlab.world.world import World
 from tests.helpers.worlds import run_in, until

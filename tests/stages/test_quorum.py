@@ -19,7 +19,7 @@ from kvlab.core.ring import Ring, joined
 from kvlab.errors import Outcome, UserError
 from kvlab.messages import Fetch, Keep, Member, Message, NodeId
 from kvlab.trace.events import AnyEvent, Repaired
-from kvlab.world.control import Result
+from kvlab.world.control_messages import Result
 from kvlab.world.sim import SimWorld
 from kvlab.world.world import World
 from tests.helpers.network import meddle

@@ -22,7 +22,7 @@ import pytest
 from packaging.requirements import Requirement
 
 from kvlab import __version__
-from kvlab.script.demos import demos
+from kvlab.script.find_demos import demos
 from tests.lab.game.playing import digits
 
 ROOT = Path(__file__).parents[2]

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from kvlab.course.pieces import loader
+from kvlab.game.controller import Play
 from kvlab.game.level import level_of
-from kvlab.game.play import Play
 
 
 def way_to_win(number: int, *, second: bool = False) -> list[str]:

@@ -7,8 +7,8 @@ import pytest
 
 from kvlab.course import workspace
 from kvlab.course.exercises import mydb
+from kvlab.course.mydb import starting_file
 from kvlab.course.mydb.task import task
-from kvlab.course.progress import mydb_files
 from kvlab.web.exercises import Exercises
 from kvlab.web.publish.mydb_tasks import task_for_page
 from tests.mydb.edits import MODULO, edited
@@ -59,9 +59,9 @@ def test_copy_that_a_reader_only_looked_at_in_a_terminal_is_not_loaded(exercises
     def loaded():
         return exercises.unpack(shutil.make_archive(str(tmp_path / "work"), "zip", mine.folder))
 
-    mydb_files.begin(mine, mydb(1))
+    starting_file.begin(mine, mydb(1))
     mine.piece(mydb(1)).write_text(FORGETFUL)
-    mydb_files.begin(mine, mydb(2))
+    starting_file.begin(mine, mydb(2))
     found = loaded()
     assert [(one["number"], one["text"]) for one in found["chapters"]] == [("mydb-1", FORGETFUL)]
     assert "build with mydb" in found["progress"]

@@ -9,7 +9,7 @@ import pytest
 
 from kvlab.web.engine import ask
 from kvlab.web.figures import around
-from kvlab.web.run import run
+from kvlab.web.run_scenario import run
 
 CUT, JOIN = ({"do": do, "cables": around("n1", 3)} for do in ("cut", "join"))
 ANN, BEN = ({"do": "press", "phone": owner, "button": "pay"} for owner in ("Ann", "Ben"))

@@ -10,7 +10,7 @@ import msgspec
 import pytest
 
 from kvlab.course.pieces import loader
-from kvlab.web import run as runs
+from kvlab.web import run_scenario as runs
 from kvlab.web.publish.predictions import ASKED, guess
 
 ROOT = Path(__file__).parents[2]

@@ -16,7 +16,7 @@ from kvlab.core.ring import Ring
 from kvlab.messages import Member, NodeId, RingSpec
 from kvlab.web.engine import ask
 from kvlab.web.figures import BANKS
-from kvlab.web.small_figures.rumor import spread
+from kvlab.web.small_figures.gossip_spread import spread
 
 ROOT = Path(__file__).parents[2]
 FIGURES = ["three_slots", "moved_keys", "virtual_nodes", "three_copies", "overlap", "rumor", "trees"]

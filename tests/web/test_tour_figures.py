@@ -9,9 +9,9 @@ from typing import Any, NamedTuple
 import pytest
 
 from kvlab.course.chapters import chapter
-from kvlab.lab.tours.table import TOURS
+from kvlab.lab.tours.definitions import TOURS
 from kvlab.web import figures
-from kvlab.web import run as runs
+from kvlab.web import run_scenario as runs
 from tests.chapters.lessons import ROOT
 from tests.chapters.reading import path_in
 

@@ -26,7 +26,7 @@ from kvlab.stages import STAGES
 from kvlab.trace import events
 from kvlab.trace.events import AnyEvent
 from kvlab.trace.model import Model
-from kvlab.world.control import Result
+from kvlab.world.control_messages import Result
 from kvlab.world.process.supervisor import ProcessWorld
 from kvlab.world.sim import MemoryDisk, SimWorld
 from kvlab.world.world import NodeState, World

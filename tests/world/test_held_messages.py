@@ -7,7 +7,7 @@ from random import Random
 import pytest
 
 from kvlab.errors import UserError
-from kvlab.world.sim.holds import ALL, Catch, Holds
+from kvlab.world.sim.held_messages import ALL, Catch, Holds
 
 
 def catch(name=None, *, ends_s=math.inf, share=1, late_ms=None, copies=False, lost=False):

@@ -14,7 +14,7 @@ from kvlab.script.run import Report, run_scenario
 from kvlab.script.session import ScriptSession
 from kvlab.trace import events
 from kvlab.trace.events import AnyEvent, Delivered, MessageDropped, Sent
-from kvlab.world.faults import Fate
+from kvlab.world.message_faults import Fate
 from kvlab.world.process.supervisor import ProcessWorld
 from kvlab.world.sim import SimWorld
 from kvlab.world.sim.network import InFlight

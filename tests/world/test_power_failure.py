@@ -12,7 +12,7 @@ from kvlab.core.log import Log
 from kvlab.errors import UserError
 from kvlab.messages import Ballot, Entry, Order, Place, Write
 from kvlab.script.validate import validated
-from kvlab.services import journal_rows
+from kvlab.services import raft_storage_rows
 from kvlab.trace import events
 from kvlab.world.sim import SimWorld
 from tests.helpers.operations import live, ok
@@ -167,7 +167,7 @@ def test_a_vote_that_was_sent_survives_a_power_failure(kind, voter) -> None:
             await world.elect("n1")
             await sent.wait()
             await world.blackout(voter)
-            assert journal_rows.read(world.disks[voter].kept).promises.ballot == Ballot(term, "n1")
+            assert raft_storage_rows.read(world.disks[voter].kept).promises.ballot == Ballot(term, "n1")
 
     world.run(main())
 

@@ -20,8 +20,8 @@ from kvlab.errors import NodeDown, OperationError, Outcome, PeerRefused, UserErr
 from kvlab.messages import Kept, NodeId, Ping
 from kvlab.trace import events
 from kvlab.trace.events import AnyEvent
-from kvlab.world import calls
-from kvlab.world.control import Result
+from kvlab.world import node_calls
+from kvlab.world.control_messages import Result
 from kvlab.world.host import Host
 from kvlab.world.sim import SimWorld
 from kvlab.world.sim.loop import SimLoop, StuckError
@@ -390,7 +390,7 @@ def test_node_whose_restart_was_canceled_is_down_and_can_be_restarted() -> None:
             leave()
             assert world.info("n1").state is NodeState.DOWN
             with pytest.raises(NodeDown):
-                await world.at(NodeId("n1"), calls.count)
+                await world.at(NodeId("n1"), node_calls.count)
             await world.restart("n1")
             assert (await world.count("n1")).keys > 0
 

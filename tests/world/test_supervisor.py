@@ -13,9 +13,9 @@ from kvlab.errors import OperationError, UserError
 from kvlab.messages import NodeId
 from kvlab.trace import events
 from kvlab.trace.events import AnyEvent
-from kvlab.world.control import Begin, Command, Response, SetLinks, SetPeers, ToSupervisor
+from kvlab.world.control_messages import Begin, Command, Response, SetLinks, SetPeers, ToSupervisor
 from kvlab.world.process import ports, supervisor
-from kvlab.world.process.child import Child
+from kvlab.world.process.child_handle import Child
 from kvlab.world.process.supervisor import ProcessWorld
 from kvlab.world.process.wire import decoded
 from tests.helpers.worlds import next_ports

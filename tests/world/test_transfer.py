@@ -16,9 +16,9 @@ from typing import Any
 
 import pytest
 
+from kvlab.check.durability import no_lost_writes, no_resurrection
 from kvlab.check.history import Judgement, Operation, Verdict
 from kvlab.check.linearizability import linearizable
-from kvlab.check.writes import no_lost_writes, no_resurrection
 from kvlab.config import ClusterConfig
 from kvlab.core.placement import Placement
 from kvlab.core.ring import Ring, left
@@ -48,7 +48,7 @@ from kvlab.messages import (
     Take,
     Took,
 )
-from kvlab.services.asking import Owners
+from kvlab.services.replica_requests import Owners
 from kvlab.services.transfer import Transfer
 from kvlab.world.sim import SimWorld
 from kvlab.world.world import NodeState

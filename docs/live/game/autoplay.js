@@ -1,6 +1,6 @@
 // Plays an attack, a cure or a replay by itself: while a view offers its next step, a timer chooses that.
 
-/** The ids of the offers that go through a replay, as in kvlab/game/play.py. PAUSE is the page's own. */
+/** The ids of the offers that go through a replay, as in kvlab/game/controller.py. PAUSE is the page's own. */
 export const NEXT = "next", LAST = "last", BACK = "undo", PAUSE = "pause";
 
 const LOOK_MS = 1200, WORD_MS = 220; // for the picture of a step, and for each word of its sentence

@@ -1,4 +1,4 @@
-// Draws a defense (`Defending` in kvlab/game/view.py): the grid of settings, and the fault models of a result.
+// Draws a defense (`Defending` in kvlab/game/view_model.py): the grid of settings, and the fault models of a result.
 import { button, element, spoken } from "./elements.js";
 
 /** The sign of each state of a mark, so it reads without its color. */

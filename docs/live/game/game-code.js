@@ -14,7 +14,7 @@ export function showCode(place, { code, picture }, before) {
   markLines(place, code, picture.ran);
 }
 
-/** Fill `place` with this code (see kvlab/game/view.py). */
+/** Fill `place` with this code (see kvlab/game/view_model.py). */
 function drawCode(place, { file, lines, yours }) {
   const listing = element("div", "kv-code-lines", ...lines.map((words, at) => drawLine(words, at + 1, yours.includes(at + 1))));
   listing.tabIndex = 0;

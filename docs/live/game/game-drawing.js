@@ -1,4 +1,4 @@
-// Draws the board of the game (see kvlab/game/view.py): the sketch of the chapter's idea, the servers and the customers.
+// Draws the board of the game (see kvlab/game/view_model.py): the sketch of the chapter's idea, the servers and the customers.
 import { drawCustomers } from "./customers.js";
 import { button, element, shape, spoken, update } from "./elements.js";
 import { drawServers } from "./servers.js";

@@ -11,9 +11,9 @@ from typing import Any, Self
 
 import msgspec
 
+from kvlab.check.durability import no_lost_writes
 from kvlab.check.history import Judgement, Operation, Verdict, in_words, known_to
 from kvlab.check.siblings import all_siblings
-from kvlab.check.writes import no_lost_writes
 from kvlab.config import ClusterConfig
 from kvlab.course.breaking.diagnostics import Passage
 from kvlab.course.breaking.rules import Referee, is_kept
@@ -27,7 +27,7 @@ from kvlab.script.guarantees import AS_SEEN, judge
 from kvlab.script.parse import Line, Problem, Scenario, ScriptError, parse_line
 from kvlab.script.run import config_of, run_scenario
 from kvlab.script.session import ScriptSession
-from kvlab.script.step import Step, StepFailure
+from kvlab.script.step_result import Step, StepFailure
 from kvlab.trace.events import AnyEvent, Sent
 from kvlab.world.sim import SimWorld
 from kvlab.world.world import NodeState

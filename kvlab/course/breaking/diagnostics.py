@@ -15,8 +15,8 @@ from kvlab.check.history import Operation
 from kvlab.config import ClusterConfig
 from kvlab.copies import Key
 from kvlab.errors import listed
-from kvlab.facts.copies import StoredCopy, copies_of
-from kvlab.facts.requests import CONFIRMS, FINDS, PASSES_ON, RoundTrip, requests_of
+from kvlab.facts.operation_requests import CONFIRMS, FINDS, PASSES_ON, RoundTrip, requests_of
+from kvlab.facts.stale_replicas import StoredCopy, copies_of
 from kvlab.messages import NodeId, OpId
 from kvlab.text.cells import beginning
 from kvlab.text.quoting import quoted

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Mapping
 
 from kvlab.check.history import Operation
 from kvlab.messages import NodeId
-from kvlab.script.step import Step
+from kvlab.script.step_result import Step
 from kvlab.trace import events
 from kvlab.world.sim.network import DELAY_MS_MIN, DELAY_MS_SPREAD
 

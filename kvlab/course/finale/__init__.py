@@ -1,6 +1,6 @@
-"""The last fuzzing run on the reader's database (attack.py), and an image of its result (card.py)."""
+"""The end of the course: a last fuzzing run on the reader's database, and an image of its result."""
 
-from kvlab.course.path import FINALE, Track
+from kvlab.course.curriculum import FINALE, Track
 from kvlab.course.projects.project import MYDB
 
 

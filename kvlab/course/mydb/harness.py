@@ -27,8 +27,8 @@ from kvlab.script.commands import Command, Get, Put, Say
 from kvlab.script.noderef import NodeName
 from kvlab.script.parse import parse_line
 from kvlab.text.quoting import quoted
-from kvlab.world import calls
-from kvlab.world.control import Result
+from kvlab.world import node_calls
+from kvlab.world.control_messages import Result
 
 CART = "cart:42"
 LOOK_MS = 100
@@ -272,7 +272,7 @@ class Run:
             answers: list[Sequence[str]] = []
             for key in keys:
                 METER.wait()  # it's our idea to ask so often without an `await`
-                answers.append(await self.world.at(node, calls.replicas, key.encode()))
+                answers.append(await self.world.at(node, node_calls.replicas, key.encode()))
             return answers
 
         return self.world.run(ask())

@@ -15,7 +15,7 @@ from kvlab.course.chapters import ExerciseHint
 from kvlab.course.mydb import limits
 from kvlab.course.projects.project import MYDB, STRETCHES, CheckKind, CheckSpec, Project, Promise
 from kvlab.design.examples import AFTER_CHAPTER, example
-from kvlab.script.demos import chapters_folder
+from kvlab.script.find_demos import chapters_folder
 
 EARLIER = "keeps_earlier_promises"
 """The name of the check that runs those of the chapters before."""

@@ -14,11 +14,11 @@ from types import ModuleType
 from typing import Any
 
 from kvlab.course.chapters import Chapter
-from kvlab.course.pieces.adapters.pair import stand_in
-from kvlab.course.pieces.adapters.stages import left_out
+from kvlab.course.pieces.adapters.by_stage import left_out
+from kvlab.course.pieces.adapters.delegation import stand_in
 from kvlab.stages import find
 from kvlab.text.textfile import read_text
-from kvlab.usercode.files import statements
+from kvlab.usercode.load_file import statements
 
 
 def unwritten(path: Path) -> Iterator[str]:

@@ -7,7 +7,7 @@ from pathlib import Path
 from kvlab.config import ClusterConfig
 from kvlab.course.pieces import loader
 from kvlab.stages.protocols import StageNode
-from kvlab.usercode import files
+from kvlab.usercode import load_file
 from kvlab.usercode.host import OwnHost
 
 
@@ -19,8 +19,8 @@ class ReaderHost(OwnHost):
 
     def fault(self, error: BaseException) -> None:
         """If a piece doesn't catch an error of kvlab, such as a timeout, that's the piece's mistake too."""
-        _, _, line = files.place_of(error, *self._files)
-        super().fault(files.failed(error, *self._files) if line else error)
+        _, _, line = load_file.place_of(error, *self._files)
+        super().fault(load_file.failed(error, *self._files) if line else error)
 
     def load(self) -> type[StageNode]:
         assert self.config.own_code is not None

@@ -29,13 +29,13 @@ from kvlab.course.chapters import Chapter as Chapter
 from kvlab.course.chapters import chapter as chapter
 from kvlab.course.chapters import chapters as chapters
 from kvlab.course.pieces import compat
-from kvlab.course.released import is_older
+from kvlab.course.released_files import is_older
 from kvlab.course.verdict import Failure
-from kvlab.script.demos import chapters_folder
+from kvlab.script.find_demos import chapters_folder
 from kvlab.stages import Stage, find
 from kvlab.stages.protocols import StageNode
 from kvlab.text.textfile import read_text
-from kvlab.usercode.files import PieceError, execute, file_state, statements
+from kvlab.usercode.load_file import PieceError, execute, file_state, statements
 
 _PACKAGE = Path(__file__).parents[2]
 _GIVEN = ("kvlab.course.given", "kvlab.course.pieces.adapters.")
@@ -239,9 +239,9 @@ def copies_with(
     Each piece sees the earlier ones. So chapter 8's placement walks around the reader's own ring.
     `completed`: as in OwnCode. `without`: these names stay ours.
     """
-    from kvlab.course.pieces.adapters.stages import in_stage, left_out  # slow to import, and seldom needed
+    from kvlab.course.pieces.adapters.by_stage import in_stage, left_out  # slow to import, and seldom needed
     from kvlab.course.pieces.fallbacks import complete
-    from kvlab.course.runner.isolation import functions, put_in_solution
+    from kvlab.course.runner.substitute_solution import functions, put_in_solution
 
     puts: dict[str, dict[str, object]] = {}
     for number, path in files.items():

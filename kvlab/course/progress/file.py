@@ -16,8 +16,8 @@ from __future__ import annotations
 import re
 from datetime import UTC, datetime
 
+from kvlab.course.curriculum import AT, TRACK, TRACKS
 from kvlab.course.exercises import PROJECT_ENDING
-from kvlab.course.path import AT, TRACK, TRACKS
 from kvlab.course.projects.project import CASES, MYDB, OURS
 from kvlab.course.verdict import Key
 from kvlab.errors import UserError

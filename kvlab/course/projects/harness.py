@@ -30,11 +30,11 @@ from kvlab.script.noderef import NodeName
 from kvlab.script.parse import Line, Scenario
 from kvlab.script.run import run_scenario
 from kvlab.script.session import ScriptSession
-from kvlab.script.step import StepFailure
+from kvlab.script.step_result import StepFailure
 from kvlab.text.quoting import listed
 from kvlab.trace import events
-from kvlab.usercode.files import NotWritten, PieceError
-from kvlab.world.control import Result
+from kvlab.usercode.load_file import NotWritten, PieceError
+from kvlab.world.control_messages import Result
 from kvlab.world.sim import SimWorld
 from kvlab.world.sim.loop import StuckError
 

@@ -13,7 +13,7 @@ from kvlab.course.projects.harness import CheckFailed, Visit
 from kvlab.course.projects.project import Project
 from kvlab.course.projects.run_checks import cluster_of
 from kvlab.promises import Fault
-from kvlab.usercode.files import PieceError
+from kvlab.usercode.load_file import PieceError
 
 
 class Figures(msgspec.Struct, frozen=True):

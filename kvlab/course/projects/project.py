@@ -16,11 +16,11 @@ from msgspec import Meta
 
 from kvlab.course.chapters import ExerciseHint
 from kvlab.course.projects import starters
-from kvlab.course.projects.attacks.settings import Cast
+from kvlab.course.projects.attacks.schema import Cast
 from kvlab.course.projects.toml_errors import Mistake, Text, read_file
 from kvlab.errors import UserError, listed
 from kvlab.promises import BACK, LINEAR, SAME, SIBLINGS, Fault
-from kvlab.script.demos import chapters_folder
+from kvlab.script.find_demos import chapters_folder
 
 FORMAT = 3
 """A file may name it: `format = 3`. 2 adds casts, siblings and two trials, and 3 a cast's `seed`."""

@@ -37,7 +37,7 @@ from kvlab.script.commands import Command, Expect, Get, Put, Say, StartCluster, 
 from kvlab.script.parse import Line, Scenario
 from kvlab.stage import TAKE_A_CONTEXT, Stage
 from kvlab.text.textfile import read_text
-from kvlab.usercode.files import PieceError, described
+from kvlab.usercode.load_file import PieceError, described
 
 TRIALS: dict[CheckKind, Callable[[Visit, CheckSpec], None]] = {
     CheckKind.ANSWERS: scripted_checks.answers,

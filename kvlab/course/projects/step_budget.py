@@ -22,7 +22,7 @@ from kvlab.design.node_host import NodeHost
 from kvlab.design.stdlib_shims import builtins_for, parsed
 from kvlab.design.tasks import Tasks, line_in
 from kvlab.messages import Frame, NodeId
-from kvlab.usercode.files import PieceFailed, execute
+from kvlab.usercode.load_file import PieceFailed, execute
 
 _STEP, _WAIT = "__kvlab_step__", "__kvlab_wait__"
 

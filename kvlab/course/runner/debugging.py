@@ -19,12 +19,12 @@ from typing import Any
 from kvlab.course import call_log, checking
 from kvlab.course.chapters import Chapter
 from kvlab.course.exercises import Exercise, ProjectExercise
-from kvlab.course.runner import hypothesis_setup, isolation
-from kvlab.course.runner.grader import PieceRun
-from kvlab.course.runner.project_grader import grade_project
+from kvlab.course.runner import hypothesis_setup, substitute_solution
+from kvlab.course.runner.piece_checker import PieceRun
+from kvlab.course.runner.project_checker import grade_project
 from kvlab.course.verdict import Check, CheckOutcome, PieceVerdict
 from kvlab.script.debugger import Debugger, breakpoints, replaced, tracing
-from kvlab.usercode.guard import TICK_S
+from kvlab.usercode.loop_guard import TICK_S
 
 
 def run_here(
@@ -92,7 +92,9 @@ def _suspects(chapter: Chapter, piece: Path, seed: int, failed: Check) -> Sequen
     about: Sequence[str] = getattr(call_log.setup.names[failed.name], "about", ())
     run = PieceRun(chapter, piece, seed, fenced=False)
     with _here(), run.guard:
-        for function in dict.fromkeys(isolation.functions(chapter, about) + isolation.functions(chapter)):
+        for function in dict.fromkeys(
+            substitute_solution.functions(chapter, about) + substitute_solution.functions(chapter)
+        ):
             if not run.passes_with_only(failed.name, [function]):
                 return [name for name in about if name.startswith(f"{function}.")] or [function]
     return about

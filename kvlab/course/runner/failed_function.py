@@ -6,7 +6,7 @@ import ast
 from collections.abc import Sequence
 
 from kvlab.course.call_log import Use
-from kvlab.usercode.files import statements
+from kvlab.usercode.load_file import statements
 
 
 def failed_function_line(text: str, about: Sequence[str], uses: Sequence[Use]) -> int:

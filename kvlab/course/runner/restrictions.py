@@ -27,9 +27,9 @@ import kvlab
 from kvlab.course import given
 from kvlab.course.exercises import Exercise, ProjectExercise
 from kvlab.script.debugger import NO_KEYBOARD
-from kvlab.script.demos import chapters_folder
+from kvlab.script.find_demos import chapters_folder
 from kvlab.text.textfile import read_text
-from kvlab.usercode.files import PieceError, PieceFailed
+from kvlab.usercode.load_file import PieceError, PieceFailed
 
 # -- imports -------------------------------------------------------------------------------------
 

@@ -65,7 +65,7 @@ def caught_by(path: Path) -> dict[str, bool]:
 
 def graded(of: Chapter) -> dict[Path, PieceVerdict]:
     """Run each wrong answer through the checks that it names."""
-    from kvlab.course.runner.grader_process import run  # a browser has no processes
+    from kvlab.course.runner.child_process import run  # a browser has no processes
 
     wrong = wrong_answers(of)
     if unnamed := [path.name for path in wrong if not caught_by(path)]:

@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from operator import is_
 from pathlib import Path
 
-from kvlab.usercode.files import PieceError
+from kvlab.usercode.load_file import PieceError
 
 MODULES = ("kvlab", "check_", "builtins", "hypothesis.core")
 

@@ -14,7 +14,7 @@ from pathlib import Path
 from types import CoroutineType
 from typing import Any
 
-from kvlab.course.pieces.adapters import pair
+from kvlab.course.pieces.adapters import delegation
 
 SCHEDULERS = ("later", "create_task", "ensure_future", "gather", "wait_for")
 """These take a coroutine without `await`. A check can end before they have started it."""
@@ -65,7 +65,7 @@ def _never_started(piece: Path, noted: Sequence[warnings.WarningMessage]) -> set
         if type(coroutine) is not CoroutineType or not coroutine.cr_origin:
             continue
         file, line, _caller = coroutine.cr_origin[0]
-        if file == pair.__file__:
+        if file == delegation.__file__:
             file, line, _caller = coroutine.cr_origin[-1]
         if (
             Path(file).resolve() == piece.resolve()

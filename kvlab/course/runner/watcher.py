@@ -17,10 +17,10 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from kvlab.course.exercises import Exercise
-from kvlab.course.runner.grader_process import GraderProcess, PieceGone, Report, check_piece, ignore
+from kvlab.course.runner.child_process import GraderProcess, PieceGone, Report, check_piece, ignore
 from kvlab.course.verdict import Check, PieceVerdict
 from kvlab.course.workspace import Workspace
-from kvlab.usercode.files import Saves, file_state
+from kvlab.usercode.load_file import Saves, file_state
 
 LOOK_S = 0.025
 """Seconds between two calls of `saved`."""

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from kvlab.explain.recording.steps import CLOCK, Assignment, CallMessage, Effect, NodeStep, Variable
-from kvlab.explain.recording.value_copies import MISSING, UNSEEN, smaller
+from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, smaller
 
 
 def causes_of(effects: Iterable[Effect]) -> dict[Effect, int]:

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from kvlab.check.durability import latest_acknowledged
 from kvlab.check.history import Operation
-from kvlab.check.writes import latest_acknowledged
 from kvlab.design.disk.serialize import text_of
 from kvlab.script.commands import Expect, WaitUntil
 from kvlab.script.conditions import Condition, GetIs, ResultIs

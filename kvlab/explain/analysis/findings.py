@@ -21,7 +21,7 @@ from kvlab.explain.analysis.contradiction import (
     node_of,
     value_of,
 )
-from kvlab.explain.analysis.faults import fault_spans, lines_run
+from kvlab.explain.analysis.describe_faults import fault_spans, lines_run
 from kvlab.explain.analysis.source_code import Additions, additions, has_data_elsewhere
 from kvlab.explain.analysis.value_search import Presence, ValueSearch
 from kvlab.explain.recording.replay import MARGIN_MS, Replay
@@ -36,7 +36,7 @@ from kvlab.explain.recording.steps import (
     StepPhase,
     Variable,
 )
-from kvlab.explain.recording.value_copies import MISSING, UNSEEN, contains, is_stored, leaves
+from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, contains, is_stored, leaves
 from kvlab.explain.text.client_names import People
 from kvlab.script.commands import Inbox
 from kvlab.script.conditions import Sees

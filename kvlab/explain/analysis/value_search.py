@@ -16,7 +16,7 @@ from pathlib import Path
 
 from kvlab.check.history import Operation
 from kvlab.design.disk.serialize import text_of
-from kvlab.explain.recording.value_copies import MISSING, leaves
+from kvlab.explain.recording.value_snapshots import MISSING, leaves
 from kvlab.text.quoting import to_bytes
 from kvlab.text.textfile import read_text
 
@@ -45,7 +45,7 @@ class ValueSearch:
         self._is_numeric = not any(character.isalpha() for character in value)
 
     def within(self, data: object) -> Presence:
-        """Look into a copy (explain/recording/value_copies.py)."""
+        """Look into a copy (explain/recording/value_snapshots.py)."""
         presence = Presence.NO
         for leaf in leaves(data):
             if type(leaf) is str and leaf == self.value:

@@ -13,7 +13,7 @@ from typing import Any
 
 from kvlab.design.node import Node
 from kvlab.explain.recording.steps import LOG, Variable
-from kvlab.explain.recording.value_copies import MISSING, ValueCopy, copied, copy_of
+from kvlab.explain.recording.value_snapshots import MISSING, ValueCopy, copied, copy_of
 
 GIVEN = ("me", "nodes", "peers", "store", "disk", "random", "_Node__calls")
 """The attributes that kvlab gives each node."""

@@ -37,7 +37,7 @@ from kvlab.explain.recording.steps import (
     Variable,
 )
 from kvlab.messages import NodeId
-from kvlab.usercode.guard import Endless, Guard
+from kvlab.usercode.loop_guard import Endless, Guard
 from kvlab.world.sim import SimWorld
 
 GUARD_TICK_S = 15

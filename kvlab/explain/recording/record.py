@@ -16,7 +16,7 @@ from typing import Any
 from kvlab.design.node import Node
 from kvlab.explain.explanation import LOST_TRACK, TOO_COSTLY, NoSteps
 from kvlab.explain.recording.change_detection import NodeWatch
-from kvlab.explain.recording.focus import Focus
+from kvlab.explain.recording.relevant_steps import Focus
 from kvlab.explain.recording.steps import (
     CLOCK,
     Assignment,
@@ -29,7 +29,7 @@ from kvlab.explain.recording.steps import (
     Transit,
     Variable,
 )
-from kvlab.explain.recording.value_copies import MISSING, copy_of
+from kvlab.explain.recording.value_snapshots import MISSING, copy_of
 from kvlab.trace import events
 
 WORK_MAX = 4_000_000

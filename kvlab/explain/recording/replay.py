@@ -16,15 +16,15 @@ from kvlab.config import ClusterConfig
 from kvlab.errors import KvlabError
 from kvlab.explain.analysis.contradiction import key_in_question, wrong_operation
 from kvlab.explain.explanation import ANOTHER_WAY, ENDLESS, NONE_FOUND, TOO_COSTLY, NoSteps
-from kvlab.explain.recording.focus import Focus, Save
 from kvlab.explain.recording.hooks import RecordedWorld
 from kvlab.explain.recording.record import Record
+from kvlab.explain.recording.relevant_steps import Focus, Save
 from kvlab.script.commands import Wait
 from kvlab.script.parse import Scenario
 from kvlab.script.run import Report, run_scenario
-from kvlab.script.step import Step
+from kvlab.script.step_result import Step
 from kvlab.trace.events import AnyEvent
-from kvlab.usercode.guard import Guard
+from kvlab.usercode.loop_guard import Guard
 from kvlab.world.sim import SimWorld
 
 ENDS_WITHIN_MS = 3_600_000

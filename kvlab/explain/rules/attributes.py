@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from kvlab.explain.analysis.causes import is_timer
 from kvlab.explain.analysis.findings import Findings
 from kvlab.explain.recording.steps import Assignment, NodeStep
-from kvlab.explain.recording.value_copies import contains
+from kvlab.explain.recording.value_snapshots import contains
 from kvlab.explain.statement import CHANGES_MAX, Statement, about_changes, about_step
 from kvlab.explain.text.words import MORE_ROOM, cited, name_of, occasion, short, where
 

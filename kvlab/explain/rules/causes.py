@@ -9,7 +9,7 @@ from kvlab.explain.analysis.causes import goes_back
 from kvlab.explain.analysis.findings import Findings
 from kvlab.explain.analysis.value_search import Presence
 from kvlab.explain.recording.steps import LABEL, Assignment, Stack, StepOrder
-from kvlab.explain.recording.value_copies import smaller
+from kvlab.explain.recording.value_snapshots import smaller
 from kvlab.explain.statement import Statement, about_cause, about_changes
 from kvlab.explain.text.words import short
 

@@ -7,7 +7,7 @@ from itertools import groupby
 
 from kvlab.explain.analysis.findings import Findings
 from kvlab.explain.recording.steps import Assignment, StepKind, StepOrder, StepPhase, Variable
-from kvlab.explain.recording.value_copies import MISSING, entry_for, is_whole
+from kvlab.explain.recording.value_snapshots import MISSING, entry_for, is_whole
 from kvlab.explain.statement import CHANGES_MAX, Statement, about_changes, about_step
 from kvlab.explain.text.words import name_of, occasion, short, where
 from kvlab.script.conditions import HeldIs, KeysAre, Sees

@@ -10,7 +10,7 @@ from itertools import groupby
 
 from kvlab.errors import listed
 from kvlab.explain.analysis.causes import is_timer
-from kvlab.explain.analysis.faults import FaultSpan
+from kvlab.explain.analysis.describe_faults import FaultSpan
 from kvlab.explain.analysis.findings import Findings
 from kvlab.explain.recording.steps import (
     CLOCK,
@@ -21,7 +21,7 @@ from kvlab.explain.recording.steps import (
     StepOrder,
     StepPhase,
 )
-from kvlab.explain.recording.value_copies import MISSING, contains
+from kvlab.explain.recording.value_snapshots import MISSING, contains
 from kvlab.explain.statement import Statement, about_cause, about_step
 from kvlab.explain.text import times
 from kvlab.explain.text.words import is_late, name_of, occasion, short, was_and_is, where

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kvlab.explain.analysis.contradiction import node_of
-from kvlab.explain.analysis.faults import named
+from kvlab.explain.analysis.describe_faults import named
 from kvlab.explain.analysis.findings import Findings
 from kvlab.explain.recording.steps import NodeStep, StepKind, StepOrder, StepPhase
-from kvlab.explain.recording.value_copies import is_whole
+from kvlab.explain.recording.value_snapshots import is_whole
 from kvlab.explain.rules.value_flow import gaps_of
 from kvlab.explain.statement import Statement, about_step
 from kvlab.explain.text.words import name_of, occasion, short, where

@@ -21,7 +21,7 @@ from kvlab.explain.recording.steps import (
     StepPhase,
     Transit,
 )
-from kvlab.explain.recording.value_copies import MISSING, contains, is_stored, is_whole, smaller
+from kvlab.explain.recording.value_snapshots import MISSING, contains, is_stored, is_whole, smaller
 from kvlab.explain.rules.outcome import about_answer
 from kvlab.explain.statement import CHANGES_MAX, Statement, about_changes, about_step
 from kvlab.explain.text.words import name_of, occasion, short, where

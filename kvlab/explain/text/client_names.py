@@ -13,7 +13,7 @@ from kvlab.explain.analysis.contradiction import node_of
 from kvlab.explain.recording.replay import MARGIN_MS, Replay
 from kvlab.script.commands import At, Begin, Command, Delete, Get, Put, Then
 from kvlab.script.noderef import NodeName
-from kvlab.script.step import Step
+from kvlab.script.step_result import Step
 
 OUR_NAMES = ("Ann", "Ben", "Cleo", "Dan", "Eve", "Finn", "Gus", "Hana", "Ivo")
 OF_AN_OPERATION = re.compile(r"[a-z]\d*|last\d+")

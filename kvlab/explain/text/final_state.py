@@ -6,7 +6,7 @@ from kvlab.explain.analysis.findings import Findings
 from kvlab.explain.analysis.value_search import Presence
 from kvlab.explain.explanation import fits_whole
 from kvlab.explain.recording.steps import LABEL, LOG, StepKind, Variable
-from kvlab.explain.recording.value_copies import MISSING, UNSEEN, contains
+from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, contains
 from kvlab.explain.text.words import name_of, short
 
 NOTHING, UNKNOWN = "-", "?"

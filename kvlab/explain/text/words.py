@@ -11,7 +11,7 @@ from typing import Any
 from kvlab.design.disk.serialize import text_of
 from kvlab.errors import listed
 from kvlab.explain.recording.steps import LABEL, LOG, Assignment, CallMessage, NodeStep, Stack, Variable
-from kvlab.explain.recording.value_copies import MISSING, UNSEEN, Foreign, ObjectCopy, contains, smaller
+from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, Foreign, ObjectCopy, contains, smaller
 from kvlab.explain.text.times import spoken, time_of_day
 
 LATE_MS = 50
@@ -34,7 +34,7 @@ ROUNDED_FROM, WHOLE_FROM = 1e7, 100
 
 
 def short(value: Any, room: int = ROOM, levels: int = LEVELS_MAX) -> str:
-    """Write a copy (explain/recording/value_copies.py) as Python would. Of a long list, keep the end."""
+    """Write a copy (explain/recording/value_snapshots.py) as Python would. Of a long list, keep the end."""
     if value is MISSING:
         return "nothing"
     if value is UNSEEN:

@@ -13,15 +13,15 @@ from msgspec.structs import replace
 from kvlab.copies import Key
 from kvlab.errors import Outcome, ValueDiffers
 from kvlab.fuzz.attack.faults import LiveFaults
+from kvlab.fuzz.attack.incremental_scenario import Timeline, sleep
 from kvlab.fuzz.attack.instrumentation import Probe
-from kvlab.fuzz.attack.options import Options
-from kvlab.fuzz.attack.timeline import Timeline, sleep
+from kvlab.fuzz.attack.run_options import Options
 from kvlab.fuzz.attack.workload import Repeat, Supply
 from kvlab.fuzz.probabilities import PROBABILITIES
 from kvlab.messages import NodeId
 from kvlab.script.commands import Delete, Get, Put
 from kvlab.script.noderef import NodeName
-from kvlab.world.control import Result
+from kvlab.world.control_messages import Result
 from kvlab.world.sim import SimWorld
 
 OPERATIONS_MAX, SPAN_MS_MAX = 120, 120_000

@@ -7,14 +7,14 @@ from random import Random
 
 from msgspec.structs import replace
 
-from kvlab.fuzz.attack.options import OUTAGES, Options, Outage
-from kvlab.fuzz.attack.timeline import Begun, Timeline
+from kvlab.fuzz.attack.incremental_scenario import Begun, Timeline
+from kvlab.fuzz.attack.run_options import OUTAGES, Options, Outage
 from kvlab.messages import NodeId
 from kvlab.promises import Fault
 from kvlab.script import commands as c
 from kvlab.script.noderef import NodeName
 from kvlab.world.sim import SimWorld
-from kvlab.world.sim.holds import ALL
+from kvlab.world.sim.held_messages import ALL
 
 
 class LiveFaults:

@@ -11,18 +11,18 @@ from collections.abc import Sequence
 from contextlib import suppress
 
 from kvlab.copies import Key
+from kvlab.fuzz.attack.incremental_scenario import sleep
 from kvlab.fuzz.attack.instrumentation import Signal, Verb
-from kvlab.fuzz.attack.options import Outage
 from kvlab.fuzz.attack.outage_schedule import NOTICE_MS_MAX, Absence, Schedule, Setback
+from kvlab.fuzz.attack.run_options import Outage
 from kvlab.fuzz.attack.targeted_reads import TargetedReads
-from kvlab.fuzz.attack.timeline import sleep
 from kvlab.fuzz.attack.triggered_faults import TriggeredFaults
 from kvlab.fuzz.probabilities import PROBABILITIES
 from kvlab.messages import NodeId
 from kvlab.promises import Fault
 from kvlab.script.commands import Hold
 from kvlab.script.noderef import NodeName
-from kvlab.world.sim.holds import ALL
+from kvlab.world.sim.held_messages import ALL
 
 READS_MAX, READ_ROUNDS = 5, 3
 """How many keys clients read in and after an absence, and how often. Each time, other nodes may be first."""

@@ -13,7 +13,7 @@ import msgspec
 from msgspec.structs import replace
 
 from kvlab.fuzz.attack.design_constants import COUNT_MAX
-from kvlab.fuzz.attack.options import OUTAGES, Habits, Options, Outage, allowed_outages
+from kvlab.fuzz.attack.run_options import OUTAGES, Habits, Options, Outage, allowed_outages
 from kvlab.fuzz.fault_episodes import FORGETTING
 from kvlab.fuzz.probabilities import PROBABILITIES
 from kvlab.promises import Fault

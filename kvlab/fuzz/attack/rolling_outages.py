@@ -14,15 +14,15 @@ import math
 from typing import NamedTuple
 
 from kvlab.copies import Key
+from kvlab.fuzz.attack.incremental_scenario import sleep
 from kvlab.fuzz.attack.instrumentation import Signal, Verb
-from kvlab.fuzz.attack.options import FURTHER, Ending, Extra, Outage
+from kvlab.fuzz.attack.run_options import FURTHER, Ending, Extra, Outage
 from kvlab.fuzz.attack.targeted_reads import TargetedReads
-from kvlab.fuzz.attack.timeline import sleep
 from kvlab.fuzz.attack.triggered_faults import TriggeredFaults
 from kvlab.fuzz.probabilities import PROBABILITIES
 from kvlab.messages import NodeId
 from kvlab.promises import Fault
-from kvlab.world.control import Result
+from kvlab.world.control_messages import Result
 from kvlab.world.sim import SimWorld
 
 MESSAGES_MAX = 3000

@@ -10,15 +10,15 @@ from kvlab.copies import Key
 from kvlab.errors import Outcome
 from kvlab.fuzz.attack.clients import SPAN_MS_MAX, Clients
 from kvlab.fuzz.attack.faults import LiveFaults
+from kvlab.fuzz.attack.incremental_scenario import Timeline, sleep
 from kvlab.fuzz.attack.instrumentation import Probe
-from kvlab.fuzz.attack.options import Habits, Options
-from kvlab.fuzz.attack.timeline import Timeline, sleep
+from kvlab.fuzz.attack.run_options import Habits, Options
 from kvlab.fuzz.plan import PATIENCE_MS
 from kvlab.messages import NodeId
 from kvlab.promises import Fault
 from kvlab.script.commands import Get, Hold
 from kvlab.script.noderef import NodeName
-from kvlab.world.sim.holds import ALL
+from kvlab.world.sim.held_messages import ALL
 
 LOOKS = 5
 """How many odd copies it follows up at the end, and how many refused reads."""

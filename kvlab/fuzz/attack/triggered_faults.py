@@ -7,15 +7,15 @@ from typing import NamedTuple
 
 from kvlab.fuzz.attack.clients import Clients
 from kvlab.fuzz.attack.faults import LiveFaults
+from kvlab.fuzz.attack.incremental_scenario import Begun, Timeline
 from kvlab.fuzz.attack.instrumentation import Probe, Signal, Verb
-from kvlab.fuzz.attack.options import REACTIONS, Extra, Options
-from kvlab.fuzz.attack.timeline import Begun, Timeline
+from kvlab.fuzz.attack.run_options import REACTIONS, Extra, Options
 from kvlab.fuzz.probabilities import PROBABILITIES
 from kvlab.messages import NodeId
 from kvlab.promises import Fault
 from kvlab.script.commands import Hold
 from kvlab.script.noderef import NodeName
-from kvlab.world.sim.holds import ALL
+from kvlab.world.sim.held_messages import ALL
 
 REACTIONS_MAX = 60
 """The most in one run. Each is a line that has to be shrunk away."""

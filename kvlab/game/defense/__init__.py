@@ -3,8 +3,8 @@
 In a level's file, `dials` are the settings, and `wishes` are the requirements. Each of the `rounds` (a
 "boss") has a goal, which is a set of requirements.
 
-session.py            leads the player through the rounds
+controller.py         leads the player through the rounds
 configuration.py      turns settings into a cluster, and a requirement into a level
-requirement_check.py  model-checks that level (model.py). fault_model.py describes the allowed faults
-results.py            collects the results and the costs (cost.py), and grid.py arranges them
+requirement_check.py  model-checks that level (level_model.py). fault_model.py describes the allowed faults
+pending_checks.py     collects the results and the costs (cost.py), and grid.py arranges them
 """

@@ -8,7 +8,7 @@ from kvlab.game.defense.configuration import Choice, defense_of
 from kvlab.game.defense.requirement_check import Finding, played
 from kvlab.game.level import Extra
 from kvlab.game.scripted_moves import Show
-from kvlab.game.view import FaultModel, Offer
+from kvlab.game.view_model import FaultModel, Offer
 
 DEFEND = "defend"
 """The id of the offer that leads from an attack back to the desk."""

@@ -6,13 +6,13 @@ from collections.abc import Iterator, Sequence
 
 from kvlab.course.projects.project import Project
 from kvlab.errors import UserError, listed
+from kvlab.game.controller import reason_of
 from kvlab.game.defense.configuration import Choice
 from kvlab.game.defense.cost import price_of
 from kvlab.game.defense.requirement_check import Finding, finding_on, findings_on, is_content, wanted_by
 from kvlab.game.fix_replay import with_cure
-from kvlab.game.game import Game
 from kvlab.game.level import Cure, Defense, Round
-from kvlab.game.play import reason_of
+from kvlab.game.move_history import Game
 
 Table = Sequence[tuple[Choice, Sequence[Finding]]]
 

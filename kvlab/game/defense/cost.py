@@ -14,9 +14,9 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from kvlab.course.chapters import Break
-from kvlab.game.board import Board
 from kvlab.game.defense.configuration import Choice, Options, defense_of
 from kvlab.game.level import Defense, Price
+from kvlab.game.simulated_cluster import Board
 from kvlab.text.quoting import quoted
 from kvlab.trace import events as e
 

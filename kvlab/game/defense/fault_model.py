@@ -9,9 +9,9 @@ from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 
 from kvlab.errors import listed
+from kvlab.game.client_requests import RequestTemplate, errands_of
 from kvlab.game.level import Level
 from kvlab.game.level.move_kinds import KINDS, Kind, MoveKind
-from kvlab.game.requests import RequestTemplate, errands_of
 from kvlab.script import commands as c
 from kvlab.script.parse import parse_line
 

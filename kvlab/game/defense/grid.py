@@ -6,9 +6,9 @@ from collections.abc import Sequence
 
 from kvlab.game.defense.configuration import Choice, defense_of
 from kvlab.game.defense.cost import differences, method_of
+from kvlab.game.defense.pending_checks import Results
 from kvlab.game.defense.requirement_check import Finding
-from kvlab.game.defense.results import Results
-from kvlab.game.view import Cell, Defending, GridRow, Mark, Offer
+from kvlab.game.view_model import Cell, Defending, GridRow, Mark, Offer
 
 COLUMNS_MAX = 6
 """A dial with more options gets rows too."""

@@ -9,11 +9,11 @@ from typing import NamedTuple
 from kvlab.errors import UserError
 from kvlab.game.defense.configuration import Choice, defense_of
 from kvlab.game.defense.fault_model import fault_model_of
-from kvlab.game.defense.model import LevelModel, checker_for
-from kvlab.game.game import Game
+from kvlab.game.defense.level_model import LevelModel, checker_for
 from kvlab.game.level import Requirement, Round
+from kvlab.game.move_history import Game
 from kvlab.game.moves import Move
-from kvlab.game.view import Mark
+from kvlab.game.view_model import Mark
 
 STATES_MAX = 1000
 """The bound on the states for one requirement. Exploring them takes a few seconds."""

@@ -172,7 +172,7 @@ class Level(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=Tru
     harmless: tuple[str, ...] = ()
     """Those of them that arrive by themselves when their customer has an answer."""
     customers: Customers = {}
-    """Each one's errands, in order (requests.py). A list is a choice.
+    """Each one's errands, in order (client_requests.py). A list is a choice.
 
     The cards show one key. If all errands offer several, the first errand chooses one for the game."""
     may: May = May()

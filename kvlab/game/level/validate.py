@@ -13,6 +13,7 @@ from kvlab.course.chapters import Break
 from kvlab.course.projects.toml_errors import Mistake, Place
 from kvlab.design.rpc import words
 from kvlab.errors import listed
+from kvlab.game.client_requests import as_command
 from kvlab.game.level.move_kinds import KINDS
 from kvlab.game.level.schema import (
     Defense,
@@ -21,7 +22,6 @@ from kvlab.game.level.schema import (
     Requirement,
     Wins,
 )
-from kvlab.game.requests import as_command
 from kvlab.promises import GUARANTEES
 from kvlab.script.commands import Command
 from kvlab.script.noderef import NodeName

@@ -6,8 +6,8 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from kvlab.design.disk.serialize import text_of
 from kvlab.errors import listed
-from kvlab.facts.message_words import entry_shown, shown, values_shown
-from kvlab.game.board import Board
+from kvlab.facts.message_labels import entry_shown, shown, values_shown
+from kvlab.game.simulated_cluster import Board
 from kvlab.trace import events as e
 
 RAISED = "_no"

@@ -5,9 +5,9 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from kvlab.course.breaking import Became
-from kvlab.game.game import Game
-from kvlab.game.sketches import Ring
-from kvlab.game.view import View
+from kvlab.game.diagrams import Ring
+from kvlab.game.move_history import Game
+from kvlab.game.view_model import View
 
 
 def after_a_win(view: View, game: Game) -> View:

@@ -8,12 +8,12 @@ from textwrap import shorten
 from kvlab.copies import Siblings
 from kvlab.core.clocks import node_of
 from kvlab.errors import listed
-from kvlab.facts.message_words import shown, values_shown
-from kvlab.game.board import Board
+from kvlab.facts.message_labels import shown, values_shown
 from kvlab.game.level.move_kinds import KINDS
 from kvlab.game.moves import Move, words_on
 from kvlab.game.narration.changes import RAISED, on_the_cards, together
 from kvlab.game.node_variables import with_short_times
+from kvlab.game.simulated_cluster import Board
 from kvlab.text.cells import without_controls
 from kvlab.trace import events as e
 from kvlab.trace.operation import TracedOperation

@@ -10,14 +10,14 @@ from msgspec.structs import replace
 
 from kvlab.course.breaking import Became
 from kvlab.errors import UserError
+from kvlab.game.controller import solved
 from kvlab.game.fix_replay import Replay, with_cure
-from kvlab.game.game import Game
 from kvlab.game.level import Cure, Level
+from kvlab.game.move_history import Game
 from kvlab.game.own_code.playback import RESUME, Ending, Playback
-from kvlab.game.own_code.repair import Repair
-from kvlab.game.play import solved
+from kvlab.game.own_code.repair_snapshot import Repair
 from kvlab.game.saved.verify import game_in
-from kvlab.game.view import Offer, View
+from kvlab.game.view_model import Offer, View
 from kvlab.script.parse import parse
 
 

@@ -9,8 +9,8 @@ from kvlab.explain.analysis.contradiction import node_of
 from kvlab.explain.analysis.findings import Findings
 from kvlab.explain.recording.steps import StepOrder, StepPhase
 from kvlab.explain.timeline import Position
-from kvlab.facts.message_words import shown, values_shown
-from kvlab.game.view import Customer, Errand
+from kvlab.facts.message_labels import shown, values_shown
+from kvlab.game.view_model import Customer, Errand
 
 ERRANDS_SHOWN = 2
 """For each customer: the last ones. Those that contradict each other are there besides."""

@@ -23,12 +23,12 @@ from kvlab.explain.recording.steps import StepPhase
 from kvlab.explain.text import times
 from kvlab.explain.text.headline import headline_of
 from kvlab.explain.timeline import Entry, end_of, start_of, timeline_of
-from kvlab.facts.message_words import shown
+from kvlab.facts.message_labels import shown
 from kvlab.game.level import Level
 from kvlab.game.own_code.client_history import Customers
 from kvlab.game.own_code.playback import Ending, Playback
 from kvlab.game.own_code.server_cards import Cards
-from kvlab.game.view import Card, Code, Offer, Picture, Ran, View
+from kvlab.game.view_model import Card, Code, Offer, Picture, Ran, View
 from kvlab.script.commands import Check as CheckLine
 from kvlab.script.commands import Expect, Say, StartCluster, WaitUntil
 from kvlab.script.conditions import GetIs, HeldIs, KeysAre, Sees

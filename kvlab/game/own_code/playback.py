@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from kvlab.game.view import Offer, Outcome, Picture, View
+from kvlab.game.view_model import Offer, Outcome, Picture, View
 
 NEXT, LAST, RESUME = "next", "last", "resume"
 """The ids of a film's offers. The one who shows the film knows where RESUME leads."""

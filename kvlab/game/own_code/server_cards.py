@@ -7,17 +7,17 @@ from collections.abc import Iterator
 
 from msgspec.structs import replace
 
-from kvlab.explain.analysis.faults import Harm
+from kvlab.explain.analysis.describe_faults import Harm
 from kvlab.explain.analysis.findings import Findings, Variables
 from kvlab.explain.recording.steps import LABEL, Transit, Variable
-from kvlab.explain.recording.value_copies import MISSING, UNSEEN, contains, entry_for
+from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, contains, entry_for
 from kvlab.explain.text.words import ROOM, arguments, name_of, short
 from kvlab.explain.timeline import Position
-from kvlab.facts.message_words import shown
-from kvlab.game import view
+from kvlab.facts.message_labels import shown
+from kvlab.game import view_model
 from kvlab.game.level import Level
 from kvlab.game.node_variables import ADDED_MAX, in_python, in_words, part_for, with_short_times
-from kvlab.game.view import Card, Message
+from kvlab.game.view_model import Card, Message
 from kvlab.script.conditions import Sees
 from kvlab.text.cells import without_controls
 from kvlab.trace import events
@@ -78,7 +78,7 @@ class Cards:
         keys = [variable.key for variable in variables if variable.place == "store"]
         named = {label: without_controls(words) for label, words in self._named(variables)}
         if self._level and (label := self._level.shows.get(self._level.decides, "")) in named:
-            card = replace(card, decides=view.Variable(label, named.pop(label)))
+            card = replace(card, decides=view_model.Variable(label, named.pop(label)))
         notes = [f"{label}: {words}" for label, words in named.items() if words]
         if variables.get(LABEL):
             notes.insert(0, without_controls(variables[LABEL]))

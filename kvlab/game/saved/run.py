@@ -15,7 +15,7 @@ from kvlab.game.saved.verify import won_in
 from kvlab.script.debugger import breakpoints
 from kvlab.script.parse import Scenario, ScriptError, survey
 from kvlab.script.run import Report
-from kvlab.script.step import StepFailure
+from kvlab.script.step_result import StepFailure
 
 
 class SavedGame:

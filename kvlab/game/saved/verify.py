@@ -16,11 +16,11 @@ from msgspec.structs import replace
 from kvlab.course.breaking import Became, Broken, objections, try_to_break
 from kvlab.course.chapters import Chapter
 from kvlab.course.exercises import Exercise, exercise, exercises
-from kvlab.course.projects import handouts
+from kvlab.course.projects import workspace_files
 from kvlab.errors import UserError
 from kvlab.game import goals
-from kvlab.game.game import Game
 from kvlab.game.level import Level, levels_of
+from kvlab.game.move_history import Game
 from kvlab.game.moves import Move
 from kvlab.script.commands import Command, StartCluster
 from kvlab.script.parse import Line, Problem, Scenario, ScriptError, parse_line
@@ -96,7 +96,7 @@ def won_in(scenario: Scenario, folder: Path) -> tuple[Exercise, Level, Broken] |
     None: it isn't one, or it has more lines. Then it's the reader's own scenario.
     """
     with suppress(UserError):  # a level that can't be read has no wins, and a win has no other moves
-        handout = handouts.project_file(folder.resolve())
+        handout = workspace_files.project_file(folder.resolve())
         for of in [exercise(str(handout))] if handout else exercises().values():
             if scenario.cluster.stage not in (of.key, of.piece):
                 continue

@@ -16,8 +16,8 @@ from kvlab.grade.instructor_answers import SavedAnswers
 from kvlab.grade.roster.class_list import ClassList, as_folder
 from kvlab.grade.roster.lookup import Names, Student, joined, spellings
 from kvlab.grade.uploads.archives import ARCHIVE, UNKNOWN_LETTER, File, as_text, files_in
-from kvlab.grade.uploads.file_names import GRADESCOPES, Upload, read_download, versions, without_drafts
-from kvlab.grade.uploads.folders import read_folders
+from kvlab.grade.uploads.lms_file_names import GRADESCOPES, Upload, read_download, versions, without_drafts
+from kvlab.grade.uploads.student_folders import read_folders
 from kvlab.text.textfile import text_of
 
 _LISTS = ("index.html", GRADESCOPES, ".csv", ".xls", ".xlsx")  # what lies next to the students

@@ -12,7 +12,7 @@ from msgspec import Struct
 from rich.style import Style
 from rich.text import Text
 
-from kvlab.course.path import Step
+from kvlab.course.curriculum import Step
 from kvlab.lab.book.links import BookLink
 
 

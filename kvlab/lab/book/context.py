@@ -9,22 +9,22 @@ from pathlib import Path
 from typing import Any
 
 from kvlab.course.chapters import Chapter
+from kvlab.course.curriculum import Stop, stop_of
 from kvlab.course.exercises import Exercise, ProjectExercise
-from kvlab.course.path import Stop, stop_of
-from kvlab.course.progress import state
+from kvlab.course.progress import user_state
 from kvlab.course.workspace import Workspace
 from kvlab.errors import UserError
 from kvlab.lab import typed_commands
 from kvlab.lab.book import editor
+from kvlab.lab.book.base_page import BookPage
 from kvlab.lab.book.blocks import Block, Button, Group, said
 from kvlab.lab.book.layout import lay_out
 from kvlab.lab.book.links import SIDES, BookLink, CallPage, Side
-from kvlab.lab.book.page import BookPage
-from kvlab.lab.book.pages import folder
+from kvlab.lab.book.pages import create_workspace
 from kvlab.lab.book.scenario_runs import Runs
 from kvlab.lab.drawing.theme import Theme
-from kvlab.lab.path.progress import Reader
-from kvlab.lab.screen.start import END_IT
+from kvlab.lab.progress.reader_progress import Reader
+from kvlab.lab.screen.chapter_list import END_IT
 from kvlab.lab.terminal.base_app import TerminalApp
 
 COLUMNS_MIN, COLUMNS_MAX = 40, 96
@@ -37,7 +37,7 @@ class BookContext:
     def __init__(self, app: TerminalApp[Any], runs: Runs, chapter: Chapter, look: Theme) -> None:
         self.app, self.runs, self.chapter, self.look = app, runs, chapter, look
         self.project: ProjectExercise | None = None  # while one is open, it takes the place of the chapter
-        self.mark, self.reader = state.bookmark(), Reader(state.reader_workspace())
+        self.mark, self.reader = user_state.bookmark(), Reader(user_state.reader_workspace())
         self.here: Callable[[], Stop | None] = lambda: None  # the step on the screen. The book knows it
         self.side: Side = "cluster"
         self.stack = [BookPage()]  # a link puts a page on top, and Esc takes it off
@@ -132,10 +132,10 @@ class BookContext:
         else:
             do()
 
-    def note(self, news: state.Bookmark) -> None:
+    def note(self, news: user_state.Bookmark) -> None:
         """Add this to the bookmark."""
         self.mark.add(news)
-        state.save(news)
+        user_state.save(news)
 
     def run(self, work: Coroutine[Any, Any, None]) -> None:
         """Begin a run for the picture, in place of the last one."""
@@ -159,7 +159,9 @@ class BookContext:
 
     def edit_button(self, path: Path, edit: Callable[[], None]) -> Block:
         """Return the button that opens this file, with what you should know about it."""
-        blocks: list[Block] = [said(f"{folder.shown(path)} is checked each time you save it.", "dim")]
+        blocks: list[Block] = [
+            said(f"{create_workspace.shown(path)} is checked each time you save it.", "dim")
+        ]
         if not self.app.is_web:
             blocks.insert(0, Button(f"Edit {path.name}", CallPage(edit, label="edit")))
         if advice := editor.advice(in_browser=self.app.is_web):

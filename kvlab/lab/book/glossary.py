@@ -6,7 +6,7 @@ import re
 from functools import cache
 from os.path import commonprefix
 
-from kvlab.script.demos import chapters_folder
+from kvlab.script.find_demos import chapters_folder
 
 PATH = chapters_folder().parent / "docs" / "glossary.md"
 ENTRY = re.compile(r"^\*\*(.+)\*\*\n: +(.+(?:\n +\S.*)*)", re.MULTILINE)

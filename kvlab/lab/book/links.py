@@ -8,7 +8,7 @@ from typing import ClassVar, Literal, TypeAlias
 
 from msgspec import Struct
 
-from kvlab.course.path import Lesson, Stop, Track
+from kvlab.course.curriculum import Lesson, Stop, Track
 
 Side: TypeAlias = Literal["lesson", "exercise", "cluster"]
 SIDES: tuple[Side, ...] = ("lesson", "exercise", "cluster")

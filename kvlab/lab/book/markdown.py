@@ -15,9 +15,9 @@ from markdown_it import MarkdownIt
 from markdown_it.tree import SyntaxTreeNode as Node
 from rich.text import Text
 
-from kvlab.course.path import LESSONS, Step
+from kvlab.course.curriculum import LESSONS, Step
 from kvlab.course.projects.project import CASES
-from kvlab.course.released import with_includes
+from kvlab.course.released_files import with_includes
 from kvlab.lab.book import blocks as kinds
 from kvlab.lab.book import glossary, links
 from kvlab.lab.book.blocks import Block, Button, Code, Fold, Group, Prose, barred, linked, said

@@ -5,14 +5,14 @@ from __future__ import annotations
 from functools import partial
 from typing import Protocol
 
+from kvlab.course.curriculum import FINALE, FINALE_PAGE, OWN_DESIGN, Lesson, Step, Stop, ending_of
 from kvlab.course.exercises import ProjectExercise, exercise, our_cases
-from kvlab.course.path import FINALE, FINALE_PAGE, OWN_DESIGN, Lesson, Step, Stop, ending_of
 from kvlab.errors import UserError, listed
 from kvlab.lab.book import links
 from kvlab.lab.book.context import BookContext
-from kvlab.lab.book.games import Games
+from kvlab.lab.book.open_game import Games
 from kvlab.lab.book.pages.lesson import LessonPage
-from kvlab.lab.path.after_tour import leaves_chapter
+from kvlab.lab.progress.after_tour import leaves_chapter
 
 
 class Pages(Protocol):

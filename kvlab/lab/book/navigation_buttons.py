@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from kvlab.course.chapters import chapter
-from kvlab.course.path import OWN_DESIGN, Step, Stop, Track, Way
+from kvlab.course.curriculum import OWN_DESIGN, Step, Stop, Track, Way
 from kvlab.lab.book.blocks import Block, Button, Group, barred, said
 from kvlab.lab.book.links import BeginStep, GoOn, OpenLesson, OpenPage, Skip
-from kvlab.lab.path.after_tour import ENDING, leaves_chapter
+from kvlab.lab.progress.after_tour import ENDING, leaves_chapter
 
 BEGIN = {
     Step.LEARN: ("Take the tour", "You watch this chapter's servers."),

@@ -21,15 +21,15 @@ from kvlab.lab.controls import Controls
 from kvlab.lab.defaults import default_config
 from kvlab.lab.drivers.base import Run
 from kvlab.lab.drivers.simulated import SimDriver
-from kvlab.lab.picture.film import SORT_S
+from kvlab.lab.picture.animation import SORT_S
 from kvlab.lab.picture.shapes import duration
-from kvlab.lab.tabs.view import Caption, View
+from kvlab.lab.tabs.view_model import Caption, View
 from kvlab.messages import NodeId
 from kvlab.script.commands import Elect, Predict, Put, Say, StartCluster, Wait
-from kvlab.script.demos import chapters_folder
+from kvlab.script.find_demos import chapters_folder
 from kvlab.script.parse import Line, Scenario
 from kvlab.script.run import config_of, play, together
-from kvlab.script.step import Step
+from kvlab.script.step_result import Step
 from kvlab.script.validate import read_scenario
 from kvlab.trace.events import Said
 from kvlab.world.sim import SimWorld

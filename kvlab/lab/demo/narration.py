@@ -6,11 +6,11 @@ if it fits. If not, at least the last part is: the question, and then its answer
 
 from __future__ import annotations
 
-from kvlab.lab.drawing import font
+from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.text import CUT, fit, wrapped
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, BAR, GOOD, TEXT, Theme
-from kvlab.lab.tabs.view import Narration
+from kvlab.lab.tabs.view_model import Narration
 
 TEXT_ROWS = (5, 20)
 """Rows of the text in the smallest and in a large window."""
@@ -25,7 +25,7 @@ def narration(canvas: Canvas, step: Narration) -> None:
     # How many paragraphs have small letters. With -1, all have wide ones.
     for small in range(-1, len(paragraphs) + 1):
         drawn = [
-            list(font.large_lines(text, width - 2, wide=small < 0))
+            list(large_font.large_lines(text, width - 2, wide=small < 0))
             if large and i >= small
             else wrapped(text, width - 2)
             for i, (text, _) in enumerate(paragraphs)
@@ -41,7 +41,7 @@ def narration(canvas: Canvas, step: Narration) -> None:
 def rows_to_ask(step: Narration, width: int) -> int:
     """Return the fewest rows in which the question has large letters."""
     small = sum(len(wrapped(text, width - 2)) for text in step.texts)
-    return small + len(font.large_lines(step.question, width - 2))
+    return small + len(large_font.large_lines(step.question, width - 2))
 
 
 def _paragraphs(step: Narration) -> list[tuple[str, str]]:

@@ -10,18 +10,18 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any, TextIO
 
-from kvlab.lab.demo.checkpoint import Checkpoint
-from kvlab.lab.demo.presenter import FIXED, Presenter, steps_of
+from kvlab.lab.captions.merkle_trees import trees_shown
+from kvlab.lab.captions.quorum import last_request
+from kvlab.lab.captions.ring import ring_shown
+from kvlab.lab.demo.state_machine import FIXED, Presenter, steps_of
+from kvlab.lab.demo.step_result import Checkpoint
 from kvlab.lab.drivers.base import WorldDriver
-from kvlab.lab.picture.film import Film
-from kvlab.lab.plain import Plain
-from kvlab.lab.sentences.quorum import last_request
-from kvlab.lab.sentences.ring import ring_shown
-from kvlab.lab.sentences.trees import trees_shown
+from kvlab.lab.picture.animation import Film
+from kvlab.lab.plain_text import Plain
 from kvlab.script.commands import Then
 from kvlab.script.parse import Line, Scenario
 from kvlab.script.run import play
-from kvlab.script.step import Step
+from kvlab.script.step_result import Step
 
 NEXT = ("", "y", "next")
 

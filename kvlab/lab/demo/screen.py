@@ -2,17 +2,17 @@
 
 from __future__ import annotations
 
-from kvlab.lab import mechanisms
-from kvlab.lab.demo import board
+from kvlab.lab import diagrams
+from kvlab.lab.demo import replica_table
 from kvlab.lab.demo.narration import TEXT_ROWS, narration, rows_to_ask, status
 from kvlab.lab.demo.vote import VOTE_ROWS, draw_vote
-from kvlab.lab.drawing import font
+from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.screen import compose as lab_screen
 from kvlab.lab.screen.caption import click_hint
-from kvlab.lab.tabs.view import Narration, View
+from kvlab.lab.tabs.view_model import Narration, View
 
 PICTURE_ROWS = 16
 """Rows that the picture needs, and so does any other tab."""
@@ -22,7 +22,7 @@ LOW_PICTURES = ("servers", "quorum", "clocks")
 """The pictures that have large letters in PICTURE_ROWS already."""
 STATUS_COLUMNS = 24
 """Columns of the last row for the number of the step and for the next key."""
-VALUES_ROWS = 1 + font.ROWS
+VALUES_ROWS = 1 + large_font.ROWS
 
 
 def compose(view: View, size: Size, theme: Theme, scene: Scene | None = None) -> Canvas:
@@ -42,23 +42,23 @@ def _with_step(canvas: Canvas, view: View, scene: Scene | None) -> None:
     if step.voting and scene is not None and view.tab in ("cluster", "servers"):
         _question(canvas.part(0, 0, height=rows), view, step, scene)
         return
-    wanted = board.ROWS if view.tab == "servers" else PICTURE_ROWS
+    wanted = replica_table.ROWS if view.tab == "servers" else PICTURE_ROWS
     if tab is None and scene is not None and scene.shown.what not in LOW_PICTURES:
         wanted = MECHANISM_ROWS
-    tall = rows >= PICTURE_ROWS + VALUES_ROWS + 2 * font.ROWS
+    tall = rows >= PICTURE_ROWS + VALUES_ROWS + 2 * large_font.ROWS
     of_servers = scene is not None and scene.shown.what == "servers"
     values = VALUES_ROWS if tall and tab is None and of_servers else 0
     text = max(least, min(most, rows - wanted - values))
     narration(canvas.part(0, 0, height=text), step)
     below = canvas.part(0, text, height=rows - text)
     if view.tab == "servers" or (tab is None and scene is None):
-        board.draw(below, view)
+        replica_table.draw(below, view)
     elif tab is not None:
         tab(below, view)
     elif scene is not None:
-        mechanisms.draw(below.part(0, 0, height=below.height - values), scene, view.pointed, large=True)
+        diagrams.draw(below.part(0, 0, height=below.height - values), scene, view.pointed, large=True)
         if values:  # of the film, or they would give its end away
-            board.values(below.part(0, below.height - values), scene)
+            replica_table.values(below.part(0, below.height - values), scene)
 
 
 def _question(canvas: Canvas, view: View, step: Narration, scene: Scene) -> None:
@@ -69,7 +69,7 @@ def _question(canvas: Canvas, view: View, step: Narration, scene: Scene) -> None
         text = asking
     narration(canvas.part(0, 0, height=text), step)
     if view.tab == "servers":
-        board.draw(canvas.part(0, text), view)
+        replica_table.draw(canvas.part(0, text), view)
     else:
         draw_vote(canvas.part(0, text), view, scene, step.key or scene.key)
 

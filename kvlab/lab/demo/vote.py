@@ -1,7 +1,7 @@
 """The picture while the class votes: only the servers, with what they store and what is wrong with them.
 
 The usual picture would spoil the question. Its clients and messages are those of the step before, and its
-insets and mechanisms state the rule that the class is to guess.
+insets and diagrams state the rule that the class is to guess.
 """
 
 from __future__ import annotations
@@ -9,18 +9,18 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from kvlab.copies import Key
-from kvlab.facts.copies import copies_of
-from kvlab.facts.servers import servers_of
+from kvlab.facts.server_status import servers_of
+from kvlab.facts.stale_replicas import copies_of
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.spans import Span
 from kvlab.lab.drawing.text import fit, printable
 from kvlab.lab.drawing.theme import ACCENT, DIM, TEXT
-from kvlab.lab.picture import cables, cards
+from kvlab.lab.picture import network_links, server_cards
 from kvlab.lab.picture.layout import Layout, layout_of
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.picture.shapes import DASHED, Box, center, first_that_fits, frame
-from kvlab.lab.tabs.panels import network
-from kvlab.lab.tabs.view import View
+from kvlab.lab.tabs.servers_panels import network
+from kvlab.lab.tabs.view_model import View
 
 VOTE_ROWS = (9, 13)
 """Rows that the picture needs, and rows that it can use."""
@@ -39,9 +39,9 @@ def draw_vote(canvas: Canvas, view: View, scene: Scene, key: Key) -> None:
         frame(canvas, box, DIM, DASHED)
         canvas.put(box.x + 1, box.y, first_that_fits(box.width - 2, f" zone {zone} ", zone), TEXT, bold=True)
     for server in scene.servers:
-        cards.draw(canvas, layout.cards[server.name], server, scene, view.pointed, large=True)
-        cards.draw_tag(canvas, layout.cards[server.name], server, scene)
-    cables.draw_walls(canvas, layout, view.pointed)
+        server_cards.draw(canvas, layout.cards[server.name], server, scene, view.pointed, large=True)
+        server_cards.draw_tag(canvas, layout.cards[server.name], server, scene)
+    network_links.draw_walls(canvas, layout, view.pointed)
 
 
 def _at_rest(scene: Scene, view: View, key: Key) -> Scene:

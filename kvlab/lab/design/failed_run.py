@@ -8,12 +8,12 @@ from pathlib import Path
 from kvlab import stages
 from kvlab.config import ClusterConfig
 from kvlab.explain.explanation import Explanation
+from kvlab.lab.cluster_lifecycle import Runner
 from kvlab.lab.design.failure_stepper import FailureStepper
 from kvlab.lab.drivers.base import Run
+from kvlab.lab.drivers.event_log import EVENTS_MAX
 from kvlab.lab.drivers.simulated import SimDriver
-from kvlab.lab.drivers.timeline import EVENTS_MAX
-from kvlab.lab.picture.film import SORT_S
-from kvlab.lab.runner import Runner
+from kvlab.lab.picture.animation import SORT_S
 from kvlab.script.parse import Scenario
 from kvlab.script.run import play, together
 from kvlab.text.textfile import read_text

@@ -6,18 +6,18 @@ from collections.abc import Collection, Iterator, Mapping
 
 from kvlab.explain.explanation import Explanation
 from kvlab.explain.text import times
+from kvlab.lab.captions.words import safe
+from kvlab.lab.cluster_lifecycle import Runner
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.spans import Line, Span
 from kvlab.lab.drawing.text import fit, printable, shortened, wrapped
 from kvlab.lab.drawing.theme import ACCENT, DIM, TEXT
 from kvlab.lab.picture import paint
-from kvlab.lab.picture.film import Film
+from kvlab.lab.picture.animation import Film
 from kvlab.lab.picture.scene import Scene, scene_of
-from kvlab.lab.runner import Runner
 from kvlab.lab.screen import caption
-from kvlab.lab.sentences.words import safe
-from kvlab.lab.tabs.lines import column, heading
-from kvlab.lab.tabs.view import Caption, View
+from kvlab.lab.tabs.styled_lines import column, heading
+from kvlab.lab.tabs.view_model import Caption, View
 from kvlab.trace import events as e
 
 PICTURE_ROWS_MIN = 14

@@ -14,6 +14,7 @@ from kvlab.config_check import checked
 from kvlab.design.loader import declared
 from kvlab.errors import UserError
 from kvlab.lab.actions import DESIGNING
+from kvlab.lab.captions.words import safe
 from kvlab.lab.controls import Controls
 from kvlab.lab.design import background_fuzz, failed_run
 from kvlab.lab.design.background_fuzz import FuzzResult
@@ -22,11 +23,10 @@ from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.screen.compose import compose
-from kvlab.lab.sentences.words import safe
-from kvlab.lab.tabs.view import Caption, Design, View
+from kvlab.lab.tabs.view_model import Caption, Design, View
 from kvlab.lab.typed_commands import explained
 from kvlab.script.parse import parse
-from kvlab.usercode.files import Saves, file_state
+from kvlab.usercode.load_file import Saves, file_state
 
 LOOK_S = 0.05
 """Seconds between two looks at the file."""

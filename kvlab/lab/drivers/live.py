@@ -8,7 +8,7 @@ from collections.abc import Callable
 from kvlab.config import ClusterConfig
 from kvlab.lab.drivers.base import WorldDriver
 from kvlab.script.commands import Command
-from kvlab.script.step import Step
+from kvlab.script.step_result import Step
 from kvlab.world.world import World
 
 

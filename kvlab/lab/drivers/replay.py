@@ -14,12 +14,12 @@ from kvlab import config_check
 from kvlab.config import ClusterConfig
 from kvlab.errors import UserError
 from kvlab.lab.drivers.base import Driver
-from kvlab.lab.drivers.moments import clock
+from kvlab.lab.drivers.event_log import Timeline
+from kvlab.lab.drivers.seek_targets import clock
 from kvlab.lab.drivers.simulated import SPEEDS
-from kvlab.lab.drivers.timeline import Timeline
 from kvlab.lab.drivers.transcript import Transcript
 from kvlab.script.commands import Command
-from kvlab.script.step import Step
+from kvlab.script.step_result import Step
 from kvlab.trace.recording import BadRecording, Recording
 
 EVENTS_MAX = 2_000_000

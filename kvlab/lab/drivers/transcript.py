@@ -31,7 +31,7 @@ from kvlab.script.commands import (
     Wait,
     WaitUntil,
 )
-from kvlab.script.step import Step, StepFailure
+from kvlab.script.step_result import Step, StepFailure
 from kvlab.script.token_reader import duration
 
 WAIT_MS_MIN = 50.0

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from kvlab.game.own_code.playback import LAST, NEXT
-from kvlab.game.view import View
+from kvlab.game.view_model import View
 
 BACK, PAUSE = "undo", "pause"
 """The ids of the tool that steps back, and of the screen's own control."""

@@ -2,13 +2,20 @@
 
 from __future__ import annotations
 
-from kvlab.game.sketches import Clocks, Heartbeats, Hints, Overlap, Ring, Trees
-from kvlab.game.view import Picture
-from kvlab.lab.game import panel, servers
-from kvlab.lab.game.customers import customers
+from kvlab.game.diagrams import Clocks, Heartbeats, Hints, Overlap, Ring, Trees
+from kvlab.game.view_model import Picture
+from kvlab.lab.game import server_layout, text_panel
+from kvlab.lab.game.clients import customers
+from kvlab.lab.game.diagrams import (
+    heartbeats,
+    hinted_handoff,
+    merkle_trees,
+    quorum_overlap,
+    ring,
+    vector_clocks,
+)
 from kvlab.lab.game.draw_context import Room
-from kvlab.lab.game.lines import Line, beside, blank, in_the_middle
-from kvlab.lab.game.sketches import clocks, heartbeats, hints, overlap, ring, trees
+from kvlab.lab.game.text_layout import Line, beside, blank, in_the_middle
 
 SAID_ROWS = 2
 """Rows that we keep for the sentence while there is room, so the picture stays put from move to move."""
@@ -29,12 +36,12 @@ def board(picture: Picture, room: Room) -> list[Line]:
 
 def smallest(picture: Picture, room: Room) -> list[Line]:
     """Return a board without frames and without the sketch, however many rows that takes."""
-    listed = servers.in_lines(picture.servers, room)
-    return [*customers(picture, room.width), *listed, *panel.said(picture, room.width)]
+    listed = server_layout.in_lines(picture.servers, room)
+    return [*customers(picture, room.width), *listed, *text_panel.said(picture, room.width)]
 
 
-def _stacked(picture: Picture, room: Room, rows: int = servers.LARGE_ROWS) -> list[Line]:
-    people, said = customers(picture, room.width), panel.said(picture, room.width)
+def _stacked(picture: Picture, room: Room, rows: int = server_layout.LARGE_ROWS) -> list[Line]:
+    people, said = customers(picture, room.width), text_panel.said(picture, room.width)
     tries = [(people, said)]
     if room.height >= STEADY_FROM and not picture.broken:  # after that, no move follows
         tries.insert(0, (_with_a_gap(people, picture, room), [*blank(SAID_ROWS - len(said)), *said]))
@@ -57,21 +64,21 @@ def _middle(picture: Picture, room: Room, rows: int) -> list[Line]:
     """Return the servers and the sketch. A ring isn't a part of that."""
     match picture.sketch:
         case Overlap() as sketch:
-            return overlap.board(sketch, picture.servers, room)
+            return quorum_overlap.board(sketch, picture.servers, room)
         case Clocks() as sketch:
-            return clocks.board(sketch, picture.servers, room)
+            return vector_clocks.board(sketch, picture.servers, room)
         case Heartbeats() as sketch:
             return heartbeats.board(sketch, picture.servers, room)
         case Hints() as sketch:
-            return hints.board(sketch, picture.servers, room)
+            return hinted_handoff.board(sketch, picture.servers, room)
         case Trees() as sketch:
-            return trees.board(sketch, picture.servers, room)
-    return servers.servers(picture.servers, room, rows=rows)
+            return merkle_trees.board(sketch, picture.servers, room)
+    return server_layout.servers(picture.servers, room, rows=rows)
 
 
 def _beside_the_ring(picture: Picture, sketch: Ring, room: Room) -> list[Line]:
     """Give the ring the whole height. If you can read its tokens, it decides, and the cards stay small."""
-    rows = servers.LARGE_ROWS if ring.is_crowded(sketch) else servers.SMALL_ROWS
+    rows = server_layout.LARGE_ROWS if ring.is_crowded(sketch) else server_layout.SMALL_ROWS
     for circle, width in ring.circles(sketch, room):
         right = room.sized(room.width - width - 1, room.height)
         if right.width >= BESIDE_RING_MIN and (rest := _stacked(picture, right, rows)):

@@ -10,7 +10,7 @@ import os
 from collections.abc import Callable
 from pathlib import Path
 
-from kvlab.course.progress import state
+from kvlab.course.progress import user_state
 from kvlab.course.workspace import Workspace
 
 
@@ -25,7 +25,7 @@ class Checkpoints:
         mine = self._workspace()
         owners = [""] if mine is None else [str(mine.folder.resolve()), ""]
         digests = (hashlib.sha256(os.fsencode(f"{owner}\n{level}")).hexdigest() for owner in owners)
-        return [state.folder() / "games" / f"{digest[:16]}.json" for digest in digests]
+        return [user_state.folder() / "games" / f"{digest[:16]}.json" for digest in digests]
 
     def has(self, level: str) -> bool:
         return any(map(os.path.isfile, self._files(level)))

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from kvlab.game.view import Code, Ran, Word, WordKind
+from kvlab.game.view_model import Code, Ran, Word, WordKind
 from kvlab.lab.drawing.spans import Span, length
 from kvlab.lab.drawing.text import fit
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, DIM, GOOD, MARK, PALETTE, TEXT
-from kvlab.lab.game.lines import Line, band, padded
+from kvlab.lab.game.text_layout import Line, band, padded
 
 COLORS: dict[WordKind, str] = {"plain": TEXT, "keyword": PALETTE[0], "name": GOOD, "comment": DIM}
 GUTTER = 5

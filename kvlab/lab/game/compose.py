@@ -4,20 +4,20 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from kvlab.game.defense.session import STOP
-from kvlab.game.view import Code, View
+from kvlab.game.defense.controller import STOP
+from kvlab.game.view_model import Code, View
 from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.spans import Span, length
 from kvlab.lab.drawing.text import fit
 from kvlab.lab.drawing.theme import ACCENT, BAD, BAR, DEAD, DIM, TEXT, Theme
-from kvlab.lab.game import panel
+from kvlab.lab.game import text_panel
 from kvlab.lab.game.autoplay import PAUSE, has_next_step
-from kvlab.lab.game.body import Body
+from kvlab.lab.game.body_layout import Body
 from kvlab.lab.game.code_listing import columns_for, listing
 from kvlab.lab.game.defense import desk
 from kvlab.lab.game.draw_context import OFFER_KEYS, Room, keys_of
-from kvlab.lab.game.levels import TOOL_KEYS, short_title, shown_tools
-from kvlab.lab.game.lines import Line, beside, blank, flowed, write
+from kvlab.lab.game.level_navigation import TOOL_KEYS, short_title, shown_tools
+from kvlab.lab.game.text_layout import Line, beside, blank, flowed, write
 
 LEAVE = "leave the game"
 """What a click on the last key of the footer chooses."""
@@ -112,7 +112,7 @@ def _header(view: View, focus: Focus, width: int) -> Line:
         Span("  par ", DIM),
         Span(str(view.par), TEXT),
     ]
-    if not panel.counts_moves(view):
+    if not text_panel.counts_moves(view):
         count = []
     if view.whose:
         count = [Span(fit(f" Code: {view.whose} ", width // 2), ACCENT, bold=True), Span(" "), *count]

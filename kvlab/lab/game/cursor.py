@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from kvlab.game.view import Cell, Offer, View
+from kvlab.game.view_model import Cell, Offer, View
 
 ARROWS = {"up": (-1, 0), "k": (-1, 0), "down": (1, 0), "j": (1, 0), "left": (0, -1), "right": (0, 1)}
 """By how many rows and columns each key moves it."""

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from kvlab.game.view import Defending, View
+from kvlab.game.view_model import Defending, View
 from kvlab.lab.drawing.spans import Span
 from kvlab.lab.drawing.theme import BAD, DIM
-from kvlab.lab.game import panel
+from kvlab.lab.game import text_panel
 from kvlab.lab.game.draw_context import Room
 from kvlab.lab.game.grid import Grid
-from kvlab.lab.game.lines import Line, blank, paragraph
+from kvlab.lab.game.text_layout import Line, blank, paragraph
 
 WORDS_ROWS = 18
 """Rows that a grid with frames has to leave. That suits a long result, so the cells keep their size."""
@@ -18,9 +18,13 @@ TOO_SMALL = "A part is hidden. Enlarge the window."
 def desk(view: View, defense: Defending, room: Room) -> list[Line]:
     """Return all between the header and the footer. The legend goes first, then the rule, then rows."""
     width = room.width
-    goal, rule = panel.goal(view, width), panel.rule(view, width)
+    goal, rule = text_panel.goal(view, width), text_panel.rule(view, width)
     legend = paragraph(defense.legend, width, DIM)
-    words = [panel.result(view, width), panel.fault_models(view, width), panel.actions(view, room)]
+    words = [
+        text_panel.result(view, width),
+        text_panel.fault_models(view, width),
+        text_panel.actions(view, room),
+    ]
     free = room.height - len(goal) - sum(map(len, words))
     small = Grid(defense, room, has_frames=False)
     grid = [[], *Grid(defense, room, has_frames=True).lines()]
@@ -29,7 +33,7 @@ def desk(view: View, defense: Defending, room: Room) -> list[Line]:
     for above, below, gaps in ((rule, legend, len(words)), (rule, [], 0), ([], [], 0)):
         if (spare := free - len(above) - len(grid) - len(below)) >= gaps:
             return [*goal, *above, *grid, *below, *_apart(words, spare)]
-    lines = [*grid, *panel.banner(view, width), *words[1], *words[2]]
+    lines = [*grid, *text_panel.banner(view, width), *words[1], *words[2]]
     return [[Span(TOO_SMALL, BAD)], *lines[max(0, len(lines) - room.height + 1) :]]
 
 

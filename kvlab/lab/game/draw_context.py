@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
-from kvlab.game.view import View
+from kvlab.game.view_model import View
 from kvlab.lab.drawing.theme import Theme
-from kvlab.lab.game.lines import Line, widest
+from kvlab.lab.game.text_layout import Line, widest
 
 OFFER_KEYS = "123456789abcdefg0"
 """The keys of the offers, in their order. The letters stop before h, which shows a hint."""

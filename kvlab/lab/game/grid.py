@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from rich.cells import cell_len
 
-from kvlab.game.view import Cell, Defending, GridRow
+from kvlab.game.view_model import Cell, Defending, GridRow
 from kvlab.lab.drawing.spans import Span
 from kvlab.lab.drawing.text import fit
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAR, DIM, FAINT, MARK, TEXT
 from kvlab.lab.game.draw_context import Room
-from kvlab.lab.game.lines import Line, beside, blank, flowed, in_columns, padded, paragraph
-from kvlab.lab.game.panel import MARKS
+from kvlab.lab.game.text_layout import Line, beside, blank, flowed, in_columns, padded, paragraph
+from kvlab.lab.game.text_panel import MARKS
 
 CELL_COLUMNS, FRAMED_COLUMNS, LIST_COLUMNS = 24, 35, 19
 """The most columns of a cell: without a frame, with one, and with its price next to it."""

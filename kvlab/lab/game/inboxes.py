@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from kvlab.game.view import Message
+from kvlab.game.view_model import Message
 from kvlab.lab.drawing.spans import Span, length
 from kvlab.lab.drawing.text import wrapped
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, DIM, MARK, TEXT
 from kvlab.lab.game.draw_context import Room
-from kvlab.lab.game.lines import Line, beside, broken
+from kvlab.lab.game.text_layout import Line, beside, broken
 from kvlab.lab.picture.shapes import PHONE
 
 

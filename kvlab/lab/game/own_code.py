@@ -9,10 +9,10 @@ from typing import NamedTuple, TypeAlias
 from kvlab.config import OwnCode
 from kvlab.course.exercises import Exercise, ProjectExercise
 from kvlab.course.workspace import Workspace
+from kvlab.game.controller import Play
 from kvlab.game.level import Level
-from kvlab.game.own_code.own_play import OwnPlay
-from kvlab.game.own_code.repair_play import RepairPlay
-from kvlab.game.play import Play
+from kvlab.game.own_code.level_controller import OwnPlay
+from kvlab.game.own_code.repair_controller import RepairPlay
 from kvlab.game.saved.write import FILE
 from kvlab.text.textfile import read_text
 

@@ -11,15 +11,15 @@ from textual.binding import Binding, BindingType
 from textual.screen import Screen
 from textual.timer import Timer
 
-from kvlab.game.defense.session import STOP
-from kvlab.game.own_code.check_play import CheckPlay
+from kvlab.game.defense.controller import STOP
+from kvlab.game.own_code.check_controller import CheckPlay
 from kvlab.game.own_code.playback import NEXT
 from kvlab.lab.drawing.theme import BACKGROUND, Theme
 from kvlab.lab.game import cursor
 from kvlab.lab.game.autoplay import BACK, PAUSE, Autoplay, has_next_step, is_watched
 from kvlab.lab.game.compose import CODE, LEAVE, Drawn, Focus, compose
 from kvlab.lab.game.draw_context import keys_of
-from kvlab.lab.game.levels import EXITS, SKIP, TOOL_KEYS, Levels
+from kvlab.lab.game.level_navigation import EXITS, SKIP, TOOL_KEYS, Levels
 from kvlab.lab.terminal.base_app import TerminalApp
 from kvlab.lab.widgets import LabCanvas
 

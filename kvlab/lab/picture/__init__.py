@@ -1,1 +1,1 @@
-"""The animated view of the cluster. film.py turns events into scenes, and paint.py draws a scene."""
+"""The animated view of the cluster. animation.py turns events into scenes, and paint.py draws a scene."""

@@ -10,11 +10,11 @@ from collections.abc import Callable
 from math import inf
 
 from kvlab.facts.gossip import in_question, rumor_of
-from kvlab.lab.picture.messages import FLIGHT_S, Flight
+from kvlab.lab.picture.in_flight_message import FLIGHT_S, Flight
 from kvlab.messages import NodeId, Row
 from kvlab.trace import events as e
+from kvlab.trace.heartbeat_tables import Told, place_of
 from kvlab.trace.model import Model
-from kvlab.trace.tables import Told, place_of
 
 FAIL_S = 5.0
 """Seconds on the screen in which a bar fills, if no message is in flight."""

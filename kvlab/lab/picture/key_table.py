@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from kvlab.facts.servers import Server
-from kvlab.lab.drawing import font
+from kvlab.facts.server_status import Server
+from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.spans import Line, Span, length
 from kvlab.lab.drawing.text import counted, fit, printable, size_of
 from kvlab.lab.drawing.theme import ACCENT, BAD, DIM, FAINT, TEXT
@@ -26,7 +26,9 @@ def headline(server: Server, scene: Scene, width: int) -> Iterator[Ranked]:
         text, color = whys[-1] if whys else "nothing", BAD
     if (server.values or server.known) and any(phone.op for phone in scene.phones):
         yield 0, [Span(printable(scene.key, width), TEXT, bold=True)]
-        yield from ((0, [Span(row, color)]) for row in font.large_value(text, width) or (fit(text, width),))
+        yield from (
+            (0, [Span(row, color)]) for row in large_font.large_value(text, width) or (fit(text, width),)
+        )
 
 
 def rows_for(server: Server, scene: Scene) -> int:

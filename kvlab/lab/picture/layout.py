@@ -11,7 +11,7 @@ from itertools import groupby, pairwise
 
 import msgspec
 
-from kvlab.facts.servers import Server
+from kvlab.facts.server_status import Server
 from kvlab.lab.drawing.canvas import Size
 from kvlab.lab.picture import key_table
 from kvlab.lab.picture.scene import Scene

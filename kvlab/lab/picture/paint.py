@@ -7,13 +7,13 @@ from msgspec.structs import replace
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.spans import Span
 from kvlab.lab.drawing.theme import DIM, FAINT, TEXT
-from kvlab.lab.picture import cables, cards, clients, flights
-from kvlab.lab.picture.cables import Cables
-from kvlab.lab.picture.insets import inset_of
+from kvlab.lab.picture import clients, draw_messages, network_links, server_cards
+from kvlab.lab.picture.in_flight_message import CLIENT, Flight
 from kvlab.lab.picture.layout import WALL, Layout, layout_of
-from kvlab.lab.picture.messages import CLIENT, Flight
+from kvlab.lab.picture.network_links import Cables
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.picture.shapes import DASHED, Box, Labels, Point, first_that_fits, frame
+from kvlab.lab.picture.stage_insets import inset_of
 from kvlab.messages import OpId
 
 
@@ -29,11 +29,11 @@ def draw(canvas: Canvas, scene: Scene, pointed: str = "", *, large: bool = False
     layout = layout_of(scene, canvas.size, inset.widths if inset else (), beside, large=large)
     if inset is not None and layout.inset.width:
         inset.draw(canvas, layout.inset, scene)
-    laid = cables.routed(scene, layout)
+    laid = network_links.routed(scene, layout)
     _servers(canvas, scene, layout, laid, pointed, large=large)
     lines = clients.draw(canvas, scene, layout)
     for server in scene.servers:
-        cards.draw_tag(canvas, layout.cards[server.name], server, scene)
+        server_cards.draw_tag(canvas, layout.cards[server.name], server, scene)
     _labels(Labels(canvas, [layout.inset] if beside else []), scene, layout, laid, lines)
 
 
@@ -42,15 +42,15 @@ def _servers(
 ) -> None:
     for _, box in layout.zones:
         frame(canvas, box, DIM, DASHED)
-    cables.draw(canvas, scene, layout, laid, pointed)
+    network_links.draw(canvas, scene, layout, laid, pointed)
     ends = [x for path in laid.values() for x, _ in (path[0], path[-1])]
     for server in scene.servers:
         box = layout.cards[server.name]
-        color = cards.draw(canvas, box, server, scene, pointed, large=large)
+        color = server_cards.draw(canvas, box, server, scene, pointed, large=large)
         if len(scene.servers) > 1:
             for x in [x for x in ends if box.x < x < box.right - 1] or [box.middle]:
                 canvas.put(x, box.below - 1, "┬", color)
-    cables.draw_walls(canvas, layout, pointed)
+    network_links.draw_walls(canvas, layout, pointed)
     if not layout.walls:
         _remark_on_cables(canvas, scene, layout, laid)
 
@@ -68,12 +68,12 @@ def _labels(
 
     def way_of(flight: Flight) -> list[Point]:
         if CLIENT not in (flight.sender, flight.to):
-            return cables.way_of(flight, laid, layout, scene)
+            return network_links.way_of(flight, laid, layout, scene)
         return lines.get(flight.op, [])[:: 1 if flight.sender == CLIENT else -1]
 
-    flights.draw(labels, [(flight, way_of(flight)) for flight in scene.flights], scene.now_s)
-    cables.draw_labels(labels, scene, layout, laid)
-    cables.draw_chatter(labels, scene, layout, laid)
+    draw_messages.draw(labels, [(flight, way_of(flight)) for flight in scene.flights], scene.now_s)
+    network_links.draw_labels(labels, scene, layout, laid)
+    network_links.draw_chatter(labels, scene, layout, laid)
 
 
 def _remark_on_cables(canvas: Canvas, scene: Scene, layout: Layout, laid: Cables) -> None:

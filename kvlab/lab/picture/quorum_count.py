@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from kvlab.facts.quorum_counts import Count, copies_of_entry, count_of, votes_for
-from kvlab.lab.picture.film import Film
+from kvlab.lab.picture.animation import Film
 from kvlab.trace.events import Sent
 
 

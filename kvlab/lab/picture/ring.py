@@ -1,4 +1,4 @@
-"""The small ring next to the servers. As on the large one in mechanisms/ring.py, 0 is at the top."""
+"""The small ring next to the servers. As on the large one in diagrams/ring.py, 0 is at the top."""
 
 from __future__ import annotations
 

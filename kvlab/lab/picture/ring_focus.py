@@ -6,7 +6,7 @@ from typing import NamedTuple, cast, get_args
 
 from kvlab.copies import Key
 from kvlab.facts.ring import Moves, last_moves
-from kvlab.lab.picture.film import Film
+from kvlab.lab.picture.animation import Film
 from kvlab.script.load_generator import KEY
 from kvlab.trace.events import LineFailed, RingPart, Said, ScriptLine, Shown
 from kvlab.trace.model import Model

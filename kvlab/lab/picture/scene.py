@@ -12,16 +12,16 @@ from msgspec.structs import replace
 
 from kvlab.config import ClusterConfig
 from kvlab.copies import Key
-from kvlab.facts.copies import copies_of
 from kvlab.facts.gossip import Rumor, in_question, rumor_of
+from kvlab.facts.merkle_exchange import TreeComparison, comparison_of
 from kvlab.facts.quorum_counts import Count
 from kvlab.facts.quorum_overlap import Overlap, Quorums, overlap_of, quorums_of
-from kvlab.facts.servers import Server, cut_cables, servers_of
-from kvlab.facts.trees import TreeComparison, comparison_of
-from kvlab.facts.versions import Versions, versions_of
-from kvlab.lab.picture.film import ANN, Film, Gone
+from kvlab.facts.server_status import Server, cut_cables, servers_of
+from kvlab.facts.stale_replicas import copies_of
+from kvlab.facts.version_clocks import Versions, versions_of
+from kvlab.lab.picture.animation import ANN, Film, Gone
 from kvlab.lab.picture.gift_card import GiftCard
-from kvlab.lab.picture.messages import CLIENT, Flight
+from kvlab.lab.picture.in_flight_message import CLIENT, Flight
 from kvlab.lab.picture.quorum_count import count_shown
 from kvlab.lab.picture.ring_focus import RingFocus, ring_focus
 from kvlab.messages import NodeId, RingSpec

@@ -8,7 +8,7 @@ from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.text import fit
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, BAR, DEAD, DIM, GOOD, TEXT
 from kvlab.lab.picture.shapes import first_that_fits
-from kvlab.lab.tabs.view import View
+from kvlab.lab.tabs.view_model import View
 
 INSIDE = f"2-{len(TAB_ACTIONS)} look inside"
 """What the header says in place of the row of tabs."""

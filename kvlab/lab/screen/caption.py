@@ -7,8 +7,8 @@ from rich.cells import cell_len
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.text import fit, shortened, wrapped
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, DIM, FAINT, TEXT
-from kvlab.lab.drivers.moments import Moment, clock
-from kvlab.lab.tabs.view import View
+from kvlab.lab.drivers.seek_targets import Moment, clock
+from kvlab.lab.tabs.view_model import View
 
 ROWS = 3
 CLICKS = {

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from kvlab.lab import mechanisms
+from kvlab.lab import diagrams
 from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.spans import Line, Span
 from kvlab.lab.drawing.text import fit, wrapped
@@ -15,8 +15,8 @@ from kvlab.lab.drawing.theme import ACCENT, DIM, TEXT, Theme
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.screen import bars, caption, help_pages
 from kvlab.lab.tabs import code, data, load, messages, operation, servers
-from kvlab.lab.tabs.lines import column
-from kvlab.lab.tabs.view import Tab, View
+from kvlab.lab.tabs.styled_lines import column
+from kvlab.lab.tabs.view_model import Tab, View
 from kvlab.script.help import Page
 
 WIDTH_MIN, HEIGHT_MIN = 60, 20
@@ -78,7 +78,7 @@ def with_caption(canvas: Canvas, view: View, scene: Scene | None) -> None:
     if view.tab in DRAWN:
         DRAWN[view.tab](canvas.part(0, 0, height=rows), view)
     elif scene is not None:
-        mechanisms.draw(canvas.part(0, 0, height=rows), scene, view.pointed)
+        diagrams.draw(canvas.part(0, 0, height=rows), scene, view.pointed)
 
 
 def too_small(canvas: Canvas) -> bool:

@@ -8,7 +8,7 @@ from kvlab.lab import actions
 from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.text import fit
 from kvlab.lab.drawing.theme import ACCENT, DEAD, DIM, TEXT
-from kvlab.lab.tabs.view import View
+from kvlab.lab.tabs.view_model import View
 
 COLUMN = 39
 """Columns for a key and its help, in the list of all keys."""

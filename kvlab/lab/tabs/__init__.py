@@ -1,1 +1,1 @@
-"""The lab's detail tabs, each drawn by its own file from one view model (view.py)."""
+"""The lab's detail tabs, each drawn by its own file from one view model (view_model.py)."""

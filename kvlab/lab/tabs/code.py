@@ -1,6 +1,6 @@
 """The code tab: the source line where the chosen event happened.
 
-The file is the one that runs, which may be your own. source.py finds the line. The method around it
+The file is the one that runs, which may be your own. source_lines.py finds the line. The method around it
 is bright, and the rest of the file is faint.
 """
 
@@ -8,14 +8,14 @@ from __future__ import annotations
 
 from rich.cells import cell_len
 
+from kvlab.lab.captions.words import safe
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.text import fit, wrapped
 from kvlab.lab.drawing.theme import ACCENT, BAD, DIM, FAINT, GOOD, PALETTE, TEXT, node_color
-from kvlab.lab.sentences.words import safe
-from kvlab.lab.tabs.events import Piece, event_words, title, window
+from kvlab.lab.tabs.event_rows import Piece, event_words, title, window
 from kvlab.lab.tabs.operation import events
-from kvlab.lab.tabs.source import CodeLine, Role, Source, place
-from kvlab.lab.tabs.view import ShownOperation, View
+from kvlab.lab.tabs.source_lines import CodeLine, Role, Source, place
+from kvlab.lab.tabs.view_model import ShownOperation, View
 from kvlab.trace.events import AnyEvent, NodeFault, Sent
 from kvlab.trace.model import Model
 

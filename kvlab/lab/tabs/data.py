@@ -8,17 +8,17 @@ from datetime import UTC, datetime
 
 from kvlab.copies import Siblings, Version
 from kvlab.core import clocks
-from kvlab.facts.copies import StoredCopy, kept_hints
-from kvlab.facts.trees import comparison_of
+from kvlab.facts.merkle_exchange import comparison_of
+from kvlab.facts.stale_replicas import StoredCopy, kept_hints
+from kvlab.lab.captions.replica_comparison import on_a_dead_node, verdict, write_of
+from kvlab.lab.diagrams import merkle_trees
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.spans import Line, Span, length
 from kvlab.lab.drawing.text import counted, printable, wrapped
 from kvlab.lab.drawing.theme import ACCENT, BAD, DIM, GOOD, TEXT
-from kvlab.lab.mechanisms import trees
-from kvlab.lab.sentences.comparison import on_a_dead_node, verdict, write_of
-from kvlab.lab.tabs.keys import keys
-from kvlab.lab.tabs.lines import INDENT, badge, column, heading
-from kvlab.lab.tabs.view import View
+from kvlab.lab.tabs.key_table import keys
+from kvlab.lab.tabs.styled_lines import INDENT, badge, column, heading
+from kvlab.lab.tabs.view_model import View
 
 WIDE = 140
 """Width from which there are two columns."""
@@ -64,8 +64,8 @@ def _trees(view: View, width: int, rows: int) -> list[Line]:
         return [heading("TREES", "no replicas have compared their trees yet")]
     title, ago = heading("TREES "), Span(f", {max(0.0, view.now_ms - comparison.at_ms) / 1000:.1f} s ago")
     since = Span(". Repaired later" if comparison.equal_since else "", GOOD)
-    pair = trees.heading(comparison, width - 1 - length([*title, ago, since]))
-    drawn = trees.drawing(comparison, "", width - 2, max(TREES_ROWS_MIN, rows - 1), large=False)
+    pair = merkle_trees.heading(comparison, width - 1 - length([*title, ago, since]))
+    drawn = merkle_trees.drawing(comparison, "", width - 2, max(TREES_ROWS_MIN, rows - 1), large=False)
     return [(*title, *pair, ago, since), *drawn]
 
 

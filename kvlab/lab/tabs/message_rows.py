@@ -12,7 +12,7 @@ from collections.abc import Sequence
 import msgspec
 from msgspec.structs import replace
 
-from kvlab.facts.message_words import with_type
+from kvlab.facts.message_labels import with_type
 from kvlab.messages import NodeId
 from kvlab.trace.events import Delivered, MessageDropped, Sent
 from kvlab.trace.model import Model

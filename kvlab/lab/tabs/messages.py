@@ -8,14 +8,14 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from kvlab.lab.captions.tabs import REASONS, none_in_flight
+from kvlab.lab.captions.words import safe
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.text import counted, fit, printable, wrapped
 from kvlab.lab.drawing.theme import BAD, DIM, TEXT, node_color
-from kvlab.lab.sentences.tabs import REASONS, none_in_flight
-from kvlab.lab.sentences.words import safe
-from kvlab.lab.tabs.events import window
+from kvlab.lab.tabs.event_rows import window
 from kvlab.lab.tabs.message_rows import MessageRow, arrived, lost
-from kvlab.lab.tabs.view import View
+from kvlab.lab.tabs.view_model import View
 from kvlab.text.cells import padded
 
 SAYS_COLUMNS_MAX = 50

@@ -7,12 +7,12 @@ windows list the last operations on the right.
 
 from __future__ import annotations
 
+from kvlab.lab.captions.tabs import result
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.text import counted, fit, printable, shortened, wrapped
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, FAINT, TEXT, node_color
-from kvlab.lab.sentences.tabs import result
-from kvlab.lab.tabs.events import TIME, event_row, result_sign, title, window
-from kvlab.lab.tabs.view import ShownOperation, View
+from kvlab.lab.tabs.event_rows import TIME, event_row, result_sign, title, window
+from kvlab.lab.tabs.view_model import ShownOperation, View
 from kvlab.lab.tabs.waterfall import rows_needed, waterfall
 from kvlab.messages import NodeId
 from kvlab.trace.events import AnyEvent, Delivered, MessageDropped, OpEnded, OpStarted, Removed, Sent, Stored

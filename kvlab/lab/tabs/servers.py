@@ -5,15 +5,15 @@ from __future__ import annotations
 from rich.cells import cell_len
 
 from kvlab.core.hashing import RING_SIZE, token
-from kvlab.facts.copies import ring_of
-from kvlab.facts.servers import Server
+from kvlab.facts.server_status import Server
+from kvlab.facts.stale_replicas import ring_of
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.text import fit, printable
 from kvlab.lab.drawing.theme import BACKGROUND, DEAD, DIM, FAINT, TEXT, node_color
-from kvlab.lab.tabs import panels
-from kvlab.lab.tabs.lines import value_color
+from kvlab.lab.tabs import servers_panels
 from kvlab.lab.tabs.load import latency
-from kvlab.lab.tabs.view import View
+from kvlab.lab.tabs.styled_lines import value_color
+from kvlab.lab.tabs.view_model import View
 
 BESIDE = 31
 """Columns that the beliefs and the script need next to the nodes."""
@@ -26,20 +26,20 @@ def draw(canvas: Canvas, view: View) -> None:
     if view.stage.ring and canvas.height > len(view.nodes) + 4:
         _ring(canvas, view)
         canvas = canvas.part(0, 4 if canvas.height > 20 else 3)
-    rows = min(canvas.height, 1 + len(view.nodes) + len(panels.network(view)))
-    beliefs = min(canvas.height, panels.matrix_rows(view))
-    left = max(panels.nodes_width(view), canvas.width // 2 if beliefs else canvas.width)
-    panels.nodes(canvas.part(0, 0, left, rows), view)
+    rows = min(canvas.height, 1 + len(view.nodes) + len(servers_panels.network(view)))
+    beliefs = min(canvas.height, servers_panels.matrix_rows(view))
+    left = max(servers_panels.nodes_width(view), canvas.width // 2 if beliefs else canvas.width)
+    servers_panels.nodes(canvas.part(0, 0, left, rows), view)
     if beliefs and canvas.width - left >= BESIDE:
-        panels.matrix(canvas.part(left, 0, height=beliefs), view)
+        servers_panels.matrix(canvas.part(left, 0, height=beliefs), view)
         rows = max(rows, beliefs)
     if view.stage.elections:
-        panels.logs(canvas.part(0, rows + 1), view)
+        servers_panels.logs(canvas.part(0, rows + 1), view)
         rows += 3 + len(view.nodes)
     if canvas.height > rows:
         latency(canvas.part(0, rows), view)
     if canvas.height - rows > 3:
-        panels.log(canvas.part(0, rows + 2), view)
+        servers_panels.log(canvas.part(0, rows + 2), view)
 
 
 def _ring(canvas: Canvas, view: View) -> None:

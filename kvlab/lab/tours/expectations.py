@@ -9,12 +9,12 @@ from collections.abc import Callable, Mapping
 from typing import NamedTuple, TypeAlias
 
 from kvlab.copies import Key
-from kvlab.facts.copies import all_keys, kept_hints, values_on
+from kvlab.facts.merkle_exchange import comparison_of
 from kvlab.facts.server_names import names, they
-from kvlab.facts.trees import comparison_of
+from kvlab.facts.stale_replicas import all_keys, kept_hints, values_on
+from kvlab.lab.captions.words import client, contents, safe, thing, took
 from kvlab.lab.drawing.text import counted
 from kvlab.lab.sample_writes import CART
-from kvlab.lab.sentences.words import client, contents, safe, thing, took
 from kvlab.messages import NodeId
 from kvlab.script import conditions
 from kvlab.trace.model import Model

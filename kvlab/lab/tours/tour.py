@@ -26,9 +26,9 @@ from msgspec.structs import replace
 from kvlab import stages
 from kvlab.config import ClusterConfig
 from kvlab.config_check import checked
+from kvlab.lab.tours.definitions import PLAIN, SUMMARY, TOURS, TourStep
 from kvlab.lab.tours.expectations import Expectation, Mismatch
 from kvlab.lab.tours.placeholders import placeholders_of
-from kvlab.lab.tours.table import PLAIN, SUMMARY, TOURS, TourStep
 from kvlab.script.commands import StartCluster
 from kvlab.script.parse import parse_line
 from kvlab.trace.events import LineFailed, Said

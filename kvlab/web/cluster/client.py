@@ -9,14 +9,14 @@ import msgspec
 
 from kvlab.errors import Outcome
 from kvlab.messages import NodeId
-from kvlab.web.cluster.plan import PhonePlan
+from kvlab.web.cluster.figure_spec import PhonePlan
 from kvlab.web.cluster.raft_logs import as_text
 from kvlab.web.cluster.scene_schema import (
     DrawnButton,
     DrawnPhone,
 )
 from kvlab.web.cluster.simulation import TRAVEL_MS, FigureShop, together
-from kvlab.world.control import Result
+from kvlab.world.control_messages import Result
 
 REFRESH_MS = 40.0
 """How long after a write the phone looks at the cart again, if it does."""

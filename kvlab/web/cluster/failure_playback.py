@@ -8,7 +8,7 @@ from kvlab.explain.explanation import Explanation, KeyMoment
 from kvlab.script.parse import Scenario
 from kvlab.text.quoting import listed
 from kvlab.trace import events as e
-from kvlab.web import run
+from kvlab.web import run_scenario
 from kvlab.web.cluster.scenario_playback import ScenarioFilm
 from kvlab.web.cluster.scene_schema import Sentence
 
@@ -20,7 +20,7 @@ def film_of(scenario: Scenario, why: Explanation, key: str = "") -> dict[str, An
     shop.clients = why.clients
     for last in why.moments[-1:]:
         shop.stop_node, shop.stop_ms = last.node, last.at_ms
-    run.play(scenario, shop.world)
+    run_scenario.play(scenario, shop.world)
     if not key and isinstance(shop.stop, e.OpEnded) and shop.stop.key != shop.key:  # it shows only one key
         return film_of(scenario, why, shop.stop.key.decode(errors="replace"))
     film.cut("run", "The run begins.")

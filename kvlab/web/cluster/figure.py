@@ -16,7 +16,7 @@ from kvlab.facts.server_names import they
 from kvlab.messages import NodeId
 from kvlab.web.cluster import sentences
 from kvlab.web.cluster.client import Phone
-from kvlab.web.cluster.plan import FigurePlan
+from kvlab.web.cluster.figure_spec import FigurePlan
 from kvlab.web.cluster.scene_schema import (
     Act,
     DrawnFrame,

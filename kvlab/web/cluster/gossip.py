@@ -1,4 +1,4 @@
-"""Who has heard of whom, and on which way. The heartbeats come from trace/tables.py."""
+"""Who has heard of whom, and on which way. The heartbeats come from trace/heartbeat_tables.py."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from kvlab.messages import NodeId
 from kvlab.trace import events as e
-from kvlab.trace.tables import Tables
+from kvlab.trace.heartbeat_tables import Tables
 from kvlab.web.cluster.scene_schema import DrawnGossip, GossipMessage
 
 

@@ -8,7 +8,7 @@ from kvlab.errors import Outcome
 from kvlab.messages import NodeId, OpId
 from kvlab.web.cluster.client import Phone, Reason
 from kvlab.web.cluster.figure import ClusterFigure
-from kvlab.web.cluster.plan import PhonePlan
+from kvlab.web.cluster.figure_spec import PhonePlan
 from kvlab.web.cluster.raft_logs import Logs, Payment
 from kvlab.web.cluster.raft_overwrite import Storm
 from kvlab.web.cluster.raft_sentences import BankTeller
@@ -20,7 +20,7 @@ from kvlab.web.cluster.scene_schema import (
     Sentence,
 )
 from kvlab.web.cluster.simulation import FigureShop
-from kvlab.world.control import Result
+from kvlab.world.control_messages import Result
 
 
 class CardPhone(Phone):

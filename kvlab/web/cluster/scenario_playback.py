@@ -15,7 +15,7 @@ from kvlab.script.parse import Scenario
 from kvlab.script.run import config_of
 from kvlab.trace import events as e
 from kvlab.web.cluster.figure import ClusterFigure
-from kvlab.web.cluster.plan import FigurePlan
+from kvlab.web.cluster.figure_spec import FigurePlan
 from kvlab.web.cluster.scene_schema import (
     Act,
     DrawnButton,

@@ -16,7 +16,7 @@ from kvlab.check.promises import GUARANTEES
 from kvlab.cli import GROUPS, main
 from kvlab.cli.options import OPTIONS
 from kvlab.config import NODES_MAX, ClusterConfig
-from kvlab.core import ledger
+from kvlab.core import raft_state_machine
 from kvlab.course import workspace_zip
 from kvlab.course.chapters import chapters
 from kvlab.course.exercises import our_cases, our_mydb, our_projects
@@ -30,17 +30,17 @@ from kvlab.lab.drivers import replay
 from kvlab.script import token_reader
 from kvlab.script.commands import USAGE, kind_of
 from kvlab.script.conditions import CONDITIONS
-from kvlab.script.demos import demos
+from kvlab.script.find_demos import demos
 from kvlab.script.help import EXPLAINED, NODE
 from kvlab.settings import SETTINGS
 from kvlab.stages import STAGES
 from kvlab.text import textfile
-from kvlab.usercode import guard
-from kvlab.web.publish.demos import page as demo_page
-from kvlab.web.publish.dynamo_steps import step_file
+from kvlab.usercode import loop_guard
+from kvlab.web.publish.curriculum_pages import chapters_page, lessons_template, path_script
+from kvlab.web.publish.demo_pages import page as demo_page
+from kvlab.web.publish.dynamo_solutions import step_file
 from kvlab.web.publish.fault_tables import with_changes
-from kvlab.web.publish.path_pages import chapters_page, lessons_template, path_script
-from kvlab.world.process import child
+from kvlab.world.process import child_handle
 from kvlab.world.process.resp import parser as resp_parser
 from kvlab.world.process.resp import server
 from kvlab.world.process.resp import session as resp_session
@@ -265,7 +265,8 @@ def cluster_limits() -> Iterator[str]:
         ("nodes in a cluster", str(NODES_MAX), _NO_START),
         (
             "startup time of a node's process",
-            f"{child.START_LIMIT_S:g} s, plus 1 s per {child.START_BYTES_PER_S:,} bytes in its files",
+            f"{child_handle.START_LIMIT_S:g} s, "
+            f"plus 1 s per {child_handle.START_BYTES_PER_S:,} bytes in its files",
             "you get an error with the path of the node's log",
         ),
         ("size of a request, including key and value", _bytes(resp_parser.REQUEST_BYTES_MAX), _CLOSES),
@@ -297,8 +298,16 @@ def raft_limits() -> Iterator[str]:
     yield "Stage 10, the Raft-based store of chapter 10, has additional limits."
     yield limits_table(
         *(("nodes", str(stage.nodes_max), _NO_START) for stage in STAGES if stage.elections),
-        ("keys", f"{ledger.KEYS_MAX:,}", "adding a key fails, but updates and deletes still work"),
-        ("total size of a write's key, value and `IFEQ` value", _bytes(ledger.WRITE_BYTES_MAX), _REJECTS),
+        (
+            "keys",
+            f"{raft_state_machine.KEYS_MAX:,}",
+            "adding a key fails, but updates and deletes still work",
+        ),
+        (
+            "total size of a write's key, value and `IFEQ` value",
+            _bytes(raft_state_machine.WRITE_BYTES_MAX),
+            _REJECTS,
+        ),
     )
     yield (
         "Each node stores all keys, a snapshot of them, and a log. The log grows to the size of the data "
@@ -310,10 +319,10 @@ def raft_limits() -> Iterator[str]:
         "into sessions: a node opens a new session each time it starts."
     )
     yield limits_table(
-        ("cached sessions per node", str(ledger.STARTS_MAX), "the oldest session is dropped"),
+        ("cached sessions per node", str(raft_state_machine.STARTS_MAX), "the oldest session is dropped"),
         (
             "values in cached replies, as from `SET ... GET` and `GETDEL`",
-            _bytes(ledger.ANSWER_BYTES_MAX),
+            _bytes(raft_state_machine.ANSWER_BYTES_MAX),
             "the oldest values are dropped",
         ),
     )
@@ -331,7 +340,7 @@ def code_limits() -> Iterator[str]:
     yield limits_table(
         (
             "run time without an `await`",
-            f"about {guard.TICK_S * guard.TICKS_MAX:g} s",
+            f"about {loop_guard.TICK_S * loop_guard.TICKS_MAX:g} s",
             "kvlab stops the call",
         ),
         ("size of a call's arguments or result", _bytes(rpc.PACKED_BYTES_MAX), "the message isn't sent"),

@@ -2,7 +2,7 @@
 
 Every call is one transaction in the write-ahead log, and reaches the operating system before `keep`
 returns. So confirmed writes survive a SIGKILL at any moment. They survive a power failure only after a sync:
-see syncing.py.
+see fsync_thread.py.
 
 If the disk is full, the node refuses the write and keeps the copy that the disk has. If it kept the new copy,
 it would confirm it the next time without writing it to disk, and a kill would lose it. Other replicas may
@@ -29,9 +29,9 @@ from pathlib import Path
 
 from kvlab.env import Change
 from kvlab.errors import NotKept
-from kvlab.world.process import label
+from kvlab.world.process import disk_label
+from kvlab.world.process.disk_label import Label
 from kvlab.world.process.disk_reader import FORMAT, LOCK_WAIT_S, log_number, log_of, reading, unusable
-from kvlab.world.process.label import Label
 
 LOG_BYTES_MAX = 4 * 1024 * 1024
 """How long a log gets before its changes move into the file. That takes some ms."""
@@ -53,8 +53,8 @@ class SqliteDisk:
         """
         self._path = path
         self._log_bytes = LOG_BYTES_MAX  # so the first write begins a new log
-        with reading(path, label.TABLE) as rows:
-            first_rows = [own.row()] if own is not None and label.is_new(path, rows, own) else []
+        with reading(path, disk_label.TABLE) as rows:
+            first_rows = [own.row()] if own is not None and disk_label.is_new(path, rows, own) else []
         try:
             with ExitStack() as undo:
                 self._file = sqlite3.connect(path, isolation_level=None, timeout=LOCK_WAIT_S)

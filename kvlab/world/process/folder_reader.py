@@ -15,16 +15,16 @@ import msgspec
 
 from kvlab.config import ClusterConfig
 from kvlab.copies import Copy
-from kvlab.core.ledger import Ledger
+from kvlab.core.raft_state_machine import Ledger
 from kvlab.core.store import Store
 from kvlab.errors import UserError, listed
 from kvlab.messages import NodeId, RingSpec
-from kvlab.services import journal_rows
+from kvlab.services import raft_storage_rows
 from kvlab.stages import Stage
-from kvlab.world.machine import Past
-from kvlab.world.process import label
+from kvlab.world.machine_interfaces import Past
+from kvlab.world.process import disk_label
+from kvlab.world.process.disk_label import Label
 from kvlab.world.process.disk_reader import BadFile, damaged, reading, too_new
-from kvlab.world.process.label import Label
 from kvlab.world.process.recovery_advice import Remains, refusal
 
 _NODE_FILE = re.compile(r"n(0|[1-9][0-9]*)\.sqlite")
@@ -188,7 +188,7 @@ def _read(path: Path, stage: Stage) -> NodeFile | None:
 
     This reads all rows. If only the node found the damage, the others would have begun to write by then.
     """
-    tables: dict[str, dict[bytes, bytes]] = {table: {} for table in ("node", *journal_rows.TABLES)}
+    tables: dict[str, dict[bytes, bytes]] = {table: {} for table in ("node", *raft_storage_rows.TABLES)}
     try:
         with reading(path) as rows:
             for table, key, data in rows:
@@ -201,7 +201,7 @@ def _read(path: Path, stage: Stage) -> NodeFile | None:
             return None
         past = msgspec.msgpack.decode(about[b"past"], type=Past)
         ring = msgspec.msgpack.decode(about[b"ring"], type=RingSpec)
-        found = msgspec.msgpack.decode(about[label.KEY], type=Label) if label.KEY in about else None
+        found = msgspec.msgpack.decode(about[disk_label.KEY], type=Label) if disk_label.KEY in about else None
         design = str(past.stage) if found is None else found.design
         is_recovering, keys = False, 0
         if stage.journal and design == design_of(stage):  # in other designs, these tables can be anything
@@ -215,10 +215,10 @@ def _read(path: Path, stage: Stage) -> NodeFile | None:
 
 def _read_journal(path: Path, tables: dict[str, dict[bytes, bytes]]) -> tuple[bool, int]:
     """Read the rows of stage 10. Return whether their node may lack what it once confirmed, and its keys."""
-    if (number := int(tables["raft"][b"format"])) > journal_rows.FORMAT:
-        raise too_new(path, number, journal_rows.FORMAT)
-    saved = journal_rows.read(tables.__getitem__)
-    ledger, promises = Ledger(Store()), saved.promises or journal_rows.Promises()
+    if (number := int(tables["raft"][b"format"])) > raft_storage_rows.FORMAT:
+        raise too_new(path, number, raft_storage_rows.FORMAT)
+    saved = raft_storage_rows.read(tables.__getitem__)
+    ledger, promises = Ledger(Store()), saved.promises or raft_storage_rows.Promises()
     if saved.snapshot:
         ledger.become(saved.snapshot)
     for entry in saved.log.after(saved.log.base.index):

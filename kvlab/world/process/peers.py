@@ -18,8 +18,8 @@ import msgspec
 
 from kvlab.errors import BadFrame
 from kvlab.messages import NodeId
-from kvlab.world.faults import Link
-from kvlab.world.machine import Dropped
+from kvlab.world.machine_interfaces import Dropped
+from kvlab.world.message_faults import Link
 from kvlab.world.process.access_control import listen
 from kvlab.world.process.wire import LOOPBACK, FrameConnection, Payload, decoded
 

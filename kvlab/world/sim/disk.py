@@ -7,9 +7,9 @@ from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
 from kvlab.env import Change
-from kvlab.world.machine import Disk
+from kvlab.world.group_commit import Then
+from kvlab.world.machine_interfaces import Disk
 from kvlab.world.sim.loop import SimLoop
-from kvlab.world.syncing import Then
 
 WRITE_BACK_S = 30
 """After this long, the system writes to the disk without being asked. That's the default of Linux."""

@@ -20,7 +20,7 @@ from hypothesis.stateful import RuleBasedStateMachine, invariant, rule
 
 import kvlab
 from kvlab.errors import NotKept
-from kvlab.usercode.guard import Endless
+from kvlab.usercode.loop_guard import Endless
 from kvlab.world.sim import MemoryDisk
 
 CLASSES = """

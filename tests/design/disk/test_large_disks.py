@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 import kvlab
-from kvlab.usercode.guard import TICKS_MAX, Guard
+from kvlab.usercode.loop_guard import TICKS_MAX, Guard
 
 PAGE = Path(__file__).parents[3] / "docs/designs/dynamo.py"
 
@@ -114,7 +114,7 @@ def test_supervisor_waits_longer_for_a_node_with_a_large_file(start, monkeypatch
     cluster = start("pass", nodes=1, world="process")
     assert cluster.put("k", "x" * 1_000_000).ok
     cluster.kill("n1")
-    monkeypatch.setattr("kvlab.world.process.child.START_LIMIT_S", 0)
+    monkeypatch.setattr("kvlab.world.process.child_handle.START_LIMIT_S", 0)
     cluster.restart("n1")
     assert len(cluster.get("k").value) == 1_000_000
 

@@ -8,10 +8,10 @@ import pytest
 
 from kvlab.course import workspace
 from kvlab.course.exercises import our_cases
-from kvlab.course.progress import state
+from kvlab.course.progress import user_state
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.game.compose import CODE
-from kvlab.lab.game.levels import Levels
+from kvlab.lab.game.level_navigation import Levels
 from kvlab.lab.game.own_code import Yours
 from kvlab.lab.game.screen import GameApp
 from tests.cases.repairs import RIGHT, repaired
@@ -121,7 +121,7 @@ def test_screen_says_whose_code_runs_and_marks_your_lines():
 def test_book_leads_from_the_lesson_through_the_game_and_the_repair_back_to_the_chapter(monkeypatch):
     mine = workspace.begin(Path("kv").resolve())
     monkeypatch.chdir(mine.folder)
-    state.save(state.Bookmark(chapter=1, side="lesson"))
+    user_state.save(user_state.Bookmark(chapter=1, side="lesson"))
     case = our_cases()["stale-cache"]
 
     async def read(pilot, app):

@@ -19,26 +19,26 @@ from msgspec.structs import replace
 
 from kvlab.course import workspace
 from kvlab.course.chapters import chapter
+from kvlab.course.curriculum import Step, Stop
 from kvlab.course.exercises import exercise
-from kvlab.course.path import Step, Stop
-from kvlab.course.progress import state
+from kvlab.course.progress import user_state
 from kvlab.course.projects.metrics import Figures
-from kvlab.course.runner.grader_process import PieceGone
+from kvlab.course.runner.child_process import PieceGone
 from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, Failure, PieceVerdict
 from kvlab.errors import UserError
+from kvlab.lab.book.base_page import BookPage
 from kvlab.lab.book.context import BookContext
 from kvlab.lab.book.links import Answer, BookLink, CallPage, GoOn, Unfold
-from kvlab.lab.book.page import BookPage
-from kvlab.lab.book.pages.commands import BreakPage, MeasurePage
+from kvlab.lab.book.pages.command_output import BreakPage, MeasurePage
 from kvlab.lab.book.pages.exercise import ExercisePage
 from kvlab.lab.book.pages.lesson import LessonPage
 from kvlab.lab.book.pages.predict import PredictPage
 from kvlab.lab.book.pages.project import ProjectPage
 from kvlab.lab.book.scenario_runs import Runs, simulate
+from kvlab.lab.cluster_lifecycle import Runner
 from kvlab.lab.controls import Controls
 from kvlab.lab.drawing.theme import Theme
-from kvlab.lab.runner import Runner
-from kvlab.lab.tabs.view import Caption
+from kvlab.lab.tabs.view_model import Caption
 from kvlab.script.validate import validated
 from kvlab.trace.events import Said
 from tests.lab.pilot import LIMIT_S, sim
@@ -619,7 +619,7 @@ def test_a_guess_whose_question_has_changed_is_asked_again(reader: Reader) -> No
     async def look() -> None:
         assert "Watch it again" not in reader.text
 
-    reader.context.note(state.Bookmark(guesses={1: ("no", "choice")}))
+    reader.context.note(user_state.Bookmark(guesses={1: ("no", "choice")}))
     reader(LessonPage, look)
 
 

@@ -9,8 +9,8 @@ import psutil
 import pytest
 
 from kvlab.course import workspace
-from kvlab.course.path import Track
-from kvlab.course.progress import state
+from kvlab.course.curriculum import Track
+from kvlab.course.progress import user_state
 from kvlab.errors import UserError
 from kvlab.lab.book import editor
 from tests.lab.tmux import LIMIT_S, Terminal, check_terminal, nodes_of
@@ -81,7 +81,7 @@ def test_only_a_reader_who_did_not_choose_vim_hears_how_to_leave_it(
 def open_editor(terminal: Terminal, home: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("EDITOR", f"{home}/vim -n")
     (mine := workspace.begin(home / "kv")).choose_track(Track.PIECES)
-    state.save(state.Bookmark(chapter=1, side="exercise", folder=str(mine.folder)))
+    user_state.save(user_state.Bookmark(chapter=1, side="exercise", folder=str(mine.folder)))
     terminal.start("--world", "sim", shell=True)
     terminal.shows("Edit store.py")
     terminal.press("e", "e", "q")

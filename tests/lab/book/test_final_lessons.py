@@ -6,13 +6,13 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab.cli import main
-from kvlab.course.path import LESSONS, OWN_DESIGN
+from kvlab.course.curriculum import LESSONS, OWN_DESIGN
 from kvlab.lab.book import markdown
 from kvlab.lab.book.blocks import folds_with, words_in
 from kvlab.lab.book.layout import lay_out
 from kvlab.lab.book.links import PlayFigure, WatchRun
 from kvlab.lab.drawing.theme import Theme
-from kvlab.script.demos import chapters_folder
+from kvlab.script.find_demos import chapters_folder
 from tests.lab.pilot import click_on, lab, shows, sim, text
 
 

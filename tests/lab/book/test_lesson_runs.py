@@ -8,10 +8,10 @@ import pytest
 from kvlab.course.chapters import chapter, chapters
 from kvlab.lab.book import markdown
 from kvlab.lab.book.scenario_runs import simulate
-from kvlab.lab.picture.film import Film
-from kvlab.lab.sentences.scene import sentence
+from kvlab.lab.captions.scene import sentence
+from kvlab.lab.picture.animation import Film
 from kvlab.script.commands import Delete, Get, Predict, Put, Say, Skew
-from kvlab.script.demos import chapters_folder
+from kvlab.script.find_demos import chapters_folder
 from kvlab.script.run import config_of
 from kvlab.script.validate import read_scenario
 from tests.helpers.seeds import FIRST

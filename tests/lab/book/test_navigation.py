@@ -9,16 +9,16 @@ import pytest
 
 from kvlab.course import workspace
 from kvlab.course.chapters import chapter, chapters
+from kvlab.course.curriculum import FINALE, STEPS, Step, Stop, Track, path, steps_of, way
 from kvlab.course.exercises import exercise, solution_file
-from kvlab.course.path import FINALE, STEPS, Step, Stop, Track, path, steps_of, way
-from kvlab.course.progress import state
+from kvlab.course.progress import user_state
 from kvlab.lab.book import markdown, navigation_buttons
 from kvlab.lab.book.blocks import StepHere
 from kvlab.lab.book.layout import lay_out
 from kvlab.lab.book.links import GoOn
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.game.screen import GameScreen
-from kvlab.lab.path.progress import Reader
+from kvlab.lab.progress.reader_progress import Reader
 from tests.cases.repairs import RIGHT, repaired
 from tests.lab.game.playing import digits
 from tests.lab.pilot import click_on, lab, shows, sim, text, until
@@ -228,7 +228,7 @@ def test_look_at_another_chapter_keeps_your_place_and_a_skip_there_moves_it():
         await shows(pilot, app, "[Build]")
         assert Reader(None).way().on == Stop(1, Step.BUILD)
 
-    state.save(state.Bookmark(notes=["2 learn", "2 break"]))
+    user_state.save(user_state.Bookmark(notes=["2 learn", "2 break"]))
     book(look)
 
 
@@ -247,7 +247,7 @@ def test_instructor_goes_from_tour_to_tour_and_leaves_no_progress():
         await shows(pilot, app, "chapter 2", "3/3 up", "(1 of ")
 
     book(present, sim(1, 1))
-    assert state.bookmark() == state.Bookmark()
+    assert user_state.bookmark() == user_state.Bookmark()
 
 
 @pytest.mark.parametrize("number", chapters())
@@ -265,7 +265,7 @@ def test_lesson_offers_each_step_once_and_then_the_way_out(number):
 def test_reader_of_the_pieces_is_asked_once_and_can_try_a_piece_or_go_back_to_them(tmp_path, monkeypatch):
     monkeypatch.chdir((mine := workspace.begin(tmp_path / "kv")).folder)
     mine.note(1, "build")
-    state.save(state.Bookmark(chapter=2, side="exercise"))
+    user_state.save(user_state.Bookmark(chapter=2, side="exercise"))
 
     async def choose(pilot, app):
         await shows(pilot, app, "How do you want to go on?")

@@ -10,7 +10,7 @@ from rich.cells import cell_len
 
 from kvlab.course import predict
 from kvlab.course.chapters import chapter, chapters
-from kvlab.course.progress import state
+from kvlab.course.progress import user_state
 from kvlab.errors import UserError
 from kvlab.lab.book import glossary, markdown
 from kvlab.lab.book.blocks import Block, Button, Code, Fold, Group, GuessHere, folds_with, said, words_in
@@ -25,13 +25,13 @@ from kvlab.lab.book.links import (
     Unfold,
     WatchRun,
 )
-from kvlab.lab.book.pages import folder
-from kvlab.lab.book.pane import in_ascii
+from kvlab.lab.book.pages import create_workspace
+from kvlab.lab.book.text_widget import in_ascii
 from kvlab.lab.book.viewport import Viewport
 from kvlab.lab.book.wide_output import fitted
 from kvlab.lab.drawing.theme import Theme
-from kvlab.lab.path.progress import Reader
-from kvlab.script.demos import chapters_folder
+from kvlab.lab.progress.reader_progress import Reader
+from kvlab.script.find_demos import chapters_folder
 from kvlab.script.validate import read_scenario
 
 
@@ -137,34 +137,34 @@ def test_another_width_keeps_your_place() -> None:
 
 
 def test_the_bookmark_is_a_file_with_a_number() -> None:
-    state.folder().mkdir(parents=True)
-    (state.folder() / "book.json").write_text(
+    user_state.folder().mkdir(parents=True)
+    (user_state.folder() / "book.json").write_text(
         '{"format":1,"chapter":5,"side":"exercise","places":{"5":12},"guesses":{"5":["milk","missing"]},"folder":"/kv"}'
     )
-    mark = state.Bookmark(
+    mark = user_state.Bookmark(
         2, 5, "exercise", {5: 12}, {5: ("milk", "missing")}, "/kv", ["5 learn", "5 at learn"]
     )
-    assert state.bookmark() == mark
-    state.save(state.Bookmark(guesses={1: ("a", "b")}))  # from another window
-    assert set(state.bookmark().guesses) == {1, 5}
+    assert user_state.bookmark() == mark
+    user_state.save(user_state.Bookmark(guesses={1: ("a", "b")}))  # from another window
+    assert set(user_state.bookmark().guesses) == {1, 5}
 
 
 @pytest.mark.parametrize(
     "data", [b"", b"\xff\xfe", b"[1]", b'{"chapter":"five"}', b'{"format":1,"pla', b"[" * 9999]
 )
 def test_a_damaged_bookmark_is_the_start_of_the_book(data: bytes) -> None:
-    state.folder().mkdir(parents=True)
-    (state.folder() / "book.json").write_bytes(data)
-    assert state.bookmark() == state.Bookmark()
-    state.save(state.Bookmark(chapter=2))
-    assert state.bookmark().chapter == 2
+    user_state.folder().mkdir(parents=True)
+    (user_state.folder() / "book.json").write_bytes(data)
+    assert user_state.bookmark() == user_state.Bookmark()
+    user_state.save(user_state.Bookmark(chapter=2))
+    assert user_state.bookmark().chapter == 2
 
 
 def test_the_bookmark_of_a_newer_kvlab_stays_as_it_is() -> None:
-    state.folder().mkdir(parents=True)
-    (file := state.folder() / "book.json").write_text(newer := '{"format":3,"chapter":3}')
-    assert state.bookmark() == state.Bookmark()
-    state.save(state.Bookmark(chapter=1))
+    user_state.folder().mkdir(parents=True)
+    (file := user_state.folder() / "book.json").write_text(newer := '{"format":3,"chapter":3}')
+    assert user_state.bookmark() == user_state.Bookmark()
+    user_state.save(user_state.Bookmark(chapter=1))
     assert file.read_text() == newer
 
 
@@ -351,6 +351,6 @@ def test_wide_output_loses_spaces_first(lines: list[str], width: int, fit: list[
 
 def test_a_folder_is_made_or_refused_and_a_damaged_one_has_no_progress(tmp_path: Path) -> None:
     with pytest.raises(UserError, match="can't be a folder"):
-        folder.make_or_use("~no-such-user/kv")
+        create_workspace.make_or_use("~no-such-user/kv")
     (tmp_path / "kvlab.txt").write_text("nonsense")
-    assert Reader(folder.make_or_use(str(tmp_path))).noted == {}
+    assert Reader(create_workspace.make_or_use(str(tmp_path))).noted == {}

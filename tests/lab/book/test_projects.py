@@ -4,7 +4,7 @@ import pytest
 
 from kvlab.course import workspace
 from kvlab.course.exercises import exercise
-from kvlab.course.progress import state
+from kvlab.course.progress import user_state
 from tests.lab.pilot import lab, shows, sim
 from tests.projects.alone import ALONE
 
@@ -36,4 +36,4 @@ def test_list_opens_the_letter_and_one_key_plays_the_failure(tmp_path, monkeypat
 
     lab(read, lambda stage: sim(stage, 1), with_book=True, size=(80, 24))
     assert mine.hints_seen("too-big") == 1
-    assert state.bookmark().format == state.FORMAT
+    assert user_state.bookmark().format == user_state.FORMAT

@@ -15,14 +15,14 @@ from textual.pilot import Pilot
 
 from kvlab.course import workspace
 from kvlab.course.chapters import chapter
+from kvlab.course.curriculum import OWN_DESIGN, Track
 from kvlab.course.exercises import exercise, mydb
-from kvlab.course.path import OWN_DESIGN, Track
-from kvlab.course.progress import state
+from kvlab.course.progress import user_state
 from kvlab.lab.app import LabApp
+from kvlab.lab.book.base_page import BookPage
 from kvlab.lab.book.blocks import Button, Prose, linked, said
 from kvlab.lab.book.layout import console, lay_out
 from kvlab.lab.book.links import OpenChapter, OpenLesson, OpenPage, PlayFigure, ReadFile
-from kvlab.lab.book.page import BookPage
 from kvlab.lab.book.viewport import Viewport
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.widgets import LabCanvas
@@ -50,7 +50,7 @@ def book(
 ) -> None:
     """Run `kvlab lab` with this test, as if you had left it at this side of this chapter."""
     if number:
-        state.save(state.Bookmark(chapter=number, side=side))
+        user_state.save(user_state.Bookmark(chapter=number, side=side))
     options.setdefault("size", (80, 24))
     lab(test, lambda stage: sim(stage, {1: 1, 2: 3}.get(stage, 5)), with_book=True, **options)
 
@@ -209,7 +209,7 @@ def test_one_folder_serves_every_page_that_asked_for_it(tmp_path: Path) -> None:
 
     workspace.begin(tmp_path / "kv")
     book(choose, 1, "exercise")
-    assert state.bookmark().folder == str(tmp_path / "kv")
+    assert user_state.bookmark().folder == str(tmp_path / "kv")
 
 
 def bars(app: LabApp) -> list[str]:
@@ -242,7 +242,7 @@ def test_each_link_leads_to_its_page_and_the_bookmark_follows_at_once() -> None:
             assert footer in bars(app)[1]
             colors = [part.style.bgcolor for part in app.book.text.query_one(LabCanvas).render_line(0)]
             assert len(set(colors)) == (2 if "step" in header else 1), "the step stands out"
-            assert state.bookmark().side == app.book.context.side
+            assert user_state.bookmark().side == app.book.context.side
         app.book.follow(OpenChapter(2))
         assert app.book.context.confirmed
         app.book.press("question_mark")  # any other key does what it always does
@@ -265,7 +265,7 @@ def test_a_project_has_its_own_pages_and_leaves_your_place_in_the_chapter_alone(
         app.book.press("end")
         app.book.press("enter")
         assert "You write too_big.py in a folder of your own." in text(app)
-        assert (state.bookmark().side, state.bookmark().places) == ("", {1: place})
+        assert (user_state.bookmark().side, user_state.bookmark().places) == ("", {1: place})
         app.book.open(1)
         assert (app.book.context.project, app.book.context.page.viewport.block) == (None, place)
 
@@ -374,7 +374,7 @@ def test_a_guess_is_acted_out_and_counts_and_your_cluster_stays() -> None:
         await shows(pilot, app, "Yes: ", "Watch it again")
 
     book(guess, 6, animate=True)
-    assert state.bookmark().guesses == {6: ("2", "2")}
+    assert user_state.bookmark().guesses == {6: ("2", "2")}
     book(next_day)
 
 
@@ -456,7 +456,7 @@ def test_a_bookmark_that_points_nowhere_opens_the_book_all_the_same() -> None:
         await pilot.press("tab")
         await shows(pilot, app, "Make the folder")
 
-    state.save(state.Bookmark(2, 77, "lesson", {1: 10**9}, {1: ("no", "choice")}, "/nowhere\0"))
+    user_state.save(user_state.Bookmark(2, 77, "lesson", {1: 10**9}, {1: ("no", "choice")}, "/nowhere\0"))
     book(listed)
 
 
@@ -464,11 +464,13 @@ def test_a_bookmark_that_points_nowhere_opens_the_book_all_the_same() -> None:
 def test_an_idle_window_leaves_your_place_alone(idle_in: int) -> None:
     async def idle(pilot: Pilot[None], app: LabApp) -> None:
         await shows(pilot, app, "contents")
-        state.save(state.Bookmark(chapter=5, side="lesson", places={5: 30}))  # from the other window
+        user_state.save(
+            user_state.Bookmark(chapter=5, side="lesson", places={5: 30})
+        )  # from the other window
 
-    state.save(state.Bookmark(places={3: 4, 5: 4}))
+    user_state.save(user_state.Bookmark(places={3: 4, 5: 4}))
     book(idle, idle_in)
-    assert (state.bookmark().chapter, state.bookmark().places) == (5, {3: 4, 5: 30})
+    assert (user_state.bookmark().chapter, user_state.bookmark().places) == (5, {3: 4, 5: 30})
 
 
 @pytest.mark.processes(sometimes=True)  # the check of the piece may not have begun when the page shows
@@ -478,7 +480,7 @@ def test_a_moved_folder_is_followed_or_asked_for(
 ) -> None:
     mine = workspace.begin(tmp_path / "kv")
     mine.choose_track(Track.PIECES)
-    state.save(state.Bookmark(folder=str(mine.folder)))
+    user_state.save(user_state.Bookmark(folder=str(mine.folder)))
     monkeypatch.chdir(mine.folder if inside else tmp_path)
 
     async def move(pilot: Pilot[None], app: LabApp) -> None:
@@ -488,7 +490,7 @@ def test_a_moved_folder_is_followed_or_asked_for(
 
     book(move, 1, "exercise")
     assert not mine.folder.exists()
-    assert state.bookmark().folder == str(tmp_path / "course" if inside else mine.folder)
+    assert user_state.bookmark().folder == str(tmp_path / "course" if inside else mine.folder)
 
 
 @pytest.mark.processes
@@ -614,7 +616,7 @@ def test_enter_leads_from_the_list_through_the_figure_and_the_guess_to_the_tour(
             await press_enter(pilot, app)
         for part in ("the story", "the lesson's run", "Memory ends", "What's your guess?", "Take the tour"):
             assert any(part in screen for screen in seen), part
-        assert state.bookmark().guesses == {}, "Enter never answers"
+        assert user_state.bookmark().guesses == {}, "Enter never answers"
 
     book(keep_pressing)
 
@@ -638,7 +640,7 @@ def test_the_other_guesses_leave_out_the_lessons_and_all_five_count():
                 return
         pytest.fail(text(app))
 
-    state.save(state.Bookmark(guesses={1: ("bread", "bread")}))
+    user_state.save(user_state.Bookmark(guesses={1: ("bread", "bread")}))
     book(guess, 1)
 
 

@@ -5,13 +5,13 @@ import re
 import pytest
 from msgspec.structs import replace
 
-from kvlab.lab.demo.presenter import Presenter, steps_of
+from kvlab.lab.demo.controller import narration_of
 from kvlab.lab.demo.screen import compose
-from kvlab.lab.demo.talk import narration_of
+from kvlab.lab.demo.state_machine import Presenter, steps_of
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.picture.scene import scene_of
-from kvlab.lab.tabs.snapshot import view_of
-from kvlab.script.demos import demos
+from kvlab.lab.tabs.build_view import view_of
+from kvlab.script.find_demos import demos
 from kvlab.script.parse import parse
 from kvlab.script.run import config_of
 from kvlab.script.validate import read_scenario

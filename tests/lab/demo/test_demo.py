@@ -13,10 +13,10 @@ import pytest
 from textual.pilot import Pilot
 
 from kvlab.lab.app import LabApp
-from kvlab.lab.demo.checkpoint import Checkpoint
+from kvlab.lab.demo.controller import PACE_S, Talk
 from kvlab.lab.demo.plain import PlainDemo
-from kvlab.lab.demo.presenter import REPEATS
-from kvlab.lab.demo.talk import PACE_S, Talk
+from kvlab.lab.demo.state_machine import REPEATS
+from kvlab.lab.demo.step_result import Checkpoint
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.drivers.base import WorldDriver
 from kvlab.lab.drivers.live import LiveDriver

@@ -5,10 +5,10 @@ from functools import cache
 
 import pytest
 
-from kvlab.lab import mechanisms
+from kvlab.lab import diagrams
 from kvlab.lab.demo.narration import narration
 from kvlab.lab.demo.screen import compose
-from kvlab.lab.drawing import font
+from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.text import printable
 from kvlab.lab.drawing.theme import Theme
@@ -24,20 +24,22 @@ TEXT, PICTURE = (100, 9), (100, 16)
 
 def drawn(scene, size=PICTURE, theme=None):
     canvas = Canvas(size, theme or Theme())
-    mechanisms.draw(canvas, scene, large=True)
+    diagrams.draw(canvas, scene, large=True)
     return [row.ljust(size[0]) for row in canvas.text()]
 
 
 def places_of(text, rows):
     """Return the column and the row of each place that has this text in large letters, wide or narrow."""
-    wide = font.large(text, 100)
+    wide = large_font.large(text, 100)
     found = set()
-    for shape in (wide, font.large(text, len(wide[0]) - 1)):
+    for shape in (wide, large_font.large(text, len(wide[0]) - 1)):
         padded = [f" {row} " for row in rows]
-        for y in range(len(rows) - font.ROWS + 1):
+        for y in range(len(rows) - large_font.ROWS + 1):
             for x in range(len(rows[0])):
                 here = (
-                    [row[x + 1 : x + 1 + len(shape[0])] for row in padded[y : y + font.ROWS]] if shape else []
+                    [row[x + 1 : x + 1 + len(shape[0])] for row in padded[y : y + large_font.ROWS]]
+                    if shape
+                    else []
                 )
                 if shape and here == list(shape):
                     found.add((x, y))
@@ -105,7 +107,9 @@ def counts_in(rows):
     """Read the large clocks: for each row of them, its name, its counts and its signs, from left to right."""
     names = [(y, name) for name in ("n2", "n3", "n4") for x, y in places_of(name, rows)]
     marks = sorted((x, y, mark) for mark in "0123456789<>=≠+" for x, y in places_of(mark, rows))
-    wide = [(x, y, mark) for x, y, mark in marks if rows[y + 1][x : x + 3] == font.large(mark, 9)[1][:3]]
+    wide = [
+        (x, y, mark) for x, y, mark in marks if rows[y + 1][x : x + 3] == large_font.large(mark, 9)[1][:3]
+    ]
     return [" ".join([name, *[mark for _, at, mark in wide if at == y][1:]]) for y, name in sorted(names)]
 
 

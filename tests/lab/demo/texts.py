@@ -1,10 +1,10 @@
 """The texts of a demo, as the class sees them."""
 
-from kvlab.lab.demo.presenter import Presenter, steps_of
-from kvlab.lab.demo.talk import narration_of
-from kvlab.lab.drawing.font import large_lines
-from kvlab.lab.tabs.view import Narration
-from kvlab.script.demos import demo
+from kvlab.lab.demo.controller import narration_of
+from kvlab.lab.demo.state_machine import Presenter, steps_of
+from kvlab.lab.drawing.large_font import large_lines
+from kvlab.lab.tabs.view_model import Narration
+from kvlab.script.find_demos import demo
 from kvlab.script.validate import read_scenario
 
 

@@ -5,14 +5,14 @@ from collections import Counter
 from functools import cache
 
 from kvlab.course.chapters import chapters
-from kvlab.game.sketches import Clocks, Heartbeats, Hints, Overlap, Ring, Trees
-from kvlab.game.view import Picture
-from kvlab.lab.drawing import font
+from kvlab.game.diagrams import Clocks, Heartbeats, Hints, Overlap, Ring, Trees
+from kvlab.game.view_model import Picture
+from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.game import cursor
 from kvlab.lab.game.compose import Focus, compose
 from kvlab.lab.game.draw_context import keys_of
-from kvlab.lab.game.levels import short_title, shown_tools
+from kvlab.lab.game.level_navigation import short_title, shown_tools
 from tests.lab.game.playing import guided_views
 
 SMALLEST = (80, 24)
@@ -61,7 +61,7 @@ def clickable(drawn, offer):
 def is_large(text, drawn):
     """Return whether the screen has this text in large letters, wide or narrow."""
     screen = "\n".join(map("".join, drawn.canvas.chars))
-    sizes = (font.large_lines(text, 1000, wide=wide) for wide in (True, False))
+    sizes = (large_font.large_lines(text, 1000, wide=wide) for wide in (True, False))
     return any(rows and all(row in screen for row in rows) for rows in sizes)
 
 

@@ -5,11 +5,11 @@ from functools import cache
 from random import Random
 
 from kvlab.course.exercises import exercise
+from kvlab.game.controller import Play
 from kvlab.game.level import level_of
-from kvlab.game.play import Play
 from kvlab.lab.game.draw_context import OFFER_KEYS
-from kvlab.lab.game.levels import EXITS, SECOND_LEVEL, Levels
-from kvlab.lab.path.progress import NOT_KEPT
+from kvlab.lab.game.level_navigation import EXITS, SECOND_LEVEL, Levels
+from kvlab.lab.progress.reader_progress import NOT_KEPT
 
 
 @cache

@@ -4,7 +4,7 @@ import pytest
 
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.game.draw_context import Room
-from kvlab.lab.game.servers import in_lines
+from kvlab.lab.game.server_layout import in_lines
 from tests.game.levels_with_other_faults import CUT, SKEW, faulty_view, view_after
 from tests.lab.game.layout import clickable, draw
 

@@ -7,11 +7,11 @@ from functools import reduce
 import pytest
 from msgspec.structs import replace
 
-from kvlab.game.view import Cell, Defending, FaultModel, GridRow, Mark, Offer, Picture, View
+from kvlab.game.view_model import Cell, Defending, FaultModel, GridRow, Mark, Offer, Picture, View
 from kvlab.lab.drawing.theme import GOOD, Theme
 from kvlab.lab.game import cursor
-from kvlab.lab.game.levels import GO_ON, SECOND_LEVEL, shown_tools
-from kvlab.lab.game.plain import chosen, described, play_plain
+from kvlab.lab.game.level_navigation import GO_ON, SECOND_LEVEL, shown_tools
+from kvlab.lab.game.plain_text import chosen, described, play_plain
 from tests.lab.game.layout import SMALLEST, check_whole, clickable, draw
 from tests.lab.game.playing import after, opened, win
 

@@ -9,14 +9,14 @@ from msgspec.structs import replace
 from textual.events import MouseDown, MouseUp
 
 from kvlab.course import workspace
+from kvlab.course.curriculum import Step, Stop
 from kvlab.course.exercises import exercise
-from kvlab.course.path import Step, Stop
-from kvlab.course.progress import state
+from kvlab.course.progress import user_state
 from kvlab.lab.book.links import BeginStep, OpenPage, PlayLevel, UseFolder
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.game.autoplay import Autoplay
 from kvlab.lab.game.checkpoints import Checkpoints
-from kvlab.lab.game.levels import Levels
+from kvlab.lab.game.level_navigation import Levels
 from kvlab.lab.game.screen import GameApp, GameScreen
 from tests.lab.game.playing import after, digits, opened, win
 from tests.lab.pilot import click_on, lab, shows, sim, text
@@ -44,7 +44,7 @@ def game(number, test, *, second=False):
 
 
 def book(number, test):
-    state.save(state.Bookmark(chapter=number, side="lesson"))
+    user_state.save(user_state.Bookmark(chapter=number, side="lesson"))
     lab(test, lambda stage: sim(stage, 1 if stage == 1 else 5), size=(80, 24), with_book=True)
 
 
@@ -60,8 +60,8 @@ def test_move_is_stored_soon_after_its_picture_and_also_if_you_quit_before_that(
             await pilot.press("q")
 
     if not quits:
-        state.folder().mkdir(parents=True, exist_ok=True)
-        (state.folder() / "games").touch()
+        user_state.folder().mkdir(parents=True, exist_ok=True)
+        (user_state.folder() / "games").touch()
     with closing(Levels(exercise(1), lambda *_: "", checkpoints=kept)) as levels:
         asyncio.run(run(GameApp(levels, Theme())))
     assert kept.has("1") is quits
@@ -109,7 +109,7 @@ def test_enter_doesnt_repeat_an_attack_that_has_worked_and_asks_before_it_skips(
 
 
 def test_esc_stops_the_search(monkeypatch):
-    monkeypatch.setattr("kvlab.lab.game.levels.Levels.work", lambda _: None)  # so it never ends
+    monkeypatch.setattr("kvlab.lab.game.level_navigation.Levels.work", lambda _: None)  # so it never ends
 
     async def play(pilot, app):
         await pilot.press(*digits(2), "enter", "1", "enter")

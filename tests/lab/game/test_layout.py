@@ -5,10 +5,10 @@ import re
 import pytest
 from msgspec.structs import replace
 
-from kvlab.game.view import Card, Message, Offer, Variable
-from kvlab.lab.drawing import font
+from kvlab.game.view_model import Card, Message, Offer, Variable
+from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.theme import BAD, MARK, Theme
-from kvlab.lab.game.body import TOO_SMALL
+from kvlab.lab.game.body_layout import TOO_SMALL
 from kvlab.lab.game.compose import Focus, compose
 from kvlab.lab.game.draw_context import keys_of
 from tests.helpers.seeds import each_seed
@@ -164,8 +164,8 @@ def test_large_letters_have_their_notes_below_them():
     card = view.picture.servers[0]
     rows = draw(view, (100, 28)).canvas.text()
     top = next(y for y, row in enumerate(rows) if f"{card.name} {card.role}" in row.replace("]", ""))
-    assert font.large(card.values[0], 22)[0] in rows[top + 1]
-    assert all(note in rows[top + 1 + font.ROWS] for note in card.notes)
+    assert large_font.large(card.values[0], 22)[0] in rows[top + 1]
+    assert all(note in rows[top + 1 + large_font.ROWS] for note in card.notes)
 
 
 def test_without_color_you_see_what_has_changed_what_is_dead_and_what_is_chosen():

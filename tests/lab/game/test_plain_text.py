@@ -8,8 +8,8 @@ from click.testing import CliRunner
 from kvlab.cli import main
 from kvlab.course import workspace
 from kvlab.course.chapters import chapter, chapters
-from kvlab.game.view import Card, Customer, Errand, Message, Offer, Picture, View
-from kvlab.lab.game.plain import described, play_plain
+from kvlab.game.view_model import Card, Customer, Errand, Message, Offer, Picture, View
+from kvlab.lab.game.plain_text import described, play_plain
 from tests.lab.game.playing import digits, opened
 
 

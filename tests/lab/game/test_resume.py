@@ -8,11 +8,11 @@ from click.testing import CliRunner
 from kvlab.cli import main
 from kvlab.course import workspace
 from kvlab.course.exercises import exercise
-from kvlab.course.progress import state
+from kvlab.course.progress import user_state
 from kvlab.lab.game.checkpoints import Checkpoints
-from kvlab.lab.game.levels import FIRST_LEVEL, RESUMED, RESUMED_DEFENSE, SECOND_LEVEL, Levels
+from kvlab.lab.game.level_navigation import FIRST_LEVEL, RESUMED, RESUMED_DEFENSE, SECOND_LEVEL, Levels
 from kvlab.lab.game.own_code import Yours
-from kvlab.lab.path.progress import Reader
+from kvlab.lab.progress.reader_progress import Reader
 from tests.lab.game.playing import after, digits, solution, win
 
 
@@ -104,7 +104,7 @@ def test_a_win_is_saved_again_only_if_that_has_failed(window, mine):
 @pytest.mark.parametrize("damage", [b'{"format', b"\xff\x00", b"[]", b'{"format": 99}'])
 def test_a_file_that_cant_be_read_gives_a_new_game_and_stays_until_your_first_move(window, damage):
     window(moves=2)
-    [file] = (state.folder() / "games").iterdir()
+    [file] = (user_state.folder() / "games").iterdir()
     file.write_bytes(damage)
     assert window().view().notice.startswith("This is a new game.")
     assert file.read_bytes() == damage
@@ -112,8 +112,8 @@ def test_a_file_that_cant_be_read_gives_a_new_game_and_stays_until_your_first_mo
 
 
 def test_a_game_that_cant_be_stored_says_so_once(window):
-    state.folder().mkdir(parents=True)
-    (state.folder() / "games").touch()
+    user_state.folder().mkdir(parents=True)
+    (user_state.folder() / "games").touch()
     assert "can't store it" in window(moves=1).view().notice
     assert window(moves=2).view().notice == ""
 

@@ -8,7 +8,7 @@ import pytest
 
 from kvlab.course.pieces import loader
 from kvlab.lab.book.scenario_runs import simulate
-from kvlab.lab.picture.film import Film
+from kvlab.lab.picture.animation import Film
 from kvlab.lab.picture.scene import scene_of
 from kvlab.lab.sample_writes import next_value
 from kvlab.script.validate import read_scenario

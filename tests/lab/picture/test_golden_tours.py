@@ -8,9 +8,9 @@ from msgspec.structs import replace
 
 from kvlab.config import ClusterConfig
 from kvlab.config_check import checked
-from kvlab.lab.picture.film import Film
-from kvlab.lab.picture.insets import inset_of
+from kvlab.lab.picture.animation import Film
 from kvlab.lab.picture.scene import scene_of
+from kvlab.lab.picture.stage_insets import inset_of
 from kvlab.trace.model import Model
 from tests.lab.filming import painted
 from tests.lab.headless_lab import Reader

@@ -8,10 +8,10 @@ from msgspec.structs import replace
 from kvlab.config import OwnCode
 from kvlab.errors import UserError
 from kvlab.facts.gossip import in_question
+from kvlab.lab.captions.plain_text import Narrator
+from kvlab.lab.captions.scene import sentence
 from kvlab.lab.drawing.theme import Theme
-from kvlab.lab.picture.film import BEHIND_S_MAX, GLANCE_S, RESULT_S, Film
-from kvlab.lab.sentences.narrator import Narrator
-from kvlab.lab.sentences.scene import sentence
+from kvlab.lab.picture.animation import BEHIND_S_MAX, GLANCE_S, RESULT_S, Film
 from kvlab.messages import Row
 from kvlab.trace import events as e
 from kvlab.trace.model import Model

@@ -15,12 +15,12 @@ import pytest
 from msgspec.structs import replace
 
 from kvlab.core.merkle import MerkleTree, digest_of
-from kvlab.lab.drawing import font
+from kvlab.lab.captions.scene import about
+from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.picture.scene import scene_of
-from kvlab.lab.sentences.scene import about
 from kvlab.lab.tabs import data
-from kvlab.lab.tabs.snapshot import view_of
+from kvlab.lab.tabs.build_view import view_of
 from kvlab.messages import Entries, GetHashes, Hashes, KeyRange, Swap
 from kvlab.services.anti_entropy import AntiEntropy
 from kvlab.trace import events as e
@@ -190,9 +190,9 @@ def check_marks(row, bucket_at, level, truth):
 
 def in_large(text, rows):
     """Return whether the rows have this text in large letters, wide or narrow."""
-    wide = font.large(text, 1000)
-    for drawn in (wide, font.large(text, len(wide[0]) - 1)):
-        for y in range(len(rows) - font.ROWS + 1):
+    wide = large_font.large(text, 1000)
+    for drawn in (wide, large_font.large(text, len(wide[0]) - 1)):
+        for y in range(len(rows) - large_font.ROWS + 1):
             for x in range(len(rows[y + 1])):
                 if all(rows[y + i].ljust(300).startswith(row, x) for i, row in enumerate(drawn)):
                     return True

@@ -6,13 +6,13 @@ import pytest
 from msgspec.structs import replace
 
 from kvlab.core.merkle import MerkleTree, hash_of
-from kvlab.facts.trees import comparison_of
+from kvlab.facts.merkle_exchange import comparison_of
+from kvlab.lab.captions.scene import sentence
 from kvlab.lab.drawing.theme import Theme
-from kvlab.lab.picture.film import Film
+from kvlab.lab.picture.animation import Film
 from kvlab.lab.picture.scene import scene_of
-from kvlab.lab.sentences.scene import sentence
 from kvlab.lab.tabs import data
-from kvlab.lab.tabs.snapshot import view_of
+from kvlab.lab.tabs.build_view import view_of
 from kvlab.script.parse import ScriptError
 from kvlab.script.run import config_of, run_scenario
 from kvlab.script.validate import validated

@@ -9,13 +9,13 @@ from msgspec.structs import replace
 
 from kvlab.design.loader import declared
 from kvlab.errors import UserError
-from kvlab.facts.message_words import asks_for
-from kvlab.lab.picture.film import Film
-from kvlab.lab.picture.flights import words_of
-from kvlab.lab.picture.messages import Flight
+from kvlab.facts.message_labels import asks_for
+from kvlab.lab.captions.plain_text import Narrator
+from kvlab.lab.captions.scene import about
+from kvlab.lab.picture.animation import Film
+from kvlab.lab.picture.draw_messages import words_of
+from kvlab.lab.picture.in_flight_message import Flight
 from kvlab.lab.picture.pace import Pace
-from kvlab.lab.sentences.narrator import Narrator
-from kvlab.lab.sentences.scene import about
 from kvlab.script.validate import validated
 from kvlab.trace import events as e
 from kvlab.trace.model import Model

@@ -12,21 +12,21 @@ from msgspec.structs import replace
 from kvlab import stages
 from kvlab.course.exercises import our_cases
 from kvlab.design.examples import DAYS, day_text, example
-from kvlab.facts.copies import all_keys
+from kvlab.facts.stale_replicas import all_keys
 from kvlab.lab.book.book import TEXT_MIN
-from kvlab.lab.demo import board
-from kvlab.lab.demo.presenter import Presenter, steps_of
+from kvlab.lab.demo import replica_table
+from kvlab.lab.demo.controller import narration_of
 from kvlab.lab.demo.screen import compose
-from kvlab.lab.demo.talk import narration_of
+from kvlab.lab.demo.state_machine import Presenter, steps_of
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.picture.scene import scene_of
 from kvlab.lab.screen.compose import DRAWN
-from kvlab.lab.tabs.snapshot import view_of
-from kvlab.lab.tabs.source import source_of
-from kvlab.lab.tabs.view import Caption
+from kvlab.lab.tabs.build_view import view_of
+from kvlab.lab.tabs.source_lines import source_of
+from kvlab.lab.tabs.view_model import Caption
 from kvlab.script.commands import Check, Partition, StartCluster
-from kvlab.script.demos import demo
+from kvlab.script.find_demos import demo
 from kvlab.script.noderef import Others
 from kvlab.script.run import config_of, play
 from kvlab.script.validate import read_scenario
@@ -211,6 +211,6 @@ def test_a_narrow_window_cuts_no_digit_off_the_time_of_a_result():
 def test_a_full_board_leaves_out_healthy_servers_before_a_dead_one():
     view = view_of(filmed(4, "put cart:42 milk", "kill n10", nodes=12)[0].model)
     for width, healthy in ((80, 0), (120, 8)):
-        board.draw(canvas := Canvas((width, board.ROWS), Theme()), view)
+        replica_table.draw(canvas := Canvas((width, replica_table.ROWS), Theme()), view)
         [row] = [row for row in canvas.text() if "n10  ✗ dead" in row]
         assert row.count("● up") == healthy

@@ -14,11 +14,11 @@ from rich.cells import cell_len
 from kvlab import stages
 from kvlab.config import ClusterConfig
 from kvlab.config_check import checked
+from kvlab.lab.animation_clock import Player
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.drivers.simulated import SimDriver
-from kvlab.lab.picture.film import Film
+from kvlab.lab.picture.animation import Film
 from kvlab.lab.picture.scene import scene_of
-from kvlab.lab.player import Player
 from kvlab.script.parse import parse_line
 from kvlab.world.sim import SimWorld
 from tests.lab.filming import filmed, frames, painted, picture

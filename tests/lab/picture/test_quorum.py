@@ -12,15 +12,15 @@ from kvlab.config_check import checked
 from kvlab.core.quorum import Tally
 from kvlab.facts.quorum_overlap import Quorums, consistency_of, overlap_of, quorums_of
 from kvlab.lab import actions
+from kvlab.lab.captions.quorum import last_request
+from kvlab.lab.captions.scene import sentence
 from kvlab.lab.defaults import DEFAULTS
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.drivers.live import LiveDriver
 from kvlab.lab.drivers.simulated import SimDriver
-from kvlab.lab.picture.film import Film
-from kvlab.lab.plain import Plain
-from kvlab.lab.sentences.quorum import last_request
-from kvlab.lab.sentences.scene import sentence
-from kvlab.lab.tabs.snapshot import view_of
+from kvlab.lab.picture.animation import Film
+from kvlab.lab.plain_text import Plain
+from kvlab.lab.tabs.build_view import view_of
 from kvlab.lab.tours.tour import Tour
 from kvlab.messages import Fetched
 from kvlab.script.parse import ScriptError, parse_line

@@ -16,14 +16,14 @@ from kvlab.core.hashing import RING_SIZE, token
 from kvlab.core.placement import Placement, preference_list
 from kvlab.core.ring import Ring
 from kvlab.errors import KvlabError
-from kvlab.lab import mechanisms
+from kvlab.lab import diagrams
+from kvlab.lab.captions.scene import sentence
 from kvlab.lab.defaults import default_config
+from kvlab.lab.diagrams.ring import layout
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DEAD, Theme, faded, node_color
-from kvlab.lab.mechanisms.ring import layout
-from kvlab.lab.picture.film import Film
+from kvlab.lab.picture.animation import Film
 from kvlab.lab.picture.scene import scene_of
-from kvlab.lab.sentences.scene import sentence
 from kvlab.script.parse import ScriptError
 from kvlab.script.validate import validated
 from kvlab.trace.model import Model, summary_events
@@ -38,7 +38,7 @@ ASCII = Theme(color=False, ascii=True)
 
 def drawn(scene, size=SMALL, theme=None):
     canvas = Canvas(size, theme or Theme())
-    mechanisms.draw(canvas, scene)
+    diagrams.draw(canvas, scene)
     return canvas
 
 

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from kvlab.lab.drawing import font
+from kvlab.lab.drawing import large_font
 from kvlab.lab.picture.scene import scene_of
 from tests.lab.filming import filmed, painted
 from tests.lab.game.layout import draw, is_large
@@ -62,7 +62,7 @@ def test_a_table_of_a_case_has_small_letters(size):
 def test_only_a_short_value_has_large_letters(value, large):
     film, _ = filmed(1, f'put cart:42 "{value}"')
     screen = "\n".join(painted(scene_of(film), (120, 30), large=True).text())
-    assert all(row in screen for row in font.large(value, 44)) == large
+    assert all(row in screen for row in large_font.large(value, 44)) == large
 
 
 def test_the_narrowest_card_has_its_whole_number():

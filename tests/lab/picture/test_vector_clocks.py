@@ -12,10 +12,10 @@ from kvlab.config import ClusterConfig
 from kvlab.config_check import checked
 from kvlab.copies import NOTHING, Siblings
 from kvlab.core import clocks
-from kvlab.facts.copies import values_on
-from kvlab.facts.versions import versions_of
+from kvlab.facts.stale_replicas import values_on
+from kvlab.facts.version_clocks import versions_of
 from kvlab.lab.drivers.live import LiveDriver
-from kvlab.lab.picture.film import Film
+from kvlab.lab.picture.animation import Film
 from kvlab.lab.picture.scene import scene_of
 from kvlab.lab.tours.tour import Tour
 from kvlab.script.parse import parse_line

@@ -14,7 +14,7 @@ from kvlab import stages
 from kvlab.course.pieces import loader
 from kvlab.lab.actions import ACTIONS, TAB_ACTIONS, footer
 from kvlab.lab.demo.screen import compose
-from kvlab.lab.drawing import font
+from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.text import fit, printable
 from kvlab.lab.drawing.theme import (
@@ -24,10 +24,10 @@ from kvlab.lab.drawing.theme import (
     TEXT,
     Theme,
 )
-from kvlab.lab.drivers.moments import Moment
+from kvlab.lab.drivers.seek_targets import Moment
 from kvlab.lab.screen import help_pages
 from kvlab.lab.screen.compose import page_size
-from kvlab.lab.tabs.view import Caption, Narration
+from kvlab.lab.tabs.view_model import Caption, Narration
 from kvlab.messages import NodeId
 from kvlab.script.commands import USAGE
 from kvlab.script.help import OVERVIEW, help_on
@@ -163,7 +163,7 @@ def test_a_demo_shows_in_large_letters_what_each_replica_has(size: tuple[int, in
     talk = Narration(place=2, of=9)
     drawn = compose(view(births(), put(), death("n3", 400), stage=5, narration=talk), size, Theme()).text()
     for word, times in (("milk", 2), ("dead", 1), ("milk: ok", 1)):
-        for row in font.large(word, 40):
+        for row in large_font.large(word, 40):
             assert sum(line.count(row.strip()) for line in drawn) >= times, word
 
 
@@ -177,11 +177,11 @@ def test_a_demo_says_that_the_network_is_cut(size: tuple[int, int]) -> None:
 
 
 def test_large_letters_get_narrower_before_they_give_up() -> None:
-    wide, narrow = font.large("eggs", 15), font.large("eggs", 14)
+    wide, narrow = large_font.large("eggs", 15), large_font.large("eggs", 14)
     assert {len(row) for row in wide} == {15}
     assert {len(row) for row in narrow} == {8}
-    assert font.large("eggs", 7) == ()
-    assert font.large("\u5375", 80) == ()
+    assert large_font.large("eggs", 7) == ()
+    assert large_font.large("\u5375", 80) == ()
 
 
 def test_the_header_counts_lost_events() -> None:
@@ -324,10 +324,10 @@ def test_a_question_of_a_demo_leaves_the_picture_and_is_large_if_there_is_room(s
     question = "One of its three replicas dies. Is the milk gone?"
     seen = view(births(), put(), tab="cluster", narration=Narration(place=2, of=9, question=question))
     drawn = "\n".join(compose(seen, size, Theme(), picture_of(seen)).text())
-    sizes = [font.large_lines(question, size[0] - 2, wide=wide) for wide in (True, False)]
+    sizes = [large_font.large_lines(question, size[0] - 2, wide=wide) for wide in (True, False)]
     assert " Ann " in drawn, "the picture"
     if size[1] == 24:
         assert question in drawn
     else:
         assert any(all(row.rstrip() in drawn for row in rows) for rows in sizes)
-        assert all(drawn.count(row.strip()) >= 3 for row in font.large("milk", 20))
+        assert all(drawn.count(row.strip()) >= 3 for row in large_font.large("milk", 20))

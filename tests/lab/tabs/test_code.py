@@ -14,9 +14,9 @@ from kvlab.config_check import checked
 from kvlab.course.pieces import loader
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.screen.compose import compose
-from kvlab.lab.tabs.snapshot import view_of
-from kvlab.lab.tabs.source import CodeLine, Source, parsed, place, read, source_of
-from kvlab.lab.tabs.view import ShownOperation, View
+from kvlab.lab.tabs.build_view import view_of
+from kvlab.lab.tabs.source_lines import CodeLine, Source, parsed, place, read, source_of
+from kvlab.lab.tabs.view_model import ShownOperation, View
 from kvlab.trace.events import AnyEvent, Delivered, MessageDropped, OpEnded, OpStarted, Sent, Stored
 from kvlab.trace.model import Model
 from kvlab.world.world import World

@@ -5,10 +5,10 @@ from msgspec.structs import replace
 
 from kvlab.design.examples import example
 from kvlab.design.loader import declared
-from kvlab.facts.copies import all_keys
+from kvlab.facts.stale_replicas import all_keys
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.screen.compose import compose
-from kvlab.lab.tabs.snapshot import view_of
+from kvlab.lab.tabs.build_view import view_of
 from tests.lab.filming import filmed
 
 pytestmark = pytest.mark.long

@@ -6,11 +6,11 @@ import msgspec
 import pytest
 from textual.pilot import Pilot
 
-from kvlab.facts.copies import KeyCopies, Standing, all_keys
+from kvlab.facts.stale_replicas import KeyCopies, Standing, all_keys
 from kvlab.lab.app import LabApp
 from kvlab.lab.tabs import data
-from kvlab.lab.tabs.snapshot import view_of
-from kvlab.lab.tabs.view import View
+from kvlab.lab.tabs.build_view import view_of
+from kvlab.lab.tabs.view_model import View
 from kvlab.messages import NodeId
 from kvlab.trace.events import AnyEvent, Hinted, Stored
 from kvlab.trace.model import Model, summary_events

@@ -16,11 +16,11 @@ from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.text import short_ms
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.drivers.live import LiveDriver
-from kvlab.lab.drivers.moments import Moment
+from kvlab.lab.drivers.seek_targets import Moment
 from kvlab.lab.screen.compose import compose
 from kvlab.lab.tabs.load import columns, scale, spark
 from kvlab.lab.tabs.message_rows import arrived, in_flight
-from kvlab.lab.tabs.view import View
+from kvlab.lab.tabs.view_model import View
 from kvlab.messages import NodeId, OpId
 from kvlab.script.parse import parse_line
 from kvlab.script.run import config_of, run_scenario

@@ -6,12 +6,12 @@ import msgspec
 import pytest
 
 from kvlab.errors import WritesLocked
-from kvlab.facts.requests import RoundTrip, decisive_request, requests_of
+from kvlab.facts.operation_requests import RoundTrip, decisive_request, requests_of
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.screen.compose import compose
-from kvlab.lab.tabs.events import window
-from kvlab.lab.tabs.snapshot import view_of
-from kvlab.lab.tabs.view import View
+from kvlab.lab.tabs.build_view import view_of
+from kvlab.lab.tabs.event_rows import window
+from kvlab.lab.tabs.view_model import View
 from kvlab.lab.tabs.waterfall import Axis
 from kvlab.messages import NodeId, OpId
 from kvlab.trace.events import (

@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 
 from kvlab.lab.drawing.theme import Theme
-from kvlab.lab.tabs import data, lines, load, servers
+from kvlab.lab.tabs import data, load, servers, styled_lines
 from kvlab.lab.tabs.load import latency
-from kvlab.lab.tabs.panels import belief_about, matrix, matrix_rows
-from kvlab.lab.tabs.view import View
+from kvlab.lab.tabs.servers_panels import belief_about, matrix, matrix_rows
+from kvlab.lab.tabs.view_model import View
 from kvlab.messages import NodeId, OpId
 from kvlab.trace.events import AnyEvent, Hinted, NodePaused, Removed, Repaired
 from kvlab.trace.operation import TracedOperation
@@ -115,7 +115,7 @@ def test_latency_can_be_drawn_in_ascii() -> None:
 
 
 def marks(seen, name):
-    return lines.marks(next(server for server in seen.servers if server.name == name), seen.op)
+    return styled_lines.marks(next(server for server in seen.servers if server.name == name), seen.op)
 
 
 def test_a_mark_shows_everything_unusual_about_a_node() -> None:

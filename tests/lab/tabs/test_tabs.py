@@ -5,11 +5,11 @@ from msgspec.structs import replace
 
 from kvlab import stages
 from kvlab.config import OwnCode
-from kvlab.facts.copies import all_keys
+from kvlab.facts.stale_replicas import all_keys
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.screen.compose import compose
-from kvlab.lab.tabs.snapshot import view_of
-from kvlab.lab.tabs.source import source_of
+from kvlab.lab.tabs.build_view import view_of
+from kvlab.lab.tabs.source_lines import source_of
 from tests.lab.headless_lab import Reader
 from tests.lab.sample_events import births, model_of
 

@@ -8,11 +8,11 @@ from typing import Any
 from kvlab.config import ClusterConfig
 from kvlab.copies import Key, Version
 from kvlab.core import versions
-from kvlab.course.pieces.adapters.pair import Given, Whole, from_whole
+from kvlab.course.pieces.adapters.delegation import Given, Whole, from_whole
 from kvlab.env import Env
 from kvlab.errors import Busy, WritesLocked
 from kvlab.messages import RingSpec
-from kvlab.services.mirror import Mirror
+from kvlab.services.full_replication import Mirror
 from kvlab.stages.s02_cap import CapNode
 
 

@@ -8,10 +8,10 @@ from typing import Any, cast
 from kvlab.config import ClusterConfig
 from kvlab.core.detectors import Detector
 from kvlab.core.membership import Changes, Entry, Membership
-from kvlab.course.pieces.adapters.pair import Given, Whole, from_whole, in_a_node
+from kvlab.course.pieces.adapters.delegation import Given, Whole, from_whole, in_a_node
 from kvlab.env import Env
 from kvlab.messages import Gossip, Gossiped, NodeId
-from kvlab.services.members import Members
+from kvlab.services.gossip import Members
 from kvlab.services.transfer import Transfer
 
 

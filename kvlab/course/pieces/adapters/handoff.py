@@ -9,7 +9,7 @@ from kvlab.copies import C, Key
 from kvlab.core.hints import Hint, HintBox
 from kvlab.core.placement import Placement
 from kvlab.core.ring import Ring
-from kvlab.course.pieces.adapters.pair import Given, Whole, from_whole, whole_of
+from kvlab.course.pieces.adapters.delegation import Given, Whole, from_whole, whole_of
 from kvlab.messages import NodeId
 
 

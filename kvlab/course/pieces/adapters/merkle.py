@@ -7,7 +7,7 @@ from typing import Any
 
 from kvlab.copies import Key
 from kvlab.core.merkle import Digest, MerkleTree, Walk, differing_keys
-from kvlab.course.pieces.adapters.pair import Given, Whole, from_whole
+from kvlab.course.pieces.adapters.delegation import Given, Whole, from_whole
 
 
 class _MerkleTree(Whole, MerkleTree, yours="digest update hash leaves entries"):

@@ -9,7 +9,7 @@ from typing import Any, Protocol, cast
 from kvlab.config import ClusterConfig
 from kvlab.copies import C, Key, Version
 from kvlab.core.quorum import Answers, Tally
-from kvlab.course.pieces.adapters.pair import Given, Whole, from_whole
+from kvlab.course.pieces.adapters.delegation import Given, Whole, from_whole
 from kvlab.env import Answer, Env
 from kvlab.errors import QuorumNotReached, ReplicasMissing
 from kvlab.messages import Fetch, Fetched, FoundHint, Keep, Kept, NodeId, Reply, RingSpec

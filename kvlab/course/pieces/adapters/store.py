@@ -9,7 +9,7 @@ import msgspec
 
 from kvlab.copies import Copy, Item, Key
 from kvlab.core.store import Observer, Store
-from kvlab.course.pieces.adapters.pair import Given, Whole
+from kvlab.course.pieces.adapters.delegation import Given, Whole
 
 
 def _tell(observer: Observer[Item] | None) -> Observer[Item]:

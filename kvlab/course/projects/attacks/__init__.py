@@ -3,7 +3,7 @@
 A fixed scenario only catches the bug that its author thought of. An attack first records which messages the
 design sends. Then it repeats the scenario many times, and delays, drops or duplicates one of them.
 
-    settings.py        the attack's settings
+    schema.py          the attack's settings
     scenario.py        its requests, and their validation
     message_faults.py  the faults, as lines of a scenario
     model.py           the combinations of faults that modelcheck/ explores

@@ -11,8 +11,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from kvlab.check.durability import is_stale, latest_acknowledged
 from kvlab.check.history import Operation, by_key, known_to
-from kvlab.check.writes import is_stale, latest_acknowledged
 from kvlab.copies import Key
 from kvlab.course.projects.harness import CheckFailed, ProjectHarness, short
 from kvlab.errors import Outcome

@@ -19,7 +19,7 @@ from msgspec.structs import replace
 from kvlab.course.projects.attacks.message_faults import Arrival, Move, Seen, moves_in
 from kvlab.course.projects.attacks.run import play
 from kvlab.course.projects.attacks.scenario import Lines, in_turns
-from kvlab.course.projects.attacks.settings import Cast
+from kvlab.course.projects.attacks.schema import Cast
 from kvlab.course.projects.attacks.shrink import shortened
 from kvlab.course.projects.harness import CheckFailed, Visit
 from kvlab.course.projects.project import CheckSpec

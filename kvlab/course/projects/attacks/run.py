@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from kvlab.check.writes import stale_reads
+from kvlab.check.durability import stale_reads
 from kvlab.course.projects.attacks.final_reads import old_read, read_at_every_server
 from kvlab.course.projects.attacks.message_faults import Arrival, Message, Move, Seen, with_moves
 from kvlab.course.projects.attacks.scenario import Lines

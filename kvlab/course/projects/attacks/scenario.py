@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from kvlab.course.projects.attacks.settings import Cast
+from kvlab.course.projects.attacks.schema import Cast
 from kvlab.course.projects.teacher_scenario import parsed, wrong_line
 from kvlab.fuzz.renaming import renamed
 from kvlab.script.commands import Begin, Command, Delete, Put

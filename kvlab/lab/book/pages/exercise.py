@@ -9,10 +9,10 @@ from msgspec.structs import replace
 from rich.text import Text
 
 from kvlab.course.chapters import Chapter, ExerciseHint
+from kvlab.course.curriculum import Step, Stop, stop_of_code
 from kvlab.course.exercises import Exercise, solution_file
-from kvlab.course.path import Step, Stop, stop_of_code
 from kvlab.course.pieces import loader
-from kvlab.course.runner.hints import hints_for
+from kvlab.course.runner.choose_hint import hints_for
 from kvlab.course.runner.watcher import PieceWatcher
 from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, PieceVerdict
 from kvlab.course.verdict_text import (
@@ -27,11 +27,11 @@ from kvlab.course.verdict_text import (
 from kvlab.course.workspace import Workspace
 from kvlab.errors import KvlabError, UserError
 from kvlab.lab.book import markdown, navigation_buttons
+from kvlab.lab.book.base_page import BookPage
 from kvlab.lab.book.blocks import Block, Button, Code, Fold, Group, Heading, Prose, Verbatim, said
 from kvlab.lab.book.context import BookContext
 from kvlab.lab.book.links import CallPage, OpenPage, Unfold
-from kvlab.lab.book.page import BookPage
-from kvlab.lab.book.pages import folder
+from kvlab.lab.book.pages import create_workspace
 from kvlab.lab.book.scenario_runs import Simulated, simulate
 from kvlab.script.validate import validated
 from kvlab.text.textfile import read_text
@@ -135,7 +135,7 @@ class ExercisePage(BookPage):
     # -- what you see ------------------------------------------------------------------------------
 
     def blocks(self) -> Iterator[Block]:
-        verdict, path = self._verdict, folder.shown(self._watcher.piece)
+        verdict, path = self._verdict, create_workspace.shown(self._watcher.piece)
         if self._missing:
             yield from (
                 said(f"{path} isn't there.", "red"),

@@ -5,14 +5,24 @@ from __future__ import annotations
 from collections.abc import Iterator
 from pathlib import Path
 
+from kvlab.course.curriculum import (
+    FINALE,
+    PIECE_SECTION,
+    SECTIONS,
+    Lesson,
+    Step,
+    Stop,
+    Track,
+    ending_of,
+    steps_of,
+)
 from kvlab.course.finale import finale_command
-from kvlab.course.path import FINALE, PIECE_SECTION, SECTIONS, Lesson, Step, Stop, Track, ending_of, steps_of
 from kvlab.lab.book import markdown, navigation_buttons
+from kvlab.lab.book.base_page import BookPage
 from kvlab.lab.book.blocks import Block, Button, Code, Group, GuessHere, Heading, StepHere
 from kvlab.lab.book.context import BookContext
 from kvlab.lab.book.links import CallPage
-from kvlab.lab.book.page import BookPage
-from kvlab.lab.book.pages.commands import AttackPage
+from kvlab.lab.book.pages.command_output import AttackPage
 from kvlab.lab.book.pages.predict import Quiz
 from kvlab.lab.book.viewport import Viewport
 

@@ -15,7 +15,7 @@ from kvlab.course.workspace import Workspace
 from kvlab.design.loader import declared
 from kvlab.errors import UserError
 from kvlab.game.own_code.failure_playback import can_be_played
-from kvlab.game.own_code.repair_play import TRY_ATTACK, RepairPlay
+from kvlab.game.own_code.repair_controller import TRY_ATTACK, RepairPlay
 from kvlab.lab.book import markdown, navigation_buttons
 from kvlab.lab.book.blocks import Block, Button, Group, said
 from kvlab.lab.book.context import BookContext

@@ -15,7 +15,7 @@ from typing import Any
 import msgspec
 
 from kvlab.course.exercises import our_cases
-from kvlab.game.play import Play
+from kvlab.game.controller import Play
 from kvlab.web import game
 
 BUDGET = 40_000

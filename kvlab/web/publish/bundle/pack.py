@@ -33,13 +33,13 @@ from pathlib import Path
 
 from kvlab.course.exercises import ProjectExercise
 from kvlab.course.exercises import exercises as every_exercise
-from kvlab.course.finale.card import LETTERS
+from kvlab.course.finale.result_image import LETTERS
 from kvlab.course.mydb.task import Task
 from kvlab.course.pieces import loader
 from kvlab.design.examples import AFTER_CHAPTER, EXAMPLES, example, growth_folder
 from kvlab.web import exercises
 from kvlab.web.publish.bundle import game_openings, stdlib_subset, strip_docstrings
-from kvlab.web.publish.bundle.in_pyodide import run_in_pyodide
+from kvlab.web.publish.bundle.pyodide_runner import run_in_pyodide
 from kvlab.web.publish.mydb_tasks import task_for_page
 from kvlab.web.publish.offline import PACKED
 

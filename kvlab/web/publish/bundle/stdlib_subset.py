@@ -11,7 +11,7 @@ import tempfile
 import zipfile
 from pathlib import Path
 
-from kvlab.web.publish.bundle.in_pyodide import run_in_pyodide
+from kvlab.web.publish.bundle.pyodide_runner import run_in_pyodide
 from kvlab.web.stdlib_fallback import LEFT_OUT
 
 TRY_OUT = """

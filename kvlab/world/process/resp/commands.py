@@ -7,13 +7,16 @@ names stand for.
 from __future__ import annotations
 
 from kvlab.env import Work
-from kvlab.world.process.resp import admin, data, kv, transactions
+from kvlab.world.process.resp import admin_commands as admin
+from kvlab.world.process.resp import data_commands as data
 from kvlab.world.process.resp import help as help_
-from kvlab.world.process.resp.numbers import integer_of
+from kvlab.world.process.resp import kv_commands as kv
+from kvlab.world.process.resp import transactions
+from kvlab.world.process.resp.argument_parsing import integer_of
+from kvlab.world.process.resp.dispatch import COMMANDS, Command, find, subcommand
 from kvlab.world.process.resp.parser import Request
 from kvlab.world.process.resp.replies import OK, ErrorReply, integer
 from kvlab.world.process.resp.session import RedisSession
-from kvlab.world.process.resp.table import COMMANDS, Command, find, subcommand
 
 # fmt: off
 _ROWS = {

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from kvlab.world.process.resp.dispatch import COMMANDS, Command, described, subcommand
 from kvlab.world.process.resp.parser import Request
 from kvlab.world.process.resp.replies import ErrorReply, array, bulk, bulks, integer, wrong_number
 from kvlab.world.process.resp.session import RedisSession
-from kvlab.world.process.resp.table import COMMANDS, Command, described, subcommand
 
 FLAGS = {
     "readonly": "KEYS SCAN",

@@ -25,14 +25,14 @@ from functools import partial
 from typing import cast
 
 from kvlab.copies import NOTHING, Item
+from kvlab.world.coroutine_stepping import when
 from kvlab.world.host import Host
 from kvlab.world.process.access_control import listen, own_name
 from kvlab.world.process.resp.commands import start
-from kvlab.world.process.resp.data import only
+from kvlab.world.process.resp.data_commands import only
 from kvlab.world.process.resp.parser import Parser, Request
 from kvlab.world.process.resp.replies import OK, bulk, error
 from kvlab.world.process.resp.session import RedisSession, Serving
-from kvlab.world.waiting import when
 
 WRITE_BYTES = 256 * 1024
 """Send replies when they have this many bytes, even in the middle of a chunk."""

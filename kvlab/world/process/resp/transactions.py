@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import cast
 
-from kvlab.world.process.resp import data
+from kvlab.world.process.resp import data_commands
+from kvlab.world.process.resp.dispatch import find
 from kvlab.world.process.resp.parser import REQUEST_BYTES_MAX, Request
 from kvlab.world.process.resp.replies import OK, ErrorReply, array, error
 from kvlab.world.process.resp.session import RedisSession, Transaction
-from kvlab.world.process.resp.table import find
 
 WORD_BYTES = 64
 """What a word takes in memory besides its own bytes, more or less."""
@@ -57,7 +57,7 @@ async def exec_(session: RedisSession, args: Request) -> bytes:
             f"ERR nothing was done: {stage.title}, has no transactions, because {why}. Send the commands "
             "without MULTI. In redis-py, use pipeline(transaction=False)"
         )
-    replies, room = [], data.REPLY_BYTES_MAX
+    replies, room = [], data_commands.REPLY_BYTES_MAX
     for request in transaction.requests:
         reply = _at_once(session, request)
         room -= len(reply)

@@ -7,24 +7,24 @@ from collections.abc import Iterator
 
 from msgspec.structs import replace
 
+from kvlab.course.curriculum import Step, Stop
 from kvlab.course.exercises import ProjectExercise
+from kvlab.course.mydb import starting_file
 from kvlab.course.mydb.task import Task
-from kvlab.course.path import Step, Stop
-from kvlab.course.progress import mydb_files
 from kvlab.course.projects.measurement_text import measurement_lines
-from kvlab.course.runner.grader_process import GraderProcess, check_piece
-from kvlab.course.runner.hints import check_to_help_with
+from kvlab.course.runner.child_process import GraderProcess, check_piece
+from kvlab.course.runner.choose_hint import check_to_help_with
 from kvlab.course.verdict import Check, PieceVerdict
 from kvlab.course.workspace import Workspace
 from kvlab.errors import UserError
-from kvlab.game.own_code.check_play import CheckPlay
+from kvlab.game.own_code.check_controller import CheckPlay
 from kvlab.game.own_code.failure_playback import can_be_played
-from kvlab.game.own_code.repair import text_in
+from kvlab.game.own_code.repair_snapshot import text_in
 from kvlab.lab.book import markdown, navigation_buttons
+from kvlab.lab.book.base_page import BookPage
 from kvlab.lab.book.blocks import Block, Button, Group, Heading, said
 from kvlab.lab.book.context import BookContext
 from kvlab.lab.book.links import CallPage, OpenPage
-from kvlab.lab.book.page import BookPage
 from kvlab.lab.book.pages.exercise import HintsPage, sign_of, verbatim
 from kvlab.lab.book.pages.project import ProjectPage
 from kvlab.lab.game.screen import GameScreen
@@ -41,7 +41,7 @@ class MydbPage(ProjectPage):
         self._bad_day = CallPage(self._watch_bad_day, label="watch")
         self.keys |= {"t": ("task", self._show_task), "d": ("bad day", self._watch_bad_day)}
         try:
-            mydb_files.begin(mine, of)
+            starting_file.begin(mine, of)
         except (UserError, OSError) as error:
             self._trouble = str(error)
 
@@ -72,7 +72,7 @@ class MydbPage(ProjectPage):
         title, *task = self._letter
         watch = Button("Watch the bad day", self._bad_day, "The servers run your file.")
         yield title
-        yield Group([said(mydb_files.origin(self._mine, self._of), "dim"), watch], tight=True)
+        yield Group([said(starting_file.origin(self._mine, self._of), "dim"), watch], tight=True)
         yield from task
         yield self._context.edit_button(self._watcher.piece, self._edit)
         way = replace(self._context.reader.way(Stop(self._task.chapter, Step.BUILD)), is_done=False)
@@ -92,16 +92,16 @@ class MydbPage(ProjectPage):
             yield Button("Watch it go wrong", watch, "On the board, step by step.")
 
     def _other_beginning(self) -> Iterator[Button]:
-        if (before := mydb_files.step_before(self._of)) is None:
+        if (before := starting_file.step_before(self._of)) is None:
             return
-        if mydb_files.is_from_yours(self._mine, self._of):
+        if starting_file.is_from_yours(self._mine, self._of):
             yield Button(f"Begin with our {before.piece}", CallPage(self._reset_to_ours), optional=True)
-        elif mydb_files.yours_before(self._mine, self._of):
+        elif starting_file.yours_before(self._mine, self._of):
             yield Button(f"Begin with my {before.piece}", CallPage(self._reset), optional=True)
 
     def _ways_to_start_over(self, verdict: PieceVerdict) -> Iterator[Button]:
         yield Button("Start over", CallPage(self._reset), "Your file is kept as a backup.", optional=True)
-        if before := mydb_files.yours_before(self._mine, self._of):
+        if before := starting_file.yours_before(self._mine, self._of):
             yield Button(f"Start over with our {before.piece}", CallPage(self._reset_to_ours), optional=True)
 
     def _passed(self, path: str) -> Iterator[Block]:
@@ -190,10 +190,10 @@ class MydbPage(ProjectPage):
             context.app.push_screen(screen, lambda _: context.redraw())
 
     def _reset(self, *, ours: bool = False) -> None:
-        kept = mydb_files.reset(self._mine, self._of, ours=ours)
+        kept = starting_file.reset(self._mine, self._of, ours=ours)
         self.viewport.go_to_block(0)
         was = f" Your old file is now {kept.name}." if kept else ""
-        self._context.say(mydb_files.origin(self._mine, self._of) + was)
+        self._context.say(starting_file.origin(self._mine, self._of) + was)
 
     def _reset_to_ours(self) -> None:
         self._reset(ours=True)

@@ -1,0 +1,130 @@
+"""`kvlab break N --play`: the level of a chapter or a case, on a screen or as a numbered list."""
+
+from __future__ import annotations
+
+import contextlib
+import io
+import os
+import sys
+from functools import partial
+from pathlib import Path
+
+from kvlab.cli.options import mine_of
+from kvlab.cli.progress.find_workspace import reader_in, your_workspace
+from kvlab.cli.progress.next_step import way_back, way_lines
+from kvlab.cli.terminal.output import say, show_lines
+from kvlab.course.chapters import Chapter
+from kvlab.course.curriculum import Step
+from kvlab.course.exercises import Exercise, ProjectExercise
+from kvlab.course.verdict import PieceVerdict
+from kvlab.course.workspace import Workspace
+from kvlab.errors import UserError
+from kvlab.game.own_code.check_controller import CheckPlay
+from kvlab.game.own_code.failure_playback import check_to_play
+from kvlab.game.own_code.repair_controller import RepairPlay
+from kvlab.game.own_code.repair_snapshot import text_in
+from kvlab.lab.game.checkpoints import Checkpoints
+from kvlab.lab.game.level_navigation import SKIP, Levels
+from kvlab.lab.game.own_code import Begin, Yours
+from kvlab.lab.game.plain_text import play_plain
+from kvlab.lab.progress.reader_progress import KEPT
+from kvlab.text.wrapping import width
+
+
+def play_level(
+    of: Exercise,
+    mine: Workspace | None,
+    *,
+    plain: bool,
+    ascii_only: bool,
+    second: bool = False,
+    yours: Yours | None = None,
+    begin: Begin | None = None,
+    has_come_to_watch: bool = False,
+) -> bool:
+    """Play until you quit. Returns whether you have won."""
+    you, yours = reader_in(mine), yours or Yours.of_case(of, mine)
+    # The numbers in a pipe are meant for a new game, and must not replace the one that you play by hand.
+    checkpoints = Checkpoints(lambda: you.mine) if sys.stdin and sys.stdin.isatty() else None
+    with contextlib.closing(
+        Levels(of, you.save_win, lambda: you.noted, second=second, yours=yours, checkpoints=checkpoints)
+    ) as levels:
+        if begin is not None:
+            levels.begin(begin)
+        offer = _show(levels, plain=plain, ascii_only=ascii_only)
+        way = levels.way()
+        if offer == SKIP and (stop := levels.stop_after(offer)) is not None:
+            way = you.way(stop)
+            you.go_to(stop)
+    has_won = bool(levels.won) or levels.has_beaten_yours()
+    if has_won or not has_come_to_watch:
+        say(levels.result())
+    if KEPT in levels.won.values():
+        say("`kvlab init ~/kv` makes that folder.")
+    if way is not None and (
+        offer == SKIP or way.here.step is not Step.REPAIR
+    ):  # a case goes on with its repair
+        show_lines([*way_lines(way, width()), *way_back(you, way)])
+    return has_won
+
+
+def play_with_yours(
+    of: Exercise, mine: Workspace | None, piece: Path | None, *, plain: bool, ascii_only: bool, second: bool
+) -> bool:
+    """Play on this file, or else on those of your folder. Returns whether you have won. Raises UserError."""
+    if isinstance(of, Chapter):
+        yours = Yours(pieces=mine_of(of.number, piece is None, piece))
+    else:
+        if piece is None:
+            piece = (mine or your_workspace()).piece(of)
+        elif not piece.is_file():
+            raise UserError(f"there is no file {piece}")
+        yours = Yours.of_case(of, mine, piece)
+    begin = partial(RepairPlay.show, yours=True)
+    return play_level(of, mine, plain=plain, ascii_only=ascii_only, second=second, yours=yours, begin=begin)
+
+
+def play_verdict(
+    of: Exercise, mine: Workspace | None, verdict: PieceVerdict, *, plain: bool, ascii_only: bool
+) -> None:
+    """Show the first failure on the board. If all checks pass, show the bad day, or your attack on a case."""
+    check = check_to_play(verdict)
+    if check is None and not verdict.passed:
+        say("This failure has no run to watch. Fix it, and try again.")
+        return
+    if isinstance(of, ProjectExercise) and not of.has_level:
+        if check is None:
+            say("These checks pass, and have no run to watch. Leave out --only to see the bad day.")
+        else:
+            _show(CheckPlay(of, text_in(Path(verdict.piece)), check), plain=plain, ascii_only=ascii_only)
+        return
+    begin: Begin = RepairPlay.try_attack if check is None else partial(RepairPlay.watch_failure, check=check)
+    yours = Yours.of_case(of, mine, Path(verdict.piece))
+    play_level(of, mine, plain=plain, ascii_only=ascii_only, yours=yours, begin=begin, has_come_to_watch=True)
+
+
+def _show(levels: Levels | CheckPlay, *, plain: bool, ascii_only: bool) -> str:
+    """Return the offer by which you have left, if any."""
+    if not plain and _has_screen():
+        return _on_screen(levels, ascii_only=ascii_only)
+    if isinstance(sys.stdin, io.TextIOWrapper):
+        sys.stdin.reconfigure(errors="replace")  # a stray byte is a wrong choice like any other
+    return play_plain(levels, sys.stdin or io.StringIO(), sys.stdout)
+
+
+def _has_screen() -> bool:
+    return bool(sys.stdin) and sys.stdin.isatty() and sys.stdout.isatty() and os.environ.get("TERM") != "dumb"
+
+
+def _on_screen(levels: Levels | CheckPlay, *, ascii_only: bool) -> str:
+    # Textual takes 0.3 s to import, so the plain game doesn't.
+    from kvlab.lab.drawing.theme import theme_for
+    from kvlab.lab.game.screen import GameApp
+    from kvlab.lab.terminal.restore import guarded
+
+    app = GameApp(levels, theme_for(ascii=ascii_only))
+    with guarded():
+        offer = app.run()
+    if app.failure is not None:
+        raise app.failure
+    return offer or ""

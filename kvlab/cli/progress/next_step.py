@@ -1,0 +1,87 @@
+"""Say the way on in a terminal: the same words as in the book, each with its command."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Iterator
+
+from kvlab.course.chapters import chapter
+from kvlab.course.curriculum import FINALE_PAGE, OWN_DESIGN, Step, Stop, Track, Way, stop_of
+from kvlab.course.finale import finale_command
+from kvlab.course.progress import user_state
+from kvlab.course.verdict import Key
+from kvlab.course.verdict_text import Line
+from kvlab.course.workspace import Workspace
+from kvlab.lab.progress.reader_progress import Reader
+from kvlab.text.wrapping import WIDTH_MAX, short_path, width, with_command, wrapped
+
+THE_END = (
+    f'No step comes after that. To go further, read "{OWN_DESIGN.title}", in `kvlab lab` or on the site.'
+)
+HOW_TO_CHOOSE = (
+    "You have begun the pieces, so Build leads to them. To grow a database of your own instead, type "
+    "`kvlab progress --build mydb`. To stay, type `kvlab progress --build pieces`."
+)
+
+
+def command_for(stop: Stop, track: Track) -> str:
+    """Return what begins this step."""
+    match stop.step:
+        case Step.LEARN:
+            mine, of = user_state.reader_workspace(), chapter(stop.chapter)
+            lesson = short_path((mine.chapter_folder(of) if mine else of.folder) / "lesson.md")
+            return f"read {shlex.quote(str(lesson))}, then kvlab predict {stop.chapter}"
+        case Step.BREAK:
+            return f"kvlab break {stop.key} --play"
+        case Step.FINALE:
+            return finale_command(track)
+        case _:
+            return f"kvlab watch {stop.key_on(track)}"
+
+
+def way_lines(found: Way, columns: int = WIDTH_MAX) -> Iterator[Line]:
+    """Yield where you are, the way on, and the way to skip. Each line comes with its color."""
+    texts = [(found.sentence, "")] if found.is_done else []
+    if found.track is Track.UNDECIDED and found.on is not None and found.on.has_tracks:
+        texts.insert(0, (wrapped(HOW_TO_CHOOSE, columns=columns), ""))
+    if found.on is None:
+        texts.append((wrapped(THE_END, columns=columns), "bold"))
+    else:
+        texts.append(
+            (with_command(f"Next: {found.on.name}:", command_for(found.on, found.track), columns), "bold")
+        )
+        if found.on.step is Step.FINALE:
+            texts.append(
+                (wrapped(f'"{FINALE_PAGE.title}" in `kvlab lab` leads you through it.', columns=columns), "")
+            )
+        if found.on.advice:
+            texts.append((wrapped(found.on.advice, columns=columns), ""))
+    if found.skip is not None:
+        texts.append(
+            (
+                with_command(f"Or skip to {found.skip.name}:", command_for(found.skip, found.track), columns),
+                "",
+            )
+        )
+    for text, color in texts:
+        yield from ((line, color) for line in text.splitlines())
+
+
+def way_back(you: Reader, shown: Way) -> list[Line]:
+    """Return the way back to your place, if you have only visited the chapter that `shown` is about."""
+    own = you.way()
+    is_elsewhere = bool(you.noted) and own.here.chapter != shown.here.chapter
+    if not is_elsewhere or own.on is None or own.on in (shown.on, shown.skip):
+        return []
+    text = with_command(f"Your place is still {own.on.name}:", command_for(own.on, own.track))
+    return [(line, "bold") for line in text.splitlines()]
+
+
+def way_after(mine: Workspace, key: Key, word: str) -> list[Line]:
+    """Return the way on after you have done this, with an empty line before it. A project has none."""
+    you = Reader(mine)
+    you.noted = {**you.noted, (key, word): ""}
+    if (here := stop_of(key, word, you.noted)) is None:
+        return []
+    found = you.way(here)
+    return [("", ""), *way_lines(found, width()), *way_back(you, found)]

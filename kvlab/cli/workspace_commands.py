@@ -1,0 +1,317 @@
+"""`kvlab init`, `new`, `hint`, `reset` and `solution`: manage the files that you work on."""
+
+from __future__ import annotations
+
+import contextlib
+import shlex
+import shutil
+import sys
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+
+import click
+
+from kvlab.cli.check import showing_progress
+from kvlab.cli.options import FOLDER
+from kvlab.cli.progress.choose_track import choose, track_option
+from kvlab.cli.progress.find_workspace import your_workspace
+from kvlab.cli.progress.next_step import way_lines
+from kvlab.cli.progress.start_mydb import opened, origin_and_choice
+from kvlab.cli.terminal.output import no_piece, say, show_lines
+from kvlab.course import workspace
+from kvlab.course.chapters import ExerciseHint, chapters
+from kvlab.course.curriculum import Step, Stop, Track
+from kvlab.course.exercises import (
+    Exercise,
+    ProjectExercise,
+    chapter_with,
+    exercise,
+    exercises,
+)
+from kvlab.course.mydb import starting_file
+from kvlab.course.mydb.task import Task
+from kvlab.course.progress import current_exercise, user_state
+from kvlab.course.progress.file import PROGRESS
+from kvlab.course.projects.project import CASES, MYDB, OURS, find
+from kvlab.course.projects.starters import copied
+from kvlab.course.verdict import Check
+from kvlab.course.workspace import Workspace
+from kvlab.course.workspace_zip import unpack
+from kvlab.design.examples import DAYS, EXAMPLES, UNFINISHED, day_text, example
+from kvlab.errors import UserError, listed
+from kvlab.lab.progress.reader_progress import Reader
+from kvlab.text.wrapping import rewrapped, short_path, width, with_command
+
+
+@click.command("init")
+@click.argument("folder", type=FOLDER)
+@click.option(
+    "--from", "packed", metavar="ZIP", type=click.Path(path_type=Path),
+    help="Import your work from the website, or from another workspace.",
+)  # fmt: skip
+@click.option(
+    "--update", is_flag=True, help="Update the lessons in an existing workspace, and keep your work."
+)
+@track_option
+def init_command(folder: Path, packed: Path | None, update: bool, track: str | None) -> None:
+    """Create your workspace in FOLDER, with the lessons, starter code, and a text file for your progress.
+
+    Any progress that you made without a workspace is carried over. kvlab remembers the location, so the book
+    and the commands work from any folder.
+    """
+    if packed is not None and update:
+        raise UserError("--from makes a new workspace, and --update changes an old one. Choose one")
+    if update:
+        mine = workspace.find(folder)
+        for text in _updated(mine):
+            say(text)
+        choose(mine, track)
+        _make_it_yours(mine)
+        return
+    mine = workspace.begin(folder) if packed is None else unpack(packed, folder)
+    choose(mine, track)
+    if packed is None:
+        place = "mydb" if mine.track() is Track.MYDB else "chapters"
+        say(
+            f"{folder} is your workspace. You'll write your code in {place}/. Your progress is in {PROGRESS}."
+        )
+    else:
+        done = mine.done()
+        passed = ", ".join(str(number) for number in chapters() if Stop(number, Step.BUILD).is_done(done))
+        passing = f"Chapters that pass: {passed}." if passed else "No chapter passes yet."
+        say(f"{folder} is your workspace, with your code and your progress. {passing}")
+    you = _make_it_yours(mine)
+    code = "your code" if packed is None else current_exercise.chosen(mine, None).piece
+    click.echo(f"\n    cd {shlex.quote(str(folder))}")
+    say(
+        "    kvlab doctor         check whether kvlab works on this machine\n"
+        "    kvlab lab            open the book, which leads you from step to step\n"
+        "    kvlab progress       show how far you are, and what comes next\n"
+        f"    kvlab watch          check {code} each time you save it\n\n"
+        f"To try the lessons' Python examples (>>>), type {shlex.quote(_python())}.\n"
+    )
+    with contextlib.chdir(folder):  # the way on comes after that `cd`
+        show_lines(list(way_lines(you.way(), width())))
+
+
+def _make_it_yours(mine: Workspace) -> Reader:
+    """Let the book and the commands use this workspace from now on, and say what that changes."""
+    you, before = Reader(mine), user_state.remembered_workspace()
+    if moved := you.move_into(mine):
+        say(moved)
+    if before is not None and before != user_state.remembered_workspace():
+        other = "Your other workspace stays as it is. To go back to it:"
+        click.echo(with_command(other, workspace.update_command(before.folder)))
+    return you
+
+
+def _updated(mine: Workspace) -> Iterator[str]:
+    """Bring a workspace up to date, and say what became of its files."""
+    done = mine.update()
+    yours = {name for of in exercises().values() for name in (of.piece, "break.scenario")}
+    changed = [path for path in done.kept if path.name not in yours]
+    yield (
+        f"{mine.folder} is up to date (new files: {len(done.added)}, renewed: {len(done.renewed)}). "
+        "Your code and your progress are as they were."
+    )
+    if changed:
+        names = " ".join(str(path.relative_to(mine.folder)) for path in changed)
+        yield f"\nYou have changed these, so they stay. To get the new ones, rename yours: {names}"
+    if done.older:
+        names = " ".join(path.name for path in done.older)
+        yield (
+            f"\nThese pieces began with an earlier version of their chapter, and keep their points: {names}. "
+            "The lessons may use other names now. `kvlab reset 3`, for example, gives you today's starter of "
+            "chapter 3, and keeps your file next to it."
+        )
+
+
+def _python() -> str:
+    """Return what to type for the Python that has kvlab. On a shared server, python3 is often another one."""
+    known = shutil.which("python3")
+    return "python3" if known and Path(known).parent == Path(sys.executable).parent else sys.executable
+
+
+@click.command("hint")
+@click.argument("chapter", required=False, callback=no_piece)
+@click.option("--again", is_flag=True, help="Show only the tips that you have already seen.")
+def hint_command(chapter: str | None, again: bool) -> None:
+    """Show the next tip for CHAPTER or a project. Each tip reveals more, up to nearly the whole solution.
+
+    For a chapter of your database, such as mydb-5, the tips are about the first check that fails.
+    """
+    mine = your_workspace()
+    show_fitting_hint(mine, opened(mine, chapter), again=again)
+
+
+def show_fitting_hint(mine: Workspace, of: Exercise, *, again: bool = False, key: str = "") -> None:
+    """Show a tip for the file as it is now. `key`: the one that has asked for it. Raises UserError."""
+    if not of.hints:
+        raise UserError(f"{of.label} has no tips. `kvlab check {of.key}` shows a run that goes wrong")
+    show_hint(mine, of, *_fitting_hints(mine, of), again=again, key=key)
+
+
+def show_hint(
+    mine: Workspace,
+    of: Exercise,
+    known: list[ExerciseHint],
+    check: Check | None,
+    *,
+    again: bool = False,
+    key: str = "",
+) -> None:
+    """Show one more of these tips, which may be those of one check. `again`: show those that you've seen."""
+    name = check.name if check else ""
+    had = min(mine.hints_seen(of.key, name), len(known))
+    upto = had if again else min(had + 1, len(known))
+    if again and not had:
+        raise UserError(f"you haven't seen a tip for {name or of.label} yet. Type `kvlab hint {of.key}`")
+    if check is not None:
+        say(f"The check: {check.rule}\n")
+    for number, hint in enumerate(known[:upto], start=1):
+        if again or number == upto:
+            click.echo(click.style(f"Tip {number} of {len(known)}: {hint.title}", bold=True))
+            click.echo(f"\n{rewrapped(hint.text)}\n")
+    if upto > had:
+        mine.note_hints(of.key, upto, name)
+    if upto < len(known):
+        say(f"Press {key} for the next one." if key else f"`kvlab hint {of.key}` shows the next one.")
+    elif isinstance(of, ProjectExercise) and check is None:
+        say("That was the last tip.")
+    else:
+        give_up = "" if (of.key, "build") in mine.noted() else " --give-up"
+        say(f"That was the last tip. `kvlab solution {of.key}{give_up}` shows our solution.")
+
+
+def _fitting_hints(mine: Workspace, of: Exercise) -> tuple[list[ExerciseHint], Check | None]:
+    """Check the file to find the part that you're stuck in. For mydb, also return the check that fails."""
+    from kvlab.course.runner import choose_hint  # slow to import
+    from kvlab.course.runner.child_process import check_piece
+
+    if isinstance(of, ProjectExercise) and isinstance(of.project, Task):
+        with showing_progress(of) as report:
+            check = choose_hint.check_to_help_with(
+                check_piece(of, mine.piece(of), whole=False, report=report)
+            )
+        return of.project.tips(check.name), check
+    if choose_hint.depend_on_verdict(of) and mine.has_begun(of):
+        return choose_hint.hints_for(of, check_piece(of, mine.piece(of))), None
+    return of.hints, None
+
+
+@click.command("reset")
+@click.argument("chapter", callback=no_piece)
+@click.option("--ours", is_flag=True, help="For mydb: start from our file of the previous chapter.")
+def reset_command(chapter: str, ours: bool) -> None:
+    """Restore the starter code of CHAPTER or a project. Your current file is kept as a backup.
+
+    A chapter of your database, such as mydb-5, restarts from your file of the previous chapter.
+    """
+    mine = your_workspace()
+    of = current_exercise.chosen(mine, chapter)
+    if of.key in MYDB:
+        kept = starting_file.reset(mine, of, ours=ours)
+        now = origin_and_choice(mine, of)
+    elif ours:
+        raise UserError(f"--ours is for a step of mydb, such as mydb-5. For {of.label}, leave it out")
+    else:
+        kept = mine.reset(of)
+        now = f"{short_path(mine.chapter_folder(of) / of.piece)} is the starter again."
+    say(now if kept is None else f"{now} Your old file is now {kept.name}.")
+
+
+@click.command("solution")
+@click.argument("chapter", callback=no_piece)
+@click.option("--give-up", is_flag=True, help="Show the solution even if your code doesn't pass yet.")
+def solution_command(chapter: str, give_up: bool) -> None:
+    """Show our solution for CHAPTER. Your own must pass first, unless you add --give-up.
+
+    For a chapter of your database, such as mydb-5, you see our whole file. For a case, you see what the
+    engineers of the real system did.
+    """
+    of = exercise(typed := current_exercise.resolved(chapter))
+    if isinstance(of, ProjectExercise) and isinstance(of.project, Task):
+        text = of.project.solution_file.read_text(encoding="utf-8")
+    elif isinstance(of, ProjectExercise) and of.project.after:
+        text = f"{rewrapped(of.project.after)}\n"
+    else:
+        text = chapter_with("solution", typed).file("solution.py").read_text(encoding="utf-8")
+    mine = your_workspace()
+    if (of.key, "build") not in mine.noted():
+        if not give_up:
+            raise UserError(
+                f"your {of.piece} doesn't pass yet. `kvlab hint {chapter}` helps you along. To give up, "
+                f"type `kvlab solution {chapter} --give-up`"
+            )
+        mine.note(of.key, "solution", "before it passed")
+    click.echo(text, nl=False)
+
+
+@click.command("new")
+@click.argument("file", type=click.Path(path_type=Path))
+@click.option(
+    "--from", "name", type=click.Choice([*EXAMPLES, *UNFINISHED, *OURS, *CASES]), default=EXAMPLES[0],
+    metavar="NAME",
+    help=f"Start from a design ({', '.join(EXAMPLES)}), an unfinished Dynamo ({UNFINISHED[0]} to "
+    f"{UNFINISHED[-1]}), a project ({', '.join(OURS)}), or a case, such as {CASES[0]}.  "
+    f"[default: {EXAMPLES[0]}]",
+)  # fmt: skip
+def new_command(file: Path, name: str) -> None:
+    """Create FILE, such as mine.py, with a working design that you can change.
+
+    To run it, give the file instead of a stage number: `kvlab lab mine.py`, `kvlab fuzz mine.py`.
+
+    If you start from an unfinished Dynamo, you also get a folder of scenarios to test it with, such as
+    mine-days.
+
+    To write a project for a class, start from one of ours: `kvlab new huge.toml --from too-big`.
+    """
+    source = example(name) if name in (*EXAMPLES, *UNFINISHED) else find(name).path
+    if file.suffix != source.suffix:
+        raise UserError(
+            f"{file} wasn't written. The name of a design ends with .py, such as mine.py. That of a project "
+            f"ends with .toml, and needs --from {listed(OURS, 'or')}, or the name of a case"
+        )
+    if file.name == "kvlab.py":
+        raise UserError(
+            "Python would import kvlab.py in place of kvlab. Choose another name, such as mine.py"
+        )
+    if name in UNFINISHED:
+        _begin_to_grow(file, name)
+        return
+    files = copied(source, find(name).named_files, file) if name in CASES else {file: source.read_bytes()}
+    _write_new(files)
+    typed, wrote = shlex.quote(str(file)), listed(map(str, files))
+    if name not in EXAMPLES:
+        say(f"Wrote {wrote}. Change it. In a workspace, `kvlab reset {typed}` writes its letter and starter.")
+    else:
+        say(f"Wrote {file}. Watch it with `kvlab lab {typed}`, and break it with `kvlab fuzz {typed}`.")
+
+
+def _begin_to_grow(file: Path, step: str) -> None:
+    """Write an unfinished Dynamo, and next to it the bad days for that file."""
+    folder = file.with_name(f"{file.stem}-days")
+    _require_new(file)
+    _require_new(folder)
+    _write_new({file: example(step).read_bytes()})
+    folder.mkdir()
+    _write_new({folder / f"{day}.scenario": day_text(day, f"../{file.name}").encode() for day in DAYS})
+    following = shlex.quote(str(folder / f"{DAYS[UNFINISHED.index(step)]}.scenario"))
+    say(f"Wrote {file}, and {len(DAYS)} bad days into {folder}. The next one:")
+    click.echo(f"  kvlab run {following} --world sim")
+
+
+def _require_new(path: Path) -> None:
+    if path.exists() or path.is_symlink():
+        raise UserError(f"{path} exists already, and stays as it is. Choose another name")
+    if not path.parent.is_dir():
+        raise UserError(f"there is no folder {path.parent}. Make it first, or choose another")
+
+
+def _write_new(files: Mapping[Path, bytes]) -> None:
+    """Raises UserError, and writes none of these files, if one is there already."""
+    for file in files:
+        _require_new(file)
+    for file, data in files.items():
+        with file.open("xb") as new:
+            new.write(data)

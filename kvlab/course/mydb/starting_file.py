@@ -1,0 +1,110 @@
+"""Make the file that a chapter of mydb begins with: a copy of the reader's last one, or of ours.
+
+That happens when the chapter's Build begins, because only then is the file before it finished. A line of the
+progress file says where the copy came from:
+
+    mydb-5 from yours file=0a1b2c3d4e5f
+    mydb-6 from ours chosen file=6a7b8c9d0e1f
+
+Invariant: a file is only replaced after it has become a backup.
+"""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from kvlab.course.exercises import Exercise, mydb
+from kvlab.course.progress.file import FROM
+from kvlab.course.progress.locking import locked
+from kvlab.course.projects.project import MYDB
+from kvlab.course.released_files import digest
+from kvlab.course.workspace import Updated, Workspace, free_name
+from kvlab.text.textfile import text_of
+
+YOURS, OURS, CHOSEN = "yours", "ours", "chosen"
+
+
+def begin(mine: Workspace, of: Exercise) -> bool:
+    """Make sure that a step of mydb has its files. Returns whether the reader's file is new.
+
+    Raises UserError or OSError.
+    """
+    if of.key not in MYDB:
+        return False
+    mine.keep_track()
+    (folder := mine.chapter_folder(of)).mkdir(parents=True, exist_ok=True)
+    with locked(folder):
+        is_new = not (folder / of.piece).exists() or _was_copied_too_early(mine, of)
+        if is_new:
+            _copy(mine, of, ours=False)
+    return is_new
+
+
+def reset(mine: Workspace, of: Exercise, *, ours: bool = False) -> Path | None:
+    """Begin a step of mydb again. Returns the backup of the old file, if there was one."""
+    mine.keep_track()
+    (folder := mine.chapter_folder(of)).mkdir(parents=True, exist_ok=True)
+    with locked(folder):
+        return _copy(mine, of, ours=ours)
+
+
+def step_before(of: Exercise) -> Exercise | None:
+    number = MYDB.index(str(of.key))
+    return mydb(number) if number else None
+
+
+def yours_before(mine: Workspace, of: Exercise) -> Exercise | None:
+    """Return the step before, if the reader has a file of it. A copy that they only looked at is none."""
+    before = step_before(of)
+    return before if before and (mine.has_begun(before) or _passes(mine, before)) else None
+
+
+def origin(mine: Workspace, of: Exercise) -> str:
+    """Say what the reader's file began as. "" if that isn't known, as in a file from elsewhere."""
+    words, before = _origin_words(mine, of), step_before(of)
+    if not words:
+        return ""
+    if before is None:
+        return f"{of.piece} begins as an empty class."
+    copy = f"{of.piece} begins as a copy of"
+    if YOURS in words:
+        warning = "" if _passes(mine, before) else ", which hasn't passed its checks"
+        return f"{copy} your {before.piece}{warning}."
+    why = "as you chose" if CHOSEN in words else "because you hadn't written one"
+    return f"{copy} our {before.piece}, {why}."
+
+
+def is_from_yours(mine: Workspace, of: Exercise) -> bool:
+    return YOURS in _origin_words(mine, of)
+
+
+def _origin_words(mine: Workspace, of: Exercise) -> list[str]:
+    return mine.noted().get((of.key, FROM), "").split()
+
+
+def _passes(mine: Workspace, of: Exercise) -> bool:
+    return (of.key, "build") in mine.done() and bool(mine.version(of))
+
+
+def _was_copied_too_early(mine: Workspace, of: Exercise) -> bool:
+    """Return whether the reader only had a look at this step, and has finished the one before since."""
+    words, before = _origin_words(mine, of), step_before(of)
+    is_unchanged = f"file={mine.version(of)}" in words
+    if before is None or not is_unchanged or CHOSEN in words or (of.key, "build") in mine.noted():
+        return False
+    return _passes(mine, before) and mine.version(before) != mine.version(of)
+
+
+def _copy(mine: Workspace, of: Exercise, *, ours: bool) -> Path | None:
+    target = mine.chapter_folder(of) / of.piece
+    if not ours and (before := yours_before(mine, of)):
+        code, source = mine.piece(before).read_bytes(), YOURS
+    else:
+        code, source = of.starter_text.encode(), f"{OURS} {CHOSEN}" if ours else OURS
+    mine.give(of, Updated())
+    kept = target.rename(free_name(target)) if target.exists() else None
+    # The note comes first. Without it, the copy would look like new work, and move the reader's place.
+    mine.note(of.key, FROM, f"{source} file={digest(text_of(code))}")
+    with target.open("xb") as file:
+        file.write(code)
+    return kept

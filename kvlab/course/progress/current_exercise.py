@@ -1,0 +1,114 @@
+"""Select the exercise that a command is about: the one that you name, or the one that you work on."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from kvlab.course.curriculum import Step, Track, Way, path, stop_of, way
+from kvlab.course.exercises import PROJECT_ENDING, Exercise, exercise, exercises
+from kvlab.course.pieces import loader
+from kvlab.course.pieces.loader import Chapter
+from kvlab.course.progress import user_state
+from kvlab.course.projects import workspace_files
+from kvlab.course.projects.project import MYDB, OURS
+from kvlab.course.verdict import Key
+from kvlab.course.workspace import Workspace, project_in
+
+
+def resolved(typed: Key) -> Key:
+    """Return what `exercise` needs. In a workspace, a teacher's project also goes by its name alone."""
+    name = str(typed).lower().replace("_", "-")
+    is_file = name.endswith(PROJECT_ENDING) and Path(str(typed)).is_file()
+    if is_file or name.isdecimal() or name in (*OURS, *MYDB):
+        return typed
+    if (mine := user_state.reader_workspace()) is None:
+        return typed
+    for folder in workspace_files.folders(mine.folder):
+        if folder.name.lower().replace("_", "-") == name.removesuffix(PROJECT_ENDING):
+            return str(workspace_files.project_file(folder))
+    return typed
+
+
+def chosen(workspace: Workspace, typed: Key | None) -> Exercise:
+    """Return this exercise. None: the one that the reader is working on."""
+    if typed is not None:
+        return exercise(resolved(typed))
+    here = _in_current_folder(workspace)
+    if here is not None and here.key not in workspace.built():
+        return here
+    last, own = _saved_last(workspace), way(workspace.progress())
+    if own.is_writing and (last is None or not _is_beside_the_place(workspace, last)):
+        return exercise(own.here.key_on(own.track))
+    if own.track is Track.MYDB:
+        return _on_track_of_mydb(workspace, last, own)
+    return last if last and not isinstance(last, Chapter) else loader.chapter(current(workspace))
+
+
+def _on_track_of_mydb(workspace: Workspace, last: Exercise | None, own: Way) -> Exercise:
+    """Return the code that was saved last. If that's a Build that passes, return the next Build to do."""
+    done = workspace.done()
+    if last is not None:
+        is_build = isinstance(last, Chapter) or last.key in MYDB
+        if not is_build or (last.key, "build") not in done:
+            return last
+    for stop in path()[path().index(own.here) :]:
+        is_wanted = stop.step is Step.BUILD and stop.chapter in workspace.course()
+        if is_wanted and not stop.is_done(done):
+            return exercise(stop.key_on(own.track))
+    return last or exercise(MYDB[-1])
+
+
+def _is_beside_the_place(workspace: Workspace, of: Exercise) -> bool:
+    """Return whether this is work that moves no place: a project, a change in code that had passed, or
+    code of the other track that doesn't pass yet."""
+    stop = stop_of(of.key, "build", {})
+    if stop is None or of.key in workspace.changed():
+        return True
+    if stop.key_on(workspace.track()) == of.key or (of.key, "build") in workspace.noted():
+        return False
+    # The other track counts only until the reader's own one has a newer file.
+    own = way(workspace.progress())
+    at_place = exercise(own.here.key_on(own.track))
+    file = workspace.chapter_folder(at_place) / at_place.piece
+    return file.is_file() and file.stat().st_mtime_ns < workspace.piece(of).stat().st_mtime_ns
+
+
+def _in_current_folder(workspace: Workspace) -> Exercise | None:
+    here = Path.cwd()
+    for folder in workspace_files.folders(workspace.folder):
+        if here.is_relative_to(folder):
+            return project_in(folder)
+    return next(
+        (of for of in exercises().values() if here.is_relative_to(workspace.chapter_folder(of))), None
+    )
+
+
+def _saved_last(workspace: Workspace) -> Exercise | None:
+    """Return the exercise whose piece the reader has changed last."""
+
+    def saved_ns(of: Exercise) -> int:
+        return workspace.piece(of).stat().st_mtime_ns
+
+    begun = list(filter(workspace.has_begun, exercises().values()))
+    last_ns = max(map(saved_ns, begun), default=0)
+    for folder in workspace_files.folders(workspace.folder):
+        # Reading a teacher's file can fail, so read it only if there's newer code in its folder.
+        code = [file for file in folder.glob("*.py") if not file.name.startswith("test_")]
+        if any(file.stat().st_mtime_ns > last_ns for file in code):
+            begun += filter(workspace.has_begun, [project_in(folder)])
+    return max(begun, key=saved_ns, default=None)
+
+
+def current(workspace: Workspace) -> int:
+    """Return the chapter whose piece the reader saved last. If it passes, return the next one to do."""
+    saved = {path.stat().st_mtime_ns: number for number, path in workspace.begun().items()}
+    first, *_, last = workspace.course()
+    now = saved[max(saved)] if saved else first
+    return now if (now, "build") not in workspace.done() else next_after(workspace, now) or last
+
+
+def next_after(workspace: Workspace, number: int) -> int | None:
+    """Return the next chapter whose piece doesn't pass yet. After the last chapter comes the first."""
+    done = workspace.done()
+    later = sorted(workspace.course(), key=lambda other: (other <= number, other))
+    return next((other for other in later if other != number and (other, "build") not in done), None)

@@ -1,0 +1,222 @@
+"""Grading: check each piece in its own process. If the process crashes or hangs, there's still a verdict."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import re
+import secrets
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+from collections.abc import Callable, Iterator, Sequence
+from pathlib import Path
+from typing import TypeVar
+
+import msgspec
+
+from kvlab.course.exercises import Exercise, ProjectExercise, unchecked
+from kvlab.course.pieces import loader
+from kvlab.course.verdict import Check, Ending, Failure, PieceVerdict
+from kvlab.errors import KvlabError, UserError
+from kvlab.usercode.load_file import PieceFailed
+from kvlab.usercode.loop_guard import TICK_S
+from kvlab.world.child_imports import same_imports
+
+MEMORY_MB = 1024
+REPORT_S = 0.1
+
+T = TypeVar("T")
+Report = Callable[[Sequence[Check]], None]
+"""Gets the checks that are done so far, every REPORT_S seconds, in a thread of its own."""
+
+
+def ignore(_: Sequence[Check]) -> None:
+    """The Report of a caller that only waits."""
+
+
+START = "import gc; gc.disable(); from kvlab.course.runner import grader; grader.main({!r})"
+"""Start without garbage collection: imports create no garbage, and searching takes a tenth of the time."""
+
+_FROM_OUTSIDE = (signal.SIGKILL, signal.SIGTERM, signal.SIGHUP, signal.SIGINT, signal.SIGQUIT)
+"""The signals of a person, or of a system that lacks memory. Those of a crash are others."""
+
+
+class PieceGone(UserError):
+    """The reader's file disappeared before it had a verdict."""
+
+
+class GraderOutput(msgspec.Struct, frozen=True):
+    """What a grader's process has left behind."""
+
+    verdicts: tuple[PieceVerdict, ...]
+    stderr: str
+    """The last lines on stderr."""
+    traceback: str | None
+    """Where the code was when its time was up. None: the process never began its job."""
+    code: int = 0
+    """Its exit code, or minus the signal that ended it."""
+
+
+def patience_s(limit_s: float) -> float:
+    """Return how long to wait, by the clock, for a process that may compute for this long."""
+    return 2 * limit_s + 10
+
+
+class GraderProcess:
+    """A process that does one job. Its imports take longer than most checks, so you can start it early."""
+
+    def __init__(self, ahead_of: Exercise | None = None) -> None:
+        """`ahead_of`: while it waits for its job, it loads what this exercise's checks need."""
+        self._stderr = tempfile.TemporaryFile()  # noqa: SIM115  # `close` closes it
+        self._used = False
+        self._process = subprocess.Popen(
+            [sys.executable, "-c", START.format(ahead_of and ahead_of.found_by)],
+            env={**same_imports(), "PYTHONHASHSEED": "0"},  # the order of a set must not change a grade
+            stdin=subprocess.PIPE,
+            stdout=subprocess.DEVNULL,
+            stderr=self._stderr,
+            start_new_session=True,
+        )
+
+    def run(self, job: dict[str, object], limit_s: float, report: Report | None = None) -> GraderOutput:
+        """Do this job, and end.
+
+        The job goes in through stdin, because `ps` would show the seed. It contains a new secret each time.
+        Only the grader knows it, so a line without it isn't a verdict.
+        """
+        self._used = True
+        with self._stderr as stderr, tempfile.TemporaryDirectory(prefix="kvlab-check-") as folder:
+            answer, traceback = Path(folder, "answer"), Path(folder, "traceback")
+            sign, wait_s = secrets.token_hex(16), patience_s(limit_s)
+            whole = {**job, "folder": folder, "seconds": limit_s, "wait_s": wait_s, "sign": sign}
+            # With a timeout of its own, `communicate` would look only every 50 ms whether it has ended.
+            deadline = threading.Timer(wait_s + 5, self.kill)
+            try:
+                deadline.start()
+                with _reporting(report, answer, sign):
+                    self._process.communicate(msgspec.json.encode(whole), timeout=None)
+            finally:
+                deadline.cancel()
+                self.kill()
+                self._process.wait()
+            stderr.seek(max(0, stderr.seek(0, os.SEEK_END) - 4000))
+            words = "\n".join(stderr.read().decode(errors="replace").strip().splitlines()[-5:])
+            where = traceback.read_text(encoding="utf-8", errors="replace") if traceback.exists() else None
+            return GraderOutput(
+                tuple(_signed(answer, sign, PieceVerdict)), words, where, self._process.returncode
+            )
+
+    def kill(self) -> None:
+        """End the process, and all that it started. Any thread may call this."""
+        with contextlib.suppress(ProcessLookupError, PermissionError):
+            os.killpg(self._process.pid, signal.SIGKILL)
+
+    def close(self) -> None:
+        """End a process that never got a job."""
+        if not self._used:
+            self._used = True
+            self.kill()
+            self._process.communicate(b"", timeout=None)
+            self._stderr.close()
+
+
+def run(job: dict[str, object], limit_s: float) -> GraderOutput:
+    """Do this job in a new process."""
+    return GraderProcess().run(job, limit_s)
+
+
+@contextlib.contextmanager
+def _reporting(report: Report | None, answer: Path, sign: str) -> Iterator[None]:
+    ended = threading.Event()
+
+    def look() -> None:
+        while report is not None and not ended.wait(REPORT_S):
+            report(list(_signed(answer, sign, Check)))
+
+    thread = threading.Thread(target=look, daemon=True)
+    thread.start()
+    try:
+        yield
+    finally:
+        ended.set()
+        thread.join()
+
+
+def _signed(answer: Path, sign: str, kind: type[T]) -> Iterator[T]:
+    """Read the verdicts, or the single checks, that the grader itself has written."""
+    if not answer.exists():
+        return
+    for line in answer.read_bytes().splitlines():
+        if line.startswith(sign.encode()):
+            with contextlib.suppress(msgspec.MsgspecError):
+                yield msgspec.json.decode(line[len(sign) :], type=kind)
+
+
+def check_piece(
+    chapter: Exercise,
+    piece: Path,
+    *,
+    seed: int = 1,
+    only: Sequence[str] = (),
+    whole: bool = True,
+    limit_s: float | None = None,
+    memory_mb: int = MEMORY_MB,
+    tick_s: float = TICK_S,
+    process: GraderProcess | None = None,
+    report: Report | None = None,
+) -> PieceVerdict:
+    """Check one piece in a new process, or in this one. Raises PieceGone, or KvlabError if it has a bug.
+
+    Only a project takes long enough for a `report`. Without `whole`, it ends at its first failure.
+    """
+    limit_s = limit_s or chapter.limit_s
+    job: dict[str, object] = {
+        "chapter": chapter.found_by, "pieces": [str(piece)], "seed": seed, "only": [list(only)],
+        "megabytes": memory_mb, "whole": whole, "tick_s": tick_s,
+    }  # fmt: skip
+    empty = unchecked(chapter, piece, seed)
+    try:
+        if isinstance(chapter, ProjectExercise):
+            output = (process or GraderProcess()).run(job, limit_s, report)
+        else:
+            output = process.run(job, limit_s) if process else run(job, limit_s)
+    except OSError as error:  # no memory for a process, or no room for its files
+        return _with_accident(empty, f"the system refused what the checks need: {error.strerror}")
+    if not piece.is_file():
+        raise PieceGone(f"{piece} isn't there any more. Put it back, and check it again")
+    return output.verdicts[0] if output.verdicts else _unfinished(empty, output, limit_s)
+
+
+def _unfinished(empty: PieceVerdict, output: GraderOutput, limit_s: float) -> PieceVerdict:
+    """Say why a process wrote no verdict, and whether the piece or the machine is to blame."""
+    if -output.code in _FROM_OUTSIDE:
+        name = signal.Signals(-output.code).name
+        return _with_accident(empty, f"their process was ended from outside ({name}). Maybe memory was short")
+    if output.traceback is None or output.code == Ending.BUG:
+        raise KvlabError(f"the grader has a bug. It isn't your fault:\n{output.stderr}")
+    found = re.search(rf'File "{re.escape(empty.piece)}", line (\d+)', output.traceback)
+    line = int(found[1]) if found else 0
+    if output.code == Ending.WAITED and output.traceback:
+        # We can't tell code that waits for a lock from a machine that has no time for it.
+        place = f" Does line {line} wait for something?" if line else ""
+        said = f"they weren't done after {patience_s(limit_s):g} s. Is this machine very busy?{place}"
+        return _with_accident(empty, said)
+    if output.code == -signal.SIGXCPU and isinstance(empty.chapter, str):
+        # A project's budgets are in simulated time. A faster machine might have finished.
+        return _with_accident(empty, f"they needed more than {limit_s:g} s of this machine's processor")
+    if output.code == -signal.SIGXCPU:
+        said = f"the checks took longer than {limit_s:g} s, so they were ended"
+        empty = msgspec.structs.replace(empty, seconds=limit_s)
+    elif output.code == Ending.MEMORY:
+        said = "your code used up all its memory"
+    else:
+        said = "the process ended at once. Maybe your code called os._exit, or crashed in C"
+    return msgspec.structs.replace(empty, problem=loader.failure_of(PieceFailed(empty.piece, line, said)))
+
+
+def _with_accident(empty: PieceVerdict, what: str) -> PieceVerdict:
+    problem = Failure(got=f"the checks couldn't finish: {what}", file=Path(empty.piece).name)
+    return msgspec.structs.replace(empty, problem=problem, accident=what)

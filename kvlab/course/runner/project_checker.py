@@ -1,0 +1,88 @@
+"""Project grader: climb a project's ladder of checks with one piece, inside the same fence as a chapter's.
+
+It needs no guard: the checks count a node's loops and messages, so no clock decides about a grade.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import time
+from collections.abc import Callable, Iterator, Sequence
+from pathlib import Path
+
+from msgspec.structs import asdict, replace
+
+from kvlab.course.exercises import ProjectExercise, unchecked
+from kvlab.course.pieces import loader
+from kvlab.course.projects.metrics import figures
+from kvlab.course.projects.run_checks import run_checks
+from kvlab.course.runner import restrictions
+from kvlab.course.runner.tampering import Judges
+from kvlab.course.verdict import Check, CheckOutcome, PieceVerdict
+from kvlab.script.debugger import IN_A_SAVED_RUN
+from kvlab.text.textfile import pinned
+from kvlab.usercode.load_file import PieceError
+
+
+def grade_project(
+    of: ProjectExercise,
+    piece: Path,
+    seed: int = 1,
+    only: Sequence[str] = (),
+    *,
+    whole: bool = True,
+    fenced: bool = True,
+    report: Callable[[Check], None] = lambda _: None,
+) -> PieceVerdict:
+    """Check a piece in this process. `whole`: go on after the first failure, and measure the design."""
+    begun, judges, verdict = time.perf_counter(), Judges(), unchecked(of, piece, seed)
+    if fenced:
+        judges.note()
+    watched = restrictions.around(piece, IN_A_SAVED_RUN) if fenced else contextlib.nullcontext()
+    with pinned(filter(Path.is_file, [piece])), watched:
+        try:
+            restrictions.check_imports(of, piece)
+            checks = []
+            for check in _climb(of, piece, seed, only, whole):
+                judges.check(piece)
+                checks.append(check)
+                report(check)
+            is_measured = whole and not only and not of.project.starter
+            found = figures(of.project, piece, seed) if is_measured else None
+            measured = asdict(found) if found else {}
+            verdict = replace(verdict, checks=tuple(checks), idea=of.idea, measured=measured)
+        except PieceError as error:
+            verdict = replace(verdict, problem=loader.failure_of(error))
+    if verdict.count and not only and not verdict.stopped_early:  # the fence would hide the starter
+        verdict = replace(verdict, like_starter=_is_like_starter(of, verdict))
+    return replace(verdict, seconds=round(time.perf_counter() - begun, 3))
+
+
+def _is_like_starter(of: ProjectExercise, verdict: PieceVerdict) -> bool:
+    """Return whether the project has a starter that passes each check that this piece has passed.
+
+    So a comment or a needless line earns as little as the starter itself.
+    """
+    starter = of.project.starter_file
+    if starter is None:
+        return False
+    passed = [check.name for check in verdict.checks if check.passed]
+    try:
+        checks = run_checks(of.project, starter, verdict.seed, only=passed, shrinks=False)
+        return all(check.passed for check in checks)
+    except PieceError:  # a starter may lack a method that the student has to add
+        return False
+
+
+def _climb(of: ProjectExercise, piece: Path, seed: int, only: Sequence[str], whole: bool) -> Iterator[Check]:
+    """Only the run of the first failure is made small, because that takes seconds."""
+    failed = False
+    for spec in of.project.checks:
+        if only and spec.name not in only:
+            continue
+        if failed and not whole and not only:
+            yield Check(spec.name, spec.rule, CheckOutcome.NOT_TRIED)
+            continue
+        (check,) = run_checks(of.project, piece, seed, only=[spec.name], shrinks=not failed)
+        failed = failed or not check.passed
+        yield check

@@ -1,0 +1,65 @@
+"""Games: a chapter's level on top of the book. Esc comes back to the same place, and the game waits."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import TYPE_CHECKING
+
+from kvlab.course.exercises import Exercise
+from kvlab.lab.book.context import BookContext
+from kvlab.lab.book.links import BookLink, GoOn, OpenPage
+
+if TYPE_CHECKING:
+    from kvlab.lab.game.level_navigation import Levels
+    from kvlab.lab.game.own_code import Begin
+
+
+class Games:
+    """Opens the game, and follows the way by which you leave it."""
+
+    def __init__(self, context: BookContext, follow: Callable[[BookLink], None]) -> None:
+        self._context, self._follow = context, follow
+        self._levels: Levels | None = None  # what you played last
+
+    def open(self, of: Exercise, begin: Begin | None = None) -> None:
+        """Show this level, as you left it."""
+        from kvlab.game.own_code.repair_controller import (
+            RepairPlay,  # a lesson doesn't wait for the game's imports
+        )
+        from kvlab.lab.game.checkpoints import Checkpoints
+        from kvlab.lab.game.level_navigation import Levels
+        from kvlab.lab.game.own_code import Yours
+        from kvlab.lab.game.screen import GameScreen
+
+        context = self._context
+        if isinstance(context.app.screen, GameScreen):  # a second Enter was on its way
+            return
+        yours = Yours.of_case(of, context.workspace)
+        if self._levels is None or (self._levels.chapter, self._levels.yours) != (of, yours):
+            self.close()
+            checkpoints = Checkpoints(lambda: context.reader.mine)
+            self._levels = Levels(
+                of,
+                context.reader.save_win,
+                lambda: context.reader.noted,
+                yours=yours,
+                checkpoints=checkpoints,
+            )
+        self._levels.begin(begin or RepairPlay.end_film)
+        screen = GameScreen(self._levels, context.look, in_book=True, animate=context.app.slow_motion)
+        context.app.push_screen(screen, self._come_back)
+
+    def _come_back(self, offer: str | None) -> None:
+        from kvlab.lab.game.level_navigation import REPAIR  # as above
+
+        self._context.redraw()
+        way = self._levels.way() if self._levels is not None else None
+        if offer == REPAIR:
+            self._follow(OpenPage("exercise"))
+        elif offer and way is not None and self._levels is not None:
+            self._follow(GoOn(way.here, self._levels.stop_after(offer)))
+
+    def close(self) -> None:
+        if self._levels is not None:
+            self._levels.close()
+            self._levels = None

@@ -1,0 +1,60 @@
+"""Choose what stands below the picture: one sentence, and the one step that Enter takes."""
+
+from __future__ import annotations
+
+from kvlab.lab.captions.background_events import starting
+from kvlab.lab.captions.scene import repair_advice, sentence
+from kvlab.lab.drivers.seek_targets import Moment
+from kvlab.lab.picture.animation import Film
+from kvlab.lab.tabs.view_model import Caption, View
+from kvlab.lab.tour_runner import Touring
+from kvlab.lab.tours.tour import Offer
+
+
+def caption_of(view: View, film: Film, touring: Touring) -> Caption:
+    """Return the sentence about the film's frame, with the most urgent thing that you could do next."""
+    if not view.ready and not view.moment.in_past:
+        return Caption(starting(view.model))
+    said = sentence(film)
+    if view.moment.in_past:
+        return Caption(said, _in_the_past(view.moment))
+    if view.tab == "messages" and view.simulated and view.message:
+        return Caption(said, "Enter delivers the chosen message, d loses it, t repeats it.")
+    if view.moment.paused:
+        return Caption(said, "Let time go on.", "pause_view", "or space")
+    if touring.waiting:
+        return Caption(said, touring.waiting)
+    if view.slow_motion or touring.busy or (film.op is not None and not film.op.outcome):
+        return Caption(said, do="skip_film")
+    if touring.runner.visiting:
+        return Caption(said, "Go back to your own cluster.", "come_back")
+    if advice := repair_advice(view.model):
+        return Caption(said, advice)
+    return _of_offer(touring.offer(), said)
+
+
+def _of_offer(offer: Offer, said: str) -> Caption:
+    if offer.check is not None:
+        return Caption(
+            str(offer.stopped), "The tour stops here. Check your code.", f"check_piece {offer.check}"
+        )
+    if not offer.over:
+        said = str(offer.stopped or said)
+        return Caption(said, offer.text, "tour", f"{offer.number} of {offer.of}" if offer.number else "")
+    if offer.next_stage is None:
+        return Caption(offer.ending or said, ends_tour=True)
+    return Caption(offer.ending or said, "That was the tour.", aside="t: the next chapter's", ends_tour=True)
+
+
+def _in_the_past(at: Moment) -> str:
+    match at.kind:
+        case "live":
+            return "The servers keep running. space returns to the present."
+        case "sim" if at.again is not None:
+            return f"Repeating everything up to step {at.step}. Your branch begins there."
+        case "sim":
+            return f"Your next command begins a branch at step {at.step}. space returns to step {at.steps}."
+        case _ if at.place == at.end:
+            return "The recording ends here. space plays it again."
+        case _:
+            return "< and > jump to the news before and after."

@@ -1,0 +1,32 @@
+"""Diagrams of single algorithms: the ring, quorums, vector clocks, gossip and Merkle trees.
+
+The command `show` chooses it. Like the servers' picture, each one sees only the scene.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from kvlab.lab.diagrams import gossip, merkle_trees, quorum, ring, vector_clocks
+from kvlab.lab.drawing.canvas import Canvas
+from kvlab.lab.picture import paint
+from kvlab.lab.picture.scene import Scene
+from kvlab.trace.events import Subject
+
+PICTURES: dict[Subject, Callable[[Canvas, Scene], None]] = {
+    "ring": ring.draw,
+    "quorum": quorum.draw,
+    "clocks": vector_clocks.draw,
+    "gossip": gossip.draw,
+    "trees": merkle_trees.draw,
+}
+
+
+def draw(canvas: Canvas, scene: Scene, pointed: str = "", *, large: bool = False) -> None:
+    """Draw what the scene is about. `pointed` is for the servers' picture, and `large` for the back row."""
+    if scene.shown.what == "quorum" and large:
+        quorum.draw(canvas, scene, large=True)
+    elif scene.shown.what in PICTURES:
+        PICTURES[scene.shown.what](canvas, scene)
+    else:
+        paint.draw(canvas, scene, pointed, large=large)

@@ -1,0 +1,41 @@
+"""CasePlay: a case's game on a page, where your repair is the text of an editor."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+import msgspec
+
+from kvlab.course.verdict import Check
+from kvlab.game.controller import Play
+from kvlab.game.own_code.repair_controller import RepairPlay
+from kvlab.game.own_code.repair_snapshot import starter_of
+from kvlab.text.textfile import read_text
+
+
+class CasePlay(RepairPlay):
+    """Keeps the text in a file until `close`. It begins as the starter's."""
+
+    def __init__(self, starter: Play, saved_win: str = "") -> None:
+        self._folder = TemporaryDirectory(prefix="kvlab-page-")
+        self._file = Path(self._folder.name, starter.level.piece)
+        super().__init__(starter, self._file, lambda: saved_win)
+        self.edit(read_text(starter_of(starter.level)))
+
+    @property
+    def is_on_repair(self) -> bool:
+        """Return whether the player's moves go to servers with their own code."""
+        return self._play is not self.starter
+
+    def edit(self, text: str) -> None:
+        """Take this text as your file. That doesn't run it."""
+        self._file.write_text(text, encoding="utf-8", errors="replace")
+
+    def watch_check(self, check: str) -> None:
+        """Show the run of a failed check, which the page has kept as JSON (exercises.py)."""
+        self.watch_failure(msgspec.json.decode(check, type=Check))
+
+    def close(self) -> None:
+        super().close()
+        self._folder.cleanup()

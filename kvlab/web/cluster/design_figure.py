@@ -1,0 +1,118 @@
+"""A figure whose servers run a `kvlab.Node`. Its sentences say what happened, but never why."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+from msgspec.structs import replace
+
+from kvlab.config import usual_for
+from kvlab.design.loader import declared
+from kvlab.errors import Outcome
+from kvlab.facts.server_names import they
+from kvlab.trace import events as e
+from kvlab.usercode.loop_guard import Guard
+from kvlab.web.cluster.figure import ClusterFigure
+from kvlab.web.cluster.figure_spec import FigurePlan, PhonePlan
+from kvlab.web.cluster.scene_schema import Act, DrawnFrame, DrawnScene, Sentence
+from kvlab.web.cluster.sentences import SceneTeller, arrival, items_in
+from kvlab.web.cluster.simulation import FigureShop
+
+PHONES = (
+    PhonePlan("Ann", "first", ("add", "read"), ("bread", "butter", "eggs", "milk")),
+    PhonePlan("Ben", "last", ("add", "read"), ("eggs", "butter", "bread", "milk")),
+)
+FIRST_WRITE_TRIES, TRY_MS = 10, 1000
+"""A design may have to elect a leader before it takes a write."""
+
+
+class DesignFigure(ClusterFigure):
+    """The design in this file. Raises PieceError if it can't start."""
+
+    def __init__(self, plan: FigurePlan, path: Path) -> None:
+        self._guard = Guard([path])  # in a browser, one for each step of the simulator would be slow
+        with self._guard:
+            stage = declared(path)
+            super().__init__(replace(plan, config=usual_for(stage) | plan.config | {"stage": stage}))
+
+    def act(self, action: dict[str, Any], at_ms: float | None = None, done: int = 0) -> dict[str, Any]:
+        with self._guard:
+            return super().act(action, at_ms, done)
+
+    def _write_first(self) -> None:
+        shop, value = self.shop, self.plan.value
+        ann, ben = self.phones.values()
+        self._opening = f"The first write gets no ok, also after {FIRST_WRITE_TRIES} tries."
+        for _ in range(FIRST_WRITE_TRIES):
+            first = shop.do(shop.world.put(shop.key, value.encode(), via=shop.replicas[0]))
+            shop.world.run_to(shop.now + TRY_MS)
+            if first.done() and first.result().outcome is Outcome.OK:
+                ann.has_seen(first.result(), value)
+                shop.do(ben.read())  # his server may never hear of her write
+                shop.world.run_to(shop.now + TRY_MS)
+                self._opening = f"Ann has saved {value}. {they(_storing(shop, value), 'stores', 'store')} it."
+                break
+        else:
+            ann.state = ben.state = "idle"
+        faults = (event for event in shop.events if isinstance(event, e.NodeFault))
+        self.fault = next(faults, None)
+        """The first error that the design has raised, before the reader did anything."""
+
+    def _first(self) -> DrawnScene:
+        return self._told(Act("begin"), self.shop.frame(), [Sentence(self.shop.now, self._opening)])
+
+    def _sentences(self, action: Act, before: DrawnFrame) -> list[Sentence]:
+        return DesignTeller(self.shop, self.phones, action, before).told()
+
+
+class DesignTeller(SceneTeller):
+    """What happened after one action, whatever the design."""
+
+    def told(self) -> list[Sentence]:
+        getattr(self, self.action.do)()
+        for node, event in {event.node: event for event in self._all(e.Labeled)}.items():
+            if event.label and event.label != self.before.servers[node].label:
+                self.say(event.at_ms, f"{node} now says “{event.label}”.", node, f"Now: {event.label}")
+        self.raised()
+        return sorted(self.said, key=lambda one: one.t)
+
+    def press(self) -> None:
+        owner, writes = self.action.phone, self.action.button == "add"
+        phone, via = self.phones[owner], self.before.phones[owner].via
+        if via is None:
+            return super().press()
+        does = f"adds {phone.wanted or 'a new cart'}" if writes else "opens the cart"
+        self.say(self.started, f"{owner} {does}. The phone asks {via}.")
+        if (answer := self._answer(owner)) is None:
+            self.say(self.shop.last_ms, f"{via} hasn't answered.", owner, "No answer.")
+        elif answer.kind == "saved":
+            text = (
+                f"{owner} hears ok. {they(_storing(self.shop, phone.wrote), 'stores', 'store')} the new cart."
+            )
+            self.say(arrival(answer), text, via, "Saved!")
+        elif answer.kind == "cart":
+            self._saw(owner, phone.items, arrival(answer))
+        else:
+            self.say(arrival(answer), f"{owner} hears “{answer.kind}”.", owner, "What's wrong?")
+
+    def _saw(self, owner: str, cart: str, at_ms: float) -> None:
+        text, operations = f"{owner} sees {items_in(cart)}.", reversed(self.shop.model.operations.values())
+        saved = next((self.shop.cart_of(op.op) for op in operations if op.value and op.outcome == "ok"), "")
+        if (carts := self.phones[owner].carts_read) > 1:
+            text = f"{owner} gets {carts} carts, and the phone puts them together: {items_in(cart)}."
+        elif saved and saved != cart:
+            text += f" But the last write that got an ok was {items_in(saved)}."
+        self.say(at_ms, text, owner, f"I see {items_in(cart)}.")
+
+    def kill(self) -> None:
+        self.say(self.started, f"{self.action.node} is dead.")
+
+    def restart(self) -> None:
+        node = self.action.node
+        back = "is back, with what it had saved" if self.servers[node].up else "can't start"
+        self.say(self.started, f"{node} {back}.")
+
+
+def _storing(shop: FigureShop, cart: str) -> list[str]:
+    return [node for node, server in shop.servers.items() if server.up and cart in server.has]
