@@ -589,6 +589,11 @@ MOVED = {
 """The old name of each module, and its name today."""
 
 
+def current_name(module: str) -> str:
+    """Return today's name of a module in `core` or `services`. Pieces replace names in those two."""
+    return MOVED.get(module, module) if module.startswith(("kvlab.core.", "kvlab.services.")) else module
+
+
 class Alias:
     """A loader that answers an old name with today's module itself, so both have the same classes."""
 

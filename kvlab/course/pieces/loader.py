@@ -31,6 +31,7 @@ from kvlab.course.chapters import chapters as chapters
 from kvlab.course.pieces import compat
 from kvlab.course.released_files import is_older
 from kvlab.course.verdict import Failure
+from kvlab.moved import current_name
 from kvlab.script.find_demos import chapters_folder
 from kvlab.stages import Stage, find
 from kvlab.stages.protocols import StageNode
@@ -252,7 +253,8 @@ def copies_with(
         if ours := [name for name in without if name in functions(of) and not name.startswith(unused)]:
             put_in_solution(of, piece, ours)
         for name, place in of.puts.items():
-            module, _, old = place.partition(":")
+            written, _, old = place.partition(":")
+            module = current_name(written)
             if getattr(piece, name) is getattr(importlib.import_module(module), old):
                 continue  # it isn't written yet, so kvlab's stays
             if name in (*without, *unused):
@@ -292,12 +294,13 @@ class Copies:
         self, name: str, globals: Any = None, locals: Any = None, fromlist: Any = (), level: int = 0
     ) -> object:
         """Stand in for `__import__`."""
+        name = current_name(name)
         if self._is_copied(name):
             copy = self.module(name)
             return self._ours[name] if (globals or {}).get("__name__", "").startswith(_GIVEN) else copy
         there = builtins.__import__(name, globals, locals, fromlist or (), level)
-        parts = [part for part in fromlist or () if self._is_copied(f"{name}.{part}")]
-        copies = {part: self.module(f"{name}.{part}") for part in parts}
+        parts = {part: current_name(f"{name}.{part}") for part in fromlist or ()}
+        copies = {part: self.module(module) for part, module in parts.items() if self._is_copied(module)}
         return SimpleNamespace(**{**vars(there), **copies}) if copies else there
 
     def _is_copied(self, name: str) -> bool:

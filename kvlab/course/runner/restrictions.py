@@ -26,6 +26,7 @@ from typing import Any
 import kvlab
 from kvlab.course import given
 from kvlab.course.exercises import Exercise, ProjectExercise
+from kvlab.moved import current_name
 from kvlab.script.debugger import NO_KEYBOARD
 from kvlab.script.find_demos import chapters_folder
 from kvlab.text.textfile import read_text
@@ -46,7 +47,7 @@ def check_imports(chapter: Exercise, path: Path) -> None:
     is_project = isinstance(chapter, ProjectExercise)
     places = [] if isinstance(chapter, ProjectExercise) else list(chapter.puts.values())
     allowed = {given.__name__, *(f"{given.__name__}.{part}" for part in given.__all__)}
-    ours = {place.partition(":")[0] for place in places} | {place.replace(":", ".") for place in places}
+    ours = {(current_name(module), name) for module, _, name in (place.partition(":") for place in places)}
     for node in (node for node in ast.walk(tree) if isinstance(node, ast.Import | ast.ImportFrom)):
         before = f"{node.module}." if isinstance(node, ast.ImportFrom) else ""
         for alias in node.names:
@@ -55,11 +56,18 @@ def check_imports(chapter: Exercise, path: Path) -> None:
                 why = "is inside kvlab. A project has what `import kvlab` offers"
             elif name.startswith(_CHECKS) and name not in allowed:
                 why = "is part of the checks"
-            elif name in ours:
+            elif _is_one_of(name, ours):
                 why = "is kvlab's own solution of this chapter"
             else:
                 continue
             raise PieceError(path, node.lineno, f"your piece can't import {name}, because it {why}")
+
+
+def _is_one_of(imported: str, definitions: set[tuple[str, str]]) -> bool:
+    """Return whether an import names one of these definitions or its module, also by an old path."""
+    module, _, name = imported.rpartition(".")
+    modules = {module for module, _ in definitions}
+    return current_name(imported) in modules or (current_name(module), name) in definitions
 
 
 # -- what Python refuses -------------------------------------------------------------------------
