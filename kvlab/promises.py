@@ -44,17 +44,23 @@ LEGEND = (
 """What the faults in a table of promises mean, one line each."""
 
 GUARANTEES = {
-    "no-lost-writes": "after the faults, a read finds the last acknowledged write, or a concurrent one",
-    "no-resurrection": "a deleted value doesn't come back (with a sloppy quorum, it can for a while)",
-    "all-siblings": "a read finds every acknowledged write that no later write replaced, and nothing else",
-    "read-your-writes": "a session finds what it wrote, or something newer",
+    "no-lost-writes": (
+        "after the faults end, a read returns the last acknowledged write, or a write concurrent with it"
+    ),
+    "no-resurrection": (
+        "a deleted value never comes back (with hinted handoff, it may reappear until the replicas recover)"
+    ),
+    "all-siblings": (
+        "a read returns every acknowledged value that no later write has replaced, and no replaced value"
+    ),
+    "read-your-writes": "after a session writes a value, its reads return that value or a newer one",
     "monotonic-reads": "once a session has read a value, it never reads an older one",
-    "linearizable": "one order of all operations explains every read",
-    "convergence": "once the faults are over, all replicas have the same values, even without any reads",
-    "failed-is-failed": "no read ever finds a write that was reported as failed, whatever the fault",
-    "expired-is-gone": "no read finds a value after its time to live",
-    "one-leader": "no term has two leaders",
-    "exact-trees": "two Merkle trees find exactly the keys that differ, and go down only to those",
+    "linearizable": "all operations appear to run one at a time, in an order that respects real time",
+    "convergence": "after the faults end, all replicas reach the same values, even if no client reads them",
+    "failed-is-failed": "if a write was reported as failed, no read ever returns it, under any fault",
+    "expired-is-gone": "no read returns a value whose time to live has expired",
+    "one-leader": "no Raft term has two leaders",
+    "exact-trees": "comparing two Merkle trees finds exactly the keys that differ, and skips equal subtrees",
 }
 """What a stage can guarantee, by the names that the command `check` uses."""
 

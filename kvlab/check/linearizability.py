@@ -46,7 +46,7 @@ def linearizable(history: Sequence[Operation], orders: Mapping[Key, Iterable[byt
     `orders` has the values of some keys, in the order in which the store says that it has written them.
     """
     judged = [_one_register(operations, orders.get(key)) for key, operations in by_key(history).items()]
-    return combined(judged, "one order of all operations explains every read")
+    return combined(judged, "one order of all operations respects real time and explains every read")
 
 
 def _one_register(operations: Sequence[Operation], order: Iterable[bytes] | None) -> Judgement:

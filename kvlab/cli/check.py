@@ -78,15 +78,16 @@ def check_command(
 ) -> None:
     """Run the checks of an exercise on your code.
 
-    CHAPTER names the exercise: a chapter of your database (mydb-5), a piece of ours (5), a project
-    (gift-card), a case (stale-cache) or a teacher's project file.
+    CHAPTER names the exercise: a chapter of your database (mydb-5), a piece (5), a project (gift-card), a
+    case (stale-cache) or a teacher's project file.
 
-    Without CHAPTER, kvlab checks the exercise in the current folder, or else the one that you are working on.
-    If that one has already passed, kvlab checks the next one.
+    Without CHAPTER, kvlab checks the exercise in the current folder, or else the exercise that you are
+    working on. If that exercise has already passed, kvlab checks your next exercise instead.
 
     For mydb, projects and cases, kvlab stops at the first failed check, unless you add --all.
 
-    For teachers: if your project file has starter code, --piece also verifies that the starter code fails.
+    For teachers: to test your own project file, pass your solution with --piece. If the project has starter
+    code, kvlab also verifies that the starter code fails the checks.
 
     Exit code: 0 if all checks pass, 1 if one fails, 2 if there is nothing to check or a file can't be
     written.

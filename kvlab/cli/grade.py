@@ -118,8 +118,9 @@ def grade_command(
 ) -> None:
     """Grade the submissions in FILES: downloads from Canvas, Moodle or Gradescope, or ordinary folders.
 
-    You don't need to unpack zip files. If kvlab can't tell which student a file belongs to, it asks you in
-    answers.csv. It also replays the students' saved game wins, and lists them in wins.csv.
+    You don't need to unpack zip files. If kvlab can't tell which student a file belongs to, it lists the file
+    in answers.csv, where you fill in the student. kvlab also verifies the games that students have won, and
+    lists them in wins.csv.
 
     FILES can include your class list as a CSV, text or Excel file. Use the Canvas gradebook, the Moodle
     grading worksheet, or any table with names and IDs. kvlab then reports missing submissions, and writes a

@@ -125,9 +125,9 @@ def _choices(answers: str | None, asked: Sequence[Question]) -> list[int] | None
 @click.option("--play", is_flag=True, help="Attack in a game, in which you control the network.")
 @click.option("--second", is_flag=True, help="With --play: open the chapter's second level, which is harder.")
 @click.option(
-    "--mine", "with_mine", is_flag=True, help="With --play: attack your pieces, or your repair of a case."
+    "--mine", "with_mine", is_flag=True, help="With --play: attack your pieces, or your fix for a case."
 )
-@click.option("--piece", type=FILE, help="With --play: attack your code in this file only.")
+@click.option("--piece", type=FILE, help="With --play: attack the code in this file.")
 @click.option("--plain", is_flag=True, help="With --play: print text, and read choices from stdin.")
 @click.option("--ascii", "ascii_only", is_flag=True, help="With --play: draw with ASCII characters only.")
 @click.option("--json", "as_json", is_flag=True, help="Print the result as a JSON object.")
@@ -144,12 +144,12 @@ def break_command(
 ) -> None:
     """Make the database of CHAPTER violate a guarantee.
 
-    With --play, you attack it in a game, and a win is saved as your break.scenario. Otherwise, kvlab runs the
-    attack in the scenario FILE, which defaults to your break.scenario.
+    With --play, you attack the database in a game. If you win, kvlab saves your moves in the scenario
+    break.scenario. Without --play, kvlab runs the attack in the scenario FILE (default: your break.scenario).
 
     CHAPTER can also be a case, such as stale-cache. The nodes then run the case's buggy starter code, and
-    FILE may contain only moves that its game allows. In the game, press m to switch to your repaired code.
-    Only a win against our code is saved.
+    FILE may contain only the moves that are allowed in that case's game. In the game, press m to attack your
+    fixed code instead. Wins against your own code aren't saved.
 
     Exit code: 0 if the guarantee is violated, 1 if it holds, 2 if FILE is invalid.
     """

@@ -61,8 +61,8 @@ def stages_command(number: int | None, with_claims: bool, as_json: bool) -> None
 def diff_command(older: int, newer: int) -> None:
     """Show how the code changes from stage OLDER to stage NEWER.
 
-    Stages 7 to 9 are each a subclass of the previous stage, so you see their whole file. Stage 10 builds on
-    stage 2.
+    Each of stages 7 to 9 is a subclass of the previous stage, so the diff shows the subclass's whole file.
+    Stage 10 builds on stage 2, not on stage 9.
     """
     before, after = (stages.source_files(stages.find(number).load()) for number in (older, newer))
     fork = stages.Stage.mirrored.stages[0]  # a leader is the other way to have all keys on all nodes

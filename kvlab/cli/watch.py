@@ -159,8 +159,8 @@ def keys_of(way: Way) -> dict[str, str]:
 def watch_command(chapter: str | None) -> None:
     """Check your code each time you save it, and offer the next step when it passes.
 
-    CHAPTER names an exercise: a chapter of your database (mydb-5), a piece of ours (5), a project (gift-card)
-    or a case (stale-cache).
+    CHAPTER names an exercise: a chapter of your database (mydb-5), a piece (5), a project (gift-card) or a
+    case (stale-cache).
 
     Without CHAPTER, kvlab watches the exercise that you are working on. If there is none, it takes you to
     your next step in the book.

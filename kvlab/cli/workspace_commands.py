@@ -56,7 +56,7 @@ from kvlab.text.wrapping import rewrapped, short_path, width, with_command
 def init_command(folder: Path, packed: Path | None, update: bool, track: str | None) -> None:
     """Create your workspace in FOLDER, with the lessons, starter code, and a text file for your progress.
 
-    Any progress that you made without a workspace is carried over. kvlab remembers the location, so the book
+    Your progress so far is copied into the workspace. kvlab remembers where the workspace is, so the book
     and the commands work from any folder.
     """
     if packed is not None and update:
@@ -136,7 +136,7 @@ def _python() -> str:
 @click.argument("chapter", required=False, callback=no_piece)
 @click.option("--again", is_flag=True, help="Show only the tips that you have already seen.")
 def hint_command(chapter: str | None, again: bool) -> None:
-    """Show the next tip for CHAPTER or a project. Each tip reveals more, up to nearly the whole solution.
+    """Show the next tip for CHAPTER or a project. The last tips reveal nearly the whole solution.
 
     For a chapter of your database, such as mydb-5, the tips are about the first check that fails.
     """
@@ -201,11 +201,11 @@ def _fitting_hints(mine: Workspace, of: Exercise) -> tuple[list[ExerciseHint], C
 
 @click.command("reset")
 @click.argument("chapter", callback=no_piece)
-@click.option("--ours", is_flag=True, help="For mydb: start from our file of the previous chapter.")
+@click.option("--ours", is_flag=True, help="For mydb: start from our solution to the previous chapter.")
 def reset_command(chapter: str, ours: bool) -> None:
     """Restore the starter code of CHAPTER or a project. Your current file is kept as a backup.
 
-    A chapter of your database, such as mydb-5, restarts from your file of the previous chapter.
+    For a chapter of your database, such as mydb-5, the starter code is your file from the previous chapter.
     """
     mine = your_workspace()
     of = current_exercise.chosen(mine, chapter)
@@ -224,7 +224,7 @@ def reset_command(chapter: str, ours: bool) -> None:
 @click.argument("chapter", callback=no_piece)
 @click.option("--give-up", is_flag=True, help="Show the solution even if your code doesn't pass yet.")
 def solution_command(chapter: str, give_up: bool) -> None:
-    """Show our solution for CHAPTER. Your own must pass first, unless you add --give-up.
+    """Show our solution for CHAPTER. Your code must pass the checks first, unless you add --give-up.
 
     For a chapter of your database, such as mydb-5, you see our whole file. For a case, you see what the
     engineers of the real system did.
@@ -252,7 +252,7 @@ def solution_command(chapter: str, give_up: bool) -> None:
 @click.option(
     "--from", "name", type=click.Choice([*EXAMPLES, *UNFINISHED, *OURS, *CASES]), default=EXAMPLES[0],
     metavar="NAME",
-    help=f"Start from a design ({', '.join(EXAMPLES)}), an unfinished Dynamo ({UNFINISHED[0]} to "
+    help=f"Start from a design ({', '.join(EXAMPLES)}), a partial Dynamo design ({UNFINISHED[0]} to "
     f"{UNFINISHED[-1]}), a project ({', '.join(OURS)}), or a case, such as {CASES[0]}.  "
     f"[default: {EXAMPLES[0]}]",
 )  # fmt: skip
@@ -261,10 +261,10 @@ def new_command(file: Path, name: str) -> None:
 
     To run it, give the file instead of a stage number: `kvlab lab mine.py`, `kvlab fuzz mine.py`.
 
-    If you start from an unfinished Dynamo, you also get a folder of scenarios to test it with, such as
-    mine-days.
+    If you start from dynamo_0 to dynamo_6, you also get a folder of test scenarios. For mine.py, that folder
+    is mine-days.
 
-    To write a project for a class, start from one of ours: `kvlab new huge.toml --from too-big`.
+    For teachers: to write a new project, copy one of ours, as in `kvlab new huge.toml --from too-big`.
     """
     source = example(name) if name in (*EXAMPLES, *UNFINISHED) else find(name).path
     if file.suffix != source.suffix:

@@ -9,10 +9,10 @@ from kvlab.script.conditions import CONDITION_USAGE
 from kvlab.script.parse import parse_line
 
 NODE = (
-    "NODE is a name such as n1, or a position: `cart:42#1` is that key's first replica, and "
-    "`cart:42#out` the first non-replica. Only `add` and `remove` change positions. Killing a node "
-    "doesn't. Stage 10 also accepts `leader`, `follower` and `follower2`, and waits for an "
-    "election if there is no leader. After `kill leader`, `restart leader` restarts that same node."
+    "NODE is a name such as n1. `cart:42#1` means the first replica of cart:42, even if it's dead, and "
+    "`cart:42#out` the first node that isn't a replica. Stage 10 also accepts `leader`, `follower` and "
+    "`follower2`. These wait until a leader is elected. After `kill leader`, `restart leader` restarts the "
+    "killed node."
 )
 
 EXPLAINED = {name: kinds[0].explained() for name, kinds in COMMANDS.items()}

@@ -136,11 +136,13 @@ def scenario_commands() -> Iterator[str]:
     yield "# Scenario commands"
     yield (
         "A [scenario](scenarios.md) has one command per line. In [the lab](lab.md), press `:` to type "
-        "the same commands. [Terms](command-line.md#terms) defines *stage* and *design*."
+        "the same commands. A *stage* is one chapter's version of kvlab's database. A [*design*](node.md) is "
+        "a store that you write as one Python class."
     )
     yield "Parts in `[brackets]` are optional, and `a|b` means a or b. Quote a value that contains spaces."
     yield NODE.replace("NODE", "**NODE**")
-    yield "**MESSAGE** is a message type, such as `Keep`. In a design, it's the name of the called method."
+    yield "A reference such as `cart:42#1` can point to a different node only after `add` or `remove`."
+    yield "**MESSAGE** is a message type, such as `Keep`. In a design, the type is the called method's name."
     for group, examples in EXAMPLES.items():
         yield f"## {group}"
         for name, example in examples.items():
@@ -156,10 +158,13 @@ def scenario_commands() -> Iterator[str]:
 TERMS = """\
 | term | meaning |
 | --- | --- |
+| our database | the reference implementation that comes with kvlab |
 | stage | one chapter's version of our database, numbered 1 to 10 |
 | [design](node.md) | a database that you write as one Python class |
 | [scenario](scenarios.md) | a test script for a cluster |
 | [lab](lab.md) | the terminal interface that shows a live cluster |
+| [book](start.md#open-the-book) | the lessons and exercises, as the lab shows them |
+| [guarantee](scenario-commands.md#check) | a property that a database must keep, such as linearizability |
 | [workspace](start.md#your-workspace) | the folder with your code and your progress |
 | [mydb](start.md#your-database) | your database: the design that you extend in each chapter |
 | [piece](start.md#the-pieces-of-our-database) | one module of our database, which you write as an exercise |
@@ -230,7 +235,7 @@ def command_line() -> Iterator[str]:
         for name in names:
             yield from command_line_command(name, shared)
     yield "## Shared options"
-    yield "These descriptions apply to the commands that link here."
+    yield "Each command above lists which of these options it takes."
     yield defined(shared)
     yield "## Options of a cluster"
     yield (
@@ -266,25 +271,29 @@ def cluster_limits() -> Iterator[str]:
         (
             "startup time of a node's process",
             f"{child_handle.START_LIMIT_S:g} s, "
-            f"plus 1 s per {child_handle.START_BYTES_PER_S:,} bytes in its files",
+            f"plus 1 s per {child_handle.START_BYTES_PER_S:,} bytes of saved data",
             "you get an error with the path of the node's log",
         ),
         ("size of a request, including key and value", _bytes(resp_parser.REQUEST_BYTES_MAX), _CLOSES),
         ("arguments in a request, including the command", f"{resp_parser.WORDS_MAX:,}", _CLOSES),
         (
-            "pipelined commands, while the client reads no replies",
+            "commands that a client pipelines without reading any reply",
             _bytes(server.PIPELINE_BYTES_MAX),
-            f"the node drops the waiting commands after {server.STALL_S:g} s",
+            f"after {server.STALL_S:g} s, the node discards the commands that it hasn't run",
         ),
         (
-            "keys whose [context](clients.md#when-a-key-has-several-values) a connection remembers",
+            "keys whose last-seen values a connection remembers",
             f"{resp_session.CONTEXTS_MAX:,}",
-            "the oldest context is forgotten, so a write to that key may create a sibling",
+            "the connection forgets the least recently used key",
         ),
     )
     yield (
-        "When a node drops pipelined commands, the client still gets the replies to the earlier ones. Then "
-        "it gets an error, and the connection closes."
+        "If a node discards pipelined commands, the client first gets the replies to the commands that did "
+        "run. Then it gets an error, and the connection closes."
+    )
+    yield (
+        "A write to a forgotten key may not replace the old value. The key then keeps both values, as "
+        "[siblings](clients.md#when-a-key-has-several-values)."
     )
     yield "Each node needs about 40 MB of memory, plus its data. `kvlab doctor` checks your machine's memory."
     yield (
@@ -295,7 +304,7 @@ def cluster_limits() -> Iterator[str]:
 
 def raft_limits() -> Iterator[str]:
     yield "## Stage 10"
-    yield "Stage 10, the Raft-based store of chapter 10, has additional limits."
+    yield "Stage 10, the Raft-based database of chapter 10, has additional limits."
     yield limits_table(
         *(("nodes", str(stage.nodes_max), _NO_START) for stage in STAGES if stage.elections),
         (
@@ -310,59 +319,74 @@ def raft_limits() -> Iterator[str]:
         ),
     )
     yield (
-        "Each node stores all keys, a snapshot of them, and a log. The log grows to the size of the data "
-        "before the next snapshot replaces it. So expect each node to use up to five times the size of your "
-        "data, both in memory and on disk."
+        "Expect each node to use up to five times the size of your data, both in memory and on disk. A node "
+        "stores all the data, a snapshot of the data, and the Raft log. The log can grow as large as the "
+        "data before the node takes a new snapshot."
     )
     yield (
-        "To avoid applying a write twice, the cluster caches the replies to recent writes. It groups them "
-        "into sessions: a node opens a new session each time it starts."
+        "A node may send the same write to the leader twice. To apply it only once, the cluster caches the "
+        "replies to recent writes. Each time a node starts, it gets a new *session* in this cache, for the "
+        "writes that it coordinates."
     )
     yield limits_table(
         ("cached sessions per node", str(raft_state_machine.STARTS_MAX), "the oldest session is dropped"),
         (
-            "values in cached replies, as from `SET ... GET` and `GETDEL`",
+            "total size of the cached values that `SET ... GET` and `GETDEL` returned",
             _bytes(raft_state_machine.ANSWER_BYTES_MAX),
             "the oldest values are dropped",
         ),
     )
     yield (
-        "A dropped session is harmless, because its clients disconnected long ago. A dropped value matters "
-        "only if the original reply was lost. The client then gets `UNKNOWN`, but the write is never applied "
-        "twice."
+        "Dropping a session is harmless: its node has restarted many times since, so no client is waiting "
+        "for those replies. Dropping a value matters only if the first reply was lost in the network. The "
+        "client then gets `UNKNOWN` instead of the value. The write is still applied only once."
     )
 
 
 def code_limits() -> Iterator[str]:
     yield "## Your code"
-    yield "The first limit applies to all code that you write. The others apply to [designs](node.md)."
+    yield (
+        "The limit on run time applies to all code that you write for kvlab. The other limits apply only to "
+        "a [design](node.md): a store that you write as one Python class."
+    )
     stops = "kvlab stops the node"
     yield limits_table(
         (
             "run time without an `await`",
             f"about {loop_guard.TICK_S * loop_guard.TICKS_MAX:g} s",
-            "kvlab stops the call",
+            "kvlab interrupts your code",
         ),
-        ("size of a call's arguments or result", _bytes(rpc.PACKED_BYTES_MAX), "the message isn't sent"),
-        ("a node's messages and new tasks per second, in the simulator", f"{tasks.BUSY_MAX:,}", stops),
-        ("the same on real processes", f"{tasks.BUSY_MAX_REAL:,}", stops),
+        (
+            "size of a remote call's arguments or result",
+            _bytes(rpc.PACKED_BYTES_MAX),
+            "the message isn't sent",
+        ),
+        ("messages plus spawned tasks, per node and second (simulator)", f"{tasks.BUSY_MAX:,}", stops),
+        ("messages plus spawned tasks, per node and second (processes)", f"{tasks.BUSY_MAX_REAL:,}", stops),
     )
-    yield "In each case, an error shows the line of your code. Two of these limits grow with the work:"
+    yield "In each case, the error message shows the line of your code. Two of these limits aren't fixed:"
     yield (
-        f"* **Run time.** A design gets {node_host.ROW_S * 1000:g} ms more for each entry in its `store`, "
-        f"`disk` and `disk.log`, and {node_host.MEGABYTE_S:g} s more for each MB of them.\n"
-        f"* **Messages and tasks.** A node gets {tasks.BUSY_PER_OPERATION} more for each client operation. "
-        "For each key in its `store`, it may also send one message to every node."
+        f"* **Run time.** For a design, the limit rises by {node_host.ROW_S * 1000:g} ms for each entry in "
+        f"`store`, `disk` and `disk.log`, and by {node_host.MEGABYTE_S:g} s for each MB of saved data.\n"
+        f"* **Messages and tasks.** The limit rises by {tasks.BUSY_PER_OPERATION} for each client operation "
+        "that the node works on in that second. It also rises by the number of keys in `store` times the "
+        "number of nodes, so a repair can send every key to every node."
     )
-    yield "kvlab also limits the [context](node.md#replicas-and-siblings) that a client sends to a design:"
+    yield (
+        "In a design with [siblings](node.md#replicas-and-siblings), a client sends a *context* with each "
+        "write, such as a version vector. A context has two limits:"
+    )
     yield limits_table(
-        ("nesting depth of a context", f"{validate.DEPTH_MAX:,}", _REJECTS),
-        ("parts in a context", f"{validate.PARTS_MAX:,}", _REJECTS),
+        ("nesting depth", f"{validate.DEPTH_MAX:,}", _REJECTS),
+        ("number of elements", f"{validate.PARTS_MAX:,}", _REJECTS),
     )
+    yield "kvlab counts the elements like this:"
     yield (
-        "Each value in the context counts as one part. So does each number in a `range`, and every "
-        f"{validate.PART_BYTES} bytes of a string. A shared value counts once per reference. A circular "
-        "reference counts as much as all the values together."
+        '* Each object is one element. So `{"n1": 3}` has three: the dict, the key and the number.\n'
+        f"* A string adds one element for every {validate.PART_BYTES} bytes, and a `range` adds one for each "
+        "of its numbers.\n"
+        "* An object that appears twice is counted twice.\n"
+        "* Each circular reference adds about as many elements as the whole context has."
     )
 
 
@@ -370,7 +394,7 @@ def file_limits() -> Iterator[str]:
     yield "## Files"
     yield limits_table(
         (
-            "size of a [scenario or a piece](command-line.md#terms)",
+            "size of a [scenario](scenarios.md), or of your Python file",
             _bytes(textfile.TEXT_BYTES_MAX),
             "kvlab stops reading, and reports an error",
         ),
@@ -380,29 +404,29 @@ def file_limits() -> Iterator[str]:
             "you get an error with the line number",
         ),
         (
-            "unpacked size of a workspace's zip file",
+            "unpacked size of a zip file with your work",
             _bytes(workspace_zip.UNPACKED_BYTES_MAX),
             "`kvlab init --from` reports an error, and writes nothing",
         ),
         (
             "size of a file that a student submits",
             _bytes(archives.FILE_BYTES_MAX),
-            "`kvlab grade` lists the student, and gives no grade",
+            "`kvlab grade` reports the student, and doesn't grade the file",
         ),
         (
-            "size of a zip file nested in a zip file of submissions",
+            "size of a zip file inside the zip file of all submissions",
             _bytes(archives.ZIP_BYTES_MAX),
-            "`kvlab grade` lists the file, and gives no grade",
+            "`kvlab grade` reports the inner zip file, and doesn't grade it",
         ),
-        ("events in a recording", f"{replay.EVENTS_MAX:,}", "the replay shows only the last part"),
+        ("events in a `--record` file", f"{replay.EVENTS_MAX:,}", "`kvlab replay` skips the oldest events"),
     )
 
 
 def limits() -> Iterator[str]:
     yield "# Limits"
     yield (
-        "Within these limits, time and memory use grow at most linearly with the workload. If a node "
-        "rejects a request because of a limit, nothing is written."
+        "Below these limits, kvlab's run time and memory use grow at most linearly with the workload. If a "
+        "node rejects a request because of a limit, nothing is written."
     )
     for section in (cluster_limits, raft_limits, code_limits, file_limits):
         yield from section()
