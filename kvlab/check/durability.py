@@ -1,4 +1,4 @@
-"""What became of writes: acknowledged ones must still be there, and deleted or failed ones must not.
+"""Durability: acknowledged writes must still be there, and deleted or failed ones must not.
 
 Invariant: only the latest acknowledged writes count: no other one started after they had ended. If there are
 several, they were concurrent, and a store may keep any of them. An unknown write may be found or not.

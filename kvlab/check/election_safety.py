@@ -1,4 +1,4 @@
-"""One leader: did two nodes win the same term?"""
+"""Election safety, in Raft's terms: at most one node wins each term."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Proofs: find the few operations of a register's history that contradict each other.
+"""Find a minimal violation: the few operations of a register's history that contradict each other.
 
 An operation that a proof leaves out proves nothing: it counts as if its client had never heard an answer.
 Only the writes of the values that the proof's reads have found always keep their answers.

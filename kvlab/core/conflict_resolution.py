@@ -1,4 +1,4 @@
-"""Resolution: what a read returns when it finds siblings.
+"""Conflict resolution: what a read returns when it finds siblings.
 
 Source: DeCandia et al. 2007, section 4.4. A store can only offer "last write wins". The application knows
     what its values mean, and can merge them: the paper's cart keeps every item that was added.

@@ -1,4 +1,4 @@
-"""The log: all orders that clients gave, in one row. The first entry has the index 1.
+"""Raft's log: all commands of the clients, in one sequence. The first entry has the index 1.
 
 Source: Ongaro and Ousterhout 2014, sections 5.3 and 7.
 Invariant: a committed entry is never cut.

@@ -1,4 +1,4 @@
-"""The ledger: what the committed orders of a log add up to. Every node computes the same one.
+"""The replicated state machine, or ledger: each node applies the same committed log entries to it.
 
 Source: Schneider 1990, "Implementing Fault-Tolerant Services Using the State Machine Approach". Carrying out
     an order once: Ongaro 2014, "Consensus: Bridging Theory and Practice", section 6.3.

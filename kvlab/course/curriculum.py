@@ -1,4 +1,4 @@
-"""The path through the book: four steps in each chapter. `way` says where a reader is, and what comes next.
+"""The order of the course: four steps in each chapter. `way` says where a reader is, and what comes next.
 
 The lab, the commands and the game all ask it. The site gets the same path as a table (docs/live/path.js).
 """

@@ -1,4 +1,4 @@
-"""Terminal: format a verdict for a person.
+"""Format a verdict for a terminal.
 
 Only the first failure is shown in full, always in this order: the rule, the call, the expected and the real
 result, the reason, the usual misunderstanding, the smallest counterexample, and the command to run it again.

@@ -1,4 +1,4 @@
-"""Trees: one comparison of two Merkle trees, level by level, and what it has cost.
+"""One comparison of two Merkle trees, level by level, and what it has cost.
 
 It's always a comparison that has ended. Of its hashes, we know those on one way down, and count the others.
 What an event doesn't say is None, or "" for a hash. Recordings before format 5 have only a few counts.

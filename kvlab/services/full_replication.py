@@ -1,4 +1,4 @@
-"""Mirror: every node stores every key, and notices when it can't reach another one.
+"""Full replication: every node stores every key, and notices when it can't reach another one.
 
 Once a period, a node asks each peer for a sign of life. A peer is *missing* when it has been silent for too
 long, or when it didn't confirm a write. When it can be reached again, the two exchange their copies:

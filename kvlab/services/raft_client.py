@@ -1,4 +1,4 @@
-"""Leader client: a coordinator brings a client's request to whichever node leads, and tries again.
+"""Raft's client: a coordinator sends a request to the current leader, and retries it.
 
 Source: Ongaro 2014, sections 6.2 and 6.3.
 Invariant: a write is called failed only if it was never sent, or if the ledger has refused it. Once it was

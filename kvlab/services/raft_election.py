@@ -1,4 +1,4 @@
-"""Election: when a node hears nothing from its leader, it asks the others for their votes.
+"""Raft's election: when a node hears nothing from its leader, it asks the others for their votes.
 
 Source: Ongaro and Ousterhout 2014, section 5.2. The trial before a vote: Ongaro 2014, section 9.6 (Pre-Vote).
 Invariant: a term and a vote are synced to the disk before any other node hears of them.

@@ -1,4 +1,4 @@
-"""Following: a node takes its leader's entries, or its snapshot if those are forgotten.
+"""Raft's follower: append the leader's entries, or install its snapshot if those were compacted.
 
 Source: Ongaro and Ousterhout 2014, figures 2 and 13.
 Invariant: a follower confirms only what its disk has, after a sync.

@@ -1,4 +1,4 @@
-"""Leading: the leader sends its log to the followers, and finds out what is committed.
+"""Raft's leader: replicate the log to the followers, and advance the commit index.
 
 Source: Ongaro and Ousterhout 2014, sections 5.3, 7 and 8. A leader that steps down: Ongaro 2014, section 6.2.
     Reads without an entry: section 6.4 (the read index).

@@ -1,4 +1,4 @@
-"""Journal: a node's term, vote, log and ledger, and how they survive a kill or a power failure.
+"""Raft's persistent state: the term, vote, log and snapshot, which survive a kill or a power failure.
 
 A node changes them in memory, and calls `save` before it tells any other node. If the disk is full, `save`
 raises, so the node says nothing. The next `save` tries again. Before the node votes or confirms, it also

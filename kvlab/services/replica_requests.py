@@ -1,4 +1,4 @@
-"""Asking: a coordinator asks the replicas of a key, also while the ring changes.
+"""Send a coordinator's requests to the replicas of a key, also while the ring changes.
 
 A node that uses a newer ring refuses the request with that ring (`RingMoved`). The coordinator learns it, and
 asks again.

@@ -1,4 +1,4 @@
-"""Reaping: remove a tombstone when no node needs it any more.
+"""Garbage collection of tombstones: remove one when no node needs it any more.
 
 Source: Riak's reaper.
 Invariant: a tombstone is removed only when no older value is left that could come back. For the last

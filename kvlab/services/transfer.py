@@ -1,4 +1,4 @@
-"""Transfer: move keys to other nodes while clients go on reading and writing.
+"""Rebalancing: move keys to other nodes while clients go on reading and writing.
 
 Source: the phases are those of a bootstrap in Cassandra, made strict. The way out when the driver falls
     silent is Skeen's termination protocol (1981).

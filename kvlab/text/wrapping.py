@@ -1,4 +1,4 @@
-"""Page: wrap text to the width of the terminal, but never wider than is easy to read.
+"""Wrap text to the width of the terminal, but never wider than is easy to read.
 
 Everything that kvlab prints follows this rule. In a terminal, long sentences wrap at a space. In a pipe, each
 sentence stays on one line. What you might copy is never wrapped: a path is one word, and a command stands in

@@ -1,4 +1,4 @@
-"""The page's door to the database: one function, with JSON on both sides.
+"""The page's API to the database: one function, with JSON on both sides.
 
     ask("stand_ins", "begin")                                        the cluster as the reader finds it
     ask("stand_ins", "act", '{"action": {"do": "kill", "node": "n1"}}')    what happened next

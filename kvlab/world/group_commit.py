@@ -1,4 +1,4 @@
-"""Syncing: make a node wait until the disk itself has what the node has written.
+"""Group commit: make a node wait until the disk itself has what the node has written.
 
 A write reaches the operating system at once, so it survives a kill. It survives a power failure only after a
 sync. One sync takes as long as many writes, so all writes that wait together share one (group commit).

@@ -1,4 +1,4 @@
-"""Calls: everything that a world can ask one of its nodes, or tell it. Each function runs at the node.
+"""The functions that a world can call at one of its nodes, to ask or tell it something.
 
     await world.at(node, calls.peek, key)
 

@@ -1,4 +1,4 @@
-"""Grading: check each piece in its own process. If the process crashes or hangs, there's still a verdict."""
+"""Check each piece in its own process. If the process crashes or hangs, there's still a verdict."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Grader: load one piece, run its chapter's checks, and write down the verdicts.
+"""Load one piece, run its chapter's checks, and write down the verdicts.
 
     python -c "from kvlab.course.runner import grader; grader.main()" < JOB    (child_process.py writes it)
 

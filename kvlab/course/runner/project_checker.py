@@ -1,4 +1,4 @@
-"""Project grader: climb a project's ladder of checks with one piece, inside the same fence as a chapter's.
+"""Run a project's checks in order on one design, with the same restrictions as for a chapter's piece.
 
 It needs no guard: the checks count a node's loops and messages, so no clock decides about a grade.
 """

@@ -1,4 +1,4 @@
-"""Isolation: run some functions of a piece, with our solution in place of all others.
+"""Run some functions of a piece, with our solution in place of all others.
 
 A wrong `descends` makes a right `order` return wrong answers. So the grader gives a check that fails a second
 try, in which only the functions that it's about are the reader's. The debugger finds the wrong function in

@@ -1,4 +1,4 @@
-"""File names: read what a course system says in the names that it gives to files and folders.
+"""Parse the names that a learning management system, such as Canvas, gives to files and folders.
 
 Invariant: one download comes from one system, and has one title. So no single name is a riddle.
 """

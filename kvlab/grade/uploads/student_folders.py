@@ -1,4 +1,4 @@
-"""Folders: find each student's folder, zip or file where people have named them, and no course system.
+"""Find each student's folder, zip or file, if people have named them instead of a course system.
 
 There is one shape: a folder or a file for each student, with a whole name or an ID in its name. Around them,
 there may be one folder for all, or one for each group.

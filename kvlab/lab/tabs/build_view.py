@@ -1,4 +1,4 @@
-"""Snapshot: make a View of a Model. The lab does this up to twenty times per second."""
+"""Build the tabs' View from a Model. The lab does this up to twenty times per second."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A storm in five steps, in which a payment is on two of three servers, and is erased all the same.
+"""Raft's figure 8 in five steps: a payment is on two of three servers, and is erased all the same.
 
 Source: Ongaro and Ousterhout 2014, figure 8. The storm only cuts cables, and chooses whose timer runs out.
 """

@@ -1,4 +1,4 @@
-"""The end of a game: a customer reads each key at every running server.
+"""End a run: a client reads each key at every running server.
 
 Each server must answer, with the last acknowledged write or one that may have come after it. And all must
 give the same answer, unless a write was left half done in a store that doesn't promise `convergence`.

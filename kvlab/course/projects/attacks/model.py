@@ -1,4 +1,4 @@
-"""The games that the opponent tries in a cast: no move, each single move, and then what follows from those.
+"""The runs that the model checker tries in an attack: no fault, each single fault, and then combinations.
 
 A check has time for a few hundred games, and two moves make thousands. So after a first move, the opponent
 only goes after the messages that this move has caused, such as a retry.

@@ -1,4 +1,4 @@
-"""Play one game of a cast. Each read in its scenario must find the last acknowledged write, or fail."""
+"""Do one run of an attack. Each read in its scenario must find the last acknowledged write, or fail."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The lines of a cast, as its file has them and with its servers in other places."""
+"""The scenario of an attack, as its file has it and with its servers in other places."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Your code for a project: a ladder of checks, each of whose failures you can watch in the picture."""
+"""The page of a project: its checks in order. You can watch each failure in the picture."""
 
 from __future__ import annotations
 
