@@ -18,7 +18,7 @@ from unittest.mock import patch
 from bench.figure import Figure, Ratio, divided
 from bench.lab import AT_REST, QUIET_S, Terminal, key_to_paint
 from kvlab.course.chapters import Chapter, chapters
-from kvlab.game.controller import Play
+from kvlab.game.controller import GameController
 from kvlab.game.defense.attack_replay import DEFEND
 from kvlab.game.level import level_of
 from kvlab.game.view_model import View
@@ -84,7 +84,7 @@ def _in_the_lab() -> list[float]:
 
 def _keys(of: Chapter) -> list[str]:
     """Return the keys for each move of the solution. A move in a menu takes two."""
-    play, keys = Play(level_of(of)), []
+    play, keys = GameController(level_of(of)), []
     for line in play.level.solution:
         move, typed = play.game.find(line), ""
         assert move is not None, line

@@ -22,7 +22,7 @@ from bench.ports import missing_tools
 from bench.slow_line import Line, serving_over
 from kvlab.course.pieces import loader
 from kvlab.game.defense.attack_replay import DEFEND
-from kvlab.game.defense.configuration import Choice
+from kvlab.game.defense.configuration import Configuration
 from kvlab.game.defense.grid import offer_of
 from kvlab.game.level import level_of
 from kvlab.web.publish.bundle.pack import FOR_FIGURES
@@ -199,7 +199,9 @@ def ms_to_answer(page: Page, number: int) -> list[float]:
     page.wait_for_function("document.querySelector('kv-game').ready")
     choose(*way_to_win(number))
     level = level_of(loader.chapter(number))
-    others = [offer_of(choice).id for choice in Choice.each(level) if choice != Choice.first(level)]
+    others = [
+        offer_of(choice).id for choice in Configuration.each(level) if choice != Configuration.first(level)
+    ]
     took_ms = []
     for offer in "cure", *others:  # a defense begins with the search for its first choice
         took_ms.append(float(page.evaluate(MS_TO_ANSWER, offer)))

@@ -32,7 +32,7 @@ from kvlab.grade import corrections
 from kvlab.grade.autograder import write_autograder
 from kvlab.grade.batch import Graded, Limits, grade_all
 from kvlab.grade.edited_results import Results
-from kvlab.grade.load_class import Gathered, chosen, gather
+from kvlab.grade.load_class import LoadedClass, chosen, gather
 from kvlab.grade.output import gradebook, table, wins_table
 from kvlab.grade.output.class_page import Understood, understood, write_class_page
 from kvlab.grade.output.feedback import KINDS, file_names, pack, write_feedback
@@ -220,7 +220,9 @@ def _fallen(before: Rows, done: Sequence[Graded], numbers: Sequence[Key], last: 
     return fallen
 
 
-def _needs_a_person(gathered: Gathered, done: Sequence[Graded], unsure: list[str], *, as_json: bool) -> bool:
+def _needs_a_person(
+    gathered: LoadedClass, done: Sequence[Graded], unsure: list[str], *, as_json: bool
+) -> bool:
     """Print what is open, and return whether anything is. With --json, each student's line has their part."""
     faults = [f"{one.submission.name}: {why}" for one in done for why in one.faults]
     if gathered.question:
@@ -251,7 +253,7 @@ def _replay(wins: Sequence[Win], results: Results, limits: Limits, jobs: int | N
 
 
 def _grade(
-    gathered: Gathered, results: Results, limits: Limits, jobs: int | None, tell: Callable[[Graded], None]
+    gathered: LoadedClass, results: Results, limits: Limits, jobs: int | None, tell: Callable[[Graded], None]
 ) -> tuple[list[Graded], list[tuple[Submission, Path]]]:
     """Grade each student, and write their reports. Returns the grades, and the texts that can be sent."""
     done, texts, every = [], [], gathered.submissions
@@ -284,7 +286,7 @@ def _short(one: Graded) -> Graded:
 
 
 def _write_tables(
-    results: Results, gathered: Gathered, done: Sequence[Graded], same: Sequence[table.Alike]
+    results: Results, gathered: LoadedClass, done: Sequence[Graded], same: Sequence[table.Alike]
 ) -> list[str]:
     """Write what the instructor reads. Returns what to say about it."""
     files = [row for one in done for row in table.file_rows(one)]
@@ -316,7 +318,7 @@ def _tidy(results: Results) -> Iterator[str]:
         yield f"You may have edited earlier results, so they are still there: {listed(sorted(places))}."
 
 
-def _unused(gathered: Gathered) -> Iterator[str]:
+def _unused(gathered: LoadedClass) -> Iterator[str]:
     """Name the lines of the instructor's files that have no effect, or a surprising one."""
     most = {chapter.key: chapter.points for chapter in gathered.chapters}
     for student, corrected in gathered.corrections.items():
@@ -356,7 +358,7 @@ def _progress(things: str) -> Iterator[Callable[[int, int], None]]:
         yield lambda done, every: shown.update(task, completed=done, total=every, visible=True)
 
 
-def _json(gathered: Gathered, wins: Sequence[Win], one: Graded) -> None:
+def _json(gathered: LoadedClass, wins: Sequence[Win], one: Graded) -> None:
     points = {chapter.key: chapter.points for chapter in gathered.chapters}
     scores: dict[Key, dict[str, object]] = {
         number: {"score": verdict.score, "of": len(verdict.checks), "passed": verdict.passed}
@@ -370,7 +372,7 @@ def _json(gathered: Gathered, wins: Sequence[Win], one: Graded) -> None:
     click.echo(json.dumps({**said, "notes": mine.notes, "unrecognized": one.faults, "wins": theirs}))
 
 
-def _table(gathered: Gathered, *, are_named: bool) -> Callable[[Graded], None]:
+def _table(gathered: LoadedClass, *, are_named: bool) -> Callable[[Graded], None]:
     """Print the head of the table, and return what prints a row."""
     width = min(NAME_MAX, max([7, *(cell_len(one.name) for one in gathered.submissions)]))
     chapters, points = gathered.chapters, {chapter.key: chapter.points for chapter in gathered.chapters}

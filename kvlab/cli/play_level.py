@@ -19,13 +19,13 @@ from kvlab.course.exercises import Exercise, ProjectExercise
 from kvlab.course.verdict import PieceVerdict
 from kvlab.course.workspace import Workspace
 from kvlab.errors import UserError
-from kvlab.game.own_code.check_controller import CheckPlay
+from kvlab.game.own_code.check_controller import CheckController
 from kvlab.game.own_code.failure_playback import check_to_play
-from kvlab.game.own_code.repair_controller import RepairPlay
+from kvlab.game.own_code.repair_controller import RepairController
 from kvlab.game.own_code.repair_snapshot import text_in
 from kvlab.lab.game.checkpoints import Checkpoints
 from kvlab.lab.game.level_navigation import SKIP, Levels
-from kvlab.lab.game.own_code import Begin, Yours
+from kvlab.lab.game.own_code import Begin, OwnFiles
 from kvlab.lab.game.plain_text import play_plain
 from kvlab.lab.progress.reader_progress import KEPT
 from kvlab.text.wrapping import width
@@ -38,12 +38,12 @@ def play_level(
     plain: bool,
     ascii_only: bool,
     second: bool = False,
-    yours: Yours | None = None,
+    yours: OwnFiles | None = None,
     begin: Begin | None = None,
     has_come_to_watch: bool = False,
 ) -> bool:
     """Play until you quit. Returns whether you have won."""
-    you, yours = reader_in(mine), yours or Yours.of_case(of, mine)
+    you, yours = reader_in(mine), yours or OwnFiles.of_case(of, mine)
     # The numbers in a pipe are meant for a new game, and must not replace the one that you play by hand.
     checkpoints = Checkpoints(lambda: you.mine) if sys.stdin and sys.stdin.isatty() else None
     with contextlib.closing(
@@ -73,14 +73,14 @@ def play_with_yours(
 ) -> bool:
     """Play on this file, or else on those of your folder. Returns whether you have won. Raises UserError."""
     if isinstance(of, Chapter):
-        yours = Yours(pieces=mine_of(of.number, piece is None, piece))
+        yours = OwnFiles(pieces=mine_of(of.number, piece is None, piece))
     else:
         if piece is None:
             piece = (mine or your_workspace()).piece(of)
         elif not piece.is_file():
             raise UserError(f"there is no file {piece}")
-        yours = Yours.of_case(of, mine, piece)
-    begin = partial(RepairPlay.show, yours=True)
+        yours = OwnFiles.of_case(of, mine, piece)
+    begin = partial(RepairController.show, yours=True)
     return play_level(of, mine, plain=plain, ascii_only=ascii_only, second=second, yours=yours, begin=begin)
 
 
@@ -96,14 +96,18 @@ def play_verdict(
         if check is None:
             say("These checks pass, and have no run to watch. Leave out --only to see the bad day.")
         else:
-            _show(CheckPlay(of, text_in(Path(verdict.piece)), check), plain=plain, ascii_only=ascii_only)
+            _show(
+                CheckController(of, text_in(Path(verdict.piece)), check), plain=plain, ascii_only=ascii_only
+            )
         return
-    begin: Begin = RepairPlay.try_attack if check is None else partial(RepairPlay.watch_failure, check=check)
-    yours = Yours.of_case(of, mine, Path(verdict.piece))
+    begin: Begin = (
+        RepairController.try_attack if check is None else partial(RepairController.watch_failure, check=check)
+    )
+    yours = OwnFiles.of_case(of, mine, Path(verdict.piece))
     play_level(of, mine, plain=plain, ascii_only=ascii_only, yours=yours, begin=begin, has_come_to_watch=True)
 
 
-def _show(levels: Levels | CheckPlay, *, plain: bool, ascii_only: bool) -> str:
+def _show(levels: Levels | CheckController, *, plain: bool, ascii_only: bool) -> str:
     """Return the offer by which you have left, if any."""
     if not plain and _has_screen():
         return _on_screen(levels, ascii_only=ascii_only)
@@ -116,7 +120,7 @@ def _has_screen() -> bool:
     return bool(sys.stdin) and sys.stdin.isatty() and sys.stdout.isatty() and os.environ.get("TERM") != "dumb"
 
 
-def _on_screen(levels: Levels | CheckPlay, *, ascii_only: bool) -> str:
+def _on_screen(levels: Levels | CheckController, *, ascii_only: bool) -> str:
     # Textual takes 0.3 s to import, so the plain game doesn't.
     from kvlab.lab.drawing.theme import theme_for
     from kvlab.lab.game.screen import GameApp

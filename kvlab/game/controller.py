@@ -12,7 +12,7 @@ from kvlab.config import OwnCode
 from kvlab.course.breaking import Became
 from kvlab.errors import KvlabError, UserError
 from kvlab.game.clicks import Clicks, in_menu
-from kvlab.game.defense.configuration import Choice
+from kvlab.game.defense.configuration import Configuration
 from kvlab.game.defense.controller import DefenseSession
 from kvlab.game.fix_replay import with_cure
 from kvlab.game.level import Level
@@ -21,12 +21,12 @@ from kvlab.game.move_history import Game
 from kvlab.game.moves import Move, times_left
 from kvlab.game.narration.endings import after_a_loss, after_a_win
 from kvlab.game.saved.checkpoint import FORMAT, Checkpoint
-from kvlab.game.scripted_moves import Choices, Show
+from kvlab.game.scripted_moves import Choices, ScriptedMoves
 from kvlab.game.view_model import Offer, View
 from kvlab.script.parse import ScriptError
 
 
-class Play:
+class GameController:
     """`on_win` gets the scenario of each win, and returns a message that says whether it was saved."""
 
     mistaken = "the level has a mistake"
@@ -44,7 +44,7 @@ class Play:
         self._menu: str | None = None
         self._saved = ""
         self._mistake = ""  # of the level, if the last choice has met one
-        self._show: Show | None = None
+        self._show: ScriptedMoves | None = None
         self._place = 0  # in the show
         self._defense = DefenseSession(level) if _can_defend(level) else None
         self._has_cure = level.can_run_cure
@@ -65,7 +65,7 @@ class Play:
             if self._mistake:
                 session.cancel()
 
-    def _try(self, do: Callable[[], Show | None]) -> None:
+    def _try(self, do: Callable[[], ScriptedMoves | None]) -> None:
         """A mistake in a teacher's level must not end a student's game."""
         self._mistake = ""
         try:
@@ -102,9 +102,9 @@ class Play:
         """Show another player's game step by step. Its moves never become this player's."""
         ending = ("That breaks it.", self.level.why) if shared.position.won else ("It ends here.", "")
         pictures = [position.picture for position in shared.positions]
-        self._watch(Show("solution", "A shared game", pictures, *ending))
+        self._watch(ScriptedMoves("solution", "A shared game", pictures, *ending))
 
-    def fork(self) -> Play:
+    def fork(self) -> GameController:
         """Return a play that goes on from here, and leaves this one as it is."""
         self.close()  # two games can't share a cluster
         other, game = copy(self), copy(self.game)
@@ -223,7 +223,7 @@ class Play:
             offers[Offer("cure", f"Try your attack on the cure: {self.level.cure.name}")] = self._watch_cure
         return offers | {Offer("retry", "Play again"): self._start_again}
 
-    def _offers_in(self, show: Show) -> Choices:
+    def _offers_in(self, show: ScriptedMoves) -> Choices:
         back: Choices = {show.leave: self._leave}
         if self._place < show.steps:
             step, end = partial(self._go_to, self._place + 1), partial(self._go_to, show.steps)
@@ -322,7 +322,7 @@ class Play:
     def _leave(self) -> None:
         self._show = self._menu = None
 
-    def _leave_for(self, do: Callable[[], Show | None]) -> Show | None:
+    def _leave_for(self, do: Callable[[], ScriptedMoves | None]) -> ScriptedMoves | None:
         self._leave()
         return do()
 
@@ -336,7 +336,9 @@ class Play:
             self.hints_seen, self._hint_is_open = self.hints_seen + 1, True
         else:
             pictures = [position.picture for position in solved(self.level).positions]
-            self._watch(Show("solution", "The solution", pictures, "That breaks it.", self.level.why))
+            self._watch(
+                ScriptedMoves("solution", "The solution", pictures, "That breaks it.", self.level.why)
+            )
 
     def _watch_cure(self) -> None:
         cure, replay = self.level.cure, with_cure(self.game)
@@ -346,16 +348,18 @@ class Play:
             banner, text = f"With {cure.name}, your attack fails.", cure.text
         title = f"Your attack on {cure.name}"
         self._watch(
-            Show("cure", title, replay.pictures, banner, text, replay.code, rule=cure.rule, leads_on=True)
+            ScriptedMoves(
+                "cure", title, replay.pictures, banner, text, replay.code, rule=cure.rule, leads_on=True
+            )
         )
 
-    def _watch(self, show: Show) -> None:
+    def _watch(self, show: ScriptedMoves) -> None:
         self._show, self._menu, self._hint_is_open = show, None, False
         self._place = 0
 
 
 def _can_defend(level: Level) -> bool:
-    return level.defense is not None and all(choice.can_run for choice in Choice.each(level))
+    return level.defense is not None and all(choice.can_run for choice in Configuration.each(level))
 
 
 def reason_of(error: KvlabError) -> str:

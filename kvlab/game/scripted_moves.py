@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from kvlab.game.view_model import Code, FaultModel, Offer, Outcome, Phase, Picture, View
 
 
-class Show(NamedTuple):
+class ScriptedMoves(NamedTuple):
     """The frames of a replay, and the text above the last one."""
 
     phase: Phase
@@ -45,5 +45,5 @@ class Show(NamedTuple):
         return replace(view, fault_models=self.fault_models, leads_to=self.leads_to)
 
 
-Choices = dict[Offer, Callable[[], Show | None]]
+Choices = dict[Offer, Callable[[], ScriptedMoves | None]]
 """What each offer does. It may return something to watch."""

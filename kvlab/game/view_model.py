@@ -135,7 +135,7 @@ class Picture(msgspec.Struct, frozen=True):
 
 
 class Offer(msgspec.Struct, frozen=True):
-    """An action that the player can choose. `Play.choose` takes its id."""
+    """An action that the player can choose. `GameController.choose` takes its id."""
 
     id: str
     label: str

@@ -23,7 +23,7 @@ from kvlab.grade.uploads.owners import Owner, SubmittedFile, find_owners, submit
 from kvlab.grade.uploads.piece_names import all_chapters, counts
 
 
-class Gathered(msgspec.Struct, frozen=True):
+class LoadedClass(msgspec.Struct, frozen=True):
     """A class that is ready to be graded."""
 
     listed: ClassList | None
@@ -44,7 +44,7 @@ class Gathered(msgspec.Struct, frozen=True):
         return self.question or each
 
 
-def gather(paths: Sequence[Path], numbers: Sequence[Key] = (), out: Path | None = None) -> Gathered:
+def gather(paths: Sequence[Path], numbers: Sequence[Key] = (), out: Path | None = None) -> LoadedClass:
     """Read the class lists and the submissions in `paths`, and your files in `out`. Raises UserError."""
     if not (sources := [path for path in dict.fromkeys(paths) if not is_sheet(path)]):
         said = f"{paths[0]} is a class list. Which" if paths else "which"
@@ -67,7 +67,7 @@ def gather(paths: Sequence[Path], numbers: Sequence[Key] = (), out: Path | None 
         mine.ask_if_empty(chapters)
         mine.note_useless(answers)
     question = question or implausible(every, listed, [one.file for one in files], answers)
-    return Gathered(listed, chapters, every, ownerless, answers, corrections, question)
+    return LoadedClass(listed, chapters, every, ownerless, answers, corrections, question)
 
 
 def chosen(numbers: Sequence[Key]) -> list[Exercise]:

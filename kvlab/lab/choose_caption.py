@@ -7,11 +7,11 @@ from kvlab.lab.captions.scene import repair_advice, sentence
 from kvlab.lab.drivers.seek_targets import Moment
 from kvlab.lab.picture.animation import Film
 from kvlab.lab.tabs.view_model import Caption, View
-from kvlab.lab.tour_runner import Touring
+from kvlab.lab.tour_runner import TourRunner
 from kvlab.lab.tours.tour import Offer
 
 
-def caption_of(view: View, film: Film, touring: Touring) -> Caption:
+def caption_of(view: View, film: Film, touring: TourRunner) -> Caption:
     """Return the sentence about the film's frame, with the most urgent thing that you could do next."""
     if not view.ready and not view.moment.in_past:
         return Caption(starting(view.model))

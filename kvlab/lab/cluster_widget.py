@@ -74,10 +74,10 @@ class ClusterPane(Widget, can_focus=True):
         can_be_edited = driver.mode != "replay" and sys.platform != "emscripten"  # a page runs a copy
         if stages.find(driver.config.stage).calls and can_be_edited:
             from kvlab.lab.design.file_watcher import (
-                Editing,  # the ten stages don't wait for the fuzzer's code
+                FileWatcher,  # the ten stages don't wait for the fuzzer's code
             )
 
-            self.controls.begin(Editing(self.controls).follow())
+            self.controls.begin(FileWatcher(self.controls).follow())
 
     def on_resize(self) -> None:
         self.draw()

@@ -1,4 +1,4 @@
-"""Touring: take the steps of a stage's tour, at a pace that you can watch."""
+"""TourRunner: take the steps of a stage's tour, at a pace that you can watch."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ READ_S = 1.2
 SETTLE_S = 0.02
 
 
-class Touring:
+class TourRunner:
     """The tour of the stage on the screen."""
 
     def __init__(self, runner: Runner) -> None:

@@ -1,4 +1,4 @@
-"""CasePlay: a case's game on a page, where your repair is the text of an editor."""
+"""CaseGame: a case's game on a page, where your repair is the text of an editor."""
 
 from __future__ import annotations
 
@@ -8,16 +8,16 @@ from tempfile import TemporaryDirectory
 import msgspec
 
 from kvlab.course.verdict import Check
-from kvlab.game.controller import Play
-from kvlab.game.own_code.repair_controller import RepairPlay
+from kvlab.game.controller import GameController
+from kvlab.game.own_code.repair_controller import RepairController
 from kvlab.game.own_code.repair_snapshot import starter_of
 from kvlab.text.textfile import read_text
 
 
-class CasePlay(RepairPlay):
+class CaseGame(RepairController):
     """Keeps the text in a file until `close`. It begins as the starter's."""
 
-    def __init__(self, starter: Play, saved_win: str = "") -> None:
+    def __init__(self, starter: GameController, saved_win: str = "") -> None:
         self._folder = TemporaryDirectory(prefix="kvlab-page-")
         self._file = Path(self._folder.name, starter.level.piece)
         super().__init__(starter, self._file, lambda: saved_win)

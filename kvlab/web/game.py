@@ -1,4 +1,4 @@
-"""The game on a page. `Play` has all its rules. The page draws each view, and stores the wins."""
+"""The game on a page. `GameController` has all its rules. The page draws each view, and stores the wins."""
 
 from __future__ import annotations
 
@@ -15,13 +15,13 @@ from kvlab.course.exercises import ProjectExercise, exercise
 from kvlab.course.verdict import Check, Key
 from kvlab.errors import UserError
 from kvlab.game import move_history as rules
-from kvlab.game.controller import Play
+from kvlab.game.controller import GameController
 from kvlab.game.level import level_of
 from kvlab.game.view_model import Offer, View
 
 if TYPE_CHECKING:
-    from kvlab.game.own_code.check_controller import CheckPlay
-    from kvlab.web.case_game import CasePlay
+    from kvlab.game.own_code.check_controller import CheckController
+    from kvlab.web.case_game import CaseGame
 
 WORK = "work"
 """The choice that lets kvlab's search go on for a moment. Its work is counted, so the same choices lead to
@@ -52,8 +52,8 @@ class Game:
     """The level that a page has open."""
 
     def __init__(self) -> None:
-        self._play: Play | CasePlay | None = None
-        self._check: CheckPlay | None = None  # in place of a level
+        self._play: GameController | CaseGame | None = None
+        self._check: CheckController | None = None  # in place of a level
         self._shows_link = False
 
     def open(
@@ -93,7 +93,7 @@ class Game:
             refusal = _follow_address(ours, moves, shared=False) or refusal
         self._shows_link = shared and ours.view().phase == "solution"
         self._play = play = on_a_page(ours, saved_win)
-        if not isinstance(play, Play) and repair is not None:
+        if not isinstance(play, GameController) and repair is not None:
             play.edit(repair)
             if attack:
                 play.try_attack()
@@ -121,11 +121,11 @@ class Game:
 
     def _open_check(self, of: ProjectExercise, text: str, check: str, choices: Sequence[str]) -> Turn:
         from kvlab.game.own_code.check_controller import (
-            CheckPlay,  # a chapter's level shouldn't wait for its imports
+            CheckController,  # a chapter's level shouldn't wait for its imports
         )
 
         self.close()
-        self._check = CheckPlay(of, text, msgspec.json.decode(check, type=Check))
+        self._check = CheckController(of, text, msgspec.json.decode(check, type=Check))
         for offer in choices:
             self._check.choose(offer)
         return Turn(self._check.view(), ())
@@ -136,7 +136,7 @@ class Game:
             self._check.choose(offer)
             return Turn(self._check.view(), ())
         play = self._opened()
-        if not isinstance(play, Play) and repair is not None:
+        if not isinstance(play, GameController) and repair is not None:
             play.edit(repair)
         return self._with_link(turn_after(play, offer))
 
@@ -150,32 +150,32 @@ class Game:
             self._play.close()
             self._play = None
 
-    def _opened(self) -> Play | CasePlay:
+    def _opened(self) -> GameController | CaseGame:
         if self._play is None:
             raise UserError("no level is open")
         return self._play
 
 
-def new_play(number: Key, *, second: bool = False) -> Play:
-    return Play(level_of(exercise(number), second=second))
+def new_play(number: Key, *, second: bool = False) -> GameController:
+    return GameController(level_of(exercise(number), second=second))
 
 
-def on_a_page(play: Play, saved_win: str = "") -> Play | CasePlay:
+def on_a_page(play: GameController, saved_win: str = "") -> GameController | CaseGame:
     """Return a chapter's play as it is, and a case's with the switch to your repair."""
     if not play.level.piece:
         return play
-    from kvlab.web.case_game import CasePlay  # only now: a chapter's level shouldn't wait for its imports
+    from kvlab.web.case_game import CaseGame  # only now: a chapter's level shouldn't wait for its imports
 
-    return CasePlay(play, saved_win)
+    return CaseGame(play, saved_win)
 
 
-def turn_of(play: Play | CasePlay) -> Turn:
-    is_on_repair = not isinstance(play, Play) and play.is_on_repair
+def turn_of(play: GameController | CaseGame) -> Turn:
+    is_on_repair = not isinstance(play, GameController) and play.is_on_repair
     ours = _ours(play)
     return Turn(play.view(), tuple(ours.moves()), is_on_repair=is_on_repair, checkpoint=ours.checkpoint())
 
 
-def turn_after(play: Play | CasePlay, offer: str) -> Turn:
+def turn_after(play: GameController | CaseGame, offer: str) -> Turn:
     """Choose the offer with this id, and return what the page gets for it."""
     before = _ours(play).game.position
     _choose(play, offer)
@@ -184,19 +184,19 @@ def turn_after(play: Play | CasePlay, offer: str) -> Turn:
     return replace(turn_of(play), win=game.scenario() if wins else "")
 
 
-def _ours(play: Play | CasePlay) -> Play:
+def _ours(play: GameController | CaseGame) -> GameController:
     """Return the play against our code. Only its moves go into an address, and only its wins count."""
-    return play if isinstance(play, Play) else play.starter
+    return play if isinstance(play, GameController) else play.starter
 
 
-def _choose(play: Play | CasePlay, offer: str) -> None:
+def _choose(play: GameController | CaseGame, offer: str) -> None:
     if offer == WORK:
         _ours(play).work()
     else:
         play.choose(offer)
 
 
-def _restore(play: Play, checkpoint: str) -> str:
+def _restore(play: GameController, checkpoint: str) -> str:
     """Go on from a checkpoint, if there is one. Return why that didn't work, or ""."""
     try:
         if checkpoint:
@@ -206,7 +206,7 @@ def _restore(play: Play, checkpoint: str) -> str:
     return ""
 
 
-def _follow_address(play: Play, moves: Sequence[str], *, shared: bool) -> str:
+def _follow_address(play: GameController, moves: Sequence[str], *, shared: bool) -> str:
     """Make or show the moves of an address. Return why that didn't work, or ""."""
     try:
         if shared:

@@ -5,11 +5,11 @@ from pathlib import Path
 import pytest
 
 from kvlab.errors import UserError
-from kvlab.game.controller import Play
-from kvlab.game.defense.configuration import Choice
+from kvlab.game.controller import GameController
+from kvlab.game.defense.configuration import Configuration
 from kvlab.game.defense.requirement_check import findings_on
 from kvlab.game.level import level_of, read_level
-from kvlab.game.own_code.repair_controller import RepairPlay
+from kvlab.game.own_code.repair_controller import RepairController
 from kvlab.game.validate_case import proofread_level
 from tests.cases.fixtures import LEVEL, SOLUTION, WITH_LEVEL, teachers
 from tests.cases.fixtures import mine as mine
@@ -86,7 +86,7 @@ def test_design_that_crashes_gets_no_green_mark():
     never = 'harm = "x"\nwins = { reads = { ann = "caviar" }, broken = "Caviar."}'
     crashing = SOLUTION.replace("self.store.pop(key, None)", "1 / 0")
     level = level_of(with_defense('harm = "ghost"', never, fixed=crashing))
-    [finding] = findings_on(Choice(level, ("everywhere",)))
+    [finding] = findings_on(Configuration(level, ("everywhere",)))
     assert (finding.mark.state, "ZeroDivisionError" in finding.error) == ("open", True)
 
 
@@ -105,7 +105,7 @@ def test_option_whose_file_is_missing_or_crashes_fails_the_check(fixed):
 
 @pytest.mark.parametrize(("fixed", "offers"), [(SOLUTION, ["cure", "retry"]), ("", ["retry"])])
 def test_student_only_defends_with_all_files(fixed, offers):
-    play = Play(level_of(with_defense(fixed=fixed)))
+    play = GameController(level_of(with_defense(fixed=fixed)))
     play.follow(play.level.solution)
     assert [offer.id for offer in play.view().offers] == offers
 
@@ -152,7 +152,7 @@ def test_mistake_in_a_requirement_is_named_with_its_own_line():
 @pytest.mark.long
 def test_search_goes_on_in_a_game_that_also_has_the_students_file():
     of = with_defense()
-    play = RepairPlay(Play(level_of(of)), of.project.starter_file)
+    play = RepairController(GameController(level_of(of)), of.project.starter_file)
     for offer in (*play.starter.level.solution, "cure", "try delete = everywhere"):
         play.choose(offer)
         while play.view().phase == "searching":

@@ -6,7 +6,7 @@ import pytest
 
 from kvlab.course.chapters import Break
 from kvlab.errors import UserError
-from kvlab.game.controller import Play
+from kvlab.game.controller import GameController
 from kvlab.game.level import (
     Allowed,
     Cure,
@@ -54,7 +54,7 @@ def test_control_character_in_a_file_is_shown_as_text():
     starter = STARTER.replace("Node):", 'Node):\n    sign = "\x1b[2J"')
     of = teachers(WITH_LEVEL.replace('"Seats"', red), starter, level)
     plain = kvlab("break ../teacher/seats.toml --play --plain", "h\nc\nq\n").output
-    canvas = compose(Play(level_of(of)).view(), (160, 50), Theme(), Focus()).canvas
+    canvas = compose(GameController(level_of(of)).view(), (160, 50), Theme(), Focus()).canvas
     for text in (of.letter, plain, "".join(map("".join, canvas.chars))):
         assert r"\x1b[31mSeats\x9b" in text
         assert not {"\x1b", "\x9b"} & set(text)

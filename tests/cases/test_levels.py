@@ -6,7 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from kvlab.course.exercises import our_cases
-from kvlab.game.controller import Play, solved
+from kvlab.game.controller import GameController, solved
 from kvlab.game.level import level_of
 from kvlab.game.move_history import Game
 from kvlab.game.node_variables import in_words, with_short_times
@@ -174,7 +174,7 @@ def test_roles_on_the_cards_are_what_the_code_computes():
 
 
 def test_loss_says_that_a_read_came_before_the_ok():
-    play = Play(level("dropped-write"))
+    play = GameController(level("dropped-write"))
     play.choose("begin get cart:42 via n2 as ben")
     assert play.view().text.startswith(
         "Ann hasn't heard ok yet, and until then, a read may find the old value."

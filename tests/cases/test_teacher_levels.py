@@ -8,7 +8,7 @@ from kvlab.course.exercises import exercise
 from kvlab.course.progress import current_exercise
 from kvlab.errors import UserError
 from kvlab.game import validate_case
-from kvlab.game.controller import Play, solved
+from kvlab.game.controller import GameController, solved
 from kvlab.game.level import level_of
 from tests.cases.fixtures import LEVEL, SOLUTION, STARTER, WITH_LEVEL, kvlab, put, teachers
 from tests.cases.fixtures import mine as mine
@@ -22,7 +22,7 @@ def with_cure(cluster):
 
 
 def played(of, *offers):
-    play = Play(level_of(of))
+    play = GameController(level_of(of))
     for offer in offers:
         assert offer in [one.id for one in play.view().offers]
         play.choose(offer)

@@ -4,7 +4,7 @@ from functools import cache
 
 from kvlab.course.chapters import chapters
 from kvlab.course.exercises import exercise, our_cases
-from kvlab.game.defense.configuration import Choice
+from kvlab.game.defense.configuration import Configuration
 from kvlab.game.level import Cure, level_of
 from kvlab.game.move_history import Game
 
@@ -38,7 +38,7 @@ def cure_of(name):
         return level(name).cure
     rounds = level(name).defense.rounds
     text = " ".join(text for boss in rounds for text in (boss.text, *(extra.why for extra in boss.extras)))
-    answer = Choice(level(name), ANSWERS[name][0][0])
+    answer = Configuration(level(name), ANSWERS[name][0][0])
     return Cure(text, answer.name, cluster=answer.cluster)
 
 

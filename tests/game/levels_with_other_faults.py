@@ -5,7 +5,7 @@ from contextlib import closing
 from msgspec.structs import replace
 
 from kvlab.course.chapters import Break
-from kvlab.game.controller import Play
+from kvlab.game.controller import GameController
 from kvlab.game.level import Allowed, May
 from tests.game.builtin_levels import level
 
@@ -13,7 +13,7 @@ CUT, SKEW = "partition n3 | others", "skew n2 -1s"
 
 
 def view_after(name, *offers, **changes):
-    with closing(Play(replace(level(name), **changes))) as play:
+    with closing(GameController(replace(level(name), **changes))) as play:
         for offer in offers:
             play.choose(offer)
         return play.view()

@@ -7,7 +7,7 @@ from random import Random
 from msgspec.structs import replace
 
 from kvlab.facts.message_labels import shown
-from kvlab.game.controller import Play
+from kvlab.game.controller import GameController
 
 OFFERS_MAX = 9
 """Each has a digit as its key. Only a row of hashes has more."""
@@ -47,7 +47,7 @@ def assert_changes_are_told(game):
 
 def random_game(level, seed):
     """Play as a person does: through the menus, and with an undo now and then."""
-    random, play = Random(seed), Play(level)
+    random, play = Random(seed), GameController(level)
     while (view := play.view()).phase == "playing":
         assert 0 < len(view.offers) <= OFFERS_MAX or level.may.look
         assert len({offer.label for offer in view.offers}) == len(view.offers)

@@ -3,9 +3,9 @@
 import pytest
 
 from kvlab.course.exercises import our_cases
-from kvlab.game.controller import Play
+from kvlab.game.controller import GameController
 from kvlab.game.level import level_of
-from kvlab.game.own_code.repair_controller import RepairPlay
+from kvlab.game.own_code.repair_controller import RepairController
 from tests.cases.repairs import repaired
 
 
@@ -16,8 +16,8 @@ class Table:
         self.of, self.wins = our_cases()[case], []
         self.level, self.piece = level_of(self.of), folder / self.of.piece
         self.save(edits)
-        starter = Play(self.level, lambda scenario: self.wins.append(scenario) or "Saved.")
-        self.play = RepairPlay(starter, self.piece, lambda: saved_win)
+        starter = GameController(self.level, lambda scenario: self.wins.append(scenario) or "Saved.")
+        self.play = RepairController(starter, self.piece, lambda: saved_win)
 
     def save(self, edits):
         self.piece.write_text(repaired(self.of.key, edits))

@@ -4,7 +4,7 @@ from contextlib import closing
 
 import pytest
 
-from kvlab.game.controller import Play
+from kvlab.game.controller import GameController
 from kvlab.game.level.move_kinds import KINDS
 from kvlab.game.view_model import Uplink
 from kvlab.web.game import on_a_page
@@ -20,7 +20,7 @@ def clicks(view):
 @pytest.mark.long
 @pytest.mark.parametrize("name", ALL)
 def test_clicks_make_each_move_of_a_solution_that_is_about_a_server(name):
-    ours = Play(level(name))
+    ours = GameController(level(name))
     with closing(on_a_page(ours)) as play:
         for line in level(name).solution:
             move, view = ours.game.find(line), play.view()

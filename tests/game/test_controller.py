@@ -12,14 +12,14 @@ from kvlab.course import workspace
 from kvlab.course.chapters import chapter
 from kvlab.errors import UserError
 from kvlab.game import move_history
-from kvlab.game.controller import Play, solved
+from kvlab.game.controller import GameController, solved
 from kvlab.game.level import Cure, level_of, read_level
 from kvlab.game.saved.write import save_win
 from tests.game.builtin_levels import level
 
 
 def begun(number, **options):
-    return Play(level(number), **options)
+    return GameController(level(number), **options)
 
 
 def without_count(label):
@@ -187,7 +187,7 @@ def test_hint_that_the_end_of_a_game_has_closed_comes_again():
 
 
 def cured(cure):
-    return Play(replace(level_of(chapter(1)), cure=cure, defense=None))
+    return GameController(replace(level_of(chapter(1)), cure=cure, defense=None))
 
 
 def test_cure_plays_the_players_own_moves():

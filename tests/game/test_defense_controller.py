@@ -6,7 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from kvlab.errors import UserError
-from kvlab.game.controller import Play
+from kvlab.game.controller import GameController
 from kvlab.game.level import Dial, May
 from tests.game.builtin_levels import level
 
@@ -24,7 +24,9 @@ def after(play, *offers):
 
 def defending(name="5", **changes):
     """Prices take most of the time, so only a test that asks for them has any."""
-    play = Play(replace(level(name), defense=replace(level(name).defense, **{"prices": (), **changes})))
+    play = GameController(
+        replace(level(name), defense=replace(level(name).defense, **{"prices": (), **changes}))
+    )
     play.follow(play.level.solution)
     after(play, "cure")
     return play
@@ -39,7 +41,7 @@ def main(view):
 
 
 def restored(play):
-    other = Play(play.level, on_win=pytest.fail)
+    other = GameController(play.level, on_win=pytest.fail)
     other.restore(play.checkpoint())
     after(other)
     return other
@@ -179,7 +181,7 @@ def test_board_of_gossip_shows_which_server_is_dead():
 
 
 def test_half_played_game_comes_back_with_its_tips():
-    play = Play(level("5"))
+    play = GameController(level("5"))
     assert play.checkpoint() == ""
     after(play, *play.level.solution[:2], "hint")
     other = restored(play)
@@ -220,7 +222,7 @@ def test_defense_that_the_level_no_longer_has_begins_again(change):
     [('"format":1', '"format":2', "newer kvlab"), ("}", "", "damaged"), ("deliver", "lose", "its move 2")],
 )
 def test_checkpoint_that_does_not_fit_leaves_a_new_game(old, new, why):
-    play = Play(level("5"))
+    play = GameController(level("5"))
     play.follow(play.level.solution[:2])
     with pytest.raises(UserError, match=why):
         play.restore(play.checkpoint().replace(old, new))

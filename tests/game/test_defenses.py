@@ -11,8 +11,8 @@ from msgspec.structs import replace
 
 from kvlab.course.breaking import Became
 from kvlab.game.controller import solved
-from kvlab.game.defense.configuration import Choice
-from kvlab.game.defense.cost import GoodDay, differences, method_of, price_of
+from kvlab.game.defense.configuration import Configuration
+from kvlab.game.defense.cost import FaultFreeRun, differences, method_of, price_of
 from kvlab.game.defense.requirement_check import finding_on, findings_on, is_content, played
 from kvlab.game.fix_replay import with_cure
 from kvlab.game.level import Cure
@@ -24,7 +24,7 @@ pytestmark = pytest.mark.long
 
 @cache
 def table(name):
-    return [(choice, findings_on(choice)) for choice in Choice.each(level(name))]
+    return [(choice, findings_on(choice)) for choice in Configuration.each(level(name))]
 
 
 def broken(name):
@@ -50,7 +50,7 @@ def test_only_five_chapters_have_a_defense():
 
 @pytest.mark.parametrize("name", ANSWERS)
 def test_each_round_begins_with_a_setting_that_loses(name):
-    before = [Choice.first(level(name)).options]
+    before = [Configuration.first(level(name)).options]
     for answers in ANSWERS[name]:
         assert not set(before) & set(answers)
         before += answers
@@ -62,7 +62,7 @@ def test_each_extra_power_beats_each_answer_in_a_few_moves(name):
     assert rounds[-1].extras
     for boss, answers in zip(rounds, ANSWERS[name], strict=True):
         for extra, options in product(boss.extras, answers):
-            choice = Choice(level(name), options)
+            choice = Configuration(level(name), options)
             game = played(choice, finding_on(choice, extra))
             assert game.position.seen
             assert len(game.made) <= 6
@@ -95,7 +95,7 @@ def test_old_cart_is_found_exactly_where_the_quorums_can_miss_each_other():
 
 def test_stand_ins_keep_the_shop_open_and_the_players_attack_alive():
     with_them, without = (
-        with_cure(solved(level("8")), Cure("", cluster=Choice(level("8"), (hints, "2")).cluster))
+        with_cure(solved(level("8")), Cure("", cluster=Configuration(level("8"), (hints, "2")).cluster))
         for hints in ("on", "off")
     )
     assert with_them.verdict.became is Became.BROKEN
@@ -104,7 +104,7 @@ def test_stand_ins_keep_the_shop_open_and_the_players_attack_alive():
 
 
 def prices(name, *choices):
-    measured = {options: price_of(Choice(level(name), options)) for options in choices}
+    measured = {options: price_of(Configuration(level(name), options)) for options in choices}
     return list(differences(level(name).defense, measured).values())
 
 
@@ -122,7 +122,7 @@ def test_price_of_a_larger_quorum_is_a_longer_wait_for_that_request_alone():
 
 def test_request_that_fails_has_no_price():
     with closing(Board(replace(level("5"), setup=("partition n1 | n2 | n3 | n4",), inbox=()))) as board:
-        day = GoodDay(board)
+        day = FaultFreeRun(board)
         assert (day.write_ms(), day.read_ms()) == (0, inf)  # a replica can still write alone, with W = 1
 
 

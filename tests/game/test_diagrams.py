@@ -4,7 +4,7 @@ import pytest
 from msgspec.structs import replace
 
 from kvlab.core.hashing import RING_SIZE
-from kvlab.game.controller import Play, solved
+from kvlab.game.controller import GameController, solved
 from kvlab.game.move_history import Game
 from tests.game.builtin_levels import ALL, after, level
 from tests.game.levels_with_other_faults import CUT, faulty_view, view_after
@@ -94,7 +94,7 @@ def test_heartbeats_are_the_rows_of_the_nodes_tables(moves):
 
 
 def test_cable_can_be_clicked_only_while_its_cut_is_offered():
-    play = Play(level("7"))
+    play = GameController(level("7"))
     cables = play.view().picture.sketch.cables
     assert [cable.ends for cable in cables if cable.cut] == [("n1", "n4"), ("n2", "n4"), ("n3", "n5")]
     assert all(bool(cable.offer) != cable.cut for cable in cables)

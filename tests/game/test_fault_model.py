@@ -5,7 +5,7 @@ from contextlib import closing
 import pytest
 from msgspec.structs import replace
 
-from kvlab.game.defense.configuration import Choice
+from kvlab.game.defense.configuration import Configuration
 from kvlab.game.defense.fault_model import fault_model_of
 from kvlab.game.defense.requirement_check import finding_on
 from kvlab.game.level import Allowed, May
@@ -72,7 +72,7 @@ def test_each_move_that_a_level_can_allow_has_its_words():
 def test_sentence_names_exactly_the_faults_that_are_moves(name):
     defense = level(name).defense
     for requirement in (*defense.wishes, *(extra for boss in defense.rounds for extra in boss.extras)):
-        with closing(Game(Choice.first(level(name)).level_for(requirement))) as game:
+        with closing(Game(Configuration.first(level(name)).level_for(requirement))) as game:
             sentence = fault_model_of(game.level, game.board().model.nodes)
         named = {
             kind for kind, one in KINDS.items() if any(noun in sentence for noun in one.counted_as or ())
@@ -83,7 +83,7 @@ def test_sentence_names_exactly_the_faults_that_are_moves(name):
 def test_green_mark_names_no_fault_that_the_search_could_not_make():
     may = May(lose=3, cut=Allowed(("n2", "n4"), 2), repair=False)
     requirement = replace(level("5").defense.wishes[0], inbox=(), may=may)
-    finding = finding_on(Choice.first(level("5")), requirement)
+    finding = finding_on(Configuration.first(level("5")), requirement)
     assert finding.mark.state == "held"
     assert "at n3; one server cut off (n2 or n4) before a request; no late" in finding.fault_model
 
@@ -91,7 +91,10 @@ def test_green_mark_names_no_fault_that_the_search_could_not_make():
 def test_write_that_a_later_one_has_replaced_is_not_lost():
     [extra] = level("4").defense.rounds[0].extras
     customers = {"ann": ("put cart:42 bread", "get cart:42"), "ben": ("put cart:42 milk",)}
-    assert finding_on(Choice.first(level("4")), replace(extra, customers=customers, may=May())).attack is None
+    assert (
+        finding_on(Configuration.first(level("4")), replace(extra, customers=customers, may=May())).attack
+        is None
+    )
 
 
 CUT, PUT = "partition n2 | others", "begin put cart:42 bread via n2 as ann"
@@ -103,7 +106,7 @@ CUT, PUT = "partition n2 | others", "begin put cart:42 bread via n2 as ann"
 )
 def test_write_is_lost_only_after_an_ok_and_without_a_hint(w, moves, is_lost):
     [extra] = level("8").defense.rounds[-1].extras
-    with closing(Game(Choice(level("8"), ("on", w)).level_for(extra))) as game:
+    with closing(Game(Configuration(level("8"), ("on", w)).level_for(extra))) as game:
         for line in (*moves, "begin get cart:42 via n1 as ann"):
             game.make(game.find(line))
     assert game.position.won is is_lost

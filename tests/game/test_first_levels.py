@@ -9,7 +9,7 @@ import pytest
 from kvlab.course.breaking import Became
 from kvlab.course.chapters import chapter
 from kvlab.errors import UserError
-from kvlab.game.controller import Play
+from kvlab.game.controller import GameController
 from kvlab.game.level import read_level
 from kvlab.game.move_history import Game
 from tests.game.builtin_levels import ALL, FIRST, after, level
@@ -74,7 +74,7 @@ def test_no_server_joins_or_restarts_after_the_kill():
 
 
 def test_game_that_loses_both_carts_says_what_the_goal_lacks():
-    play = Play(level("3"))
+    play = GameController(level("3"))
     for offer in (
         "menu kill",
         "kill n1",
@@ -90,7 +90,7 @@ def test_game_that_loses_both_carts_says_what_the_goal_lacks():
 
 
 def test_game_that_misses_a_copy_says_how_the_walk_went():
-    play = Play(level("4"))
+    play = GameController(level("4"))
     play.choose("begin get cart:42 via n1 as ann")
     assert "n3, n4 and n2. The walk skips n1, because a data center gets only one copy." in play.view().text
 

@@ -20,7 +20,7 @@ from kvlab.lab.defaults import default_config
 from kvlab.lab.drivers.live import LiveDriver
 from kvlab.lab.drivers.simulated import SimDriver
 from kvlab.lab.plain_text import Plain
-from kvlab.lab.tour_runner import Touring
+from kvlab.lab.tour_runner import TourRunner
 from kvlab.trace.events import OpEnded
 from kvlab.world.process.supervisor import ProcessWorld
 from kvlab.world.sim import SimWorld
@@ -276,7 +276,7 @@ def in_slow_motion(stage, piece, steps):
         runner, said = Runner(SimDriver(SimWorld(config_with(stage, piece)))), []
         try:
             await play(runner, runner.start())
-            touring = Touring(runner)
+            touring = TourRunner(runner)
             for _ in range(steps):
                 await play(runner, touring.take())
                 said.append(sentence(runner.player.film))

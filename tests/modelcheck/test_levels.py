@@ -4,7 +4,7 @@ from contextlib import closing
 
 import pytest
 
-from kvlab.game.defense.configuration import Choice
+from kvlab.game.defense.configuration import Configuration
 from kvlab.game.defense.level_model import LevelModel, checker_for
 from kvlab.game.move_history import MOVES_MAX, Game
 from kvlab.modelcheck.search import ModelChecker
@@ -78,7 +78,7 @@ def test_fingerprints_hide_no_shorter_win(name):
 @pytest.mark.long
 @in_the_sweep(ANSWERS, ["2"])
 def test_fingerprints_hide_no_attack_on_a_defense(name):
-    for choice in Choice.each(level(name)):
+    for choice in Configuration.each(level(name)):
         for requirement in level(name).defense.wishes:
             assert_agrees_with_a_search_without_fingerprints(choice.level_for(requirement))
 

@@ -10,7 +10,7 @@ from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.verdict import Check, CheckOutcome, Failure, Measurement, PieceVerdict, RingKey
 from kvlab.course.verdict_text import failure_lines, verdict_lines
 from kvlab.errors import KvlabError
-from kvlab.game.own_code.check_controller import CheckPlay
+from kvlab.game.own_code.check_controller import CheckController
 from kvlab.game.own_code.failure_playback import check_to_play
 from kvlab.web.game import Game
 from tests.game.repairing import wrong_errands
@@ -18,7 +18,7 @@ from tests.mydb.edits import edited
 
 
 def views_of(of, file, check):
-    play = CheckPlay(of, file.read_text(encoding="utf-8"), check)
+    play = CheckController(of, file.read_text(encoding="utf-8"), check)
     views = [play.view()]
     while views[-1].offers[0].id == "next":
         play.choose("next")
@@ -136,7 +136,7 @@ def test_file_that_has_changed_since_its_pass_is_not_called_a_survivor():
     check = bad_day(of, of.project.solution_file)
     for text in (of.project.starter_text, "def (", of.project.starter_text.replace("pass", "1 / 0")):
         with pytest.raises(KvlabError):
-            CheckPlay(of, text, check)
+            CheckController(of, text, check)
 
 
 @pytest.mark.long

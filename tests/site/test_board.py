@@ -14,7 +14,7 @@ from playwright.sync_api import Browser, Page, expect
 
 from kvlab.course.exercises import exercise
 from kvlab.course.verdict import Key
-from kvlab.game.controller import Play
+from kvlab.game.controller import GameController
 from kvlab.game.level import level_of
 from tests.game.levels_with_other_faults import CUT, SKEW, faulty_view
 from tests.site.game_page import PHONE
@@ -40,7 +40,7 @@ OUT_OF_REACH = """() => [...document.querySelectorAll(".kv-game-picture button")
 def views(key: Key) -> list[Any]:
     """Return the first view of a level, and the one after each move of its solution."""
     level = level_of(exercise(key))
-    play = Play(level)
+    play = GameController(level)
     found = [play.view()]
     for line in level.solution:
         move = play.game.find(line)

@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from kvlab.course.pieces import loader
-from kvlab.game.controller import Play
+from kvlab.game.controller import GameController
 from kvlab.game.level import level_of
 
 
 def way_to_win(number: int, *, second: bool = False) -> list[str]:
     """Return the ids of the offers that play the level's solution, with the menus on the way."""
     level = level_of(loader.chapter(number), second=second)
-    play, chosen = Play(level), []
+    play, chosen = GameController(level), []
 
     def offered() -> list[str]:
         return [offer.id for offer in play.view().offers]

@@ -41,7 +41,7 @@ from kvlab.course.released_files import is_older
 from kvlab.course.runner import hypothesis_setup, restrictions, substitute_solution, symptoms, unawaited
 from kvlab.course.runner.failed_function import failed_function_line
 from kvlab.course.runner.silent_mistakes import shared, uncalled
-from kvlab.course.runner.tampering import Judges
+from kvlab.course.runner.tampering import TamperCheck
 from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, Ending, Failure, Key, PieceVerdict
 from kvlab.text.textfile import read_text
 from kvlab.usercode import load_file
@@ -109,7 +109,7 @@ class PieceRun:
     """Gets each check as soon as it's done."""
     fenced: bool = True
     """False for a debugger, which reads files and the keyboard, and prints. Then the verdict is no grade."""
-    judges: Judges = field(default_factory=Judges)
+    judges: TamperCheck = field(default_factory=TamperCheck)
     checks: list[Check] = field(default_factory=list)
     broken: str = ""
     excused: list[Check] = field(default_factory=list)

@@ -17,7 +17,7 @@ from kvlab.course.pieces import loader
 from kvlab.course.projects.metrics import figures
 from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.runner import restrictions
-from kvlab.course.runner.tampering import Judges
+from kvlab.course.runner.tampering import TamperCheck
 from kvlab.course.verdict import Check, CheckOutcome, PieceVerdict
 from kvlab.script.debugger import IN_A_SAVED_RUN
 from kvlab.text.textfile import pinned
@@ -35,7 +35,7 @@ def grade_project(
     report: Callable[[Check], None] = lambda _: None,
 ) -> PieceVerdict:
     """Check a piece in this process. `whole`: go on after the first failure, and measure the design."""
-    begun, judges, verdict = time.perf_counter(), Judges(), unchecked(of, piece, seed)
+    begun, judges, verdict = time.perf_counter(), TamperCheck(), unchecked(of, piece, seed)
     if fenced:
         judges.note()
     watched = restrictions.around(piece, IN_A_SAVED_RUN) if fenced else contextlib.nullcontext()

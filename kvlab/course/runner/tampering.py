@@ -12,7 +12,7 @@ from kvlab.usercode.load_file import PieceError
 MODULES = ("kvlab", "check_", "builtins", "hypothesis.core")
 
 
-class Judges:
+class TamperCheck:
     """What some modules and their classes had in them, before the piece could change it."""
 
     def __init__(self) -> None:

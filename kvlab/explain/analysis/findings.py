@@ -37,7 +37,7 @@ from kvlab.explain.recording.steps import (
     Variable,
 )
 from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, contains, is_stored, leaves
-from kvlab.explain.text.client_names import People
+from kvlab.explain.text.client_names import ClientNames
 from kvlab.script.commands import Inbox
 from kvlab.script.conditions import Sees
 from kvlab.text.textfile import read_text
@@ -94,7 +94,7 @@ class Findings:
         self.missed = contradiction.missed
         """The write that it had to find, if there is one."""
         self.needs_an_ok = contradiction.needs_an_ok
-        self.people = People(replay, self.ops)
+        self.people = ClientNames(replay, self.ops)
 
         # The steps, and what they change.
         self.last_step = self._last_step()

@@ -20,7 +20,7 @@ OF_AN_OPERATION = re.compile(r"[a-z]\d*|last\d+")
 """With `chance=named`, a name such as w3 or last2 stands for one operation. The fuzzer has made it up."""
 
 
-class People:
+class ClientNames:
     """The clients of one run. Those in the headline get the first names."""
 
     def __init__(self, replay: Replay, headline_ops: Sequence[Operation]) -> None:

@@ -4,22 +4,22 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from kvlab.game.defense.configuration import Choice, defense_of
+from kvlab.game.defense.configuration import Configuration, defense_of
 from kvlab.game.defense.requirement_check import Finding, played
 from kvlab.game.level import Extra
-from kvlab.game.scripted_moves import Show
+from kvlab.game.scripted_moves import ScriptedMoves
 from kvlab.game.view_model import FaultModel, Offer
 
 DEFEND = "defend"
 """The id of the offer that leads from an attack back to the desk."""
 
 
-def attack_on_a_requirement(choice: Choice, finding: Finding) -> Show:
+def attack_on_a_requirement(choice: Configuration, finding: Finding) -> ScriptedMoves:
     """Raises UserError."""
     game, requirement = played(choice, finding), finding.requirement.text
     first, *others = [position.picture for position in game.positions]
     first = replace(first, said=f"The start, with {choice.name}. Now kvlab is the network.")
-    return Show(
+    return ScriptedMoves(
         "cure",
         f"kvlab's attack on {choice.name}",
         [first, *others],
@@ -33,7 +33,7 @@ def attack_on_a_requirement(choice: Choice, finding: Finding) -> Show:
     )
 
 
-def attack_with_an_extra(choice: Choice, finding: Finding, extra: Extra) -> Show:
+def attack_with_an_extra(choice: Configuration, finding: Finding, extra: Extra) -> ScriptedMoves:
     """Raises UserError."""
     return attack_on_a_requirement(choice, finding)._replace(
         last_banner=f"With {extra.power}, kvlab beats {choice.name}. Your win stays.",

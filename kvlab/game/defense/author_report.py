@@ -7,14 +7,14 @@ from collections.abc import Iterator, Sequence
 from kvlab.course.projects.project import Project
 from kvlab.errors import UserError, listed
 from kvlab.game.controller import reason_of
-from kvlab.game.defense.configuration import Choice
+from kvlab.game.defense.configuration import Configuration
 from kvlab.game.defense.cost import price_of
 from kvlab.game.defense.requirement_check import Finding, finding_on, findings_on, is_content, wanted_by
 from kvlab.game.fix_replay import with_cure
 from kvlab.game.level import Cure, Defense, Round
 from kvlab.game.move_history import Game
 
-Table = Sequence[tuple[Choice, Sequence[Finding]]]
+Table = Sequence[tuple[Configuration, Sequence[Finding]]]
 
 
 def proofread_defense(won: Game, project: Project) -> tuple[list[str], bool]:
@@ -22,7 +22,7 @@ def proofread_defense(won: Game, project: Project) -> tuple[list[str], bool]:
     defense = won.level.defense
     if defense is None:
         return [], True
-    table = [(choice, _tried(won, choice)) for choice in Choice.each(won.level)]
+    table = [(choice, _tried(won, choice)) for choice in Configuration.each(won.level)]
     said = [_of_round(number, boss, table) for number, boss in enumerate(defense.rounds, start=1)]
     can_be_won = all(any(is_content(boss, findings) for _, findings in table) for boss in defense.rounds)
     models = [f'Against "{one.requirement.text}", kvlab has: {one.fault_model}.' for one in table[0][1]]
@@ -30,7 +30,7 @@ def proofread_defense(won: Game, project: Project) -> tuple[list[str], bool]:
     return [*models, *said, *warnings, *_of_the_handout(table, project)], can_be_won
 
 
-def _tried(won: Game, choice: Choice) -> list[Finding]:
+def _tried(won: Game, choice: Configuration) -> list[Finding]:
     """Do all that a player's choice does. The solution comes first: it meets an endless loop only once."""
     try:
         with_cure(won, Cure("", choice.name, cluster=choice.cluster))
@@ -62,7 +62,7 @@ def _warnings(defense: Defense, table: Table) -> Iterator[str]:
 
 def _too_easy(defense: Defense, table: Table) -> Iterator[str]:
     for choice, findings in table:
-        if choice == Choice.first(choice.level) and is_content(defense.rounds[0], findings):
+        if choice == Configuration.first(choice.level) and is_content(defense.rounds[0], findings):
             yield f"The defense begins with {choice.name}, which wins already. Begin with one that loses."
         for boss in defense.rounds:
             for extra in boss.extras:

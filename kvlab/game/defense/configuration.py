@@ -19,12 +19,12 @@ Options = tuple[str, ...]
 
 
 @dataclass(frozen=True)
-class Choice:
+class Configuration:
     level: Level
     options: Options
 
     @classmethod
-    def first(cls, level: Level) -> Choice:
+    def first(cls, level: Level) -> Configuration:
         """Return the settings of the level itself. A dial that lacks them begins with its first option."""
         start, options = _parsed(level.cluster), []
         for dial in defense_of(level).dials:
@@ -33,7 +33,7 @@ class Choice:
         return cls(level, tuple(options))
 
     @classmethod
-    def each(cls, level: Level) -> Iterator[Choice]:
+    def each(cls, level: Level) -> Iterator[Configuration]:
         for options in product(*(dial.options for dial in defense_of(level).dials)):
             yield cls(level, options)
 

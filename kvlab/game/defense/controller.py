@@ -14,13 +14,13 @@ from msgspec.structs import replace
 
 from kvlab.errors import listed
 from kvlab.game.defense.attack_replay import attack_on_a_requirement, attack_with_an_extra
-from kvlab.game.defense.configuration import Choice, defense_of
+from kvlab.game.defense.configuration import Configuration, defense_of
 from kvlab.game.defense.grid import grid_of, offer_of
 from kvlab.game.defense.pending_checks import Results
 from kvlab.game.defense.requirement_check import Finding
 from kvlab.game.level import Extra, Level
 from kvlab.game.saved.checkpoint import DefenseState
-from kvlab.game.scripted_moves import Choices, Show
+from kvlab.game.scripted_moves import Choices, ScriptedMoves
 from kvlab.game.view_model import FaultModel, Offer, Outcome, View
 
 WATCH, STOP, FILL, EXTRA, NEXT_BOSS = "watch", "stop", "fill", "extra", "next boss"
@@ -31,15 +31,15 @@ class DefenseSession:
 
     def __init__(self, level: Level) -> None:
         self._level, self._defense = level, defense_of(level)
-        self._begin_round(0, Choice.first(level))
+        self._begin_round(0, Configuration.first(level))
 
-    def _begin_round(self, number: int, choice: Choice) -> None:
+    def _begin_round(self, number: int, choice: Configuration) -> None:
         self._round, self._choice = number, choice
         self._results = Results(self._level, self._defense.rounds[number])
         self._results.ask(choice, self._results.wishes)
         self._extras_seen, self._challenged = 0, ""
         self._restored: tuple[str, ...] = ()  # they stay in the checkpoint, even if their search is stopped
-        self._after_search: Callable[[DefenseSession], Show | None] | None = None
+        self._after_search: Callable[[DefenseSession], ScriptedMoves | None] | None = None
         self._notice = ""
 
     @property
@@ -51,9 +51,9 @@ class DefenseSession:
         """Return whether the last boss is content, and kvlab has used all its extra powers."""
         return not self.is_searching and self._winner() is not None and not self.onward()
 
-    def _winner(self) -> Choice | None:
+    def _winner(self) -> Configuration | None:
         """Return the chosen setting if it holds, or else another one that does."""
-        return next(filter(self._results.holds, (self._choice, *Choice.each(self._level))), None)
+        return next(filter(self._results.holds, (self._choice, *Configuration.each(self._level))), None)
 
     def _broken(self) -> list[Finding]:
         return [finding for finding in self._results.of(self._choice) if finding.attack is not None]
@@ -82,7 +82,7 @@ class DefenseSession:
         """While the chosen setting has no result, return those of the results in the grid."""
         if not self.is_searching and (findings := self._results.of(self._choice)):
             return tuple(FaultModel(one.requirement.text, one.fault_model, one.mark) for one in findings)
-        others = (self._results.of(choice) for choice in Choice.each(self._level))
+        others = (self._results.of(choice) for choice in Configuration.each(self._level))
         return tuple(FaultModel(one.requirement.text, one.fault_model) for one in max(others, key=len))
 
     def _words(self) -> tuple[Outcome, str, str]:
@@ -135,50 +135,50 @@ class DefenseSession:
         offers = self.onward()
         if self._broken():
             offers[Offer(WATCH, "Watch that attack")] = self._shortest_attack
-        if self._winner() and not all(map(self._results.of, Choice.each(self._level))):
+        if self._winner() and not all(map(self._results.of, Configuration.each(self._level))):
             offers[Offer(FILL, "Fill the grid")] = self._fill
         return offers
 
     def cells(self) -> Choices:
         return {
             offer_of(choice, enabled=not self.is_searching): partial(self._try, choice)
-            for choice in Choice.each(self._level)
+            for choice in Configuration.each(self._level)
         }
 
     # -- what a choice does ----------------------------------------------------------------------
 
-    def _try(self, choice: Choice) -> Show | None:
+    def _try(self, choice: Configuration) -> ScriptedMoves | None:
         self._results.ask(choice, self._results.wishes)
         self._choice, self._notice, self._after_search = choice, "", DefenseSession._shortest_attack
         return self._if_searched()
 
-    def _allow(self, winner: Choice, extra: Extra) -> Show | None:
+    def _allow(self, winner: Configuration, extra: Extra) -> ScriptedMoves | None:
         self._results.ask(winner, [extra])
         self._choice, self._notice, self._after_search = winner, "", DefenseSession._extra_attack
         return self._if_searched()
 
     def _fill(self) -> None:
         self._notice = ""
-        for choice in Choice.each(self._level):
+        for choice in Configuration.each(self._level):
             self._results.ask(choice, self._results.wishes)
 
-    def work(self) -> Show | None:
+    def work(self) -> ScriptedMoves | None:
         """Search for a moment. In the end, return the attack that kvlab has found. Raises UserError."""
         if self.is_searching:
             self._results.work()
         return self._if_searched()
 
-    def _if_searched(self) -> Show | None:
+    def _if_searched(self) -> ScriptedMoves | None:
         if self.is_searching or self._after_search is None:
             return None
         show, self._after_search = self._after_search, None
         return show(self)
 
-    def _shortest_attack(self) -> Show | None:
+    def _shortest_attack(self) -> ScriptedMoves | None:
         shortest = min(self._broken(), key=lambda finding: len(finding.attack or ()), default=None)
         return None if shortest is None else attack_on_a_requirement(self._choice, shortest)
 
-    def _extra_attack(self) -> Show | None:
+    def _extra_attack(self) -> ScriptedMoves | None:
         extra = self._results.boss.extras[self._extras_seen]
         finding = self._results.finding(self._choice, extra)
         assert finding is not None
@@ -209,13 +209,13 @@ class DefenseSession:
         return other
 
     def state(self) -> DefenseState:
-        asked = {choice.name for choice in Choice.each(self._level) if self._results.is_asked(choice)}
+        asked = {choice.name for choice in Configuration.each(self._level) if self._results.is_asked(choice)}
         tried = tuple(sorted(asked.union(self._restored)))
         return DefenseState(self._round, self._choice.name, tried, self._extras_seen, self._challenged)
 
     def restore(self, state: DefenseState) -> None:
         """Search again for each setting that was tried, as far as the level still has it."""
-        choices = {choice.name: choice for choice in Choice.each(self._level)}
+        choices = {choice.name: choice for choice in Configuration.each(self._level)}
         if state.round >= len(self._defense.rounds) or state.chosen not in choices:
             return
         self.close()

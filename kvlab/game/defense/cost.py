@@ -14,7 +14,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from kvlab.course.chapters import Break
-from kvlab.game.defense.configuration import Choice, Options, defense_of
+from kvlab.game.defense.configuration import Configuration, Options, defense_of
 from kvlab.game.level import Defense, Price
 from kvlab.game.simulated_cluster import Board
 from kvlab.text.quoting import quoted
@@ -36,7 +36,7 @@ Costs = tuple[float, ...]
 """One for each column. Infinite: what it waits for didn't happen."""
 
 
-class GoodDay:
+class FaultFreeRun:
     """A fault-free workload: one client writes and reads a key, equally often at each server, then idles."""
 
     def __init__(self, board: Board) -> None:
@@ -96,7 +96,7 @@ def _mean(numbers: Sequence[float]) -> float:
 
 class Column(NamedTuple):
     price: Price
-    measure: Callable[[GoodDay], float]
+    measure: Callable[[FaultFreeRun], float]
     words: str
     special: dict[float, str]
     """The words for some costs. The simulator doesn't time a server's own work, so 0 ms would be false."""
@@ -108,14 +108,16 @@ class Column(NamedTuple):
 
 
 COLUMNS = (
-    Column("copies", GoodDay.copies, "{:g} copies", {1: "1 copy", inf: "no copy"}),
-    Column("messages", GoodDay.messages, "{:g} messages", {1: "1 message", inf: "no answer"}),
-    Column("waiting", GoodDay.write_ms, "write {:.1f} ms", {0: "local write", inf: "no write"}, noise=0.45),
-    Column("waiting", GoodDay.read_ms, "read {:.1f} ms", {0: "local read", inf: "no read"}, noise=0.45),
-    Column("background", GoodDay.background, "{:g} messages/s", {}),
+    Column("copies", FaultFreeRun.copies, "{:g} copies", {1: "1 copy", inf: "no copy"}),
+    Column("messages", FaultFreeRun.messages, "{:g} messages", {1: "1 message", inf: "no answer"}),
+    Column(
+        "waiting", FaultFreeRun.write_ms, "write {:.1f} ms", {0: "local write", inf: "no write"}, noise=0.45
+    ),
+    Column("waiting", FaultFreeRun.read_ms, "read {:.1f} ms", {0: "local read", inf: "no read"}, noise=0.45),
+    Column("background", FaultFreeRun.background, "{:g} messages/s", {}),
     Column(
         "noticing",
-        GoodDay.noticing_s,
+        FaultFreeRun.noticing_s,
         "death seen in {:.1f} s",
         {inf: f"death unseen for {NOTICING_S_MAX} s"},
     ),
@@ -135,12 +137,12 @@ def method_of(defense: Defense) -> str:
     return f"Prices: one write and one read without faults, averaged over all coordinators.{times}"
 
 
-def price_of(choice: Choice) -> Costs:
+def price_of(choice: Configuration) -> Costs:
     """Measure the columns that the defense names. Raises UserError."""
     level = replace(choice.level, cluster=choice.cluster, setup=(f"wait {WARMING_S}s",), inbox=())
     level = replace(level, breaks=Break(level.breaks.guarantee))  # without its rules
     with closing(Board(level)) as board:
-        day = GoodDay(board)
+        day = FaultFreeRun(board)
         return tuple(round(column.measure(day), 1) for column in _columns_of(defense_of(level)))
 
 

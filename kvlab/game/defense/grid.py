@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from kvlab.game.defense.configuration import Choice, defense_of
+from kvlab.game.defense.configuration import Configuration, defense_of
 from kvlab.game.defense.cost import differences, method_of
 from kvlab.game.defense.pending_checks import Results
 from kvlab.game.defense.requirement_check import Finding
@@ -14,17 +14,17 @@ COLUMNS_MAX = 6
 """A dial with more options gets rows too."""
 
 
-def offer_of(choice: Choice, *, enabled: bool = True) -> Offer:
+def offer_of(choice: Configuration, *, enabled: bool = True) -> Offer:
     return Offer(f"try {choice.name}", choice.name, enabled)
 
 
-def grid_of(results: Results, chosen: Choice) -> Defending:
+def grid_of(results: Results, chosen: Configuration) -> Defending:
     defense = defense_of(chosen.level)
     *others, last = defense.dials
     has_columns = bool(others) and len(last.options) <= COLUMNS_MAX
     prices = differences(defense, results.prices)
     rows: dict[str, list[Cell]] = {}
-    for choice in Choice.each(chosen.level):
+    for choice in Configuration.each(chosen.level):
         offer, mark = offer_of(choice, enabled=not results.waiting), _mark(results.of(choice))
         label = ", ".join(choice.settings[:-1]) if has_columns else choice.name
         cell = Cell(offer, mark, prices[choice.options] if mark else (), choice == chosen)

@@ -6,14 +6,14 @@ from collections.abc import Iterable
 from copy import copy
 from typing import NamedTuple
 
-from kvlab.game.defense.configuration import Choice, Options, defense_of
+from kvlab.game.defense.configuration import Configuration, Options, defense_of
 from kvlab.game.defense.cost import Costs, price_of
 from kvlab.game.defense.requirement_check import Finding, RequirementCheck
 from kvlab.game.level import Level, Requirement, Round
 
 
 class Job(NamedTuple):
-    choice: Choice
+    choice: Configuration
     requirement: Requirement
 
 
@@ -28,19 +28,19 @@ class Results:
         self._found: list[tuple[Job, Finding]] = []
         self._check: RequirementCheck | None = None
 
-    def finding(self, choice: Choice, requirement: Requirement) -> Finding | None:
+    def finding(self, choice: Configuration, requirement: Requirement) -> Finding | None:
         return next((finding for job, finding in self._found if job == (choice, requirement)), None)
 
-    def of(self, choice: Choice) -> list[Finding]:
+    def of(self, choice: Configuration) -> list[Finding]:
         """Return a finding for each wish of the boss. []: one of them is missing."""
         found = [finding for requirement in self.wishes if (finding := self.finding(choice, requirement))]
         return found if len(found) == len(self.wishes) else []
 
-    def holds(self, choice: Choice) -> bool:
+    def holds(self, choice: Configuration) -> bool:
         findings = self.of(choice)
         return bool(findings) and all(finding.attack is None for finding in findings)
 
-    def is_asked(self, choice: Choice) -> bool:
+    def is_asked(self, choice: Configuration) -> bool:
         return bool(self.of(choice)) or any(job.choice == choice for job in self.waiting)
 
     @property
@@ -48,7 +48,7 @@ class Results:
         """Return how many the present search has tried."""
         return 0 if self._check is None else self._check.checker.states_explored
 
-    def ask(self, choice: Choice, wishes: Iterable[Requirement]) -> None:
+    def ask(self, choice: Configuration, wishes: Iterable[Requirement]) -> None:
         for requirement in wishes:
             if self.finding(choice, requirement) is None and (choice, requirement) not in self.waiting:
                 self.waiting.append(Job(choice, requirement))

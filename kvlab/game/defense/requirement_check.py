@@ -7,7 +7,7 @@ from contextlib import closing
 from typing import NamedTuple
 
 from kvlab.errors import UserError
-from kvlab.game.defense.configuration import Choice, defense_of
+from kvlab.game.defense.configuration import Configuration, defense_of
 from kvlab.game.defense.fault_model import fault_model_of
 from kvlab.game.defense.level_model import LevelModel, checker_for
 from kvlab.game.level import Requirement, Round
@@ -52,7 +52,7 @@ class Finding(NamedTuple):
 class RequirementCheck:
     """Call `step` until it returns a finding. Close it if you stop earlier."""
 
-    def __init__(self, choice: Choice, requirement: Requirement) -> None:
+    def __init__(self, choice: Configuration, requirement: Requirement) -> None:
         self._requirement, self._level = requirement, choice.level_for(requirement)
         self._model = LevelModel(self._level)
         self.checker = checker_for(self._model)
@@ -86,7 +86,7 @@ class RequirementCheck:
         self._model.close()
 
 
-def finding_on(choice: Choice, requirement: Requirement) -> Finding:
+def finding_on(choice: Configuration, requirement: Requirement) -> Finding:
     """Run the check to its end. Raises UserError."""
     with closing(RequirementCheck(choice, requirement)) as check:
         while True:
@@ -94,7 +94,7 @@ def finding_on(choice: Choice, requirement: Requirement) -> Finding:
                 return finding
 
 
-def findings_on(choice: Choice) -> list[Finding]:
+def findings_on(choice: Configuration) -> list[Finding]:
     """Check each requirement of the defense. Raises UserError."""
     return [finding_on(choice, requirement) for requirement in defense_of(choice.level).wishes]
 
@@ -108,7 +108,7 @@ def is_content(boss: Round, findings: Sequence[Finding]) -> bool:
     return all(finding.attack is None for finding in wanted_by(boss, findings))
 
 
-def played(choice: Choice, finding: Finding) -> Game:
+def played(choice: Configuration, finding: Finding) -> Game:
     """Make the moves of kvlab's attack in a game, which has their pictures. Raises UserError."""
     assert finding.attack is not None
     with closing(Game(choice.level_for(finding.requirement), is_watched=True)) as game:

@@ -24,7 +24,7 @@ REPAIR = "repair"
 """The id of the offer that leads to your file. The screen that shows the board knows the way."""
 
 
-class CheckPlay:
+class CheckController:
     """Runs the check's scenario on the given source code. Raises KvlabError."""
 
     def __init__(self, of: ProjectExercise, text: str, check: Check) -> None:

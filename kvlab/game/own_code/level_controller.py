@@ -8,7 +8,7 @@ from kvlab.config import OwnCode
 from kvlab.course.pieces.loader import named_parts
 from kvlab.errors import UserError
 from kvlab.game.clicks import Clicks
-from kvlab.game.controller import Play
+from kvlab.game.controller import GameController
 from kvlab.game.level import Level
 from kvlab.game.scripted_moves import Choices
 from kvlab.game.view_model import Offer, View
@@ -18,7 +18,7 @@ ON_THE_BOARD = ("playing", "won", "lost")
 """The phases that show the player's own game. A solution, a cure and a defense run our code."""
 
 
-class OwnPlay(Play):
+class OwnCodeController(GameController):
     """With `pieces`, they replace parts of a chapter's stage. Without, the level's cluster names your file.
 
     Raises KvlabError if the servers can't start.

@@ -10,11 +10,11 @@ from msgspec.structs import replace
 
 from kvlab.course.verdict import Check
 from kvlab.errors import KvlabError, UserError
-from kvlab.game.controller import Play, reason_of
+from kvlab.game.controller import GameController, reason_of
 from kvlab.game.defense.attack_replay import DEFEND
 from kvlab.game.own_code.attack_replay import Attack, film_of_attack, saved_attack
 from kvlab.game.own_code.failure_playback import FAILS, film_of_check, frame_for
-from kvlab.game.own_code.level_controller import OwnPlay
+from kvlab.game.own_code.level_controller import OwnCodeController
 from kvlab.game.own_code.playback import RESUME, Playback
 from kvlab.game.own_code.repair_snapshot import Repair, starter_of, text_in
 from kvlab.game.view_model import Offer, View
@@ -33,20 +33,20 @@ def which_of_ours(view: View) -> str:
     return "the cure" if view.phase == "cure" else STARTER
 
 
-class RepairPlay:
-    """Has `view`, `choose`, `prepare` and `close`, like `Play`. It begins with the starter code.
+class RepairController:
+    """Has `view`, `choose`, `prepare` and `close`, like `GameController`. It begins with the starter code.
 
     `piece` is the student's file, which runs only when they ask for it. `saved_win` returns the scenario of
     their last win, or "". An error in that file becomes the view's `notice`, and raises no exception.
     """
 
-    def __init__(self, starter: Play, piece: Path, saved_win: Callable[[], str] = str) -> None:
+    def __init__(self, starter: GameController, piece: Path, saved_win: Callable[[], str] = str) -> None:
         self.starter = starter
         """The game against our code. Only its wins are saved."""
         self._piece, self._saved_win = piece, saved_win
         self._starter_text = read_text(starter_of(starter.level))
         self._play = starter  # the one on the screen
-        self._yours: tuple[Repair, OwnPlay] | None = None
+        self._yours: tuple[Repair, OwnCodeController] | None = None
         self._carried: Sequence[str] | None = None  # the moves of `_play` right after the last switch
         self._film: Playback | None = None
         self._notice = ""
@@ -152,10 +152,10 @@ class RepairPlay:
         except UserError:
             return True
 
-    def _load(self) -> OwnPlay:
+    def _load(self) -> OwnCodeController:
         """Return a new game, on your file as it is now."""
         repair = self._repair()
-        play = OwnPlay(repair.level())
+        play = OwnCodeController(repair.level())
         if self._yours is not None:
             self._yours[1].close()
         self._yours = repair, play
@@ -178,7 +178,7 @@ class RepairPlay:
         news = f"{self._piece.name} has changed, so your moves ran again on the new code."
         self._notice = " ".join(filter(None, [news, self._notice, "Now choose again."]))
 
-    def _carry(self, moves: Sequence[str], to: Play) -> None:
+    def _carry(self, moves: Sequence[str], to: GameController) -> None:
         to.follow(moves)
         self._play, self._carried = to, to.moves()
         if (made := len(self._carried)) < len(moves):

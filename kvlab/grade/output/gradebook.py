@@ -13,7 +13,7 @@ from kvlab.course.verdict import Key
 from kvlab.errors import UserError, listed
 from kvlab.grade.batch import Graded
 from kvlab.grade.edited_results import Results
-from kvlab.grade.load_class import Gathered
+from kvlab.grade.load_class import LoadedClass
 from kvlab.grade.roster.class_list import POINTS_ROW, ClassList
 from kvlab.grade.roster.lookup import Student, words
 from kvlab.grade.spreadsheet import as_csv, number_in, safe, written
@@ -85,7 +85,7 @@ def _points_in(text: str, book: ClassList) -> float | None:
 
 
 def write_grades(
-    results: Results, gathered: Gathered, done: list[Graded], chosen: Chosen, *, are_named: bool
+    results: Results, gathered: LoadedClass, done: list[Graded], chosen: Chosen, *, are_named: bool
 ) -> Advice:
     """Write the files for the students that need no person. `are_named`: you have chosen the chapters."""
     book, chapters = gathered.listed, gathered.chapters

@@ -24,17 +24,17 @@ class Games:
     def open(self, of: Exercise, begin: Begin | None = None) -> None:
         """Show this level, as you left it."""
         from kvlab.game.own_code.repair_controller import (
-            RepairPlay,  # a lesson doesn't wait for the game's imports
+            RepairController,  # a lesson doesn't wait for the game's imports
         )
         from kvlab.lab.game.checkpoints import Checkpoints
         from kvlab.lab.game.level_navigation import Levels
-        from kvlab.lab.game.own_code import Yours
+        from kvlab.lab.game.own_code import OwnFiles
         from kvlab.lab.game.screen import GameScreen
 
         context = self._context
         if isinstance(context.app.screen, GameScreen):  # a second Enter was on its way
             return
-        yours = Yours.of_case(of, context.workspace)
+        yours = OwnFiles.of_case(of, context.workspace)
         if self._levels is None or (self._levels.chapter, self._levels.yours) != (of, yours):
             self.close()
             checkpoints = Checkpoints(lambda: context.reader.mine)
@@ -45,7 +45,7 @@ class Games:
                 yours=yours,
                 checkpoints=checkpoints,
             )
-        self._levels.begin(begin or RepairPlay.end_film)
+        self._levels.begin(begin or RepairController.end_film)
         screen = GameScreen(self._levels, context.look, in_book=True, animate=context.app.slow_motion)
         context.app.push_screen(screen, self._come_back)
 

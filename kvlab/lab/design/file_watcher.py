@@ -1,4 +1,4 @@
-"""Editing: notice each save of your design, fuzz it, and offer what came of it."""
+"""FileWatcher: notice each save of your design, fuzz it, and offer what came of it."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ LOOK_S = 0.05
 """Seconds between two looks at the file."""
 
 
-class Editing:
+class FileWatcher:
     """The file of the cluster on the screen. It adds its keys and its words to the controls."""
 
     def __init__(self, controls: Controls) -> None:

@@ -14,12 +14,12 @@ from kvlab.course.verdict import Key
 from kvlab.errors import KvlabError
 from kvlab.game.level import level_of
 from kvlab.game.own_code import check_controller
-from kvlab.game.own_code.level_controller import OwnPlay
-from kvlab.game.own_code.repair_controller import MINE, RepairPlay, which_of_ours
+from kvlab.game.own_code.level_controller import OwnCodeController
+from kvlab.game.own_code.repair_controller import MINE, RepairController, which_of_ours
 from kvlab.game.view_model import Offer, View
 from kvlab.lab.game.autoplay import BACK, has_next_step, is_watched
 from kvlab.lab.game.checkpoints import Checkpoints
-from kvlab.lab.game.own_code import Begin, Yours
+from kvlab.lab.game.own_code import Begin, OwnFiles
 
 Save: TypeAlias = Callable[[Exercise, str], str]
 """Takes the scenario of a win, and says what became of it."""
@@ -74,11 +74,11 @@ class Levels:
         noted: Callable[[], Noted] = dict,
         *,
         second: bool = False,
-        yours: Yours | None = None,
+        yours: OwnFiles | None = None,
         checkpoints: Checkpoints | None = None,
     ) -> None:
         """`noted` returns the reader's progress. Without `checkpoints`, each level begins at its start."""
-        self._save, self._noted, self.yours = save, noted, yours or Yours()
+        self._save, self._noted, self.yours = save, noted, yours or OwnFiles()
         self._checkpoints = checkpoints if self.yours.pieces is None else None
         self.won: dict[Key, str] = {}  # by exercise: what became of the last win
         self._open(first, second=second)
@@ -86,7 +86,7 @@ class Levels:
     def _open(self, of: Exercise, *, second: bool = False) -> None:
         self.chapter, self._is_second = of, second
         self._play = self.yours.play(level_of(of, second=second), self._note_win)
-        self._ours = self._play.starter if isinstance(self._play, RepairPlay) else self._play
+        self._ours = self._play.starter if isinstance(self._play, RepairController) else self._play
         self._notice = ""  # about the checkpoint, until the next choice
         try:
             self._resume()
@@ -137,15 +137,15 @@ class Levels:
 
     def begin(self, begin: Begin) -> None:
         """Let a case's game show something of your file first. Without one, this does nothing."""
-        if isinstance(self._play, RepairPlay):
+        if isinstance(self._play, RepairController):
             begin(self._play)
 
     def _has_repair(self) -> bool:
-        return isinstance(self._play, RepairPlay) and self._play.has_repair()
+        return isinstance(self._play, RepairController) and self._play.has_repair()
 
     def has_beaten_yours(self) -> bool:
         """Return whether you have won against your own code. Such a win isn't among `won`."""
-        return isinstance(self._play, OwnPlay | RepairPlay) and self._play.has_beaten_yours
+        return isinstance(self._play, OwnCodeController | RepairController) and self._play.has_beaten_yours
 
     def _has_harder_level(self) -> bool:
         return isinstance(self.chapter, Chapter) and self.chapter.has_second_level and not self._is_second

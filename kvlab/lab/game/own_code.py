@@ -9,18 +9,18 @@ from typing import NamedTuple, TypeAlias
 from kvlab.config import OwnCode
 from kvlab.course.exercises import Exercise, ProjectExercise
 from kvlab.course.workspace import Workspace
-from kvlab.game.controller import Play
+from kvlab.game.controller import GameController
 from kvlab.game.level import Level
-from kvlab.game.own_code.level_controller import OwnPlay
-from kvlab.game.own_code.repair_controller import RepairPlay
+from kvlab.game.own_code.level_controller import OwnCodeController
+from kvlab.game.own_code.repair_controller import RepairController
 from kvlab.game.saved.write import FILE
 from kvlab.text.textfile import read_text
 
-Begin: TypeAlias = Callable[[RepairPlay], None]
+Begin: TypeAlias = Callable[[RepairController], None]
 """Chooses what a case's game shows first, such as a failed check."""
 
 
-class Yours(NamedTuple):
+class OwnFiles(NamedTuple):
     pieces: OwnCode | None = None
     """In a chapter: they run in each server."""
     repair: Path | None = None
@@ -29,19 +29,19 @@ class Yours(NamedTuple):
     """In a case: where your win is saved, if you have one."""
 
     @classmethod
-    def of_case(cls, of: Exercise, mine: Workspace | None, piece: Path | None = None) -> Yours:
+    def of_case(cls, of: Exercise, mine: Workspace | None, piece: Path | None = None) -> OwnFiles:
         """Return your files of a case. `piece` replaces the one in your folder."""
         if mine is None or not isinstance(of, ProjectExercise):
             return cls(repair=piece)
         folder = mine.chapter_folder(of)
         return cls(repair=piece or folder / of.piece, win=folder / FILE)
 
-    def play(self, level: Level, on_win: Callable[[str], str]) -> Play | RepairPlay:
+    def play(self, level: Level, on_win: Callable[[str], str]) -> GameController | RepairController:
         """Raises KvlabError if your pieces can't start."""
         if self.pieces is not None:
-            return OwnPlay(level, self.pieces)
-        play = Play(level, on_win)
-        return play if self.repair is None else RepairPlay(play, self.repair, self._saved_win)
+            return OwnCodeController(level, self.pieces)
+        play = GameController(level, on_win)
+        return play if self.repair is None else RepairController(play, self.repair, self._saved_win)
 
     def _saved_win(self) -> str:
         return read_text(self.win) if self.win is not None and self.win.exists() else ""

@@ -11,7 +11,7 @@ from typing import TextIO
 
 from kvlab.errors import UserError
 from kvlab.game.defense.controller import STOP
-from kvlab.game.own_code.check_controller import CheckPlay
+from kvlab.game.own_code.check_controller import CheckController
 from kvlab.game.own_code.playback import NEXT
 from kvlab.game.view_model import Card, Cell, Code, Customer, Message, Picture, View
 from kvlab.lab.drawing.text import printable
@@ -28,7 +28,7 @@ PROGRESS_EVERY_S = 5
 STATES = {"later": " (later)", "waiting": " (waiting)", "ok": "", "no ok": " (no ok)", "wrong": " (wrong)"}
 
 
-def play_plain(levels: Levels | CheckPlay, typed: TextIO, out: TextIO) -> str:
+def play_plain(levels: Levels | CheckController, typed: TextIO, out: TextIO) -> str:
     """Print each view and read a choice, until you quit or the input ends. Returns the last offer, if any."""
     try:
         _search(levels, out)
@@ -59,7 +59,9 @@ def play_plain(levels: Levels | CheckPlay, typed: TextIO, out: TextIO) -> str:
     return ""
 
 
-def _print_news(levels: Levels | CheckPlay, before: View | None, out: TextIO, *, plays: bool = True) -> View:
+def _print_news(
+    levels: Levels | CheckController, before: View | None, out: TextIO, *, plays: bool = True
+) -> View:
     """Print the view, and return it. If it `plays`, first print each step up to the last one."""
     view = levels.view()
     if plays and has_next_step(view):
@@ -72,7 +74,7 @@ def _print_news(levels: Levels | CheckPlay, before: View | None, out: TextIO, *,
     return view
 
 
-def _search(levels: Levels | CheckPlay, out: TextIO) -> None:
+def _search(levels: Levels | CheckController, out: TextIO) -> None:
     """Let kvlab finish its search, if it has begun one. Ctrl-C stops only that."""
     view = levels.view()
     if view.phase != "searching":

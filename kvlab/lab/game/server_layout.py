@@ -75,7 +75,7 @@ def width_of(pitch: int) -> int:
 def _shelves(all_cards: Sequence[Card], room: Room, count: int, rows: int, *, large: bool) -> list[Line]:
     """Share the spare rows among the shelves, after each has got what it needs."""
     groups = [all_cards[first : first + count] for first in range(0, len(all_cards), count)]
-    shelves = [Shelf(group, room, pitch_of(count, room), large=large) for group in groups]
+    shelves = [ServerLayout(group, room, pitch_of(count, room), large=large) for group in groups]
     if not all(shelf.suits for shelf in shelves):
         return []
     for tight in (False, True):
@@ -85,7 +85,7 @@ def _shelves(all_cards: Sequence[Card], room: Room, count: int, rows: int, *, la
     return []
 
 
-class Shelf:
+class ServerLayout:
     """A row of cards of equal height. With `tight`, each message takes one line if it can."""
 
     def __init__(

@@ -1,4 +1,4 @@
-"""Onward: what the end of a tour offers. That's your next step on the path, whichever stage you have seen."""
+"""AfterTour: offer your next step in the course at the end of a tour, whichever stage you have seen."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def leaves_chapter(here: Stop, to: Stop | None) -> bool:
     )
 
 
-class Onward:
+class AfterTour:
     """Adds the path to a cluster's keys and its caption. `go` opens a step in the book, from another one."""
 
     def __init__(self, controls: Controls, go: Callable[[Stop, Stop | None], None]) -> None:

@@ -15,7 +15,7 @@ from kvlab.web.cluster.scene_schema import (
     DrawnButton,
     DrawnPhone,
 )
-from kvlab.web.cluster.simulation import TRAVEL_MS, FigureShop, together
+from kvlab.web.cluster.simulation import TRAVEL_MS, FigureCluster, together
 from kvlab.world.control_messages import Result
 
 REFRESH_MS = 40.0
@@ -36,7 +36,7 @@ class Phone:
     """One phone. `items` is the cart as its owner sees it, `wrote` the last one that it tried to store, and
     `wanted` what was new in that, "" in a new cart."""
 
-    def __init__(self, plan: PhonePlan, shop: FigureShop) -> None:
+    def __init__(self, plan: PhonePlan, shop: FigureCluster) -> None:
         self.plan, self.shop = plan, shop
         self.items = self.wrote = self.wanted = self.adding = self.status = ""
         self.state = "idle" if plan.pays else "saved"

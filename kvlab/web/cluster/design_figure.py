@@ -16,8 +16,8 @@ from kvlab.usercode.loop_guard import Guard
 from kvlab.web.cluster.figure import ClusterFigure
 from kvlab.web.cluster.figure_spec import FigurePlan, PhonePlan
 from kvlab.web.cluster.scene_schema import Act, DrawnFrame, DrawnScene, Sentence
-from kvlab.web.cluster.sentences import SceneTeller, arrival, items_in
-from kvlab.web.cluster.simulation import FigureShop
+from kvlab.web.cluster.sentences import SceneNarrator, arrival, items_in
+from kvlab.web.cluster.simulation import FigureCluster
 
 PHONES = (
     PhonePlan("Ann", "first", ("add", "read"), ("bread", "butter", "eggs", "milk")),
@@ -63,10 +63,10 @@ class DesignFigure(ClusterFigure):
         return self._told(Act("begin"), self.shop.frame(), [Sentence(self.shop.now, self._opening)])
 
     def _sentences(self, action: Act, before: DrawnFrame) -> list[Sentence]:
-        return DesignTeller(self.shop, self.phones, action, before).told()
+        return DesignNarrator(self.shop, self.phones, action, before).told()
 
 
-class DesignTeller(SceneTeller):
+class DesignNarrator(SceneNarrator):
     """What happened after one action, whatever the design."""
 
     def told(self) -> list[Sentence]:
@@ -114,5 +114,5 @@ class DesignTeller(SceneTeller):
         self.say(self.started, f"{node} {back}.")
 
 
-def _storing(shop: FigureShop, cart: str) -> list[str]:
+def _storing(shop: FigureCluster, cart: str) -> list[str]:
     return [node for node, server in shop.servers.items() if server.up and cart in server.has]

@@ -23,7 +23,7 @@ from kvlab.web.cluster.scene_schema import (
     DrawnScene,
     Sentence,
 )
-from kvlab.web.cluster.simulation import HOUR_MS, FigureShop
+from kvlab.web.cluster.simulation import HOUR_MS, FigureCluster
 
 QUIET_MS = 1900.0
 """Quiet time that ends a scene. It gives the servers time to notice a dead one."""
@@ -96,7 +96,7 @@ class ClusterFigure:
 
     def _build(self) -> None:
         """Start the cluster, with the first value stored."""
-        self.shop = shop = FigureShop(self.plan, self.rule())
+        self.shop = shop = FigureCluster(self.plan, self.rule())
         self.todo = [*self.plan.steps]
         self.phones = {plan.owner: Phone(plan, shop) for plan in self.plan.phones}
         self._write_first()
@@ -197,7 +197,7 @@ class ClusterFigure:
         return self._told(action, before, self._sentences(action, before))
 
     def _sentences(self, action: Act, before: DrawnFrame) -> list[Sentence]:
-        return sentences.SceneTeller(self.shop, self.phones, action, before).told()
+        return sentences.SceneNarrator(self.shop, self.phones, action, before).told()
 
     def _told(self, action: Act, before: DrawnFrame, said: list[Sentence]) -> DrawnScene:
         """Return the scene that began with this frame, and these sentences about it."""

@@ -10,8 +10,8 @@ from kvlab.web.cluster.client import Phone, Reason
 from kvlab.web.cluster.figure import ClusterFigure
 from kvlab.web.cluster.figure_spec import PhonePlan
 from kvlab.web.cluster.raft_logs import Logs, Payment
-from kvlab.web.cluster.raft_overwrite import Storm
-from kvlab.web.cluster.raft_sentences import BankTeller
+from kvlab.web.cluster.raft_overwrite import OverwriteFigure
+from kvlab.web.cluster.raft_sentences import RaftNarrator
 from kvlab.web.cluster.scene_schema import (
     Act,
     DrawnFrame,
@@ -19,14 +19,14 @@ from kvlab.web.cluster.scene_schema import (
     DrawnScene,
     Sentence,
 )
-from kvlab.web.cluster.simulation import FigureShop
+from kvlab.web.cluster.simulation import FigureCluster
 from kvlab.world.control_messages import Result
 
 
 class CardPhone(Phone):
     """A phone that shows what it has last read on the card, and pays by writing what is left of that."""
 
-    def __init__(self, plan: PhonePlan, shop: FigureShop, *, only_if: bool) -> None:
+    def __init__(self, plan: PhonePlan, shop: FigureCluster, *, only_if: bool) -> None:
         super().__init__(plan, shop)
         assert shop.logs is not None
         self.logs, self.only_if, self.items = shop.logs, only_if, shop.plan.value
@@ -67,19 +67,19 @@ class CardPhone(Phone):
             self._fail(Reason.REFUSED)
 
 
-class Bank(ClusterFigure):
+class RaftFigure(ClusterFigure):
     """A figure of stage 10. It has two more actions: `pay` on all phones, and the storm's next `step`."""
 
     logs: Logs
 
     def _build(self) -> None:
         rule = self.rule()
-        self.shop = shop = FigureShop(self.plan, rule)
+        self.shop = shop = FigureCluster(self.plan, rule)
         assert shop.logs is not None
         self.logs, self.todo = shop.logs, []
         only_if = rule.get("only_if", True)
         self.phones = {plan.owner: CardPhone(plan, shop, only_if=only_if) for plan in self.plan.phones}
-        self.storm = Storm(shop, self.logs, self.phones, later=rule.get("later", False))
+        self.storm = OverwriteFigure(shop, self.logs, self.phones, later=rule.get("later", False))
         shop.do(shop.world.put(shop.key, self.plan.value.encode(), via=shop.replicas[0]))
         shop.world.run_to(600)
         shop.begin_scene()
@@ -101,4 +101,4 @@ class Bank(ClusterFigure):
         return self._told(action, before, [opening, *self._sentences(action, before)])
 
     def _sentences(self, action: Act, before: DrawnFrame) -> list[Sentence]:
-        return BankTeller(self.shop, self.logs, self.phones, action, before).told()
+        return RaftNarrator(self.shop, self.logs, self.phones, action, before).told()

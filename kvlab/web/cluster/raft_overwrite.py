@@ -1,6 +1,6 @@
 """Raft's figure 8 in five steps: a payment is on two of three servers, and is erased all the same.
 
-Source: Ongaro and Ousterhout 2014, figure 8. The storm only cuts cables, and chooses whose timer runs out.
+Source: Ongaro and Ousterhout 2014, figure 8. The run only cuts cables, and chooses whose timer runs out.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from kvlab.web.cluster.raft_logs import Logs
 from kvlab.web.cluster.scene_schema import (
     Receipt,
 )
-from kvlab.web.cluster.simulation import FigureShop
+from kvlab.web.cluster.simulation import FigureCluster
 
 STEPS = ("Ann pays", "Let n3 win", "Let n1 win", "Let n3 try again", "Ben pays")
 """What the figure's button says before each step."""
@@ -30,10 +30,10 @@ SETTLE_MS = 30.0
 """Long enough for some messages and their answers."""
 
 
-class Storm:
+class OverwriteFigure:
     """With `later`, the cable of the third step holds for one more entry."""
 
-    def __init__(self, shop: FigureShop, logs: Logs, phones: Mapping[str, Phone], *, later: bool) -> None:
+    def __init__(self, shop: FigureCluster, logs: Logs, phones: Mapping[str, Phone], *, later: bool) -> None:
         self.shop, self.logs, self.phones, self.later = shop, logs, phones, later
         self.nodes = shop.model.nodes
         self.todo = [self._ann_pays, self._n3_wins, self._n1_wins, self._n3_tries_again, self._ben_pays]

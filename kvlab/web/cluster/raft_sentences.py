@@ -14,15 +14,15 @@ from kvlab.web.cluster.scene_schema import (
     DrawnServer,
     Sentence,
 )
-from kvlab.web.cluster.sentences import SceneTeller, arrival
-from kvlab.web.cluster.simulation import TRAVEL_MS, FigureShop
+from kvlab.web.cluster.sentences import SceneNarrator, arrival
+from kvlab.web.cluster.simulation import TRAVEL_MS, FigureCluster
 
 
-class BankTeller(SceneTeller):
+class RaftNarrator(SceneNarrator):
     """What happened after one action. Its method says how it began, and the events say the rest."""
 
     def __init__(
-        self, shop: FigureShop, logs: Logs, phones: dict[str, Phone], action: Act, before: DrawnFrame
+        self, shop: FigureCluster, logs: Logs, phones: dict[str, Phone], action: Act, before: DrawnFrame
     ) -> None:
         super().__init__(shop, phones, action, before)
         self.logs, self.count = logs, len(shop.servers)

@@ -25,7 +25,7 @@ from kvlab.web.cluster.scene_schema import (
     DrawnServer,
     Sentence,
 )
-from kvlab.web.cluster.simulation import TRAVEL_MS, FigureShop
+from kvlab.web.cluster.simulation import TRAVEL_MS, FigureCluster
 
 PHONE = "Phone"
 """Who sends the scenario's reads and writes."""
@@ -39,11 +39,11 @@ SHOWN = {"ok": ("saved", "✓ ok"), "failed": ("failed", "✕ failed"), "unknown
 """How an operation ended: the kind of the answer, and what the phone says."""
 
 
-class FilmedShop(FigureShop):
+class RecordedCluster(FigureCluster):
     """The cluster of a scenario. It shows one key, and starts when the scenario does."""
 
     def open(self, rule: dict[str, Any]) -> None:
-        self.replicas = FigureShop(self.plan, rule).replicas
+        self.replicas = FigureCluster(self.plan, rule).replicas
         self.others: set[str] = set()  # operations on other keys
         self.shown = [(0.0, DrawnPhone(title=ANY_PHONE, via=self.replicas[0], buttons=[button("Write")]))]
         """What the phone shows, and since when. An answer takes a while to get there."""
@@ -152,7 +152,7 @@ class ScenarioFilm(ClusterFigure):
         key, config = key or shown_key(scenario), msgspec.structs.asdict(config_of(scenario))
         beliefs = (beliefs or not key) and not stages.find(config["stage"]).elections
         self.plan = FigurePlan(config=config, key=key, phones=(), beliefs=beliefs)
-        self.shop: FilmedShop = FilmedShop(self.plan, {})
+        self.shop: RecordedCluster = RecordedCluster(self.plan, {})
         for command in map(later, scenario.commands):
             if isinstance(command, Add):  # the picture has room for it from the beginning
                 self.shop.servers[NodeId(str(command.node))] = DrawnServer(up=False)

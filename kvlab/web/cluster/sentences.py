@@ -21,15 +21,17 @@ from kvlab.web.cluster.scene_schema import (
     DrawnMessage,
     Sentence,
 )
-from kvlab.web.cluster.simulation import LOST_MS, FigureShop
+from kvlab.web.cluster.simulation import LOST_MS, FigureCluster
 
 E = TypeVar("E", bound=e.Event)
 
 
-class SceneTeller:
+class SceneNarrator:
     """What happened after one action. For each kind of action, the method of the same name tells it."""
 
-    def __init__(self, shop: FigureShop, phones: dict[str, Phone], action: Act, before: DrawnFrame) -> None:
+    def __init__(
+        self, shop: FigureCluster, phones: dict[str, Phone], action: Act, before: DrawnFrame
+    ) -> None:
         self.shop, self.phones = shop, phones
         self.action, self.started, self.before = action, before.t, before
         self.events, self.stage = shop.events, shop.world.stage

@@ -65,7 +65,7 @@ own_code: dict[int, OwnCode] = {}
 """The reader's code, by the stage that runs it. Usually there is none."""
 
 
-class FigureShop:
+class FigureCluster:
     """The cluster of one figure. `rule` is what the reader's switch changes: its `config` and `clocks`."""
 
     def __init__(self, plan: FigurePlan, rule: dict[str, Any]) -> None:

@@ -12,7 +12,7 @@ from kvlab.course.progress import user_state
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.game.compose import CODE
 from kvlab.lab.game.level_navigation import Levels
-from kvlab.lab.game.own_code import Yours
+from kvlab.lab.game.own_code import OwnFiles
 from kvlab.lab.game.screen import GameApp
 from tests.cases.repairs import RIGHT, repaired
 from tests.helpers.seeds import each_seed
@@ -105,7 +105,7 @@ def test_c_shows_all_code_and_no_key_makes_a_move_there():
 def test_screen_says_whose_code_runs_and_marks_your_lines():
     piece = Path("stale_cache.py").resolve()
     piece.write_text(our_cases()["stale-cache"].starter_text.replace("def put(self, key, value):", PUT))
-    with closing(Levels(our_cases()["stale-cache"], lambda *_: "", yours=Yours(repair=piece))) as levels:
+    with closing(Levels(our_cases()["stale-cache"], lambda *_: "", yours=OwnFiles(repair=piece))) as levels:
         screens = []
         for offer in ("", "mine", "mine"):
             levels.choose(offer)

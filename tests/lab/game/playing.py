@@ -5,7 +5,7 @@ from functools import cache
 from random import Random
 
 from kvlab.course.exercises import exercise
-from kvlab.game.controller import Play
+from kvlab.game.controller import GameController
 from kvlab.game.level import level_of
 from kvlab.lab.game.draw_context import OFFER_KEYS
 from kvlab.lab.game.level_navigation import EXITS, SECOND_LEVEL, Levels
@@ -16,7 +16,7 @@ from kvlab.lab.progress.reader_progress import NOT_KEPT
 def solution(number, second=False):
     """Return the id and the key of each choice that wins this level, with the menus on the way."""
     steps = []
-    with closing(Play(level_of(exercise(number), second=second))) as play:
+    with closing(GameController(level_of(exercise(number), second=second))) as play:
         for line in play.level.solution:
             move = play.game.find(line)
             for wanted in (f"menu {move.kind}", move.line):

@@ -11,7 +11,7 @@ from kvlab.course.exercises import exercise
 from kvlab.course.progress import user_state
 from kvlab.lab.game.checkpoints import Checkpoints
 from kvlab.lab.game.level_navigation import FIRST_LEVEL, RESUMED, RESUMED_DEFENSE, SECOND_LEVEL, Levels
-from kvlab.lab.game.own_code import Yours
+from kvlab.lab.game.own_code import OwnFiles
 from kvlab.lab.progress.reader_progress import Reader
 from tests.lab.game.playing import after, digits, solution, win
 
@@ -23,7 +23,7 @@ def window(tmp_path, monkeypatch):
 
         def open_window(key=1, mine=None, moves=0):
             you, of = Reader(mine), exercise(key)
-            kept, yours = Checkpoints(lambda: mine), Yours.of_case(of, mine)
+            kept, yours = Checkpoints(lambda: mine), OwnFiles.of_case(of, mine)
             levels = Levels(of, you.save_win, lambda: you.noted, yours=yours, checkpoints=kept)
             after(levels, *(offer for offer, _ in solution(key)[:moves]))
             return stack.enter_context(closing(levels))

@@ -1,7 +1,7 @@
 """The runs that the model checker tries in an attack: no fault, each single fault, and then combinations.
 
-A check has time for a few hundred games, and two moves make thousands. So after a first move, the opponent
-only goes after the messages that this move has caused, such as a retry.
+A check has time for a few hundred runs, and two faults make thousands. So after a first fault, the search
+only goes after the messages that this fault has caused, such as a retry.
 
 Invariant: games and steps are counted, and chance is fixed. So no seed and no machine changes the outcome.
 """

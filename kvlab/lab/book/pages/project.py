@@ -15,7 +15,7 @@ from kvlab.course.workspace import Workspace
 from kvlab.design.loader import declared
 from kvlab.errors import UserError
 from kvlab.game.own_code.failure_playback import can_be_played
-from kvlab.game.own_code.repair_controller import TRY_ATTACK, RepairPlay
+from kvlab.game.own_code.repair_controller import TRY_ATTACK, RepairController
 from kvlab.lab.book import markdown, navigation_buttons
 from kvlab.lab.book.blocks import Block, Button, Group, said
 from kvlab.lab.book.context import BookContext
@@ -98,7 +98,7 @@ class CasePage(ProjectPage):
 
     def _try_attack(self) -> None:
         self.viewport.go_past(CallPage(self._try_attack, label="watch"))  # so Enter leads on afterward
-        self._open_game(RepairPlay.try_attack)
+        self._open_game(RepairController.try_attack)
 
     def _watch_button(self) -> Iterator[Block]:
         if self._verdict is not None and can_be_played(self._verdict.first):
@@ -107,4 +107,4 @@ class CasePage(ProjectPage):
 
     def _watch_failure(self) -> None:
         check = self._check_to_watch(can_be_played)
-        self._open_game(partial(RepairPlay.watch_failure, check=check))
+        self._open_game(partial(RepairController.watch_failure, check=check))

@@ -13,7 +13,7 @@ from kvlab.lab.drawing.spans import Span
 from kvlab.lab.drawing.theme import BACKGROUND, TEXT
 from kvlab.lab.game import server_layout
 from kvlab.lab.game.draw_context import Room
-from kvlab.lab.game.server_layout import LARGE_ROWS, Shelf
+from kvlab.lab.game.server_layout import LARGE_ROWS, ServerLayout
 from kvlab.lab.game.text_layout import Line, blank, flowed
 from kvlab.lab.picture.shapes import NOTE, first_that_fits
 from kvlab.lab.picture.stage_insets import ring_order
@@ -31,7 +31,7 @@ def _with_arrows(sketch: Hints, cards: Sequence[Card], room: Room) -> list[Line]
     arrows = _arrows(sketch.hints, names, pitch)
     shown = [_without_hints(sketch, card) for card in cards]
     for large, lanes in product((True, False), (max(len(sketch.stand_ins), len(arrows)), len(arrows))):
-        shelf = Shelf(shown, room, pitch, large=large)
+        shelf = ServerLayout(shown, room, pitch, large=large)
         if shelf.suits and (spare := room.height - 1 - lanes - shelf.needs(tight=False)) >= 0:
             top = [_groups(sketch, pitch), *blank(lanes - len(arrows)), *arrows]
             return room.first_fit([[*top, *shelf.draw(spare, LARGE_ROWS, tight=False)]])

@@ -13,7 +13,7 @@ from kvlab.lab.drawing.spans import Span
 from kvlab.lab.drawing.theme import DIM, TEXT
 from kvlab.lab.game import server_layout
 from kvlab.lab.game.draw_context import Room
-from kvlab.lab.game.server_layout import LARGE_ROWS, Shelf
+from kvlab.lab.game.server_layout import LARGE_ROWS, ServerLayout
 from kvlab.lab.game.text_layout import Line, beside, blank, flowed, paragraph
 
 LABEL_COLUMNS = 16
@@ -37,7 +37,7 @@ def _table(sketch: Overlap, cards: Sequence[Card], room: Room, *, large: bool, t
     others = [card for card in cards if card.name not in sketch.replicas]
     right = room.sized(room.width - LABEL_COLUMNS, room.height - 1)
     pitch = server_layout.pitch_of(len(replicas), right)
-    shelf = Shelf(replicas, right, pitch, large=large, footer=partial(_marks, sketch))
+    shelf = ServerLayout(replicas, right, pitch, large=large, footer=partial(_marks, sketch))
     spare = right.height - shelf.needs(tight=tight)
     if not shelf.suits or spare < 0:
         return []

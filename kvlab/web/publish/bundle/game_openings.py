@@ -15,7 +15,7 @@ from typing import Any
 import msgspec
 
 from kvlab.course.exercises import our_cases
-from kvlab.game.controller import Play
+from kvlab.game.controller import GameController
 from kvlab.web import game
 
 BUDGET = 40_000
@@ -53,13 +53,13 @@ class Opening:
         return msgspec.json.encode({"after": self.after, "parts": parts})
 
 
-def record(start: Play, budget: int = BUDGET) -> bytes:
+def record(start: GameController, budget: int = BUDGET) -> bytes:
     """Try all choices, the nearest to the start first, until the budget is spent."""
     opening = Opening()
-    at_once: deque[tuple[int, Play, str]] = deque()
-    later: deque[tuple[int, Play, str]] = deque()
+    at_once: deque[tuple[int, GameController, str]] = deque()
+    later: deque[tuple[int, GameController, str]] = deque()
 
-    def reach(place: int, play: Play) -> None:
+    def reach(place: int, play: GameController) -> None:
         opening.after[place] = {}
         view = play.view()  # without a case's switch to your repair: that waits for Python
         if view.defense is not None:  # its search needs Python
@@ -69,7 +69,7 @@ def record(start: Play, budget: int = BUDGET) -> bytes:
             if offer.enabled:
                 (at_once if is_free else later).append((place, play, offer.id))
 
-    def follow(before: int, play: Play, offer: str) -> None:
+    def follow(before: int, play: GameController, offer: str) -> None:
         play = play.fork()
         with closing(game.on_a_page(play)) as shown:
             place = opening.add(msgspec.to_builtins(game.turn_after(shown, offer)))

@@ -17,7 +17,7 @@ from kvlab.course.runner.choose_hint import check_to_help_with
 from kvlab.course.verdict import Check, PieceVerdict
 from kvlab.course.workspace import Workspace
 from kvlab.errors import UserError
-from kvlab.game.own_code.check_controller import CheckPlay
+from kvlab.game.own_code.check_controller import CheckController
 from kvlab.game.own_code.failure_playback import can_be_played
 from kvlab.game.own_code.repair_snapshot import text_in
 from kvlab.lab.book import markdown, navigation_buttons
@@ -182,7 +182,7 @@ class MydbPage(ProjectPage):
         context = self._context
         if not isinstance(context.app.screen, GameScreen):  # a second key may have been on its way
             screen = GameScreen(
-                CheckPlay(self._step, text, check),
+                CheckController(self._step, text, check),
                 context.look,
                 in_book=True,
                 animate=context.app.slow_motion,
