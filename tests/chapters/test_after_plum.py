@@ -58,7 +58,7 @@ async def measure(world: SimWorld) -> dict[str, float]:
         "messages between servers for a read": len(read),
         "messages between servers for a write": len(write),
         "bytes in a saved copy, with its key and clock": round(len(key + saved[replica]), -2),
-        "bytes that an empty server receives per copy": round(received / copies, -2),
+        "bytes on the network to fill a new server, per copy": round(received / copies, -2),
     }
 
 
