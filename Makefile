@@ -80,7 +80,7 @@ generated-reference: $(READY)
 
 generated-symptoms: $(READY)
 	@mkdir -p build
-	$(RUN) kvlab.course.runner.symptoms > build/symptoms.txt
+	$(RUN) kvlab.course.runner.symptom_matching > build/symptoms.txt
 
 # The extra `docs` brings the node that draws them.
 generated-stills: $(READY)-docs

@@ -31,10 +31,10 @@ from msgspec.structs import replace
 
 from bench.figure import Figure, Ratio, divided
 from kvlab.lab.cluster_lifecycle import Runner
-from kvlab.lab.controls import Controls
 from kvlab.lab.defaults import default_config
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.drivers.simulated import SimDriver
+from kvlab.lab.input_controller import Controls
 from kvlab.trace.events import OpStarted
 from kvlab.trace.recording import Recording
 from kvlab.world.sim import SimWorld

@@ -78,4 +78,4 @@ class Promised(msgspec.Struct, frozen=True):
     fixed_in: int = 0
     """The stage that fixes it. 0: none does."""
     needs: str = ""
-    """The settings that it needs: names in NEEDS of check/promises.py, with commas between them."""
+    """The settings that it needs: names in NEEDS of check/stage_guarantees.py, with commas between them."""

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from quorum import Answers, QuorumNode, Tally
 
-from kvlab.check.promises import Fault
+from kvlab.check.stage_guarantees import Fault
 from kvlab.config import ClusterConfig
 from kvlab.copies import Item, Version
 from kvlab.core import quorum as reference

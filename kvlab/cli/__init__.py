@@ -23,8 +23,8 @@ COMMANDS = {
     "replay": ("cli.replay", "Replay a recorded run."),
     "fuzz": ("cli.fuzz", "Search for bugs with random workloads and faults."),
     "new": ("cli.workspace_commands", "Create a design or a project from an example."),
-    "stages": ("cli.stages", "List the stages and what each adds."),
-    "diff": ("cli.stages", "Show the code that changes from one stage to another."),
+    "stages": ("cli.describe_stages", "List the stages and what each adds."),
+    "diff": ("cli.describe_stages", "Show the code that changes from one stage to another."),
     "scorecard": ("cli.scorecard", "Measure how fast, available and correct each stage is."),
     "init": ("cli.workspace_commands", "Create a workspace: a folder for your code."),
     "watch": ("cli.watch", "Check your code each time you save it."),
@@ -39,7 +39,7 @@ COMMANDS = {
     "grade": ("cli.grade", "Grade a folder of submissions."),
     "exam": ("cli.exam", "Generate an exam and its answer key."),
     "doctor": ("cli.doctor", "Check whether kvlab works on this machine."),
-    "completion": ("cli.stages", "Print the line that sets up tab completion in your shell."),
+    "completion": ("cli.describe_stages", "Print the line that sets up tab completion in your shell."),
 }
 """Each command: the module of kvlab that has it, and what it does."""
 

@@ -31,11 +31,11 @@ from kvlab.errors import KvlabError, UserError, listed
 from kvlab.grade import corrections
 from kvlab.grade.autograder import write_autograder
 from kvlab.grade.batch import Graded, Limits, grade_all
-from kvlab.grade.edited_results import Results
 from kvlab.grade.load_class import LoadedClass, chosen, gather
 from kvlab.grade.output import gradebook, table, wins_table
 from kvlab.grade.output.class_page import Understood, understood, write_class_page
 from kvlab.grade.output.feedback import KINDS, file_names, pack, write_feedback
+from kvlab.grade.results_writer import Results
 from kvlab.grade.saved_games import Win, replay_all, wins_in
 from kvlab.grade.spreadsheet import Rows, as_table, read_rows
 from kvlab.grade.submissions import Submission

@@ -54,7 +54,7 @@ def _tell(recording: Recording) -> None:
     from kvlab.lab.drivers.replay import checked
     from kvlab.lab.plain_text import Narrator
     from kvlab.script.commands import StartCluster
-    from kvlab.trace.model import Model
+    from kvlab.trace.cluster_state import Model
 
     config = checked(recording)
     narrator, model = Narrator(everything=True), Model(config)

@@ -18,7 +18,7 @@ import msgspec
 from kvlab.errors import KvlabError
 from kvlab.script.commands import Expect, Predict, StartCluster
 from kvlab.script.conditions import Condition
-from kvlab.script.evaluate import find
+from kvlab.script.evaluate_conditions import find
 from kvlab.script.parse import Line, Scenario, ScriptError, parse_line
 from kvlab.script.run import config_of, play, together
 from kvlab.script.session import ScriptSession

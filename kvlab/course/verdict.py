@@ -62,7 +62,7 @@ class Failure(msgspec.Struct, frozen=True, kw_only=True):
     shared: bool = False
     """The objects share data. Without the checks before it, this one may pass."""
     symptom: str = ""
-    """What symptoms.py knows this failure by. "" if the check has no guess about its cause."""
+    """What symptom_matching.py knows this failure by. "" if the check has no guess about its cause."""
     kind: CallLogKind = CallLogKind.CALLS
     """What `trail` has."""
     values: bool = False

@@ -35,7 +35,7 @@ from kvlab.trace import events
 from kvlab.usercode.host import OwnHost
 from kvlab.usercode.load_file import PieceError, PieceFailed, execute
 from kvlab.usercode.loop_guard import WORKLOAD, Endless, Guard, Workload
-from kvlab.world.observer import current_op, unwatched
+from kvlab.world.event_emitter import current_op, unwatched
 
 T = TypeVar("T")
 

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from kvlab import stages
 from kvlab.config import ClusterConfig
 from kvlab.design.node_host import NodeHost
-from kvlab.explain.analysis.findings import Findings
+from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.explanation import NONE_FOUND, Explanation, NoSteps
 from kvlab.explain.recording.replay import Replay, Reported, replayed
 from kvlab.explain.text.fit_to_page import page_of

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from kvlab.explain.analysis.causes import is_timer
 from kvlab.explain.analysis.describe_faults import FaultSpan
-from kvlab.explain.analysis.findings import Findings
+from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.recording.steps import Assignment, NodeStep, Stack, StepOrder
 from kvlab.explain.recording.value_snapshots import MISSING
 from kvlab.explain.text import times

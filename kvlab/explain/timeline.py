@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import islice
 from typing import NamedTuple
 
-from kvlab.explain.analysis.findings import Findings
+from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.explanation import KeyMoment
 from kvlab.explain.recording.steps import StepOrder
 from kvlab.explain.rules import faults, routine_steps

@@ -5,8 +5,8 @@ from __future__ import annotations
 import msgspec
 
 from kvlab.messages import NodeId, Row
+from kvlab.trace.cluster_state import Model, State, TracedNode
 from kvlab.trace.heartbeat_tables import Told
-from kvlab.trace.model import Model, State, TracedNode
 
 DOUBTS = ("suspect", "failed")
 

@@ -14,7 +14,7 @@ from kvlab.core.merkle import MerkleTree
 from kvlab.facts.stale_replicas import replicas_of
 from kvlab.messages import NodeId
 from kvlab.trace import events as e
-from kvlab.trace.model import Model
+from kvlab.trace.cluster_state import Model
 
 FANOUT, DEPTH = MerkleTree().fanout, MerkleTree().levels
 

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from kvlab.facts.payloads import Payload, payload_of
+from kvlab.facts.delivered_copies import Payload, payload_of
 from kvlab.messages import Write
 from kvlab.text.quoting import quoted
+from kvlab.trace.cluster_state import Model
 from kvlab.trace.events import LogEntry, RaftMessage, Sent
-from kvlab.trace.model import Model
 
 ALWAYS = {
     "Kept": "stored",

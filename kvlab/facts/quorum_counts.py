@@ -8,7 +8,7 @@ from kvlab import stages
 from kvlab.core.raft import majority
 from kvlab.facts.operation_requests import CONFIRMS, FINDS, PASSES_ON, answers_to, requests_of
 from kvlab.messages import NodeId
-from kvlab.trace.model import Model, TracedNode
+from kvlab.trace.cluster_state import Model, TracedNode
 from kvlab.trace.operation import TracedOperation
 
 

@@ -18,8 +18,8 @@ from kvlab.facts.operation_requests import CONFIRMS, FINDS, RoundTrip, answers_t
 from kvlab.facts.quorum_counts import answers_needed
 from kvlab.facts.stale_replicas import replicas_of
 from kvlab.messages import NodeId
+from kvlab.trace.cluster_state import Model
 from kvlab.trace.events import Sent
-from kvlab.trace.model import Model
 from kvlab.trace.operation import TracedOperation
 
 Consistency: TypeAlias = Literal["weak", "eventual", "overlap", "strong"]

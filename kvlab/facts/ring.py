@@ -16,7 +16,7 @@ from kvlab.core.hashing import RING_SIZE, Token, token
 from kvlab.core.placement import preference_list
 from kvlab.facts.stale_replicas import ring_of
 from kvlab.messages import NodeId, RingSpec
-from kvlab.trace.model import Model, RingChange
+from kvlab.trace.cluster_state import Model, RingChange
 
 
 class Stop(NamedTuple):

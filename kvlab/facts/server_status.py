@@ -9,7 +9,7 @@ from kvlab.copies import Copy, Key
 from kvlab.facts.ring import shares_of
 from kvlab.facts.stale_replicas import KeyCopies, Standing, StoredCopy
 from kvlab.messages import NodeId
-from kvlab.trace.model import Holdings, KeptHint, Model, State, TracedNode
+from kvlab.trace.cluster_state import Holdings, KeptHint, Model, State, TracedNode
 
 
 class Server(msgspec.Struct, frozen=True, kw_only=True):

@@ -20,7 +20,7 @@ from kvlab.core.placement import preference_list
 from kvlab.core.ring import Ring
 from kvlab.core.versions import newest
 from kvlab.messages import NodeId, RingSpec
-from kvlab.trace.model import KeptHint, Model
+from kvlab.trace.cluster_state import KeptHint, Model
 
 Standing: TypeAlias = Literal[
     "current", "behind", "differs", "missing", "down", "unknown", "hint", "extra", "none"

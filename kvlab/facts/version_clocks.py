@@ -13,8 +13,8 @@ from typing import NamedTuple
 
 from kvlab.copies import Actor, Context, Copy, Dot, Key, Sibling, Siblings
 from kvlab.core import clocks
+from kvlab.trace.cluster_state import Model
 from kvlab.trace.events import OpStarted, Removed, Stored
-from kvlab.trace.model import Model
 
 OPERATIONS_MAX = 12
 """How many operations on the key to look back for earlier copies."""

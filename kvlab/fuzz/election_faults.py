@@ -15,7 +15,7 @@ from random import Random
 
 import msgspec
 
-from kvlab.check.promises import Fault
+from kvlab.check.stage_guarantees import Fault
 from kvlab.config import ClusterConfig
 from kvlab.copies import Key
 from kvlab.fuzz.fault_episodes import Episode

@@ -12,7 +12,7 @@ from random import Random
 import msgspec
 
 from kvlab import stages
-from kvlab.check.promises import Fault
+from kvlab.check.stage_guarantees import Fault
 from kvlab.config import ClusterConfig
 from kvlab.core.placement import Placement
 from kvlab.core.ring import Ring

@@ -151,7 +151,7 @@ class Probabilities(msgspec.Struct, frozen=True):
     link_repeats_message: OneOf = (0.3, 1)
     node_leaves: float = 0.5
 
-    # -- a stage with a leader (election_faults.py, short_runs.py) ---------------------------------
+    # -- a stage with a leader (election_faults.py, dense_raft_faults.py) ---------------------------------
     storm: float = 0.7
     storm_with_amnesia: float = 0.5
     """If no node dies for good."""

@@ -17,7 +17,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from kvlab import stages
-from kvlab.check.promises import IN_FLIGHT_MS_MAX
+from kvlab.check.stage_guarantees import IN_FLIGHT_MS_MAX
 from kvlab.config import ClusterConfig
 from kvlab.fuzz.adversary import Adversary
 from kvlab.fuzz.attack.design_constants import counts_of, timers_of, waits_of

@@ -20,7 +20,7 @@ from kvlab.game.simulated_cluster import Board
 from kvlab.game.view_model import Card, Customer, Errand, Message, Picture, Uplink, Variable
 from kvlab.messages import NodeId
 from kvlab.script.commands import Deliver, Heal
-from kvlab.trace.model import Model, TracedNode
+from kvlab.trace.cluster_state import Model, TracedNode
 from kvlab.trace.operation import TracedOperation
 
 ENTRIES_SHOWN = 3

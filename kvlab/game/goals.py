@@ -9,7 +9,7 @@ from kvlab.facts.message_labels import values_shown
 from kvlab.facts.server_status import servers_of
 from kvlab.facts.stale_replicas import copies_of
 from kvlab.game.level import Wins
-from kvlab.trace.model import Model
+from kvlab.trace.cluster_state import Model
 from kvlab.trace.operation import TracedOperation
 
 PROMISE = "the level's promise"

@@ -12,7 +12,7 @@ from typing import cast
 from kvlab.design.node import Node
 from kvlab.design.node_host import AsStage
 from kvlab.errors import UserError
-from kvlab.explain.analysis.source_code import Additions, additions, has_data_elsewhere
+from kvlab.explain.analysis.static_analysis import Additions, additions, has_data_elsewhere
 from kvlab.explain.recording.change_detection import GIVEN
 from kvlab.explain.recording.steps import Variable
 from kvlab.explain.recording.value_snapshots import MISSING, PLAIN, UNSEEN, copied, is_whole

@@ -31,7 +31,7 @@ from kvlab.script.parse import Line, parse_line
 from kvlab.script.run import config_of
 from kvlab.script.validate import validated
 from kvlab.trace import events
-from kvlab.trace.model import Model
+from kvlab.trace.cluster_state import Model
 from kvlab.trace.operation import TracedOperation
 
 ByHand = type[Deliver | LoseOne | Repeat]

@@ -11,9 +11,9 @@ from kvlab.course.exercises import Exercise, exercise
 from kvlab.course.projects.project import MYDB
 from kvlab.course.verdict import Key
 from kvlab.errors import UserError
-from kvlab.grade.class_questions import choose_assignment, implausible
+from kvlab.grade.class_sanity_checks import choose_assignment, implausible
 from kvlab.grade.corrections import Corrections, read_corrections
-from kvlab.grade.instructor_answers import SavedAnswers
+from kvlab.grade.manual_review import SavedAnswers
 from kvlab.grade.roster.class_list import ClassList, read_lists
 from kvlab.grade.roster.lookup import Names, Student
 from kvlab.grade.spreadsheet import is_sheet

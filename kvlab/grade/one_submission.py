@@ -16,7 +16,7 @@ from kvlab.course import verdict_json
 from kvlab.course.exercises import PROJECT_ENDING, exercise, unchecked
 from kvlab.course.verdict import Failure, Key
 from kvlab.grade.batch import Graded, Limits, grade_all
-from kvlab.grade.instructor_answers import SavedAnswers
+from kvlab.grade.manual_review import SavedAnswers
 from kvlab.grade.output.feedback import report
 from kvlab.grade.roster.lookup import Student
 from kvlab.grade.saved_games import replay_all, wins_in

@@ -18,7 +18,7 @@ from kvlab.course.verdict import Key
 from kvlab.course.workspace_zip import WORKBENCH
 from kvlab.errors import UserError, listed
 from kvlab.grade.corrections import Correction
-from kvlab.grade.instructor_answers import SavedAnswers
+from kvlab.grade.manual_review import SavedAnswers
 from kvlab.grade.roster.lookup import Student, joined
 from kvlab.grade.similarity import is_begun, may_be_for, own_lines, syntax_error
 from kvlab.grade.tracks import OTHER_WAY, required

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from kvlab.lab.captions.background_events import starting
-from kvlab.lab.captions.scene import repair_advice, sentence
+from kvlab.lab.captions.scene_caption import repair_advice, sentence
 from kvlab.lab.drivers.seek_targets import Moment
 from kvlab.lab.picture.animation import Film
 from kvlab.lab.tabs.view_model import Caption, View

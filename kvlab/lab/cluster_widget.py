@@ -18,8 +18,8 @@ from textual.binding import Binding, BindingType
 from textual.widget import Widget
 
 from kvlab import stages
-from kvlab.lab.controls import Controls
 from kvlab.lab.drawing.theme import BACKGROUND, TEXT
+from kvlab.lab.input_controller import Controls
 from kvlab.lab.widgets import CommandLine, LabCanvas
 
 FRAME_HZ = 24

@@ -1,6 +1,6 @@
 """`kvlab lab N --plain`: the lab as plain text, for screen readers and pipes.
 
-Each important event becomes a sentence on stdout, the same as in the lab (captions/scene.py). Commands come
+Each important event becomes a sentence on stdout, the same as in the lab (captions/). Commands come
 from stdin, one per line. When the input ends, the cluster ends. demo/plain.py has the same for demos.
 """
 
@@ -18,7 +18,7 @@ from kvlab.errors import KvlabError
 from kvlab.lab import actions
 from kvlab.lab.captions.plain_text import SETTLE_MS
 from kvlab.lab.captions.plain_text import Narrator as Narrator
-from kvlab.lab.captions.scene import crowd
+from kvlab.lab.captions.scene_caption import crowd
 from kvlab.lab.crash_report import crashed
 from kvlab.lab.drivers.base import WorldDriver
 from kvlab.lab.drivers.simulated import BUDGET_S

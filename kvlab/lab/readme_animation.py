@@ -11,7 +11,6 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from kvlab.lab.cluster_lifecycle import Runner
-from kvlab.lab.controls import Controls
 from kvlab.lab.defaults import default_config
 from kvlab.lab.drawing import svg
 from kvlab.lab.drawing.canvas import Canvas
@@ -19,6 +18,7 @@ from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.drivers.base import Driver
 from kvlab.lab.drivers.live import LiveDriver
 from kvlab.lab.drivers.simulated import SimDriver
+from kvlab.lab.input_controller import Controls
 from kvlab.world.process.supervisor import ProcessWorld
 from kvlab.world.sim import SimWorld
 

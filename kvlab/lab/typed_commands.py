@@ -9,7 +9,7 @@ from shlex import quote
 
 from kvlab.config_check import checked
 from kvlab.errors import KvlabError, UserError
-from kvlab.lab.drawing.text import counted
+from kvlab.lab.drawing.format_values import counted
 from kvlab.lab.drivers.base import Driver
 from kvlab.script.parse import ScriptError, changed_config, parse_line
 from kvlab.script.step_result import Step

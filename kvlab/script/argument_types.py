@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from typing import Annotated
 
-from kvlab.check.promises import GUARANTEES
+from kvlab.check.stage_guarantees import GUARANTEES
 from kvlab.copies import Key
 from kvlab.script.noderef import Groups, NodeName, NodeRef, Others
 from kvlab.script.syntax import WordKind

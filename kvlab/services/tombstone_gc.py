@@ -4,7 +4,7 @@ Source: Riak's reaper.
 Invariant: a tombstone is removed only when no older value is left that could come back. For the last
     `grace_ms`, all replicas had exactly this tombstone, and no node of the ring kept a hint. Every node has
     to confirm this, so no tombstone is removed while a node is down. Only a message that was in flight for
-    longer than IN_FLIGHT_MS_MAX (check/promises.py) could still bring an old value. If the tombstone itself
+    longer than IN_FLIGHT_MS_MAX (check/stage_guarantees.py) could still bring an old value. If the tombstone
     comes back late, it hides no newer write: after a removal, a new actor numbers the writes of the key
     (services/actor_ids.py).
 

@@ -1,1 +1,1 @@
-"""The site's back end. It runs the simulator in the reader's browser, on Pyodide. Start at engine.py."""
+"""The site's back end. It runs the simulator in the reader's browser, on Pyodide. Start at json_api.py."""

@@ -31,8 +31,8 @@ from kvlab.world.control_messages import (
     Returned,
     Standing,
 )
+from kvlab.world.event_emitter import values_of
 from kvlab.world.host import Host
-from kvlab.world.observer import values_of
 
 D = TypeVar("D", bound=Copy | Sibling)
 

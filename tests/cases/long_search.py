@@ -2,7 +2,7 @@
 
 from msgspec.structs import replace
 
-from kvlab.course.projects.attacks.model import attack
+from kvlab.course.projects.attacks.search_space import attack
 from kvlab.course.projects.fuzz_checks import random_runs
 from kvlab.course.projects.harness import CheckFailed, Visit
 from kvlab.course.projects.project import MOVES, CheckKind

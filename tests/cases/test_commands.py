@@ -16,7 +16,7 @@ from kvlab.errors import UserError
 from kvlab.game.level import level_of
 from kvlab.grade import batch
 from kvlab.grade.autograder import write_autograder
-from kvlab.grade.instructor_answers import SavedAnswers
+from kvlab.grade.manual_review import SavedAnswers
 from kvlab.grade.roster.lookup import Student
 from kvlab.grade.similarity import is_begun, is_small_repair
 from kvlab.grade.submissions import SubmittedFile, submission

@@ -17,7 +17,7 @@ from kvlab.course.chapters import Chapter
 from kvlab.course.checking import ROWS_DRAWN
 from kvlab.course.pieces import loader
 from kvlab.course.released_files import released
-from kvlab.course.runner import substitute_solution, symptoms
+from kvlab.course.runner import substitute_solution, symptom_matching
 from kvlab.course.runner.child_process import run
 from kvlab.course.runner.debugging import run_here
 from kvlab.course.runner.piece_checker import PieceRun
@@ -58,7 +58,7 @@ def test_solution_passes_and_each_check_of_the_starter_says_what_to_write(
 def test_each_wrong_answer_is_caught_and_shown(number: int) -> None:
     """Pasted into Python, its calls give what the failure says: `got` with it, and `expected` with ours."""
     chapter = CHAPTERS[number]
-    found = symptoms.graded(chapter)
+    found = symptom_matching.graded(chapter)
     assert len(found) >= WRONG_MIN
     assert [(path.name, one.problem) for path, one in found.items() if one.problem or one.ours] == []
     caught = [(path, check) for path, verdict in found.items() for check in verdict.checks]
@@ -70,9 +70,9 @@ def test_each_wrong_answer_is_caught_and_shown(number: int) -> None:
         missing = re.search(r"'(?!NoneType)\w+' object has no attribute", check.failure.got)
         assert missing is None, f"{path.name} fails for another reason: {check.failure.got}"
         assert len(check.failure.diagram) <= ROWS_DRAWN + 2
-    assert symptoms.as_toml(chapter, found) == chapter.file(symptoms.FILE).read_text(encoding="utf-8"), (
-        f"run `python -m kvlab.course.runner.symptoms {number}`"
-    )
+    assert symptom_matching.as_toml(chapter, found) == chapter.file(symptom_matching.FILE).read_text(
+        encoding="utf-8"
+    ), f"run `python -m kvlab.course.runner.symptom_matching {number}`"
     with isolated():
         unseen = [
             (path.name, one.name, why) for path, one in caught if (why := not_shown(chapter, path, one))
@@ -110,8 +110,8 @@ def test_each_wrong_answer_names_a_check_that_is_about_its_mistake(number: int) 
     with isolated():
         loader.load_piece(chapter, chapter.starter)
         checks = vars(execute(chapter.checks, chapter.checks.stem))
-    for path in symptoms.wrong_answers(chapter):
-        named = [getattr(checks[name], "about", ()) for name in symptoms.caught_by(path)]
+    for path in symptom_matching.wrong_answers(chapter):
+        named = [getattr(checks[name], "about", ()) for name in symptom_matching.caught_by(path)]
         assert any(rewritten(path) & {*substitute_solution.functions(chapter, about)} for about in named), (
             path.name
         )

@@ -7,7 +7,7 @@ import re
 import msgspec
 import pytest
 
-from kvlab.check.promises import promises_of
+from kvlab.check.stage_guarantees import promises_of
 from kvlab.config_check import checked
 from kvlab.promises import Fault
 from kvlab.script.run import config_of

@@ -1,6 +1,6 @@
 """Hold each checker's proofs against a search by brute force, on many small random histories.
 
-python -m tests.check.test_proofs 100000        this many histories of each kind
+python -m tests.check.test_minimal_violation 100000 this many histories of each kind
 """
 
 import sys

@@ -12,7 +12,7 @@ from kvlab.course.chapters import Break
 from kvlab.course.pieces import loader
 from kvlab.script.parse import parse_line
 from kvlab.script.validate import validated
-from kvlab.trace.model import ITEMS_MAX
+from kvlab.trace.cluster_state import ITEMS_MAX
 
 
 def tried(number, lines):
@@ -98,7 +98,7 @@ def test_a_replica_whose_copy_the_events_have_forgotten_is_left_out():
 
 
 def test_an_operation_with_too_many_events_is_told_without_its_answers(monkeypatch):
-    monkeypatch.setattr("kvlab.trace.model.OPERATION_EVENTS_MAX", 5)
+    monkeypatch.setattr("kvlab.trace.cluster_state.OPERATION_EVENTS_MAX", 5)
     assert about(5, "", "put") == ("When it ended: n1, n3 and n4 had milk.",)
 
 

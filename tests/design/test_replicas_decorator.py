@@ -6,7 +6,7 @@ import kvlab
 from kvlab.design.loader import declared
 from kvlab.facts.server_status import servers_of
 from kvlab.facts.stale_replicas import copies_of
-from kvlab.trace.model import Model, summary_events
+from kvlab.trace.cluster_state import Model, summary_events
 from kvlab.usercode.load_file import PieceError
 
 ON_N2_AND_N3 = """

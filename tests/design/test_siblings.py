@@ -10,7 +10,7 @@ from kvlab.design.loader import declared
 from kvlab.errors import BadContext
 from kvlab.facts.stale_replicas import copies_of
 from kvlab.lab.captions.replica_comparison import verdict
-from kvlab.trace.model import Model
+from kvlab.trace.cluster_state import Model
 from kvlab.usercode.load_file import PieceError
 
 CARTS = """

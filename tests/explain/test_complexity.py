@@ -4,7 +4,7 @@ import sys
 
 import pytest
 
-from kvlab.explain.analysis.findings import Findings
+from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.pipeline import replay_of
 from kvlab.explain.text.fit_to_page import page_of
 

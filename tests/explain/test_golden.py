@@ -2,7 +2,7 @@
 
 import pytest
 
-from kvlab.explain.analysis.findings import Findings
+from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.pipeline import explain, replay_of
 from kvlab.explain.rules.table import RULES
 from kvlab.script.validate import validated

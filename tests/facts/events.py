@@ -6,7 +6,7 @@ from kvlab.config import ClusterConfig
 from kvlab.config_check import checked
 from kvlab.copies import Context, Dot, Sibling, Siblings, Version
 from kvlab.trace import events as e
-from kvlab.trace.model import Model
+from kvlab.trace.cluster_state import Model
 
 KEY, OP = b"cart:42", "n1.0.1"
 """With five nodes, the key's replicas are n3, n4 and n2."""

@@ -6,8 +6,8 @@ from kvlab import messages
 from kvlab.facts.message_labels import asks_for, with_type
 from kvlab.script.run import config_of, run_scenario
 from kvlab.script.validate import validated
+from kvlab.trace.cluster_state import Model
 from kvlab.trace.events import Hinted, RaftMessage, Sent
-from kvlab.trace.model import Model
 from kvlab.world.raft_message_summary import RAFT_KINDS
 from kvlab.world.sim import SimWorld
 

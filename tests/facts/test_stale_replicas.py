@@ -5,7 +5,7 @@ import pytest
 from kvlab.copies import Version
 from kvlab.facts.stale_replicas import all_keys, copies_of, kept_hints, known_keys, values_on
 from kvlab.trace import events as e
-from kvlab.trace.model import Model, summary_events
+from kvlab.trace.cluster_state import Model, summary_events
 from tests.facts.events import BREAD, KEY, MILK, begins, hint, kill, model_of, siblings, stores
 
 GONE = Version(None, 3000)

@@ -10,7 +10,7 @@ import pytest
 from msgspec.structs import replace
 
 from kvlab.check import linearizability
-from kvlab.check.promises import Fault, held_to
+from kvlab.check.stage_guarantees import Fault, held_to
 from kvlab.course import workspace
 from kvlab.course.pieces import loader
 from kvlab.fuzz.fault_episodes import FORGETTING

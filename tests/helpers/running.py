@@ -12,9 +12,9 @@ TESTS = Path(__file__).parents[1]
 
 LONG = (
     "projects/test_sample_solutions.py", "explain/test_against_events.py", "fuzz/test_adversary.py",
-    "fuzz/test_search.py", "cases/test_repairs.py", "fuzz/test_hard_workloads.py",
+    "fuzz/test_finds_design_bugs.py", "cases/test_repairs.py", "fuzz/test_hard_workloads.py",
     "explain/test_real_bugs.py", "projects/test_check_messages.py", "lab/book/test_cases.py",
-    "fuzz/test_fuzz.py", "course/test_student_workflow.py", "cli/test_tty_and_pipe_output.py",
+    "fuzz/test_finds_stage_bugs.py", "course/test_student_workflow.py", "cli/test_tty_and_pipe_output.py",
     "pitfalls/test_pitfalls.py", "chapters/test_starters_and_solutions.py", "chapters/test_demos.py",
     "cli/test_scorecard.py", "process/test_up_command.py", "chapters/test_exercises.py", "lab/test_serve.py",
     "lab/demo/test_demo.py", "course/test_all_pieces_together.py", "released/test_pieces_and_workspaces.py",

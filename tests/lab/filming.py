@@ -15,7 +15,7 @@ from kvlab.lab.drivers.simulated import SimDriver
 from kvlab.lab.picture.animation import Film
 from kvlab.lab.picture.scene import Scene, scene_of
 from kvlab.script.parse import parse_line
-from kvlab.trace.model import Model
+from kvlab.trace.cluster_state import Model
 from kvlab.world.sim import SimWorld
 
 FRAME_S = 0.25

@@ -2,7 +2,7 @@
 
 from kvlab.config import ClusterConfig
 from kvlab.config_check import checked
-from kvlab.lab.captions.scene import sentence
+from kvlab.lab.captions.scene_caption import sentence
 from kvlab.lab.defaults import defaults_for
 from kvlab.lab.demo.state_machine import steps_of
 from kvlab.lab.drivers.base import Run
@@ -13,7 +13,7 @@ from kvlab.script.find_demos import demo
 from kvlab.script.parse import changed_config, parse_line
 from kvlab.script.run import config_of, play
 from kvlab.script.validate import read_scenario
-from kvlab.trace.model import Model
+from kvlab.trace.cluster_state import Model
 from kvlab.world.sim import SimWorld
 
 FRAME_S = 0.2

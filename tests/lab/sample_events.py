@@ -17,6 +17,7 @@ from kvlab.lab.tabs.build_view import view_of
 from kvlab.lab.tabs.message_rows import in_flight
 from kvlab.lab.tabs.view_model import View
 from kvlab.messages import NodeId, OpId
+from kvlab.trace.cluster_state import Model
 from kvlab.trace.events import (
     AnyEvent,
     Believed,
@@ -37,7 +38,6 @@ from kvlab.trace.events import (
     Stored,
     Used,
 )
-from kvlab.trace.model import Model
 
 KEY = b"cart:42"
 PLAIN = Theme()

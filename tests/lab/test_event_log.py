@@ -12,6 +12,7 @@ from hypothesis import strategies as st
 from kvlab.lab.drivers import event_log as module
 from kvlab.lab.drivers.event_log import Timeline
 from kvlab.messages import NodeId
+from kvlab.trace.cluster_state import Model, summary_events
 from kvlab.trace.events import (
     AnyEvent,
     ClockSkewed,
@@ -24,7 +25,6 @@ from kvlab.trace.events import (
     Stored,
     Used,
 )
-from kvlab.trace.model import Model, summary_events
 from kvlab.trace.operation import TracedOperation
 from kvlab.trace.time_series import Series
 from tests.lab.sample_events import (

@@ -21,8 +21,8 @@ from kvlab.lab.drivers.piped_input import ScriptedDriver
 from kvlab.lab.drivers.simulated import SimDriver
 from kvlab.lab.plain_text import Narrator, Plain, run_plain
 from kvlab.messages import NodeId, OpId
+from kvlab.trace.cluster_state import Model
 from kvlab.trace.events import Delivered, OpEnded, OpStarted, Sent, Stored
-from kvlab.trace.model import Model
 from kvlab.world.sim import SimWorld
 from tests.helpers.nohup import nohup
 from tests.lab.headless_lab import Reader

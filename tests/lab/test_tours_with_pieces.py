@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from kvlab.course import workspace
 from kvlab.course.chapters import chapter, chapters
 from kvlab.course.pieces import loader
-from kvlab.lab.captions.scene import sentence
+from kvlab.lab.captions.scene_caption import sentence
 from kvlab.lab.cluster_lifecycle import Runner
 from kvlab.lab.defaults import default_config
 from kvlab.lab.drivers.live import LiveDriver

@@ -2,7 +2,7 @@
 
 import pytest
 
-from kvlab.course.mydb import limits
+from kvlab.course.mydb import check_thresholds
 from kvlab.course.mydb.task import definitions, task
 
 TASKS = [task(chapter) for chapter in range(1, 10)]
@@ -19,7 +19,7 @@ def test_task_is_a_small_step(of):
 
 def test_some_task_states_each_limit():
     letters = "".join(of.path.read_text(encoding="utf-8").partition("[[checks]]")[0] for of in TASKS)
-    assert [name for name in vars(limits) if name.isupper() and f"${name}" not in letters] == []
+    assert [name for name in vars(check_thresholds) if name.isupper() and f"${name}" not in letters] == []
 
 
 @each_task

@@ -19,7 +19,7 @@ from kvlab.trace import recording
 from kvlab.trace.events import AnyEvent
 from kvlab.world.machine_interfaces import Past
 from kvlab.world.process import disk
-from kvlab.world.process.disk_label import Label
+from kvlab.world.process.disk_identity import Label
 
 
 def fields(kind, path):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hypothesis import strategies as st
 
-from kvlab.check.promises import GUARANTEES
+from kvlab.check.stage_guarantees import GUARANTEES
 from kvlab.script import commands as c
 from kvlab.script import conditions as cond
 from kvlab.script import noderef as ref

@@ -5,7 +5,7 @@ import re
 import pytest
 
 from kvlab import config_check
-from kvlab.check.promises import held_to
+from kvlab.check.stage_guarantees import held_to
 from kvlab.config import ClusterConfig
 from kvlab.errors import UserError
 from kvlab.promises import GUARANTEES, LINEAR

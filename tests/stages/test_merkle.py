@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from kvlab.check.promises import IN_FLIGHT_MS_MAX, Fault, held_to
+from kvlab.check.stage_guarantees import IN_FLIGHT_MS_MAX, Fault, held_to
 from kvlab.config import ClusterConfig
 from kvlab.messages import NodeId
 from kvlab.trace.events import AnyEvent, Repaired

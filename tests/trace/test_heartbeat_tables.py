@@ -3,8 +3,8 @@
 from kvlab.config import ClusterConfig
 from kvlab.messages import Row
 from kvlab.trace import events as e
+from kvlab.trace.cluster_state import Model
 from kvlab.trace.heartbeat_tables import QUESTIONS_MAX
-from kvlab.trace.model import Model
 
 
 def gossip(at_ms, sender, to, about_n3, answers=""):

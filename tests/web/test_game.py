@@ -11,7 +11,7 @@ from kvlab.course.exercises import exercise
 from kvlab.course.pieces import loader
 from kvlab.errors import UserError
 from kvlab.game.level import level_of
-from kvlab.web import engine
+from kvlab.web import json_api
 from kvlab.web.exercises import Exercises
 from kvlab.web.exercises import about as about_exercise
 from kvlab.web.game import START_OF_A_LINK, WORK, Game, about
@@ -19,7 +19,7 @@ from tests.web.playing import way_to_win
 
 
 def ask(method, **details):
-    return json.loads(engine.ask("game", method, json.dumps(details)))
+    return json.loads(json_api.ask("game", method, json.dumps(details)))
 
 
 @pytest.fixture(autouse=True)

@@ -11,7 +11,7 @@ import pytest
 
 from kvlab.course.pieces import loader
 from kvlab.errors import OwnCodeFailed
-from kvlab.web import engine, figures
+from kvlab.web import figures, json_api
 from kvlab.web.cluster import simulation
 
 FIGURES = {1: ["one_server", "three_slots"], 2: ["gift_card"], 3: ["moved_keys", "virtual_nodes", "one_copy"],
@@ -23,13 +23,13 @@ FIGURES = {1: ["one_server", "three_slots"], 2: ["gift_card"], 3: ["moved_keys",
 def own_engine(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     """The engine keeps the reader's code until the page closes. So remove it after each test."""
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr(engine, "_make", figures.make)
+    monkeypatch.setattr(json_api, "_make", figures.make)
     yield
     simulation.own_code.clear()
 
 
 def begin(name: str) -> Any:
-    return json.loads(engine.ask(name, "begin"))
+    return json.loads(json_api.ask(name, "begin"))
 
 
 def solution(chapter: int) -> str:
@@ -37,7 +37,7 @@ def solution(chapter: int) -> str:
 
 
 def run(pieces: dict[int, str]) -> None:
-    engine.run_pieces(max(pieces), json.dumps(pieces))
+    json_api.run_pieces(max(pieces), json.dumps(pieces))
 
 
 @pytest.mark.long
@@ -52,7 +52,7 @@ def test_the_obvious_commit_rule_pays_out_130_in_the_storm() -> None:
     obvious = "def committed(log, term, stored):\n    return max(log.committed, sorted(stored)[1])\n"
     run({10: f"{solution(10)}\n\n{obvious}"})
     begin("pencil_and_ink")
-    *_, last = (engine.ask("pencil_and_ink", "act", '{"action": {"do": "step"}}') for _ in range(5))
+    *_, last = (json_api.ask("pencil_and_ink", "act", '{"action": {"do": "step"}}') for _ in range(5))
     assert "$130 from a $100 card" in last
 
 
@@ -83,7 +83,7 @@ def test_servers_say_what_the_reader_s_code_raised(chapter: int, figure: str, br
     run({chapter: f"{solution(chapter)}\n{broken}\n"})
     begin(figure)
     action = {"do": "press", "phone": "Ann", "button": "add"}
-    said = engine.ask(figure, "act", json.dumps({"action": action}))
+    said = json_api.ask(figure, "act", json.dumps({"action": action}))
     assert "Your code in n" in said
     assert "ZeroDivisionError" in said or "division by zero" in said
 

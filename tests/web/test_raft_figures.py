@@ -7,8 +7,8 @@ import random
 
 import pytest
 
-from kvlab.web.engine import ask
 from kvlab.web.figures import around
+from kvlab.web.json_api import ask
 from kvlab.web.run_scenario import run
 
 CUT, JOIN = ({"do": do, "cables": around("n1", 3)} for do in ("cut", "join"))

@@ -5,7 +5,7 @@ import json
 import pytest
 
 from kvlab.design.examples import DAYS, STEPS, example
-from kvlab.web import engine
+from kvlab.web import json_api
 
 CABLES = [["n1", "n2"], ["n1", "n3"]]
 ONE_SERVER = example("one_server").read_text(encoding="utf-8")
@@ -17,7 +17,7 @@ def in_an_empty_folder(tmp_path, monkeypatch):
 
 
 def ask(name, method, /, **details):
-    return json.loads(engine.ask(name, method, json.dumps(details)))
+    return json.loads(json_api.ask(name, method, json.dumps(details)))
 
 
 def act(name, **action):

@@ -24,8 +24,8 @@ from kvlab.errors import NotKept, Outcome, RingChangeFailed
 from kvlab.messages import NodeId, RingSpec
 from kvlab.stages import STAGES
 from kvlab.trace import events
+from kvlab.trace.cluster_state import Model
 from kvlab.trace.events import AnyEvent
-from kvlab.trace.model import Model
 from kvlab.world.control_messages import Result
 from kvlab.world.process.supervisor import ProcessWorld
 from kvlab.world.sim import MemoryDisk, SimWorld

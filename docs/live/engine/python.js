@@ -80,7 +80,7 @@ async function load(names, report, options = {}) {
   self.fetch = fetchAnything;
   for (const part of parts) python.unpackArchive(part, "zip", { extractDir: "/kvlab" });
   python.runPython("import sys; sys.path.insert(0, '/kvlab')");
-  if (runsReadersCode) python.pyimport("kvlab.web.no_keyboard").install();
+  if (runsReadersCode) python.pyimport("kvlab.web.stdin_stub").install();
   else python.pyimport("kvlab.web.stdlib_fallback").install((missing) => wholeLibrary(files, missing));
   await keepOnly(Object.values(files));
   return python;

@@ -15,7 +15,7 @@ self.onmessage = ({ data }) => {
 try {
   await begun;
   const python = await loadPython([code ? "source" : "store"], (state) => self.postMessage(state));
-  const engine = python.pyimport("kvlab.web.engine");
+  const engine = python.pyimport("kvlab.web.json_api");
   const runCode = () => code?.pieces && engine.run_pieces(code.stage, JSON.stringify(code.pieces));
   runCode();
   change = () => {

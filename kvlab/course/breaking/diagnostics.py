@@ -20,8 +20,8 @@ from kvlab.facts.stale_replicas import StoredCopy, copies_of
 from kvlab.messages import NodeId, OpId
 from kvlab.text.cells import beginning
 from kvlab.text.quoting import quoted
+from kvlab.trace.cluster_state import Model
 from kvlab.trace.events import AnyEvent, OpEnded, OpStarted
-from kvlab.trace.model import Model
 from kvlab.trace.operation import TracedOperation
 
 VALUE_COLUMNS = 24

@@ -2,8 +2,8 @@
 
 Each chapter's step is a project, and only its behavior is judged.
 
-task.py     a chapter's task, checks and tips, from chapters/mydb/
-limits.py   the numbers that the tasks state and the checks use
-harness.py  one simulated cluster of the reader's nodes, with assertions
-checks/     what each check does, with a file for each chapter
+task.py              a chapter's task, checks and tips, from chapters/mydb/
+check_thresholds.py  the numbers that the tasks state and the checks use
+harness.py           one simulated cluster of the reader's nodes, with assertions
+checks/              what each check does, with a file for each chapter
 """

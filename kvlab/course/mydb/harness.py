@@ -16,7 +16,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from kvlab import stages
-from kvlab.course.mydb.limits import COPY_MS, NOTICE_S, QUICK_MS
+from kvlab.course.mydb.check_thresholds import COPY_MS, NOTICE_S, QUICK_MS
 from kvlab.course.mydb.task import Task
 from kvlab.course.projects.harness import CheckFailed, ProjectHarness, Visit
 from kvlab.course.projects.step_budget import METER

@@ -12,7 +12,7 @@ from string import Template
 import msgspec
 
 from kvlab.course.chapters import ExerciseHint
-from kvlab.course.mydb import limits
+from kvlab.course.mydb import check_thresholds
 from kvlab.course.projects.project import MYDB, STRETCHES, CheckKind, CheckSpec, Project, Promise
 from kvlab.design.examples import AFTER_CHAPTER, example
 from kvlab.script.find_demos import chapters_folder
@@ -83,7 +83,7 @@ class Task(Project, frozen=True, kw_only=True):
 def task(chapter: int) -> Task:
     """Return the task of one of the chapters 1 to 9."""
     path = chapters_folder() / "mydb" / f"{MYDB[chapter - 1]}.toml"
-    text = Template(path.read_text(encoding="utf-8")).substitute(vars(limits))
+    text = Template(path.read_text(encoding="utf-8")).substitute(vars(check_thresholds))
     written = msgspec.convert(tomllib.loads(text), _TaskFile)
     starter = example(AFTER_CHAPTER[chapter - 1])
     before = [(number, check) for number in range(1, chapter) for check in task(number).checks]
@@ -100,7 +100,7 @@ def task(chapter: int) -> Task:
         fine_print=f"**The fine print.** {_TIMES if written.nodes > 1 else ''}{_STEPS}",
         replicas=1,
         recover_s=0,
-        answer_ms=limits.QUICK_MS,
+        answer_ms=check_thresholds.QUICK_MS,
         timeout_ms=TIMEOUT_MS,
         steps=STEPS,
     )

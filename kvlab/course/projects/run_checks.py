@@ -21,7 +21,7 @@ from kvlab.course.mydb.checks import run_check
 from kvlab.course.mydb.harness import Harness
 from kvlab.course.mydb.task import Task
 from kvlab.course.projects import budget_checks, hard_workloads, interrupted_writes, scripted_checks
-from kvlab.course.projects.attacks.model import attack
+from kvlab.course.projects.attacks.search_space import attack
 from kvlab.course.projects.fuzz_checks import random_runs
 from kvlab.course.projects.harness import CheckFailed, Visit, crashed
 from kvlab.course.projects.project import CheckKind, CheckSpec, Project

@@ -38,7 +38,13 @@ from kvlab.course.exercises import Exercise, ProjectExercise, exercise
 from kvlab.course.pieces import loader
 from kvlab.course.pieces.loader import Chapter
 from kvlab.course.released_files import is_older
-from kvlab.course.runner import hypothesis_setup, restrictions, substitute_solution, symptoms, unawaited
+from kvlab.course.runner import (
+    hypothesis_setup,
+    restrictions,
+    substitute_solution,
+    symptom_matching,
+    unawaited,
+)
 from kvlab.course.runner.failed_function import failed_function_line
 from kvlab.course.runner.silent_mistakes import shared, uncalled
 from kvlab.course.runner.tampering import TamperCheck
@@ -279,7 +285,7 @@ class PieceRun:
             return replace(failure, likely="", symptom="")
         # The mistake that an earlier check has found may cause this symptom too.
         is_first = self.only or self._no_mistake_yet
-        known = is_first and symptoms.is_known(self.chapter, name, failure.symptom)
+        known = is_first and symptom_matching.is_known(self.chapter, name, failure.symptom)
         return failure if known else replace(failure, likely="")
 
     def _passes_apart(self, check: Callable[[], object]) -> bool:
@@ -340,7 +346,7 @@ class PieceRun:
 
 def _guessed(failure: Failure, guess: str, raised: type[BaseException] | None = None) -> Failure:
     """Add a guess and the symptom that decides about it, unless the mistake is known already."""
-    if failure.likely or not guess or not (symptom := symptoms.symptom(failure, raised)):
+    if failure.likely or not guess or not (symptom := symptom_matching.symptom(failure, raised)):
         return failure
     return replace(failure, likely=guess, symptom=symptom)
 

@@ -13,7 +13,7 @@ from collections.abc import Callable
 from typing import Any, ClassVar
 
 from kvlab.design.disk.object_layout import FIXED_BASES, has_state_by_position, is_yours, layout_of, make
-from kvlab.design.disk.schema import declared_fields, fill
+from kvlab.design.disk.schema_evolution import declared_fields, fill
 
 NAMES = ("yours", "_named")
 """What stood in the bytes for a class of the file, in format 2 and in format 3."""

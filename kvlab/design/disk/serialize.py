@@ -42,7 +42,7 @@ from kvlab.design.disk.object_layout import (
 )
 from kvlab.design.disk.object_layout import MODULE as MODULE
 from kvlab.design.disk.round_trip import Comparison
-from kvlab.design.disk.schema import declared_fields, fields_of, fill, require_same_fields, state_of
+from kvlab.design.disk.schema_evolution import declared_fields, fields_of, fill, require_same_fields, state_of
 
 _NAMING = re.compile(b"[%s]" % (pickle.GLOBAL + pickle.STACK_GLOBAL + pickle.INST + b"\x82-\x84"))
 """The opcodes that name a class or a function. The last three are EXT1, EXT2 and EXT4."""

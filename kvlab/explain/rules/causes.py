@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterator
 
 from kvlab.explain.analysis.causes import goes_back
-from kvlab.explain.analysis.findings import Findings
+from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.analysis.value_search import Presence
 from kvlab.explain.recording.steps import LABEL, Assignment, Stack, StepOrder
 from kvlab.explain.recording.value_snapshots import smaller

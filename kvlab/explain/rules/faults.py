@@ -11,7 +11,7 @@ from itertools import groupby
 from kvlab.errors import listed
 from kvlab.explain.analysis.causes import is_timer
 from kvlab.explain.analysis.describe_faults import FaultSpan
-from kvlab.explain.analysis.findings import Findings
+from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.recording.steps import (
     CLOCK,
     Assignment,

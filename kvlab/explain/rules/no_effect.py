@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from kvlab.explain.analysis.contradiction import node_of
 from kvlab.explain.analysis.describe_faults import named
-from kvlab.explain.analysis.findings import Findings
+from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.recording.steps import NodeStep, StepKind, StepOrder, StepPhase
 from kvlab.explain.recording.value_snapshots import is_whole
 from kvlab.explain.rules.value_flow import gaps_of

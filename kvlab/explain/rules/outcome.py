@@ -9,7 +9,7 @@ from kvlab.design.disk.serialize import text_of
 from kvlab.errors import listed
 from kvlab.explain.analysis.causes import causes_of
 from kvlab.explain.analysis.contradiction import node_of, value_of
-from kvlab.explain.analysis.findings import Findings, Served
+from kvlab.explain.analysis.failure_facts import Findings, Served
 from kvlab.explain.analysis.value_search import Presence
 from kvlab.explain.recording.steps import NodeStep, StepOrder, StepPhase
 from kvlab.explain.statement import Statement, about_step

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kvlab.explain.analysis.describe_faults import lines_run
-from kvlab.explain.analysis.findings import Findings
+from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.recording.steps import StepKind
 from kvlab.explain.rules.outcome import about_answer
 from kvlab.explain.statement import CHANGES_MAX, Statement, about_changes

@@ -22,8 +22,16 @@ from collections.abc import Callable, Iterator
 from itertools import islice
 from typing import NamedTuple
 
-from kvlab.explain.analysis.findings import Findings
-from kvlab.explain.rules import attributes, causes, expectations, faults, no_effect, outcome, value_flow
+from kvlab.explain.analysis.failure_facts import Findings
+from kvlab.explain.rules import (
+    auxiliary_state,
+    causes,
+    failed_assertions,
+    faults,
+    no_effect,
+    outcome,
+    value_flow,
+)
 from kvlab.explain.statement import Statement
 
 
@@ -41,17 +49,17 @@ RULES = (
     Rule(outcome.errors_of_calls, 2, 1),
     Rule(outcome.prints, 3, 2),
     Rule(outcome.stuck_methods, 2, 0),
-    Rule(expectations.last_news, 2, 1),
-    Rule(expectations.last_message, 1, 0),
+    Rule(failed_assertions.last_news, 2, 1),
+    Rule(failed_assertions.last_message, 1, 0),
     Rule(faults.rot, 2, 0),
-    Rule(attributes.kept_answer, 2, 0),
-    Rule(attributes.guards, 3, 1),
+    Rule(auxiliary_state.kept_answer, 2, 0),
+    Rule(auxiliary_state.guards, 3, 1),
     Rule(value_flow.drops, 2, 2),
     Rule(value_flow.turned_away, 1, 2),
     Rule(value_flow.arrivals, 2, 2),
-    Rule(expectations.stored_there, 4, 0),
+    Rule(failed_assertions.stored_there, 4, 0),
     Rule(faults.restarts, 1, 2),
-    Rule(attributes.added, 2, 2),
+    Rule(auxiliary_state.added, 2, 2),
     Rule(no_effect.idle_messages, 1, 1),
     Rule(no_effect.still_in_an_inbox, 1, 1),
     Rule(value_flow.other_writes, 1, 1),

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from kvlab.explain.analysis.findings import Findings
+from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.analysis.value_search import Presence
 from kvlab.explain.explanation import fits_whole
 from kvlab.explain.recording.steps import LABEL, LOG, StepKind, Variable

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from kvlab.errors import listed
 from kvlab.explain.analysis.describe_faults import FaultSpan, in_brief
-from kvlab.explain.analysis.findings import Findings
+from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.explanation import COLUMNS, ROWS, Explanation, KeyMoment
 from kvlab.explain.recording.steps import CLOCK, StepKind, StepPhase
 from kvlab.explain.rules.table import offered

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from kvlab.check.history import Operation, certainly_older
 from kvlab.design.disk.serialize import text_of
-from kvlab.explain.analysis.findings import Findings
+from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.text.words import short, spelled
 from kvlab.promises import GUARANTEES, SIBLINGS
 from kvlab.script.conditions import Sees

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from kvlab.check.history import Operation
 from kvlab.explain.analysis.contradiction import node_of
-from kvlab.explain.analysis.findings import Findings
+from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.recording.steps import StepOrder, StepPhase
 from kvlab.explain.timeline import Position
 from kvlab.facts.message_labels import shown, values_shown

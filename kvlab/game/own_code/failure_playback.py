@@ -15,7 +15,7 @@ from msgspec.structs import replace
 from kvlab.course.verdict import Check, Failure, PieceVerdict
 from kvlab.errors import UserError
 from kvlab.explain.analysis.contradiction import node_of
-from kvlab.explain.analysis.findings import Findings
+from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.explanation import NoSteps
 from kvlab.explain.pipeline import replay_of
 from kvlab.explain.recording.replay import Replay

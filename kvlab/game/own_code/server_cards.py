@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from kvlab.explain.analysis.describe_faults import Harm
-from kvlab.explain.analysis.findings import Findings, Variables
+from kvlab.explain.analysis.failure_facts import Findings, Variables
 from kvlab.explain.recording.steps import LABEL, Transit, Variable
 from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, contains, entry_for
 from kvlab.explain.text.words import ROOM, arguments, name_of, short

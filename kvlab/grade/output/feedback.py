@@ -14,7 +14,7 @@ from kvlab.course.exercises import Exercise, label
 from kvlab.course.verdict import PieceVerdict
 from kvlab.course.verdict_text import verdict_lines
 from kvlab.grade.batch import Graded
-from kvlab.grade.edited_results import Results
+from kvlab.grade.results_writer import Results
 from kvlab.grade.submissions import Submission
 from kvlab.grade.uploads.piece_names import all_chapters
 

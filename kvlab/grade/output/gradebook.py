@@ -12,8 +12,8 @@ from kvlab.course.projects.project import MYDB
 from kvlab.course.verdict import Key
 from kvlab.errors import UserError, listed
 from kvlab.grade.batch import Graded
-from kvlab.grade.edited_results import Results
 from kvlab.grade.load_class import LoadedClass
+from kvlab.grade.results_writer import Results
 from kvlab.grade.roster.class_list import POINTS_ROW, ClassList
 from kvlab.grade.roster.lookup import Student, words
 from kvlab.grade.spreadsheet import as_csv, number_in, safe, written

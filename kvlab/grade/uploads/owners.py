@@ -12,7 +12,7 @@ import msgspec
 from kvlab.course.exercises import Exercise
 from kvlab.course.verdict import Key
 from kvlab.errors import UserError
-from kvlab.grade.instructor_answers import SavedAnswers
+from kvlab.grade.manual_review import SavedAnswers
 from kvlab.grade.roster.class_list import ClassList, as_folder
 from kvlab.grade.roster.lookup import Names, Student, joined, spellings
 from kvlab.grade.uploads.archives import ARCHIVE, UNKNOWN_LETTER, File, as_text, files_in

@@ -3,7 +3,7 @@
     book.py           the open chapter, and where each key and link leads
     text_widget.py    the widget: a header, the page, and a footer
     pages/            the kinds of pages
-    context.py        the state that pages share: the chapter, the workspace, and the stack of pages
+    shared_state.py   the state that pages share: the chapter, the workspace, and the stack of pages
     scenario_runs.py  show a lesson's scenario, while the reader's own cluster waits
     open_game.py      open a chapter's game on top of the book
     viewport.py       the visible rows of a page, and the selected button

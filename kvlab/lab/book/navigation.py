@@ -9,9 +9,9 @@ from kvlab.course.curriculum import FINALE, FINALE_PAGE, OWN_DESIGN, Lesson, Ste
 from kvlab.course.exercises import ProjectExercise, exercise, our_cases
 from kvlab.errors import UserError, listed
 from kvlab.lab.book import links
-from kvlab.lab.book.context import BookContext
 from kvlab.lab.book.open_game import Games
 from kvlab.lab.book.pages.lesson import LessonPage
+from kvlab.lab.book.shared_state import BookContext
 from kvlab.lab.progress.after_tour import leaves_chapter
 
 

@@ -6,8 +6,8 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from kvlab.course.exercises import Exercise
-from kvlab.lab.book.context import BookContext
 from kvlab.lab.book.links import BookLink, GoOn, OpenPage
+from kvlab.lab.book.shared_state import BookContext
 
 if TYPE_CHECKING:
     from kvlab.lab.game.level_navigation import Levels

@@ -17,10 +17,10 @@ from msgspec.structs import replace
 
 from kvlab.config import ClusterConfig, OwnCode
 from kvlab.course.predict import Question, right_choices
-from kvlab.lab.controls import Controls
 from kvlab.lab.defaults import default_config
 from kvlab.lab.drivers.base import Run
 from kvlab.lab.drivers.simulated import SimDriver
+from kvlab.lab.input_controller import Controls
 from kvlab.lab.picture.animation import SORT_S
 from kvlab.lab.picture.shapes import duration
 from kvlab.lab.tabs.view_model import Caption, View

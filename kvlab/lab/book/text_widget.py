@@ -14,12 +14,12 @@ from textual.widget import Widget
 from textual.widgets import Input
 
 from kvlab.course.curriculum import Stop, steps_of
-from kvlab.lab.book.context import BookContext
 from kvlab.lab.book.layout import console
 from kvlab.lab.book.links import SIDES, BookLink, CallPage
+from kvlab.lab.book.shared_state import BookContext
 from kvlab.lab.book.viewport import Viewport
 from kvlab.lab.drawing.canvas import Canvas, Row
-from kvlab.lab.drawing.text import fit, wrapped
+from kvlab.lab.drawing.format_values import fit, wrapped
 from kvlab.lab.drawing.theme import ACCENT, ASCII, BACKGROUND, BAR, DIM, GOOD, TEXT
 from kvlab.lab.widgets import LabCanvas
 

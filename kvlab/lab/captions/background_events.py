@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from kvlab.config_check import waits_for_disk
 from kvlab.facts.ring import last_moves
-from kvlab.facts.server_names import names, they
+from kvlab.facts.server_phrases import names, they
 from kvlab.facts.stale_replicas import copies_of, replicas_of, values_on
 from kvlab.lab.captions import design_calls
 from kvlab.lab.captions.gossip import of_gossip
@@ -13,13 +13,13 @@ from kvlab.lab.captions.quorum import numbers
 from kvlab.lab.captions.raft import erased, new_role
 from kvlab.lab.captions.ring import moved, ring_shown
 from kvlab.lab.captions.words import bracketed, contents, safe, thing, took
-from kvlab.lab.drawing.text import counted
+from kvlab.lab.drawing.format_values import counted
 from kvlab.lab.picture.animation import Film
 from kvlab.lab.picture.in_flight_message import Flight
 from kvlab.messages import NodeId
 from kvlab.stage import Stage
 from kvlab.trace import events as e
-from kvlab.trace.model import Model
+from kvlab.trace.cluster_state import Model
 
 
 def news(film: Film, what: e.AnyEvent | Flight | None) -> str:

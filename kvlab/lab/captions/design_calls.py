@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from kvlab.copies import Key
-from kvlab.facts.server_names import names, they
+from kvlab.facts.server_phrases import names, they
 from kvlab.facts.stale_replicas import values_on
 from kvlab.lab.captions.own_code_errors import trouble_of
 from kvlab.lab.captions.words import client, contents, fitted, safe, thing, took, written
-from kvlab.lab.drawing.text import counted
+from kvlab.lab.drawing.format_values import counted
 from kvlab.lab.picture.animation import Film
 from kvlab.lab.picture.in_flight_message import Flight
 from kvlab.trace import events as e
-from kvlab.trace.model import Model
+from kvlab.trace.cluster_state import Model
 from kvlab.trace.operation import TracedOperation
 
 

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from kvlab.config import ClusterConfig
 from kvlab.facts.gossip import Rumor, in_question, rumor_of
-from kvlab.facts.server_names import names, them, they
+from kvlab.facts.server_phrases import names, them, they
 from kvlab.lab.picture.gossip_episode import concerns
 from kvlab.lab.picture.shapes import duration
 from kvlab.messages import NodeId
 from kvlab.trace import events as e
+from kvlab.trace.cluster_state import Model
 from kvlab.trace.heartbeat_tables import Told
-from kvlab.trace.model import Model
 
 STOPPED = {"down": "dead", "paused": "paused"}
 

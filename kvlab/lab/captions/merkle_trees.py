@@ -6,12 +6,12 @@ The comparison is over, and the trees may have changed since. So its sentences a
 from __future__ import annotations
 
 from kvlab.facts.merkle_exchange import Level, TreeComparison, comparison_of, levels_shown
-from kvlab.facts.server_names import names
+from kvlab.facts.server_phrases import names
 from kvlab.lab.captions.words import fitted, thing
-from kvlab.lab.drawing.text import amount
+from kvlab.lab.drawing.format_values import amount
 from kvlab.lab.picture.in_flight_message import Flight
 from kvlab.trace import events as e
-from kvlab.trace.model import Model
+from kvlab.trace.cluster_state import Model
 
 
 def is_of_trees(news: e.AnyEvent | Flight | None) -> bool:

@@ -9,7 +9,7 @@ from kvlab.copies import Version
 from kvlab.facts.operation_requests import FINDS, answers_to, end_of, requests_of, timed_out
 from kvlab.facts.quorum_counts import answers_needed
 from kvlab.facts.quorum_overlap import group_of
-from kvlab.facts.server_names import names, them, they
+from kvlab.facts.server_phrases import names, them, they
 from kvlab.facts.stale_replicas import copies_of, kept_hints, replicas_of, values_on
 from kvlab.lab.captions import design_calls
 from kvlab.lab.captions.own_code_errors import trouble_of
@@ -18,7 +18,7 @@ from kvlab.lab.captions.words import bracketed, client, contents, fitted, safe, 
 from kvlab.lab.sample_writes import CART
 from kvlab.messages import NodeId
 from kvlab.trace import events as e
-from kvlab.trace.model import Model
+from kvlab.trace.cluster_state import Model
 from kvlab.trace.operation import TracedOperation
 
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from kvlab.course.pieces.loader import chapters
 from kvlab.facts.operation_requests import end_of, requests_of
 from kvlab.lab.captions.words import fitted, safe
+from kvlab.trace.cluster_state import Model
 from kvlab.trace.events import NodeFault
-from kvlab.trace.model import Model
 from kvlab.trace.operation import TracedOperation
 
 REPORT_MS = 50.0

@@ -10,10 +10,10 @@ from heapq import heappop, heappush
 from itertools import count
 from math import inf
 
-from kvlab.facts.payloads import Deliveries
+from kvlab.facts.delivered_copies import Deliveries
 from kvlab.lab.captions.design_calls import calling
 from kvlab.lab.captions.gossip import passed_on
-from kvlab.lab.captions.scene import about
+from kvlab.lab.captions.scene_caption import about
 from kvlab.lab.picture.animation import NEWS, Film
 from kvlab.lab.picture.gossip_episode import Episode
 from kvlab.lab.picture.in_flight_message import Flight
@@ -21,7 +21,7 @@ from kvlab.script.commands import Load
 from kvlab.script.load_generator import KEY
 from kvlab.script.parse import ScriptError, parse_line
 from kvlab.trace import events as e
-from kvlab.trace.model import Model
+from kvlab.trace.cluster_state import Model
 
 SETTLE_MS = 100.0
 """Time for late events to come in."""

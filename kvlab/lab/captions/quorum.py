@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from kvlab import stages
 from kvlab.facts.quorum_overlap import Consistency, Group, consistency_of, group_of, overlap_of, quorums_of
-from kvlab.facts.server_names import names, they
+from kvlab.facts.server_phrases import names, they
 from kvlab.lab.captions.outcome import outcome
 from kvlab.lab.captions.words import client, contents, fitted, thing
 from kvlab.lab.sample_writes import CART
-from kvlab.trace.model import Model
+from kvlab.trace.cluster_state import Model
 from kvlab.trace.operation import TracedOperation
 
 PROMISES: dict[Consistency, str] = {

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from kvlab.facts.server_names import names, they
+from kvlab.facts.server_phrases import names, they
 from kvlab.lab.captions.words import client, contents, fitted, safe, thing, took, written
 from kvlab.lab.picture.in_flight_message import Flight
 from kvlab.lab.sample_writes import CART
 from kvlab.trace import events as e
-from kvlab.trace.model import Model
+from kvlab.trace.cluster_state import Model
 from kvlab.trace.operation import TracedOperation
 
 

@@ -10,9 +10,9 @@ from kvlab.copies import Dot, Siblings, Version
 from kvlab.core import clocks
 from kvlab.errors import listed
 from kvlab.facts.stale_replicas import KeyCopies, StoredCopy, merged
-from kvlab.lab.drawing.text import printable
+from kvlab.lab.drawing.format_values import printable
 from kvlab.messages import NodeId
-from kvlab.trace.model import ITEMS_MAX, Model
+from kvlab.trace.cluster_state import ITEMS_MAX, Model
 
 
 class Remark(NamedTuple):

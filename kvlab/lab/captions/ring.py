@@ -5,9 +5,9 @@ from __future__ import annotations
 from kvlab.copies import Key
 from kvlab.errors import listed
 from kvlab.facts.ring import Moves, last_moves, place_of, shares_of, walk_of, with_one_token
-from kvlab.facts.server_names import names
+from kvlab.facts.server_phrases import names
 from kvlab.lab.captions.words import fitted
-from kvlab.lab.drawing.text import counted, printable
+from kvlab.lab.drawing.format_values import counted, printable
 from kvlab.lab.picture.animation import Film
 from kvlab.lab.picture.ring_focus import part_of
 from kvlab.messages import RingSpec

@@ -8,12 +8,12 @@ from kvlab import stages
 from kvlab.copies import Key
 from kvlab.facts.operation_requests import decisive_request, end_of, requests_of, timed_out
 from kvlab.facts.quorum_counts import answers_needed
-from kvlab.facts.server_names import names
-from kvlab.lab.captions.scene import unanswered
+from kvlab.facts.server_phrases import names
+from kvlab.lab.captions.scene_caption import unanswered
 from kvlab.lab.captions.words import safe
-from kvlab.lab.drawing.text import printable, short_ms
+from kvlab.lab.drawing.format_values import printable, short_ms
 from kvlab.trace import events as e
-from kvlab.trace.model import Model
+from kvlab.trace.cluster_state import Model
 from kvlab.trace.operation import TracedOperation
 from kvlab.trace.time_series import Quarter, latency_ms
 

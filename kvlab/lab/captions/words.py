@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from kvlab.copies import Key
 from kvlab.errors import listed
-from kvlab.lab.drawing.text import printable, short_ms, shortened, wrapped
+from kvlab.lab.drawing.format_values import printable, short_ms, shortened, wrapped
 from kvlab.lab.sample_writes import CART, GROCERIES
 from kvlab.trace.operation import TracedOperation
 

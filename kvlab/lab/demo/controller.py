@@ -19,11 +19,11 @@ from typing import Any
 from msgspec.structs import replace
 
 from kvlab.lab import actions
-from kvlab.lab.controls import Controls
 from kvlab.lab.demo.screen import compose
 from kvlab.lab.demo.state_machine import FIXED, Presenter, steps_of
 from kvlab.lab.demo.step_result import Checkpoint
 from kvlab.lab.drivers.base import WorldDriver
+from kvlab.lab.input_controller import Controls
 from kvlab.lab.tabs.view_model import Narration, View
 from kvlab.messages import OpId
 from kvlab.script.parse import Line, Scenario

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.canvas import Canvas
-from kvlab.lab.drawing.text import CUT, fit, wrapped
+from kvlab.lab.drawing.format_values import CUT, fit, wrapped
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, BAR, GOOD, TEXT, Theme
 from kvlab.lab.tabs.view_model import Narration
 

@@ -10,8 +10,8 @@ from typing import NamedTuple
 from kvlab.facts.server_status import Server
 from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.canvas import Canvas
+from kvlab.lab.drawing.format_values import counted, fit, printable, short_ms, shortened, wrapped
 from kvlab.lab.drawing.spans import Line, Span, length
-from kvlab.lab.drawing.text import counted, fit, printable, short_ms, shortened, wrapped
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, GOOD, TEXT, Theme, node_color
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.picture.shapes import write
@@ -20,7 +20,7 @@ from kvlab.lab.tabs.servers_panels import network
 from kvlab.lab.tabs.styled_lines import STATES, marks, value_color
 from kvlab.lab.tabs.view_model import ShownOperation, View
 from kvlab.script.load_generator import KEY
-from kvlab.trace.model import TracedNode
+from kvlab.trace.cluster_state import TracedNode
 
 ROWS = 11
 """Rows that the board needs to show everything."""

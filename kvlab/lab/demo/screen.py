@@ -5,7 +5,7 @@ from __future__ import annotations
 from kvlab.lab import diagrams
 from kvlab.lab.demo import replica_table
 from kvlab.lab.demo.narration import TEXT_ROWS, narration, rows_to_ask, status
-from kvlab.lab.demo.vote import VOTE_ROWS, draw_vote
+from kvlab.lab.demo.voting_view import VOTE_ROWS, draw_vote
 from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.theme import Theme

@@ -11,12 +11,12 @@ from typing import Any, NamedTuple
 
 from kvlab.facts.quorum_overlap import quorums_of
 from kvlab.facts.stale_replicas import known_keys, values_on
-from kvlab.lab.drawing.text import printable
+from kvlab.lab.drawing.format_values import printable
 from kvlab.lab.drivers.base import WorldDriver
 from kvlab.lab.drivers.event_log import Timeline
 from kvlab.script.load_generator import KEY
+from kvlab.trace.cluster_state import Model
 from kvlab.trace.events import AnyEvent, NodeDied, OpStarted, ScriptLine, Shown
-from kvlab.trace.model import Model
 
 NAMES_MAX = 3
 """Changes to name. A load makes more than fit."""

@@ -31,7 +31,7 @@ from kvlab.fuzz.statistics import FuzzStatistics
 from kvlab.script.commands import StartCluster
 from kvlab.text.wrapping import short_path
 from kvlab.world.child_imports import same_imports
-from kvlab.world.process.hash_seeds import passes_elsewhere
+from kvlab.world.process.hash_seed_reruns import passes_elsewhere
 
 SEEDS = range(1, 21)
 SEARCH_S = 60.0

@@ -9,8 +9,8 @@ from kvlab.explain.text import times
 from kvlab.lab.captions.words import safe
 from kvlab.lab.cluster_lifecycle import Runner
 from kvlab.lab.drawing.canvas import Canvas
+from kvlab.lab.drawing.format_values import fit, printable, shortened, wrapped
 from kvlab.lab.drawing.spans import Line, Span
-from kvlab.lab.drawing.text import fit, printable, shortened, wrapped
 from kvlab.lab.drawing.theme import ACCENT, DIM, TEXT
 from kvlab.lab.picture import paint
 from kvlab.lab.picture.animation import Film

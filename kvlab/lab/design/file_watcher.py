@@ -15,12 +15,12 @@ from kvlab.design.loader import declared
 from kvlab.errors import UserError
 from kvlab.lab.actions import DESIGNING
 from kvlab.lab.captions.words import safe
-from kvlab.lab.controls import Controls
-from kvlab.lab.design import background_fuzz, failed_run
+from kvlab.lab.design import background_fuzz, failure_playback
 from kvlab.lab.design.background_fuzz import FuzzResult
 from kvlab.lab.design.failure_stepper import FailureStepper
 from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.theme import Theme
+from kvlab.lab.input_controller import Controls
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.screen.compose import compose
 from kvlab.lab.tabs.view_model import Caption, Design, View
@@ -98,7 +98,7 @@ class FileWatcher:
             raise UserError("You have saved again, so the fuzzer starts over")
         scenario = parse(found.scenario)
         config = ClusterConfig(stage=declared(self.path), **scenario.cluster.given)
-        self._walk = await failed_run.watch(self._runner, scenario, config, found.why)
+        self._walk = await failure_playback.watch(self._runner, scenario, config, found.why)
         self._controls.open_tab("cluster")
         self._watched, self._shown = True, found.sentence
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from itertools import groupby
 
-from kvlab.lab.drawing.text import counted
+from kvlab.lab.drawing.format_values import counted
 from kvlab.lab.picture.scene import Scene
 
 

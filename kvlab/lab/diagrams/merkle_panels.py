@@ -9,8 +9,8 @@ from itertools import zip_longest
 from kvlab.facts.merkle_exchange import DEPTH, FANOUT, Bucket, Level, TreeComparison
 from kvlab.lab.diagrams.merkle_rows import bracket, placed
 from kvlab.lab.drawing import large_font
+from kvlab.lab.drawing.format_values import amount, printable
 from kvlab.lab.drawing.spans import Line, Span, length
-from kvlab.lab.drawing.text import amount, printable
 from kvlab.lab.drawing.theme import ACCENT, BAD, DIM, GOOD, TEXT, node_color
 from kvlab.trace.events import HASH_SHOWN
 

@@ -14,8 +14,8 @@ from itertools import groupby
 from typing import NamedTuple, TypeAlias
 
 from kvlab.facts.merkle_exchange import FANOUT, Bucket, Level
+from kvlab.lab.drawing.format_values import amount
 from kvlab.lab.drawing.spans import Line, Span, length
-from kvlab.lab.drawing.text import amount
 from kvlab.lab.drawing.theme import BACKGROUND, BAD, DIM, GOOD, TEXT, node_color
 from kvlab.lab.picture.shapes import first_that_fits
 from kvlab.messages import NodeId

@@ -12,8 +12,8 @@ from kvlab.facts.merkle_exchange import Level, TreeComparison, levels_shown
 from kvlab.lab.diagrams import merkle_panels as panels
 from kvlab.lab.diagrams.merkle_rows import Detail, Grid, level_rows, top_rows
 from kvlab.lab.drawing.canvas import Canvas
+from kvlab.lab.drawing.format_values import amount
 from kvlab.lab.drawing.spans import Line, Span, length
-from kvlab.lab.drawing.text import amount
 from kvlab.lab.drawing.theme import BAD, GOOD, TEXT, node_color
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.picture.shapes import write

@@ -15,8 +15,8 @@ from kvlab.lab.diagrams.fault_summary import faults_of
 from kvlab.lab.diagrams.quorum_marks import Side
 from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.canvas import Canvas
+from kvlab.lab.drawing.format_values import fit, printable
 from kvlab.lab.drawing.spans import Line, Span
-from kvlab.lab.drawing.text import fit, printable
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, TEXT, node_color
 from kvlab.lab.picture import clients
 from kvlab.lab.picture.scene import Scene

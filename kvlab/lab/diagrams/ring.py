@@ -12,8 +12,8 @@ from kvlab.lab.diagrams import ring_marks, ring_panel
 from kvlab.lab.diagrams.ring_marks import FOLLOWED, LANES, NAMED_MAX, TOKEN, Token
 from kvlab.lab.diagrams.ring_walk import Walking, walking
 from kvlab.lab.drawing.canvas import Canvas
+from kvlab.lab.drawing.format_values import counted, printable
 from kvlab.lab.drawing.spans import Span
-from kvlab.lab.drawing.text import counted, printable
 from kvlab.lab.drawing.theme import ACCENT, TEXT, node_color
 from kvlab.lab.picture.ring_circle import WHOLE, Circle
 from kvlab.lab.picture.scene import Scene

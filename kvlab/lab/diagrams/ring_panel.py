@@ -14,13 +14,13 @@ from kvlab.lab.diagrams.fault_summary import faults_of
 from kvlab.lab.diagrams.ring_walk import Walking
 from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.canvas import Canvas
+from kvlab.lab.drawing.format_values import counted, fit, printable, wrapped
 from kvlab.lab.drawing.spans import Line, Span, length
-from kvlab.lab.drawing.text import counted, fit, printable, wrapped
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, GOOD, TEXT, node_color
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.picture.shapes import Box, first_that_fits, in_a_row, write
 from kvlab.messages import NodeId, RingSpec
-from kvlab.trace.model import ITEMS_MAX
+from kvlab.trace.cluster_state import ITEMS_MAX
 
 STOPS_MAX = 8
 """A longer walk lists only the tokens that get a copy."""

@@ -11,13 +11,13 @@ from kvlab.errors import listed
 from kvlab.facts.version_clocks import Clocked, Versions, actors_of, count_text, leads, side_by_side, sign
 from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.canvas import Canvas
+from kvlab.lab.drawing.format_values import printable
 from kvlab.lab.drawing.spans import Line, Span, length
-from kvlab.lab.drawing.text import printable
 from kvlab.lab.drawing.theme import BACKGROUND, BAD, GOOD, TEXT, node_color
 from kvlab.lab.picture import clients, vector_clocks
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.picture.shapes import PHONE, Box, center, center_lines, first_that_fits, items_of, tint
-from kvlab.trace.model import State
+from kvlab.trace.cluster_state import State
 
 NAME_COLUMNS, SIGN_COLUMNS, VERSION_COLUMNS_MAX = 10, 5, 36
 SMALL_ROWS = 2

@@ -18,7 +18,7 @@ from functools import lru_cache
 import msgspec
 from rich.style import Style
 
-from kvlab.trace.model import State
+from kvlab.trace.cluster_state import State
 
 BACKGROUND = "#101216"
 BAR = "#1d232b"

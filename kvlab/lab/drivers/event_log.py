@@ -18,8 +18,8 @@ from bisect import bisect_right
 from collections.abc import Callable, Iterator
 
 from kvlab.config import ClusterConfig
+from kvlab.trace.cluster_state import Model, summary_events
 from kvlab.trace.events import AnyEvent
-from kvlab.trace.model import Model, summary_events
 
 CHUNK = 3000
 """Events between two copies of the model. To apply them takes some milliseconds, and so does a copy."""

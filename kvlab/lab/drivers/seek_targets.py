@@ -10,8 +10,9 @@ from typing import Literal
 
 import msgspec
 
-from kvlab.lab.drawing.text import printable
+from kvlab.lab.drawing.format_values import printable
 from kvlab.lab.drivers.event_log import Timeline
+from kvlab.trace.cluster_state import ALWAYS_NEWS
 from kvlab.trace.events import (
     AnyEvent,
     Believed,
@@ -19,7 +20,6 @@ from kvlab.trace.events import (
     Hinted,
     LinkChanged,
 )  # fmt: skip
-from kvlab.trace.model import ALWAYS_NEWS
 
 UNITS_MS = {"ms": 1.0, "s": 1000.0, "": 1000.0, "m": 60_000.0}
 

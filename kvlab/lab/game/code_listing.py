@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from kvlab.game.view_model import Code, Ran, Word, WordKind
+from kvlab.lab.drawing.format_values import fit
 from kvlab.lab.drawing.spans import Span, length
-from kvlab.lab.drawing.text import fit
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, DIM, GOOD, MARK, PALETTE, TEXT
 from kvlab.lab.game.text_layout import Line, band, padded
 

@@ -7,8 +7,8 @@ from typing import NamedTuple
 from kvlab.game.defense.controller import STOP
 from kvlab.game.view_model import Code, View
 from kvlab.lab.drawing.canvas import Canvas, Size
+from kvlab.lab.drawing.format_values import fit
 from kvlab.lab.drawing.spans import Span, length
-from kvlab.lab.drawing.text import fit
 from kvlab.lab.drawing.theme import ACCENT, BAD, BAR, DEAD, DIM, TEXT, Theme
 from kvlab.lab.game import text_panel
 from kvlab.lab.game.autoplay import PAUSE, has_next_step

@@ -6,8 +6,8 @@ from kvlab.game.view_model import Defending, View
 from kvlab.lab.drawing.spans import Span
 from kvlab.lab.drawing.theme import BAD, DIM
 from kvlab.lab.game import text_panel
+from kvlab.lab.game.defense_grid import Grid
 from kvlab.lab.game.draw_context import Room
-from kvlab.lab.game.grid import Grid
 from kvlab.lab.game.text_layout import Line, blank, paragraph
 
 WORDS_ROWS = 18

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from kvlab.game.view_model import Message
+from kvlab.lab.drawing.format_values import wrapped
 from kvlab.lab.drawing.spans import Span, length
-from kvlab.lab.drawing.text import wrapped
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, DIM, MARK, TEXT
 from kvlab.lab.game.draw_context import Room
 from kvlab.lab.game.text_layout import Line, beside, broken

@@ -14,7 +14,7 @@ from kvlab.game.defense.controller import STOP
 from kvlab.game.own_code.check_controller import CheckController
 from kvlab.game.own_code.playback import NEXT
 from kvlab.game.view_model import Card, Cell, Code, Customer, Message, Picture, View
-from kvlab.lab.drawing.text import printable
+from kvlab.lab.drawing.format_values import printable
 from kvlab.lab.game.autoplay import BACK, has_next_step
 from kvlab.lab.game.cursor import cells_of, choices_of
 from kvlab.lab.game.level_navigation import EXITS, TOOL_KEYS, Levels, shown_tools

@@ -7,8 +7,8 @@ from enum import Enum, auto
 
 from kvlab.game.view_model import Card
 from kvlab.lab.drawing import large_font
+from kvlab.lab.drawing.format_values import wrapped
 from kvlab.lab.drawing.spans import Span, length
-from kvlab.lab.drawing.text import wrapped
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DEAD, DIM, node_color
 from kvlab.lab.game.text_layout import (
     Line,

@@ -11,8 +11,8 @@ from typing import TypeAlias
 from rich.cells import chop_cells
 
 from kvlab.lab.drawing.canvas import Canvas
+from kvlab.lab.drawing.format_values import wrapped
 from kvlab.lab.drawing.spans import Span, length
-from kvlab.lab.drawing.text import wrapped
 from kvlab.lab.drawing.theme import BACKGROUND, BAR, TEXT, Theme
 from kvlab.lab.picture.shapes import FOODS
 

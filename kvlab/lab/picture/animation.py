@@ -21,7 +21,7 @@ from kvlab.lab.picture.pace import CROWD, FAULTS, WALK_S, Pace
 from kvlab.messages import NodeId, OpId
 from kvlab.stage import Stage
 from kvlab.trace import events as e
-from kvlab.trace.model import ITEMS_MAX, Model, TracedNode
+from kvlab.trace.cluster_state import ITEMS_MAX, Model, TracedNode
 from kvlab.trace.operation import TracedOperation
 
 ANN = "Ann"

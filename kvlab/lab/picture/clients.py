@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from kvlab.lab.drawing.canvas import Canvas
+from kvlab.lab.drawing.format_values import fit, printable
 from kvlab.lab.drawing.spans import Line, Span, length
-from kvlab.lab.drawing.text import fit, printable
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, FAINT, GOOD, TEXT
 from kvlab.lab.picture.layout import Layout
 from kvlab.lab.picture.scene import Scene, ShownPhone

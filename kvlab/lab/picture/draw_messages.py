@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
+from kvlab.lab.drawing.format_values import counted, fit, printable
 from kvlab.lab.drawing.spans import Line, Span, length
-from kvlab.lab.drawing.text import counted, fit, printable
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, GOOD
 from kvlab.lab.picture.in_flight_message import COPIES, Flight
 from kvlab.lab.picture.shapes import (

@@ -13,8 +13,8 @@ from kvlab.facts.gossip import in_question, rumor_of
 from kvlab.lab.picture.in_flight_message import FLIGHT_S, Flight
 from kvlab.messages import NodeId, Row
 from kvlab.trace import events as e
+from kvlab.trace.cluster_state import Model
 from kvlab.trace.heartbeat_tables import Told, place_of
-from kvlab.trace.model import Model
 
 FAIL_S = 5.0
 """Seconds on the screen in which a bar fills, if no message is in flight."""

@@ -13,7 +13,7 @@ import msgspec
 
 from kvlab.facts.server_status import Server
 from kvlab.lab.drawing.canvas import Size
-from kvlab.lab.picture import key_table
+from kvlab.lab.picture import single_server_card
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.picture.shapes import Box
 from kvlab.messages import NodeId
@@ -73,7 +73,9 @@ def layout_of(
         more = min(rows - lanes * step, 6 if n == 1 else 1)
         top, card = (rows - lanes * step - more) // 2, card + more
     if n == 1:  # its keys may use the rows below
-        card = max(card, min(height - top - above, CARD_FRAME + key_table.rows_for(scene.servers[0], scene)))
+        card = max(
+            card, min(height - top - above, CARD_FRAME + single_server_card.rows_for(scene.servers[0], scene))
+        )
     cards, walls = _row(scene, Box(0, top + above, width, card), _widest(scene, roomy=roomy, large=large))
     first = top + above + card + edge + step - 1
     phones, between = _top(Box(0, top, width, band), len(scene.phones), inset)

@@ -10,14 +10,14 @@ from collections.abc import Iterator
 
 from rich.cells import cell_len
 
+from kvlab.lab.drawing.format_values import printable
 from kvlab.lab.drawing.spans import Line, Span, length
-from kvlab.lab.drawing.text import printable
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DEAD, DIM, FAINT, TEXT
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.picture.shapes import GOLD, briefly, first_that_fits, items_of, tint
 from kvlab.messages import Verdict, Write
+from kvlab.trace.cluster_state import TracedNode
 from kvlab.trace.events import LogEntry
-from kvlab.trace.model import TracedNode
 
 PENCIL, SLATE = "✎", "#2f3640"
 ROLES = {

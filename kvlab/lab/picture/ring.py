@@ -6,8 +6,8 @@ from collections.abc import Iterator, Sequence
 
 from kvlab.facts.ring import Arc, Stop, arcs_of, place_of, walk_of, zones_used
 from kvlab.lab.drawing.canvas import Canvas, Size
+from kvlab.lab.drawing.format_values import printable, wrapped
 from kvlab.lab.drawing.spans import Line, Span, length
-from kvlab.lab.drawing.text import printable, wrapped
 from kvlab.lab.drawing.theme import ACCENT, DIM, FAINT, TEXT, node_color
 from kvlab.lab.picture import ring_circle
 from kvlab.lab.picture.layout import CARD_MIN

@@ -8,8 +8,8 @@ from kvlab.copies import Key
 from kvlab.facts.ring import Moves, last_moves
 from kvlab.lab.picture.animation import Film
 from kvlab.script.load_generator import KEY
+from kvlab.trace.cluster_state import Model
 from kvlab.trace.events import LineFailed, RingPart, Said, ScriptLine, Shown
-from kvlab.trace.model import Model
 from kvlab.trace.operation import TracedOperation
 
 

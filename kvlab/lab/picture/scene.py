@@ -27,7 +27,7 @@ from kvlab.lab.picture.ring_focus import RingFocus, ring_focus
 from kvlab.messages import NodeId, RingSpec
 from kvlab.stages import Stage
 from kvlab.trace import events as e
-from kvlab.trace.model import State
+from kvlab.trace.cluster_state import State
 from kvlab.trace.operation import TracedOperation
 
 BEN = "Ben"

@@ -10,10 +10,10 @@ from kvlab.core.clocks import readable
 from kvlab.facts.server_status import Server
 from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.canvas import Canvas
+from kvlab.lab.drawing.format_values import counted, fit, printable, shortened, wrapped
 from kvlab.lab.drawing.spans import Line, Span, length
-from kvlab.lab.drawing.text import counted, fit, printable, shortened, wrapped
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, BAR, DEAD, DIM, GOOD, TEXT, node_color
-from kvlab.lab.picture import key_table, raft_logs
+from kvlab.lab.picture import raft_logs, single_server_card
 from kvlab.lab.picture.layout import CARD_FRAME
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.picture.shapes import (
@@ -58,12 +58,12 @@ def draw(canvas: Canvas, box: Box, server: Server, scene: Scene, pointed: str, *
         ranked = [(0, line) for line in raft_logs.lines_of(server.node, scene, inner, rows)]
         ranked += [(0, [])] * (rows - len(ranked))
     elif len(scene.servers) == 1 and not dead:
-        if large and inner >= 2 * key_table.COLUMNS_MIN:
+        if large and inner >= 2 * single_server_card.COLUMNS_MIN:
             inside = inside._replace(width=inner // 2)
             beside = inside._replace(x=inside.right)
-            center_lines(canvas, beside, key_table.headline(server, scene, beside.width), click)
+            center_lines(canvas, beside, single_server_card.headline(server, scene, beside.width), click)
         label = list(_label(server, inside.width))
-        ranked = [*label, *key_table.lines_of(server, scene, inside.width, rows - len(label))]
+        ranked = [*label, *single_server_card.lines_of(server, scene, inside.width, rows - len(label))]
     elif large and (readable := _for_the_back_row(server, scene, inside)) is not None:
         ranked, spilled = readable
     elif dead:

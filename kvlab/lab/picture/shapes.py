@@ -10,8 +10,8 @@ from zlib import crc32
 from rich.cells import cell_len
 
 from kvlab.lab.drawing.canvas import Canvas
+from kvlab.lab.drawing.format_values import fit, printable, short_ms
 from kvlab.lab.drawing.spans import Line, Span, length
-from kvlab.lab.drawing.text import fit, printable, short_ms
 from kvlab.lab.drawing.theme import BACKGROUND
 
 Point: TypeAlias = tuple[int, int]

@@ -8,8 +8,8 @@ from typing import NamedTuple
 from kvlab.copies import Version
 from kvlab.facts.stale_replicas import stand_ins_of
 from kvlab.lab.drawing.canvas import Canvas, Size
+from kvlab.lab.drawing.format_values import counted, fit
 from kvlab.lab.drawing.spans import Line, Span
-from kvlab.lab.drawing.text import counted, fit
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, BAR, DIM, FAINT, GOOD, TEXT, node_color
 from kvlab.lab.picture import ring, vector_clocks
 from kvlab.lab.picture.raft_logs import PENCIL

@@ -19,8 +19,8 @@ from kvlab.facts.version_clocks import (
 )
 from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.canvas import Canvas, Size
+from kvlab.lab.drawing.format_values import fit, printable, wrapped
 from kvlab.lab.drawing.spans import Line, Span, length
-from kvlab.lab.drawing.text import fit, printable, wrapped
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, BAR, DIM, GOOD, TEXT, node_color
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.picture.shapes import Box, Ranked, center_lines, duration, items_of, tint

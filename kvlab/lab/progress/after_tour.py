@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from kvlab.course.curriculum import FINALE, Step, Stop, Way
 from kvlab.course.progress import user_state
-from kvlab.lab.controls import Controls
+from kvlab.lab.input_controller import Controls
 from kvlab.lab.progress.reader_progress import Reader
 from kvlab.lab.tabs.view_model import View
 from kvlab.lab.typed_commands import explained

@@ -5,7 +5,7 @@ from __future__ import annotations
 from kvlab.lab import actions
 from kvlab.lab.actions import TAB_ACTIONS, Action
 from kvlab.lab.drawing.canvas import Canvas
-from kvlab.lab.drawing.text import fit
+from kvlab.lab.drawing.format_values import fit
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, BAR, DEAD, DIM, GOOD, TEXT
 from kvlab.lab.picture.shapes import first_that_fits
 from kvlab.lab.tabs.view_model import View

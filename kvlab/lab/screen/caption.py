@@ -5,7 +5,7 @@ from __future__ import annotations
 from rich.cells import cell_len
 
 from kvlab.lab.drawing.canvas import Canvas
-from kvlab.lab.drawing.text import fit, shortened, wrapped
+from kvlab.lab.drawing.format_values import fit, shortened, wrapped
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, DIM, FAINT, TEXT
 from kvlab.lab.drivers.seek_targets import Moment, clock
 from kvlab.lab.tabs.view_model import View

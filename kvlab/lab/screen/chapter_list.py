@@ -22,7 +22,7 @@ from kvlab.course.curriculum import (
 from kvlab.course.exercises import ProjectExercise, our_projects
 from kvlab.errors import listed
 from kvlab.lab.drawing.canvas import Canvas, Size
-from kvlab.lab.drawing.text import fit, shortened, wrapped
+from kvlab.lab.drawing.format_values import fit, shortened, wrapped
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, BAR, DIM, GOOD, TEXT, Theme
 from kvlab.lab.screen.compose import too_small
 from kvlab.stages import find

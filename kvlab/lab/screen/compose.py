@@ -9,8 +9,8 @@ from collections.abc import Callable
 
 from kvlab.lab import diagrams
 from kvlab.lab.drawing.canvas import Canvas, Size
+from kvlab.lab.drawing.format_values import fit, wrapped
 from kvlab.lab.drawing.spans import Line, Span
-from kvlab.lab.drawing.text import fit, wrapped
 from kvlab.lab.drawing.theme import ACCENT, DIM, TEXT, Theme
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.screen import bars, caption, help_pages

@@ -6,7 +6,7 @@ from itertools import groupby
 
 from kvlab.lab import actions
 from kvlab.lab.drawing.canvas import Canvas, Size
-from kvlab.lab.drawing.text import fit
+from kvlab.lab.drawing.format_values import fit
 from kvlab.lab.drawing.theme import ACCENT, DEAD, DIM, TEXT
 from kvlab.lab.tabs.view_model import View
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from kvlab.errors import listed
-from kvlab.lab.drawing.text import printable
+from kvlab.lab.drawing.format_values import printable
 from kvlab.lab.tabs.view_model import View
 from kvlab.script.help import Page
 

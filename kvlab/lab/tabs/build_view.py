@@ -13,7 +13,7 @@ from kvlab.facts.stale_replicas import copies_of
 from kvlab.lab.defaults import DEFAULT_KEY
 from kvlab.lab.tabs.view_model import ShownOperation, View
 from kvlab.messages import OpId
-from kvlab.trace.model import Model
+from kvlab.trace.cluster_state import Model
 from kvlab.trace.operation import causal_order
 
 

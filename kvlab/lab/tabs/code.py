@@ -10,14 +10,14 @@ from rich.cells import cell_len
 
 from kvlab.lab.captions.words import safe
 from kvlab.lab.drawing.canvas import Canvas
-from kvlab.lab.drawing.text import fit, wrapped
+from kvlab.lab.drawing.format_values import fit, wrapped
 from kvlab.lab.drawing.theme import ACCENT, BAD, DIM, FAINT, GOOD, PALETTE, TEXT, node_color
 from kvlab.lab.tabs.event_rows import Piece, event_words, title, window
 from kvlab.lab.tabs.operation import events
 from kvlab.lab.tabs.source_lines import CodeLine, Role, Source, place
 from kvlab.lab.tabs.view_model import ShownOperation, View
+from kvlab.trace.cluster_state import Model
 from kvlab.trace.events import AnyEvent, NodeFault, Sent
-from kvlab.trace.model import Model
 
 LIST_WIDTH = 40
 ROLES: dict[Role, str] = {

@@ -13,8 +13,8 @@ from kvlab.facts.stale_replicas import StoredCopy, kept_hints
 from kvlab.lab.captions.replica_comparison import on_a_dead_node, verdict, write_of
 from kvlab.lab.diagrams import merkle_trees
 from kvlab.lab.drawing.canvas import Canvas
+from kvlab.lab.drawing.format_values import counted, printable, wrapped
 from kvlab.lab.drawing.spans import Line, Span, length
-from kvlab.lab.drawing.text import counted, printable, wrapped
 from kvlab.lab.drawing.theme import ACCENT, BAD, DIM, GOOD, TEXT
 from kvlab.lab.tabs.key_table import keys
 from kvlab.lab.tabs.styled_lines import INDENT, badge, column, heading

@@ -9,11 +9,11 @@ from kvlab.facts.message_labels import asks_for, is_call
 from kvlab.lab.captions.tabs import deed
 from kvlab.lab.captions.words import safe
 from kvlab.lab.drawing.canvas import Canvas
-from kvlab.lab.drawing.text import fit, printable
+from kvlab.lab.drawing.format_values import fit, printable
 from kvlab.lab.drawing.theme import ACCENT, BAD, DIM, GOOD, TEXT, node_color
 from kvlab.lab.tabs.view_model import ShownOperation
 from kvlab.trace import events as e
-from kvlab.trace.model import Model
+from kvlab.trace.cluster_state import Model
 
 Piece: TypeAlias = tuple[str, str]
 """Text and its color."""

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from kvlab.facts.stale_replicas import KeyCopies, Standing
 from kvlab.lab.drawing.canvas import Canvas
-from kvlab.lab.drawing.text import counted, fit, printable
+from kvlab.lab.drawing.format_values import counted, fit, printable
 from kvlab.lab.drawing.theme import ACCENT, BAD, DIM, TEXT, node_color
 from kvlab.lab.tabs.event_rows import window
 from kvlab.lab.tabs.view_model import View

@@ -13,10 +13,10 @@ from typing import TypeAlias
 
 from kvlab.lab.captions.tabs import latencies
 from kvlab.lab.drawing.canvas import Canvas
-from kvlab.lab.drawing.text import fit, short_ms, size_of
+from kvlab.lab.drawing.format_values import fit, short_ms, size_of
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, FAINT, GOOD, TEXT, node_color
 from kvlab.lab.tabs.view_model import View
-from kvlab.trace.model import USED_MAX, TracedNode
+from kvlab.trace.cluster_state import USED_MAX, TracedNode
 from kvlab.trace.time_series import QUARTER_MS, Quarter, percentile
 
 WIDE = 100

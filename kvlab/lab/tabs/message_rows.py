@@ -14,8 +14,8 @@ from msgspec.structs import replace
 
 from kvlab.facts.message_labels import with_type
 from kvlab.messages import NodeId
+from kvlab.trace.cluster_state import Model
 from kvlab.trace.events import Delivered, MessageDropped, Sent
-from kvlab.trace.model import Model
 from kvlab.world.sim.network import InFlight
 
 AGE_MS_MAX = 8000

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from kvlab.lab.captions.tabs import REASONS, none_in_flight
 from kvlab.lab.captions.words import safe
 from kvlab.lab.drawing.canvas import Canvas
-from kvlab.lab.drawing.text import counted, fit, printable, wrapped
+from kvlab.lab.drawing.format_values import counted, fit, printable, wrapped
 from kvlab.lab.drawing.theme import BAD, DIM, TEXT, node_color
 from kvlab.lab.tabs.event_rows import window
 from kvlab.lab.tabs.message_rows import MessageRow, arrived, lost

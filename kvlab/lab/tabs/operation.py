@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from kvlab.lab.captions.tabs import result
 from kvlab.lab.drawing.canvas import Canvas
-from kvlab.lab.drawing.text import counted, fit, printable, shortened, wrapped
+from kvlab.lab.drawing.format_values import counted, fit, printable, shortened, wrapped
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, FAINT, TEXT, node_color
 from kvlab.lab.tabs.event_rows import TIME, event_row, result_sign, title, window
 from kvlab.lab.tabs.view_model import ShownOperation, View

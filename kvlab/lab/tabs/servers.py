@@ -8,7 +8,7 @@ from kvlab.core.hashing import RING_SIZE, token
 from kvlab.facts.server_status import Server
 from kvlab.facts.stale_replicas import ring_of
 from kvlab.lab.drawing.canvas import Canvas
-from kvlab.lab.drawing.text import fit, printable
+from kvlab.lab.drawing.format_values import fit, printable
 from kvlab.lab.drawing.theme import BACKGROUND, DEAD, DIM, FAINT, TEXT, node_color
 from kvlab.lab.tabs import servers_panels
 from kvlab.lab.tabs.load import latency

@@ -6,13 +6,13 @@ from rich.cells import cell_len
 
 from kvlab.facts.server_status import Server
 from kvlab.lab.drawing.canvas import Canvas
-from kvlab.lab.drawing.text import fit, size_of
+from kvlab.lab.drawing.format_values import fit, size_of
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DEAD, DIM, GOOD, TEXT, node_color
 from kvlab.lab.tabs.styled_lines import STATES, badge, marks, put
 from kvlab.lab.tabs.view_model import View
 from kvlab.messages import NodeId
+from kvlab.trace.cluster_state import TracedNode
 from kvlab.trace.events import LineFailed, Said, ScriptLine
-from kvlab.trace.model import TracedNode
 
 WITHOUT_PORTS, PORTS, ZONES = 29, 13, 5
 """Columns for the list of nodes, for ports and process ids, and for zones."""

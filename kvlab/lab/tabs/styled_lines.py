@@ -7,12 +7,12 @@ from collections.abc import Iterable, Sequence
 from kvlab.facts.server_status import Server
 from kvlab.facts.stale_replicas import OUT_OF_SYNC
 from kvlab.lab.drawing.canvas import Canvas
+from kvlab.lab.drawing.format_values import counted, fit
 from kvlab.lab.drawing.spans import Line, Span
-from kvlab.lab.drawing.text import counted, fit
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DEAD, DIM, GOOD, TEXT, node_color
 from kvlab.lab.tabs.view_model import View
 from kvlab.messages import NodeId
-from kvlab.trace.model import State
+from kvlab.trace.cluster_state import State
 from kvlab.trace.operation import TracedOperation
 
 INDENT = "     "

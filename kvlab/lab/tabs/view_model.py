@@ -20,8 +20,8 @@ from kvlab.lab.tabs.source_lines import Source
 from kvlab.messages import NodeId, OpId
 from kvlab.script.help import Page
 from kvlab.stages import Stage
+from kvlab.trace.cluster_state import Model, TracedNode
 from kvlab.trace.events import AnyEvent
-from kvlab.trace.model import Model, TracedNode
 from kvlab.trace.operation import TracedOperation
 
 Tab: TypeAlias = Literal["cluster", "operation", "data", "messages", "load", "code", "servers"]

@@ -10,7 +10,7 @@ from __future__ import annotations
 from kvlab.facts.operation_requests import RoundTrip, decisive_request, requests_of
 from kvlab.facts.quorum_counts import answers_needed
 from kvlab.lab.drawing.canvas import Canvas
-from kvlab.lab.drawing.text import counted, fit, short_ms
+from kvlab.lab.drawing.format_values import counted, fit, short_ms
 from kvlab.lab.drawing.theme import ACCENT, BAD, DIM, FAINT, GOOD, TEXT, node_color
 from kvlab.lab.tabs.event_rows import result_sign
 from kvlab.lab.tabs.view_model import ShownOperation, View

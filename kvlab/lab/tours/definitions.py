@@ -33,7 +33,7 @@ from kvlab.lab.tours.expectations import (
     trees_lead_to_one_key,
     writes,
 )
-from kvlab.trace.model import Model
+from kvlab.trace.cluster_state import Model
 
 
 class TourStep(msgspec.Struct, frozen=True):

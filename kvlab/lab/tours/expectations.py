@@ -10,14 +10,14 @@ from typing import NamedTuple, TypeAlias
 
 from kvlab.copies import Key
 from kvlab.facts.merkle_exchange import comparison_of
-from kvlab.facts.server_names import names, they
+from kvlab.facts.server_phrases import names, they
 from kvlab.facts.stale_replicas import all_keys, kept_hints, values_on
 from kvlab.lab.captions.words import client, contents, safe, thing, took
-from kvlab.lab.drawing.text import counted
+from kvlab.lab.drawing.format_values import counted
 from kvlab.lab.sample_writes import CART
 from kvlab.messages import NodeId
 from kvlab.script import conditions
-from kvlab.trace.model import Model
+from kvlab.trace.cluster_state import Model
 from kvlab.trace.operation import TracedOperation
 
 

@@ -20,7 +20,7 @@ from kvlab.script.commands import WaitUntil
 from kvlab.script.parse import parse_line
 from kvlab.script.session import WITHIN_MS
 from kvlab.script.step_result import Step
-from kvlab.trace.model import Model
+from kvlab.trace.cluster_state import Model
 
 POLL_S = 0.02
 LATE_MS = 4000.0

@@ -31,8 +31,8 @@ from kvlab.lab.tours.expectations import Expectation, Mismatch
 from kvlab.lab.tours.placeholders import placeholders_of
 from kvlab.script.commands import StartCluster
 from kvlab.script.parse import parse_line
+from kvlab.trace.cluster_state import Model
 from kvlab.trace.events import LineFailed, Said
-from kvlab.trace.model import Model
 
 WAITS = ("wait",)
 HARMLESS = (*WAITS, "get", "expect", "check", "say", "predict", "show", "cluster")

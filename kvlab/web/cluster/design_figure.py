@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from kvlab.config import usual_for
 from kvlab.design.loader import declared
 from kvlab.errors import Outcome
-from kvlab.facts.server_names import they
+from kvlab.facts.server_phrases import they
 from kvlab.trace import events as e
 from kvlab.usercode.loop_guard import Guard
 from kvlab.web.cluster.figure import ClusterFigure

@@ -12,7 +12,7 @@ from typing import Any
 
 import msgspec
 
-from kvlab.facts.server_names import they
+from kvlab.facts.server_phrases import they
 from kvlab.messages import NodeId
 from kvlab.web.cluster import sentences
 from kvlab.web.cluster.client import Phone

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from kvlab.facts.quorum_counts import copies_of_entry
 from kvlab.messages import NodeId, Verdict
 from kvlab.trace import events as e
-from kvlab.trace.model import Model, TracedNode
+from kvlab.trace.cluster_state import Model, TracedNode
 from kvlab.web.cluster.scene_schema import (
     DrawnEntry,
     DrawnLog,

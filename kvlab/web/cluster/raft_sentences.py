@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from kvlab.facts.server_names import names, they
+from kvlab.facts.server_phrases import names, they
 from kvlab.messages import NodeId, Verdict
 from kvlab.trace import events as e
 from kvlab.web.cluster.client import Phone, Reason

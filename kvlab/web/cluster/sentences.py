@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from typing import TypeVar
 
 from kvlab.errors import listed
-from kvlab.facts.server_names import names, they
+from kvlab.facts.server_phrases import names, they
 from kvlab.messages import NodeId
 from kvlab.trace import events as e
 from kvlab.web.cluster.client import Phone, Reason

@@ -18,14 +18,14 @@ from msgspec.structs import replace
 from kvlab import config_check
 from kvlab.config import ClusterConfig, OwnCode
 from kvlab.copies import Copy, Siblings, Version
-from kvlab.facts.payloads import payload_of
+from kvlab.facts.delivered_copies import payload_of
 from kvlab.facts.quorum_counts import answers_needed, count_of
 from kvlab.facts.server_status import cut_cables, server_of
 from kvlab.facts.stale_replicas import KeyCopies, copies_of
 from kvlab.facts.version_clocks import Clocked, clocks_of
 from kvlab.messages import NodeId, OpId
 from kvlab.trace import events as e
-from kvlab.trace.model import Model, TracedNode
+from kvlab.trace.cluster_state import Model, TracedNode
 from kvlab.web.cluster.figure_spec import FigurePlan
 from kvlab.web.cluster.gossip import GossipTrail
 from kvlab.web.cluster.raft_logs import Logs, as_text

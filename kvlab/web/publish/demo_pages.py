@@ -20,7 +20,7 @@ from kvlab.lab.captions.ring import ring_shown
 from kvlab.lab.demo.controller import PACE_S, READ_S, narration_of
 from kvlab.lab.demo.replica_table import ServerColumn, columns, others, outcome, request
 from kvlab.lab.demo.state_machine import DemoStep, Presenter, steps_of
-from kvlab.lab.drawing.text import counted
+from kvlab.lab.drawing.format_values import counted
 from kvlab.lab.drivers.base import Run
 from kvlab.lab.picture.animation import Film
 from kvlab.lab.tabs.build_view import view_of

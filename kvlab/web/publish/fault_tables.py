@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Collection
 
-from kvlab.check.promises import StagePromise, promises_of
+from kvlab.check.stage_guarantees import StagePromise, promises_of
 from kvlab.config import ClusterConfig
 from kvlab.config_check import checked
 from kvlab.promises import Fault

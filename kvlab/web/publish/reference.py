@@ -12,7 +12,7 @@ from pathlib import Path
 
 import click
 
-from kvlab.check.promises import GUARANTEES
+from kvlab.check.stage_guarantees import GUARANTEES
 from kvlab.cli import GROUPS, main
 from kvlab.cli.options import OPTIONS
 from kvlab.config import NODES_MAX, ClusterConfig

@@ -10,8 +10,8 @@ from pathlib import Path
 
 import msgspec
 
-from kvlab.web.engine import ask
 from kvlab.web.figures import FIGURES
+from kvlab.web.json_api import ask
 from kvlab.web.publish.predictions import ASKED, guess
 
 DOCS = Path(__file__).parents[3] / "docs"

@@ -29,8 +29,8 @@ from pathlib import Path
 
 from kvlab.env import Change
 from kvlab.errors import NotKept
-from kvlab.world.process import disk_label
-from kvlab.world.process.disk_label import Label
+from kvlab.world.process import disk_identity
+from kvlab.world.process.disk_identity import Label
 from kvlab.world.process.disk_reader import FORMAT, LOCK_WAIT_S, log_number, log_of, reading, unusable
 
 LOG_BYTES_MAX = 4 * 1024 * 1024
@@ -53,8 +53,8 @@ class SqliteDisk:
         """
         self._path = path
         self._log_bytes = LOG_BYTES_MAX  # so the first write begins a new log
-        with reading(path, disk_label.TABLE) as rows:
-            first_rows = [own.row()] if own is not None and disk_label.is_new(path, rows, own) else []
+        with reading(path, disk_identity.TABLE) as rows:
+            first_rows = [own.row()] if own is not None and disk_identity.is_new(path, rows, own) else []
         try:
             with ExitStack() as undo:
                 self._file = sqlite3.connect(path, isolation_level=None, timeout=LOCK_WAIT_S)

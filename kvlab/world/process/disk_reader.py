@@ -27,7 +27,7 @@ from typing import BinaryIO, NamedTuple
 from kvlab.errors import UserError
 
 FORMAT = 4
-"""The version of what kvlab stores. Formats 0 and 1 have no label: see disk_label.py. Formats 2 and 3 have
+"""The version of what kvlab stores. Formats 0 and 1 have no label: see disk_identity.py. Formats 2 and 3 have
 the objects of a design in other forms: see design/disk/old_formats.py."""
 
 LOCK_WAIT_S = 0.5

@@ -22,8 +22,8 @@ from kvlab.messages import NodeId, RingSpec
 from kvlab.services import raft_storage_rows
 from kvlab.stages import Stage
 from kvlab.world.machine_interfaces import Past
-from kvlab.world.process import disk_label
-from kvlab.world.process.disk_label import Label
+from kvlab.world.process import disk_identity
+from kvlab.world.process.disk_identity import Label
 from kvlab.world.process.disk_reader import BadFile, damaged, reading, too_new
 from kvlab.world.process.recovery_advice import Remains, refusal
 
@@ -201,7 +201,11 @@ def _read(path: Path, stage: Stage) -> NodeFile | None:
             return None
         past = msgspec.msgpack.decode(about[b"past"], type=Past)
         ring = msgspec.msgpack.decode(about[b"ring"], type=RingSpec)
-        found = msgspec.msgpack.decode(about[disk_label.KEY], type=Label) if disk_label.KEY in about else None
+        found = (
+            msgspec.msgpack.decode(about[disk_identity.KEY], type=Label)
+            if disk_identity.KEY in about
+            else None
+        )
         design = str(past.stage) if found is None else found.design
         is_recovering, keys = False, 0
         if stage.journal and design == design_of(stage):  # in other designs, these tables can be anything

@@ -130,7 +130,7 @@ SAVING = (
     "kvlab.design.disk.serialize",
     "kvlab.design.disk.write_barrier",
     "kvlab.design.disk.object_layout",
-    "kvlab.design.disk.schema",
+    "kvlab.design.disk.schema_evolution",
     "kvlab.core.store",
 )
 

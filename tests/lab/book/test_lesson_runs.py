@@ -8,7 +8,7 @@ import pytest
 from kvlab.course.chapters import chapter, chapters
 from kvlab.lab.book import markdown
 from kvlab.lab.book.scenario_runs import simulate
-from kvlab.lab.captions.scene import sentence
+from kvlab.lab.captions.scene_caption import sentence
 from kvlab.lab.picture.animation import Film
 from kvlab.script.commands import Delete, Get, Predict, Put, Say, Skew
 from kvlab.script.find_demos import chapters_folder

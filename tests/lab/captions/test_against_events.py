@@ -20,7 +20,7 @@ from kvlab.facts.stale_replicas import copies_of
 from kvlab.lab.captions.replica_comparison import on_a_dead_node, verdict
 from kvlab.lab.captions.tabs import deed, result
 from kvlab.lab.captions.words import COLUMNS, ROWS
-from kvlab.lab.drawing.text import wrapped
+from kvlab.lab.drawing.format_values import wrapped
 from kvlab.lab.screen.compose import DRAWN
 from kvlab.lab.tabs import load as load_tab
 from kvlab.lab.tabs import messages as messages_tab

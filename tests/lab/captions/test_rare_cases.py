@@ -5,12 +5,12 @@ import pytest
 
 from kvlab.facts.stale_replicas import copies_of
 from kvlab.lab.captions.outcome import outcome
-from kvlab.lab.captions.scene import repair_advice, sentence
+from kvlab.lab.captions.scene_caption import repair_advice, sentence
 from kvlab.lab.captions.words import COLUMNS, ROWS
-from kvlab.lab.drawing.text import wrapped
+from kvlab.lab.drawing.format_values import wrapped
 from kvlab.lab.picture.animation import Film
+from kvlab.trace.cluster_state import Model
 from kvlab.trace.events import Hinted, NodeDied, NodeFault, NodeKilled, NodeLeft, OpEnded, OpStarted, Removed
-from kvlab.trace.model import Model
 from tests.facts.events import MILK, OP, asks, begins, ends, model_of, stores
 from tests.lab.headless_lab import Reader
 from tests.lab.sample_events import KEY, births, config, put

@@ -10,7 +10,7 @@ from kvlab.lab.demo.narration import narration
 from kvlab.lab.demo.screen import compose
 from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.canvas import Canvas
-from kvlab.lab.drawing.text import printable
+from kvlab.lab.drawing.format_values import printable
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.picture.scene import scene_of
 from tests.lab.demo.texts import is_large, narrations

@@ -12,7 +12,7 @@ from kvlab.lab.picture.animation import Film
 from kvlab.lab.picture.scene import scene_of
 from kvlab.lab.sample_writes import next_value
 from kvlab.script.validate import read_scenario
-from kvlab.trace.model import Model
+from kvlab.trace.cluster_state import Model
 from tests.lab.filming import painted, picture
 
 CHAPTERS = Path(__file__).parents[3] / "chapters"

@@ -11,7 +11,7 @@ from kvlab.config_check import checked
 from kvlab.lab.picture.animation import Film
 from kvlab.lab.picture.scene import scene_of
 from kvlab.lab.picture.stage_insets import inset_of
-from kvlab.trace.model import Model
+from kvlab.trace.cluster_state import Model
 from tests.lab.filming import painted
 from tests.lab.headless_lab import Reader
 

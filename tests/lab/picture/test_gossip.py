@@ -9,12 +9,12 @@ from kvlab.config import OwnCode
 from kvlab.errors import UserError
 from kvlab.facts.gossip import in_question
 from kvlab.lab.captions.plain_text import Narrator
-from kvlab.lab.captions.scene import sentence
+from kvlab.lab.captions.scene_caption import sentence
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.picture.animation import BEHIND_S_MAX, GLANCE_S, RESULT_S, Film
 from kvlab.messages import Row
 from kvlab.trace import events as e
-from kvlab.trace.model import Model
+from kvlab.trace.cluster_state import Model
 from tests.lab.filming import SMALL, drawn
 from tests.lab.headless_lab import FRAME_S, Reader
 

@@ -15,7 +15,7 @@ import pytest
 from msgspec.structs import replace
 
 from kvlab.core.merkle import MerkleTree, digest_of
-from kvlab.lab.captions.scene import about
+from kvlab.lab.captions.scene_caption import about
 from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.picture.scene import scene_of

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from kvlab.core.merkle import MerkleTree, hash_of
 from kvlab.facts.merkle_exchange import comparison_of
-from kvlab.lab.captions.scene import sentence
+from kvlab.lab.captions.scene_caption import sentence
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.picture.animation import Film
 from kvlab.lab.picture.scene import scene_of

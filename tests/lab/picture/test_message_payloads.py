@@ -11,14 +11,14 @@ from kvlab.design.loader import declared
 from kvlab.errors import UserError
 from kvlab.facts.message_labels import asks_for
 from kvlab.lab.captions.plain_text import Narrator
-from kvlab.lab.captions.scene import about
+from kvlab.lab.captions.scene_caption import about
 from kvlab.lab.picture.animation import Film
 from kvlab.lab.picture.draw_messages import words_of
 from kvlab.lab.picture.in_flight_message import Flight
 from kvlab.lab.picture.pace import Pace
 from kvlab.script.validate import validated
 from kvlab.trace import events as e
-from kvlab.trace.model import Model
+from kvlab.trace.cluster_state import Model
 from kvlab.web.cluster.scenario_playback import ScenarioFilm
 from kvlab.world.host import Host
 from tests.helpers.seeds import each_seed

@@ -13,7 +13,7 @@ from kvlab.core.quorum import Tally
 from kvlab.facts.quorum_overlap import Quorums, consistency_of, overlap_of, quorums_of
 from kvlab.lab import actions
 from kvlab.lab.captions.quorum import last_request
-from kvlab.lab.captions.scene import sentence
+from kvlab.lab.captions.scene_caption import sentence
 from kvlab.lab.defaults import DEFAULTS
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.drivers.live import LiveDriver
@@ -25,8 +25,8 @@ from kvlab.lab.tours.tour import Tour
 from kvlab.messages import Fetched
 from kvlab.script.parse import ScriptError, parse_line
 from kvlab.script.validate import validated
-from kvlab.trace.model import Model, summary_events
-from kvlab.world.observer import current_op
+from kvlab.trace.cluster_state import Model, summary_events
+from kvlab.world.event_emitter import current_op
 from kvlab.world.process.supervisor import ProcessWorld
 from kvlab.world.sim import SimWorld
 from tests.helpers.seeds import each_seed

@@ -17,7 +17,7 @@ from kvlab.core.placement import Placement, preference_list
 from kvlab.core.ring import Ring
 from kvlab.errors import KvlabError
 from kvlab.lab import diagrams
-from kvlab.lab.captions.scene import sentence
+from kvlab.lab.captions.scene_caption import sentence
 from kvlab.lab.defaults import default_config
 from kvlab.lab.diagrams.ring import layout
 from kvlab.lab.drawing.canvas import Canvas
@@ -26,7 +26,7 @@ from kvlab.lab.picture.animation import Film
 from kvlab.lab.picture.scene import scene_of
 from kvlab.script.parse import ScriptError
 from kvlab.script.validate import validated
-from kvlab.trace.model import Model, summary_events
+from kvlab.trace.cluster_state import Model, summary_events
 from tests.helpers.seeds import each_seed
 from tests.lab.filming import SMALL, filmed, picture
 from tests.lab.headless_lab import Reader, demo_steps

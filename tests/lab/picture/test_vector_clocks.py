@@ -19,7 +19,7 @@ from kvlab.lab.picture.animation import Film
 from kvlab.lab.picture.scene import scene_of
 from kvlab.lab.tours.tour import Tour
 from kvlab.script.parse import parse_line
-from kvlab.trace.model import Model
+from kvlab.trace.cluster_state import Model
 from kvlab.world.process.supervisor import ProcessWorld
 from tests.helpers.worlds import next_ports, until
 from tests.lab.filming import painted, picture

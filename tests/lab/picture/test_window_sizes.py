@@ -16,7 +16,7 @@ from kvlab.lab.actions import ACTIONS, TAB_ACTIONS, footer
 from kvlab.lab.demo.screen import compose
 from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.canvas import Canvas
-from kvlab.lab.drawing.text import fit, printable
+from kvlab.lab.drawing.format_values import fit, printable
 from kvlab.lab.drawing.theme import (
     ACCENT,
     BAR,

@@ -17,8 +17,8 @@ from kvlab.lab.screen.compose import compose
 from kvlab.lab.tabs.build_view import view_of
 from kvlab.lab.tabs.source_lines import CodeLine, Source, parsed, place, read, source_of
 from kvlab.lab.tabs.view_model import ShownOperation, View
+from kvlab.trace.cluster_state import Model
 from kvlab.trace.events import AnyEvent, Delivered, MessageDropped, OpEnded, OpStarted, Sent, Stored
-from kvlab.trace.model import Model
 from kvlab.world.world import World
 from tests.helpers.editors import saved
 from tests.helpers.worlds import run_in

@@ -12,8 +12,8 @@ from kvlab.lab.tabs import data
 from kvlab.lab.tabs.build_view import view_of
 from kvlab.lab.tabs.view_model import View
 from kvlab.messages import NodeId
+from kvlab.trace.cluster_state import Model, summary_events
 from kvlab.trace.events import AnyEvent, Hinted, Stored
-from kvlab.trace.model import Model, summary_events
 from tests.lab.pilot import did, ended, lab, shows, sim, type_line
 from tests.lab.sample_events import (
     KEY,

@@ -13,7 +13,7 @@ from kvlab.design.examples import example
 from kvlab.lab.actions import LOAD_RATES, find, load_rate
 from kvlab.lab.app import LabApp
 from kvlab.lab.drawing.canvas import Canvas
-from kvlab.lab.drawing.text import short_ms
+from kvlab.lab.drawing.format_values import short_ms
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.drivers.live import LiveDriver
 from kvlab.lab.drivers.seek_targets import Moment
@@ -26,8 +26,8 @@ from kvlab.script.parse import parse_line
 from kvlab.script.run import config_of, run_scenario
 from kvlab.script.session import ScriptSession
 from kvlab.script.validate import validated
+from kvlab.trace.cluster_state import Model
 from kvlab.trace.events import AnyEvent, Delivered, NodeReady, OpEnded, Used
-from kvlab.trace.model import Model
 from kvlab.world.process.supervisor import ProcessWorld
 from kvlab.world.sim import SimWorld
 from kvlab.world.sim.network import InFlight

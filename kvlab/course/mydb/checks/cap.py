@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from itertools import cycle
 
+from kvlab.course.mydb.check_thresholds import AGREE_S, CARTS_MAX
 from kvlab.course.mydb.harness import CART, Harness, Run, to_do
-from kvlab.course.mydb.limits import AGREE_S, CARTS_MAX
 from kvlab.course.projects.project import Promise
 
 BANK: Promise = "linearizable"

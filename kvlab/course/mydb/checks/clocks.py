@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+from kvlab.course.mydb.check_thresholds import COPY_MS, FEW_WRITES, GROWTH, MANY_WRITES
 from kvlab.course.mydb.harness import CART, HOPS_MS, Harness, Run, to_do
-from kvlab.course.mydb.limits import COPY_MS, FEW_WRITES, GROWTH, MANY_WRITES
 from kvlab.course.verdict import Measurement
 
 

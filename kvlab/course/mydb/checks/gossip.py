@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from kvlab.course.mydb.check_thresholds import FEW_SERVERS, GROWTH, MANY_SERVERS, NOTICE_S
 from kvlab.course.mydb.harness import Harness, Run, to_do
-from kvlab.course.mydb.limits import FEW_SERVERS, GROWTH, MANY_SERVERS, NOTICE_S
 from kvlab.course.verdict import Measurement
 from kvlab.errors import Outcome
 

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+from kvlab.course.mydb.check_thresholds import CARTS_MAX
 from kvlab.course.mydb.harness import Harness, Run
-from kvlab.course.mydb.limits import CARTS_MAX
 from kvlab.course.projects.budget_checks import on_disk
 from kvlab.course.projects.harness import GROCERIES, CheckFailed
 from kvlab.errors import listed

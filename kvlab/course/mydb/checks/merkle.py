@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from itertools import cycle
 
+from kvlab.course.mydb.check_thresholds import FEW_CARTS, GROWTH, MANY_CARTS, NAME_BYTES, REPAIR_KB, REPAIR_S
 from kvlab.course.mydb.checks.quorum import TURNS, in_turn
 from kvlab.course.mydb.harness import CART, Harness, Message, Run
-from kvlab.course.mydb.limits import FEW_CARTS, GROWTH, MANY_CARTS, NAME_BYTES, REPAIR_KB, REPAIR_S
 from kvlab.course.projects.harness import CheckFailed
 from kvlab.course.verdict import Measurement
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from kvlab.course.mydb.check_thresholds import COPY_MS
 from kvlab.course.mydb.harness import CART, HOPS_MS, Harness, Run
-from kvlab.course.mydb.limits import COPY_MS
 
 TURNS = range(3)
 

@@ -6,8 +6,8 @@ from collections import Counter
 
 import mmh3
 
+from kvlab.course.mydb.check_thresholds import AGREE_S, MOVED_PERCENT, PLACED_CARTS, SHARE_PERCENT
 from kvlab.course.mydb.harness import CART, Harness
-from kvlab.course.mydb.limits import AGREE_S, MOVED_PERCENT, PLACED_CARTS, SHARE_PERCENT
 from kvlab.course.projects.harness import CheckFailed
 from kvlab.course.verdict import Measurement, RingKey
 from kvlab.errors import Outcome, listed

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from kvlab.course.mydb.check_thresholds import HANDOFF_S, HINTED_CARTS
 from kvlab.course.mydb.checks.gossip import expect_refusal, expect_steady
 from kvlab.course.mydb.harness import CART, HOPS_MS, Harness, Run
-from kvlab.course.mydb.limits import HANDOFF_S, HINTED_CARTS
 
 HANDOFF_MS = 1000 * HANDOFF_S
 

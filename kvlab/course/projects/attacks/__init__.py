@@ -6,7 +6,7 @@ design sends. Then it repeats the scenario many times, and delays, drops or dupl
     schema.py          the attack's settings
     scenario.py        its requests, and their validation
     message_faults.py  the faults, as lines of a scenario
-    model.py           the combinations of faults that modelcheck/ explores
+    search_space.py    the combinations of faults that modelcheck/ explores
     run.py             one run, which checks each read. final_reads.py then reads at every node
     shrink.py          remove what a failure doesn't need
 """

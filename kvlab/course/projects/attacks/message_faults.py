@@ -12,7 +12,7 @@ from itertools import count, filterfalse, pairwise
 from math import ceil
 from typing import NamedTuple
 
-from kvlab.check.promises import IN_FLIGHT_MS_MAX
+from kvlab.check.stage_guarantees import IN_FLIGHT_MS_MAX
 from kvlab.promises import Fault
 from kvlab.script.commands import Command, Hold, Kill, Release, Restart, Wait
 from kvlab.script.noderef import NodeName

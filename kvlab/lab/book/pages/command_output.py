@@ -20,9 +20,9 @@ from kvlab.course.finale import finale_command
 from kvlab.course.workspace import Workspace
 from kvlab.lab.book.base_page import BookPage
 from kvlab.lab.book.blocks import Block, Button, Fold, Group, Heading, Verbatim, said
-from kvlab.lab.book.context import BookContext
 from kvlab.lab.book.links import CallPage, Unfold, WatchRun
 from kvlab.lab.book.markdown import game_button
+from kvlab.lab.book.shared_state import BookContext
 from kvlab.script.commands import USAGE
 from kvlab.script.help import help_on
 from kvlab.usercode.load_file import Saves

@@ -29,10 +29,10 @@ from kvlab.errors import KvlabError, UserError
 from kvlab.lab.book import markdown, navigation_buttons
 from kvlab.lab.book.base_page import BookPage
 from kvlab.lab.book.blocks import Block, Button, Code, Fold, Group, Heading, Prose, Verbatim, said
-from kvlab.lab.book.context import BookContext
 from kvlab.lab.book.links import CallPage, OpenPage, Unfold
 from kvlab.lab.book.pages import create_workspace
 from kvlab.lab.book.scenario_runs import Simulated, simulate
+from kvlab.lab.book.shared_state import BookContext
 from kvlab.script.validate import validated
 from kvlab.text.textfile import read_text
 

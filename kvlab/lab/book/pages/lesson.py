@@ -20,10 +20,10 @@ from kvlab.course.finale import finale_command
 from kvlab.lab.book import markdown, navigation_buttons
 from kvlab.lab.book.base_page import BookPage
 from kvlab.lab.book.blocks import Block, Button, Code, Group, GuessHere, Heading, StepHere
-from kvlab.lab.book.context import BookContext
 from kvlab.lab.book.links import CallPage
 from kvlab.lab.book.pages.command_output import AttackPage
 from kvlab.lab.book.pages.predict import Quiz
+from kvlab.lab.book.shared_state import BookContext
 from kvlab.lab.book.viewport import Viewport
 
 

@@ -12,9 +12,9 @@ from kvlab.course.predict import Answered, Question
 from kvlab.course.progress.user_state import Bookmark
 from kvlab.lab.book.base_page import BookPage
 from kvlab.lab.book.blocks import Block, Button, Group, Heading, Prose, barred, said
-from kvlab.lab.book.context import BookContext
 from kvlab.lab.book.links import Answer, CallPage, OpenPage
 from kvlab.lab.book.scenario_runs import simulate
+from kvlab.lab.book.shared_state import BookContext
 from kvlab.script.commands import Say
 from kvlab.script.validate import read_scenario
 

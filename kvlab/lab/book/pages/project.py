@@ -18,10 +18,10 @@ from kvlab.game.own_code.failure_playback import can_be_played
 from kvlab.game.own_code.repair_controller import TRY_ATTACK, RepairController
 from kvlab.lab.book import markdown, navigation_buttons
 from kvlab.lab.book.blocks import Block, Button, Group, said
-from kvlab.lab.book.context import BookContext
 from kvlab.lab.book.links import CallPage
 from kvlab.lab.book.pages.exercise import NEEDS_A_CLUSTER, ExercisePage
 from kvlab.lab.book.scenario_runs import Simulated, simulate
+from kvlab.lab.book.shared_state import BookContext
 from kvlab.lab.defaults import default_config
 from kvlab.lab.game.own_code import Begin
 from kvlab.script.commands import Say, StartCluster, Wait

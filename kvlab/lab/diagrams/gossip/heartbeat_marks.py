@@ -7,13 +7,13 @@ from math import ceil
 from kvlab.config import ClusterConfig
 from kvlab.core.membership import UNHEARD
 from kvlab.facts.gossip import Opinion, Rumor
+from kvlab.lab.drawing.format_values import counted
 from kvlab.lab.drawing.spans import Line, Span, length
-from kvlab.lab.drawing.text import counted
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, GOOD, TEXT, node_color
 from kvlab.lab.picture.server_cards import STATES, VERBS
 from kvlab.lab.picture.shapes import duration, first_that_fits
 from kvlab.messages import NodeId, Row
-from kvlab.trace.model import State
+from kvlab.trace.cluster_state import State
 
 COLORS = {"alive": GOOD, "suspect": ACCENT, "failed": BAD, "left": DIM}
 SENTENCES = {

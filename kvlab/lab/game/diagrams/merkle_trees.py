@@ -11,8 +11,8 @@ from kvlab.lab.diagrams import merkle_rows
 from kvlab.lab.diagrams.merkle_panels import TREE_COLUMNS_MAX, whole_tree
 from kvlab.lab.diagrams.merkle_rows import Grid, bracket, placed
 from kvlab.lab.drawing import large_font
+from kvlab.lab.drawing.format_values import amount
 from kvlab.lab.drawing.spans import Span, length
-from kvlab.lab.drawing.text import amount
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, GOOD, MARK, TEXT, node_color
 from kvlab.lab.game import server_layout
 from kvlab.lab.game.draw_context import Room

@@ -75,7 +75,7 @@ ONLY_TO_WORK = (
     *("course/finale/", "web/finale.py"),
     *("course/as_test.py", "course/compare.py", "course/measuring.py", "course/predict.py"),
     *("course/progress/", "course/verdict_json.py", "course/workspace.py", "world/blocking.py"),
-    *("web/no_keyboard.py", "game/validate_case.py", "game/defense/author_report.py"),
+    *("web/stdin_stub.py", "game/validate_case.py", "game/defense/author_report.py"),
 )
 """Parts that neither a figure nor the game imports, only the pages that run the reader's code."""
 

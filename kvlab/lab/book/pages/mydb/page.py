@@ -23,10 +23,10 @@ from kvlab.game.own_code.repair_snapshot import text_in
 from kvlab.lab.book import markdown, navigation_buttons
 from kvlab.lab.book.base_page import BookPage
 from kvlab.lab.book.blocks import Block, Button, Group, Heading, said
-from kvlab.lab.book.context import BookContext
 from kvlab.lab.book.links import CallPage, OpenPage
 from kvlab.lab.book.pages.exercise import HintsPage, sign_of, verbatim
 from kvlab.lab.book.pages.project import ProjectPage
+from kvlab.lab.book.shared_state import BookContext
 from kvlab.lab.game.screen import GameScreen
 
 

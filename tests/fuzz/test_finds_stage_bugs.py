@@ -13,11 +13,11 @@ import msgspec
 import pytest
 from click.testing import CliRunner, Result
 
-from kvlab.check.promises import GUARANTEES, NEEDS, Fault, promises_of
+from kvlab.check.stage_guarantees import GUARANTEES, NEEDS, Fault, promises_of
 from kvlab.cli import main
+from kvlab.cli.describe_stages import stages_command
 from kvlab.cli.fuzz import fuzz_command
 from kvlab.cli.run import run_command
-from kvlab.cli.stages import stages_command
 from kvlab.config import ClusterConfig
 from kvlab.fuzz.ddmin import ddmin
 from kvlab.fuzz.judge import Judged, Kind, MakeWorld, judge

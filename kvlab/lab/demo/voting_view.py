@@ -12,8 +12,8 @@ from kvlab.copies import Key
 from kvlab.facts.server_status import servers_of
 from kvlab.facts.stale_replicas import copies_of
 from kvlab.lab.drawing.canvas import Canvas
+from kvlab.lab.drawing.format_values import fit, printable
 from kvlab.lab.drawing.spans import Span
-from kvlab.lab.drawing.text import fit, printable
 from kvlab.lab.drawing.theme import ACCENT, DIM, TEXT
 from kvlab.lab.picture import network_links, server_cards
 from kvlab.lab.picture.layout import Layout, layout_of

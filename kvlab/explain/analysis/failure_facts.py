@@ -22,7 +22,7 @@ from kvlab.explain.analysis.contradiction import (
     value_of,
 )
 from kvlab.explain.analysis.describe_faults import fault_spans, lines_run
-from kvlab.explain.analysis.source_code import Additions, additions, has_data_elsewhere
+from kvlab.explain.analysis.static_analysis import Additions, additions, has_data_elsewhere
 from kvlab.explain.analysis.value_search import Presence, ValueSearch
 from kvlab.explain.recording.replay import MARGIN_MS, Replay
 from kvlab.explain.recording.steps import (
@@ -272,7 +272,7 @@ class Findings:
     def _without_routine(self, added: Additions) -> Additions:
         """Gossip changes its tables all the time. That they are new is no reason to tell of it."""
         if isinstance(self.condition, Sees):
-            return Additions()  # explain/rules/expectations.py tells the entries that matter
+            return Additions()  # explain/rules/failed_assertions.py tells the entries that matter
         counts = Counter(
             change.variable
             for change in self.changes

@@ -7,6 +7,7 @@ from hypothesis import strategies as st
 
 from kvlab.copies import Version
 from kvlab.messages import Member, NodeId, OpId, RingSpec
+from kvlab.trace.cluster_state import DROPPED_MAX, OPERATION_EVENTS_MAX, OPERATIONS_MAX
 from kvlab.trace.events import (
     AnyEvent,
     Believed,
@@ -35,7 +36,6 @@ from kvlab.trace.events import (
     Stored,
     Used,
 )
-from kvlab.trace.model import DROPPED_MAX, OPERATION_EVENTS_MAX, OPERATIONS_MAX
 from kvlab.trace.operation import causal_order
 from tests.lab.sample_events import KEY, births, cut, death, model_of, put
 

@@ -7,7 +7,7 @@ flight. outcome.py says how it ended, and background_events.py says everything e
 from __future__ import annotations
 
 from kvlab.facts.operation_requests import requests_of
-from kvlab.facts.server_names import names, they
+from kvlab.facts.server_phrases import names, they
 from kvlab.lab.captions import design_calls, quorum
 from kvlab.lab.captions.background_events import news
 from kvlab.lab.captions.merkle_trees import is_of_trees, trees_shown
@@ -16,12 +16,12 @@ from kvlab.lab.captions.own_code_errors import repair_advice as repair_advice
 from kvlab.lab.captions.own_code_errors import trouble_of
 from kvlab.lab.captions.raft import on_its_way
 from kvlab.lab.captions.words import client, contents, fitted, safe, thing, written
-from kvlab.lab.drawing.text import counted
+from kvlab.lab.drawing.format_values import counted
 from kvlab.lab.picture.animation import Film
 from kvlab.lab.picture.in_flight_message import CLIENT, RAFT, Flight
 from kvlab.messages import HEARTBEATS, NodeId
 from kvlab.trace import events as e
-from kvlab.trace.model import Model
+from kvlab.trace.cluster_state import Model
 from kvlab.trace.operation import TracedOperation
 
 TOGETHER_S = 0.1

@@ -6,7 +6,7 @@ from itertools import chain
 
 from kvlab.course.exercises import Exercise
 from kvlab.errors import UserError, listed
-from kvlab.grade.instructor_answers import SavedAnswers
+from kvlab.grade.manual_review import SavedAnswers
 from kvlab.grade.roster.class_list import ClassList
 from kvlab.grade.submissions import Submission
 from kvlab.grade.uploads.archives import File

@@ -3,7 +3,7 @@
 A `Story` is the run of one seed: a few ring changes, each with one fault at a random moment, while clients
 write, read and delete. At the end all faults are repaired, and the story is judged. To run one again:
 
-    python -m tests.world.test_transfer 3 17          stage 3, seed 17, or a range: 3 0..200
+    python -m tests.world.test_ring_rebalancing 3 17          stage 3, seed 17, or a range: 3 0..200
 """
 
 from __future__ import annotations
@@ -340,7 +340,7 @@ def tell(stage: int, seed: int) -> None:
         told = "\n".join(story.log)
         raise AssertionError(
             f"{type(error).__name__}: {error}\n{told}\n"
-            f"again: python -m tests.world.test_transfer {stage} {seed}"
+            f"again: python -m tests.world.test_ring_rebalancing {stage} {seed}"
         ) from error
 
 

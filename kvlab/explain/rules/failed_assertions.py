@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from itertools import groupby
 
-from kvlab.explain.analysis.findings import Findings
+from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.recording.steps import Assignment, StepKind, StepOrder, StepPhase, Variable
 from kvlab.explain.recording.value_snapshots import MISSING, entry_for, is_whole
 from kvlab.explain.statement import CHANGES_MAX, Statement, about_changes, about_step

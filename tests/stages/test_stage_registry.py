@@ -11,7 +11,7 @@ from typing import get_args, get_origin
 import pytest
 from click.testing import CliRunner
 
-from kvlab.cli.stages import diff_command
+from kvlab.cli.describe_stages import diff_command
 from kvlab.config import ClusterConfig
 from kvlab.errors import UserError
 from kvlab.messages import AnyRequest

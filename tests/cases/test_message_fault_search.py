@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from kvlab.course.projects.attacks import model
+from kvlab.course.projects.attacks import search_space
 from kvlab.course.projects.project import find
 from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.projects.step_budget import METER
@@ -134,9 +134,9 @@ def test_opponent_stops_after_its_games(folder):
 
 
 def test_move_that_causes_no_new_message_gets_no_second_one(folder, monkeypatch):
-    games, play = [], model.play
+    games, play = [], search_space.play
     monkeypatch.setattr(
-        model, "play", lambda shop, lines, moves: games.append(moves) or play(shop, lines, moves)
+        search_space, "play", lambda shop, lines, moves: games.append(moves) or play(shop, lines, moves)
     )
     assert checked(folder, project(folder)).passed
     assert {len(moves) for moves in games} == {0, 1}

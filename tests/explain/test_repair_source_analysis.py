@@ -2,7 +2,7 @@
 
 import pytest
 
-from kvlab.explain.analysis.source_code import additions, has_data_elsewhere
+from kvlab.explain.analysis.static_analysis import additions, has_data_elsewhere
 from kvlab.explain.recording.steps import Variable
 
 STARTER = "class A:\n    def f(self):\n        self.cache, self.disk['old'] = {}, 1\n"

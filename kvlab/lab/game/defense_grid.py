@@ -5,8 +5,8 @@ from __future__ import annotations
 from rich.cells import cell_len
 
 from kvlab.game.view_model import Cell, Defending, GridRow
+from kvlab.lab.drawing.format_values import fit
 from kvlab.lab.drawing.spans import Span
-from kvlab.lab.drawing.text import fit
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAR, DIM, FAINT, MARK, TEXT
 from kvlab.lab.game.draw_context import Room
 from kvlab.lab.game.text_layout import Line, beside, blank, flowed, in_columns, padded, paragraph

@@ -6,7 +6,7 @@ import pytest
 
 from kvlab.errors import UserError
 from kvlab.lab.actions import find
-from kvlab.lab.number_prompt import NumberPrompt
+from kvlab.lab.node_picker import NumberPrompt
 from kvlab.lab.tabs.view_model import View
 from tests.lab.sample_events import births, death, view
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kvlab.explain.analysis.causes import is_timer
-from kvlab.explain.analysis.findings import Findings
+from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.recording.steps import Assignment, NodeStep
 from kvlab.explain.recording.value_snapshots import contains
 from kvlab.explain.statement import CHANGES_MAX, Statement, about_changes, about_step

@@ -11,7 +11,7 @@ import click
 import msgspec
 
 from kvlab import stages
-from kvlab.check.promises import promises_of, table
+from kvlab.check.stage_guarantees import promises_of, table
 from kvlab.errors import UserError
 from kvlab.promises import LEGEND
 from kvlab.text.wrapping import width, wrapped

@@ -6,7 +6,7 @@ same call and the same result, the check says its guess. Otherwise, it says noth
 
 After you change a check or a wrong answer, write the list again, and read who gets which sentence:
 
-    python -m kvlab.course.runner.symptoms [CHAPTER ...]
+    python -m kvlab.course.runner.symptom_matching [CHAPTER ...]
 """
 
 from __future__ import annotations
@@ -86,7 +86,9 @@ def as_toml(of: Chapter, verdicts: Mapping[Path, PieceVerdict]) -> str:
             if check.failure and check.failure.symptom and caught_by(path)[check.name]:
                 text = json.dumps(check.failure.symptom, ensure_ascii=False)  # TOML quotes as JSON does
                 tables[check.name].append(f"{path.stem} = {text}\n")
-    head = f"# How each wrong answer fails, from `python -m kvlab.course.runner.symptoms {of.number}`.\n"
+    head = (
+        f"# How each wrong answer fails, from `python -m kvlab.course.runner.symptom_matching {of.number}`.\n"
+    )
     return head + "".join(f"\n[{name}]\n{''.join(rows)}" for name, rows in tables.items() if rows)
 
 

@@ -25,7 +25,7 @@ from kvlab.lab.defaults import default_config
 from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.drivers.base import Driver
-from kvlab.lab.number_prompt import NumberPrompt
+from kvlab.lab.node_picker import NumberPrompt
 from kvlab.lab.picture.scene import Scene, scene_of
 from kvlab.lab.screen import help_pages
 from kvlab.lab.screen.compose import compose, page_size

@@ -27,7 +27,6 @@ from kvlab.course.runner.child_process import PieceGone
 from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, Failure, PieceVerdict
 from kvlab.errors import UserError
 from kvlab.lab.book.base_page import BookPage
-from kvlab.lab.book.context import BookContext
 from kvlab.lab.book.links import Answer, BookLink, CallPage, GoOn, Unfold
 from kvlab.lab.book.pages.command_output import BreakPage, MeasurePage
 from kvlab.lab.book.pages.exercise import ExercisePage
@@ -35,9 +34,10 @@ from kvlab.lab.book.pages.lesson import LessonPage
 from kvlab.lab.book.pages.predict import PredictPage
 from kvlab.lab.book.pages.project import ProjectPage
 from kvlab.lab.book.scenario_runs import Runs, simulate
+from kvlab.lab.book.shared_state import BookContext
 from kvlab.lab.cluster_lifecycle import Runner
-from kvlab.lab.controls import Controls
 from kvlab.lab.drawing.theme import Theme
+from kvlab.lab.input_controller import Controls
 from kvlab.lab.tabs.view_model import Caption
 from kvlab.script.validate import validated
 from kvlab.trace.events import Said

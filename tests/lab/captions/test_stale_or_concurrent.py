@@ -8,8 +8,8 @@ from kvlab.design.loader import declared
 from kvlab.lab.captions import replica_comparison
 from kvlab.lab.tabs.view_model import View
 from kvlab.messages import NodeId
+from kvlab.trace.cluster_state import ITEMS_MAX
 from kvlab.trace.events import AnyEvent, NodeReady, Removed, Stored
-from kvlab.trace.model import ITEMS_MAX
 from tests.lab.sample_events import (
     KEY,
     births,

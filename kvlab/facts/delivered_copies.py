@@ -12,7 +12,7 @@ from typing import NamedTuple
 from kvlab.copies import Key
 from kvlab.messages import NodeId, kinds
 from kvlab.trace import events as e
-from kvlab.trace.model import IN_FLIGHT_MAX
+from kvlab.trace.cluster_state import IN_FLIGHT_MAX
 
 STORING_MS = 50.0
 """The longest time from the arrival of a message until its copies are stored."""

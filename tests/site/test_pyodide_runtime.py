@@ -11,7 +11,7 @@ from playwright.sync_api import Browser, Page
 
 from kvlab.course.pieces import loader
 from kvlab.script.find_demos import demo
-from kvlab.web import engine
+from kvlab.web import json_api
 from kvlab.web.figures import FIGURES
 from tests.site.visit import ask, visit
 
@@ -53,7 +53,7 @@ def engine_page(browser: Browser, address: str) -> Iterator[Page]:
 
 
 def natively(figure: str, method: str, **details: object) -> Any:
-    return json.loads(engine.ask(figure, method, json.dumps(details)))
+    return json.loads(json_api.ask(figure, method, json.dumps(details)))
 
 
 @pytest.mark.parametrize("figure", FIGURES)

@@ -6,8 +6,8 @@ from collections.abc import Iterator
 
 from kvlab.facts.server_status import Server
 from kvlab.lab.drawing import large_font
+from kvlab.lab.drawing.format_values import counted, fit, printable, size_of
 from kvlab.lab.drawing.spans import Line, Span, length
-from kvlab.lab.drawing.text import counted, fit, printable, size_of
 from kvlab.lab.drawing.theme import ACCENT, BAD, DIM, FAINT, TEXT
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.picture.shapes import Ranked, briefly, chips, duration, items_of, ranked_text, tint

@@ -3,9 +3,9 @@
 import pytest
 from msgspec.structs import replace
 
-from kvlab.facts.payloads import STORING_MS, Deliveries, Payload, payload_of
+from kvlab.facts.delivered_copies import STORING_MS, Deliveries, Payload, payload_of
 from kvlab.trace import events as e
-from kvlab.trace.model import IN_FLIGHT_MAX
+from kvlab.trace.cluster_state import IN_FLIGHT_MAX
 
 SENT = e.Sent(1.0, "n1", "n1.0.1", "n2", "Swapped", 1, key=b"k", values=(b"milk",), copies=1)
 ARRIVAL = e.Delivered(2.0, "n2", SENT.msg, "n1", "Swapped")
