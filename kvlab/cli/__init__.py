@@ -39,7 +39,7 @@ COMMANDS = {
     "grade": ("cli.grade", "Grade a folder of submissions."),
     "exam": ("cli.exam", "Generate an exam and its answer key."),
     "doctor": ("cli.doctor", "Check whether kvlab works on this machine."),
-    "completion": ("cli.describe_stages", "Print the line that sets up tab completion in your shell."),
+    "completion": ("cli.completion", "Print the line that sets up tab completion in your shell."),
 }
 """Each command: the module of kvlab that has it, and what it does."""
 

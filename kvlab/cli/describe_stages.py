@@ -1,4 +1,4 @@
-"""`kvlab stages`, `kvlab diff A B` and `kvlab completion`."""
+"""`kvlab stages` and `kvlab diff A B`: list the versions of our database, and compare their code."""
 
 from __future__ import annotations
 
@@ -88,24 +88,3 @@ def _print_diff(old: Path | None, new: Path | None) -> None:
     for line in difflib.unified_diff(before[1], after[1], before[0], after[0], lineterm="", n=2):
         color = {"+": "green", "-": "red", "@": "cyan"}.get(line[:1])
         click.echo(click.style(line, fg=color) if color else line)
-
-
-COMPLETION = {
-    "bash": ("~/.bashrc", 'command -v kvlab >/dev/null && eval "$(_KVLAB_COMPLETE=bash_source kvlab)"'),
-    "zsh": ("~/.zshrc", 'command -v kvlab >/dev/null && eval "$(_KVLAB_COMPLETE=zsh_source kvlab)"'),
-    "fish": (
-        "~/.config/fish/completions/kvlab.fish",
-        "command -q kvlab; and _KVLAB_COMPLETE=fish_source kvlab | source",
-    ),
-}
-
-
-@click.command("completion")
-@click.argument("shell", type=click.Choice(list(COMPLETION)))
-def completion_command(shell: str) -> None:
-    """Print a line for SHELL's startup file that turns on tab completion for kvlab.
-
-    Example: kvlab completion bash >> ~/.bashrc
-    """
-    file, line = COMPLETION[shell]
-    click.echo(f"# Completes kvlab's commands. This line belongs in {file}\n{line}")
