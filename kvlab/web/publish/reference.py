@@ -141,7 +141,7 @@ def scenario_commands() -> Iterator[str]:
     )
     yield "Parts in `[brackets]` are optional, and `a|b` means a or b. Quote a value that contains spaces."
     yield NODE.replace("NODE", "**NODE**")
-    yield "A reference such as `cart:42#1` can point to a different node only after `add` or `remove`."
+    yield "`cart:42#1` and `cart:42#out` keep meaning the same nodes until you `add` or `remove` a node."
     yield "**MESSAGE** is a message type, such as `Keep`. In a design, the type is the called method's name."
     for group, examples in EXAMPLES.items():
         yield f"## {group}"
@@ -292,8 +292,8 @@ def cluster_limits() -> Iterator[str]:
         "run. Then it gets an error, and the connection closes."
     )
     yield (
-        "A write to a forgotten key may not replace the old value. The key then keeps both values, as "
-        "[siblings](clients.md#when-a-key-has-several-values)."
+        "If a connection has forgotten a key, its next write to that key might not replace the old value. "
+        "The key then keeps both values, as [siblings](clients.md#when-a-key-has-several-values)."
     )
     yield "Each node needs about 40 MB of memory, plus its data. `kvlab doctor` checks your machine's memory."
     yield (
@@ -386,7 +386,7 @@ def code_limits() -> Iterator[str]:
         f"* A string adds one element for every {validate.PART_BYTES} bytes, and a `range` adds one for each "
         "of its numbers.\n"
         "* An object that appears twice is counted twice.\n"
-        "* Each circular reference adds about as many elements as the whole context has."
+        "* Each circular reference counts as roughly one more copy of the whole context."
     )
 
 
