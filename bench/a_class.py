@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from bench.figure import Figure
-from kvlab.course.exercises import our_projects
+from kvlab.course.exercise_interface import our_projects
 from kvlab.grade.batch import Limits, grade_all
 from kvlab.grade.roster.lookup import Student
 from kvlab.grade.submissions import Submission

@@ -20,7 +20,7 @@ import msgspec
 
 from kvlab.copies import Key
 from kvlab.errors import KvlabError, Outcome
-from kvlab.text.quoting import listed, quoted
+from kvlab.text.script_words import listed, quoted
 
 WITNESS_MAX = 4
 """The operations that a proof shows. Only one against `linearizable` can need more (minimal_violation.py)."""

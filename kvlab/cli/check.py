@@ -17,7 +17,7 @@ from kvlab.cli.progress.next_step import way_after
 from kvlab.cli.progress.start_mydb import opened
 from kvlab.cli.terminal.output import no_piece, not_written, say, show_lines
 from kvlab.course import verdict_json, workspace
-from kvlab.course.exercises import Exercise, ProjectExercise, exercise, scenario_in
+from kvlab.course.exercise_interface import Exercise, ProjectExercise, exercise, scenario_in
 from kvlab.course.progress import current_exercise
 from kvlab.course.projects.project import MYDB
 from kvlab.course.released_files import checks_named

@@ -22,7 +22,7 @@ from rich.progress import BarColumn, Progress, TextColumn, TimeRemainingColumn
 from kvlab.cli.options import FOLDER
 from kvlab.cli.terminal.output import say
 from kvlab.course.chapters import chapters
-from kvlab.course.exercises import Exercise, label, short_label
+from kvlab.course.exercise_interface import Exercise, label, short_label
 from kvlab.course.projects.project import MYDB
 from kvlab.course.verdict import Check, Key
 from kvlab.course.verdict_json import problem

@@ -15,13 +15,13 @@ from kvlab.cli.progress.next_step import way_back, way_lines
 from kvlab.cli.terminal.output import say, show_lines
 from kvlab.course.chapters import Chapter
 from kvlab.course.curriculum import Step
-from kvlab.course.exercises import Exercise, ProjectExercise
+from kvlab.course.exercise_interface import Exercise, ProjectExercise
 from kvlab.course.verdict import PieceVerdict
 from kvlab.course.workspace import Workspace
 from kvlab.errors import UserError
-from kvlab.game.own_code.check_controller import CheckController
+from kvlab.game.own_code.case_controller import RepairController
+from kvlab.game.own_code.check_playback import CheckController
 from kvlab.game.own_code.failure_playback import check_to_play
-from kvlab.game.own_code.repair_controller import RepairController
 from kvlab.game.own_code.repair_snapshot import text_in
 from kvlab.lab.game.checkpoints import Checkpoints
 from kvlab.lab.game.level_navigation import SKIP, Levels

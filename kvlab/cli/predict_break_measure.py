@@ -16,7 +16,7 @@ from kvlab.cli.progress.find_workspace import reader_in, your_workspace
 from kvlab.cli.progress.next_step import way_after
 from kvlab.cli.terminal.output import no_piece, say, show_lines
 from kvlab.course.breaking import Became, Broken, report_lines
-from kvlab.course.exercises import Exercise, ProjectExercise, chapter_with, exercise
+from kvlab.course.exercise_interface import Exercise, ProjectExercise, chapter_with, exercise
 from kvlab.course.measuring import as_csv, as_lines, explained, measured
 from kvlab.course.predict import Answered, Question, ask_all, questions, recalled, with_answers
 from kvlab.course.progress import current_exercise, user_state

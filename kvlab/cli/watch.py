@@ -23,7 +23,7 @@ from kvlab.cli.terminal import keyboard
 from kvlab.cli.terminal.output import no_piece, say, show_lines
 from kvlab.cli.workspace_commands import show_fitting_hint, show_hint, solution_command
 from kvlab.course.curriculum import TRACK, Step, Stop, Way, stop_of, stop_of_code
-from kvlab.course.exercises import LETTER, Exercise, ProjectExercise, exercise
+from kvlab.course.exercise_interface import LETTER, Exercise, ProjectExercise, exercise
 from kvlab.course.mydb import starting_file
 from kvlab.course.mydb.task import Task
 from kvlab.course.progress import current_exercise

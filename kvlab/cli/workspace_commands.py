@@ -21,7 +21,7 @@ from kvlab.cli.terminal.output import no_piece, say, show_lines
 from kvlab.course import workspace
 from kvlab.course.chapters import ExerciseHint, chapters
 from kvlab.course.curriculum import Step, Stop, Track
-from kvlab.course.exercises import (
+from kvlab.course.exercise_interface import (
     Exercise,
     ProjectExercise,
     chapter_with,

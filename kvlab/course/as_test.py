@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 
-from kvlab.course.exercises import PROJECT_ENDING, exercise
+from kvlab.course.exercise_interface import PROJECT_ENDING, exercise
 from kvlab.course.projects import workspace_files
 from kvlab.course.released_files import checks_named
 from kvlab.course.runner.debugging import run_here

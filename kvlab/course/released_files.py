@@ -23,7 +23,7 @@ from textwrap import dedent
 import msgspec
 
 from kvlab.course.chapters import read_toml
-from kvlab.course.exercises import LETTER, Exercise, ProjectExercise, exercises
+from kvlab.course.exercise_interface import LETTER, Exercise, ProjectExercise, exercises
 from kvlab.course.projects.project import CASES
 from kvlab.errors import UserError
 from kvlab.script.find_demos import chapters_folder

@@ -8,7 +8,7 @@ from xml.etree import ElementTree
 
 import msgspec
 
-from kvlab.course.exercises import label
+from kvlab.course.exercise_interface import label
 from kvlab.course.verdict import Check, CheckOutcome, Key, PieceVerdict
 from kvlab.course.verdict_text import failure_lines, paste_line
 from kvlab.errors import KvlabError, listed

@@ -15,7 +15,7 @@ from itertools import takewhile
 from msgspec.structs import replace
 
 from kvlab.course.chapters import Part, chapter
-from kvlab.course.exercises import Exercise, ProjectExercise, label
+from kvlab.course.exercise_interface import Exercise, ProjectExercise, label
 from kvlab.course.projects.measurement_text import in_words, measurement_lines
 from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, Failure, Key, PieceVerdict
 from kvlab.explain.explanation import COLUMNS

@@ -10,7 +10,7 @@ import zlib
 from pathlib import Path, PurePosixPath
 
 from kvlab.course.curriculum import AT
-from kvlab.course.exercises import exercises, our_mydb
+from kvlab.course.exercise_interface import exercises, our_mydb
 from kvlab.course.progress.file import PROGRESS, done_in
 from kvlab.course.progress.git_merge_rules import RULES, add_git_rules
 from kvlab.course.workspace import Updated, Workspace, begin

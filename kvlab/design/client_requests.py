@@ -18,7 +18,7 @@ from kvlab.env import Work
 from kvlab.errors import NotInThisStage, ValueDiffers
 from kvlab.messages import Decided, NodeId, Verdict, Write
 from kvlab.stage import TAKE_A_CONTEXT
-from kvlab.text.quoting import to_bytes
+from kvlab.text.script_words import to_bytes
 from kvlab.usercode.host import OwnHost
 from kvlab.usercode.load_file import PieceError, PieceFailed, failed
 

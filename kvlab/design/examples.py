@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from kvlab.text.quoting import quoted
+from kvlab.text.script_words import quoted
 
 EXAMPLES = ("one_server", "primary_backup", "majority", "abd", "chain", "dynamo")
 """In the order of the lessons."""

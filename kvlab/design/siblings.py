@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from kvlab.copies import NOTHING, Actor, Context, Dot, Sibling, Siblings
-from kvlab.text.quoting import to_bytes
+from kvlab.text.script_words import to_bytes
 
 
 def siblings_of(values: Iterable[str], context: Context = NOTHING) -> Siblings:

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 
 from kvlab.facts.delivered_copies import Payload, payload_of
 from kvlab.messages import Write
-from kvlab.text.quoting import quoted
+from kvlab.text.script_words import quoted
 from kvlab.trace.cluster_state import Model
 from kvlab.trace.events import LogEntry, RaftMessage, Sent
 

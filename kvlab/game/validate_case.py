@@ -6,7 +6,7 @@ from random import Random
 
 from kvlab.course import verdict_json
 from kvlab.course.breaking import Became
-from kvlab.course.exercises import ProjectExercise
+from kvlab.course.exercise_interface import ProjectExercise
 from kvlab.course.runner.child_process import check_piece
 from kvlab.course.verdict import CheckOutcome
 from kvlab.errors import UserError, listed

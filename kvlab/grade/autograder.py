@@ -15,7 +15,7 @@ from pathlib import Path
 import msgspec
 
 from kvlab import __version__
-from kvlab.course.exercises import Exercise, ProjectExercise
+from kvlab.course.exercise_interface import Exercise, ProjectExercise
 from kvlab.design.examples import example
 from kvlab.errors import UserError
 from kvlab.grade.batch import SITE_PYTHON

@@ -19,7 +19,7 @@ from pathlib import Path
 import msgspec
 from msgspec.structs import replace
 
-from kvlab.course.exercises import Exercise, ProjectExercise, label, unchecked
+from kvlab.course.exercise_interface import Exercise, ProjectExercise, label, unchecked
 from kvlab.course.runner.child_process import MEMORY_MB, check_piece
 from kvlab.course.verdict import Check, Key, PieceVerdict
 from kvlab.errors import KvlabError, listed

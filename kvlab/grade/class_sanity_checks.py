@@ -4,7 +4,7 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from itertools import chain
 
-from kvlab.course.exercises import Exercise
+from kvlab.course.exercise_interface import Exercise
 from kvlab.errors import UserError, listed
 from kvlab.grade.manual_review import SavedAnswers
 from kvlab.grade.roster.class_list import ClassList

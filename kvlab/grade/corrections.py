@@ -6,7 +6,7 @@ from pathlib import Path
 
 import msgspec
 
-from kvlab.course.exercises import PROJECT_ENDING, Exercise, short_label
+from kvlab.course.exercise_interface import PROJECT_ENDING, Exercise, short_label
 from kvlab.course.verdict import Key
 from kvlab.errors import UserError
 from kvlab.grade.roster.lookup import Names, Student

@@ -7,7 +7,7 @@ from pathlib import Path
 import msgspec
 from msgspec.structs import replace
 
-from kvlab.course.exercises import Exercise, exercise
+from kvlab.course.exercise_interface import Exercise, exercise
 from kvlab.course.projects.project import MYDB
 from kvlab.course.verdict import Key
 from kvlab.errors import UserError

@@ -13,7 +13,7 @@ from pathlib import Path
 import msgspec
 
 from kvlab.course import verdict_json
-from kvlab.course.exercises import PROJECT_ENDING, exercise, unchecked
+from kvlab.course.exercise_interface import PROJECT_ENDING, exercise, unchecked
 from kvlab.course.verdict import Failure, Key
 from kvlab.grade.batch import Graded, Limits, grade_all
 from kvlab.grade.manual_review import SavedAnswers

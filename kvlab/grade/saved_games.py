@@ -17,7 +17,7 @@ from typing import Literal
 
 import msgspec
 
-from kvlab.course.exercises import Exercise, ProjectExercise, exercises
+from kvlab.course.exercise_interface import Exercise, ProjectExercise, exercises
 from kvlab.course.released_files import is_given
 from kvlab.grade.batch import Limits, fingerprint
 from kvlab.grade.submissions import Submission

@@ -9,7 +9,7 @@ import warnings
 from collections.abc import Iterator
 from functools import cache
 
-from kvlab.course.exercises import Exercise, ProjectExercise
+from kvlab.course.exercise_interface import Exercise, ProjectExercise
 from kvlab.course.projects.project import MYDB
 from kvlab.course.released_files import digest, released
 from kvlab.design.examples import AFTER_CHAPTER, example

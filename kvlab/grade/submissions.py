@@ -10,7 +10,7 @@ from itertools import pairwise
 
 import msgspec
 
-from kvlab.course.exercises import PROJECT_ENDING, Exercise, ProjectExercise
+from kvlab.course.exercise_interface import PROJECT_ENDING, Exercise, ProjectExercise
 from kvlab.course.mydb.task import Task
 from kvlab.course.progress.file import PROGRESS
 from kvlab.course.projects.project import MYDB

@@ -5,7 +5,7 @@ Each has its own checks and points. Where both are graded, they are alternatives
 
 from collections.abc import Collection, Mapping, Sequence
 
-from kvlab.course.exercises import Exercise
+from kvlab.course.exercise_interface import Exercise
 from kvlab.course.projects.project import MYDB
 from kvlab.course.verdict import Key
 

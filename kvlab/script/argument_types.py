@@ -10,7 +10,7 @@ from kvlab.copies import Key
 from kvlab.script.noderef import Groups, NodeName, NodeRef, Others
 from kvlab.script.syntax import WordKind
 from kvlab.script.token_reader import Reader, duration
-from kvlab.text.quoting import OPERATORS, in_quotes, listed, quoted
+from kvlab.text.script_words import OPERATORS, in_quotes, listed, quoted
 
 _RATE = re.compile(r"([0-9]{1,6})/s")
 

@@ -10,7 +10,7 @@ from kvlab.script import conditions
 from kvlab.script.client import Client
 from kvlab.script.commands import Get
 from kvlab.script.step_result import Finding
-from kvlab.text.quoting import listed
+from kvlab.text.script_words import listed
 from kvlab.world.control_messages import Changed, Result
 
 _COMPARE: dict[str, Callable[[int, int], bool]] = {

@@ -10,7 +10,7 @@ import msgspec
 from kvlab.copies import Key
 from kvlab.errors import NoSuchReplica, UserError
 from kvlab.messages import NodeId
-from kvlab.text.quoting import quoted
+from kvlab.text.script_words import quoted
 from kvlab.world.world import World
 
 

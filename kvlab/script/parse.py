@@ -21,7 +21,7 @@ from kvlab.errors import UserError
 from kvlab.script.commands import USAGE, Command, StartCluster, read_command
 from kvlab.script.token_reader import Reader
 from kvlab.settings import SETTINGS, require_settings
-from kvlab.text.quoting import Misread, split
+from kvlab.text.script_words import Misread, split
 
 
 class Line(msgspec.Struct, frozen=True):

@@ -9,7 +9,7 @@ from kvlab.errors import Outcome
 from kvlab.messages import NodeId, OpId
 from kvlab.script.commands import Check, Command, Delete, Get, Put
 from kvlab.script.conditions import Condition
-from kvlab.text.quoting import listed
+from kvlab.text.script_words import listed
 from kvlab.world.control_messages import Result
 
 

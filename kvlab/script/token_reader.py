@@ -11,7 +11,7 @@ from typing import NoReturn
 
 from kvlab.errors import listed
 from kvlab.script.noderef import NodeName, NodeRef, Outside, ReplicaOf, WithRole
-from kvlab.text.quoting import OPERATORS, Misread, Word, quoted, to_bytes
+from kvlab.text.script_words import OPERATORS, Misread, Word, quoted, to_bytes
 
 DURATION_MAX_MS = 24 * 3_600_000
 

@@ -30,7 +30,7 @@ from kvlab.script.noderef import NodeName, NodeRef, Outside, ReplicaOf, WithRole
 from kvlab.script.parse import Problem, Scenario, ScriptError
 from kvlab.settings import require_settings
 from kvlab.stage import NAME_REPLICAS, Stage
-from kvlab.text.quoting import quoted
+from kvlab.text.script_words import quoted
 from kvlab.text.textfile import read_data, unmarked
 from kvlab.trace.events import TREE_PARTS, RingPart
 from kvlab.trace.recording import RECORDING_BEGINS

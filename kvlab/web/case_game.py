@@ -9,7 +9,7 @@ import msgspec
 
 from kvlab.course.verdict import Check
 from kvlab.game.controller import GameController
-from kvlab.game.own_code.repair_controller import RepairController
+from kvlab.game.own_code.case_controller import RepairController
 from kvlab.game.own_code.repair_snapshot import starter_of
 from kvlab.text.textfile import read_text
 

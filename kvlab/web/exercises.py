@@ -18,7 +18,7 @@ from msgspec.structs import replace
 from kvlab.course import breaking, measuring, predict, workspace_zip
 from kvlab.course.chapters import ExerciseHint, rule_and_likely
 from kvlab.course.curriculum import Noted
-from kvlab.course.exercises import Exercise, ProjectExercise, exercise, exercises, our_mydb
+from kvlab.course.exercise_interface import Exercise, ProjectExercise, exercise, exercises, our_mydb
 from kvlab.course.mydb.task import Task, task
 from kvlab.course.pieces import loader
 from kvlab.course.progress.file import FROM, PROGRESS, done_in

@@ -12,7 +12,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from kvlab import stages
-from kvlab.course.exercises import mydb
+from kvlab.course.exercise_interface import mydb
 from kvlab.course.finale.final_fuzz import LAST_CHAPTER, LAST_STEP, SEEDS, Survived, cluster_of
 from kvlab.course.finale.result_image import Card, design_card, drawn, parts_of
 from kvlab.errors import KvlabError, UserError

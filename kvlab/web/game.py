@@ -11,7 +11,7 @@ import msgspec
 from msgspec.structs import replace
 
 from kvlab.course.chapters import Chapter, chapters
-from kvlab.course.exercises import ProjectExercise, exercise
+from kvlab.course.exercise_interface import ProjectExercise, exercise
 from kvlab.course.verdict import Check, Key
 from kvlab.errors import UserError
 from kvlab.game import move_history as rules
@@ -20,7 +20,7 @@ from kvlab.game.level import level_of
 from kvlab.game.view_model import Offer, View
 
 if TYPE_CHECKING:
-    from kvlab.game.own_code.check_controller import CheckController
+    from kvlab.game.own_code.check_playback import CheckController
     from kvlab.web.case_game import CaseGame
 
 WORK = "work"
@@ -120,7 +120,7 @@ class Game:
         )
 
     def _open_check(self, of: ProjectExercise, text: str, check: str, choices: Sequence[str]) -> Turn:
-        from kvlab.game.own_code.check_controller import (
+        from kvlab.game.own_code.check_playback import (
             CheckController,  # a chapter's level shouldn't wait for its imports
         )
 

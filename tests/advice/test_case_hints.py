@@ -2,7 +2,7 @@
 
 import pytest
 
-from kvlab.course.exercises import our_cases
+from kvlab.course.exercise_interface import our_cases
 from kvlab.course.projects.project import find, projects
 from tests.advice import assert_quoted, claims_in, each_run
 from tests.cases import repairs

@@ -8,7 +8,7 @@ from click.testing import CliRunner
 
 from kvlab.cli import main
 from kvlab.course import workspace
-from kvlab.course.exercises import exercise
+from kvlab.course.exercise_interface import exercise
 from tests.cases.repairs import RIGHT, repaired
 
 CACHE = exercise("stale-cache")

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from kvlab.course import workspace_zip
-from kvlab.course.exercises import exercise, our_cases
+from kvlab.course.exercise_interface import exercise, our_cases
 from kvlab.course.progress import current_exercise
 from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.runner.project_checker import grade_project

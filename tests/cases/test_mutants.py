@@ -4,7 +4,7 @@ from random import Random
 
 import pytest
 
-from kvlab.course.exercises import our_cases
+from kvlab.course.exercise_interface import our_cases
 from kvlab.course.projects.run_checks import run_checks
 from tests.cases.long_search import mistake_in
 from tests.cases.mutants import mutants

@@ -2,7 +2,7 @@
 
 import pytest
 
-from kvlab.course.exercises import exercise
+from kvlab.course.exercise_interface import exercise
 from tests.cases.fixtures import CACHE, REPAIR, kvlab, put
 from tests.cases.fixtures import mine as mine
 from tests.helpers.fake_grading import said

@@ -4,7 +4,7 @@ from contextlib import closing
 
 from msgspec.structs import replace
 
-from kvlab.course.exercises import our_cases
+from kvlab.course.exercise_interface import our_cases
 from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.verdict_text import failure_lines
 from kvlab.game.level import level_of

@@ -3,7 +3,7 @@
 import pytest
 from msgspec.structs import replace
 
-from kvlab.course.exercises import our_cases
+from kvlab.course.exercise_interface import our_cases
 from kvlab.course.projects.project import find
 from kvlab.course.projects.run_checks import cluster_of, run_checks
 from kvlab.course.verdict import CheckOutcome

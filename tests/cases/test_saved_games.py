@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from kvlab.course.exercises import exercise, our_cases
+from kvlab.course.exercise_interface import exercise, our_cases
 from kvlab.game.controller import solved
 from kvlab.game.level import level_of
 from kvlab.grade import batch, one_submission

@@ -6,7 +6,7 @@ import pytest
 
 import kvlab
 from kvlab.course.chapters import chapter
-from kvlab.course.exercises import case_of, our_cases
+from kvlab.course.exercise_interface import case_of, our_cases
 from kvlab.course.projects import starters
 from kvlab.course.projects.project import find
 from tests.chapters.lessons import ROOT

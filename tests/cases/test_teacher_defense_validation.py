@@ -9,7 +9,7 @@ from kvlab.game.controller import GameController
 from kvlab.game.defense.configuration import Configuration
 from kvlab.game.defense.requirement_check import findings_on
 from kvlab.game.level import level_of, read_level
-from kvlab.game.own_code.repair_controller import RepairController
+from kvlab.game.own_code.case_controller import RepairController
 from kvlab.game.validate_case import proofread_level
 from tests.cases.fixtures import LEVEL, SOLUTION, WITH_LEVEL, teachers
 from tests.cases.fixtures import mine as mine

@@ -4,7 +4,7 @@ import shutil
 
 import pytest
 
-from kvlab.course.exercises import exercise
+from kvlab.course.exercise_interface import exercise
 from kvlab.course.progress import current_exercise
 from kvlab.errors import UserError
 from kvlab.game import validate_case

@@ -13,7 +13,7 @@ from kvlab.check.history import Judgement, Verdict
 from kvlab.cli import main
 from kvlab.config import ClusterConfig
 from kvlab.course import checking
-from kvlab.course.exercises import our_cases
+from kvlab.course.exercise_interface import our_cases
 from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.verdict import CheckOutcome
 from kvlab.fuzz.judge import Judged, Kind

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from kvlab.cli import main
 from kvlab.course import workspace
 from kvlab.course.chapters import chapter, chapters, read_toml
-from kvlab.course.exercises import exercise, unchecked
+from kvlab.course.exercise_interface import exercise, unchecked
 from kvlab.course.projects.metrics import figures
 from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.runner.choose_hint import NUDGES, hints_for

@@ -16,7 +16,7 @@ from kvlab.cli.terminal import keyboard
 from kvlab.course import workspace
 from kvlab.course.chapters import chapter
 from kvlab.course.curriculum import FINALE, Step, Stop, Track, track_of
-from kvlab.course.exercises import mydb
+from kvlab.course.exercise_interface import mydb
 from kvlab.course.mydb import starting_file
 from kvlab.course.progress import current_exercise
 from kvlab.course.progress.file import done_in

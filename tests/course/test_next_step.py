@@ -14,7 +14,7 @@ from kvlab.cli import main
 from kvlab.course import workspace
 from kvlab.course.chapters import chapter, chapters
 from kvlab.course.curriculum import FINALE, Step, Stop, path, way
-from kvlab.course.exercises import case_of
+from kvlab.course.exercise_interface import case_of
 from kvlab.course.progress import user_state
 from kvlab.course.progress.file import done_in
 from kvlab.course.workspace_zip import unpack

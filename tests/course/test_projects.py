@@ -16,7 +16,7 @@ from click.testing import CliRunner, Result
 from kvlab.cli import main
 from kvlab.cli.watch import Progress
 from kvlab.course import as_test, workspace, workspace_zip
-from kvlab.course.exercises import exercise
+from kvlab.course.exercise_interface import exercise
 from kvlab.course.runner.child_process import check_piece
 from kvlab.course.runner.project_checker import grade_project
 from kvlab.course.runner.watcher import PieceWatcher

@@ -14,7 +14,7 @@ from click.testing import CliRunner, Result
 
 from kvlab.cli import check, main
 from kvlab.course import workspace
-from kvlab.course.exercises import exercise, unchecked
+from kvlab.course.exercise_interface import exercise, unchecked
 from kvlab.course.projects import workspace_files
 from kvlab.design.examples import example
 from kvlab.grade import batch

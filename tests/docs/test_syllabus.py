@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from kvlab import __version__
-from kvlab.course.exercises import mydb, our_cases, our_projects
+from kvlab.course.exercise_interface import mydb, our_cases, our_projects
 from kvlab.course.pieces.loader import Chapter, chapters
 
 ROOT = Path(__file__).parents[2]

@@ -12,7 +12,7 @@ import pytest
 from msgspec.structs import replace
 
 import kvlab
-from kvlab.course.exercises import our_cases
+from kvlab.course.exercise_interface import our_cases
 from kvlab.course.projects import budget_checks
 from kvlab.course.projects.project import CheckSpec, find
 from kvlab.course.verdict import CheckOutcome

@@ -7,7 +7,7 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab.cli import main
-from kvlab.course.exercises import exercise
+from kvlab.course.exercise_interface import exercise
 from kvlab.course.runner.project_checker import grade_project
 from kvlab.course.verdict import CheckOutcome
 from kvlab.course.verdict_text import verdict_lines

@@ -3,7 +3,7 @@
 from functools import cache
 
 from kvlab.course.chapters import chapters
-from kvlab.course.exercises import exercise, our_cases
+from kvlab.course.exercise_interface import exercise, our_cases
 from kvlab.game.defense.configuration import Configuration
 from kvlab.game.level import Cure, level_of
 from kvlab.game.move_history import Game

@@ -2,10 +2,10 @@
 
 import pytest
 
-from kvlab.course.exercises import our_cases
+from kvlab.course.exercise_interface import our_cases
 from kvlab.game.controller import GameController
 from kvlab.game.level import level_of
-from kvlab.game.own_code.repair_controller import RepairController
+from kvlab.game.own_code.case_controller import RepairController
 from tests.cases.repairs import repaired
 
 

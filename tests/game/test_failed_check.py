@@ -2,7 +2,7 @@
 
 import pytest
 
-from kvlab.course.exercises import our_cases
+from kvlab.course.exercise_interface import our_cases
 from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.verdict import Check, CheckOutcome, Failure
 from kvlab.game.own_code.failure_playback import GAP

@@ -14,7 +14,7 @@ import pytest
 from click.testing import CliRunner
 
 from kvlab.cli import main
-from kvlab.course.exercises import unchecked
+from kvlab.course.exercise_interface import unchecked
 from kvlab.course.pieces import loader
 from kvlab.course.verdict import Failure, PieceVerdict
 from kvlab.grade import batch, one_submission

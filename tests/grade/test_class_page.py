@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from kvlab.course.exercises import exercise
+from kvlab.course.exercise_interface import exercise
 from kvlab.course.pieces import loader
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
 from kvlab.grade.batch import Graded

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from kvlab.course.exercises import unchecked
+from kvlab.course.exercise_interface import unchecked
 from kvlab.course.pieces import loader
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
 from kvlab.grade import batch

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from kvlab.course.exercises import unchecked
+from kvlab.course.exercise_interface import unchecked
 from kvlab.course.pieces import loader
 from kvlab.course.verdict import Failure
 from kvlab.errors import KvlabError, UserError

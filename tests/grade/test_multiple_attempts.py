@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from kvlab.course.exercises import exercise
+from kvlab.course.exercise_interface import exercise
 from kvlab.course.pieces import loader
 from kvlab.course.released_files import Released, digest
 from kvlab.grade import similarity

@@ -4,13 +4,13 @@ import msgspec
 import pytest
 from msgspec.structs import replace
 
-from kvlab.course.exercises import exercise
+from kvlab.course.exercise_interface import exercise
 from kvlab.course.projects.measurement_text import measurement_lines
 from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.verdict import Check, CheckOutcome, Failure, Measurement, PieceVerdict, RingKey
 from kvlab.course.verdict_text import failure_lines, verdict_lines
 from kvlab.errors import KvlabError
-from kvlab.game.own_code.check_controller import CheckController
+from kvlab.game.own_code.check_playback import CheckController
 from kvlab.game.own_code.failure_playback import check_to_play
 from kvlab.web.game import Game
 from tests.game.repairing import wrong_errands

@@ -2,7 +2,7 @@
 
 import pytest
 
-from kvlab.course.exercises import mydb
+from kvlab.course.exercise_interface import mydb
 from kvlab.course.mydb.task import EARLIER, task
 from kvlab.course.projects.project import CheckKind
 from kvlab.course.projects.run_checks import run_checks

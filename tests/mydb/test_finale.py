@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from kvlab.cli import fuzz, main
 from kvlab.course.curriculum import FINALE
-from kvlab.course.exercises import exercise, mydb
+from kvlab.course.exercise_interface import exercise, mydb
 from kvlab.course.finale import final_fuzz
 from kvlab.course.workspace import PROGRESS, Workspace
 from kvlab.fuzz.search import search

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from kvlab.course.exercises import exercise, mydb
+from kvlab.course.exercise_interface import exercise, mydb
 from kvlab.errors import UserError
 from kvlab.grade import one_submission
 from kvlab.grade.autograder import write_autograder, write_wheel

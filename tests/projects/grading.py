@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from kvlab.course.exercises import ProjectExercise
+from kvlab.course.exercise_interface import ProjectExercise
 from kvlab.course.projects.project import Project
 from kvlab.course.runner.project_checker import grade_project
 from kvlab.course.verdict import PieceVerdict

@@ -1,4 +1,4 @@
-from kvlab.course.exercises import exercise
+from kvlab.course.exercise_interface import exercise
 from kvlab.course.projects.project import find
 from kvlab.course.runner.project_checker import grade_project
 from tests.projects.designs import design

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from kvlab.course import verdict_json
-from kvlab.course.exercises import exercise
+from kvlab.course.exercise_interface import exercise
 from kvlab.course.runner.child_process import check_piece
 from kvlab.course.runner.project_checker import grade_project
 from kvlab.course.verdict import CheckOutcome, Failure, PieceVerdict

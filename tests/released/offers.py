@@ -211,7 +211,7 @@ def projects():
     for trial, faults in module.FAULTS.items():
         yield from (f"trial {trial} takes {fault}" for fault in faults)
     released = import_module("kvlab.course.released_files").released
-    ours = import_module("kvlab.course.exercises")
+    ours = import_module("kvlab.course.exercise_interface")
     for name, exercise in (ours.our_projects() | ours.our_cases()).items():
         yield f"{name} {exercise.piece}"
         renamed = [old for old, new in released(exercise).checks.items() if new in exercise.check_names]
@@ -228,7 +228,7 @@ def levels():
 def links():
     """Yield the address of a won game of each level."""
     level_of = import_module("kvlab.game.level").level_of
-    for key, of in import_module("kvlab.course.exercises").exercises().items():
+    for key, of in import_module("kvlab.course.exercise_interface").exercises().items():
         for ending in ("", "b") if of.has_level else ():
             with contextlib.suppress(import_module("kvlab.errors").UserError):  # it has no second level
                 moves = level_of(of, second=bool(ending)).solution

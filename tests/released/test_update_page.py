@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from kvlab.course.exercises import our_cases
+from kvlab.course.exercise_interface import our_cases
 from kvlab.game.level.load import level_of
 from kvlab.game.saved.verify import won_in
 from kvlab.script.parse import survey

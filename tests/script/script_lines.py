@@ -9,7 +9,7 @@ from kvlab.script import commands as c
 from kvlab.script import conditions as cond
 from kvlab.script import noderef as ref
 from kvlab.settings import SETTINGS, Takes
-from kvlab.text.quoting import OPERATORS, RESERVED
+from kvlab.text.script_words import OPERATORS, RESERVED
 
 keys = st.binary(min_size=1, max_size=12) | st.sampled_from([word.encode() for word in sorted(RESERVED)])
 values = st.binary(max_size=12) | st.sampled_from([b"missing", b"within", b"=", b"#1", b'"', b"\xff\n"])

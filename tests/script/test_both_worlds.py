@@ -14,7 +14,7 @@ from click.testing import CliRunner
 from kvlab import scorecard
 from kvlab.cli import main
 from kvlab.cli.options import config_of
-from kvlab.course.exercises import our_projects
+from kvlab.course.exercise_interface import our_projects
 from kvlab.design.loader import declared
 from kvlab.fuzz.search import hurried
 from kvlab.lab.defaults import default_config

@@ -31,7 +31,7 @@ from kvlab.script.commands import (
 from kvlab.script.conditions import CONDITION_USAGE, Condition, GetIs, HeldIs, HintsAre, ResultIs
 from kvlab.script.noderef import NodeName, ReplicaOf
 from kvlab.script.parse import Problem, ScriptError, parse, parse_line
-from kvlab.text.quoting import RESERVED
+from kvlab.text.script_words import RESERVED
 from tests.script import script_lines
 
 A_SCENARIO = """\

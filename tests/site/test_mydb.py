@@ -6,7 +6,7 @@ import pytest
 from playwright.sync_api import expect
 
 from kvlab.course import workspace_zip
-from kvlab.course.exercises import mydb
+from kvlab.course.exercise_interface import mydb
 from tests.site.exercise_page import PATIENCE_MS, button, downloaded, open_page, says, write, written
 from tests.web.forgetful import FORGETFUL
 

@@ -8,7 +8,7 @@ import pytest
 from playwright.sync_api import expect
 
 from kvlab.course.curriculum import FINALE, Step, Stop, path, way
-from kvlab.course.exercises import mydb, our_cases
+from kvlab.course.exercise_interface import mydb, our_cases
 from kvlab.course.progress.file import done_in
 from kvlab.course.workspace_zip import unpack
 from kvlab.lab.progress.reader_progress import Reader

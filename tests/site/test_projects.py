@@ -7,7 +7,7 @@ from pathlib import Path
 from playwright.sync_api import Page, expect
 
 from kvlab.course import workspace_zip
-from kvlab.course.exercises import exercise
+from kvlab.course.exercise_interface import exercise
 from tests.projects.alone import ALONE
 from tests.site.exercise_page import PATIENCE_MS, button, says, write
 

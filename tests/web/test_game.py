@@ -7,7 +7,7 @@ from functools import partial
 
 import pytest
 
-from kvlab.course.exercises import exercise
+from kvlab.course.exercise_interface import exercise
 from kvlab.course.pieces import loader
 from kvlab.errors import UserError
 from kvlab.game.level import level_of

@@ -6,7 +6,7 @@ import shutil
 import pytest
 
 from kvlab.course import workspace
-from kvlab.course.exercises import mydb
+from kvlab.course.exercise_interface import mydb
 from kvlab.course.mydb import starting_file
 from kvlab.course.mydb.task import task
 from kvlab.web.exercises import Exercises

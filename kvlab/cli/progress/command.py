@@ -14,7 +14,14 @@ from kvlab.cli.progress.next_step import command_for, way_lines
 from kvlab.cli.terminal.output import say, show_lines
 from kvlab.course import workspace
 from kvlab.course.curriculum import FINALE, STEPS, Step, Stop, Track, path, steps_of
-from kvlab.course.exercises import Exercise, ProjectExercise, exercise, our_cases, our_mydb, our_projects
+from kvlab.course.exercise_interface import (
+    Exercise,
+    ProjectExercise,
+    exercise,
+    our_cases,
+    our_mydb,
+    our_projects,
+)
 from kvlab.course.pieces import loader
 from kvlab.course.progress.file import EXERCISES
 from kvlab.course.projects.project import MYDB

@@ -14,7 +14,7 @@ from kvlab.course.breaking.attempt import Attempt, refuse, settings_of
 from kvlab.course.breaking.attempt import Became as Became
 from kvlab.course.breaking.attempt import Broken as Broken
 from kvlab.course.breaking.diagnostics import look_inside
-from kvlab.course.exercises import Exercise
+from kvlab.course.exercise_interface import Exercise
 from kvlab.course.pieces.loader import Chapter
 from kvlab.course.verdict_text import Line, colored
 from kvlab.fuzz.report import narrowed

@@ -19,7 +19,7 @@ from kvlab.facts.operation_requests import CONFIRMS, FINDS, PASSES_ON, RoundTrip
 from kvlab.facts.stale_replicas import StoredCopy, copies_of
 from kvlab.messages import NodeId, OpId
 from kvlab.text.cells import beginning
-from kvlab.text.quoting import quoted
+from kvlab.text.script_words import quoted
 from kvlab.trace.cluster_state import Model
 from kvlab.trace.events import AnyEvent, OpEnded, OpStarted
 from kvlab.trace.operation import TracedOperation

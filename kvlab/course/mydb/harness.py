@@ -26,7 +26,7 @@ from kvlab.messages import Frame, NodeId, kind
 from kvlab.script.commands import Command, Get, Put, Say
 from kvlab.script.noderef import NodeName
 from kvlab.script.parse import parse_line
-from kvlab.text.quoting import quoted
+from kvlab.text.script_words import quoted
 from kvlab.world import node_calls
 from kvlab.world.control_messages import Result
 

@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from kvlab.course.exercises import Exercise, mydb
+from kvlab.course.exercise_interface import Exercise, mydb
 from kvlab.course.progress.file import FROM
 from kvlab.course.progress.locking import locked
 from kvlab.course.projects.project import MYDB

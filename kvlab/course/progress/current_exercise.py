@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from kvlab.course.curriculum import Step, Track, Way, path, stop_of, way
-from kvlab.course.exercises import PROJECT_ENDING, Exercise, exercise, exercises
+from kvlab.course.exercise_interface import PROJECT_ENDING, Exercise, exercise, exercises
 from kvlab.course.pieces import loader
 from kvlab.course.pieces.loader import Chapter
 from kvlab.course.progress import user_state

@@ -17,7 +17,7 @@ import re
 from datetime import UTC, datetime
 
 from kvlab.course.curriculum import AT, TRACK, TRACKS
-from kvlab.course.exercises import PROJECT_ENDING
+from kvlab.course.exercise_interface import PROJECT_ENDING
 from kvlab.course.projects.project import CASES, MYDB, OURS
 from kvlab.course.verdict import Key
 from kvlab.errors import UserError

@@ -31,7 +31,7 @@ from kvlab.script.parse import Line, Scenario
 from kvlab.script.run import run_scenario
 from kvlab.script.session import ScriptSession
 from kvlab.script.step_result import StepFailure
-from kvlab.text.quoting import listed
+from kvlab.text.script_words import listed
 from kvlab.trace import events
 from kvlab.usercode.load_file import NotWritten, PieceError
 from kvlab.world.control_messages import Result

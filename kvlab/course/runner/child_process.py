@@ -17,7 +17,7 @@ from typing import TypeVar
 
 import msgspec
 
-from kvlab.course.exercises import Exercise, ProjectExercise, unchecked
+from kvlab.course.exercise_interface import Exercise, ProjectExercise, unchecked
 from kvlab.course.pieces import loader
 from kvlab.course.verdict import Check, Ending, Failure, PieceVerdict
 from kvlab.errors import KvlabError, UserError

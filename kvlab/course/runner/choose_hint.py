@@ -12,7 +12,7 @@ from collections.abc import Collection
 from typing import TypeGuard
 
 from kvlab.course.chapters import Chapter, ExerciseHint, read_toml
-from kvlab.course.exercises import Exercise
+from kvlab.course.exercise_interface import Exercise
 from kvlab.course.verdict import Check, PieceVerdict
 from kvlab.course.verdict_text import in_parts
 from kvlab.errors import UserError

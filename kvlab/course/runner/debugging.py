@@ -18,7 +18,7 @@ from typing import Any
 
 from kvlab.course import call_log, checking
 from kvlab.course.chapters import Chapter
-from kvlab.course.exercises import Exercise, ProjectExercise
+from kvlab.course.exercise_interface import Exercise, ProjectExercise
 from kvlab.course.runner import hypothesis_setup, substitute_solution
 from kvlab.course.runner.piece_checker import PieceRun
 from kvlab.course.runner.project_checker import grade_project

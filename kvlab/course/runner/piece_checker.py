@@ -34,7 +34,7 @@ from kvlab import errors
 from kvlab.course import call_log, checking, error_hints
 from kvlab.course.call_log import with_call_log
 from kvlab.course.chapters import rule_and_likely
-from kvlab.course.exercises import Exercise, ProjectExercise, exercise
+from kvlab.course.exercise_interface import Exercise, ProjectExercise, exercise
 from kvlab.course.pieces import loader
 from kvlab.course.pieces.loader import Chapter
 from kvlab.course.released_files import is_older

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from msgspec.structs import asdict, replace
 
-from kvlab.course.exercises import ProjectExercise, unchecked
+from kvlab.course.exercise_interface import ProjectExercise, unchecked
 from kvlab.course.pieces import loader
 from kvlab.course.projects.metrics import figures
 from kvlab.course.projects.run_checks import run_checks

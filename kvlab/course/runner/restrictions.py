@@ -25,7 +25,7 @@ from typing import Any
 
 import kvlab
 from kvlab.course import given
-from kvlab.course.exercises import Exercise, ProjectExercise
+from kvlab.course.exercise_interface import Exercise, ProjectExercise
 from kvlab.moved import current_name
 from kvlab.script.debugger import NO_KEYBOARD
 from kvlab.script.find_demos import chapters_folder

@@ -16,7 +16,7 @@ import threading
 from collections.abc import Sequence
 from pathlib import Path
 
-from kvlab.course.exercises import Exercise
+from kvlab.course.exercise_interface import Exercise
 from kvlab.course.runner.child_process import GraderProcess, PieceGone, Report, check_piece, ignore
 from kvlab.course.verdict import Check, PieceVerdict
 from kvlab.course.workspace import Workspace

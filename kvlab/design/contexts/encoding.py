@@ -9,7 +9,7 @@ from kvlab.copies import NOTHING, Actor, Context, Key
 from kvlab.design.contexts.validate import require_data
 from kvlab.design.disk.serialize import Packer
 from kvlab.errors import BadContext
-from kvlab.text.quoting import quoted
+from kvlab.text.script_words import quoted
 
 
 def sealed(own: object, key: Key, packer: Packer) -> Context:

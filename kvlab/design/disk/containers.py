@@ -19,7 +19,7 @@ from kvlab.design.disk.dirty_rows import GONE, Rows, Saver
 from kvlab.design.disk.serialize import Packer, text_of
 from kvlab.design.siblings import siblings_of
 from kvlab.moved import also_takes
-from kvlab.text.quoting import to_bytes
+from kvlab.text.script_words import to_bytes
 
 T = TypeVar("T")
 

@@ -17,7 +17,7 @@ from pathlib import Path
 from kvlab.check.history import Operation
 from kvlab.design.disk.serialize import text_of
 from kvlab.explain.recording.value_snapshots import MISSING, leaves
-from kvlab.text.quoting import to_bytes
+from kvlab.text.script_words import to_bytes
 from kvlab.text.textfile import read_text
 
 COUNTER_BITS_MAX = 64

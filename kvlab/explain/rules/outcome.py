@@ -14,7 +14,7 @@ from kvlab.explain.analysis.value_search import Presence
 from kvlab.explain.recording.steps import NodeStep, StepOrder, StepPhase
 from kvlab.explain.statement import Statement, about_step
 from kvlab.explain.text.words import answers, cited, name_of, occasion, short, spelled, where
-from kvlab.text.quoting import quoted
+from kvlab.text.script_words import quoted
 from kvlab.trace import events
 
 PRINT_ROOM = 70

@@ -9,7 +9,7 @@ from kvlab.explain.text.words import short, spelled
 from kvlab.promises import GUARANTEES, SIBLINGS
 from kvlab.script.conditions import Sees
 from kvlab.script.step_result import StepFailure
-from kvlab.text.quoting import quoted
+from kvlab.text.script_words import quoted
 
 REFUSALS = {"put": "write got no ok", "get": "read got no result", "delete": "delete got no ok"}
 

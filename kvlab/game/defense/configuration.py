@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from kvlab.game.level import Defense, Dial, Level, Requirement
 from kvlab.script.commands import StartCluster
 from kvlab.script.parse import parse_line
-from kvlab.text.quoting import quoted
+from kvlab.text.script_words import quoted
 
 Options = tuple[str, ...]
 """One of each dial, in their order."""

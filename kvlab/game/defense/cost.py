@@ -17,7 +17,7 @@ from kvlab.course.chapters import Break
 from kvlab.game.defense.configuration import Configuration, Options, defense_of
 from kvlab.game.level import Defense, Price
 from kvlab.game.simulated_cluster import Board
-from kvlab.text.quoting import quoted
+from kvlab.text.script_words import quoted
 from kvlab.trace import events as e
 
 VISITS = 30

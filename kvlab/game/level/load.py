@@ -10,7 +10,7 @@ import msgspec
 from msgspec.structs import replace
 
 from kvlab.course.chapters import LEVEL, SECOND_LEVEL, Break, Chapter
-from kvlab.course.exercises import Exercise
+from kvlab.course.exercise_interface import Exercise
 from kvlab.course.projects.project import Project
 from kvlab.course.projects.toml_errors import Mistake, read_file
 from kvlab.errors import UserError
@@ -22,7 +22,7 @@ from kvlab.game.level.schema import (
 from kvlab.game.level.validate import check_messages, check_servers, checked, command_in
 from kvlab.promises import GUARANTEES
 from kvlab.script.commands import StartCluster
-from kvlab.text.quoting import quoted
+from kvlab.text.script_words import quoted
 
 FORMAT = 4
 """A file may name it: `format = 4`. One that doesn't has the first, which only lacks some settings."""

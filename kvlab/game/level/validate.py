@@ -27,7 +27,7 @@ from kvlab.script.commands import Command
 from kvlab.script.noderef import NodeName
 from kvlab.script.parse import ScriptError, parse_line
 from kvlab.script.validate import nodes_of
-from kvlab.text.quoting import quoted
+from kvlab.text.script_words import quoted
 
 COMBINATIONS_MAX = 36
 """Of a defense's dials. A teacher's check tries them all."""

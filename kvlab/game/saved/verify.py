@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from kvlab.course.breaking import Became, Broken, objections, try_to_break
 from kvlab.course.chapters import Chapter
-from kvlab.course.exercises import Exercise, exercise, exercises
+from kvlab.course.exercise_interface import Exercise, exercise, exercises
 from kvlab.course.projects import workspace_files
 from kvlab.errors import UserError
 from kvlab.game import goals

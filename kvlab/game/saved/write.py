@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 
-from kvlab.course.exercises import Exercise
+from kvlab.course.exercise_interface import Exercise
 from kvlab.course.released_files import given_files
 from kvlab.course.workspace import Workspace, free_name
 from kvlab.errors import UserError

@@ -11,7 +11,7 @@ from pathlib import Path
 import msgspec
 
 from kvlab.course.chapters import Chapter, chapters
-from kvlab.course.exercises import Exercise
+from kvlab.course.exercise_interface import Exercise
 from kvlab.course.mydb.task import Task
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
 from kvlab.grade.batch import Graded

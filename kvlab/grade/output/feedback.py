@@ -10,7 +10,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from kvlab.course import verdict_json
-from kvlab.course.exercises import Exercise, label
+from kvlab.course.exercise_interface import Exercise, label
 from kvlab.course.verdict import PieceVerdict
 from kvlab.course.verdict_text import verdict_lines
 from kvlab.grade.batch import Graded

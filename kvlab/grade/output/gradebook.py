@@ -7,7 +7,7 @@ Invariant: no file for a gradebook has an empty grade. Canvas and Moodle would d
 import re
 from collections.abc import Iterator, Mapping, Sequence
 
-from kvlab.course.exercises import Exercise, label, short_label
+from kvlab.course.exercise_interface import Exercise, label, short_label
 from kvlab.course.projects.project import MYDB
 from kvlab.course.verdict import Key
 from kvlab.errors import UserError, listed

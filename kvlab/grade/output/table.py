@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 
 import msgspec
 
-from kvlab.course.exercises import Exercise, ProjectExercise, label, short_label
+from kvlab.course.exercise_interface import Exercise, ProjectExercise, label, short_label
 from kvlab.course.verdict import Key
 from kvlab.course.verdict_json import problem
 from kvlab.errors import listed

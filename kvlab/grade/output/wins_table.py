@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 
-from kvlab.course.exercises import short_label
+from kvlab.course.exercise_interface import short_label
 from kvlab.grade.saved_games import Win
 
 FILE = "wins.csv"

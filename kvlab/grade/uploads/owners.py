@@ -9,7 +9,7 @@ from pathlib import Path
 
 import msgspec
 
-from kvlab.course.exercises import Exercise
+from kvlab.course.exercise_interface import Exercise
 from kvlab.course.verdict import Key
 from kvlab.errors import UserError
 from kvlab.grade.manual_review import SavedAnswers

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from functools import cache
 
 from kvlab.course.chapters import Chapter
-from kvlab.course.exercises import Exercise, exercises
+from kvlab.course.exercise_interface import Exercise, exercises
 from kvlab.course.projects.project import MYDB
 from kvlab.grade.similarity import parsed, syntax_error
 from kvlab.text.textfile import text_of

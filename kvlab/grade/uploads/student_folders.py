@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterator, Sequence
 from functools import cache
 
 from kvlab.course.chapters import chapters
-from kvlab.course.exercises import Exercise
+from kvlab.course.exercise_interface import Exercise
 from kvlab.course.progress.file import PROGRESS
 from kvlab.course.projects.project import MYDB
 from kvlab.course.verdict import Key

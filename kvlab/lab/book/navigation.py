@@ -6,7 +6,7 @@ from functools import partial
 from typing import Protocol
 
 from kvlab.course.curriculum import FINALE, FINALE_PAGE, OWN_DESIGN, Lesson, Step, Stop, ending_of
-from kvlab.course.exercises import ProjectExercise, exercise, our_cases
+from kvlab.course.exercise_interface import ProjectExercise, exercise, our_cases
 from kvlab.errors import UserError, listed
 from kvlab.lab.book import links
 from kvlab.lab.book.open_game import Games

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
-from kvlab.course.exercises import Exercise
+from kvlab.course.exercise_interface import Exercise
 from kvlab.lab.book.links import BookLink, GoOn, OpenPage
 from kvlab.lab.book.shared_state import BookContext
 
@@ -23,7 +23,7 @@ class Games:
 
     def open(self, of: Exercise, begin: Begin | None = None) -> None:
         """Show this level, as you left it."""
-        from kvlab.game.own_code.repair_controller import (
+        from kvlab.game.own_code.case_controller import (
             RepairController,  # a lesson doesn't wait for the game's imports
         )
         from kvlab.lab.game.checkpoints import Checkpoints

@@ -10,7 +10,7 @@ from typing import Any
 
 from kvlab.course.chapters import Chapter
 from kvlab.course.curriculum import Stop, stop_of
-from kvlab.course.exercises import Exercise, ProjectExercise
+from kvlab.course.exercise_interface import Exercise, ProjectExercise
 from kvlab.course.progress import user_state
 from kvlab.course.workspace import Workspace
 from kvlab.errors import UserError

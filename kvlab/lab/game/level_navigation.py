@@ -9,13 +9,13 @@ from msgspec.structs import replace
 
 from kvlab.course.chapters import Chapter, chapters
 from kvlab.course.curriculum import Noted, Stop, Way, stop_of, way
-from kvlab.course.exercises import Exercise
+from kvlab.course.exercise_interface import Exercise
 from kvlab.course.verdict import Key
 from kvlab.errors import KvlabError
 from kvlab.game.level import level_of
-from kvlab.game.own_code import check_controller
+from kvlab.game.own_code import check_playback
+from kvlab.game.own_code.case_controller import MINE, RepairController, which_of_ours
 from kvlab.game.own_code.level_controller import OwnCodeController
-from kvlab.game.own_code.repair_controller import MINE, RepairController, which_of_ours
 from kvlab.game.view_model import Offer, View
 from kvlab.lab.game.autoplay import BACK, has_next_step, is_watched
 from kvlab.lab.game.checkpoints import Checkpoints
@@ -26,7 +26,7 @@ Save: TypeAlias = Callable[[Exercise, str], str]
 
 NEXT_LEVEL, FIRST_LEVEL, SECOND_LEVEL = "next level", "first level", "second level"
 GO_ON, SKIP = "go on", "skip"
-REPAIR = check_controller.REPAIR
+REPAIR = check_playback.REPAIR
 EXITS = REPAIR, GO_ON, SKIP
 """The ids of the offers that the game itself doesn't have. The last three end it."""
 TOOL_KEYS = {"undo": "u", "again": "r", "hint": "h", MINE: "m", SKIP: "s", NEXT_LEVEL: "n"}

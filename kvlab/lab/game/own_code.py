@@ -7,12 +7,12 @@ from pathlib import Path
 from typing import NamedTuple, TypeAlias
 
 from kvlab.config import OwnCode
-from kvlab.course.exercises import Exercise, ProjectExercise
+from kvlab.course.exercise_interface import Exercise, ProjectExercise
 from kvlab.course.workspace import Workspace
 from kvlab.game.controller import GameController
 from kvlab.game.level import Level
+from kvlab.game.own_code.case_controller import RepairController
 from kvlab.game.own_code.level_controller import OwnCodeController
-from kvlab.game.own_code.repair_controller import RepairController
 from kvlab.game.saved.write import FILE
 from kvlab.text.textfile import read_text
 

@@ -11,7 +11,7 @@ from typing import TextIO
 
 from kvlab.errors import UserError
 from kvlab.game.defense.controller import STOP
-from kvlab.game.own_code.check_controller import CheckController
+from kvlab.game.own_code.check_playback import CheckController
 from kvlab.game.own_code.playback import NEXT
 from kvlab.game.view_model import Card, Cell, Code, Customer, Message, Picture, View
 from kvlab.lab.drawing.format_values import printable

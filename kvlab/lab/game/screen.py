@@ -12,7 +12,7 @@ from textual.screen import Screen
 from textual.timer import Timer
 
 from kvlab.game.defense.controller import STOP
-from kvlab.game.own_code.check_controller import CheckController
+from kvlab.game.own_code.check_playback import CheckController
 from kvlab.game.own_code.playback import NEXT
 from kvlab.lab.drawing.theme import BACKGROUND, Theme
 from kvlab.lab.game import cursor

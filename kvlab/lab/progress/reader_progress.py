@@ -7,7 +7,7 @@ import contextlib
 from kvlab.course import curriculum
 from kvlab.course.chapters import chapters
 from kvlab.course.curriculum import AT, TRACK, Noted, Stop
-from kvlab.course.exercises import Exercise, exercise
+from kvlab.course.exercise_interface import Exercise, exercise
 from kvlab.course.progress import user_state
 from kvlab.course.progress.file import done_in
 from kvlab.course.projects.project import CASES, OURS

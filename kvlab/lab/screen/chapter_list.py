@@ -19,7 +19,7 @@ from kvlab.course.curriculum import (
     steps_of,
     way,
 )
-from kvlab.course.exercises import ProjectExercise, our_projects
+from kvlab.course.exercise_interface import ProjectExercise, our_projects
 from kvlab.errors import listed
 from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.format_values import fit, shortened, wrapped

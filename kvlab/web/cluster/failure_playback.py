@@ -6,7 +6,7 @@ from typing import Any
 
 from kvlab.explain.explanation import Explanation, KeyMoment
 from kvlab.script.parse import Scenario
-from kvlab.text.quoting import listed
+from kvlab.text.script_words import listed
 from kvlab.trace import events as e
 from kvlab.web import run_scenario
 from kvlab.web.cluster.scenario_playback import ScenarioFilm

@@ -19,7 +19,7 @@ from kvlab.config import NODES_MAX, ClusterConfig
 from kvlab.core import raft_state_machine
 from kvlab.course import workspace_zip
 from kvlab.course.chapters import chapters
-from kvlab.course.exercises import our_cases, our_mydb, our_projects
+from kvlab.course.exercise_interface import our_cases, our_mydb, our_projects
 from kvlab.design import node_host, rpc, tasks
 from kvlab.design.contexts import validate
 from kvlab.design.examples import AFTER_CHAPTER, UNFINISHED

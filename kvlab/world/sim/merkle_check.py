@@ -18,7 +18,7 @@ from kvlab.errors import Busy, RingMoved
 from kvlab.messages import Entries, Hashes, KeyRange, NodeId, Swap, Swapped
 from kvlab.services.anti_entropy import AntiEntropy, Replicas
 from kvlab.stages.protocols import WithTrees
-from kvlab.text.quoting import quoted
+from kvlab.text.script_words import quoted
 from kvlab.trace.events import Exchanged
 from kvlab.world.sim import SimWorld
 

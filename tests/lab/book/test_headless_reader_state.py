@@ -20,7 +20,7 @@ from msgspec.structs import replace
 from kvlab.course import workspace
 from kvlab.course.chapters import chapter
 from kvlab.course.curriculum import Step, Stop
-from kvlab.course.exercises import exercise
+from kvlab.course.exercise_interface import exercise
 from kvlab.course.progress import user_state
 from kvlab.course.projects.metrics import Figures
 from kvlab.course.runner.child_process import PieceGone

@@ -10,7 +10,7 @@ import pytest
 from kvlab.course import workspace
 from kvlab.course.chapters import chapter, chapters
 from kvlab.course.curriculum import FINALE, STEPS, Step, Stop, Track, path, steps_of, way
-from kvlab.course.exercises import exercise, solution_file
+from kvlab.course.exercise_interface import exercise, solution_file
 from kvlab.course.progress import user_state
 from kvlab.lab.book import markdown, navigation_buttons
 from kvlab.lab.book.blocks import StepHere

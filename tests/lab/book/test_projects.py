@@ -3,7 +3,7 @@
 import pytest
 
 from kvlab.course import workspace
-from kvlab.course.exercises import exercise
+from kvlab.course.exercise_interface import exercise
 from kvlab.course.progress import user_state
 from tests.lab.pilot import lab, shows, sim
 from tests.projects.alone import ALONE

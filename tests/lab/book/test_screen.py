@@ -16,7 +16,7 @@ from textual.pilot import Pilot
 from kvlab.course import workspace
 from kvlab.course.chapters import chapter
 from kvlab.course.curriculum import OWN_DESIGN, Track
-from kvlab.course.exercises import exercise, mydb
+from kvlab.course.exercise_interface import exercise, mydb
 from kvlab.course.progress import user_state
 from kvlab.lab.app import LabApp
 from kvlab.lab.book.base_page import BookPage

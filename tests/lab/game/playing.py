@@ -4,7 +4,7 @@ from contextlib import closing
 from functools import cache
 from random import Random
 
-from kvlab.course.exercises import exercise
+from kvlab.course.exercise_interface import exercise
 from kvlab.game.controller import GameController
 from kvlab.game.level import level_of
 from kvlab.lab.game.draw_context import OFFER_KEYS

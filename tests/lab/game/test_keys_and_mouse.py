@@ -10,7 +10,7 @@ from textual.events import MouseDown, MouseUp
 
 from kvlab.course import workspace
 from kvlab.course.curriculum import Step, Stop
-from kvlab.course.exercises import exercise
+from kvlab.course.exercise_interface import exercise
 from kvlab.course.progress import user_state
 from kvlab.lab.book.links import BeginStep, OpenPage, PlayLevel, UseFolder
 from kvlab.lab.drawing.theme import Theme

@@ -7,7 +7,7 @@ from click.testing import CliRunner
 
 from kvlab.cli import main
 from kvlab.course import workspace
-from kvlab.course.exercises import exercise
+from kvlab.course.exercise_interface import exercise
 from kvlab.course.progress import user_state
 from kvlab.lab.game.checkpoints import Checkpoints
 from kvlab.lab.game.level_navigation import FIRST_LEVEL, RESUMED, RESUMED_DEFENSE, SECOND_LEVEL, Levels

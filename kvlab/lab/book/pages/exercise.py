@@ -10,7 +10,7 @@ from rich.text import Text
 
 from kvlab.course.chapters import Chapter, ExerciseHint
 from kvlab.course.curriculum import Step, Stop, stop_of_code
-from kvlab.course.exercises import Exercise, solution_file
+from kvlab.course.exercise_interface import Exercise, solution_file
 from kvlab.course.pieces import loader
 from kvlab.course.runner.choose_hint import hints_for
 from kvlab.course.runner.watcher import PieceWatcher

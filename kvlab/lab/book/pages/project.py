@@ -8,14 +8,14 @@ from itertools import takewhile
 
 from msgspec.structs import replace
 
-from kvlab.course.exercises import ProjectExercise
+from kvlab.course.exercise_interface import ProjectExercise
 from kvlab.course.verdict import PieceVerdict
 from kvlab.course.verdict_text import MEASURED
 from kvlab.course.workspace import Workspace
 from kvlab.design.loader import declared
 from kvlab.errors import UserError
+from kvlab.game.own_code.case_controller import TRY_ATTACK, RepairController
 from kvlab.game.own_code.failure_playback import can_be_played
-from kvlab.game.own_code.repair_controller import TRY_ATTACK, RepairController
 from kvlab.lab.book import markdown, navigation_buttons
 from kvlab.lab.book.blocks import Block, Button, Group, said
 from kvlab.lab.book.links import CallPage

@@ -31,8 +31,8 @@ from functools import partial
 from importlib.util import find_spec
 from pathlib import Path
 
-from kvlab.course.exercises import ProjectExercise
-from kvlab.course.exercises import exercises as every_exercise
+from kvlab.course.exercise_interface import ProjectExercise
+from kvlab.course.exercise_interface import exercises as every_exercise
 from kvlab.course.finale.result_image import LETTERS
 from kvlab.course.mydb.task import Task
 from kvlab.course.pieces import loader

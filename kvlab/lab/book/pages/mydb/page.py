@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from kvlab.course.curriculum import Step, Stop
-from kvlab.course.exercises import ProjectExercise
+from kvlab.course.exercise_interface import ProjectExercise
 from kvlab.course.mydb import starting_file
 from kvlab.course.mydb.task import Task
 from kvlab.course.projects.measurement_text import measurement_lines
@@ -17,7 +17,7 @@ from kvlab.course.runner.choose_hint import check_to_help_with
 from kvlab.course.verdict import Check, PieceVerdict
 from kvlab.course.workspace import Workspace
 from kvlab.errors import UserError
-from kvlab.game.own_code.check_controller import CheckController
+from kvlab.game.own_code.check_playback import CheckController
 from kvlab.game.own_code.failure_playback import can_be_played
 from kvlab.game.own_code.repair_snapshot import text_in
 from kvlab.lab.book import markdown, navigation_buttons

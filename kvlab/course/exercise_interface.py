@@ -18,7 +18,7 @@ from kvlab.course.projects import starters
 from kvlab.course.projects.project import CASES, MYDB, OURS, Project, find, projects
 from kvlab.course.verdict import Failure, Key, PieceVerdict
 from kvlab.errors import UserError, listed
-from kvlab.text.quoting import quoted
+from kvlab.text.script_words import quoted
 
 PROJECT_ENDING = ".toml"
 LETTER = "letter.md"

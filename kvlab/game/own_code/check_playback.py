@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from kvlab.course.exercises import ProjectExercise
+from kvlab.course.exercise_interface import ProjectExercise
 from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.verdict import Check
 from kvlab.design.loader import declared

@@ -14,9 +14,9 @@ from kvlab.core.merkle import hashes_expected
 from kvlab.core.placement import Placement
 from kvlab.core.ring import Ring
 from kvlab.messages import Member, NodeId, RingSpec
+from kvlab.web.algorithm_widgets.gossip_spread import spread
 from kvlab.web.figures import BANKS
 from kvlab.web.json_api import ask
-from kvlab.web.small_figures.gossip_spread import spread
 
 ROOT = Path(__file__).parents[2]
 FIGURES = ["three_slots", "moved_keys", "virtual_nodes", "three_copies", "overlap", "rumor", "trees"]
