@@ -351,9 +351,20 @@ def test_whole_clone_of_kvlab_has_only_starters(tmp_path):
     assert mine.unrecognized == mine.doubts == {}
 
 
-@pytest.mark.parametrize(("name", "ours"), [("lint.py", True), ("slips.py", True), ("mine.py", False)])
-def test_module_of_an_older_kvlab_is_not_a_students_work(name, ours):
-    assert archives.File(("ann", "kvlab", "design", name)).ours == ours
+@pytest.mark.parametrize(
+    ("path", "ours"),
+    [
+        ("design/lint.py", True),
+        ("design/slips.py", True),
+        ("game/diagrams/merkle_trees.py", True),
+        ("game/yours/repair.py", True),
+        ("design/mine.py", False),
+        ("game/diagrams/merkle.py", False),
+        ("chapters/09_merkle/merkle.py", False),
+    ],
+)
+def test_module_of_this_or_an_older_kvlab_is_not_a_students_work(path, ours):
+    assert archives.File(("ann", "kvlab", *path.split("/"))).ours == ours
 
 
 def test_autograder_gives_the_points_of_kvlab_grade(grade):

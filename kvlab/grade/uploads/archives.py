@@ -61,8 +61,11 @@ def _our_modules() -> frozenset[Place]:
     """Return paths such as kvlab/design/node.py. A student may have that folder too, with other files.
 
     Their copy of kvlab may be an older one, so the old paths count too."""
-    today = {("kvlab", *path.parts[-2:]) for path in Path(__file__).parents[2].glob("*/*.py")}
-    before = {Path(f"{old.replace('.', '/')}.py").parts for old in MOVED if old.count(".") == 2}
+    package = Path(__file__).parents[2]
+    folders = [marker.parent for marker in package.glob("*/__init__.py")]  # a wheel has chapters/ here too
+    paths = [path for folder in folders for path in folder.rglob("*.py")]
+    today = {("kvlab", *path.relative_to(package).parts) for path in paths}
+    before = {Path(f"{old.replace('.', '/')}.py").parts for old in MOVED if old.count(".") >= 2}
     return frozenset(today | before)
 
 
@@ -89,7 +92,9 @@ class File(msgspec.Struct, frozen=True, gc=False):
 
     @property
     def ours(self) -> bool:
-        return _KVLAB.search("/".join(("", *self.path))) is not None or self.path[-3:] in _our_modules()
+        if _KVLAB.search("/".join(("", *self.path))):
+            return True
+        return any(self.path[at:] in _our_modules() for at, name in enumerate(self.path) if name == "kvlab")
 
     def place_in(self, places: Container[Place]) -> Place | None:
         """Return the innermost of these places that this file is in."""
