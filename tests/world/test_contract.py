@@ -329,7 +329,7 @@ def test_a_joining_node_that_dies_leaves_the_old_ring_in_use(kind: str) -> None:
 
         async def two_have_consented() -> bool:
             phases = [e.node for e in told if isinstance(e, events.RingChanged) and e.phase == "prepared"]
-            return phases == ["n1", "n2"]
+            return sorted(phases) == ["n1", "n2"]  # events of two processes can arrive in either order
 
         await until(world, two_have_consented)
         await world.kill("n4")
