@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Sequence
 from inspect import getattr_static
-from types import MethodType
+from types import FunctionType, MethodType
 from typing import Any, TypeVar
 
 from kvlab.design.disk.object_layout import is_a
+from kvlab.design.node import Node
 from kvlab.errors import listed
 
 M = TypeVar("M", bound=Callable[..., Collection[str]])
@@ -50,11 +51,13 @@ def _attribute(mark: str) -> str:
 
 def marked(node: type, mark: str) -> list[str]:
     """Return the names of the methods with this mark. One that a subclass replaces still counts."""
-    members = [member for base in node.__mro__ for member in vars(base).items()]
+    members = [member for base in node.__mro__ if base not in Node.__mro__ for member in vars(base).items()]
     return [*dict.fromkeys(name for name, of in members if _has_the_mark(of, mark))]
 
 
 def _has_the_mark(member: Any, mark: str) -> bool:
+    if is_a(member, FunctionType):  # each start of a node comes here, and `getattr_static` is slow
+        return vars(member).get(_attribute(mark)) is True
     if is_a(member, staticmethod, classmethod, MethodType) and _has_the_mark(member.__func__, mark):
         return True
     return getattr_static(member, _attribute(mark), False) is True
