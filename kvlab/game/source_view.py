@@ -19,6 +19,7 @@ from kvlab.explain.recording.value_snapshots import copied
 from kvlab.game.view_model import Code, Ran, Word, WordKind
 from kvlab.text.cells import without_controls
 from kvlab.text.textfile import read_text
+from kvlab.usercode.tracing import stop_tracing
 
 
 def code_of(file: Path, name: str) -> Code:
@@ -107,6 +108,9 @@ class LineWatch:
             self._before = self._values()
             if event in ("call", "line") and frame.f_lineno:
                 self._note(self._node.me, frame.f_lineno)
+        if event == "return":
+            stop_tracing(frame)
+            return None
         return self._on_line
 
     def _values(self) -> dict[str, object]:

@@ -1,6 +1,7 @@
 """Each case's level: only its bug wins it, and the marks in its code are true."""
 
 import gc
+import weakref
 
 import pytest
 from msgspec.structs import replace
@@ -105,6 +106,14 @@ def test_garbage_of_an_earlier_game_is_not_collected_while_lines_are_noted():
     with Game(level("never-agree")).board().line_watch.watching():
         assert not gc.isenabled()
     assert gc.isenabled()
+
+
+@pytest.mark.long
+def test_game_is_freed_although_its_methods_still_wait():
+    watch = weakref.ref(solved(level("zombie")).board().line_watch)
+    Game(level("zombie"))  # sys.modules keeps the design of the latest game
+    gc.collect()
+    assert watch() is None
 
 
 @pytest.mark.long

@@ -13,6 +13,7 @@ import kvlab
 from kvlab.design.disk.serialize import MODULE
 from kvlab.script.run import config_of, run_scenario
 from kvlab.trace import events
+from kvlab.usercode.tracing import stop_tracing
 from kvlab.world.sim import START_MS, SimWorld
 from kvlab.world.sim.loop import life
 
@@ -125,6 +126,9 @@ class Evidence:
                 if (old := before.get(name, ABSENT)) != (new := held.get(name, ABSENT)):
                     self.writes.append(Write(last, name, old, new, held))
             self._before[node] = self._ran(frame.f_back, ms, node) if what == "return" else ran, held
+        if what == "return":
+            stop_tracing(frame)
+            return None
         return self._trace
 
     def _ran(self, frame, ms, node):

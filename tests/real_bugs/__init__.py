@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from kvlab.explain.explanation import Explanation
 from kvlab.script.parse import Scenario, parse_line
 from kvlab.script.run import config_of, run_scenario
+from kvlab.usercode.tracing import stop_tracing
 from kvlab.world.sim import START_MS, SimWorld
 from kvlab.world.sim.loop import life
 from tests.helpers.variants import design_files
@@ -56,6 +57,9 @@ def wrong_acts(wrong: Path, scenario: Scenario):
             more = {"nodes": nodes.values(), "ms": world.at_ms(), "START_MS": START_MS}
             if eval(conditions[frame.f_lineno], frame.f_globals | frame.f_locals | more):
                 acts.append(WrongAct(life.get().node, world.at_ms(), frame.f_lineno))
+        if event == "return":
+            stop_tracing(frame)
+            return None
         return trace
 
     async def main():

@@ -31,6 +31,7 @@ from kvlab.explain.recording.steps import (
 )
 from kvlab.explain.recording.value_snapshots import MISSING, copy_of
 from kvlab.trace import events
+from kvlab.usercode.tracing import stop_tracing
 
 WORK_MAX = 4_000_000
 """The most work for one record. It counts copied parts of values, and takes about ten seconds."""
@@ -170,7 +171,7 @@ class Record:
 
         def on_line(frame: FrameType, event: str, _: object) -> Any:
             if self.gave_up:
-                frame.f_trace = None  # returning None wouldn't end the calls
+                stop_tracing(frame)  # returning None wouldn't end the calls
                 return None
             if self.step is not step or not lines:
                 return None
@@ -182,6 +183,8 @@ class Record:
             elif event == "return":
                 step.last_stack = self.stack()
                 lines.pop()
+                stop_tracing(frame)
+                return None
             return on_line
 
         return on_line
