@@ -88,6 +88,13 @@ def printed(answer):
     return [line.partition(" ms  ")[2] for line in answer["printed"]]
 
 
+def test_first_write_is_not_retried_after_a_crash():
+    ask("workbench", "save", text=ONE_SERVER.replace("[key] = value", "[key] = print(value) or 1 / 0"))
+    began = ask("workbench", "begin")
+    assert "ZeroDivisionError" in began["problem"]
+    assert printed(began) == ["n1  milk"]
+
+
 def test_run_shows_each_print_once_also_after_going_back_in_time():
     ask("workbench", "save", text=ONE_SERVER.replace("[key] = value", "[key] = value; print(value)"))
     began = ask("workbench", "begin")

@@ -53,10 +53,12 @@ class DesignFigure(ClusterFigure):
                 shop.world.run_to(shop.now + TRY_MS)
                 self._opening = f"Ann has saved {value}. {they(_storing(shop, value), 'stores', 'store')} it."
                 break
+            if _first_fault(shop) is not None:  # in an endless loop, each further try would take seconds
+                self._opening = "The first write gets no ok, and a server has raised an error."
+                break
         else:
             ann.state = ben.state = "idle"
-        faults = (event for event in shop.events if isinstance(event, e.NodeFault))
-        self.fault = next(faults, None)
+        self.fault = _first_fault(shop)
         """The first error that the design has raised, before the reader did anything."""
 
     def _first(self) -> DrawnScene:
@@ -112,6 +114,10 @@ class DesignNarrator(SceneNarrator):
         node = self.action.node
         back = "is back, with what it had saved" if self.servers[node].up else "can't start"
         self.say(self.started, f"{node} {back}.")
+
+
+def _first_fault(shop: FigureCluster) -> e.NodeFault | None:
+    return next((event for event in shop.events if isinstance(event, e.NodeFault)), None)
 
 
 def _storing(shop: FigureCluster, cart: str) -> list[str]:
