@@ -35,8 +35,6 @@ class Host:
 
 
 class HostedFiles(Files):
-    disable_nagle_algorithm = True
-
     def __init__(self, *request: Any, host: Host, directory: str) -> None:
         self.host = host
         super().__init__(*request, directory=directory)

@@ -21,6 +21,8 @@ PORT = 8000
 
 
 class SiteServer(ThreadingHTTPServer):
+    request_queue_size = 64  # the default is 5, but a browser opens six connections at once
+
     def handle_error(self, request: Any, client_address: Any) -> None:
         """Report errors, except that a browser hung up: it does so whenever a reader leaves a page early."""
         if not isinstance(sys.exc_info()[1], ConnectionError):
@@ -29,6 +31,7 @@ class SiteServer(ThreadingHTTPServer):
 
 class Files(SimpleHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True  # or each small file waits for the browser to acknowledge its headers
     # Some machines call JavaScript something else, and browsers then refuse to run it.
     extensions_map = SimpleHTTPRequestHandler.extensions_map | {".js": "text/javascript"}
 
