@@ -37,7 +37,7 @@ def ignore(_: Sequence[Check]) -> None:
     """The Report of a caller that only waits."""
 
 
-START = "import gc; gc.disable(); from kvlab.course.runner import grader; grader.main({!r})"
+START = "import gc; gc.disable(); from kvlab.course.runner import piece_checker; piece_checker.main({!r})"
 """Start without garbage collection: imports create no garbage, and searching takes a tenth of the time."""
 
 _FROM_OUTSIDE = (signal.SIGKILL, signal.SIGTERM, signal.SIGHUP, signal.SIGINT, signal.SIGQUIT)

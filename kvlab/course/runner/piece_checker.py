@@ -1,6 +1,8 @@
 """Load one piece, run its chapter's checks, and write down the verdicts.
 
-    python -c "from kvlab.course.runner import grader; grader.main()" < JOB    (child_process.py writes it)
+    python -c "from kvlab.course.runner import piece_checker; piece_checker.main()" < JOB
+
+child_process.py writes the job.
 
 It runs in a process of its own. The checks always come from kvlab, never from the reader's folder. They
 import the piece like any module (`from store import Store`).
