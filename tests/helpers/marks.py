@@ -2,16 +2,22 @@
 
 from __future__ import annotations
 
-import sys
+import os
+import subprocess
 from collections import defaultdict
 from collections.abc import Iterator
+from functools import wraps
 from multiprocessing.process import BaseProcess
 from pathlib import Path
 
 import pytest
 
-STARTS = {"subprocess.Popen", "os.fork", "os.forkpty", "os.posix_spawn", "os.system", "tests.multiprocessing"}
-"""The audit events of a new process. Python has none for `spawn` and the fork server, so we add the last."""
+STARTS = (
+    (subprocess.Popen, "__init__"),
+    (BaseProcess, "start"),
+    *((os, name) for name in ("fork", "forkpty", "posix_spawn", "posix_spawnp", "system")),
+)
+"""The functions that start a process. An audit hook would see them too, but slow down each `id` and trace."""
 
 SITE = Path(__file__).parents[1] / "site"
 """These tests need no marks: only `make test-site` runs them."""
@@ -30,20 +36,18 @@ _doubted: dict[tuple[pytest.Collector, str], set[str]] = defaultdict(set)
 _PASSED = pytest.StashKey[bool]()
 
 
-def _note_start(event: str, _: object) -> None:
-    if event in STARTS:
-        _starts.append(event)
+def _noting(start):
+    @wraps(start)
+    def noted(*arguments, **options):
+        _starts.append(start.__qualname__)
+        return start(*arguments, **options)
+
+    return noted
 
 
 def pytest_configure() -> None:
-    start = BaseProcess.start
-
-    def audited(process: BaseProcess) -> None:
-        sys.audit("tests.multiprocessing")
-        start(process)
-
-    BaseProcess.start = audited
-    sys.addaudithook(_note_start)
+    for owner, name in STARTS:
+        setattr(owner, name, _noting(getattr(owner, name)))
 
 
 @pytest.hookimpl(wrapper=True)
