@@ -31,6 +31,7 @@ IMPORTED = [
     "kvlab.stages.s09_merkle",
     "kvlab.stages.s10_leader",
     "kvlab.course.runner.piece_checker",
+    "kvlab.course.runner.project_checker",
     *(f"kvlab.{module}" for module, _ in cli.COMMANDS.values()),
 ]
 FILES_MAX = 1024
