@@ -47,7 +47,9 @@ def write(page: Page, text: str) -> None:
     """Replace everything in the editor, as a reader who pastes."""
     page.get_by_role("textbox", name="Your code").focus()
     page.keyboard.press("ControlOrMeta+a")
-    page.keyboard.insert_text(text)
+    page.context.grant_permissions(["clipboard-read", "clipboard-write"])
+    page.evaluate("text => navigator.clipboard.writeText(text)", text)
+    page.keyboard.press("ControlOrMeta+v")  # `insert_text` would lay out the text again for each line
 
 
 def written(page: Page) -> str:
