@@ -17,6 +17,8 @@ from tests.site.game_page import PHONE, choose
 from tests.web.playing import way_to_win
 
 NOTE = "async (line) => (await import('/live/work.js')).note(...line)"
+END_THE_ANIMATION = "({ film }) => { film.skip(); film.rest() }"
+"""It takes seconds. Playwright's clock can't skip them: with it, each visit looks like a reload."""
 WAYS = """async (files) => {
     const { stopOf, way } = await import("/live/path.js");
     const named = (stop) => (stop ? `${stop.chapter} ${stop.at}` : null);
@@ -49,6 +51,7 @@ def follow(page, name):
 
 def learn(page):
     page.locator("kv-guess .kv-choices button").first.click()
+    page.locator("kv-guess").evaluate(END_THE_ANIMATION)
     expect(page.get_by_role("link", name="Guess 4 more")).to_be_visible()
     page.locator("#break-it").evaluate("heading => heading.scrollIntoView({ block: 'end' })")
     expect(step_in_header(page, Step.LEARN)).to_have_text("Learn ✓")
