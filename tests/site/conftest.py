@@ -11,7 +11,7 @@ from playwright.sync_api import Browser, BrowserContext, Page, sync_playwright
 
 from kvlab.web.publish.bundle.pack import cached, from_npm
 from kvlab.web.publish.serve import serving
-from tests.site.visit import visit
+from tests.site.visit import SAVE_DATA, visit
 
 SITE = Path(__file__).parents[2] / "site"
 BROWSERS = (
@@ -71,7 +71,7 @@ def page(context: BrowserContext) -> Page:
 @pytest.fixture
 def quiet_page(context: BrowserContext) -> Page:
     """A page of a reader who saves data: figures show their recordings until they are touched."""
-    context.add_init_script("Object.defineProperty(navigator, 'connection', { value: { saveData: true } })")
+    context.add_init_script(SAVE_DATA)
     return context.new_page()
 
 

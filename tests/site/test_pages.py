@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from code import InteractiveConsole
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -11,7 +12,7 @@ from playwright.sync_api import Page, expect
 
 from kvlab import __version__
 from tests.site.pages import CHECK, PAGES
-from tests.site.visit import visit
+from tests.site.visit import SAVE_DATA, visit
 
 CHECK_COLORS = "axe.run({ resultTypes: ['violations'], runOnly: ['color-contrast', 'link-in-text-block'] })"
 """The rules that the other theme can break."""
@@ -33,24 +34,39 @@ def assert_fits(page: Page, width: int) -> None:
     assert page.locator(".kv-header-start").evaluate("links => links.scrollWidth <= links.clientWidth")
 
 
+def assert_accessible(page: Page, scheme: str, check: str) -> None:
+    expect(page.locator("body")).to_have_attribute("data-md-color-scheme", scheme)
+    problems = [
+        f"{problem['id']}: {problem['help']}: {[node['target'] for node in problem['nodes'][:5]]}"
+        for problem in page.evaluate(f"{check}.then((found) => found.violations)")
+    ]
+    assert not problems, "\n".join([scheme, *problems])
+
+
+@pytest.fixture(scope="module")
+def tab_with_axe(browser, address: str, axe: Path) -> Iterator[Page]:
+    """One tab for all pages, so it compiles their scripts only once. Each page finds an empty storage."""
+    with visit(browser, address) as context:
+        page = context.new_page()
+        page.add_init_script(SAVE_DATA)
+        page.add_init_script("localStorage.clear()")
+        page.add_init_script(path=axe)
+        yield page
+
+
 @pytest.mark.parametrize("path", PAGES)
-def test_a_page_is_accessible_and_needs_no_scrolling_sideways(path: str, quiet_page: Page, axe: Path) -> None:
-    page = quiet_page
+def test_a_page_is_accessible_and_needs_no_scrolling_sideways(path: str, tab_with_axe: Page) -> None:
+    page = tab_with_axe
+    page.set_viewport_size({"width": 1280, "height": 720})
     page.emulate_media(color_scheme="dark", reduced_motion="reduce")
     load(page, path)
     expect(page.locator("nav.md-code__nav:not([role])")).to_have_count(0)  # theme.js has run
     if path == "try/":  # it scrolls to its terminal, and axe would find its first links under the header
         page.wait_for_function("scrollY > 0")
         page.evaluate("scrollTo(0, 0)")
-    page.add_script_tag(path=axe)
-    for scheme, check in (("slate", CHECK), ("default", CHECK_COLORS)):
-        expect(page.locator("body")).to_have_attribute("data-md-color-scheme", scheme)
-        problems = [
-            f"{problem['id']}: {problem['help']}: {[node['target'] for node in problem['nodes'][:5]]}"
-            for problem in page.evaluate(f"{check}.then((found) => found.violations)")
-        ]
-        assert not problems, "\n".join([scheme, *problems])
-        page.locator(".md-header__button[for^=__palette]:visible").click()
+    assert_accessible(page, "slate", CHECK)
+    page.locator(".md-header__button[for^=__palette]:visible").click()
+    assert_accessible(page, "default", CHECK_COLORS)
     for width in (640, 320):  # a large screen at 200 % and at 400 % zoom
         page.set_viewport_size({"width": width, "height": 512})
         page.evaluate(DRAWN_AGAIN)

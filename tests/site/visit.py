@@ -14,6 +14,8 @@ ASK = """async ([figure, method, details]) => {
     return JSON.stringify(await engine.shared.ask(figure, method, details));
 }"""
 
+SAVE_DATA = "Object.defineProperty(navigator, 'connection', { value: { saveData: true } })"
+
 NO_SEARCH = """window.Worker = class extends Worker {
     constructor(script, options) {
         super(String(script).includes("workers/search") ? "data:text/javascript," : script, options);
@@ -34,7 +36,7 @@ def visit(
 
     def on_console(line: ConsoleMessage) -> None:
         if line.type == "error":
-            problems.append(line.text)
+            problems.append(f"{line.text} in {line.page}")
 
     def on_request(request: Request) -> None:
         if not request.url.startswith((address, "data:", "blob:")):
@@ -45,7 +47,7 @@ def visit(
         context.add_init_script(NO_SEARCH)
     context.on("console", on_console)
     context.on("request", on_request)
-    context.on("weberror", lambda error: problems.append(str(error.error)))
+    context.on("weberror", lambda error: problems.append(f"{error.error} in {error.page}"))
     yield context
     context.close()
     assert not problems, "\n".join(problems)
