@@ -69,6 +69,7 @@ def test_one_choice_leads_to_the_shortest_attack_and_one_leads_back():
     assert marks(after(play, "defend"))[1] == ["old cart", None, None]
 
 
+@pytest.mark.long
 def test_full_grid_shows_the_pattern_and_a_later_loss_takes_no_win_away():
     play = defending()
     assert marks(after(play, ANSWER, "fill")) == [
@@ -83,6 +84,7 @@ def test_full_grid_shows_the_pattern_and_a_later_loss_takes_no_win_away():
     assert after(play, "extra").banner.startswith("kvlab's attack on W = 2, R = 2")
 
 
+@pytest.mark.long
 def test_kvlab_beats_the_winner_with_one_extra_power_after_the_other():
     play = defending()
     view = after(play, ANSWER)
@@ -106,6 +108,7 @@ def test_extra_power_that_does_not_help_kvlab_is_said_not_to():
     assert (view.text, view.is_finished) == (f"With a wrong clock, it found none either. {boss.text}", True)
 
 
+@pytest.mark.long
 def test_next_round_has_a_new_grid_in_which_the_last_answer_loses():
     play = defending("2", rounds=tuple(replace(boss, extras=()) for boss in level("2").defense.rounds))
     assert main(after(play, "try write = two (CP)")) == "Meet your next boss"
@@ -154,6 +157,7 @@ def test_search_that_the_player_stops_leaves_no_mark():
     assert [model.mark for model in view.fault_models] == [None, None]
 
 
+@pytest.mark.long
 def test_grid_stays_until_the_defense_starts_again_and_a_fork_has_its_own():
     play = defending()
     first, won = play.view(), after(play, ANSWER)
@@ -171,6 +175,7 @@ def test_mistake_in_a_requirement_ends_the_search_but_not_the_game():
     assert "n7" in view.text
 
 
+@pytest.mark.long
 def test_board_of_gossip_shows_which_server_is_dead():
     play = defending("7", wishes=level("7").defense.wishes[1:])
     assert after(play, "try limit = 10 s, period = 500 ms", "last").picture.sketch.dead == ("n4",)
@@ -188,6 +193,7 @@ def test_half_played_game_comes_back_with_its_tips():
     assert (other.view().picture, other.hints_seen, other.has_won) == (play.view().picture, 1, False)
 
 
+@pytest.mark.long
 def test_defense_comes_back_with_its_grid_and_with_an_extra_power_that_was_not_watched_to_its_end():
     play = defending()
     won = after(play, "try W = 1, R = 1", "defend", ANSWER)

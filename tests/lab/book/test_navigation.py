@@ -286,6 +286,7 @@ def test_reader_of_the_pieces_is_asked_once_and_can_try_a_piece_or_go_back_to_th
     book(choose)
 
 
+@pytest.mark.long
 def test_buttons_fit_any_progress_and_lead_only_onward():
     chance = Random(65)
     for share in (0.1, 0.5, 0.9, 0.97, 1.0) * 10:
