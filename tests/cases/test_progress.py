@@ -57,6 +57,7 @@ def test_teachers_case_is_listed_and_done_only_while_it_is_unchanged(mine):
     assert "seats (changed)" in said(kvlab("progress"))
 
 
+@pytest.mark.long
 def test_mistake_in_a_teachers_file_doesnt_hide_your_progress(mine):
     mine.reset(of := teachers())
     passes(mine, of)

@@ -2,6 +2,7 @@
 
 from contextlib import closing
 
+import pytest
 from msgspec.structs import replace
 
 from kvlab.course.exercise_interface import our_cases
@@ -77,6 +78,7 @@ def test_a_repair_may_remove_or_break_what_the_level_shows(tmp_path):
     assert seen[0].servers[0].notes == ("down: raises ZeroDivisionError",)
 
 
+@pytest.mark.long
 def test_the_board_says_that_no_variable_changes_only_if_none_does(tmp_path):
     def said(edits):
         return pictures(tmp_path, "stale-cache", edits, moves=3)[0][3].said
@@ -121,6 +123,7 @@ def test_a_failed_check_shows_an_added_attribute_that_decides_nothing(tmp_path):
     assert any(line.startswith("self.dirty ") for line in failure(tmp_path, "stale-cache", MARKS))
 
 
+@pytest.mark.long
 def test_a_refused_write_comes_before_a_rule_about_reads(tmp_path):
     first, second, *_ = failure(tmp_path, "two-owners", [("need=2", "need=3")])
     assert first == "Ann's write got no ok, and this check needs one."

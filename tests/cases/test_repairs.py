@@ -94,6 +94,7 @@ def test_casts_pass_the_proofreading_that_a_teachers_copy_gets(case):
     assert find(CASES[case].project.path).casts == CASES[case].project.casts != ()
 
 
+@pytest.mark.long
 def test_seed_gives_a_case_no_other_network():
     project = CASES["moving-day"].project
     assert (

@@ -85,6 +85,7 @@ def test_game_that_ends_with_all_servers_dead_is_lost():
     assert played(teachers(WITH_LEVEL, asks, level), *moves).phase == "lost"
 
 
+@pytest.mark.long
 def test_cure_without_a_stage_runs_the_starter_with_its_settings():
     of = teachers(WITH_LEVEL, level=with_cure("nodes=4"))
     view = played(of, *level_of(of).solution, "cure")

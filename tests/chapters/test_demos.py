@@ -45,6 +45,7 @@ def demo_page(stage: int) -> list[str]:
     return list(page(stage))
 
 
+@pytest.mark.long
 def test_every_stage_has_a_demo_of_its_own() -> None:
     assert list(demos()) == list(STAGES)
     for number, path in demos().items():
@@ -64,6 +65,7 @@ def test_the_board_shows_what_the_step_is_about_as_the_picture_does(stage: int, 
     assert seen in "\n".join(demo_page(stage))
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("stage", STAGES)
 def test_a_demo_passes_in_the_simulator(stage: int) -> None:
     scenario = read_scenario(demo(stage))

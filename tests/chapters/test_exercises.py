@@ -159,6 +159,7 @@ def test_a_write_on_the_other_side_of_a_cut_is_not_lost() -> None:
     assert tried.became is Became.HELD, tried.sentence
 
 
+@pytest.mark.long
 def test_a_message_in_flight_at_the_end_does_not_break_convergence() -> None:
     late = "cluster stage=7 n=3 r=2 w=2 seed=7\nslow k#3 1s\nput k v via k#1\nexpect k at k#3 = missing\n"
     tried = try_to_break(CHAPTERS[7], validated(late))

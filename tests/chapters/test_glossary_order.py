@@ -74,6 +74,7 @@ def paragraphs(place: Place) -> list[str]:
     return text.splitlines()
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("place", ["site", "lab"])
 def test_the_first_paragraph_with_a_term_defines_it(place: Place) -> None:
     """A definition has its term in bold or in italics."""

@@ -75,6 +75,7 @@ def test_zones_and_brute_force_agree_on_every_small_history(history: list[Operat
     assert len(judgement.witness) <= WITNESS_MAX
 
 
+@pytest.mark.long
 @given(histories())
 def test_a_proof_is_illegal_even_without_the_other_operations(history: list[Operation]) -> None:
     judgement = linearizable(history)

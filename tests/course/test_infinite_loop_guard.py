@@ -75,6 +75,7 @@ def test_endless_loop_is_ended_at_its_line(
     assert caught.value.line in lines, "the line of the loop, not of the function that it calls"
 
 
+@pytest.mark.long
 @with_and_without_signals
 def test_calls_that_return_may_go_on_until_the_time_is_up(theirs: ModuleType, signals: bool) -> None:
     def call_again_and_again() -> None:

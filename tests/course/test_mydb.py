@@ -62,6 +62,7 @@ def begun_with(mine, number):
     return mine.piece(mydb(number)).read_text()
 
 
+@pytest.mark.long
 def test_new_reader_gets_no_file_of_ours_and_hears_of_no_pieces(mine):
     mine.update()
     assert not (mine.folder / "mydb").exists()
@@ -79,6 +80,7 @@ def test_piece_that_you_try_changes_neither_your_track_nor_your_place(mine):
     assert current_exercise.chosen(mine, None).key == "mydb-1"
 
 
+@pytest.mark.long
 def test_reader_of_the_pieces_is_told_how_to_choose_until_they_have(mine):
     write(mine, chapter(3), "ROOM = 3\n")
     begun_with(mine, 3)

@@ -145,6 +145,7 @@ def test_progress_file_names_the_oldest_format_that_can_hold_it(mine):
     )
 
 
+@pytest.mark.long
 def test_what_you_did_without_a_folder_survives_a_restart_and_goes_into_the_first_one(tmp_path):
     you = Reader(None)
     you.note(1, "learn")
@@ -191,6 +192,7 @@ def test_damaged_progress_file_is_named_and_not_written(mine):
     assert (mine.folder / "kvlab.txt").read_text() == "nonsense"
 
 
+@pytest.mark.long
 def test_progress_has_the_four_steps_and_ends_with_the_way_on(mine):
     mine.note(5, "learn")
     mine.note(5, "break")
@@ -206,6 +208,7 @@ def test_progress_has_the_four_steps_and_ends_with_the_way_on(mine):
     assert json.loads(kvlab("progress --json"))["next"] == {"chapter": 5, "step": "build"}
 
 
+@pytest.mark.long
 def test_progress_at_the_end_of_the_book_names_the_first_step_that_you_skipped(mine):
     mine.note(1, "learn")
     assert "skipped" not in kvlab("progress")

@@ -166,6 +166,7 @@ def test_a_zip_brings_the_design_along(mine: workspace.Workspace, tmp_path: Path
     assert workspace_zip.unpack(made, tmp_path / "new").piece(exercise("too-big")).read_text() == ALONE
 
 
+@pytest.mark.long
 def test_two_windows_lose_no_note(mine: workspace.Workspace) -> None:
     def window(first: int) -> None:
         for number in range(first, first + 40):

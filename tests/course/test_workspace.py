@@ -136,6 +136,7 @@ def test_hint_whose_number_was_edited_away_is_shown_again(mine: workspace.Worksp
     assert "Tip 1 of 3" in kvlab("hint", "1").output
 
 
+@pytest.mark.long
 def test_init_names_the_python_that_has_kvlab(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("PATH", str(Path(sys.executable).parent))
     assert "type python3." in kvlab("init", str(tmp_path / "own")).output

@@ -1,5 +1,7 @@
 """A guess about your code reaches you wherever the design runs, and never keeps it from running."""
 
+import pytest
+
 from kvlab.course.projects.project import find
 from kvlab.course.projects.run_checks import run_checks
 from kvlab.lab.design import background_fuzz
@@ -22,6 +24,7 @@ def test_the_workbench_gets_a_warning_until_you_fix_the_line(design, tmp_path, m
     assert Workbench().save(text.replace("Run(", "run(") + "\n") == {}
 
 
+@pytest.mark.long
 def test_a_failed_check_of_a_project_has_the_warning(design):
     failed = next(check for check in run_checks(find("always-open"), design(DOUBTFUL), 1) if not check.passed)
     assert failed.failure.likely == WARNING

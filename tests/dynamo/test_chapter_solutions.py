@@ -64,6 +64,7 @@ def kvlab(*words):
     return CliRunner().invoke(main, words)
 
 
+@pytest.mark.long
 def test_new_writes_a_step_and_days_that_run_that_file(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     Path("work").mkdir()

@@ -51,6 +51,7 @@ def test_earlier_write_of_the_value_is_not_followed(true_page):
     assert "from 'eggs' to 'milk'" in page
 
 
+@pytest.mark.long
 def test_same_value_under_another_key_is_not_followed(true_page):
     lines = "put j milk via n2; put k milk via n2; put i milk via n2; get k via n1; check linearizable"
     page = true_page(UNIQUE, lines)

@@ -219,6 +219,7 @@ def test_a_small_failure_is_a_scenario_that_fails_in_the_same_way() -> None:
     assert judge(small.plan, made).witness == small.witness
 
 
+@pytest.mark.long
 def test_the_same_seed_gives_exactly_the_same_run() -> None:
     for seed in (3, 4):
         one, other = (judge(plan(FOUR, seed), recorded=True) for _ in range(2))
@@ -304,6 +305,7 @@ def kvlab_fuzz(*arguments: str) -> Result:
     return result
 
 
+@pytest.mark.long
 def test_a_stage_that_keeps_its_claims_exits_with_0() -> None:
     result = kvlab_fuzz("4", "--seeds", "3")
     assert result.exit_code == 0

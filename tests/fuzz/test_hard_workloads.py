@@ -102,6 +102,7 @@ def test_a_store_that_drops_a_repeated_value_fails(tmp_path, seen):
     assert first_failure(solo(tmp_path, keep)).violated == "linearizable"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("promise", ["read-your-writes", "no-lost-writes"])
 def test_old_keys_must_be_readable_after_the_faults(tmp_path, promise):
     damaged = f"""
@@ -117,6 +118,7 @@ def test_old_keys_must_be_readable_after_the_faults(tmp_path, promise):
     assert f"can't read {bad.plan.ending[0].key.decode()}, 30 s after the last fault" in bad.headline
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("seed", [1, 2])
 def test_the_summary_names_only_checks_that_could_fail_whatever_the_seed(tmp_path, seed):
     path = solo(tmp_path, 'promises = ["expired-is-gone", "no-resurrection", "read-your-writes"]')
@@ -127,6 +129,7 @@ def test_the_summary_names_only_checks_that_could_fail_whatever_the_seed(tmp_pat
     ]
 
 
+@pytest.mark.long
 def test_the_summary_says_how_polite_the_customers_were(tmp_path):
     assert (
         "values that repeat, more keys than 2, runs longer than 3 s" in summary(solo(tmp_path, "pass"), 1)[3]

@@ -104,6 +104,7 @@ def test_a_run_and_its_faults_end_with_the_witness(run):
     assert 100 < plan.fault_lines[-1].ms < 110
 
 
+@pytest.mark.long
 def test_no_fault_stays_if_a_later_wrong_answer_needs_none(run):
     bad = run(NO_REPEATS, [*STALE, *writes(2), "at 300ms get k1 via n1 as r2"], DOWN)
     assert after(ddmin.blindly, bad).episodes

@@ -32,6 +32,7 @@ def won(number):
     return levels
 
 
+@pytest.mark.long
 def test_next_level_is_the_next_one_that_exists():
     levels = won(1)
     levels.choose(NEXT_LEVEL)
@@ -47,5 +48,6 @@ def test_break_offers_no_game(more, code):
     assert "level.toml" not in said(result)
 
 
+@pytest.mark.long
 def test_site_lists_only_the_levels_that_exist():
     assert [level["number"] for level in game.levels() if not level["second"]] == [1, *range(3, 10)]

@@ -47,6 +47,7 @@ def restored(play):
     return other
 
 
+@pytest.mark.long
 def test_grid_begins_with_the_setting_that_the_player_has_broken():
     view = defending().view()
     assert view.defense.columns == ("R = 1", "R = 2", "R = 3")
@@ -58,6 +59,7 @@ def test_grid_begins_with_the_setting_that_the_player_has_broken():
     assert [model.mark.state for model in view.fault_models] == ["broken", "held"]
 
 
+@pytest.mark.long
 def test_one_choice_leads_to_the_shortest_attack_and_one_leads_back():
     play = defending()
     assert after(play, "try W = 2, R = 1").banner == "kvlab's attack on W = 2, R = 1: step 0 of 3"
@@ -101,6 +103,7 @@ def test_kvlab_beats_the_winner_with_one_extra_power_after_the_other():
     assert view.text.endswith("But kvlab beats it with a second reader or a wrong clock.")
 
 
+@pytest.mark.long
 def test_extra_power_that_does_not_help_kvlab_is_said_not_to():
     [boss] = level("5").defense.rounds
     play = defending(rounds=(replace(boss, extras=(replace(boss.extras[1], may=May()),)),))
@@ -118,6 +121,7 @@ def test_next_round_has_a_new_grid_in_which_the_last_answer_loses():
     assert after(play, "try write = one (AP)").is_finished
 
 
+@pytest.mark.long
 def test_price_appears_once_it_differs():
     play = defending(prices=("copies", "waiting"))
     grid = play.view().defense
@@ -131,6 +135,7 @@ def test_price_appears_once_it_differs():
     assert "average" in grid.legend
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("seeds", "columns", "label"), [(6, 6, "W = 1"), (7, 1, "W = 1, seed = 0")])
 def test_dial_with_many_options_gets_rows(seeds, columns, label):
     dial = Dial("seed", {str(seed): f"seed={seed}" for seed in range(seeds)})
@@ -138,6 +143,7 @@ def test_dial_with_many_options_gets_rows(seeds, columns, label):
     assert (len(grid.columns), grid.rows[0].label) == (columns, label)
 
 
+@pytest.mark.long
 def test_search_that_reaches_its_limit_says_that_it_has_stopped(monkeypatch):
     monkeypatch.setattr("kvlab.game.defense.requirement_check.STATES_MAX", 20)
     view = after(defending(), ANSWER)
@@ -145,6 +151,7 @@ def test_search_that_reaches_its_limit_says_that_it_has_stopped(monkeypatch):
     assert view.defense.rows[1].cells[1].mark.state == "open"
 
 
+@pytest.mark.long
 def test_search_that_the_player_stops_leaves_no_mark():
     play = defending()
     before = marks(play.view())
@@ -206,6 +213,7 @@ def test_defense_comes_back_with_its_grid_and_with_an_extra_power_that_was_not_w
     assert after(restored(play), ANSWER).text.endswith("with a second reader.")
 
 
+@pytest.mark.long
 def test_stopping_the_search_of_a_restored_defense_keeps_its_checkpoint():
     play = defending()
     after(play, ANSWER)
@@ -214,6 +222,7 @@ def test_stopping_the_search_of_a_restored_defense_keeps_its_checkpoint():
     assert play.checkpoint() == kept
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("change", [{"round": 1}, {"chosen": "W = 9"}])
 def test_defense_that_the_level_no_longer_has_begins_again(change):
     play = defending()

@@ -19,6 +19,7 @@ def _in_an_empty_folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("name", ["3", "3b", "5", "7"])
 def test_saved_win_counts_for_its_chapter(name, tmp_path, monkeypatch):
     mine = workspace.begin(tmp_path / "kv")

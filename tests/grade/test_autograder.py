@@ -105,6 +105,7 @@ def test_gradescope_gets_a_point_for_each_check(tmp_path: Path) -> None:
     assert SEED not in text + said
 
 
+@pytest.mark.long
 def test_piece_that_uses_all_memory_hears_about_it_before_gradescope_ends_the_autograder(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

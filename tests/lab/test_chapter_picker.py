@@ -137,6 +137,7 @@ def test_the_mouse_chooses_a_stage() -> None:
     assert choice(click) == 5
 
 
+@pytest.mark.long
 def test_the_start_screen_follows_the_size_of_its_window() -> None:
     async def resize(pilot: Pilot[int]) -> None:
         for width, height in ((120, 40), (60, 20), (59, 20), (80, 24)):
@@ -182,6 +183,7 @@ def raised_error() -> ValueError:
         return error
 
 
+@pytest.mark.long
 def test_a_crash_leaves_a_report_and_a_recording() -> None:
     driver = sim()
     for event in births():

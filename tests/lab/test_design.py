@@ -58,6 +58,7 @@ def source(name):
 # -- the picture ---------------------------------------------------------------------------------
 
 
+@pytest.mark.long
 def test_cards_have_labels_and_calls_have_names():
     seen = frames(declared(example("primary_backup")), "put cart:42 milk", "wait 3s", nodes=3)
     assert re.search(r"primary .* backup .* backup .*\n.* milk .* milk .* milk", seen[-1])

@@ -174,6 +174,7 @@ def test_a_place_is_found_by_step_and_by_event() -> None:
     assert looked.after(0, lambda event: isinstance(event, Said)) is None
 
 
+@pytest.mark.long
 def test_a_seek_applies_less_than_one_chunk(monkeypatch: pytest.MonkeyPatch) -> None:
     looked = Timeline(config(), limit=100_000)
     for i in range(20_000):

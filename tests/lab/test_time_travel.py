@@ -272,6 +272,7 @@ def test_a_branch_notices_a_stage_with_its_own_randomness(
     assert "went another way" in asyncio.run(run())
 
 
+@pytest.mark.long
 def test_the_badge_counts_the_steps_of_a_new_branch() -> None:
     async def run() -> list[str]:
         driver = SimDriver(SimWorld(config(7)))

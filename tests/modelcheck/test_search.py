@@ -1,5 +1,6 @@
 """The model checker, on a model without a cluster: spell a word, letter by letter."""
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -45,6 +46,7 @@ def longest_first(game):
     return -len(game)
 
 
+@pytest.mark.long
 @given(st.sets(st.text("abc", min_size=1, max_size=4), min_size=1), st.sampled_from([len, longest_first]))
 def test_finds_a_shortest_counterexample_in_any_order(wins, rank):
     found = "".join(finished(Spelling(wins), rank=rank).counterexample)

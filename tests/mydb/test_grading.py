@@ -78,6 +78,7 @@ def test_column_must_have_the_step_s_name_and_not_only_its_title(grade):
     assert [row[3] for row in rows(OUT / "canvas-mydb-3.csv")] == ["mydb 3 (7)", "10", "10", "10"]
 
 
+@pytest.mark.long
 def test_moodle_s_one_grade_counts_a_chapter_once(grade):
     sheet = "Identifier,Full name,Status,Grade,Maximum Grade,Grade can be changed\n"
     for at, name in enumerate(["Ann Lee", "Ben Roe", "Cy Doe"], 101):
@@ -138,6 +139,7 @@ def test_zip_of_a_workspace_has_all_steps_of_one_student(grade):
     assert "the file of mydb-2 is the same as that of mydb-1" in said(done)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("own", "is_named"), [(0, False), (10, False), (11, True)])
 def test_only_lines_that_are_not_ours_make_equal_code(grade, own, is_named):
     text = mydb(9).starter_text + "".join(f"x{number} = 1\n" for number in range(own))

@@ -106,6 +106,7 @@ def test_interrupted_design_shows_its_mistake(
     assert failure(alone, changed(tmp_path, node, old, new), "alone").expected == "linearizable"
 
 
+@pytest.mark.long
 def test_cut_lasts_long_enough_to_lose_messages() -> None:
     assert "partition" in failure(OPEN, design("tells_once"), "agrees_afterwards").scenario
 
@@ -142,6 +143,7 @@ def test_store_without_the_main_promise_gets_just_under_half() -> None:
     assert (found.count, found.score, len(found.checks)) == (6, 4, 9)
 
 
+@pytest.mark.long
 def test_some_requests_may_miss_their_time(tmp_path: Path) -> None:
     slow_once = "if len(self.store) == 1 and self.me == 'n1':\n            await self.sleep(101)\n        "
     piece = changed(tmp_path, "never_pays", "self.store[key] = value", f"{slow_once}self.store[key] = value")
@@ -150,6 +152,7 @@ def test_some_requests_may_miss_their_time(tmp_path: Path) -> None:
     assert checked(replace(BIG, ok_percent=100, answer_ms=101), piece, "answers").passed
 
 
+@pytest.mark.long
 def test_write_that_ends_unknown_may_be_found_but_not_one_that_has_failed(tmp_path: Path) -> None:
     lenient, store = replace(BIG, ok_percent=50), "self.store[key] = value"
     piece = changed(tmp_path, "never_pays", store, f"{store}; raise kvlab.Unknown('maybe')")
@@ -199,6 +202,7 @@ def test_subtle_mistake_fails_a_scripted_check(monkeypatch: pytest.MonkeyPatch, 
     assert spec.trial is CheckKind.IDLE or fails_again(found.scenario)  # no line counts messages
 
 
+@pytest.mark.long
 def test_seed_decides_the_run() -> None:
     first, again, other = (checked(BIG, design("no_promises"), "answers", seed).failure for seed in (1, 1, 2))
     assert first == again != other
@@ -267,6 +271,7 @@ def test_endless_loop_outside_the_class_ends(tmp_path: Path) -> None:
         run_checks(FRUGAL, piece)
 
 
+@pytest.mark.long
 def test_bug_in_a_check_is_no_grade(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(scripted_checks, "KEYS", None)
     assert not graded(replace(BIG, checks=BIG.checks[:1]), design("shards")).is_grade

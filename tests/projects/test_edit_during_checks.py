@@ -1,9 +1,12 @@
+import pytest
+
 from kvlab.course.exercise_interface import exercise
 from kvlab.course.projects.project import find
 from kvlab.course.runner.project_checker import grade_project
 from tests.projects.designs import design
 
 
+@pytest.mark.long
 def test_a_save_during_the_checks_does_not_change_what_they_judge(tmp_path):
     (piece := tmp_path / "always_open.py").write_bytes(design("gossip").read_bytes())
     project = find("always-open")

@@ -32,6 +32,7 @@ def checked(path: Path, node: str) -> Check:
     return check
 
 
+@pytest.mark.long
 def test_example_of_the_manual_tells_designs_apart(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (path := tmp_path / "mine.toml").write_text(TOP + EXAMPLE)
     assert checked(path, "shards").passed

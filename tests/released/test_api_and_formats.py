@@ -83,6 +83,7 @@ def test_commands_take_and_print_what_they_did(name):
     assert not gone, "These are gone:\n" + "\n".join(gone)
 
 
+@pytest.mark.long
 def test_checks_keep_their_names():
     today = set(offers.checks())
     for number, chapter in loader.chapters().items():

@@ -67,6 +67,7 @@ def test_teachers_case_is_still_fit_for_a_class(enter):
     assert result.exit_code == 0, result.output
 
 
+@pytest.mark.long
 def test_download_of_the_site_brings_its_wins_and_its_repair(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     shutil.copy(HERE / "workspace-05cd8c52.zip", "work.zip")

@@ -178,6 +178,7 @@ def test_book_keeps_its_place_in_a_lesson(tmp_path: Path, monkeypatch: pytest.Mo
     assert 3 in user_state.opened()
 
 
+@pytest.mark.long
 def test_download_of_the_site_goes_on_in_a_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     folder, download = tmp_path / "kv", HERE / "workspace-0df62988.zip"
     assert kvlab("init", "--from", str(download), str(folder)).exit_code == 0
@@ -188,6 +189,7 @@ def test_download_of_the_site_goes_on_in_a_folder(tmp_path: Path, monkeypatch: p
             assert (folder / name).read_bytes() == archive.read(name)
 
 
+@pytest.mark.long
 def test_zipped_workspace_goes_on_in_a_new_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     folder = tmp_path / "kv"
     said = kvlab("init", "--from", str(HERE / "workspace-53ca71a.zip"), str(folder)).output

@@ -261,6 +261,7 @@ def test_load_frees_the_memory_of_finished_operations() -> None:
     assert most < 50
 
 
+@pytest.mark.long
 @given(st.lists(st.floats(0, 2000), min_size=1), st.sampled_from([0.01, 0.5, 0.99, 1.0]))
 def test_percentiles_of_a_load_are_right_to_a_tenth_of_a_ms(times: list[float], share: float) -> None:
     summary = LoadSummary()
@@ -270,6 +271,7 @@ def test_percentiles_of_a_load_are_right_to_a_tenth_of_a_ms(times: list[float], 
     assert summary.max_ms == max(times)
 
 
+@pytest.mark.long
 def test_load_writes_different_values_and_the_same_ones_with_the_same_seed() -> None:
     text = "cluster stage=4 seed={}\nload 200/s for 500ms keys=5 zipf\ncheck linearizable\n"
     first, again, other = (run(text.format(seed), watched=[]) for seed in (1, 1, 2))

@@ -70,6 +70,7 @@ def test_command_can_be_read_back_from_its_line(command: Command) -> None:
     assert parse_line(str(command)) == command
 
 
+@pytest.mark.long
 @given(script_lines.conditions)
 def test_condition_can_be_read_back_from_its_text(condition: Condition) -> None:
     assert parse_line(f"expect {condition}") == Expect(condition)
@@ -82,6 +83,7 @@ def test_reserved_word_in_quotes_is_a_key_or_a_value(word: str) -> None:
         assert parse_line(str(WaitUntil(condition, 1))) == WaitUntil(condition, 1)
 
 
+@pytest.mark.long
 @given(script_lines.commands)
 def test_command_prints_one_line(command: Command) -> None:
     assert "\n" not in str(command)

@@ -191,6 +191,7 @@ async def replicas(world: SimWorld, key: Key = b"k") -> tuple[NodeId, ...]:
     return tuple(sorted(await world.replicas(key)))
 
 
+@pytest.mark.long
 def test_replicas_converge_while_messages_are_lost_and_writes_go_on() -> None:
     async def body(world: SimWorld) -> None:
         for a, b in (("n1", "n2"), ("n2", "n3"), ("n1", "n3")):
@@ -226,6 +227,7 @@ def test_large_values_need_several_messages_but_only_one_exchange() -> None:
 # -- and then they are quiet ---------------------------------------------------------------------
 
 
+@pytest.mark.long
 def test_without_writes_repairs_stop() -> None:
     """Siblings in another order, tombstones, an expiring value: none of these is repaired forever."""
     quiet_ms = 0.0

@@ -147,6 +147,7 @@ def test_all_nodes_notice_a_killed_node_and_its_return(detector: str) -> None:
     assert n1_said == ["suspect", "failed", "alive"]
 
 
+@pytest.mark.long
 def test_an_outage_moves_no_data() -> None:
     """Pitfall 22: a node that is down hasn't left."""
 
@@ -185,6 +186,7 @@ def test_a_paused_node_declares_no_other_failed_and_is_declared_failed_itself(pa
     assert not [e for e in told if isinstance(e, events.Believed) and e.node == paused]
 
 
+@pytest.mark.long
 def test_a_skewed_clock_makes_no_node_failed() -> None:
     told: list[AnyEvent] = []
 
@@ -198,6 +200,7 @@ def test_a_skewed_clock_makes_no_node_failed() -> None:
     assert not [event for event in told if isinstance(event, events.Believed)]
 
 
+@pytest.mark.long
 def test_a_node_that_one_other_still_hears_is_not_suspected() -> None:
     told: list[AnyEvent] = []
 

@@ -81,6 +81,7 @@ def needed_by(name: str, seen: dict[str, str]) -> dict[str, str]:
     return seen
 
 
+@pytest.mark.long
 def test_constraints_cover_every_dependency_and_its_dependencies() -> None:
     extras = project()["project"]["optional-dependencies"]
     requirements = [

@@ -47,6 +47,7 @@ def test_a_lesson_shows_the_figure_and_its_still(figure: str) -> None:
     assert (folder / f"{figure}.svg").is_file()
 
 
+@pytest.mark.long
 def test_a_fifth_server_moves_most_keys_by_remainder_and_a_fifth_on_the_ring() -> None:
     first = begin("moved_keys")
     keys = sorted([b"key:%d" % i for i in range(first["keys"])], key=token)
@@ -132,6 +133,7 @@ def test_ten_times_the_servers_need_only_a_few_more_rounds() -> None:
     assert abs(usual - rounds[100]) <= 1, "the recorded run is an unusual one"
 
 
+@pytest.mark.long
 def test_forty_nine_hashes_find_a_changed_key_and_a_lost_disk_needs_all() -> None:
     first = begin("trees")
     assert first["equal"]["compared"] == [1]

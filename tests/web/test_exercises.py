@@ -112,6 +112,7 @@ def test_measure_reports_how_far_it_is_and_shows_the_tables(exercises: Exercises
     assert set(plot) <= set(said.splitlines())
 
 
+@pytest.mark.long
 def test_zip_of_a_workspace_has_your_work_and_no_starters(exercises: Exercises, tmp_path: Path) -> None:
     mine = workspace.begin(tmp_path / "kv")
     mine.note(3, "predict", "4/5")

@@ -114,6 +114,7 @@ def test_a_repair_runs_only_when_the_player_chooses_it_and_never_for_a_link():
     assert "NameError" in ask("choose", offer="mine", repair="edited_in_another_tab")["view"]["notice"]
 
 
+@pytest.mark.long
 def test_a_win_against_a_repair_is_stored_only_once_it_also_beats_the_starter():
     case = exercise("stale-cache")
     ask("open", number=case.key, repair=case.starter_text + "# mine\n", choices=["mine"])
@@ -124,6 +125,7 @@ def test_a_win_against_a_repair_is_stored_only_once_it_also_beats_the_starter():
     assert (back["moves"], back["is_on_repair"]) == (list(level_of(case).solution), False)
 
 
+@pytest.mark.long
 def test_a_new_python_catches_up_in_the_middle_of_a_search():
     choices = [*way_to_win(5), "cure", WORK, WORK]
     ask("open", number=5)
@@ -132,6 +134,7 @@ def test_a_new_python_catches_up_in_the_middle_of_a_search():
     assert ask("open", number=5, choices=choices) == after
 
 
+@pytest.mark.long
 def test_a_case_begins_with_the_film_of_its_failed_check_or_of_an_attack(tmp_path):
     text = exercise("stale-cache").starter_text + "# mine\n"
     failure = Exercises(tmp_path).check("stale-cache", text)["failure"]
@@ -154,6 +157,7 @@ def test_a_damaged_checkpoint_says_so_and_the_moves_in_the_address_still_count(d
     assert turn["moves"] == moves
 
 
+@pytest.mark.long
 def test_no_link_changes_the_players_own_game():
     moves = moves_to_win(2)
     own = ask("open", number=2, moves=moves[:1])

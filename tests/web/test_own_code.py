@@ -48,6 +48,7 @@ def test_figures_with_the_solution_show_what_they_show_without_it(chapter: int) 
     assert [begin(name) for name in FIGURES[chapter]] == before
 
 
+@pytest.mark.long
 def test_the_obvious_commit_rule_pays_out_130_in_the_storm() -> None:
     obvious = "def committed(log, term, stored):\n    return max(log.committed, sorted(stored)[1])\n"
     run({10: f"{solution(10)}\n\n{obvious}"})

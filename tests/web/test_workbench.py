@@ -159,6 +159,7 @@ def test_scenario_from_a_link_runs_no_design():
     assert "names code" in problem["why"]
 
 
+@pytest.mark.long
 def test_one_page_keeps_two_carts_until_a_customer_puts_them_together():
     assert ask("one_page", "begin")["replicas"] == ["n2", "n4", "n5"]
     act("one_page", do="press", phone="Ann", button="add")

@@ -531,6 +531,7 @@ def test_a_late_copy_does_not_undo_a_newer_write_or_delete(stage: int) -> None:
     sim(stage, body, nodes=3, n=2)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("stage", [3, 4])
 def test_a_freeze_waits_for_writes_in_flight_to_the_new_owner(stage: int) -> None:
     async def body(world: SimWorld) -> None:

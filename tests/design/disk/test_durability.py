@@ -97,6 +97,7 @@ def test_a_peer_hears_of_a_change_only_when_it_would_survive_a_power_failure(sta
     assert [[cluster.stored(key, at=node) for key in "ab"] for node in ("n1", "n2")] == [[["1"], []]] * 2
 
 
+@pytest.mark.long
 def test_a_power_failure_takes_all_changes_between_two_awaits_or_none(start):
     body = """
     async def put(self, key, value):

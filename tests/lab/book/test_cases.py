@@ -62,6 +62,7 @@ def test_code_stands_below_a_narrow_picture_and_next_to_a_wide_one():
     assert "  stale_cache.py: n1 has just run line 38" in map(str.rstrip, rows)
 
 
+@pytest.mark.long
 def test_card_with_a_cache_says_that_it_is_the_store_that_is_empty():
     assert "▲ cache  empty store" in "".join(draw(guided("stale-cache")[5]).canvas.text())
 
@@ -72,6 +73,7 @@ def test_before_the_first_move_a_low_window_begins_at_put_and_a_high_one_at_the_
     assert [draw(view, code_top=top).code_top for top in (-5, 7, 999)] == [0, 7, 41 - 5]
 
 
+@pytest.mark.long
 def test_only_a_case_has_a_key_for_its_code():
     assert "All code" in clickable(draw(guided("stale-cache")[0]), CODE)
     assert clickable(draw(guided(1)[0]), CODE) == ""

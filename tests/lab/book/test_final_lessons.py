@@ -22,6 +22,7 @@ def _own_state(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
 
+@pytest.mark.long
 def test_each_figure_and_run_of_the_lesson_has_a_scenario_that_passes():
     pages = [*(lesson.file for lesson in LESSONS), OWN_DESIGN.file.with_name("dynamo.md")]
     blocks = [block for page in pages for block in markdown.read(page)]

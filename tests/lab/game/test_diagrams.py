@@ -126,6 +126,7 @@ def test_an_arrow_leads_from_each_hint_to_its_replica():
 # -- heartbeats ----------------------------------------------------------------------------------
 
 
+@pytest.mark.long
 def test_each_cell_has_the_age_the_belief_and_the_cable_of_its_two_servers():
     for view in solved_views(7):
         rows, sketch = board_of(view, (100, 28)), view.picture.sketch

@@ -67,6 +67,7 @@ def test_move_is_stored_soon_after_its_picture_and_also_if_you_quit_before_that(
     assert kept.has("1") is quits
 
 
+@pytest.mark.long
 def test_digits_win_a_level_and_n_goes_to_the_next():
     async def play(pilot, app):
         await pilot.press("n")
@@ -108,6 +109,7 @@ def test_enter_doesnt_repeat_an_attack_that_has_worked_and_asks_before_it_skips(
     game(2, play)
 
 
+@pytest.mark.long
 def test_esc_stops_the_search(monkeypatch):
     monkeypatch.setattr("kvlab.lab.game.level_navigation.Levels.work", lambda _: None)  # so it never ends
 
@@ -198,6 +200,7 @@ def test_the_arrows_choose_and_enter_does_it():
     game(1, play)
 
 
+@pytest.mark.long
 def test_the_tools_have_keys_and_a_wrong_key_only_says_so():
     async def play(pilot, app):
         for keys, seen in [
@@ -218,6 +221,7 @@ def test_the_tools_have_keys_and_a_wrong_key_only_says_so():
     game(5, play, second=True)
 
 
+@pytest.mark.long
 def test_a_click_on_an_offer_a_letter_or_a_tool_chooses_it():
     async def play(pilot, app):
         await click_on(pilot, app, "Ann writes bread")

@@ -42,6 +42,7 @@ def test_each_level_can_be_won_with_numbers_and_without_a_terminal(number):
     assert "`kvlab init ~/kv`" in last
 
 
+@pytest.mark.long
 def test_a_win_counts_as_a_typed_one(mine):
     file = mine.chapter_folder(chapter(5)) / "break.scenario"
     before = kvlab("progress").stdout

@@ -36,6 +36,7 @@ def mine(tmp_path):
     return workspace.begin(tmp_path / "kv")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("key", [1, "stale-cache"])
 def test_a_game_goes_on_until_you_start_again_and_no_file_of_yours_has_it(window, mine, key):
     files = {path: path.read_bytes() for path in mine.folder.rglob("*") if path.is_file()}

@@ -196,12 +196,14 @@ def test_two_payments_from_the_same_balance_are_added_up():
 BANK = "elect n1", "wait until leader = n1", "put card:7 $100 via n1"
 
 
+@pytest.mark.long
 def test_stage_10_writes_an_entry_in_pencil_and_then_in_ink():
     seen = frames(10, *BANK, "put card:7 $40 if $100 via n1", "wait 1s", nodes=3)
     pencils = [frame.count("✎$40 if $100") for frame in seen if re.search(r"\d .\$40 if", frame)]
     assert (pencils[0], max(pencils), pencils[-1]) == (1, 3, 0)
 
 
+@pytest.mark.long
 def test_a_narrow_log_counts_the_items_of_a_cart():
     assert picture(10, *BANK, BREAD, "wait 1s").count("3  2 items") == 5
 
@@ -213,6 +215,7 @@ def test_stage_10_counts_only_the_payment_that_went_through():
     assert len(re.findall(r"\$30 if \$100 +failed", shown)) == 3
 
 
+@pytest.mark.long
 def test_stage_10_shows_timers_votes_and_the_new_crown():
     seen = frames(10, *BANK, "kill n1", "wait until leader != none", nodes=3)
     after = [frame for frame in seen if "DEAD" in frame]
@@ -222,12 +225,14 @@ def test_stage_10_shows_timers_votes_and_the_new_crown():
     assert "2 of 3 voted" in after[-1]
 
 
+@pytest.mark.long
 def test_stage_10_erases_the_entry_of_a_leader_that_was_cut_off():
     cut = "partition n1 | n2 n3", "put card:7 $40 if $100 via n1", "wait until leader != none"
     assert picture(10, *BANK, *cut, nodes=3).count("✎$40 if $100") == 1
     assert picture(10, *BANK, *cut, "heal", "wait 2s", nodes=3).count("✗ erased $40") == 1
 
 
+@pytest.mark.long
 def test_a_server_that_is_cut_off_for_long_lets_the_film_rest():
     busy = []
     filmed(
