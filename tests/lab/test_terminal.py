@@ -15,7 +15,7 @@ pytestmark = pytest.mark.processes
 
 @pytest.mark.smoke
 def test_quitting_the_lab_ends_every_process(terminal: Terminal) -> None:
-    terminal.start("4", "--nodes", "3")
+    terminal.start("4", "--nodes", "3", "--no-animation")
     terminal.shows("3/3 up", "real processes", "1 of ")
     terminal.press("k", "2")
     terminal.shows("2/3 up")
