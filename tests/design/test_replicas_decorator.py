@@ -138,3 +138,7 @@ def test_other_copy_may_be_a_hint_while_a_replica_is_away(start):
 @pytest.mark.parametrize("marks", ["@staticmethod\n@kvlab.replicas", "@kvlab.replicas\n@staticmethod"])
 def test_static_method_can_have_the_mark(start, marks):
     assert start(f"{marks}\ndef owners(key):\n    return ['n2']").replicas("cart") == ["n2"]
+
+
+def test_static_method_without_the_mark_does_not_count(start):
+    assert start(naming("['n2']", "@staticmethod\ndef helper(key): ...")).replicas("cart") == ["n2"]
