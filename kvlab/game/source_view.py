@@ -19,7 +19,7 @@ from kvlab.explain.recording.value_snapshots import copied
 from kvlab.game.view_model import Code, Ran, Word, WordKind
 from kvlab.text.cells import without_controls
 from kvlab.text.textfile import read_text
-from kvlab.usercode.tracing import stop_tracing
+from kvlab.usercode.settrace_cleanup import stop_tracing
 
 
 def code_of(file: Path, name: str) -> Code:

@@ -13,7 +13,7 @@ import kvlab
 from kvlab.design.disk.serialize import MODULE
 from kvlab.script.run import config_of, run_scenario
 from kvlab.trace import events
-from kvlab.usercode.tracing import stop_tracing
+from kvlab.usercode.settrace_cleanup import stop_tracing
 from kvlab.world.sim import START_MS, SimWorld
 from kvlab.world.sim.loop import life
 

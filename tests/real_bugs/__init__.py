@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from kvlab.explain.explanation import Explanation
 from kvlab.script.parse import Scenario, parse_line
 from kvlab.script.run import config_of, run_scenario
-from kvlab.usercode.tracing import stop_tracing
+from kvlab.usercode.settrace_cleanup import stop_tracing
 from kvlab.world.sim import START_MS, SimWorld
 from kvlab.world.sim.loop import life
 from tests.helpers.variants import design_files

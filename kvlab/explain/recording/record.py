@@ -31,7 +31,7 @@ from kvlab.explain.recording.steps import (
 )
 from kvlab.explain.recording.value_snapshots import MISSING, copy_of
 from kvlab.trace import events
-from kvlab.usercode.tracing import stop_tracing
+from kvlab.usercode.settrace_cleanup import stop_tracing
 
 WORK_MAX = 4_000_000
 """The most work for one record. It counts copied parts of values, and takes about ten seconds."""
