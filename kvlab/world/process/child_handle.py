@@ -54,7 +54,9 @@ class Child:
         on_lost: Callable[[Child], None],
     ) -> None:
         self.info, self.log = info, log
-        self.connection = FrameConnection(lambda _, data: on_frame(self, data), lambda *_: on_lost(self))
+        self._reports = FrameConnection(lambda _, data: on_frame(self, data), lambda *_: on_lost(self))
+        self._commands = FrameConnection(lambda *_: None, lambda *_: None)
+        self._writer: asyncio.Transport | None = None
         self.begun = False  # it has its settings. Before that, it can't do anything else
         self.may_end = True  # its process hasn't started yet, or the supervisor is ending it
         self.failed = False  # it died by itself or never started, so its log may say why
@@ -64,6 +66,17 @@ class Child:
         self._asked: dict[int, asyncio.Future[Response]] = {}
         self._questions = 0
         self._measured: psutil.Process | None = None
+
+    async def connect(self, ours: socket.socket) -> None:
+        """Take the supervisor's end of the pair of sockets, before the process starts.
+
+        Reading and writing get a transport each. asyncio closes a transport when a write fails, so a command
+        to a child that has just ended would discard its unread messages, such as why it stopped.
+        """
+        loop = asyncio.get_running_loop()
+        await loop.create_unix_connection(lambda: self._reports, sock=ours)
+        self._writer, _ = await loop.create_unix_connection(lambda: self._commands, sock=ours.dup())
+        self._writer.pause_reading()
 
     def start(self, control: socket.socket, clients: socket.socket) -> None:
         """Start the process. It inherits these sockets, and a new one for its peers."""
@@ -105,7 +118,7 @@ class Child:
     # -- talking ---------------------------------------------------------------------------------
 
     def say(self, message: ToChild) -> None:
-        self.connection.send(msgspec.msgpack.encode(message))
+        self._commands.send(msgspec.msgpack.encode(message))
 
     async def ask(self, command: Command, limit_ms: float) -> Response:
         """Give it a command, and return its answer. Raises NoAnswer."""
@@ -149,6 +162,8 @@ class Child:
 
     def lost(self) -> None:
         """Handle the end of its connection. If it wasn't expected, find out why."""
+        if self._writer is not None:
+            self._writer.abort()
         if not self.may_end:
             self.failed = True
             with contextlib.suppress(subprocess.TimeoutExpired):

@@ -1,0 +1,58 @@
+"""A node process that stops on purpose: its reason is reported once, at whatever moment it stops."""
+
+from __future__ import annotations
+
+import asyncio
+import socket
+
+import pytest
+
+from kvlab.config import ClusterConfig
+from kvlab.trace import events
+from kvlab.world.process.supervisor import ProcessWorld
+from tests.helpers.worlds import next_ports, until
+from tests.resp.port import LIMIT_S
+
+pytestmark = pytest.mark.processes
+
+
+@pytest.fixture
+def stop_in(tmp_path, monkeypatch):
+    """Make new node processes stop in this method of their Host."""
+
+    def patch(method):
+        (tmp_path / "sitecustomize.py").write_text(
+            "import asyncio\n"
+            "from kvlab.world.host import Host\n"
+            "async def stop(host, *_):\n"
+            "    host._on_stop('its disk is broken')\n"
+            "    await asyncio.Event().wait()\n"
+            f"Host.{method} = stop\n"
+        )
+        monkeypatch.syspath_prepend(tmp_path)
+
+    return patch
+
+
+def deaths(told):
+    return [(event.why, event.on_purpose) for event in told if isinstance(event, events.NodeDied)]
+
+
+def test_the_reason_is_read_although_a_command_meets_the_closed_socket_first(stop_in):
+    told = []
+
+    async def main():
+        stop_in("put")
+        async with ProcessWorld(ClusterConfig(stage=1), port=next_ports()) as world:
+            world.watch(told.append)  # this queues a command
+            await asyncio.sleep(0)  # the loop's next turn writes it, and only then reads
+            with socket.create_connection(("127.0.0.1", world.info("n1").port), LIMIT_S) as client:
+                client.sendall(b"SET k v\r\n")
+                assert client.recv(1) == b""  # the node has stopped, and this loop hasn't seen it yet
+            await until(world, has_died)
+
+    async def has_died():
+        return bool(deaths(told))
+
+    asyncio.run(main())
+    assert deaths(told) == [("its disk is broken", True)]
