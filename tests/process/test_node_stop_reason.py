@@ -9,7 +9,9 @@ import pytest
 
 from kvlab.config import ClusterConfig
 from kvlab.trace import events
+from kvlab.world.process.child_handle import StartError
 from kvlab.world.process.supervisor import ProcessWorld
+from kvlab.world.world import NodeState
 from tests.helpers.worlds import next_ports, until
 from tests.resp.port import LIMIT_S
 
@@ -53,6 +55,22 @@ def test_the_reason_is_read_although_a_command_meets_the_closed_socket_first(sto
 
     async def has_died():
         return bool(deaths(told))
+
+    asyncio.run(main())
+    assert deaths(told) == [("its disk is broken", True)]
+
+
+def test_a_node_that_stops_before_it_is_ready_fails_its_restart_and_gives_its_reason(stop_in):
+    told = []
+
+    async def main():
+        async with ProcessWorld(ClusterConfig(stage=1), port=next_ports()) as world:
+            await world.kill("n1")
+            world.watch(told.append)
+            stop_in("settle")
+            with pytest.raises(StartError, match=r"n1 stopped before it was ready.*\n.*its disk is broken"):
+                await world.restart("n1")
+            assert world.info("n1").state is NodeState.DOWN
 
     asyncio.run(main())
     assert deaths(told) == [("its disk is broken", True)]

@@ -7,7 +7,7 @@ import errno
 import fcntl
 import os
 import select
-from contextlib import closing
+from contextlib import closing, suppress
 
 import psutil
 import pytest
@@ -17,6 +17,7 @@ from kvlab.script.commands import Blackout
 from kvlab.script.session import ScriptSession
 from kvlab.trace import events
 from kvlab.world.process import fsync_thread
+from kvlab.world.process.child_handle import StartError
 from kvlab.world.process.disk import SqliteDisk
 from kvlab.world.process.disk_reader import log_of
 from kvlab.world.process.supervisor import ProcessWorld
@@ -144,7 +145,8 @@ def test_stage_10_syncs_and_a_real_node_says_why_it_stops(tmp_path) -> None:
             for _ in range(term + 3):  # so its term is newer than any that n1 has seen
                 await world.elect("n2")
             ok(await world.put(b"card", b"30", via="n2"))
-            await world.restart("n1")
+            with suppress(StartError):  # the leader may reach n1 before it's ready, during its first sync
+                await world.restart("n1")
             await until(world, lambda: has_stopped(world))
 
     async def has_paid(world):

@@ -9,7 +9,7 @@ import pytest
 
 from kvlab.config import ClusterConfig
 from kvlab.core.log import Log
-from kvlab.errors import UserError
+from kvlab.errors import NoAnswer, UserError
 from kvlab.messages import Ballot, Entry, Order, Place, Write
 from kvlab.script.validate import validated
 from kvlab.services import raft_storage_rows
@@ -207,6 +207,30 @@ def test_a_node_whose_committed_entries_are_contradicted_stops_and_confirms_noth
         assert await world.peek("n1", b"card") == (b"30",)
 
     live(10, body, nodes=3, sync=False, snapshots=snapshots, log_bytes=1024)
+
+
+def test_a_node_that_stops_during_its_first_sync_is_reported_once_with_its_reason() -> None:
+    async def body(world):
+        await world.elect("n1")
+        for _ in range(10):  # more than the next leader has, so its first heartbeat contradicts one
+            ok(await world.put(b"card", b"100", via="n1"))
+        for node in world.members():
+            await world.kill(node)
+        for node in ("n2", "n3"):
+            await world.restart(node, empty=True)
+        for _ in range(5):  # so its term is newer than any that n1 has seen
+            await world.elect("n2")
+        ok(await world.put(b"card", b"30", via="n2"))
+        await world.elect("n3")  # a new leader's heartbeats name the end of its log
+        await world.sleep(3)
+        died = told_of(world, events.NodeDied)
+        with pytest.raises(NoAnswer):
+            await world.restart("n1")
+        [stop] = died
+        assert stop.on_purpose
+        assert stop.why.startswith("it has committed entry")
+
+    live(10, body, nodes=3, recovery=False, disk_ms=400, timeout_ms=5000)
 
 
 def test_a_leader_stops_if_a_follower_has_committed_more_in_the_same_term() -> None:

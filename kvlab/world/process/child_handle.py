@@ -109,7 +109,9 @@ class Child:
                 raise StartError(f"{self.info.node} was ended before it was ready") from None
             self.failed = True
             why = f"wasn't ready within {limit_s:g} s"
-            if self.why:
+            if self.last_words:
+                why = "stopped before it was ready"
+            elif self.why:
                 why = f"{self.why} before it was ready"
             lines = self.log.read_text(errors="replace").strip().splitlines()[-5:]
             text = "\n".join([f"{self.info.node} {why}. Its log is {self.log}", *lines])
