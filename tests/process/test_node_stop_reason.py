@@ -8,6 +8,7 @@ import socket
 import pytest
 
 from kvlab.config import ClusterConfig
+from kvlab.design.loader import declared
 from kvlab.trace import events
 from kvlab.world.process.child_handle import StartError
 from kvlab.world.process.supervisor import ProcessWorld
@@ -74,3 +75,19 @@ def test_a_node_that_stops_before_it_is_ready_fails_its_restart_and_gives_its_re
 
     asyncio.run(main())
     assert deaths(told) == [("its disk is broken", True)]
+
+
+def test_a_design_that_stops_in_its_init_gives_its_reason(tmp_path):
+    file = tmp_path / "mine.py"
+    file.write_text(
+        "import kvlab\n"
+        "class Mine(kvlab.Node):\n"
+        "    def __init__(self):\n"
+        "        self.disk['x'] = []\n"
+        "        self.disk['x'].append(letter for letter in 'abc')\n"
+        "    async def put(self, key, value): pass\n"
+        "    async def get(self, key): pass\n"
+    )
+    world = ProcessWorld(ClusterConfig(stage=declared(file), nodes=1, n=1, durable=True), port=next_ports())
+    with pytest.raises(StartError, match=r"n1 stops: it can't save what it has changed: `disk\['x'\]`"):
+        asyncio.run(world.start())
