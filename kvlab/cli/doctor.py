@@ -120,7 +120,7 @@ def installed_version(name: str) -> str | None:
 def check_dependencies(
     requirements: Sequence[str], version_of: Callable[[str], str | None] = installed_version
 ) -> Iterator[Diagnosis]:
-    """Check each package. If only uvloop is missing, that's a warning: nodes run without it, but slower."""
+    """Check that each package is installed, in a version that fits."""
     if not requirements:
         says = "kvlab isn't installed, so we can't check the packages that it needs"
         yield warning("kvlab", says, "in a clone, run `make lab` or `python -m pip install -e .`")
@@ -133,8 +133,6 @@ def check_dependencies(
         problem = f"{version} doesn't fit {bounds}" if version else "not installed"
         if version and bounds.contains(version, prereleases=True):
             yield ok(name, version)
-        elif name == "uvloop":
-            yield warning(name, f"{problem}, so nodes are slower", fix)
         else:
             yield failed(name, problem, fix)
 

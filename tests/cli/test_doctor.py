@@ -33,11 +33,10 @@ def test_missing_or_old_package_fails_and_names_the_command_to_install_it() -> N
     assert "pip install 'mmh3<6,>=5'" in findings[1].fix
 
 
-def test_missing_uvloop_is_only_a_warning() -> None:
+def test_missing_uvloop_fails_because_no_node_starts_without_it() -> None:
     requirement = 'uvloop<1,>=0.21; sys_platform != "win32"'
     (finding,) = doctor.check_dependencies([requirement], versions())
-    assert finding.verdict is Health.WARNING
-    assert "slower" in finding.says
+    assert finding.verdict is Health.FAILED
     (finding,) = doctor.check_dependencies([requirement], versions(uvloop="0.23.0"))
     assert finding == Diagnosis("uvloop", Health.OK, "0.23.0")
 
