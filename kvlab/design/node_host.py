@@ -127,6 +127,8 @@ class NodeHost(OwnHost):
         super().__init__(*arguments, **more)
         self._design = design = cast("AsStage", self.node)
         self._marks += [self._unsaved, self._unsent, design.values._due, *design.saver.marks()]
+        reasons_to_stop: list[str] = []  # a stop in `__init__` fails the start, as an exception there does
+        on_stop, self._on_stop = self._on_stop, reasons_to_stop.append
         try:
             self.begin()
         except Exception as error:
@@ -135,6 +137,9 @@ class NodeHost(OwnHost):
             raise crash_of(error, self.stage.file) or error from None
         self._has_begun = True
         self.try_to_save()
+        if reasons_to_stop:
+            raise PieceFailed(self.stage.file, 0, f"{self.me} stopped in `__init__`: {reasons_to_stop[0]}")
+        self._on_stop = on_stop
 
     def begin(self) -> None:
         self._design.begin()

@@ -9,6 +9,7 @@ import pytest
 
 from kvlab.config import ClusterConfig
 from kvlab.design.loader import declared
+from kvlab.errors import KvlabError
 from kvlab.trace import events
 from kvlab.world.process.child_handle import StartError
 from kvlab.world.process.supervisor import ProcessWorld
@@ -89,5 +90,5 @@ def test_a_design_that_stops_in_its_init_gives_its_reason(tmp_path):
         "    async def get(self, key): pass\n"
     )
     world = ProcessWorld(ClusterConfig(stage=declared(file), nodes=1, n=1, durable=True), port=next_ports())
-    with pytest.raises(StartError, match=r"n1 stops: it can't save what it has changed: `disk\['x'\]`"):
+    with pytest.raises(KvlabError, match=r"n1 stopped in `__init__`: it can't save .* `disk\['x'\]`"):
         asyncio.run(world.start())

@@ -95,6 +95,12 @@ def test_first_write_is_not_retried_after_a_crash():
     assert printed(began) == ["n1  milk"]
 
 
+def test_a_design_that_stops_in_its_init_gets_its_own_error():
+    init = "\n    def __init__(self): self.disk.setdefault('x', []).append(len)\n"
+    ask("workbench", "save", text=ONE_SERVER + init)
+    assert "`disk['x']` was changed" in ask("workbench", "begin")["problem"]
+
+
 def test_run_shows_each_print_once_also_after_going_back_in_time():
     ask("workbench", "save", text=ONE_SERVER.replace("[key] = value", "[key] = value; print(value)"))
     began = ask("workbench", "begin")
