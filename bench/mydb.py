@@ -18,13 +18,15 @@ WITHOUT_FUZZER_AT_MOST, WITH_FUZZER_AT_MOST = 1, 5
 
 def measure() -> Iterator[Figure]:
     slowest = max(CASES, key=_case_s)
-    of_the_case = [_case_s(slowest) for _ in range(ROUNDS)]
-    yield Figure(f"checks of {slowest}, the slowest case", of_the_case, "s")
+    yield Figure(f"checks of {slowest}, the slowest case", [_case_s(slowest) for _ in range(ROUNDS)], "s")
     for chapter, name in enumerate(MYDB, 1):
         of = task(chapter)
         scripted = [check.name for check in of.checks if check.trial is not CheckKind.RANDOM]
-        without = [_checks_s(of, of.solution_file, scripted) for _ in range(ROUNDS)]
-        whole = [_checks_s(of, of.solution_file) for _ in range(ROUNDS)]
+        without, of_the_case, whole = [], [], []
+        for _ in range(ROUNDS):  # in turns, because a machine's speed drifts within minutes
+            without.append(_checks_s(of, of.solution_file, scripted))
+            of_the_case.append(_case_s(slowest))
+            whole.append(_checks_s(of, of.solution_file))
         what = f"checks of {name} without the fuzzer / that case"
         yield Ratio(what, divided(without, of_the_case), at_most=WITHOUT_FUZZER_AT_MOST)
         what = f"all checks of {name} / that case"
