@@ -205,14 +205,14 @@ def _settings(kind, path):
 
 
 def projects():
-    """Yield what a project's file can say, and our projects and cases with their pieces and checks."""
+    """Yield what a project's file can say, and the pieces and checks of our projects, cases and mydb."""
     module = import_module("kvlab.course.projects.project")
     yield from _settings(types.type_info(module.Written), "project")
     for trial, faults in module.FAULTS.items():
         yield from (f"trial {trial} takes {fault}" for fault in faults)
     released = import_module("kvlab.course.released_files").released
     ours = import_module("kvlab.course.exercise_interface")
-    for name, exercise in (ours.our_projects() | ours.our_cases()).items():
+    for name, exercise in (ours.our_projects() | ours.our_cases() | ours.our_mydb()).items():
         yield f"{name} {exercise.piece}"
         renamed = [old for old, new in released(exercise).checks.items() if new in exercise.check_names]
         yield from (f"{name} check {check}" for check in (*exercise.check_names, *renamed))
