@@ -22,9 +22,9 @@ from tests.helpers.archives import AS_DATA
 from tests.lab.pilot import lab, shows, sim, until
 
 HERE = Path(__file__).parent
-VERSIONS = ("2070343", "fcd6082", "53ca71a", "61bfbb8", "ac4810b7", "0df62988", "05cd8c52", "41dd21f1")
-WITH_PIECES = VERSIONS[:-3]
-"""The last three have the solutions of ac4810b7."""
+WITH_PIECES = ("2070343", "fcd6082", "53ca71a", "61bfbb8", "ac4810b7")
+"""The later releases have the solutions of ac4810b7."""
+VERSIONS = (*WITH_PIECES, "0df62988", "05cd8c52", "41dd21f1", "bb8ca54e")
 DONE = {
     "2070343": {"build": [1, 3, 5, 6, 9], "predict": [1, 3, 5], "break": [1, 3, 5], "measure": []},
     "fcd6082": {"build": [1, 3, 6, 7], "predict": [1], "break": [1], "measure": []},
@@ -34,6 +34,7 @@ DONE = {
     "0df62988": {"build": [3], "predict": [], "break": [], "measure": []},
     "05cd8c52": {"build": [], "predict": [], "break": [5], "measure": []},
     "41dd21f1": {"build": [], "predict": [], "break": [3, 5, 6, 7, 9], "measure": []},
+    "bb8ca54e": {"build": [], "predict": [], "break": [4], "measure": []},
 }
 HALF_DONE = {"2070343": (4, 10), "fcd6082": (2, 1)}
 """A chapter whose piece isn't complete, and its points. They may only rise: the first one had 8."""

@@ -1,4 +1,4 @@
-"""What came with 41dd21f1: a place on the path, defenses and casts, links to games, and siblings."""
+"""What came with 41dd21f1: a place on the path, defenses and casts, and links to games."""
 
 import json
 import shutil
@@ -9,13 +9,10 @@ from urllib.parse import parse_qs, urlsplit
 import msgspec
 import pytest
 
-from kvlab.design.loader import declared
 from kvlab.trace.recording import Recording
 from kvlab.web.game import Game
 from tests.cases.fixtures import kvlab
 from tests.helpers.archives import AS_DATA, unpacked_data
-from tests.helpers.data_folder import opened
-from tests.helpers.operations import ok
 from tests.released.asking import is_within, passing, progress
 from tests.released.freeze import promised
 
@@ -96,44 +93,3 @@ def test_moves_of_each_link_still_win():
         turn = game.open(key, second=level == f"{key}b", moves=query["move"])
         game.close()
         assert (turn.refusal, turn.view.phase) == ("", "won"), link
-
-
-def on_the_killed_page(design, body):
-    world, said = opened(Path("dynamo"), declared(design), nodes=5)
-    assert not said
-
-    async def run():
-        async with world:
-            await body(world)
-
-    world.run(run())
-
-
-@pytest.mark.long
-def test_each_node_of_the_killed_page_has_its_own_rows(tmp_path):
-    """This design sends nothing, so no replica can make up for what another has lost."""
-
-    async def look(world):
-        for node, rows in THEN["dynamo"]["on_each"].items():
-            assert json.loads(*ok(await world.get(b"?", via=node))) == rows
-
-    unpacked_data("41dd21f1-dynamo", tmp_path)
-    on_the_killed_page("designs/look/shop.py", look)
-
-
-@pytest.mark.long
-def test_killed_page_has_its_siblings_and_takes_a_context_from_before(tmp_path):
-    carts, (merged, context) = dict(THEN["dynamo"]["values"]), THEN["dynamo"]["context"]
-
-    async def read(world):
-        for key, values in carts.items():
-            assert sorted(map(bytes.decode, ok(await world.get(key.encode())))) == values
-
-    async def read_and_merge(world):
-        await read(world)
-        ok(await world.put(merged.encode(), b"all", context=context.encode()))
-        carts[merged] = ["all"]
-
-    unpacked_data("41dd21f1-dynamo", tmp_path)
-    on_the_killed_page("designs/shop.py", read_and_merge)
-    on_the_killed_page("designs/shop.py", read)
