@@ -22,7 +22,7 @@ AT_MOST = 2
 TIMING = """
 import sys, time
 from pathlib import Path
-from kvlab.course.projects.judging import run_checks
+from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.projects.project import find
 
 project, began = find(sys.argv[1]), time.process_time()

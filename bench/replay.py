@@ -11,8 +11,8 @@ import time
 from pathlib import Path
 
 from kvlab.script.parse import Scenario
-from kvlab.script.rehearsal import read_scenario  # type: ignore[import-not-found]  # its name in 0.7.0
 from kvlab.script.run import Report, config_of, run_scenario
+from kvlab.script.validate import read_scenario
 from kvlab.world.sim import SimWorld
 
 

@@ -34,7 +34,7 @@ AT_MOST = 12
 """Times the bare program's processor time. It has no clients, timeouts, faults or events."""
 
 ROOT = Path(__file__).resolve().parent.parent
-RELEASE = "41dd21f1"
+RELEASE = "bb8ca54e"
 """The commit of the last release."""
 AT_LEAST = 0.95
 """Times its runs a second. This guards against a slower release, and leaves room for the machine's noise."""
