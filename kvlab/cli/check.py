@@ -54,8 +54,8 @@ def _short(name: str) -> str:
 @click.option(
     "--play",
     is_flag=True,
-    help="For mydb or a case: replay the first failure step by step. If all checks pass, replay a successful "
-    "run.",
+    help="For mydb, a project or a case: replay the first failure step by step. If all checks of mydb or a "
+    "case pass, replay a successful run.",
 )
 @click.option("--plain", is_flag=True, help="With --play: print text, and read choices from stdin.")
 @click.option("--ascii", "ascii_only", is_flag=True, help="With --play: draw with ASCII characters only.")
@@ -100,7 +100,7 @@ def check_command(
         mine, of, path = _to_check(chapter, piece)
         if play and not has_a_board(of):
             raise UserError(
-                f"only mydb and the cases play on a board, and this is {of.label}. Leave out --play"
+                f"only mydb, projects and cases play on a board, and this is {of.label}. Leave out --play"
             )
         version = "" if mine is None else mine.version(of)
         reported = any((as_json, junit, gradescope))
@@ -152,7 +152,7 @@ def check_command(
 
 
 def has_a_board(of: Exercise) -> bool:
-    return of.key in MYDB or (isinstance(of, ProjectExercise) and of.has_level)
+    return isinstance(of, ProjectExercise)
 
 
 def way_to_the_board(of: Exercise, verdict: PieceVerdict) -> str:
@@ -162,7 +162,7 @@ def way_to_the_board(of: Exercise, verdict: PieceVerdict) -> str:
     if verdict.passed and of.key in MYDB:
         return "To watch the bad day end well:" if any(check.scenario for check in verdict.checks) else ""
     if verdict.passed:
-        return "Try your attack on your repair:"
+        return "Try your attack on your repair:" if isinstance(of, ProjectExercise) and of.has_level else ""
     return "To watch it on the board:" if verdict.first is not None and verdict.first.has_a_run else ""
 
 

@@ -16,11 +16,12 @@ from kvlab.cli.terminal.output import say, show_lines
 from kvlab.course.chapters import Chapter
 from kvlab.course.curriculum import Step
 from kvlab.course.exercise_interface import Exercise, ProjectExercise
+from kvlab.course.projects.project import MYDB
 from kvlab.course.verdict import PieceVerdict
 from kvlab.course.workspace import Workspace
 from kvlab.errors import UserError
 from kvlab.game.own_code.case_controller import RepairController
-from kvlab.game.own_code.check_playback import CheckController
+from kvlab.game.own_code.check_playback import CheckController, FailureController
 from kvlab.game.own_code.failure_playback import check_to_play
 from kvlab.game.own_code.repair_snapshot import text_in
 from kvlab.lab.game.checkpoints import Checkpoints
@@ -94,7 +95,8 @@ def play_verdict(
         return
     if isinstance(of, ProjectExercise) and not of.has_level:
         if check is None:
-            say("These checks pass, and have no run to watch. Leave out --only to see the bad day.")
+            to_do = " Leave out --only to see the bad day." if of.key in MYDB else ""
+            say(f"These checks pass, and have no run to watch.{to_do}")
         else:
             _show(
                 CheckController(of, text_in(Path(verdict.piece)), check), plain=plain, ascii_only=ascii_only
@@ -107,7 +109,7 @@ def play_verdict(
     play_level(of, mine, plain=plain, ascii_only=ascii_only, yours=yours, begin=begin, has_come_to_watch=True)
 
 
-def _show(levels: Levels | CheckController, *, plain: bool, ascii_only: bool) -> str:
+def _show(levels: Levels | FailureController, *, plain: bool, ascii_only: bool) -> str:
     """Return the offer by which you have left, if any."""
     if not plain and _has_screen():
         return _on_screen(levels, ascii_only=ascii_only)
@@ -120,7 +122,7 @@ def _has_screen() -> bool:
     return bool(sys.stdin) and sys.stdin.isatty() and sys.stdout.isatty() and os.environ.get("TERM") != "dumb"
 
 
-def _on_screen(levels: Levels | CheckController, *, ascii_only: bool) -> str:
+def _on_screen(levels: Levels | FailureController, *, ascii_only: bool) -> str:
     # Textual takes 0.3 s to import, so the plain game doesn't.
     from kvlab.lab.drawing.theme import theme_for
     from kvlab.lab.game.screen import GameApp

@@ -128,7 +128,9 @@ class Check(msgspec.Struct, frozen=True):
 
     @property
     def has_a_run(self) -> bool:
-        """Return whether it has failed in a run that you can watch. An error only has a line to fix."""
+        """Return whether it has failed in a run that you can watch."""
+        if self.outcome is CheckOutcome.RAISED:  # a piece's error, or one while the nodes start, has none
+            return self.failure is not None and self.failure.explanation is not None
         return (
             self.outcome is CheckOutcome.FAILED and self.failure is not None and bool(self.failure.scenario)
         )

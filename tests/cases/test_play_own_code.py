@@ -65,7 +65,7 @@ def test_check_leads_to_the_board_and_plays_there(mine):
     [
         ("break 1 --mine", "--mine is for the game. Add --play"),
         ("break stale-cache --play --piece gone.py", "there is no file gone.py"),
-        ("check 1 --play", "only mydb and the cases play on a board"),
+        ("check 1 --play", "only mydb, projects and cases play on a board"),
         ("check stale-cache --plain", "Add --play"),
         ("check stale-cache --play --json", "--json is for a program"),
     ],

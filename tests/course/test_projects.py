@@ -88,7 +88,11 @@ def test_check_ends_at_the_first_failure_and_saves_a_run_that_fails() -> None:
     assert "project too-big: Too big for one" in done.output
     assert "check 2 of" in done.output
     assert "kvlab check too-big --all" in done.output
-    again = kvlab(said(done).rpartition("first failure: kvlab ")[2])
+    run, _, play = (
+        said(done).rpartition("first failure: kvlab ")[2].partition(" To watch it on the board: kvlab ")
+    )
+    assert "Your code fails this check." in kvlab(f"{play} --plain").output
+    again = kvlab(run)
     assert again.exit_code == 1, again.output
     assert "fails" in again.output
     assert "too-big (begun)" in said(kvlab("progress"))
@@ -117,7 +121,7 @@ def test_watch_fits_a_failure_into_a_small_window() -> None:
     now = Progress(of, grade_project(of, piece, whole=False), None, replay="kvlab run it")
     assert len(now.screen(piece, columns=80, rows=20)) < 20
     assert "kvlab check too-big --all lists" in str(now.screen(piece, columns=80, rows=20))
-    assert list(now.keys) == ["enter", "h", "a", "q"]
+    assert list(now.keys) == ["enter", "p", "h", "a", "q"]
 
 
 @pytest.mark.processes

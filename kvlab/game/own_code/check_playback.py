@@ -1,7 +1,9 @@
-"""Play back a check of the student's own database. There is no level, so there are no moves."""
+"""The controllers that play a design's failure on the board. There is no level, so there are no moves."""
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -14,30 +16,29 @@ from kvlab.game.own_code.failure_playback import (
     FAILS,
     can_be_played,
     film_of_check,
+    film_of_scenario,
     frame_for,
-    has_a_failing_line,
+    shows_its_failure,
 )
 from kvlab.game.source_view import code_of
 from kvlab.game.view_model import Offer, View
+from kvlab.script.parse import Scenario
 
 REPAIR = "repair"
 """The id of the offer that leads to your file. The screen that shows the board knows the way."""
+BACK_TO_CODE = "Back to your code"
 
 
-class CheckController:
-    """Runs the check's scenario on the given source code. Raises KvlabError."""
+class FailureController:
+    """Plays a scenario that fails or crashes on a design's `file`. Raises KvlabError.
 
-    def __init__(self, of: ProjectExercise, text: str, check: Check) -> None:
-        banner = "The bad day" if check.name == getattr(of.project, "bad_day", "") else FAILS
-        with TemporaryDirectory(prefix="kvlab-check-") as folder:
-            file = Path(folder, of.piece)
-            file.write_text(text, encoding="utf-8-sig", errors="replace")  # as in a Repair
-            declared(file)  # it says what's wrong with a file that isn't valid Python
-            if can_be_played(check) and not has_a_failing_line(check):
-                _confirm(of, file, check)
-            way_out = Offer(REPAIR, "Back to your code")
-            frame = frame_for(check, of.project.title, code_of(file, of.piece), banner, way_out)
-            self._film = film_of_check(check, file, frame, of.project.starter_text)
+    The scenario's `cluster` line gives the settings. The stage that it names doesn't count.
+    """
+
+    def __init__(self, file: Path, scenario: Scenario, title: str, *, way_out: str = BACK_TO_CODE) -> None:
+        declared(file)  # it says what's wrong with a file that isn't valid Python
+        frame = frame_for(None, title, code_of(file, file.name), "The run that fails", Offer(REPAIR, way_out))
+        self._film = film_of_scenario(scenario, file, frame)
 
     def view(self) -> View:
         return self._film.view()
@@ -50,6 +51,30 @@ class CheckController:
 
     def prepare(self) -> None:
         """Do nothing: all steps are ready."""
+
+
+class CheckController(FailureController):
+    """Plays a check's scenario on the given source code. It knows the check's rule. Raises KvlabError."""
+
+    def __init__(self, of: ProjectExercise, text: str, check: Check) -> None:
+        banner = "The bad day" if check.name == getattr(of.project, "bad_day", "") else FAILS
+        with saved_as(of.piece, text) as file:
+            declared(file)
+            if can_be_played(check) and not shows_its_failure(check):
+                _confirm(of, file, check)
+            way_out = Offer(REPAIR, BACK_TO_CODE)
+            frame = frame_for(check, of.project.title, code_of(file, of.piece), banner, way_out)
+            starter = of.project.starter_text if of.project.starter else ""
+            self._film = film_of_check(check, file, frame, starter)
+
+
+@contextmanager
+def saved_as(name: str, text: str) -> Iterator[Path]:
+    """Keep this source code in a temporary file with this name."""
+    with TemporaryDirectory(prefix="kvlab-check-") as folder:
+        file = Path(folder, name)
+        file.write_text(text, encoding="utf-8-sig", errors="replace")  # as in a Repair
+        yield file
 
 
 def _confirm(of: ProjectExercise, file: Path, check: Check) -> None:

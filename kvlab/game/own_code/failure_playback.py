@@ -1,4 +1,4 @@
-"""Play back a check on the board: a failed run, or a fault scenario that the code has survived.
+"""Play back a design's run on the board: one that fails, or a fault scenario that the code has survived.
 
 The run is recorded as for an explanation. Each frame is a moment of its timeline (explain/timeline.py).
 """
@@ -7,22 +7,23 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from pathlib import Path
 
 from msgspec.structs import replace
 
-from kvlab.course.verdict import Check, Failure, PieceVerdict
+from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
 from kvlab.errors import UserError
 from kvlab.explain.analysis.contradiction import node_of
 from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.explanation import NoSteps
 from kvlab.explain.pipeline import replay_of
 from kvlab.explain.recording.replay import Replay
-from kvlab.explain.recording.steps import StepPhase
+from kvlab.explain.recording.steps import StepOrder, StepPhase
+from kvlab.explain.rules import outcome
 from kvlab.explain.text import times
 from kvlab.explain.text.headline import headline_of
-from kvlab.explain.timeline import Entry, end_of, start_of, timeline_of
+from kvlab.explain.timeline import Entry, Position, end_of, start_of, timeline_of
 from kvlab.facts.message_labels import shown
 from kvlab.game.level import Level
 from kvlab.game.own_code.client_history import Customers
@@ -34,20 +35,30 @@ from kvlab.script.commands import Expect, Say, StartCluster, WaitUntil
 from kvlab.script.conditions import GetIs, HeldIs, KeysAre, Sees
 from kvlab.script.parse import Scenario, parse
 from kvlab.text.cells import without_controls
+from kvlab.trace import events
 
 STEPS_MAX = 15
 FAILS = "The check that fails"
+CANT_SHOW = "kvlab can't show this run"
+HAS_AN_ERROR = "your file has an error now. Check it again."
+NO_REPLAY = "it can't be replayed on your file as it is now."
 GAP = "(Some steps are left out.)"
 ANOTHER_WAY = Ending(
     "This time, the run went another way.",
     "Have you changed your file since the check? Or does your code loop over a set? Check it again.",
     outcome="",
 )
+PASSES_NOW = Ending(
+    "This time, the run passes.",
+    "Have you changed your file since it failed? Or does your code loop over a set?",
+    outcome="",
+)
+CRASHED = Ending("Your code raises an error.", "", outcome="loss")
 SURVIVED = Ending("Your code survives this day.", "All went as the check expects.", outcome="win")
 
 
 def can_be_played(check: Check | None) -> bool:
-    """Return whether this check has a run to watch. An error or an endless loop only has a line to fix."""
+    """Return whether this check has a run to watch. An endless loop only has a line to fix."""
     return check is not None and (check.has_a_run or (check.passed and bool(check.scenario)))
 
 
@@ -56,9 +67,12 @@ def check_to_play(verdict: PieceVerdict) -> Check | None:
     return next(filter(can_be_played, verdict.checks if verdict.passed else [verdict.first]), None)
 
 
-def has_a_failing_line(check: Check) -> bool:
-    """Return whether the check's scenario alone shows its outcome."""
-    return check.has_a_run and isinstance(_scenario_of(check).commands[-1], Expect | WaitUntil | CheckLine)
+def shows_its_failure(check: Check) -> bool:
+    """Return whether the check's scenario alone shows that it fails, by a crash or a failing line."""
+    if not check.has_a_run:
+        return False
+    last = _scenario_of(check).commands[-1]
+    return check.outcome is CheckOutcome.RAISED or isinstance(last, Expect | WaitUntil | CheckLine)
 
 
 def film_of_check(
@@ -68,40 +82,50 @@ def film_of_check(
     if not can_be_played(check):
         raise UserError("This check has no run to watch")
     scenario = _scenario_of(check)
-    must_fail = has_a_failing_line(check)
+    must_fail = shows_its_failure(check)
     # Otherwise a failed check has measured something. It's explained if that is how long a customer waits.
     is_slow = not must_fail and check.failure is not None and check.failure.explanation is not None
-    config = StartCluster(str(file), scenario.cluster.given).config()
-    replay = replay_of(scenario, config, passed=is_slow, follow=None if is_slow else _key_of(check, scenario))
-    if not isinstance(replay, Replay) or replay.crash:
-        reason = (
-            "your file has an error now. Check it again."
-            if not isinstance(replay, NoSteps)
-            else replay.reason
-        )
-        raise UserError(f"kvlab can't show this run: {reason}")
+    replay = _replay(scenario, file, passed=is_slow, follow=None if is_slow else _key_of(check, scenario))
+    must_crash = check.outcome is CheckOutcome.RAISED
+    if replay.crash and not must_crash:
+        raise UserError(f"{CANT_SHOW}: {HAS_AN_ERROR}")
     findings = Findings(replay, "" if check.passed else starter)  # only a failure needs your new variables
     pictures = _with_changes_marked([*_pictures(findings, level)])
-    if replay.report.holds == must_fail:
-        ending = ANOTHER_WAY
-    elif check.failure is None:
-        ending = SURVIVED
-    else:
-        pictures[0] = replace(pictures[0], said=_background(check.failure, scenario) + pictures[0].said)
-        pictures[-1] = replace(pictures[-1], broken=_contradiction(findings, check.failure.got))
-        if findings.wrong is None and isinstance(findings.condition, Sees | HeldIs | KeysAre):
-            pictures[-1] = _ending_at(str(findings.condition.node), pictures)
-        text = f"Expected: {check.failure.expected}. {_origin(findings, pictures)}"
-        ending = Ending("Your code fails this check.", text.strip(), outcome="loss")
+    if _has_failed(findings) != must_fail or bool(replay.crash) != must_crash:
+        return Playback(frame, pictures, ANOTHER_WAY)
+    if check.failure is None:
+        return Playback(frame, pictures, SURVIVED)
+    pictures[0] = replace(pictures[0], said=_background(check.failure, scenario) + pictures[0].said)
+    if replay.crash:
+        return _ending_in_a_crash(frame, pictures, findings)
+    pictures[-1] = _last_picture(pictures, findings, _contradiction(findings, check.failure.got))
+    text = f"Expected: {check.failure.expected}. {_origin(findings, pictures)}"
+    return Playback(frame, pictures, Ending("Your code fails this check.", text.strip(), outcome="loss"))
+
+
+def film_of_scenario(scenario: Scenario, file: Path, frame: View) -> Playback:
+    """Run a scenario that has failed on this file, up to its first failure. Raises KvlabError."""
+    replay = _replay(scenario, file, passed=False, follow=_most_used_key(scenario))
+    findings = Findings(replay)
+    pictures = _with_changes_marked([*_pictures(findings, None)])
+    if not _has_failed(findings):
+        for _, died in findings.events(events.NodeDied):  # that fails a run, although no line does
+            raise UserError(f"{CANT_SHOW}: {died.node} has stopped: {died.why}")
+        return Playback(frame, pictures, PASSES_NOW)
+    if replay.crash:
+        return _ending_in_a_crash(frame, pictures, findings)
+    pictures[-1] = _last_picture(pictures, findings, headline_of(findings))
+    ending = Ending("Your code fails in this run.", _origin(findings, pictures), outcome="loss")
     return Playback(frame, pictures, ending)
 
 
-def frame_for(check: Check, title: str, code: Code, banner: str, way_out: Offer) -> View:
-    """Return what stays the same in each step."""
+def frame_for(check: Check | None, title: str, code: Code, banner: str, way_out: Offer) -> View:
+    """Return what stays the same in each step. Without a `check`, the run is a scenario of its own."""
+    run = "the run that fails" if check is None else f"the check {check.name}"
     return View(
         title=title,
-        goal=check.rule.replace("`", ""),
-        rule=f"These are the main steps of the check {check.name}.",
+        goal="Find the step at which it goes wrong." if check is None else check.rule.replace("`", ""),
+        rule=f"These are the main steps of {run}.",
         phase="replay",
         picture=Picture((), (), ""),
         moves=0,
@@ -111,6 +135,37 @@ def frame_for(check: Check, title: str, code: Code, banner: str, way_out: Offer)
         banner=banner,
         offers=(way_out,),
     )
+
+
+def _replay(scenario: Scenario, file: Path, *, passed: bool, follow: bytes | None) -> Replay:
+    config = StartCluster(str(file), scenario.cluster.given).config()
+    replay = replay_of(scenario, config, passed=passed, follow=follow)
+    if not isinstance(replay, Replay):
+        raise UserError(f"{CANT_SHOW}: {replay.reason if isinstance(replay, NoSteps) else NO_REPLAY}")
+    return replay
+
+
+def _has_failed(findings: Findings) -> bool:
+    return findings.crash is not None or not findings.report.holds
+
+
+def _last_picture(pictures: Sequence[Picture], findings: Findings, broken: str) -> Picture:
+    if findings.wrong is None and isinstance(findings.condition, Sees | HeldIs | KeysAre):
+        return replace(_ending_at(str(findings.condition.node), pictures), broken=broken)
+    return replace(pictures[-1], broken=broken)
+
+
+def _ending_in_a_crash(frame: View, pictures: Sequence[Picture], findings: Findings) -> Playback:
+    """Let the last picture point at the node that has raised the error, and at the line."""
+    assert findings.crash is not None
+    (_, fault), last = findings.crash, pictures[-1]
+    servers = tuple(
+        replace(card, changed=True, trouble="error") if card.name == fault.node else card
+        for card in last.servers
+    )
+    ran = Ran((fault.line,), fault.node, fault.line) if fault.line else None
+    last = replace(last, servers=servers, ran=ran, broken=without_controls(headline_of(findings)))
+    return Playback(frame, [*pictures[:-1], last], CRASHED)
 
 
 def _scenario_of(check: Check) -> Scenario:
@@ -124,26 +179,39 @@ def _scenario_of(check: Check) -> Scenario:
 
 def _key_of(check: Check, scenario: Scenario) -> bytes:
     """Return the key to show if no line fails: one that the complaint names, or else the most used one."""
+    named = re.findall(r"[\w:-]*\w", check.failure.got) if check.failure else []
+    return _most_used_key(scenario, named)
+
+
+def _most_used_key(scenario: Scenario, preferred: Collection[str] = ()) -> bytes:
     parts = (getattr(one, "command", getattr(one, "condition", one)) for one in scenario.commands)
     used = Counter(key for part in parts if (key := getattr(part, "key", b"")))
-    named = re.findall(r"[\w:-]*\w", check.failure.got) if check.failure else []
-    return max(used, key=lambda key: (shown(key) in named, used[key]), default=b"")
+    return max(used, key=lambda key: (shown(key) in preferred, used[key]), default=b"")
 
 
 def _pictures(findings: Findings, level: Level | None) -> Iterator[Picture]:
     cards, customers = Cards(findings, level), Customers(findings)
     subject = f"The cards show {shown(findings.key)}. " if findings.key else ""
-    yield Picture(cards.at(start_of(findings)), (), f"{subject}You'll see only the main steps of this run.")
+    yield Picture(cards.at(_start_of(findings)), (), f"{subject}You'll see only the main steps of this run.")
     told_ms, end = 0, end_of(findings)
     ends_with_an_answer = findings.wrong is not None
     for entry in timeline_of(findings, STEPS_MAX if ends_with_an_answer else STEPS_MAX - 1):
         said = _when(entry.moment.at_ms, told_ms) + without_controls(entry.moment.text)
         said, told_ms = f"{GAP} {said}" if entry.follows_a_gap else said, round(entry.moment.at_ms)
         yield Picture(cards.at(entry.position), customers.at(entry.position), said, _lines_of(entry))
-    if not ends_with_an_answer:
+    if findings.crash is not None:
+        fault = findings.crash[1]
+        said = next((one.text for one in outcome.crash(findings)), f"{fault.node} crashes.")
+        yield Picture(cards.at(end), customers.at(end), _when(fault.at_ms, told_ms) + without_controls(said))
+    elif not ends_with_an_answer:
         yield Picture(
             cards.at(end), customers.at(end), f"{_when(end.ms, told_ms)}The check looks at the result."
         )
+
+
+def _start_of(findings: Findings) -> Position:
+    """A crash may come before any line of the scenario has ended."""
+    return start_of(findings) if findings.event_of_line else Position(0.0, StepOrder(-1), 0)
 
 
 def _when(ms: float, told_ms: int) -> str:

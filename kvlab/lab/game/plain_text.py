@@ -11,7 +11,7 @@ from typing import TextIO
 
 from kvlab.errors import UserError
 from kvlab.game.defense.controller import STOP
-from kvlab.game.own_code.check_playback import CheckController
+from kvlab.game.own_code.check_playback import FailureController
 from kvlab.game.own_code.playback import NEXT
 from kvlab.game.view_model import Card, Cell, Code, Customer, Message, Picture, View
 from kvlab.lab.drawing.format_values import printable
@@ -28,7 +28,7 @@ PROGRESS_EVERY_S = 5
 STATES = {"later": " (later)", "waiting": " (waiting)", "ok": "", "no ok": " (no ok)", "wrong": " (wrong)"}
 
 
-def play_plain(levels: Levels | CheckController, typed: TextIO, out: TextIO) -> str:
+def play_plain(levels: Levels | FailureController, typed: TextIO, out: TextIO) -> str:
     """Print each view and read a choice, until you quit or the input ends. Returns the last offer, if any."""
     try:
         _search(levels, out)
@@ -60,7 +60,7 @@ def play_plain(levels: Levels | CheckController, typed: TextIO, out: TextIO) -> 
 
 
 def _print_news(
-    levels: Levels | CheckController, before: View | None, out: TextIO, *, plays: bool = True
+    levels: Levels | FailureController, before: View | None, out: TextIO, *, plays: bool = True
 ) -> View:
     """Print the view, and return it. If it `plays`, first print each step up to the last one."""
     view = levels.view()
@@ -74,7 +74,7 @@ def _print_news(
     return view
 
 
-def _search(levels: Levels | CheckController, out: TextIO) -> None:
+def _search(levels: Levels | FailureController, out: TextIO) -> None:
     """Let kvlab finish its search, if it has begun one. Ctrl-C stops only that."""
     view = levels.view()
     if view.phase != "searching":

@@ -12,7 +12,7 @@ from textual.screen import Screen
 from textual.timer import Timer
 
 from kvlab.game.defense.controller import STOP
-from kvlab.game.own_code.check_playback import CheckController
+from kvlab.game.own_code.check_playback import FailureController
 from kvlab.game.own_code.playback import NEXT
 from kvlab.lab.drawing.theme import BACKGROUND, Theme
 from kvlab.lab.game import cursor
@@ -58,7 +58,7 @@ class GameScreen(Screen[str]):
     """
 
     def __init__(
-        self, levels: Levels | CheckController, theme: Theme, *, in_book: bool = False, animate: bool = True
+        self, levels: Levels | FailureController, theme: Theme, *, in_book: bool = False, animate: bool = True
     ) -> None:
         super().__init__()
         self.levels, self._look, self._in_book = levels, theme, in_book
@@ -283,7 +283,7 @@ class GameApp(TerminalApp[str]):
     ENABLE_COMMAND_PALETTE = False
     BINDINGS: ClassVar[list[BindingType]] = [Binding("ctrl+c", "quit", priority=True)]
 
-    def __init__(self, levels: Levels | CheckController, theme: Theme) -> None:
+    def __init__(self, levels: Levels | FailureController, theme: Theme) -> None:
         super().__init__()
         self._game = GameScreen(levels, theme)
 

@@ -1,0 +1,112 @@
+"""The board plays any failed run of a design: a scenario, a counterexample, a project's check, a crash."""
+
+import pytest
+
+from kvlab.course.exercise_interface import exercise
+from kvlab.course.projects.run_checks import run_checks
+from kvlab.course.verdict import CheckOutcome
+from kvlab.design.examples import example
+from kvlab.design.loader import declared
+from kvlab.errors import UserError
+from kvlab.fuzz.pipeline import find_counterexample
+from kvlab.fuzz.search import hurried, search
+from kvlab.game.own_code.check_playback import CheckController, FailureController
+from kvlab.script.parse import parse
+from tests.game.repairing import wrong_errands
+from tests.mydb.edits import edited
+
+READS_ALONE = {'self.call("n1", self.read, key)': "self.read(key)"}
+RUN = """cluster stage=another.py nodes=3
+put cart milk via n1
+wait 20ms
+expect get cart via n2 = milk
+put cart eggs via n1
+"""
+
+
+@pytest.fixture
+def design(tmp_path):
+    def write(edits):
+        text = example("one_server").read_text(encoding="utf-8")
+        for old, new in edits.items():
+            assert old in text
+            text = text.replace(old, new)
+        (tmp_path / "mine.py").write_text(text, encoding="utf-8")
+        return tmp_path / "mine.py"
+
+    return write
+
+
+def views_of(play):
+    views = [play.view()]
+    while views[-1].main == "next":
+        play.choose("next")
+        views.append(play.view())
+    return views
+
+
+def marked_line(view):
+    return "".join(word.text for word in view.code.lines[view.picture.ran.line - 1])
+
+
+def test_scenario_ends_at_its_first_failure(design):
+    *_, last = views_of(FailureController(design(READS_ALONE), parse(RUN), "My run"))
+    assert (last.title, last.outcome, len(wrong_errands(last))) == ("My run", "loss", 1)
+    assert [card.values for card in last.picture.servers] == [("milk",), (), ()]
+    assert "self.store.get(key)" in marked_line(last)
+
+
+def test_scenario_that_passes_now_is_not_called_a_failure(design):
+    *_, last = views_of(FailureController(design({}), parse(RUN), ""))
+    assert (last.outcome, last.picture.broken) == ("", "")
+
+
+@pytest.mark.parametrize(
+    "edits",
+    [
+        {"self.store[key] = value": "self.store[key] = 1 / 0"},
+        {"self.store.get(key)": "1 / 0"},
+        {"    async def read": "    async def run(self):\n        1 / 0\n\n    async def read"},
+    ],
+    ids=["first line", "later line", "at the start"],
+)
+def test_crash_ends_at_its_node_and_its_line(design, edits):
+    views = views_of(FailureController(design(edits), parse(RUN), ""))
+    last = views[-1]
+    assert (last.outcome, "ZeroDivisionError" in last.picture.broken) == ("loss", True)
+    assert "1 / 0" in marked_line(last)
+    assert [card.name for card in last.picture.servers if card.trouble] == ["n1"]
+    assert [view for view in views if "crashes" in view.picture.said] == [last]
+
+
+def test_node_that_cannot_start_has_no_run(design):
+    file = design({"    async def read": "    def __init__(self):\n        1 / 0\n\n    async def read"})
+    with pytest.raises(UserError):
+        FailureController(file, parse(RUN), "")
+
+
+@pytest.mark.long
+def test_counterexample_of_the_fuzzer_ends_with_its_headline(design):
+    file = design(READS_ALONE)
+    found = next(run for run in find_counterexample(search(hurried(declared(file)), [1, 2])) if run.failed)
+    *_, last = views_of(FailureController(file, found.plan.scenario(), ""))
+    assert (last.outcome, last.picture.broken) == ("loss", found.why.headline)
+
+
+@pytest.mark.long
+def test_check_that_crashes_plays_until_the_error_is_fixed(tmp_path):
+    of, file = exercise("mydb-1"), edited(1, {"store[key] = value": "store[key] = 1 / 0"}, tmp_path)
+    (check,) = run_checks(of.project, file, only=[of.project.bad_day])
+    assert (check.outcome, check.has_a_run) == (CheckOutcome.RAISED, True)
+    *_, last = views_of(CheckController(of, file.read_text(encoding="utf-8"), check))
+    assert (last.outcome, last.picture.ran.line) == ("loss", check.failure.line)
+    *_, last = views_of(CheckController(of, of.project.solution_file.read_text(encoding="utf-8"), check))
+    assert (last.outcome, last.picture.broken) == ("", "")
+
+
+@pytest.mark.long
+def test_check_of_a_project_plays(design):
+    of, file = exercise("always-open"), design(READS_ALONE)
+    check = next(check for check in run_checks(of.project, file) if not check.passed)
+    *_, last = views_of(CheckController(of, file.read_text(encoding="utf-8"), check))
+    assert (last.outcome, bool(last.picture.broken)) == ("loss", True)
