@@ -9,7 +9,7 @@ from __future__ import annotations
 import asyncio
 import sys
 import time
-from typing import ClassVar
+from typing import TYPE_CHECKING, ClassVar
 
 from textual import actions as clicks
 from textual import events as ui
@@ -21,6 +21,9 @@ from kvlab import stages
 from kvlab.lab.drawing.theme import BACKGROUND, TEXT
 from kvlab.lab.input_controller import Controls
 from kvlab.lab.widgets import CommandLine, LabCanvas
+
+if TYPE_CHECKING:
+    from kvlab.game.own_code.check_playback import FailureController
 
 FRAME_HZ = 24
 """Ticks per second. A busy machine leaves some out, and 20 must remain."""
@@ -77,7 +80,15 @@ class ClusterPane(Widget, can_focus=True):
                 FileWatcher,  # the ten stages don't wait for the fuzzer's code
             )
 
-            self.controls.begin(FileWatcher(self.controls).follow())
+            self.controls.begin(FileWatcher(self.controls, self._show_board).follow())
+
+    def _show_board(self, failure: FailureController) -> None:
+        """Cover the cluster with the board, until you leave that."""
+        from kvlab.lab.game.screen import GameScreen
+
+        if self.screen.is_active:  # a second key may have been on its way
+            animate = self.controls.runner.player.animate
+            self.app.push_screen(GameScreen(failure, self.controls.theme, in_book=True, animate=animate))
 
     def on_resize(self) -> None:
         self.draw()

@@ -16,7 +16,6 @@ from kvlab.lab.drivers.replay import ReplayDriver
 from kvlab.lab.drivers.simulated import SimDriver
 from kvlab.lab.picture.scene import scene_of
 from kvlab.script.parse import parse_line
-from kvlab.trace import events as e
 from kvlab.trace.recording import Recording
 from kvlab.world.sim import SimWorld
 from tests.lab.filming import frames
@@ -136,8 +135,7 @@ def test_save_then_watch_the_failure_then_load_the_repair(mine, in_this_process)
         await shows(pilot, app, "fuzzer: it fails", "linearizable", "Watch the run in which")
         own = app.driver
         await pilot.press("enter")
-        await shows(pilot, app, "the fuzzer's run", "linearizable", "See how it came to this")
-        assert any(isinstance(one, e.LineFailed) for one in app.driver.timeline), "it fails here too"
+        await shows(pilot, app, "the fuzzer's run", "The run that fails")
         await pilot.press("escape", "escape")
         await shows(pilot, app, "q quits")
         assert app.driver is own
@@ -196,8 +194,8 @@ def test_the_fuzzers_process_reports_and_ends_when_cancelled(mine):
 
     found, running = asyncio.run(test())
     assert found.kind == "failure"
-    assert found.why.headline in found.sentence
-    assert found.why.moments[-1].held
+    assert "KeyError" in found.sentence
+    assert found.scenario.startswith("cluster stage=mine.py")
     assert not psutil.wait_procs(running, timeout=20)[1]
 
 

@@ -23,7 +23,6 @@ from kvlab import stages
 from kvlab.course.projects.project import MYDB
 from kvlab.design.loader import WARNINGS, declared
 from kvlab.errors import KvlabError, listed
-from kvlab.explain.explanation import Explanation
 from kvlab.fuzz.judge import Judged, Kind
 from kvlab.fuzz.pipeline import find_counterexample
 from kvlab.fuzz.search import hurried, search
@@ -40,12 +39,11 @@ SPARE_S = 90.0
 
 
 class FuzzResult(msgspec.Struct, frozen=True):
-    """What came of a search. `unusable`: the file doesn't load. `unsure`: there is no run to watch."""
+    """What came of a search. `unusable`: the file doesn't load. `unsure`: it neither passes nor fails."""
 
     kind: Literal["nothing", "failure", "unusable", "unsure", "skipped"]
     sentence: str
-    scenario: str = ""  # of a failure. Its first line stands for any file
-    why: Explanation | None = None
+    scenario: str = ""  # of a failure that the board can play. Its first line stands for any file
 
 
 def searching(path: Path, *, elsewhere: bool = False) -> Iterator[FuzzResult | None]:
@@ -102,8 +100,10 @@ def _failure(small: Judged) -> FuzzResult:
         sentence += f" {small.no_steps}"
     if not small.repeats:
         return FuzzResult("unsure", sentence)
+    if small.why is None:  # such as an endless loop: the board couldn't replay it either
+        return FuzzResult("failure", sentence)
     commands = [StartCluster("mine.py", small.plan.cluster.given), *small.plan.commands()[1:]]
-    return FuzzResult("failure", sentence, "".join(f"{command}\n" for command in commands), small.why)
+    return FuzzResult("failure", sentence, "".join(f"{command}\n" for command in commands))
 
 
 async def in_a_process(path: Path) -> FuzzResult:

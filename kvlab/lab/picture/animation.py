@@ -6,7 +6,6 @@ remembers what a picture needs and a Model forgets: the last messages, and what 
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from itertools import islice
 from typing import NamedTuple
 
@@ -18,7 +17,7 @@ from kvlab.lab.picture.gift_card import GiftCard
 from kvlab.lab.picture.gossip_episode import BEGINNINGS
 from kvlab.lab.picture.in_flight_message import CLIENT, COPIES, FLIGHT_S, Flight
 from kvlab.lab.picture.pace import CROWD, FAULTS, WALK_S, Pace
-from kvlab.messages import NodeId, OpId
+from kvlab.messages import NodeId
 from kvlab.stage import Stage
 from kvlab.trace import events as e
 from kvlab.trace.cluster_state import ITEMS_MAX, Model, TracedNode
@@ -257,19 +256,6 @@ class Film:
         self.asked.pop(self.client, None)
         others = sorted(self.asked.items(), key=lambda one: not one[1].outcome)  # waiting ones last
         self.op, self.key, self.asked = op, op.key, dict([*others[-1:], (self.client, op)])
-
-    def turn_to(self, events: Sequence[e.AnyEvent]) -> None:
-        """Make a still picture about these last events: their operation, or else the call that has come."""
-        ops = (self.model.operations.get(getattr(event, "op", OpId(""))) for event in reversed(events))
-        op = next(filter(None, ops), None)
-        self.flights = [one for one in self.flights if op is not None and one.op == op.op]
-        if op is not None:
-            self.client, self.crowded = op.client.capitalize() or ANN, False
-            self._ask(op)
-        elif calls := [one for one in events if isinstance(one, e.Delivered) and one.sender != one.node]:
-            ends_s = self.now_s + FLIGHT_S / 4  # it's almost there
-            call = calls[-1].sender, calls[-1].node, calls[-1].kind
-            self.flights = [Flight(*call, ends_s - FLIGHT_S, ends_s=ends_s, shown="")]
 
     def _chat(self, event: e.Sent | e.MessageDropped) -> None:
         """Show a call in the background, at the side: for each method, one caller at a time."""

@@ -152,7 +152,7 @@ def _phones(film: Film) -> tuple[ShownPhone, ...]:
     if not others and any(map(film.stage.introduces, WITH_BEN)):
         others = [BEN]
     names = [ANN, *others[-1:]]
-    if film.stage.calls and ANN not in (*film.asked, film.client):  # the fuzzer's clients have other names
+    if film.stage.calls and ANN not in (*film.asked, film.client):  # named operations have other clients
         names = sorted(list(dict.fromkeys(others))[-2:])
     asked = {name: film.asked.get(name) for name in names}
     return tuple(

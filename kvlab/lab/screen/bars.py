@@ -28,7 +28,7 @@ def header(canvas: Canvas, view: View, up: int, *, with_tabs: bool) -> None:
     canvas.fill(0, BAR)
     moment = view.moment
     plain = moment.kind != "replay" and not moment.paused
-    badge = "slow motion" if plain and view.slow_motion else view.badge or moment.badge
+    badge = "slow motion" if plain and view.slow_motion else moment.badge
     end = canvas.width - len(badge) - 1
     if plain:
         canvas.put(end, 0, badge, ACCENT if view.slow_motion else DIM, BAR)

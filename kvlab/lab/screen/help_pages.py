@@ -30,7 +30,6 @@ IN_THE_LAB = (
 WITH_A_DESIGN = (
     *(row for row in IN_THE_LAB if row[0] not in ("o", "Tab", "Esc")),
     ("f", "Each save runs the fuzzer. Watch the run that it found."),
-    ("arrows", "Go through its steps. d shows a node's variables."),
     ("u", "Load your edit into a fresh cluster."),
 )
 IN_A_REPLAY = (("< >", "Jump to the news before, or after."), ("/", "Go to a time, such as 12.4s."), TABS)

@@ -53,7 +53,7 @@ class Design(msgspec.Struct, frozen=True):
 
     found: str = ""  # the kind of the fuzzer's FuzzResult, or "" while it runs
     edited: bool = False  # since your cluster started
-    explained: bool = False  # the run on the screen has steps to go through
+    has_a_run: bool = False  # the fuzzer has found a failure that the board can play
 
 
 class Narration(msgspec.Struct, frozen=True, kw_only=True):
@@ -118,7 +118,6 @@ class View(msgspec.Struct, frozen=True, kw_only=True):
     slow_motion: bool = False  # the picture is still showing what happened
     pointed: str = ""  # what a click would do at the place of the mouse
     title: str = ""  # for the header, in place of the stage
-    badge: str = ""  # for the header, in place of the moment's
     more_keys: tuple[str, ...] = ()  # names of actions that the footer must show
     text_side: str = "lesson"  # what Tab opens
     has_book: bool = False
