@@ -474,7 +474,6 @@ MOVED = {
     "kvlab.web.cluster.bank_story": "kvlab.web.cluster.raft_sentences",
     "kvlab.web.cluster.design": "kvlab.web.cluster.design_figure",
     "kvlab.web.cluster.drawn": "kvlab.web.cluster.scene_schema",
-    "kvlab.web.cluster.explained": "kvlab.web.cluster.failure_playback",
     "kvlab.web.cluster.filming": "kvlab.web.cluster.scenario_playback",
     "kvlab.web.cluster.logs": "kvlab.web.cluster.raft_logs",
     "kvlab.web.cluster.phone": "kvlab.web.cluster.client",

@@ -33,14 +33,9 @@ from kvlab.course.verdict_text import ROWS, Line, failure_lines, summary, verdic
 from kvlab.design.examples import EXAMPLES, UNFINISHED
 from kvlab.errors import KvlabError, UserError
 from kvlab.script.parse import ScriptError
-from kvlab.script.validate import read_scenario, validated
+from kvlab.script.validate import read_scenario
 from kvlab.text.textfile import text_of
 from kvlab.text.wrapping import UNBROKEN, rewrapped, sentences
-from kvlab.usercode.load_file import described
-from kvlab.web import run_scenario
-from kvlab.web.cluster.failure_playback import film_of
-from kvlab.web.cluster.scenario_playback import ScenarioFilm
-from kvlab.web.cluster.scene_schema import Sentence
 
 FOLDER = Path("/exercises")
 """Where the reader's code is checked. These files are gone when the page closes."""
@@ -139,20 +134,15 @@ class Exercises:
         else:
             verdict = piece_checker.PieceRun(chapter, path, whole=False, report=hear).grade()
         found = verdict.problem or (verdict.first and verdict.first.failure)
-        lines, film = _explained(verdict, columns), {}
-        try:
-            if isinstance(chapter, ProjectExercise):
-                film = self._to_watch(chapter, verdict)
-        except Exception as error:  # the verdict is certain, also without its film
-            lines.append((f"No film: kvlab couldn't play this run again ({described(error)}).", ""))
+        run = self._to_watch(chapter, verdict) if isinstance(chapter, ProjectExercise) else {}
         return {
             "passed": verdict.passed,
             "said": summary(verdict) if verdict.checks else "no check could run",
             "line": found.line if found else 0,
-            "lines": lines,
+            "lines": _explained(verdict, columns),
             "checks": [_in_list(check) for check in verdict.checks],
             "hints": _shown(hints_for(chapter, verdict)),
-            **film,
+            **run,
         }
 
     def _to_watch(self, of: ProjectExercise, verdict: PieceVerdict) -> dict[str, str]:
@@ -160,9 +150,7 @@ class Exercises:
         project = of.project
         if isinstance(project, Task) and verdict.passed:
             return _for_the_board(verdict.checks[project.check_names.index(project.bad_day)], "survived")
-        if isinstance(project, Task) or project.level:
-            return _for_the_board(verdict.first, "failure")
-        return _film(verdict.first, self.folder)
+        return _for_the_board(verdict.first, "failure")
 
     def predict(self, number: int) -> list[dict[str, Any]]:
         """Return the chapter's questions, with the answer to each choice. `told` explains what happened."""
@@ -273,21 +261,6 @@ def _for_the_board(check: Check | None, key: str) -> dict[str, str]:
     )
 
     return {key: msgspec.json.encode(check).decode()} if can_be_played(check) else {}
-
-
-def _film(check: Check | None, folder: Path) -> dict[str, Any]:
-    """Return the run of a project's failed check as one scene. An error in a node has only a line to fix."""
-    if not (check and check.outcome is CheckOutcome.FAILED and check.failure and check.failure.scenario):
-        return {}
-    scenario = validated(check.failure.scenario, "check", folder=folder)
-    if why := check.failure.explanation:
-        return {"film": msgspec.json.encode(film_of(scenario, why)).decode()}
-    film = ScenarioFilm(scenario)
-    run_scenario.play(scenario, film.shop.world)
-    film.cut("run", "The check's run begins.")
-    scene = film.opening[-1]
-    scene.said.append(Sentence(max(one.t for one in scene.said), check.failure.got))
-    return {"film": msgspec.json.encode(film.begin()).decode()}
 
 
 def _in_list(check: Check) -> dict[str, str]:

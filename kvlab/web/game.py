@@ -18,9 +18,10 @@ from kvlab.game import move_history as rules
 from kvlab.game.controller import GameController
 from kvlab.game.level import level_of
 from kvlab.game.view_model import Offer, View
+from kvlab.script.parse import parse
 
 if TYPE_CHECKING:
-    from kvlab.game.own_code.check_playback import CheckController
+    from kvlab.game.own_code.check_playback import FailureController
     from kvlab.web.case_game import CaseGame
 
 WORK = "work"
@@ -53,7 +54,7 @@ class Game:
 
     def __init__(self) -> None:
         self._play: GameController | CaseGame | None = None
-        self._check: CheckController | None = None  # in place of a level
+        self._failure: FailureController | None = None  # in place of a level
         self._shows_link = False
 
     def open(
@@ -69,6 +70,7 @@ class Game:
         saved_win: str = "",
         attack: bool = False,
         failure: str = "",
+        run: dict[str, str] | None = None,
     ) -> Turn:
         """Leave the open level, and begin the first or `second` one of this chapter, or that of a case.
 
@@ -78,8 +80,11 @@ class Game:
 
         A case also gets the `repair` and the `saved_win` that the browser has stored. The repair runs when
         the player chooses that, or at once, in the film of an `attack` or of a check's `failure`.
-        Your own database has no level, and only that last film. Its check may also be a bad day that passes.
+        A project or your own database has only that last film. Its check may also be a bad day that passes.
+        A failed `run` of the workbench or the finale plays on the text in `repair`, whatever the `number`.
         """
+        if run is not None and repair is not None:
+            return self._open_run(repair, run, choices)
         of = exercise(number)
         if failure and repair is not None and isinstance(of, ProjectExercise) and not of.has_level:
             return self._open_check(of, repair, failure, choices)
@@ -125,16 +130,26 @@ class Game:
         )
 
         self.close()
-        self._check = CheckController(of, text, msgspec.json.decode(check, type=Check))
+        return self._watch(CheckController(of, text, msgspec.json.decode(check, type=Check)), choices)
+
+    def _open_run(self, text: str, run: dict[str, str], choices: Sequence[str]) -> Turn:
+        from kvlab.game.own_code.check_playback import FailureController, saved_as
+
+        self.close()
+        with saved_as(run["file"], text) as file:
+            return self._watch(FailureController(file, parse(run["scenario"]), "Your design"), choices)
+
+    def _watch(self, failure: FailureController, choices: Sequence[str]) -> Turn:
+        self._failure = failure
         for offer in choices:
-            self._check.choose(offer)
-        return Turn(self._check.view(), ())
+            failure.choose(offer)
+        return Turn(failure.view(), ())
 
     def choose(self, offer: str, repair: str | None = None) -> Turn:
         """Choose the offer with this id. A case's `repair` may have changed in another tab."""
-        if self._check is not None:
-            self._check.choose(offer)
-            return Turn(self._check.view(), ())
+        if self._failure is not None:
+            self._failure.choose(offer)
+            return Turn(self._failure.view(), ())
         play = self._opened()
         if not isinstance(play, GameController) and repair is not None:
             play.edit(repair)
@@ -142,10 +157,10 @@ class Game:
 
     def prepare(self) -> None:
         """Do what an undo has put off, while the player thinks."""
-        (self._check or self._opened()).prepare()
+        (self._failure or self._opened()).prepare()
 
     def close(self) -> None:
-        self._check = None
+        self._failure = None
         if self._play is not None:
             self._play.close()
             self._play = None

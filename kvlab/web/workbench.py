@@ -16,13 +16,14 @@ from kvlab import stages
 from kvlab.design.examples import day_text
 from kvlab.design.loader import WARNINGS, declared
 from kvlab.errors import KvlabError
-from kvlab.explain.explanation import Explanation, NoSteps
+from kvlab.explain.explanation import Explanation
 from kvlab.explain.pipeline import explain
 from kvlab.fuzz import report
 from kvlab.fuzz.judge import Judged, Kind
 from kvlab.fuzz.pipeline import find_counterexample
 from kvlab.fuzz.search import hurried, search
 from kvlab.fuzz.statistics import FuzzStatistics
+from kvlab.script.commands import StartCluster
 from kvlab.script.parse import Scenario, ScriptError
 from kvlab.script.run import config_of
 from kvlab.script.validate import validated
@@ -31,7 +32,6 @@ from kvlab.usercode.load_file import PieceError
 from kvlab.usercode.loop_guard import Guard
 from kvlab.web import run_scenario
 from kvlab.web.cluster.design_figure import PHONES, DesignFigure
-from kvlab.web.cluster.failure_playback import film_of, steps_of
 from kvlab.web.cluster.figure_spec import FigurePlan
 from kvlab.world.sim import SimWorld
 
@@ -88,7 +88,7 @@ class Workbench:
         return {"printed": [f"{one.at_ms:6.0f} ms  {one.node}  {one.text}" for one in self._prints]}
 
     def fuzz(self, seed: int) -> dict[str, Any]:
-        """Return how many `runs` passed. If one fails, add its `headline`, `why`, `film` and `diagram`.
+        """Return how many `runs` passed. If one fails, add its `headline`, `diagram` and `run`.
 
         If they leave a promise undecided, `inconclusive` says so.
         """
@@ -104,7 +104,7 @@ class Workbench:
         return {"runs": runs} | ({"inconclusive": tally.inconclusive} if tally.inconclusive else {})
 
     def day(self, number: int) -> dict[str, Any]:
-        """Return the day's `lines`. If it fails, add its `headline`, and if we can, `why` and `film`."""
+        """Return the day's `lines`. If it fails, add its `headline`, and if we can, its `run`."""
         lines = day_text(number, str(self.file))
         self._prints.clear()
         try:
@@ -138,7 +138,7 @@ class Workbench:
         found = {"line": faults[0].line if faults else 0}
         why = explain(scenario)
         if isinstance(why, Explanation):
-            return found | _with_steps(scenario, why, self.file)
+            return found | {"headline": why.headline, "run": _for_the_board(scenario, self.file)}
         return found | {"headline": f"{headline.rstrip('.')}. {why or ''}".strip()}
 
 
@@ -146,26 +146,24 @@ def problem_of(error: KvlabError) -> dict[str, Any]:
     return {"problem": str(error), "line": error.line if isinstance(error, PieceError) else 0}
 
 
-def _with_steps(scenario: Scenario, why: Explanation, file: Path) -> dict[str, Any]:
-    steps = steps_of(why, file.read_text(encoding="utf-8"))
-    return {"headline": why.headline, "film": film_of(scenario, why), "why": steps}
+def _for_the_board(scenario: Scenario, file: Path) -> dict[str, str]:
+    """Return the `run` that `Game.open` can play. Only a run with an explanation is certain to replay."""
+    commands = StartCluster(file.name, scenario.cluster.given), *scenario.commands[1:]
+    return {"file": file.name, "scenario": "".join(f"{command}\n" for command in commands)}
 
 
 def failure_of(judged: Judged, replay: str, file: Path) -> dict[str, Any]:
-    """A crash has a `line`. A run that doesn't repeat has no film. A node that can't start is a `problem`."""
+    """A crash has a `line`. A failure without steps has no `run`. A node that can't start is a `problem`."""
     found: dict[str, Any] = {"diagram": report.counterexample(judged, replay, diagram=True)}
     scenario = judged.plan.scenario()
-    no_steps = judged.no_steps
-    try:
-        with Guard([file.absolute()]):
-            if judged.why:
-                found |= _with_steps(scenario, judged.why, file)
-            elif judged.repeats:
+    if judged.why:
+        found["run"] = _for_the_board(scenario, file)
+    elif judged.repeats:
+        try:
+            with Guard([file.absolute()]):
                 run_scenario.play(scenario, SimWorld(judged.plan.config()))
-    except KvlabError as error:
-        return problem_of(error)
-    except Exception as error:  # the diagram still shows the failure
-        no_steps = NoSteps.after(error)
-    if no_steps is not None:
-        found["headline"] = f"{judged.headline.rstrip('.')}. {no_steps}"
+        except KvlabError as error:
+            return problem_of(error)
+    if judged.no_steps is not None:
+        found["headline"] = f"{judged.headline.rstrip('.')}. {judged.no_steps}"
     return found | {"line": next((one.line for one in judged.events if isinstance(one, e.NodeFault)), 0)}

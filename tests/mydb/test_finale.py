@@ -96,7 +96,7 @@ def test_wrong_file_gets_no_card_although_it_promises_nothing():
     assert not is_done()
     page = finale.Finale()
     page.start(FORGETFUL)
-    assert {"headline", "film"} <= page.attack(1).keys()
+    assert {"headline", "run"} <= page.attack(1).keys()
     assert "svg" not in page.card()
 
 

@@ -68,7 +68,7 @@ def test_failed_check_leaves_the_code_in_view(path, headline, action, text, page
     before = code.bounding_box()
     fail(page, action)
     expect_on_the_first_screen(page, code, verdict, button(page, action))
-    expect(report.or_(page.locator(".kv-why li")).first).to_be_in_viewport()
+    expect(report.or_(page.locator(".kv-goal")).first).to_be_in_viewport()
     assert code.bounding_box() == before
     assert edge(code, "height") > 480
     assert edge(code, "right") < edge(task, "left") == edge(verdict, "left")
@@ -86,7 +86,7 @@ def test_failed_check_leaves_the_code_in_view(path, headline, action, text, page
     assert not too_small(page, "article")
 
 
-def test_workbench_shows_code_picture_and_steps_together(page: Page) -> None:
+def test_workbench_shows_code_and_picture_or_board_together(page: Page) -> None:
     on_a_laptop(page, "workbench/")
     always = page.locator(".kv-editor"), button(page, "Run"), button(page, "Fuzz"), page.locator(".kv-stage")
     expect_on_the_first_screen(page, *always)
@@ -95,7 +95,7 @@ def test_workbench_shows_code_picture_and_steps_together(page: Page) -> None:
     local = example("one_server").read_text(encoding="utf-8").replace('call("n1", self.read, ', "read(")
     write(page, local)
     button(page, "Fuzz").click()
-    expect_on_the_first_screen(page, page.locator(".kv-why ol"), *always, button(page, "Play it again"))
+    expect_on_the_first_screen(page, button(page, "End"), *always[:-1], page.locator(".kv-scene"))
     expect_to_fit_a_phone(page)
 
 

@@ -54,7 +54,8 @@ def test_only_a_file_that_survives_gets_a_card_and_the_shop_runs_on_it(quiet_pag
     page.reload()
     button(page, "Attack my database").click()
     expect(attack).to_contain_text("Fix it in your file", timeout=PATIENCE_MS)
-    attack.locator(".kv-why button").first.click()
+    button(page, "End").click(timeout=PATIENCE_MS)
+    expect(attack.locator(".kv-game")).to_have_attribute("data-outcome", "loss")
     expect(card.locator("img")).to_have_count(0)
     assert not page.evaluate(IS_DONE)
 

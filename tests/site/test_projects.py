@@ -22,9 +22,10 @@ def test_reader_goes_from_the_letter_to_a_failure_and_downloads_the_design(
     write(page, ALONE)
     button(page, "Check").click()
     says(page, "Check 2 of")
-    expect(page.locator("kv-film [data-node]")).to_have_count(5)
     expect(page.get_by_label("Why it fails")).to_contain_text("(line 9)")  # only the explanation cites it
-    expect(page.locator("kv-film .kv-bubble")).to_contain_text("I answer", timeout=PATIENCE_MS)
+    button(page, "Watch it go wrong").click()
+    button(page, "End").click(timeout=PATIENCE_MS)
+    expect(page.locator(".kv-game")).to_have_attribute("data-outcome", "loss")
     button(page, "Tip").click()
     with page.expect_download() as download:
         button(page, "Download my work").click()

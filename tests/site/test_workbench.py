@@ -39,7 +39,7 @@ def test_reader_edits_a_node_watches_it_and_lets_the_fuzzer_break_it(page: Page)
     page.locator("[data-node=n2]").press("Enter")
     says(page, "n2 is dead")
     button(page, "Fuzz").click()
-    says(page, "Click a step")
+    says(page, "Code: your mine.py")
 
     page.goto("workbench/?from=one_server")
     says(page, "Press Run")  # a link runs only the book's own code
@@ -50,7 +50,6 @@ def fuzz(page: Page, old: str, new: str) -> None:
     open_workbench(page)
     write(page, example("one_server").read_text(encoding="utf-8").replace(old, new))
     button(page, "Fuzz").click()
-    says(page, "Click a step")
 
 
 def marked_lines(page: Page) -> list[int]:
@@ -58,34 +57,36 @@ def marked_lines(page: Page) -> list[int]:
     return [note["row"] + 1 for note in notes]
 
 
-def test_step_shows_its_moment_and_its_line(page: Page) -> None:
+def test_board_marks_the_line_of_its_step(page: Page) -> None:
     fuzz(page, 'self.call("n1", self.read, key)', "self.read(key)")
+    says(page, "Code: your mine.py")
     expect(page.locator(".kv-verdict")).to_contain_text("linearizable")
-    expect(page.locator(".kv-ending")).to_contain_text("n1")
     expect(page.locator(".kv-diagram pre")).to_be_hidden()
-    steps, phone = page.locator(".kv-why button"), page.locator("kv-film .kv-phones")
-    expect(steps.last).to_have_attribute("aria-current", "step")
-    at_the_end = phone.text_content()
-
-    steps.filter(has_text="self.store[key] = value").first.click()
-    assert marked_lines(page) == [14]
-    assert phone.text_content() != at_the_end
-    for _ in range(steps.count()):
-        page.keyboard.press("ArrowDown")
-    expect(steps.last).to_be_focused()
+    button(page, "End").click()
+    expect(page.locator(".kv-game")).to_have_attribute("data-outcome", "loss")
     assert marked_lines(page) == [17]
-    assert phone.text_content() == at_the_end
 
     write(page, "# no line is where it was")
-    steps.last.press("Enter")
     assert marked_lines(page) == []
+    button(page, "Back to your code").click()
+    expect(button(page, "Watch it go wrong")).to_be_focused()
+    button(page, "Watch it go wrong").click()
+    button(page, "End").click()
+    expect(page.locator(".kv-game-code")).to_contain_text("self.store.get(key)", use_inner_text=True)
+
+    run(page, '"n1"', '"n2"')
+    says(page, "n2 stores it")
+    expect(page.locator(".kv-game")).to_be_hidden()
 
 
 def test_crash_marks_its_line_and_its_words_stay_text(page: Page) -> None:
-    fuzz(page, "return self.store.get(key)", "print('<u>a</u>'); raise ValueError('<u>b</u>')")
+    fuzz(page, "return self.store.get(key)", "raise ValueError('<u>b</u>')")
+    says(page, "Watch it go wrong")
     assert marked_lines(page) == [17]
     expect(page.locator(".kv-verdict")).to_contain_text("<u>b</u>")
-    expect(page.locator(".kv-why")).to_contain_text("<u>a</u>")
+    button(page, "Watch it go wrong").click()
+    button(page, "End").click()
+    expect(page.locator(".kv-scene")).to_contain_text("<u>b</u>")
     expect(page.locator("kv-workbench u")).to_have_count(0)
 
 
@@ -134,7 +135,7 @@ def test_reader_grows_the_dictionary_until_its_first_day_passes(page: Page) -> N
     says(page, "Give each key one owner")
     button(page, "Try this day").click()
     says(page, "Day 1 fails. Ann wrote 'milk'")
-    says(page, "Click a step")
+    says(page, "Code: your mine.py")
     write(page, example("dynamo_1").read_text(encoding="utf-8"))
     button(page, "Try this day").click()
     says(page, "Day 1 passes. Go on with day 2.")

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import shutil
 import sys
 from pathlib import Path
@@ -16,6 +15,7 @@ from kvlab.course import predict, workspace
 from kvlab.course.pieces import loader
 from kvlab.errors import UserError
 from kvlab.web.exercises import Exercises, about
+from kvlab.web.game import Game
 from tests.cases.repairs import WRONG, repaired
 from tests.projects.alone import ALONE
 
@@ -132,19 +132,10 @@ def test_zip_of_a_workspace_has_your_work_and_no_starters(exercises: Exercises, 
 
 
 @pytest.mark.long
-def test_film_that_crashes_does_not_hide_the_verdict(exercises: Exercises, monkeypatch) -> None:
-    monkeypatch.setattr("kvlab.web.exercises.film_of", lambda *_: 1 / 0)
+def test_failed_check_of_a_project_plays_on_the_board(exercises: Exercises) -> None:
     found = exercises.check("too-big", ALONE)
-    assert (found["passed"], "film" in found) == (False, False)
-    assert "ZeroDivisionError" in found["lines"][-1][0]
-
-
-@pytest.mark.long
-def test_film_of_a_project_ends_with_the_last_step_of_its_explanation(exercises: Exercises) -> None:
-    found = exercises.check("too-big", ALONE)
-    last = json.loads(found["film"])["scenes"][-1]["said"][-1]
-    assert last["aloud"] == "I answer: nothing."
-    assert last["text"] in " ".join(word for line, _ in found["lines"] for word in line.split())
+    end = Game().open("too-big", repair=ALONE, failure=found["failure"], choices=["last"]).view
+    assert (end.outcome, end.picture.ran.line) == ("loss", 9)
 
 
 @pytest.mark.long

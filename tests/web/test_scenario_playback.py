@@ -98,3 +98,9 @@ def test_phone_says_when_its_read_found_nothing():
     scenes = run("cluster stage=1\nget cart:42\nput cart:42 milk\nget cart:42")["film"]["scenes"]
     said = [scene["frames"][-1]["phones"]["Phone"]["status"] for scene in scenes[-3:]]
     assert said == ["nothing found", "✓ ok", "✓ ok"]
+
+
+def test_anns_write_does_not_fly_from_bens_phone() -> None:
+    film = run("cluster stage=1\nat 0ms put k milk\nat 0ms get k as ben\nwait 1s")["film"]
+    senders = [flight["from"] for scene in film["scenes"] for flight in scene["flights"]]
+    assert senders.count("Phone") == 1

@@ -1,6 +1,7 @@
 """Designs in a page: the figures of Dynamo on one page, and the workbench for the reader's own."""
 
 import json
+from pathlib import Path
 
 import pytest
 
@@ -130,25 +131,29 @@ def fuzzed(old, new):
     return ask("workbench", "fuzz", seed=1)
 
 
-def test_fuzzer_returns_the_explanation_with_its_film():
+def end_on_the_board(found):
+    text = Path(found["run"]["file"]).read_text(encoding="utf-8")
+    return ask("game", "open", number="workbench", repair=text, run=found["run"], choices=["last"])["view"]
+
+
+def test_board_plays_the_failure_that_the_fuzzer_has_found():
     found = fuzzed('self.call("n1", self.read, key)', "self.read(key)")
-    scene, steps = found["film"]["scenes"][-1], found["why"]["steps"]
     assert "linearizable" in found["headline"]
     assert "client" in found["diagram"]
-    assert [one["text"] for one in scene["said"][1:]] == [one["text"] for one in steps]
-    assert (steps[-1]["line"], steps[-1]["code"]) == (17, "return self.store.get(key)")
-    assert scene["frames"][-1]["servers"]["n1"]["has"]
     assert found["line"] == 0
+    end = end_on_the_board(found)["picture"]
+    assert (end["broken"], end["ran"]["line"]) == (found["headline"] + ".", 17)
+    assert end["servers"][0]["values"]
 
 
 def test_crash_that_the_fuzzer_finds_names_its_line():
     found = fuzzed("self.store.get(key)", "self.stor.get(key)")
-    assert found["line"] == found["why"]["steps"][-1]["line"] == 17
+    assert found["line"] == end_on_the_board(found)["picture"]["ran"]["line"] == 17
 
 
 def test_fuzzer_names_the_line_of_a_node_that_cannot_start():
     found = fuzzed("async def keep", "def __init__(self): 1 / 0\n    async def keep")
-    assert (found["line"], "film" in found) == (13, False)
+    assert (found["line"], "run" in found) == (13, False)
 
 
 @pytest.mark.long
@@ -190,10 +195,9 @@ def day(number, name, old="", new=""):
 
 @pytest.mark.long
 @pytest.mark.parametrize("number", DAYS)
-def test_bad_day_has_steps_and_a_film_before_its_idea_and_passes_with_it(number):
+def test_bad_day_fails_on_the_board_before_its_idea_and_passes_with_it(number):
     failed = day(number, STEPS[number - 1])
-    assert failed["why"]["steps"]
-    assert failed["film"]["scenes"]
+    assert end_on_the_board(failed)["picture"]["broken"] == failed["headline"]
     passed = day(number, STEPS[number])
     assert "headline" not in passed
     assert passed["lines"].startswith("cluster stage=mine.py nodes=5")
@@ -224,22 +228,3 @@ def test_no_phone_says_saved_if_the_first_write_gets_no_ok():
     ask("workbench", "save", text=ONE_SERVER.replace("await self.call", refusing, 1))
     phones = ask("workbench", "begin")["scenes"][0]["frames"][-1]["phones"].values()
     assert [(one["items"], one["status"]) for one in phones] == [("", ""), ("", "")]
-
-
-def failed_day(number):
-    ask("workbench", "save", text=example(STEPS[number - 1]).read_text(encoding="utf-8"))
-    return ask("workbench", "day", number=number)["film"]["scenes"][-1]
-
-
-@pytest.mark.long
-def test_two_clients_of_one_server_have_their_own_phones():
-    phones = [frame["phones"]["Phone"] for frame in failed_day(4)["frames"]]
-    assert {one["title"] for one in phones if "bread" in one["items"]} == {"Ann's phone"}
-    assert "Ben's phone" in {one["title"] for one in phones}
-
-
-@pytest.mark.long
-def test_anns_write_does_not_fly_from_bens_phone():
-    scene = failed_day(1)  # both ask in the same moment
-    assert {frame["phones"]["Phone"]["title"] for frame in scene["frames"]} == {"Ben's phone"}
-    assert [(one["from"], one["to"]) for one in scene["flights"]] == [("Phone", "n2"), ("n2", "Phone")]

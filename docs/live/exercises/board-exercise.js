@@ -1,4 +1,4 @@
-// What a case and a step of mydb share: their runs play on the game's board, and they have an afterword.
+// What a case, a project and a step of mydb share: their runs play on the game's board.
 import { linked, paragraph } from "../text.js";
 import { Exercise } from "./exercise.js";
 import { button } from "./layout.js";

@@ -1,4 +1,4 @@
-// The game's board next to the editor: for the run of a check, or for an attack on a case's repair.
+// The game's board next to the editor: for a run that fails, or for an attack on a case's repair.
 import { CASES } from "../chapters.js";
 import { element } from "../game/elements.js";
 import { loadLevels } from "../game/game.js";
@@ -21,10 +21,10 @@ function isInEditor(code, editor) {
 }
 
 export class Board {
-  /** `page` is the <kv-exercise> in whose pane it stands. */
-  constructor(page) {
+  /** `page` is the <kv-exercise> or <kv-workbench> in whose pane it stands. The `engine` runs the reader's code. */
+  constructor(page, engine = engineOf(page.checker)) {
     this.page = page;
-    this.engine = engineOf(page.checker);
+    this.engine = engine;
     this.game = Object.assign(element("kv-game"), { isAtEditor: true });
     const close = button("kv-quiet", "Close the board", () => this.leave());
     this.place = Object.assign(element("div", "kv-editor-board", close, this.game), { hidden: true });
@@ -37,7 +37,10 @@ export class Board {
     });
   }
 
-  /** Run this text, and return whether it has begun. `begins` is {attack: true}, or {failure} as a check returned it. */
+  /**
+   * Run this text, and return whether it has begun. `begins` is {attack: true}, {failure} as a check returned it, or
+   * {run} as the workbench did.
+   */
   async show(text, begins) {
     const { page, game } = this;
     const repair = { engine: this.engine, text: () => text, begins };
@@ -47,7 +50,7 @@ export class Board {
     if ((isCase && !level) || page.checking) return false;
     this.place.hidden = false;
     if (isCase) game.open(level, levels, repair);
-    else game.openFilm(page.chapter, repair);
+    else game.openFilm(page.chapter ?? "workbench", repair);
     if (SIDE_BY_SIDE.matches) page.reveal(this.place);
     return true;
   }

@@ -2,8 +2,6 @@
 // The reader's code may hang Python. So it runs only when they press a button, and in a worker that the page can end.
 import "./own-cluster.js";
 import { Engine } from "../engine/engine.js";
-import { screen } from "../figures/film.js";
-import { stepsOf } from "../figures/steps.js";
 import { ownFile } from "../mydb.js";
 import { megabytes } from "../text.js";
 import { buildKey, track } from "../track.js";
@@ -11,6 +9,7 @@ import { note, ownCode } from "../work.js";
 
 const CHAPTER = 9, EDITOR = `../exercises/?chapter=${buildKey(CHAPTER)}`;
 const place = (name) => document.querySelector(`[data-finale=${name}]`);
+let board = null; // with the failure of the last attack
 
 /** Return what the reader has built: the `text` of their last file, their `pieces`, or nothing. Of both, their track decides. */
 function built() {
@@ -48,7 +47,8 @@ function offer(where, label, work) {
   });
 }
 
-async function attack({ ask, say, room }) {
+async function attack({ ask, say, room, engine }) {
+  board?.leave();
   showNoCard();
   const mine = built(), { seeds } = await ask("start", mine);
   let survived = 0;
@@ -57,8 +57,9 @@ async function attack({ ask, say, room }) {
     const { days, headline, ...failure } = await ask("attack", { seed });
     if (headline) {
       say(headline);
-      showFailure(room, failure);
-      if (!mine.pieces) room.insertAdjacentHTML("beforeend", `<p><a href="../exercises/?chapter=${ownFile(CHAPTER).key}">Fix it in your file</a>, and attack again.</p>`);
+      const editor = mine.pieces ? "" : `../exercises/?chapter=${ownFile(CHAPTER).key}`;
+      if (editor) room.innerHTML = `<p><a href="${editor}">Fix it in your file</a>, and attack again.</p>`;
+      await showFailure(room, failure, { engine, text: mine.text, editor });
       return;
     }
     survived = days;
@@ -68,10 +69,14 @@ async function attack({ ask, say, room }) {
   say(`✓ Your database has survived ${survived} bad days. That's no proof, because other days exist. Its card is below.`);
 }
 
-function showFailure(room, { why, film, diagram }) {
-  if (film) {
-    const picture = screen(film);
-    room.append(picture, stepsOf(why, picture));
+/** Play the `run` on the game's board, whose way out leads to the `editor`. Pieces only have a `diagram`. */
+async function showFailure(room, { run, diagram }, { engine, text, editor }) {
+  if (run) {
+    await import("../game/game.js");
+    board = Object.assign(document.createElement("kv-game"), { isAtEditor: true });
+    board.addEventListener("done", () => location.assign(editor));
+    room.prepend(board);
+    board.openFilm("finale", { engine, text: () => text, begins: { run } });
   } else if (diagram) {
     room.append(Object.assign(document.createElement("pre"), { className: "kv-explained", tabIndex: 0, textContent: diagram }));
   }

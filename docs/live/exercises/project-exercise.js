@@ -1,11 +1,10 @@
 // <kv-exercise> for a project: it has a letter, and no solution.
-import { screen } from "../figures/film.js";
 import { element } from "../game/elements.js";
 import { ROOT } from "../path.js";
 import { link } from "../ways.js";
 import { downloadWork, storageWarning } from "./backup.js";
+import { BoardExercise } from "./board-exercise.js";
 import { goToUnwritten } from "./editor.js";
-import { Exercise } from "./exercise.js";
 import { button, setMain } from "./layout.js";
 
 /** Return the elements of another page of the site that match the `selector`. */
@@ -18,7 +17,7 @@ export async function taskFrom(address, selector) {
   return page.querySelectorAll(selector);
 }
 
-export class ProjectExercise extends Exercise {
+export class ProjectExercise extends BoardExercise {
   get heading() {
     return [link("projects/", "", "All projects"), "Project"];
   }
@@ -27,7 +26,6 @@ export class ProjectExercise extends Exercise {
     super.layOut();
     this.giveUpButton.hidden = true;
     this.$(".kv-brief summary").textContent = "The letter";
-    this.$(".kv-explained").after(this.$(".kv-room")); // a film is too high to stand before the words
   }
 
   open() {
@@ -40,11 +38,6 @@ export class ProjectExercise extends Exercise {
     this.task.append(
       ...(await taskFrom(`letters/${this.about.folder}/`, "article > h1 ~ :not(p:last-of-type)")),
     );
-  }
-
-  showVerdict(verdict) {
-    super.showVerdict(verdict);
-    if (verdict.film) this.$(".kv-room").append(screen(JSON.parse(verdict.film)));
   }
 
   passed() {

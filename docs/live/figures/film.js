@@ -38,7 +38,6 @@ class KvFilm extends customElements.get("kv-cluster") {
 
   draw() {
     super.draw();
-    this.dispatchEvent(new Event("kv-moment"));
     const scene = this.film.scenes.indexOf(this.film.sceneAt(this.at));
     if (scene === this.scene) return;
     this.scene = scene;

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 from typing import Any
 
 import msgspec
@@ -54,17 +53,10 @@ class RecordedCluster(FigureCluster):
         self.named: set[str] = set()  # the clients that the scenario has named with `as`
         self.titles: dict[str, str] = {}  # of the phone of each operation, and of its two messages
         self.client_of: dict[str, str] = {}  # by operation
-        self.stop_node, self.stop_ms = "", -1.0
-        self.stop: e.OpEnded | e.NodeFault | None = None
-        """That server's answer or crash at that time. After it, the picture stays as it is."""
         if not self.plan.beliefs:
             self.screens[PHONE] = lambda: self.shown[-1][1]
 
     def observe(self, event: e.AnyEvent) -> None:
-        if self.stop is not None:
-            return
-        if isinstance(event, e.OpEnded | e.NodeFault) and event.node == self.stop_node:
-            self.stop = event if math.isclose(event.at_ms, self.stop_ms) else None
         if isinstance(event, e.OpStarted | e.OpEnded) and event.key != self.key:
             self.others.add(event.op)
         if getattr(event, "op", "") in self.others:
@@ -147,9 +139,9 @@ class RecordedCluster(FigureCluster):
 class ScenarioFilm(ClusterFigure):
     """A scenario as a figure that only plays. Call `cut` after each line."""
 
-    def __init__(self, scenario: Scenario, *, beliefs: bool = False, key: str = "") -> None:
+    def __init__(self, scenario: Scenario, *, beliefs: bool = False) -> None:
         """With `beliefs`, show which servers the others have marked as failed, and no carts."""
-        key, config = key or shown_key(scenario), msgspec.structs.asdict(config_of(scenario))
+        key, config = shown_key(scenario), msgspec.structs.asdict(config_of(scenario))
         beliefs = (beliefs or not key) and not stages.find(config["stage"]).elections
         self.plan = FigurePlan(config=config, key=key, phones=(), beliefs=beliefs)
         self.shop: RecordedCluster = RecordedCluster(self.plan, {})

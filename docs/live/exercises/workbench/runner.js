@@ -1,9 +1,8 @@
 // Runs the workbench's code (kvlab/web/workbench.py): in the picture, under the fuzzer, or through a bad day.
 import { Engine } from "../../engine/engine.js";
-import { screen } from "../../figures/film.js";
-import { stepsOf } from "../../figures/steps.js";
 import { megabytes } from "../../text.js";
 import { mark } from "../editor.js";
+import { button } from "../layout.js";
 import "../own-cluster.js";
 import { DAYS } from "./days.js";
 
@@ -14,6 +13,7 @@ const POLL_MS = 100;
 export class Runner {
   engine = new Engine({});
   turn = 0; // counts what the reader has begun. Only the last one may go on
+  text = ""; // the code that Python has
 
   /** `page` is the <kv-workbench> that has the code, and shows the results. */
   constructor(page) {
@@ -27,6 +27,7 @@ export class Runner {
 
   /** Forget what was running. */
   clear() {
+    this.board?.close();
     this.page.clearResults();
     this.turn++;
   }
@@ -66,6 +67,7 @@ export class Runner {
     try {
       await this.free();
       const text = page.editor.getValue();
+      this.text = text;
       const { warning } = await this.ask(turn, "save", { text });
       if (warning) page.$(".kv-code-warning").textContent = `Warning: ${warning}`;
       await this[work](turn);
@@ -96,7 +98,7 @@ export class Runner {
       passed += found.runs;
       if (found.inconclusive) undecided.push(found.inconclusive);
       if (!found.headline) continue;
-      page.showListing(".kv-diagram", found.diagram, !found.why);
+      page.showListing(".kv-diagram", found.diagram, !found.run);
       return this.showFailure(found);
     }
     if (undecided.length === SEEDS) return page.say(`This isn't a pass. ${undecided[0]}.`);
@@ -109,7 +111,7 @@ export class Runner {
     const number = page.day;
     page.say(`Five servers try day ${number} …`);
     const found = await this.ask(turn, "day", { number });
-    page.showListing(".kv-day-lines", found.lines, !found.film);
+    page.showListing(".kv-day-lines", found.lines, !found.run);
     if (found.headline)
       return this.showFailure({ ...found, headline: `Day ${number} fails. ${found.headline}` });
     const onward =
@@ -117,12 +119,25 @@ export class Runner {
     page.say(`✓ Day ${number} passes. ${onward}`, "passed");
   }
 
-  showFailure({ headline, why, film, line }) {
-    const { page } = this;
+  /** Open the board at once, unless that would remove the mark of an error from the editor. */
+  async showFailure({ headline, run, line }) {
+    const { page, text } = this;
     page.say(headline, "failed");
     mark(page.editor, line, headline);
-    if (!film) return;
-    const picture = screen(film);
-    page.$(".kv-room").append(picture, stepsOf(why, picture, page.editor));
+    if (!run) return;
+    const opener = button("kv-reset kv-to-board", "Watch it go wrong", async () => {
+      if (await this.openBoard(text, run, opener)) this.board.takeFocus(opener);
+    });
+    page.$(".kv-room").append(opener);
+    if (!line) await this.openBoard(text, run, opener);
+  }
+
+  /** Return whether the board has opened. It doesn't if the reader has begun something else meanwhile. */
+  async openBoard(text, run, opener) {
+    const { Board } = await import("../board.js");
+    if (!opener.isConnected) return false;
+    this.board ??= new Board(this.page, this.engine);
+    this.board.opener = opener;
+    return this.board.show(text, { run });
   }
 }

@@ -66,7 +66,6 @@ LEFT_OUT = (
 ONLY_TO_WORK = (
     *("cluster.py", "course/pieces/adapters/", "grade/", "course/runner/", "lab/", "scorecard.py"),
     *(
-        "web/cluster/failure_playback.py",
         "web/exercises.py",
         "web/own_code.py",
         "web/terminal.py",
