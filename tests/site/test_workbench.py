@@ -149,3 +149,15 @@ def test_reader_grows_the_dictionary_until_its_first_day_passes(page: Page) -> N
     says(page, "Day 2 fails.")
     page.locator(".kv-example select").select_option("abd")
     expect(button(page, "Try this day")).to_be_hidden()
+
+
+def test_board_offers_stop_if_a_run_is_slow_to_open(page: Page, without_python: None) -> None:
+    page.goto("workbench/")
+    line = page.evaluate("""async () => {
+        const { showProgress, showWaiting } = await import(new URL("../live/game/game-loading.js", location));
+        const line = document.createElement("div");
+        showProgress(line, { loading: { state: "ready", loaded: 0, total: 0 } }, "Your game");
+        showWaiting(line, () => {});
+        return line.lastChild.textContent;
+    }""")
+    assert line == "Stop"

@@ -26,7 +26,7 @@ export function update(place, ...children) {
 
 /** Make the node `there` equal to `made`. A box stays if only its children or its later classes differ. */
 function change(there, made) {
-  const isSameKind = BOXES.includes(made.tagName) && made.classList[0] === there.classList?.[0];
+  const isSameKind = BOXES.includes(made.tagName) && there instanceof Element && made.classList[0] === there.classList[0];
   if (isSameKind && there.className !== made.className) there.setAttribute("class", made.className);
   if (isSameKind && made.cloneNode().isEqualNode(there.cloneNode())) update(there, ...made.childNodes);
   else there.replaceWith(made);
