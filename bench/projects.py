@@ -45,7 +45,7 @@ def _failed_by_script(check: Check) -> bool:
     """A random run doesn't count, because the next seed may miss the mistake."""
     if check.outcome is not CheckOutcome.FAILED or check.failure is None:
         return False
-    return not check.failure.why.startswith("a random run")
+    return check.failure.counterexample is not None and not check.failure.counterexample.is_random
 
 
 def _to_the_first_failure(project: str, node: str) -> float:

@@ -18,6 +18,7 @@ from kvlab.cli.progress.start_mydb import opened
 from kvlab.cli.terminal.output import no_piece, not_written, say, show_lines
 from kvlab.course import verdict_json, workspace
 from kvlab.course.exercise_interface import Exercise, ProjectExercise, exercise, scenario_in
+from kvlab.course.mydb.starting_file import earlier_text
 from kvlab.course.progress import current_exercise
 from kvlab.course.projects.project import MYDB
 from kvlab.course.released_files import checks_named
@@ -25,6 +26,7 @@ from kvlab.course.runner.child_process import Report, check_piece, ignore
 from kvlab.course.verdict import Check, PieceVerdict
 from kvlab.course.verdict_text import Line, list_line, next_steps, verdict_lines
 from kvlab.errors import KvlabError, UserError
+from kvlab.explain.text.report import TO_PLAY
 from kvlab.script.debugger import IN_A_SAVED_RUN, KEYS, Quit
 from kvlab.text.wrapping import short_path, width, with_command
 
@@ -112,7 +114,15 @@ def check_command(
         if debugged:
             sys.exit(0 if _debug(of, path, seed, only, lines_of) else 1)
         with showing_progress(of, only) as report:
-            verdict = check_piece(of, path, seed=seed, only=only, whole=whole or reported, report=report)
+            verdict = check_piece(
+                of,
+                path,
+                seed=seed,
+                only=only,
+                whole=whole or reported,
+                report=report,
+                earlier=earlier_text(mine, of),
+            )
         of_the_starter, is_fit = _proofread(of, seed) if piece and not only else ([], True)
     except KvlabError as error:
         say(f"kvlab check: {error}", err=True)
@@ -135,7 +145,7 @@ def check_command(
             with _saving(unsaved):
                 file.write_text(formatted([verdict]), encoding="utf-8")
     with _saving(unsaved):
-        _offer_failure(mine, of, verdict, quiet=as_json)
+        _offer_failure(mine, of, verdict, quiet=as_json, whole=whole)
     for why in unsaved:
         say(f"kvlab check: {why}", err=True)
     if play:
@@ -145,7 +155,7 @@ def check_command(
     elif not as_json and (way := way_to_the_board(of, verdict)):
         chosen = [word for name in only for word in ("--only", name)]
         chosen += [] if seed == 1 else ["--seed", str(seed)]
-        click.echo(with_command(way, " ".join([again, *chosen, "--play"])))
+        click.echo(("" if verdict.passed else "\n") + with_command(way, " ".join([again, *chosen, "--play"])))
     if unsaved:
         sys.exit(2)
     sys.exit(0 if verdict.passed and is_fit else 1)
@@ -163,7 +173,7 @@ def way_to_the_board(of: Exercise, verdict: PieceVerdict) -> str:
         return "To watch the bad day end well:" if any(check.scenario for check in verdict.checks) else ""
     if verdict.passed:
         return "Try your attack on your repair:" if isinstance(of, ProjectExercise) and of.has_level else ""
-    return "To watch it on the board:" if verdict.first is not None and verdict.first.has_a_run else ""
+    return TO_PLAY if verdict.first is not None and verdict.first.has_a_run else ""
 
 
 def _to_check(chapter: str | None, piece: Path | None) -> tuple[workspace.Workspace | None, Exercise, Path]:
@@ -197,13 +207,14 @@ def _command(of: Exercise, chapter: str | None, piece: Path | None) -> str:
 
 
 def _offer_failure(
-    mine: workspace.Workspace | None, of: Exercise, verdict: PieceVerdict, quiet: bool
+    mine: workspace.Workspace | None, of: Exercise, verdict: PieceVerdict, quiet: bool, whole: bool
 ) -> None:
     """Save the run of the first failure, and say how to watch it."""
     if mine is not None or (isinstance(of, ProjectExercise) and not quiet):
         run = saved_failure(of, verdict, mine.folder if mine else Path())
-        if run and not quiet:
-            verb = "run" if way_to_the_board(of, verdict) else "watch"
+        has_a_next_command = bool(way_to_the_board(of, verdict))
+        if run and not quiet and (whole or not has_a_next_command):
+            verb = "run" if has_a_next_command else "watch"
             click.echo(with_command(f"To {verb} the first failure:", run))
 
 

@@ -42,6 +42,7 @@ from kvlab.grade.submissions import Submission
 from kvlab.grade.tracks import ALL_OF_MYDB, required
 from kvlab.grade.uploads.archives import VERDICTS
 from kvlab.text.wrapping import wrapped
+from kvlab.world.print_capture import Prints
 
 NAME_MAX = 28
 """The most letters of a name in the table."""
@@ -274,10 +275,12 @@ def _short(one: Graded) -> Graded:
 
     def short(check: Check) -> Check:
         failure = check.failure and replace(
-            check.failure, diagram=(), printed=(), scenario="", explanation=None
+            check.failure, diagram=(), printed=(), scenario="", counterexample=None
         )
         name, rule = sys.intern(check.name), sys.intern(check.rule)
-        return replace(check, name=name, rule=rule, failure=failure, measurement=None, scenario="")
+        return replace(
+            check, name=name, rule=rule, failure=failure, measurement=None, scenario="", printed=Prints()
+        )
 
     verdicts = {
         n: replace(whole, checks=tuple(map(short, whole.checks))) for n, whole in one.verdicts.items()

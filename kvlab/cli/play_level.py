@@ -9,17 +9,21 @@ import sys
 from functools import partial
 from pathlib import Path
 
+from msgspec.structs import replace
+
+from kvlab import stages
 from kvlab.cli.options import mine_of
 from kvlab.cli.progress.find_workspace import reader_in, your_workspace
 from kvlab.cli.progress.next_step import way_back, way_lines
 from kvlab.cli.terminal.output import say, show_lines
+from kvlab.config import ClusterConfig
 from kvlab.course.chapters import Chapter
 from kvlab.course.curriculum import Step
 from kvlab.course.exercise_interface import Exercise, ProjectExercise
 from kvlab.course.projects.project import MYDB
 from kvlab.course.verdict import PieceVerdict
 from kvlab.course.workspace import Workspace
-from kvlab.errors import UserError
+from kvlab.errors import KvlabError, UserError
 from kvlab.game.own_code.case_controller import RepairController
 from kvlab.game.own_code.check_playback import CheckController, FailureController
 from kvlab.game.own_code.failure_playback import check_to_play
@@ -29,6 +33,8 @@ from kvlab.lab.game.level_navigation import SKIP, Levels
 from kvlab.lab.game.own_code import Begin, OwnFiles
 from kvlab.lab.game.plain_text import play_plain
 from kvlab.lab.progress.reader_progress import KEPT
+from kvlab.script.commands import StartCluster
+from kvlab.script.parse import Scenario
 from kvlab.text.wrapping import width
 
 
@@ -107,6 +113,18 @@ def play_verdict(
     )
     yours = OwnFiles.of_case(of, mine, Path(verdict.piece))
     play_level(of, mine, plain=plain, ascii_only=ascii_only, yours=yours, begin=begin, has_come_to_watch=True)
+
+
+def play_scenario(scenario: Scenario, config: ClusterConfig) -> None:
+    """Show a scenario in which a design fails. `config` may have another seed than the scenario."""
+    cluster = replace(scenario.lines[0], command=StartCluster.of(config))
+    scenario = replace(scenario, lines=(cluster, *scenario.lines[1:]))
+    try:
+        player = FailureController(Path(stages.find(config.stage).file), scenario, scenario.name)
+    except KvlabError as error:
+        say(f"kvlab run: {error}", err=True)
+    else:
+        _show(player, plain=False, ascii_only=False)
 
 
 def _show(levels: Levels | FailureController, *, plain: bool, ascii_only: bool) -> str:

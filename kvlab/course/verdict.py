@@ -6,7 +6,9 @@ from enum import IntEnum, StrEnum
 
 import msgspec
 
+from kvlab.explain.counterexample import Counterexample
 from kvlab.explain.explanation import Explanation
+from kvlab.world.print_capture import Prints
 
 Key = int | str
 """What stands for an exercise in commands and files: the number of a chapter, or the name of a project."""
@@ -68,17 +70,16 @@ class Failure(msgspec.Struct, frozen=True, kw_only=True):
     values: bool = False
     """`expected` and `got` are values: what `call` returns with our solution, and with the piece. Otherwise
     `expected` is a description."""
-    explanation: Explanation | None = None
-    """Why a design fails. It's shown in place of `trail`. Its moments don't say what the nodes held."""
+    counterexample: Counterexample | None = None
+    """Why a design fails. People see only this. The other fields repeat it for programs."""
     edit_line: int = 0
     """Where to look in a chapter's piece: at the mistake, or else at the function that has failed."""
     needs_why: bool = False
     """`why` says more than the explanation does, such as which chapter's promise is broken."""
 
     @property
-    def is_of_a_design(self) -> bool:
-        """Return whether this is a project's failure: a whole run of the reader's file, and no one call."""
-        return self.kind is CallLogKind.SCENARIO and bool(self.file) and not self.call
+    def explanation(self) -> Explanation | None:
+        return self.counterexample.explanation if self.counterexample else None
 
     @property
     def place(self) -> str:
@@ -121,6 +122,8 @@ class Check(msgspec.Struct, frozen=True):
     measurement: Measurement | None = None
     scenario: str = ""
     """The run of a bad day that the design has survived."""
+    printed: Prints = Prints()
+    """What a design has printed in a check that passes."""
 
     @property
     def passed(self) -> bool:

@@ -21,9 +21,10 @@ def as_json(verdict: PieceVerdict) -> str:
     for check, fields in zip(verdict.checks, results["checks"], strict=True):
         if check.failure is not None:
             why = check.failure.explanation
-            del fields["failure"]["explanation"]
+            found = check.failure.counterexample
             fields["failure"] |= {
                 "headline": why.headline if why else "",
+                "counterexample": found.as_json() if found else None,
                 "steps": why.steps() if why else [],
             }
     return json.dumps(results)

@@ -2,7 +2,7 @@
 
 Only the first failure is shown in full, always in this order: the rule, the call, the expected and the real
 result, the reason, the usual misunderstanding, the smallest counterexample, and the command to run it again.
-For a project, the explanation of the run stands in for the counterexample.
+A design's failure has another form: see counterexample_text.py.
 """
 
 from __future__ import annotations
@@ -12,15 +12,15 @@ from collections.abc import Iterator, Sequence
 from difflib import SequenceMatcher
 from itertools import takewhile
 
-from msgspec.structs import replace
-
 from kvlab.course.chapters import Part, chapter
+from kvlab.course.counterexample_text import counterexample_lines, in_color
 from kvlab.course.exercise_interface import Exercise, ProjectExercise, label
 from kvlab.course.projects.measurement_text import in_words, measurement_lines
 from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, Failure, Key, PieceVerdict
-from kvlab.explain.explanation import COLUMNS
+from kvlab.explain.text import report
 from kvlab.fuzz.report import narrowed
 from kvlab.text.wrapping import WIDTH_MAX, rewrapped, sentences, with_command, wrapped
+from kvlab.world.print_capture import Prints
 
 MARKS = {CheckOutcome.PASSED: "ok", CheckOutcome.TO_DO: "..", CheckOutcome.NOT_TRIED: "--"}
 COLORS = {CheckOutcome.PASSED: "green", CheckOutcome.TO_DO: "yellow", CheckOutcome.NOT_TRIED: "bright_black"}
@@ -39,11 +39,8 @@ MEASURED = (
     "messages, and {ms:.0f} ms if each message takes {hop_ms:.0f} ms longer."
 )
 
-ROWS = 38
-"""The most lines of a project's verdict with one failure. The command that plays its run takes two more."""
-
-PRINTED_SHOWN = 3
-"""How many printed lines follow an explanation. Its steps have prints too."""
+ROWS = report.ROWS - 2
+"""The most lines of a project's verdict with one failure. The next command takes two more."""
 
 _TOKEN = re.compile(r"""'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|#.*|, |.""")
 """A string, a comment, a comma or another character of a line of Python."""
@@ -75,7 +72,8 @@ def verdict_lines(
     """Format a verdict. `again`: the command to run it again. `whole`: show every failure, not only the
     first. `folded`: leave out the list of checks, because there's no room for it. `piece`: the file, if it
     isn't the one in the reader's workspace. `rows`: the room for a project's verdict."""
-    lines: list[Line] = [(f"{label(verdict.chapter)}: {verdict.title}", "bold"), ("", "")]
+    title = f"{label(verdict.chapter)}: {verdict.title}"
+    lines: list[Line] = [(title, "bold"), ("", "")]
     if verdict.broken:
         said = f"the check has a bug. It isn't your fault: {verdict.broken}"
         return [*lines, *colored(sentences(said, columns), "red")]
@@ -83,31 +81,60 @@ def verdict_lines(
         lines += _problem(verdict.problem, columns)
         command = with_command("again    ", again, columns) if again else ""
         return [*lines, ("", ""), *colored(command)]
-    # A project's failure needs the room of the list. The last line says how far you are.
-    is_short = isinstance(verdict.chapter, str) and verdict.first is not None and not whole
+    if isinstance(verdict.chapter, str) and verdict.first is not None and not whole:
+        return _first_failure_of_a_design(verdict, title, again, columns, rows)
     if folded:
         listing = again if verdict.passed else f"{again} --all"
         lines.append((f"  {listing} lists all {len(verdict.checks)} checks", ""))
-    elif not is_short:
+    else:
         lines += _list(verdict, whole, columns)
-    if lines[-1][0]:
-        lines.append(("", ""))
+    lines.append(("", ""))
     explained = _different(verdict.failures) if whole else verdict.failures[:1]
-    end: list[Line] = []
-    for note, color in _notes(verdict, len(explained), whole, folded, columns):
-        end += [*colored(sentences(note, columns), color), ("", "")]
-    if verdict.stopped_early and again and not folded:
-        end += colored(with_command("To try the rest too, and see your points:", f"{again} --all", columns))
-    end.append((summary(verdict), "green" if verdict.passed else ""))
-    paste, room = paste_line(verdict.chapter, piece), rows - len(lines) - len(end) - 1 if is_short else ROWS
+    paste = paste_line(verdict.chapter, piece)
     for check in explained:
-        lines += [*failure_lines(check, again, verdict.seed, columns, paste, room), ("", "")]
+        lines += [*failure_lines(check, again, verdict.seed, columns, paste, rows=None), ("", "")]
     if whole and verdict.first is not None and verdict.count:
         passed = [
             line for check in verdict.checks if check.passed for line in _with_measurement(check, columns)
         ]
         lines += [("These pass:", "bold"), *passed, ("", "")]
-    return lines + end
+    for note, color in _notes(verdict, len(explained), whole, folded, columns):
+        lines += [*colored(sentences(note, columns), color), ("", "")]
+    printed = sum((check.printed for check in verdict.checks), Prints()) if verdict.passed else Prints()
+    return [
+        *print_lines(printed, columns, again, whole=whole),
+        *lines,
+        (summary(verdict), "green" if verdict.passed else ""),
+    ]
+
+
+def _first_failure_of_a_design(
+    verdict: PieceVerdict, title: str, again: str, columns: int, rows: int
+) -> list[Line]:
+    """The prints stand above the report, so that its rows are the last ones on the screen."""
+    check = verdict.first
+    assert check is not None
+    assert check.failure is not None
+    number = verdict.checks.index(check) + 1
+    verb = "is next" if check.outcome is CheckOutcome.TO_DO else "fails"
+    state = f"check {number} of {len(verdict.checks)} {verb}"
+    longer = f"{state} (--all tries the rest)"
+    if verdict.stopped_early and again and len(f"{title}  {longer}") <= columns:
+        state = longer
+    gap = min(columns, report.COLUMNS) - len(title) - len(state)
+    heading = [(f"{title}{' ' * gap}{state}", "")] if gap > 1 else [(title, ""), (state, "")]
+    found = check.failure.counterexample
+    if found is None:
+        return [*heading, ("", ""), *failure_lines(check, "", verdict.seed, columns)]
+    prints = print_lines(found.printed, columns, again, whole=False)
+    return [*prints, *heading, ("", ""), *counterexample_lines(check, columns, rows - len(heading) - 1)]
+
+
+def print_lines(printed: Prints, columns: int, again: str, *, whole: bool) -> list[Line]:
+    """Return what a design has printed, and an empty line after that."""
+    most = None if whole and again else report.PRINTS_SHOWN
+    rows = report.print_rows(printed, columns, most, again and report.TO_SEE_MORE)
+    return in_color([*rows, report.BLANK] if rows else [])
 
 
 def _notes(verdict: PieceVerdict, explained: int, whole: bool, folded: bool, columns: int) -> Iterator[Line]:
@@ -241,65 +268,26 @@ def paste_line(number: Key, piece: str = "") -> str:
 
 
 def failure_lines(
-    check: Check, again: str, seed: int, columns: int = WIDTH_MAX, paste: str = "", rows: int = ROWS
+    check: Check, again: str, seed: int, columns: int = WIDTH_MAX, paste: str = "", rows: int | None = ROWS
 ) -> Iterator[Line]:
     """Explain why one check failed. `again`: as in `verdict_lines`, or "" to leave it out. `paste`: from
     `paste_line`, or "" where the reader has no Python to paste into. `rows`: the room for a
-    project's failure."""
+    design's report, without its prints. None: all of it."""
     found = check.failure
     assert found is not None
-    yield from (rule := _headline(check.rule, found, columns))
+    command = again if found.shared else f"{again} --only {check.name}"
+    command += f" --seed {seed}" if seed != 1 else ""
+    end = [("", ""), *colored(with_command("  again    ", command, columns))] if again else []
+    if found.counterexample is not None:
+        yield from print_lines(found.counterexample.printed, columns, again, whole=rows is None)
+        yield from (*counterexample_lines(check, columns, rows), *end)
+        return
+    yield from colored(wrapped(check.rule, columns=columns), "bold")
     if check.outcome is CheckOutcome.TO_DO:
         place = f" ({found.place})" if found.line else ""
         yield from colored(wrapped(f"{found.got}{place}. Start here.", "  ", columns=columns), "yellow")
         return
-    command = again if found.shared else f"{again} --only {check.name}"
-    command += f" --seed {seed}" if seed != 1 else ""
-    end = [("", ""), *colored(with_command("  again    ", command, columns))] if again else []
-    if check.measurement is not None:
-        end = [("", ""), *measurement_lines(check.measurement, columns), *end]
-        found = replace(found, why=found.why.removesuffix(check.measurement.what))  # the picture says that
-        if check.measurement.value > check.measurement.goal:
-            found = replace(found, expected="")  # and the goal
-    if found.is_of_a_design:
-        yield from _of_a_design(found, columns, rows - len(rule) - len(end))
-    else:
-        yield from _details(found, columns, paste)
-    yield from end
-
-
-def _headline(rule: str, found: Failure, columns: int) -> list[Line]:
-    """A rule about reads also needs its writes. So if a request gets no ok, name that one first."""
-    if found.explanation is None or not found.explanation.refused:
-        return colored(wrapped(rule, columns=columns), "bold")
-    refused = f"{found.explanation.refused}, and this check needs one."
-    return [
-        *colored(wrapped(refused, columns=columns), "bold"),
-        *colored(wrapped(rule, "The check: ", columns=columns)),
-    ]
-
-
-def _of_a_design(found: Failure, columns: int, rows: int) -> list[Line]:
-    """Return as much as fits. The saved run has all lines of the scenario, and all prints."""
-    printed = tuple(
-        line if len(line) <= columns - 4 else f"{line[: columns - 7]}..." for line in found.printed
-    )
-    found = replace(found, printed=printed)
-    brief = replace(found, got=found.got.partition("\n")[0], trail=(), printed=printed[-PRINTED_SHOWN:])
-    if (why := found.explanation) is not None:
-        head = replace(brief, why=found.why if found.needs_why else "", printed=())
-        if brief.got != found.got:  # the other lines are operations, and the headline names those
-            head = replace(head, expected="", got="")
-        if found.line and head.got and head.got in why.headline:  # both have the same error
-            why = replace(why, headline="")
-        around = list(_details(head, columns))
-        around += [("", "")] if around[-1][0] else []
-        after = list(_printed(brief))
-        room = rows - len(around) - len(after)
-        if len(told := why.lines(min(columns, COLUMNS), room)) <= room:
-            return [*around, *((line, "") for line in told), *after]
-    ways = (list(_details(one, columns)) for one in (found, replace(found, trail=())))
-    return next((lines for lines in ways if len(lines) <= rows), list(_details(brief, columns)))
+    yield from (*_details(found, columns, paste), *end)
 
 
 def _details(found: Failure, columns: int, paste: str = "") -> Iterator[Line]:

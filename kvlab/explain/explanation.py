@@ -54,9 +54,6 @@ class KeyMoment(msgspec.Struct, frozen=True):
     """The lines of the reader's file that the text cites, the main one first."""
     changed: tuple[str, ...] = ()
     """All variables of `node` that this step has changed. Those in the text come first."""
-    held: dict[str, dict[str, str]] = {}
-    """What all nodes have right after it: {"n2": {"disk['vote']": "'n1'", "self.role": "'follower'"}}.
-    A dead node has only its `store` and `disk`."""
     rank: int = 0
     """Where there is too little room, the moments with the highest numbers go first."""
     others_without: str = ""

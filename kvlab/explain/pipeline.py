@@ -1,22 +1,111 @@
 """Explain a scenario in which a design fails.
 
-Invariant: this raises nothing but a Ctrl-C. The failure is certain before we begin, and must not get lost.
+Invariant: `counterexample_of` and `explain` raise nothing but a Ctrl-C. The failure is certain before we
+    begin, and must not get lost.
 """
 
 from __future__ import annotations
+
+from pathlib import Path
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from kvlab import stages
 from kvlab.config import ClusterConfig
 from kvlab.design.node_host import NodeHost
+from kvlab.explain import violation as v
+from kvlab.explain.analysis.classify import refined
 from kvlab.explain.analysis.failure_facts import Findings
-from kvlab.explain.explanation import NONE_FOUND, Explanation, NoSteps
+from kvlab.explain.analysis.line_ranking import NO_EARLIER_FILE, Earlier
+from kvlab.explain.counterexample import Counterexample
+from kvlab.explain.excerpt import excerpt_of
+from kvlab.explain.explanation import ANOTHER_WAY, ENDLESS, NONE_FOUND, Explanation, NoSteps
+from kvlab.explain.recording.direct_replay import record_directly
+from kvlab.explain.recording.record import Record
 from kvlab.explain.recording.replay import Replay, Reported, replayed
 from kvlab.explain.text.fit_to_page import page_of
+from kvlab.explain.text.headline import headline_of
+from kvlab.explain.text.violations import headline_for
 from kvlab.script.parse import Scenario
 from kvlab.script.run import config_of
 from kvlab.world.host import host_class
+
+_WITHOUT_A_FAILING_LINE = (v.WrongReplicas, v.WrongMove, v.OverBudget, v.Leftovers)
+
+
+class Recorded(NamedTuple):
+    record: Record
+    replay: Replay | None
+    """None if no line of the scenario shows the violation."""
+
+
+def counterexample_of(
+    violation: v.Violation,
+    scenario: Scenario,
+    config: ClusterConfig,
+    *,
+    reported: Reported | None = None,
+    earlier: Earlier = NO_EARLIER_FILE,
+) -> Counterexample:
+    """Replay a design's failure, and return it with the events and the lines that led to it.
+
+    If you have `reported` more of the failure, the replay must agree with that too.
+    """
+    found = unexplained(violation, stages.find(config.stage).file)
+    try:
+        recorded = record_of(violation, scenario, config, reported)
+        if isinstance(recorded, NoSteps):
+            return replace(found, no_steps=recorded)
+        record, replay = recorded
+        findings = replay and Findings(replay, earlier.text if earlier.has_the_bug else "")
+        if replay is not None and findings is not None:
+            violation, page = refined(violation, findings), None if replay.is_partial else page_of(findings)
+            headline = (
+                headline_of(findings) if isinstance(violation, v.BrokenPromise) else headline_for(violation)
+            )
+            explanation = page if page and page.moments else None
+            found = replace(found, violation=violation, headline=headline, explanation=explanation)
+        events, calls, notes = excerpt_of(record, violation, findings, earlier)
+    except Exception as error:
+        return replace(found, no_steps=NoSteps.after(error))
+    return replace(found, events=events, calls=calls, notes=notes, printed=record.printed.prints())
+
+
+def unexplained(violation: v.Violation, file: str | Path) -> Counterexample:
+    """Return a counterexample that only says what went wrong."""
+    return Counterexample(violation=violation, headline=headline_for(violation), file=Path(file).name)
+
+
+def record_of(
+    violation: v.Violation, scenario: Scenario, config: ClusterConfig, reported: Reported | None = None
+) -> Recorded | NoSteps:
+    """Run the scenario again, and record each statement up to the violation."""
+    config = without_a_step_budget(config)
+    is_crash = isinstance(violation, v.Crash)
+    is_direct = isinstance(violation, _WITHOUT_A_FAILING_LINE)
+    if isinstance(violation, v.Crash):
+        is_direct = violation.is_endless or bool(violation.key or violation.peer)
+    if not is_direct:
+        is_slow = isinstance(violation, v.TooSlow)  # then no line fails
+        replay = replayed(
+            scenario,
+            config,
+            None if is_slow else reported or Reported(is_crash),
+            is_slow,
+            None,
+            may_be_partial=True,
+        )
+        if isinstance(replay, Replay):
+            return Recorded(replay.record, replay)
+        if replay is not None and (not is_crash or replay == ENDLESS):
+            return replay
+        if not isinstance(violation, v.Crash) or not violation.line:
+            return replay or NONE_FOUND
+    record = record_directly(scenario, config, violation)
+    if record == ANOTHER_WAY and isinstance(violation, v.Crash) and violation.is_endless:
+        return ENDLESS
+    return record if isinstance(record, NoSteps) else Recorded(record, None)
 
 
 def explain(
@@ -27,7 +116,7 @@ def explain(
     passed: bool = False,
     starter: str = "",
 ) -> Explanation | NoSteps | None:
-    """Return the steps, or why there are none. Return None unless a `kvlab.Node` starts and fails.
+    """Return only the steps, or why there are none. Return None unless a `kvlab.Node` starts and fails.
 
     If you have `reported` a failure, you get the steps of that one, or none.
     With `passed`, explain the last operation even if no line fails.
@@ -53,7 +142,14 @@ def replay_of(
 ) -> Replay | NoSteps | None:
     """Do the first part of `explain`: record the run. With a key to `follow`, also one that passes."""
     config = config or config_of(scenario)
-    if not issubclass(host_class(config), NodeHost):
+    if not is_a_design(config):
         return None
-    stage = replace(stages.find(config.stage), host="node")  # a project's host would count the steps
-    return replayed(scenario, replace(config, stage=stage), reported, passed, follow)
+    return replayed(scenario, without_a_step_budget(config), reported, passed, follow)
+
+
+def is_a_design(config: ClusterConfig) -> bool:
+    return issubclass(host_class(config), NodeHost)
+
+
+def without_a_step_budget(config: ClusterConfig) -> ClusterConfig:
+    return replace(config, stage=replace(stages.find(config.stage), host="node"))

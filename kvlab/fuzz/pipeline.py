@@ -16,8 +16,9 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from kvlab import stages
-from kvlab.explain.explanation import ENDLESS, NoSteps
-from kvlab.explain.pipeline import explain
+from kvlab.explain.analysis.line_ranking import NO_EARLIER_FILE, Earlier
+from kvlab.explain.explanation import NoSteps
+from kvlab.explain.pipeline import counterexample_of, unexplained
 from kvlab.explain.recording.replay import Reported
 from kvlab.fuzz.judge import Judged, Kind, MakeWorld
 from kvlab.fuzz.readable_names import with_readable_names
@@ -32,13 +33,13 @@ def find_counterexample(
     work: float = WORK,
     elsewhere: Callable[[Callable[[Path], str]], bool] | None = None,
     apart: Callable[[], AbstractContextManager[object]] = nullcontext,
-    starter: str = "",
+    earlier: Earlier = NO_EARLIER_FILE,
 ) -> Iterator[Judged]:
     """Yield the runs, up to the first that fails or meets a bug of ours. A failure is small, with events.
 
     `work` limits the shrinking. With 0, a failure stays as it is, and gets no explanation.
     Where there are processes, `elsewhere` is `passes_elsewhere`. `apart` is a context for the shrinking.
-    `starter` is the text that a repair has begun as.
+    `earlier` helps to choose the lines of a design's report.
     """
     with closing(runs):  # so no worker goes on while we shrink
         for run in runs:
@@ -52,24 +53,23 @@ def find_counterexample(
         with apart():
             run = shrink(run, make_world, work=work)
             if work and of_a_design and run.repeats:
-                run = _explained(run, make_world, starter)
+                run = _explained(run, make_world, earlier)
         if elsewhere and of_a_design and run.kind is Kind.VIOLATED and run.repeats:
             with suppress(OSError):  # it needs a file. On a full disk, the run has still failed twice here
                 run = replace(run, repeats=not elsewhere(run.plan.text))
     yield run
 
 
-def _explained(small: Judged, make_world: MakeWorld, starter: str) -> Judged:
-    """Return a design's failure with plain names, and with its steps or the reason why it has none."""
-    if small.stuck:
-        return replace(small, no_steps=ENDLESS)
+def _explained(small: Judged, make_world: MakeWorld, earlier: Earlier) -> Judged:
+    """Return a design's failure with plain names, and with its counterexample."""
     try:
-        small = with_readable_names(small, make_world)
+        small = small if small.stuck else with_readable_names(small, make_world)
     except Exception as error:  # the failure counts, whatever its keys are called
-        return replace(small, no_steps=NoSteps.after(error))
-    if small.kind is Kind.BROKEN:
-        reported = Reported(crashed=True)
+        found = unexplained(small.violation, stages.find(small.plan.config().stage).file)
+        found = replace(found, no_steps=NoSteps.after(error))
     else:
-        reported = Reported(False, small.history, small.sentence)
-    why = explain(small.plan.scenario(), small.plan.config(), reported=reported, starter=starter)
-    return replace(small, no_steps=why) if isinstance(why, NoSteps) else replace(small, why=why)
+        crashed = small.kind is Kind.BROKEN
+        reported = Reported(crashed=True) if crashed else Reported(False, small.history, small.sentence)
+        scenario, config = small.plan.scenario(), small.plan.config()
+        found = counterexample_of(small.violation, scenario, config, reported=reported, earlier=earlier)
+    return replace(small, counterexample=replace(found, scenario=small.plan.text(), is_random=True))

@@ -23,10 +23,12 @@ from kvlab.course.exercise_interface import Exercise, ProjectExercise, label, un
 from kvlab.course.runner.child_process import MEMORY_MB, check_piece
 from kvlab.course.verdict import Check, Key, PieceVerdict
 from kvlab.errors import KvlabError, listed
+from kvlab.explain.counterexample import Counterexample
 from kvlab.grade.similarity import syntax_error
 from kvlab.grade.submissions import Submission
 from kvlab.usercode.load_file import described
 from kvlab.version import exact_version
+from kvlab.world.print_capture import Prints
 
 SITE_PYTHON = (3, 14)
 _NEW_SYNTAX = re.compile(r"""f-string|\b[ft]["']|\btype \w+.*=|\b(def|class) \w+\[|\bexcept [^(]+,""")
@@ -196,12 +198,19 @@ def _check(text: bytes, chapter: Exercise, limits: Limits) -> PieceVerdict:
 def _without_seed(check: Check) -> Check:
     """Students see the run of a project's failure. It must not tell them the secret seed."""
     if (found := check.failure) is None:
-        return replace(check, scenario="")
+        return replace(check, scenario="", printed=Prints())
     hidden = partial(_SEED.sub, "")
-    if why := found.explanation:
-        moments = tuple(replace(moment, text=hidden(moment.text)) for moment in why.moments)
-        ending = tuple(tuple(map(hidden, row)) for row in why.ending)
-        why = replace(why, headline=hidden(why.headline), moments=moments, ending=ending)
+    if (run := found.counterexample) is not None:
+        run = msgspec.convert(_hidden_in(msgspec.to_builtins(replace(run, scenario=""))), Counterexample)
     expected, got, *trail = map(hidden, (found.expected, found.got, *found.trail))
-    found = replace(found, expected=expected, got=got, trail=tuple(trail), scenario="", explanation=why)
+    found = replace(found, expected=expected, got=got, trail=tuple(trail), scenario="", counterexample=run)
     return replace(check, failure=replace(found, printed=tuple(map(hidden, found.printed))))
+
+
+def _hidden_in(data: object) -> object:
+    """Take the seed out of each text in this JSON value. The reader's own lines stay as they are."""
+    if isinstance(data, dict):
+        return {name: part if name == "code" else _hidden_in(part) for name, part in data.items()}
+    if isinstance(data, list | tuple):
+        return [_hidden_in(part) for part in data]
+    return _SEED.sub("", data) if isinstance(data, str) else data

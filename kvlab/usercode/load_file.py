@@ -7,6 +7,7 @@ import contextlib
 import sys
 import time
 import traceback
+from collections import Counter
 from collections.abc import Callable, Mapping
 from functools import lru_cache
 from pathlib import Path
@@ -17,13 +18,16 @@ from kvlab import errors
 from kvlab.text.textfile import read_text, source_of
 from kvlab.world.print_capture import with_own_logging
 
+ERROR_MAX = 1000
+"""Characters of an error's text to keep."""
+
 
 class PieceError(errors.OwnCodeFailed):
     """The reader's file has a mistake. `line` is 0 if it isn't in one line."""
 
     def __init__(self, path: str | Path, line: int, what: str) -> None:
-        self.path, self.line, self.what = Path(path), line, what
-        super().__init__(f"{self.path.name}{f', line {line}' if line else ''}: {what}")
+        self.path, self.line, self.what = Path(path), line, shortened(what)
+        super().__init__(f"{self.path.name}{f', line {line}' if line else ''}: {self.what}")
 
 
 class PieceFailed(PieceError):
@@ -38,10 +42,13 @@ def place_of(error: BaseException, *files: str | Path) -> tuple[str | Path, str,
     """Return the innermost of these files that the error passed through, the function, such as Store.get, and
     the line. If it passed through none, kvlab can't tell several files apart."""
     place = files[0] if len(files) == 1 else "one of your pieces", "", 0
-    for frame, line in traceback.walk_tb(error.__traceback__):
-        if frame.f_code.co_filename in map(str, files):
-            place = frame.f_code.co_filename, frame.f_code.co_qualname, line
-    return place
+    frames = traceback.walk_tb(error.__traceback__)
+    places = [(frame.f_code.co_filename, frame.f_code.co_qualname, line) for frame, line in frames]
+    places = [one for one in places if one[0] in map(str, files)]
+    if isinstance(error, RecursionError):  # where the stack ran out is chance. Name a call of the cycle
+        counts = Counter(places)
+        places = [one for one, count in counts.items() if 2 * count > max(counts.values())]
+    return places[-1] if places else place
 
 
 def line_of(error: BaseException, path: str | Path) -> int:
@@ -50,8 +57,13 @@ def line_of(error: BaseException, path: str | Path) -> int:
 
 def described(error: BaseException) -> str:
     """Return an error's type and text. Escape characters that would change a terminal."""
-    text = "".join(c if c.isprintable() or c == "\n" else repr(c)[1:-1] for c in str(error))
+    text = "".join(c if c.isprintable() or c == "\n" else repr(c)[1:-1] for c in shortened(str(error)))
     return f"{type(error).__name__}: {text}" if text else type(error).__name__
+
+
+def shortened(text: str) -> str:
+    """Cut a text that the reader's code has made, such as that of an exception."""
+    return text if len(text) <= ERROR_MAX else f"{text[: ERROR_MAX - len('...')]}..."
 
 
 def failed(error: BaseException, *files: str | Path) -> PieceFailed:

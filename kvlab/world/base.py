@@ -77,6 +77,8 @@ class BaseWorld(ABC):
         if self.stage.elections:
             self.call_timeout_ms += self.config.patience_ms
         self.bug = self.stop = ""
+        self.fault: NodeFault | None = None
+        """The first error of a node. `bug` has it in words."""
         """The first error that a node's code has raised, and why the first node stopped by itself."""
         self._watchers: list[Watcher] = []
         self._traced_by: list[Watcher] = []  # the watchers that want the nodes' own events
@@ -215,6 +217,7 @@ class BaseWorld(ABC):
     def tell(self, event: AnyEvent) -> None:
         """Pass an event to every watcher."""
         if type(event) is NodeFault:
+            self.fault = self.fault or event
             self.bug = self.bug or f"{event.node} has a bug: {event.error}"
         elif type(event) is NodeDied and (event.on_purpose or self.stage.file):
             self.stop = self.stop or f"{event.node} has stopped: {event.why}"

@@ -5,13 +5,50 @@ from __future__ import annotations
 import io
 import logging
 import sys
+from collections import deque
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager, redirect_stderr, redirect_stdout
 from types import FunctionType, ModuleType
 from typing import Any, TextIO
 
+import msgspec
+
 WIDTH_MAX = 160
-"""Characters of a line to show."""
+"""Characters of a line in an event."""
+PRINT_WIDTH_MAX, PRINTS_MAX = 2000, 1000
+"""Characters of a line, and lines of a run, that a report keeps."""
+
+
+class Print(msgspec.Struct, frozen=True):
+    at_ms: float
+    node: str
+    line: int
+    """In the reader's file. 0 if it's not known."""
+    text: str
+
+
+class Prints(msgspec.Struct, frozen=True):
+    """The last lines that nodes have printed, and how many came before those."""
+
+    lines: tuple[Print, ...] = ()
+    dropped: int = 0
+
+    def __add__(self, later: Prints) -> Prints:
+        lines = self.lines + later.lines
+        return Prints(lines[-PRINTS_MAX:], self.dropped + later.dropped + max(0, len(lines) - PRINTS_MAX))
+
+
+class PrintLog:
+    def __init__(self) -> None:
+        self._lines: deque[Print] = deque(maxlen=PRINTS_MAX)
+        self._count = 0
+
+    def add(self, line: Print) -> None:
+        self._lines.append(line)
+        self._count += 1
+
+    def prints(self) -> Prints:
+        return Prints(tuple(self._lines), self._count - len(self._lines))
 
 
 class Lines(io.TextIOBase):
@@ -22,8 +59,10 @@ class Lines(io.TextIOBase):
 
     encoding = "utf-8"
 
-    def __init__(self, take: Callable[[str], None], log: TextIO | None = None) -> None:
-        self._take, self._log, self._begun = take, log, ""
+    def __init__(
+        self, take: Callable[[str], None], log: TextIO | None = None, width: int = WIDTH_MAX
+    ) -> None:
+        self._take, self._log, self._width, self._begun = take, log, width, ""
 
     def write(self, text: str) -> int:
         if self._log is not None:
@@ -31,9 +70,9 @@ class Lines(io.TextIOBase):
             self._log.flush()
         *lines, last = text.split("\n")
         for line in lines:
-            self._take(_readable(self._begun + line[: WIDTH_MAX + 1]))
+            self._take(readable(self._begun + line[: self._width + 1], self._width))
             self._begun = ""
-        self._begun = (self._begun + last[: WIDTH_MAX + 1])[: WIDTH_MAX + 1]
+        self._begun = (self._begun + last[: self._width + 1])[: self._width + 1]
         return len(text)
 
     def close(self) -> None:
@@ -66,10 +105,11 @@ class _Bytes(io.BufferedIOBase):
         return len(data)
 
 
-def _readable(line: str) -> str:
+def readable(line: str, width: int = WIDTH_MAX) -> str:
     """Shorten a long line, and replace control characters, because a terminal would obey them."""
-    line = "".join(char if char.isprintable() or char == "\t" else "?" for char in line[: WIDTH_MAX + 1])
-    return line if len(line) <= WIDTH_MAX else f"{line[:WIDTH_MAX]}..."
+    if not (line := line[: width + 1]).isprintable():
+        line = "".join(char if char.isprintable() or char == "\t" else "?" for char in line)
+    return line if len(line) <= width else f"{line[:width]}..."
 
 
 class Split:

@@ -214,6 +214,8 @@ def _fits(said, value):
     match said:
         case _ if _is_gap(said):
             return True
+        case ast.Call(ast.Name("set" | "frozenset" as name), []):
+            return type(value).__name__ == name and not value
         case ast.Tuple(parts) | ast.Call(args=parts):
             return isinstance(value, tuple) and _all_fit(parts, value)
         case ast.List(parts):
@@ -223,8 +225,6 @@ def _fits(said, value):
             whole = isinstance(value, set | frozenset) and (len(rest) < len(value)) == (rest != parts)
             return whole and all(any(_fits(part, one) for one in value) for part in rest)
         case ast.Dict(keys, values):
-            if isinstance(value, set):
-                return not keys and not value
             if isinstance(value, dict) and keys and _is_gap(keys[0]):
                 return len(keys) <= len(value) and all(
                     any(_fits(key, name) and _fits(part, value[name]) for name in value)

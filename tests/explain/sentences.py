@@ -551,10 +551,6 @@ class Claims:
         come = [self.run.sent[one.msg] for one in come if self.ms <= one.at_ms <= self.whole.end_ms]
         need(not [one for one in come if not value or value[1:-1] in one.shown], f"it gets {come[:1]}")
 
-    @form(r"prints (.*)\.$")
-    def prints(self, text):
-        need(any(fits(text, one.text) for one in self.run.of(events.Said, self.node, self.ms)), "it doesn't")
-
     @form(r"crashes(?: \(line (\d+)\))?\.")
     def crashes(self, line):
         faults = self.run.of(events.NodeFault, self.node, self.ms)

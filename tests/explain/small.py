@@ -1,5 +1,9 @@
 """The smallest wrong design, and a run that breaks it. Its lines begin at line 3."""
 
+from kvlab.explain.analysis.failure_facts import Findings
+from kvlab.explain.pipeline import replay_of
+from kvlab.explain.text.words import name_of, short
+
 COPIES = """
     async def put(self, key, value):
         await self.majority(self.keep, key, value)
@@ -13,3 +17,9 @@ STALE = "partition n3 | n1 n2; put k milk via n1; get k via n3; check linearizab
 
 def texts(why):
     return [moment.text for moment in why.moments]
+
+
+def at_the_end(scenario, node):
+    """Return a node's variables at the failure, as an explanation would write them."""
+    findings = Findings(replay_of(scenario))
+    return {name_of(variable): short(value) for variable, value in findings.state(findings.end)[node].items()}

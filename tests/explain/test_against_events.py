@@ -19,6 +19,7 @@ from kvlab.course.verdict import CheckOutcome
 from kvlab.design.examples import AFTER_CHAPTER, STEPS
 from kvlab.explain.explanation import Explanation
 from kvlab.explain.pipeline import explain
+from kvlab.explain.violation import TooSlow
 from kvlab.script.validate import validated
 from tests.explain.sentences import falsehoods
 from tests.helpers.seeds import sample
@@ -96,7 +97,7 @@ def assert_true(project, piece, name, only):
     explanation = None
     if check.outcome is not CheckOutcome.ENDLESS:
         scenario = validated(check.failure.scenario, folder=piece.parent)
-        explanation = explain(scenario, passed="a customer waited" in check.failure.got)
+        explanation = explain(scenario, passed=isinstance(check.failure.counterexample.violation, TooSlow))
     if (name, only) in NO_EXPLANATION:
         assert not isinstance(explanation, Explanation)
     else:

@@ -8,7 +8,7 @@ from kvlab.fuzz.judge import judge
 from kvlab.fuzz.plan import calm_plan
 from kvlab.fuzz.report import counterexample
 from kvlab.fuzz.search import hurried
-from tests.explain.small import texts
+from tests.explain.small import at_the_end, texts
 
 pytestmark = pytest.mark.long
 
@@ -39,11 +39,14 @@ def _small_limits(monkeypatch):
     monkeypatch.setattr("kvlab.explain.recording.record.WORK_MAX", 80_000)
 
 
-def test_background_step_that_saves_the_key_keeps_its_line_and_a_large_attribute_is_unseen(explained):
+def test_background_step_that_saves_the_key_keeps_its_line_and_a_large_attribute_is_unseen(
+    explained, scenario_of
+):
     why = explained(GOSSIPS, LONG_AFTER)
     assert "n2 gets hear from n1 and sets store['k'] = 'milk' (line 18)." in texts(why)
-    assert why.moments[-1].held["n1"]["self.table"] == "..."
-    assert int(why.moments[-1].held["n1"]["self.beat"]) > 50
+    variables = at_the_end(scenario_of(GOSSIPS, LONG_AFTER), "n1")
+    assert variables["self.table"] == "..."
+    assert int(variables["self.beat"]) > 50
 
 
 def test_customers_of_other_keys_are_routine_too(explained):

@@ -13,11 +13,12 @@ from kvlab.course.verdict import CheckOutcome
 from kvlab.course.verdict_text import verdict_lines
 from kvlab.explain import explanation
 from kvlab.explain.explanation import ANOTHER_WAY, LOST_TRACK, SHARED, TOO_COSTLY, Explanation, NoSteps
+from kvlab.explain.pipeline import explain
 from kvlab.explain.recording.replay import Reported
 from kvlab.grade.output.feedback import report
 from kvlab.lab.design.background_fuzz import searching
 from kvlab.web.workbench import Workbench
-from tests.explain.small import COPIES, STALE, texts
+from tests.explain.small import COPIES, STALE, at_the_end, texts
 
 LINKED = """
 class Place:
@@ -44,10 +45,10 @@ ONLY_WHILE_RECORDED = "type(self.store).__name__ != 'Values'"
     ],
     ids=["chain", "ring", "long int", "__getattr__", "20,000 entries", "nan"],
 )
-def test_odd_value_does_not_cost_the_steps(explained, start):
-    why = explained(f"{COPIES}    def __init__(self):\n        {start}", STALE, LINKED)
-    assert texts(why)[-1].startswith("n3 answers Ben: nothing.")
-    assert len(why.moments[-1].held["n1"]["self.odd"]) < 300
+def test_odd_value_does_not_cost_the_steps(scenario_of, start):
+    scenario = scenario_of(f"{COPIES}    def __init__(self):\n        {start}", STALE, LINKED)
+    assert texts(explain(scenario))[-1].startswith("n3 answers Ben: nothing.")
+    assert len(at_the_end(scenario, "n1")["self.odd"]) < 300
 
 
 @pytest.mark.parametrize(
@@ -204,10 +205,9 @@ def test_check_and_grade_report_the_failure(trouble, design, check):
 @pytest.mark.long
 def test_lab_reports_the_failure(trouble, design):
     found = next(filter(None, searching(design(COPIES))))
-    assert (found.kind, found.why) == ("failure", None)
+    assert (found.kind, found.scenario) == ("failure", "")
     assert "breaks linearizable" in found.sentence
     assert found.sentence.endswith(trouble)
-    assert found.scenario
 
 
 @pytest.mark.long
@@ -221,13 +221,12 @@ def test_workbench_reports_the_failure(trouble, design):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("part", ["fuzz.pipeline.with_readable_names", "web.workbench.film_of"])
-def test_error_before_or_after_the_explanation_does_not_hide_the_failure(design, monkeypatch, tmp_path, part):
+def test_error_before_the_explanation_does_not_hide_the_failure(design, monkeypatch, tmp_path):
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr(f"kvlab.{part}", lambda *_: 1 / 0)
+    monkeypatch.setattr("kvlab.fuzz.pipeline.with_readable_names", lambda *_: 1 / 0)
     workbench = Workbench()
     workbench.save(design(COPIES).read_text(encoding="utf-8"))
     found = workbench.fuzz(1)
     assert "linearizable" in found["headline"]
     assert "ZeroDivisionError" in found["headline"]
-    assert "film" not in found
+    assert "run" not in found

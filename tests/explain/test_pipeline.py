@@ -24,7 +24,7 @@ from kvlab.fuzz.search import hurried, search
 from kvlab.script.commands import At, Get, Put, StartCluster
 from kvlab.script.validate import validated
 from kvlab.world.sim import SimWorld
-from tests.explain.small import COPIES, STALE, texts
+from tests.explain.small import COPIES, STALE, at_the_end, texts
 
 AT_N1 = """
     async def put(self, key, value):
@@ -58,10 +58,9 @@ def test_stale_read_is_told_from_the_cut_to_the_wrong_answer(explained):
     assert why.clients == {"n1": "Ann", "n3": "Ben", "n2": "Cleo"}
 
 
-def test_moment_has_its_line_and_what_the_nodes_have_right_after_it(explained):
-    first, second = explained(COPIES, STALE).moments[1:3]
+def test_moment_has_its_line_and_what_it_has_changed(explained):
+    first = explained(COPIES, STALE).moments[1]
     assert (first.node, first.lines, first.changed) == ("n1", (8,), ("store['k']",))
-    assert [moment.held["n2"].get("store['k']") for moment in (first, second)] == [None, "'milk'"]
 
 
 def test_run_that_passes_has_no_explanation_unless_you_ask_about_its_last_answer(explained):
@@ -147,7 +146,7 @@ def test_late_message_is_named_although_it_arrives(explained):
     assert any(text.startswith("n1 gets keep from n2 (sent 200 ms ago) and changes") for text in told)
 
 
-def test_role_without_the_value_and_a_dead_node_are_told(explained):
+def test_role_without_the_value_and_a_dead_node_are_told(explained, scenario_of):
     methods = """
     async def put(self, key, value):
         self.disk["value", key] = self.last = value
@@ -155,11 +154,12 @@ def test_role_without_the_value_and_a_dead_node_are_told(explained):
         self.show("boss")
         return self.disk.get(("value", key))
 """
-    why = explained(methods, "put k milk via n1; kill n1; wait 9ms; get k via n2; check linearizable")
+    lines = "put k milk via n1; kill n1; wait 9ms; get k via n2; check linearizable"
+    why = explained(methods, lines)
     assert texts(why)[0] == "n1 sets disk['value', 'k'] = 'milk' (line 4)."
     assert "n1 is dead." in texts(why)
     assert "n2 shows 'boss' (line 6). Its disk has no 'milk'." in texts(why)
-    assert why.moments[-1].held["n1"] == {"disk['value', 'k']": "'milk'", "disk.log": "[]"}
+    assert at_the_end(scenario_of(methods, lines), "n1") == {"disk['value', 'k']": "'milk'", "disk.log": "[]"}
     assert (why.ending[0][1], why.ending[-1]) == ("n1 (dead)", ("shows", "-", "'boss'", "-"))
 
 
@@ -241,7 +241,7 @@ def test_write_that_never_works_again_says_where_it_waits_and_for_what(explained
     ]
 
 
-def test_crash_is_told_with_its_message_and_the_prints_before_it(explained):
+def test_crash_is_told_with_its_message_and_without_the_prints(explained):
     keep = """
     async def keep(self, key, value):
         print("got", value)
@@ -249,10 +249,7 @@ def test_crash_is_told_with_its_message_and_the_prints_before_it(explained):
 """
     why = explained(AT_N1 + keep, "put k milk via n2")
     assert why.headline == "n1 has a bug: mine.py, line 11: KeyError: 'k'."
-    assert sorted(texts(why)) == [
-        "n1 gets keep('k', 'milk') from n2 and crashes (line 11).",
-        "n1 prints 'got milk'.",
-    ]
+    assert texts(why) == ["n1 gets keep('k', 'milk') from n2 and crashes (line 11)."]
 
 
 def test_changes_of_one_step_are_told_in_the_order_of_their_lines(explained):
@@ -350,8 +347,8 @@ def test_fuzz_prints_the_explanation_and_has_the_diagram_and_the_steps_behind_op
     assert "milk" in failure["missed"]
 
 
-def test_wrong_clock_is_no_variable_of_a_node(explained):
-    assert set(explained(COPIES, f"skew n3 1s; {STALE}").moments[-1].held["n3"]) == {"disk.log", "shows"}
+def test_wrong_clock_is_no_variable_of_a_node(scenario_of):
+    assert set(at_the_end(scenario_of(COPIES, f"skew n3 1s; {STALE}"), "n3")) == {"disk.log", "shows"}
 
 
 def test_long_run_still_has_the_lines_of_the_steps_for_its_key(explained, monkeypatch):

@@ -1,9 +1,11 @@
 """Wrong and right files for each chapter, as edits of ours."""
 
+from pathlib import Path
+
 from kvlab.course.mydb.task import task
 
 
-def edited(chapter, edits, folder):
+def edited(chapter: int, edits: dict[str, str], folder: Path) -> Path:
     """Write our file with these replacements. The key "" adds methods that replace earlier ones."""
     text = task(chapter).solution_file.read_text(encoding="utf-8")
     for old, new in edits.items():

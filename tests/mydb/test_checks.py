@@ -8,6 +8,7 @@ from kvlab.course.projects.project import CheckKind
 from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.runner.project_checker import grade_project
 from kvlab.course.verdict import CheckOutcome
+from kvlab.explain.violation import Leftovers
 from tests.cases.fixtures import kvlab
 from tests.helpers.seeds import FIRST, each_seed
 from tests.mydb.edits import MODULO, RIGHT, WRONG, edited
@@ -52,7 +53,9 @@ def test_another_design_passes(name, seed, tmp_path):
 def test_check_catches_the_mistake_in_a_run_that_fails_again(chapter, name, edits, tmp_path):
     check = checked(chapter, piece := edited(chapter, edits, tmp_path), name)
     assert check.outcome in (CheckOutcome.FAILED, CheckOutcome.RAISED)
-    if check.has_a_run and check.failure.scenario.splitlines()[-1].startswith(("expect", "check")):
+    if isinstance(check.failure.counterexample.violation, Leftovers):
+        assert check.has_a_run  # it passes, because no line of a scenario can search a disk
+    elif check.has_a_run and check.failure.scenario.splitlines()[-1].startswith(("expect", "check")):
         assert exit_code_of(check.failure.scenario, piece) == 1
 
 

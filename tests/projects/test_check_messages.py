@@ -16,6 +16,7 @@ from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.verdict import CheckOutcome, Failure
 from kvlab.design.examples import EXAMPLES, example
 from kvlab.errors import UserError
+from kvlab.explain import violation as v
 from kvlab.script.parse import parse
 from kvlab.usercode.load_file import PieceError
 from tests.projects.designs import FUZZED, SUBTLE, design
@@ -24,11 +25,15 @@ from tests.projects.mistakes import (
     BIG,
     CARD,
     INTERRUPTED,
+    NOT_LINEARIZABLE,
     ONE_MISTAKE,
     OPEN,
     WRONG,
+    Expected,
+    assert_violation,
     changed,
     checked,
+    like,
 )
 
 CASPAXOS = FUZZED / "right" / "caspaxos.py"
@@ -71,8 +76,10 @@ def test_right_node_passes(project: Project, node: str, names: str) -> None:
 @pytest.mark.parametrize(
     ("project", "node", "name", "noticed"), WRONG, ids=lambda of: getattr(of, "name", of)
 )
-def test_wrong_node_hears_what_the_shop_notices(project: Project, node: str, name: str, noticed: str) -> None:
-    assert noticed in failure(project, design(node), name).got
+def test_wrong_node_hears_what_the_shop_notices(
+    project: Project, node: str, name: str, noticed: Expected
+) -> None:
+    assert_violation(failure(project, design(node), name), noticed)
 
 
 @pytest.mark.long
@@ -88,9 +95,9 @@ def test_node_that_asks_for_the_loop_of_asyncio_is_refused(tmp_path: Path) -> No
 @pytest.mark.long
 @pytest.mark.parametrize(("project", "node", "old", "new", "name", "noticed"), ONE_MISTAKE)
 def test_one_mistake_fails_its_check(
-    tmp_path: Path, project: Project, node: str, old: str, new: str, name: str, noticed: str
+    tmp_path: Path, project: Project, node: str, old: str, new: str, name: str, noticed: Expected
 ) -> None:
-    assert noticed in failure(project, changed(tmp_path, node, old, new), name).got
+    assert_violation(failure(project, changed(tmp_path, node, old, new), name), noticed)
 
 
 @pytest.mark.long
@@ -103,7 +110,7 @@ def test_interrupted_design_shows_its_mistake(
     tmp_path: Path, project: Project, node: str, old: str, new: str, trial: CheckKind
 ) -> None:
     alone = replace(project, checks=(CheckSpec("alone", "", trial),))
-    assert failure(alone, changed(tmp_path, node, old, new), "alone").expected == "linearizable"
+    assert_violation(failure(alone, changed(tmp_path, node, old, new), "alone"), NOT_LINEARIZABLE)
 
 
 @pytest.mark.long
@@ -114,15 +121,17 @@ def test_cut_lasts_long_enough_to_lose_messages() -> None:
 @pytest.mark.long
 def test_two_rounds_miss_the_last_points() -> None:
     assert checked(CARD, CASPAXOS, "pays_once").passed
-    assert "each change takes 16" in failure(CARD, CASPAXOS, "pays_with_few_messages").got
-    assert "the line at the checkout grows" in failure(CARD, CASPAXOS, "pays_in_one_round").got
+    too_many = like(v.OverBudget, cost="messages", value=16)
+    assert_violation(failure(CARD, CASPAXOS, "pays_with_few_messages"), too_many)
+    assert_violation(failure(CARD, CASPAXOS, "pays_in_one_round"), like(v.OverBudget, cost="time"))
 
 
 @pytest.mark.long
-@pytest.mark.parametrize(("best_ms", "worst_ms"), [(40, 110), (65, 80)])
-def test_each_limit_of_time_counts_alone(best_ms: int, worst_ms: int) -> None:
+@pytest.mark.parametrize(("best_ms", "worst_ms", "missed_ms"), [(40, 110, 40), (65, 80, 80)])
+def test_each_limit_of_time_counts_alone(best_ms: int, worst_ms: int, missed_ms: int) -> None:
     project = replace(CARD, best_ms=best_ms, worst_ms=worst_ms, recover_s=1)
-    assert f"at most {best_ms} ms" in failure(project, design("paxos"), "pays_in_one_round").expected
+    found = failure(project, design("paxos"), "pays_in_one_round")
+    assert_violation(found, like(v.OverBudget, cost="time", limit=missed_ms))
 
 
 @pytest.mark.parametrize("name", EXAMPLES)
@@ -148,7 +157,7 @@ def test_some_requests_may_miss_their_time(tmp_path: Path) -> None:
     slow_once = "if len(self.store) == 1 and self.me == 'n1':\n            await self.sleep(101)\n        "
     piece = changed(tmp_path, "never_pays", "self.store[key] = value", f"{slow_once}self.store[key] = value")
     assert checked(replace(BIG, ok_percent=96), piece, "answers").passed
-    assert "48 of 50" in failure(replace(BIG, ok_percent=97), piece, "answers").got
+    assert "48 of 50" in failure(replace(BIG, ok_percent=97), piece, "answers").counterexample.story
     assert checked(replace(BIG, ok_percent=100, answer_ms=101), piece, "answers").passed
 
 
@@ -158,7 +167,7 @@ def test_write_that_ends_unknown_may_be_found_but_not_one_that_has_failed(tmp_pa
     piece = changed(tmp_path, "never_pays", store, f"{store}; raise kvlab.Unknown('maybe')")
     assert checked(lenient, piece, "answers").passed
     piece = changed(tmp_path, "never_pays", store, f"{store}; raise kvlab.Failed('no')")
-    assert failure(lenient, piece, "answers").expected == "missing"
+    assert_violation(failure(lenient, piece, "answers"), like(v.WrongRead, allowed=((),)))
 
 
 @pytest.mark.long

@@ -13,9 +13,11 @@ from kvlab.course.runner.child_process import check_piece
 from kvlab.course.runner.project_checker import grade_project
 from kvlab.course.verdict import CheckOutcome, Failure, PieceVerdict
 from kvlab.course.verdict_text import ROWS, verdict_lines
+from kvlab.explain.violation import Crash, TooSlow
 from kvlab.grade.output.feedback import report
 from tests.projects.alone import ALONE
 from tests.projects.designs import SUBTLE, design
+from tests.projects.mistakes import assert_violation, like
 
 pytestmark = pytest.mark.long
 
@@ -33,8 +35,9 @@ def first(verdict: PieceVerdict) -> Failure:
     return verdict.first.failure
 
 
-def screen(verdict: PieceVerdict) -> list[str]:
-    return [line for line, _ in verdict_lines(verdict, f"kvlab check {verdict.chapter}", columns=80)]
+def screen(verdict: PieceVerdict, *, whole: bool = False) -> list[str]:
+    again = f"kvlab check {verdict.chapter}"
+    return [line for line, _ in verdict_lines(verdict, again, whole=whole, columns=80)]
 
 
 def words(lines: list[str]) -> str:
@@ -44,13 +47,15 @@ def words(lines: list[str]) -> str:
 @pytest.mark.parametrize("check", [SCRIPTED, RANDOM])
 def test_explanation_stands_in_for_the_lines_of_the_scenario(tmp_path: Path, check: str) -> None:
     verdict = graded(tmp_path, ALONE, check)
-    why = first(verdict).explanation
+    found, why = first(verdict).counterexample, first(verdict).explanation
+    assert found is not None
     assert why is not None
-    assert not any(moment.held for moment in why.moments)
     for lines in (screen(verdict), list(report(verdict))):
-        assert why.headline in words(lines)
-        assert why.moments[-1].text in words(lines)
+        assert found.headline in words(lines)
+        assert "self.store[key] = value" in words(lines)
         assert "cluster stage=" not in words(lines)
+    assert why.moments[-1].text not in words(screen(verdict))
+    assert why.moments[-1].text in words(screen(verdict, whole=True))
     fields = json.loads(verdict_json.as_json(verdict))["checks"][0]["failure"]
     assert fields["steps"] == json.loads(json.dumps(why.steps()))
     assert fields["trail"]
@@ -65,7 +70,7 @@ def test_slow_answer_is_explained_though_no_line_fails(tmp_path: Path) -> None:
     slow = ALONE.replace("self.store[key] =", "await self.sleep(self.wait_ms)\n        self.store[key] =")
     slow += f"\n    wait_ms = {exercise('too-big').project.answer_ms + 5}\n"
     found = first(graded(tmp_path, slow, "answers"))
-    assert "waited" in found.got
+    assert_violation(found, like(TooSlow, request="put"))
     assert found.explanation is not None
 
 
@@ -73,25 +78,23 @@ def test_slow_answer_is_explained_though_no_line_fails(tmp_path: Path) -> None:
 def test_bug_in_the_explanation_changes_no_outcome(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, check: str
 ) -> None:
-    for module in ("course.projects.run_checks", "fuzz.pipeline"):
-        monkeypatch.setattr(f"kvlab.{module}.explain", lambda *_, **__: 1 / 0)
+    for module in ("course.projects.failure_report", "fuzz.pipeline"):
+        monkeypatch.setattr(f"kvlab.{module}.counterexample_of", lambda *_, **__: 1 / 0)
     verdict = graded(tmp_path, ALONE, check)
     assert (verdict.is_grade, verdict.checks[0].outcome) == (True, CheckOutcome.FAILED)
     assert "ZeroDivisionError" in words(screen(verdict))
 
 
 @pytest.mark.parametrize("check", [SCRIPTED, RANDOM])
-def test_endless_loop_is_not_replayed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, check: str) -> None:
-    replayed: list[object] = []
-    for module in ("course.projects.run_checks", "fuzz.pipeline"):
-        monkeypatch.setattr(f"kvlab.{module}.explain", lambda scenario, *_, **__: replayed.append(scenario))
+def test_endless_loop_ends_with_its_line_and_without_steps(tmp_path: Path, check: str) -> None:
     verdict = graded(tmp_path, ALONE.replace("self.store[key] = value", "while True: pass"), check)
-    assert (verdict.checks[0].outcome, replayed) == (CheckOutcome.ENDLESS, [])
+    assert (verdict.checks[0].outcome, first(verdict).explanation) == (CheckOutcome.ENDLESS, None)
+    assert_violation(first(verdict), like(Crash, is_endless=True, line=6))
 
 
 @pytest.mark.processes
 @pytest.mark.parametrize("name", ["version_used_twice", "vote_in_memory", "message_per_cart"])
-def test_failure_fits_on_a_screen_with_long_prints(tmp_path: Path, name: str) -> None:
+def test_failure_fits_on_a_screen_below_its_long_prints(tmp_path: Path, name: str) -> None:
     project, check = SUBTLE[name]
     head, text = "async def get(self, key):", design(name).read_text(encoding="utf-8")
     assert head in text
@@ -99,6 +102,8 @@ def test_failure_fits_on_a_screen_with_long_prints(tmp_path: Path, name: str) ->
         text.replace(head, f"{head}\n        print('x' * 200)"), "utf-8"
     )
     lines = screen(check_piece(exercise(project), piece, only=[check]))
-    assert len(lines) <= ROWS
-    assert max(map(len, lines)) <= 80
-    assert "xxx" in words(lines)
+    end_of_prints = lines.index("")
+    prints, rest = lines[:end_of_prints], lines[end_of_prints + 1 :]
+    assert prints[-1].endswith(f": {'x' * 200}")
+    assert len(rest) <= ROWS
+    assert max(map(len, rest)) <= 80

@@ -20,7 +20,9 @@ from kvlab.course.projects.project import (
 )
 from kvlab.course.projects.run_checks import TRIALS, run_checks
 from kvlab.errors import UserError
+from kvlab.explain.violation import TooSlow
 from tests.projects.designs import design
+from tests.projects.mistakes import assert_violation, like
 
 TEXT = find("too-big").path.read_text(encoding="utf-8")
 DEMANDS = {
@@ -65,7 +67,7 @@ def test_changed_number_changes_the_letter_and_the_check(tmp_path: Path) -> None
     assert "within 1 ms" in project.letter
     (check,) = run_checks(project, design("shards"), only=["answers"])
     assert check.failure is not None
-    assert check.failure.expected.startswith("an answer within 1 ms")
+    assert_violation(check.failure, like(TooSlow, limit_ms=1))
 
 
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])

@@ -45,7 +45,7 @@ def project(tmp_path):
 
 def failures(project, piece, **more):
     checks = run_checks(project, piece, shrinks=False, **more)
-    return {check.name: check.failure.got for check in checks if not check.passed}
+    return {check.name: check.failure.counterexample for check in checks if not check.passed}
 
 
 @pytest.mark.long
@@ -57,8 +57,8 @@ def test_page_passes(project):
 def test_lost_sibling_fails_the_scenario_and_the_random_runs(project, tmp_path):
     piece = MISTAKES["clocks: a gap counts as seen"].planted(tmp_path)
     failed = failures(project(CARTS + RANDOM), piece, only=["keeps_both", "anything"])
-    assert "never replaced" in failed["keeps_both"]
-    assert failed["anything"].startswith("a customer misses a value that no other write has replaced")
+    assert "never replaced" in failed["keeps_both"].violation.reason
+    assert failed["anything"].violation.promise == "all-siblings"
 
 
 @pytest.mark.parametrize(
@@ -71,7 +71,8 @@ def test_lost_sibling_fails_the_scenario_and_the_random_runs(project, tmp_path):
 )
 def test_design_can_t_name_fewer_servers_or_different_ones(project, tmp_path, setting, mistake, said):
     piece = MISTAKES[mistake].planted(tmp_path)
-    assert said in failures(project(CARTS.replace("replicas = 3", setting)), piece, only=["shares"])["shares"]
+    failed = failures(project(CARTS.replace("replicas = 3", setting)), piece, only=["shares"])
+    assert said in failed["shares"].headline
 
 
 def test_starter_takes_a_context_and_a_piece_without_one_is_refused(project):

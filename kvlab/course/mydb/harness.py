@@ -18,11 +18,13 @@ from msgspec.structs import replace
 from kvlab import stages
 from kvlab.course.mydb.check_thresholds import COPY_MS, NOTICE_S, QUICK_MS
 from kvlab.course.mydb.task import Task
-from kvlab.course.projects.harness import CheckFailed, ProjectHarness, Visit
+from kvlab.course.projects.harness import CheckFailed, ProjectHarness, Visit, no_answer, too_slow
 from kvlab.course.projects.step_budget import METER
+from kvlab.course.projects.traffic import Message, with_its_cause
 from kvlab.course.verdict import CheckOutcome, Measurement
-from kvlab.errors import Outcome, OwnCodeFailed, listed
-from kvlab.messages import Frame, NodeId, kind
+from kvlab.errors import Outcome, OwnCodeFailed
+from kvlab.explain import violation as v
+from kvlab.messages import NodeId
 from kvlab.script.commands import Command, Get, Put, Say
 from kvlab.script.noderef import NodeName
 from kvlab.script.parse import parse_line
@@ -37,20 +39,21 @@ HOPS_MS = 20
 """The time for a few messages in a row, on a healthy network."""
 
 
-class Message(NamedTuple):
-    sender: str
-    receiver: str
-    kind: str
-    payload: bytes
-    op: str
-    """The client's operation that has caused it."""
+class Sample(NamedTuple):
+    """What stands behind a measured number: a run, and a key or the messages to look at."""
+
+    run: Run
+    key: str = ""
+    messages: Sequence[Message] = ()
+    smaller: Sample | None = None
+    """An earlier part of that run, with less data. If it has the same cause, it's quicker to replay."""
 
 
 class Harness:
     """All runs of one check."""
 
     def __init__(self, task: Task, visit: Visit) -> None:
-        self.task, self.config, self.random = task, visit.config, visit.random
+        self.task, self.visit, self.config, self.random = task, visit, visit.config, visit.random
         self.stage = stages.find(visit.config.stage)
         self.nodes = [node.name for node in visit.nodes]
         self.measurement: Measurement | None = None
@@ -60,9 +63,10 @@ class Harness:
     def cluster(self, nodes: int = 0) -> Iterator[Run]:
         """Start new servers with empty disks: as many as the task has, unless you say otherwise."""
         config = replace(self.config, nodes=nodes or self.task.nodes)
+        visit = Visit(self.task, config)
         METER.renew()
         try:
-            with Visit(self.task, config).started() as shop:
+            with visit.started() as shop:
                 try:
                     run = Run(shop)
                     run.settle()
@@ -74,36 +78,46 @@ class Harness:
         except CheckFailed as complaint:
             complaint.config = config
             raise
+        finally:
+            self.visit.printed += visit.printed
 
     def carts(self, count: int) -> list[str]:
         """Return keys that the seed chooses. Use them only where it doesn't matter which they are."""
         return [f"cart:{number}" for number in self.random.sample(range(100, 1000), count)]
 
-    def measured(self, measurement: Measurement, got: str) -> None:
+    def measured(self, measurement: Measurement, cost: v.Cost, sample: Sample) -> None:
         """Keep a number for the report, and complain if it's above its goal."""
         self.measurement = measurement
         if measurement.value > measurement.goal:
-            unit = measurement.unit if measurement.unit == "%" else f" {measurement.unit}"
-            raise CheckFailed(f"at most {measurement.goal:g}{unit}", got, "", ())
+            budget = v.OverBudget(
+                key=sample.key,
+                node=sample.run.nodes[0],
+                cost=cost,
+                what=measurement.what,
+                value=measurement.value,
+                limit=measurement.goal,
+                unit=measurement.unit,
+            )
+            budget = with_its_cause(budget, sample.messages)
+            if sample.smaller is not None:
+                early = with_its_cause(budget, sample.smaller.messages)
+                if (early.method, early.is_answer) == (
+                    budget.method,
+                    budget.is_answer,
+                ) and sample.smaller.messages:
+                    budget = replace(budget, key=sample.smaller.key, at_ms=early.at_ms)
+            raise sample.run.wrong(budget)
 
 
 def to_do(what: str) -> CheckFailed:
     """Return the complaint about something that the file doesn't have yet."""
-    complaint = CheckFailed("", what, "", ())
+    complaint = CheckFailed(v.Unchecked(reason=what))
     complaint.outcome = CheckOutcome.TO_DO
     return complaint
 
 
-def shown(values: Iterable[str]) -> str:
-    return " and ".join(f'"{value}"' for value in values) or "nothing"
-
-
 def _typed(values: Iterable[str]) -> str:
     return " ".join(map(quoted, values)) or "missing"
-
-
-def _texts(values: Iterable[bytes]) -> list[str]:
-    return sorted(value.decode(errors="replace") for value in values)
 
 
 class Run:
@@ -123,9 +137,13 @@ class Run:
             self.shop.do(parse_line(line))
             self.shop.judge(self.shop.last_step.failure)
 
-    def wrong(self, expected: str, got: str, condition: str) -> CheckFailed:
+    def wrong(self, violation: v.Violation, condition: str = "") -> CheckFailed:
         """Return a complaint. `condition` should be true now, and isn't."""
-        return self.shop.complaint(expected, got, parse_line(f"expect {condition}"))
+        complaint = self.shop.complaint(
+            violation, *([parse_line(f"expect {condition}")] if condition else [])
+        )
+        complaint.config = self.world.config
+        return complaint
 
     # -- time and faults -------------------------------------------------------------------------
 
@@ -162,19 +180,6 @@ class Run:
     def cut_cable(self, one: str, other: str) -> None:
         self.do(f"cut from {one} to {other}", f"cut from {other} to {one}")
 
-    @contextmanager
-    def recording(self) -> Iterator[list[Message]]:
-        """Collect the messages that arrive during this block, with those that a `hold` takes."""
-        messages: list[Message] = []
-
-        def note(sender: str, receiver: str, frame: Frame) -> None:
-            payload = getattr(frame.body, "packed", b"")
-            messages.append(Message(sender, receiver, kind(frame.body), payload, frame.op))
-
-        self.world.network.on_arrival = note
-        yield messages
-        self.world.network.on_arrival = None
-
     # -- customers -------------------------------------------------------------------------------
 
     def try_put(self, value: str, via: str, key: str = CART, by: str = "ann") -> Result:
@@ -193,8 +198,8 @@ class Run:
         self.do(f"slow {ann_via} 20ms+-15ms")
         self.do(f"begin put {CART} milk via {ann_via} as ann", f"begin put {CART} eggs via {ben_via} as ben")
 
-    def get(self, via: str, key: str = CART, by: str | None = None) -> list[str]:
-        return _texts(self._answered(self.try_get(via, key, by)).values)
+    def get(self, via: str, key: str = CART, by: str | None = None) -> v.Values:
+        return v.texts(self._answered(self.try_get(via, key, by)).values)
 
     def expect_read(self, via: str, *values: str, key: str = CART, by: str | None = None) -> None:
         """Read, and find exactly these values."""
@@ -204,47 +209,51 @@ class Run:
         if (result := self.try_get(via, key)).outcome is Outcome.OK:
             self._compare(result, values)
 
+    @property
+    def _client(self) -> str:
+        """The name in the request of the last line."""
+        return getattr(self.shop.lines[-1], "name", "") or ""
+
     def _answered(self, result: Result) -> Result:
         if result.outcome is not Outcome.OK:
-            doing = f"{'read' if result.kind == 'get' else 'write'} {result.key.decode():.20} at {result.via}"
-            got = f"a customer tried to {doing}, and heard {result.outcome}: {result.text}"
-            raise self.wrong("ok", got, "result = ok")
+            raise self.wrong(no_answer(result, self._client), "result = ok")
         return result
 
     def _compare(self, read: Result, values: Sequence[str]) -> None:
-        if (found := _texts(read.values)) != sorted(values):
+        if (found := v.texts(read.values)) != (right := tuple(sorted(values))):
+            key, client = read.key.decode(), self._client
             self.shop.lines.pop()  # the `expect` is that read. A second one might find it repaired
-            key = read.key.decode()
-            only = "only " if found and set(found) < set(values) else ""
-            got = f"a customer asked {read.via} for {key} and found {only}{shown(found)}"
-            raise self.wrong(shown(values), got, f"get {key} via {read.via} = {_typed(values)}")
+            wrong = v.WrongRead(key=key, node=read.via, client=client, found=found, allowed=(right,))
+            raise self.wrong(wrong, f"get {key} via {read.via} = {_typed(values)}")
 
     def expect_quick(self) -> None:
         """The request of the last line has waited for no timeout."""
         result = self.shop.session.last
         assert isinstance(result, Result)
         if result.took_ms > QUICK_MS:
-            got = f"a customer waited {result.took_ms:.0f} ms for the {result.kind} at {result.via}"
-            raise self.shop.complaint(f"an answer within {QUICK_MS} ms", got, key=result.key)
+            raise self.shop.complaint(too_slow(result, QUICK_MS, self._client), key=result.key)
 
     def expect_honest_put(self, value: str, via: str, copies: int) -> None:
         """Write. After an ok, so many servers have the value. After a "failed", none has."""
         outcome = self.try_put(value, via).outcome
-        have = [node for node in self.running() if value in self.stored(node)]
-        if outcome is Outcome.OK and len(have) < copies:
-            where = f"only on {listed(have)}" if have else "on no server"
-            expected = f"no ok before {copies} servers have the cart"
-            raise self.wrong(expected, f'{via} said ok, but "{value}" is {where}', "result != ok")
-        if outcome is Outcome.FAILED and have:
-            expected = "unknown. Failed means that no server has the write"
-            got = f'{via} said failed, but "{value}" is on {listed(have)}'
-            raise self.wrong(expected, got, "result != failed")
+        have = tuple(node for node in self.running() if value in self.stored(node))
+        if (outcome is Outcome.OK and len(have) < copies) or (outcome is Outcome.FAILED and have):
+            wrong = v.WrongOutcome(
+                key=CART,
+                node=via,
+                client="ann",
+                value=value,
+                outcome=str(outcome),
+                stored_on=have,
+                copies_needed=copies,
+            )
+            raise self.wrong(wrong, f"result != {outcome}")
 
     # -- copies ----------------------------------------------------------------------------------
 
     def stored(self, node: str, key: str = CART) -> list[str]:
         copy = self.world.host(NodeId(node)).node.store.peek(key.encode(), 0)
-        return _texts(copy.values if copy else ())
+        return [*v.texts(copy.values if copy else ())]
 
     def expect_stored(
         self, nodes: Sequence[str], *values: str, key: str = CART, within_ms: int = COPY_MS
@@ -257,10 +266,9 @@ class Run:
         step_ms = LOOK_MS if within_ms > COPY_MS else HOPS_MS
         if not self.until(lambda: not wrong_nodes(), within_ms, step_ms):
             node = wrong_nodes()[0]
-            after = f"after {within_ms / 1000:g} s, " if within_ms else ""
-            got = f"{after}{node} has {shown(self.stored(node, key))} for {key:.20}"
-            expected = f"{shown(values)} in `self.store` of {node}"
-            raise self.wrong(expected, got, f"{key} at {node} = {_typed(values)}")
+            found, expected = tuple(self.stored(node, key)), tuple(sorted(values))
+            wrong = v.WrongCopy(key=key, node=node, found=found, expected=expected, waited_ms=within_ms)
+            raise self.wrong(wrong, f"{key} at {node} = {_typed(values)}")
 
     def placement(self, keys: Iterable[str], at: str = "") -> list[Sequence[str]]:
         """Return what a server's marked method answers for each key."""
@@ -272,7 +280,9 @@ class Run:
             answers: list[Sequence[str]] = []
             for key in keys:
                 METER.wait()  # it's our idea to ask so often without an `await`
+                self.shop.question = node, key, ""
                 answers.append(await self.world.at(node, node_calls.replicas, key.encode()))
+            self.shop.question = None
             return answers
 
         return self.world.run(ask())
@@ -281,25 +291,29 @@ class Run:
         """Return all servers: first the key's replicas, which must be so many, and then the others."""
         (named,) = self.placement([key])
         if len(named) != replicas:
-            expected = f"{replicas} different servers" if replicas > 1 else "a list with one server"
-            raise CheckFailed(expected, f"{list(named)}", f"your `@kvlab.replicas` method, for {key:.20}", ())
+            raise self.wrong(
+                v.WrongReplicas(key=key, node=self.running()[0], found=tuple(named), count=replicas)
+            )
         return [*named, *(node for node in self.nodes if node not in named)]
 
     # -- beliefs ---------------------------------------------------------------------------------
 
     def believes_alive(self, observer: str, node: str) -> bool:
-        return self.world.run(self.world.belief(observer, node)) == "alive"
+        self.shop.question = observer, "", node
+        belief = self.world.run(self.world.belief(observer, node))
+        self.shop.question = None
+        return belief == "alive"
 
-    def wrong_belief(self, dead: Sequence[str] = ()) -> CheckFailed | None:
+    def wrong_belief(self, dead: Sequence[str] = (), waited_ms: int = 0) -> CheckFailed | None:
         """Return the complaint about a server that thinks a running one dead, or one of these alive."""
         running = self.running()
         for observer, node in permutations([*running, *dead], 2):
             is_alive = node in running
             if observer in running and self.believes_alive(observer, node) != is_alive:
-                truth, belief = ("alive", "dead") if is_alive else ("dead", "alive")
-                condition = f"{observer} sees {node} = {'alive' if is_alive else 'failed'}"
-                expected = f"{observer} knows that {node} is {truth}"
-                return self.wrong(expected, f"{observer} believes that {node} is {belief}", condition)
+                wrong = v.WrongBelief(
+                    node=observer, peer=node, believes_alive=not is_alive, waited_ms=waited_ms
+                )
+                return self.wrong(wrong, f"{observer} sees {node} = {'alive' if is_alive else 'failed'}")
         return None
 
     def settle(self, dead: Sequence[str] = ()) -> None:
@@ -308,6 +322,5 @@ class Run:
             self.wait(1000 * NOTICE_S if dead else 0)
             return
         self.until(lambda: self.wrong_belief(dead) is None, 1000 * NOTICE_S)
-        if complaint := self.wrong_belief(dead):
-            complaint.got = f"after {NOTICE_S} s, {complaint.got}"
+        if complaint := self.wrong_belief(dead, waited_ms=1000 * NOTICE_S):
             raise complaint

@@ -19,7 +19,8 @@ from kvlab.course.progress.locking import locked
 from kvlab.course.projects.project import MYDB
 from kvlab.course.released_files import digest
 from kvlab.course.workspace import Updated, Workspace, free_name
-from kvlab.text.textfile import text_of
+from kvlab.errors import UserError
+from kvlab.text.textfile import read_text, text_of
 
 YOURS, OURS, CHOSEN = "yours", "ours", "chosen"
 
@@ -72,6 +73,18 @@ def origin(mine: Workspace, of: Exercise) -> str:
         return f"{copy} your {before.piece}{warning}."
     why = "as you chose" if CHOSEN in words else "because you hadn't written one"
     return f"{copy} our {before.piece}, {why}."
+
+
+def earlier_text(mine: Workspace | None, of: Exercise) -> str:
+    """Return the file that this step of mydb builds on: the one it began as. "" if there is none."""
+    if mine is None or of.key not in MYDB:
+        return ""
+    if OURS in _origin_words(mine, of):
+        return of.starter_text
+    try:
+        return read_text(mine.chapter_folder(before) / before.piece) if (before := step_before(of)) else ""
+    except (OSError, UserError):  # it only helps to choose the lines of a report
+        return ""
 
 
 def is_from_yours(mine: Workspace, of: Exercise) -> bool:

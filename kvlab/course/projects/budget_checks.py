@@ -12,6 +12,8 @@ from kvlab.copies import Key
 from kvlab.course.projects.harness import CALM, ProjectHarness, Visit
 from kvlab.course.projects.project import CheckSpec
 from kvlab.course.projects.scripted_checks import read_everywhere, restart_all, stocked
+from kvlab.course.projects.traffic import recording, with_its_cause
+from kvlab.explain import violation as v
 from kvlab.script.commands import Delete, Put, Slow
 from kvlab.script.noderef import NodeName
 
@@ -44,9 +46,12 @@ def data(visit: Visit, _: CheckSpec) -> None:
         percent, node = max([*fullest, _fullest(shop, carts)], key=lambda pair: pair[0])
     if percent > most:
         few = [Put(key, b"milk", via) for key, via in zip(list(carts)[:10], cycle(visit.nodes))]
-        got = f"the disk of {node} is full: it has {math.ceil(percent)}% of the shop's {CARTS} carts"
-        complaint = shop.complaint(f"at most {most}% in `store` and `disk` of each server", got)
-        complaint.why, complaint.lines = CALM, (*begun, *few)
+        what = f"the share of the shop's {CARTS} carts on the disk of {node}"
+        full = v.OverBudget(
+            cost="data", what=what, value=math.ceil(percent), limit=most, unit="%", node=node.name
+        )
+        complaint = shop.complaint(full)
+        complaint.story, complaint.lines, complaint.has_other_lines = CALM, (*begun, *few), True
         raise complaint
 
 
@@ -82,11 +87,10 @@ def frees(visit: Visit, _: CheckSpec) -> None:
         for node in visit.nodes:
             left = [key for key in keys if key in on_disk(shop, node)]
             if len(left) > len(keys) // 2:
-                got = (
-                    f"{free_s} s after customers deleted {len(keys)} carts, the disk of {node} still has "
-                    f"something about {len(left)} of them, such as {left[0].decode()}"
+                first, waited_ms = v.text(left[0]), 1000 * free_s
+                raise shop.complaint(
+                    v.Leftovers(key=first, node=node.name, count=len(left), waited_ms=waited_ms)
                 )
-                raise shop.complaint("no deleted key in `self.store` or `self.disk`", got)
 
 
 def idle(visit: Visit, _: CheckSpec) -> None:
@@ -94,18 +98,29 @@ def idle(visit: Visit, _: CheckSpec) -> None:
     assert most is not None
     with visit.shop() as shop:
         read_everywhere(shop, stocked(shop, CARTS // 2)[:2], visit.nodes)
-        if (sent := idle_messages(shop)) > most:
-            got = f"the network is busy all night: {math.ceil(sent):,} messages a second, and no customer"
-            raise shop.complaint(f"at most {most:,} messages a second, answers included", got)
+        with recording(shop.world) as traffic:
+            sent = idle_messages(shop)
+        if sent > most:
+            what = "the traffic in a second, without any customer"
+            busy = v.OverBudget(
+                cost="messages", what=what, value=math.ceil(sent), limit=most, unit="messages"
+            )
+            raise shop.complaint(
+                with_its_cause(busy, [one for one in traffic if one.at_ms > shop.world.at_ms() - IDLE_MS])
+            )
 
 
 def messages(visit: Visit, _: CheckSpec) -> None:
     most = visit.project.messages
     assert most is not None
     with visit.shop() as shop:
-        if (sent := round(messages_of_a_change(shop), 1)) > most:
-            got = f"the network can't keep up at rush hour: each change takes {sent:g} messages"
-            raise shop.complaint(f"at most {most} on average, answers included", got)
+        with recording(shop.world) as traffic:
+            sent = round(messages_of_a_change(shop), 1)
+        if sent > most:
+            what = "the traffic for each change, with the answers"
+            busy = v.OverBudget(cost="messages", what=what, value=sent, limit=most, unit="messages")
+            changes = shop.write_ops
+            raise shop.complaint(with_its_cause(busy, [one for one in traffic if one.op in changes]))
 
 
 def time(visit: Visit, _: CheckSpec) -> None:
@@ -114,10 +129,19 @@ def time(visit: Visit, _: CheckSpec) -> None:
     assert worst_ms is not None
     with visit.shop() as shop:
         took = times_of_a_change(shop)
-        if min(took.values()) > best_ms or max(took.values()) > worst_ms:
-            each = ", ".join(f"{math.ceil(ms)} ms at {node}" for node, ms in took.items())
-            expected = f"at most {best_ms} ms at one server, and at most {worst_ms} ms at each"
-            raise shop.complaint(expected, f"the line at the checkout grows: a customer usually waits {each}")
+        fastest, slowest = min(took, key=took.__getitem__), max(took, key=took.__getitem__)
+        for node, which, limit_ms in ((fastest, "fastest", best_ms), (slowest, "slowest", worst_ms)):
+            if took[node] > limit_ms:
+                what, key = (
+                    f"the usual wait for a change at {node}, the {which} server",
+                    v.text(shop.last_key),
+                )
+                ms = math.ceil(took[node])
+                raise shop.complaint(
+                    v.OverBudget(
+                        cost="time", what=what, value=ms, limit=limit_ms, unit="ms", node=node.name, key=key
+                    )
+                )
 
 
 # -- measuring -------------------------------------------------------------------------------------

@@ -7,8 +7,8 @@ from contextlib import closing
 from msgspec.structs import replace
 
 from kvlab import stages
-from kvlab.course.projects.harness import PRINTED_MAX, CheckFailed, Visit, crashed
-from kvlab.course.projects.project import CheckSpec, Project
+from kvlab.course.projects.harness import CheckFailed, Visit, crashed
+from kvlab.course.projects.project import CheckSpec
 from kvlab.course.projects.step_budget import METER
 from kvlab.course.verdict import CheckOutcome
 from kvlab.fuzz.judge import UNREPEATABLE, Judged, Kind
@@ -16,16 +16,11 @@ from kvlab.fuzz.pipeline import find_counterexample
 from kvlab.fuzz.search import search
 from kvlab.fuzz.shrink import WORK
 from kvlab.fuzz.statistics import FuzzStatistics
-from kvlab.promises import BACK, DENIED, GUARANTEES, LINEAR, SAME, SIBLINGS, Promised
+from kvlab.promises import DENIED, Promised
 from kvlab.trace import events
+from kvlab.world.print_capture import Print, Prints
 
-NOTICED = {
-    LINEAR: "a customer gets an answer that can't be right, such as an old value",
-    SAME: "what a customer finds depends on the server, long after the trouble is over",
-    SIBLINGS: "a customer misses a value that no other write has replaced, or finds a replaced one",
-    BACK: "a customer finds a value again that was deleted",
-    DENIED: "a customer hears that a write has failed, and later finds it",
-}
+OUTCOMES = {Kind.BROKEN: CheckOutcome.RAISED, Kind.OURS: CheckOutcome.OURS}
 
 
 def random_runs(visit: Visit, spec: CheckSpec, *, shrinks: bool) -> None:
@@ -42,46 +37,28 @@ def random_runs(visit: Visit, spec: CheckSpec, *, shrinks: bool) -> None:
             tally.add(run)
     if bad is not None:
         work = WORK / 2 if shrinks and METER.error is None else 0  # an endless loop's line says it all
-        starter = visit.project.starter_text if visit.project.starter else ""
         (small,) = find_counterexample(
-            (run for run in [bad]), work=work, apart=visit.afterwards, starter=starter
+            (run for run in [bad]), work=work, apart=visit.afterwards, earlier=visit.earlier
         )
-        raise _complaint(visit.project, small)
+        raise _complaint(small)
     for run in tally.never_decided.values():
-        raise _complaint(visit.project, run)
+        raise _complaint(run)
 
 
-def _complaint(project: Project, run: Judged) -> CheckFailed:
-    why = f"a random run with {', '.join(run.plan.faults) or 'no fault at all'}"
+def _complaint(run: Judged) -> CheckFailed:
+    faults = dict.fromkeys([*run.plan.faults, *(["loss"] if run.plan.losses else [])])
+    story = f"a random run with {', '.join(faults) or 'no fault at all'}"
     lines = run.plan.commands()[1:]
-    if fault := next((event for event in run.events if isinstance(event, events.NodeFault)), None):
-        complaint = crashed(fault, why, lines)
-    elif run.kind is Kind.UNDECIDED:
-        complaint = CheckFailed(
-            f"a run that shows {run.violated}", f"no run does: {run.sentence}", why, lines
-        )
-    elif run.kind is not Kind.VIOLATED:
-        complaint = CheckFailed("a server that keeps running", run.sentence, why, lines)
-        complaint.outcome = CheckOutcome.OURS if run.kind is Kind.OURS else CheckOutcome.RAISED
-    elif run.violated in GUARANTEES:
-        noticed = NOTICED.get(run.violated, "a customer misses a write")
-        if run.violated == LINEAR and project.cas:
-            noticed = "a card can pay twice, or show an amount that can't be right"
-        complaint = CheckFailed(
-            f"{run.violated}: {GUARANTEES[run.violated]}", f"{noticed}: {run.sentence}", why, lines
-        )
+    if run.fault is not None:
+        complaint = crashed(run.fault, story, lines)
     else:
-        got = f"the shop doesn't work, long after the last fault: {run.sentence}"
-        complaint = CheckFailed(run.violated, got, why, lines)
+        complaint = CheckFailed(run.violation, story, lines)
+        complaint.outcome = OUTCOMES.get(run.kind, CheckOutcome.FAILED)
+    complaint.config, complaint.counterexample = run.plan.config(), run.counterexample
+    complaint.is_random, complaint.replays = True, False
     if not run.repeats:
-        complaint.got += f". {UNREPEATABLE}"
-    complaint.got += "".join(f"\n{operation}" for operation in run.witness)
+        complaint.story += f". {UNREPEATABLE}"
     said = [event for event in run.events if isinstance(event, events.Said) and event.node]
-    complaint.printed = tuple(f"{one.node} at {one.at_ms:.0f} ms: {one.text}" for one in said[-PRINTED_MAX:])
-    complaint.config, complaint.explanation, complaint.replays = (
-        run.plan.config(),
-        run.why or run.no_steps,
-        False,
-    )
-    complaint.is_random = True
+    if run.counterexample is None:
+        complaint.printed = Prints() + Prints(tuple(Print(one.at_ms, one.node, 0, one.text) for one in said))
     return complaint

@@ -5,7 +5,7 @@ All that happens in it is a line of a scenario, so the reader can watch a failur
 
 from __future__ import annotations
 
-from collections import defaultdict, deque
+from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from random import Random
@@ -20,7 +20,11 @@ from kvlab.course.projects.project import Project
 from kvlab.course.projects.step_budget import METER
 from kvlab.course.verdict import CheckOutcome
 from kvlab.errors import Outcome, OwnCodeFailed, ValueDiffers
-from kvlab.explain.explanation import Explanation, NoSteps
+from kvlab.explain import violation as v
+from kvlab.explain.analysis.classify import crash_of, violation_of
+from kvlab.explain.analysis.line_ranking import NO_EARLIER_FILE, Earlier
+from kvlab.explain.counterexample import Counterexample
+from kvlab.explain.explanation import NoSteps
 from kvlab.messages import NodeId
 from kvlab.promises import LINEAR, SAME
 from kvlab.script.commands import At, Check, Command, Expect, Get, Partition, Put, Wait
@@ -31,10 +35,10 @@ from kvlab.script.parse import Line, Scenario
 from kvlab.script.run import run_scenario
 from kvlab.script.session import ScriptSession
 from kvlab.script.step_result import StepFailure
-from kvlab.text.script_words import listed
 from kvlab.trace import events
-from kvlab.usercode.load_file import NotWritten, PieceError
+from kvlab.usercode.load_file import NotWritten, PieceError, shortened
 from kvlab.world.control_messages import Result
+from kvlab.world.print_capture import Prints
 from kvlab.world.sim import SimWorld
 from kvlab.world.sim.loop import StuckError
 
@@ -43,40 +47,59 @@ Value = tuple[bytes, ...]
 Nodes = Sequence[NodeName]
 
 CALM = "all servers run, and the network is healthy"
+AS_WRITTEN = "the scenario of this check"
 GROCERIES = ("milk", "bread", "eggs", "butter")
 LOOK_MS = 100
 """How often to look whether the servers agree."""
-PRINTED_MAX = 8
 
 
 class CheckFailed(Exception):
     """What the shop would notice, and the run that shows it."""
 
-    def __init__(self, expected: str, got: str, why: str, lines: Sequence[Command]) -> None:
-        super().__init__(got)
-        self.expected, self.got, self.why, self.lines = expected, got, why, tuple(lines)
-        self.outcome, self.line = CheckOutcome.FAILED, 0
+    def __init__(self, violation: v.Violation, story: str = "", lines: Sequence[Command] = ()) -> None:
+        super().__init__(violation)
+        self.violation, self.story, self.lines = violation, story, tuple(lines)
+        self.outcome = CheckOutcome.FAILED
+        self.rule = ""
+        """If it's not that of the check."""
         self.key: Key | None = None
         """The only key that the failure is about."""
         self.config: ClusterConfig | None = None
         """The run's cluster, if the fuzzer or the opponent has chosen another one."""
         self.is_random = False
-        self.printed: tuple[str, ...] = ()
+        self.printed: Prints | None = None
+        self.has_other_lines = False
+        """`lines` have changed since they ran, so the prints of a replay fit them better."""
         self.replays = True
         """Whether to run `lines` again, to explain them."""
-        self.explanation: Explanation | NoSteps | None = None
+        self.counterexample: Counterexample | None = None
+        """If the fuzzer has explained it already."""
 
 
-def crashed(error: PieceError | events.NodeFault, why: str, lines: Sequence[Command]) -> CheckFailed:
+def crashed(error: PieceError | events.NodeFault, story: str, lines: Sequence[Command]) -> CheckFailed:
     """Return the complaint about an error in the reader's code."""
-    if isinstance(error, PieceError):
-        said, unwritten = error.what, isinstance(error, NotWritten)
-    else:
-        place = str(PieceError(error.file, error.line, ""))
-        said, unwritten = error.error.removeprefix(place), error.unwritten
-    complaint = CheckFailed("a server that keeps running", said, why, lines)
-    complaint.outcome, complaint.line = CheckOutcome.TO_DO if unwritten else CheckOutcome.RAISED, error.line
+    unwritten = isinstance(error, NotWritten) if isinstance(error, PieceError) else error.unwritten
+    complaint = CheckFailed(crash_of(error), story, lines)
+    complaint.outcome = CheckOutcome.TO_DO if unwritten else CheckOutcome.RAISED
     return complaint
+
+
+def no_answer(result: Result, client: str = "") -> v.NoAnswer:
+    return v.NoAnswer(
+        key=v.text(result.key),
+        node=result.via,
+        client=client,
+        request=result.kind,
+        outcome=str(result.outcome),
+        reason=shortened(result.text),
+    )
+
+
+def too_slow(result: Result, limit_ms: float, client: str = "") -> v.TooSlow:
+    key, took_ms = v.text(result.key), result.took_ms
+    return v.TooSlow(
+        key=key, node=result.via, client=client, request=result.kind, took_ms=took_ms, limit_ms=limit_ms
+    )
 
 
 class TimedRequests(msgspec.Struct):
@@ -89,17 +112,22 @@ class TimedRequests(msgspec.Struct):
 class Visit:
     """All runs of one check."""
 
-    def __init__(self, project: Project, config: ClusterConfig, seed: int | None = None) -> None:
-        """`seed` chooses keys and values. None: the cluster's seed does."""
+    def __init__(
+        self,
+        project: Project,
+        config: ClusterConfig,
+        seed: int | None = None,
+        earlier: Earlier = NO_EARLIER_FILE,
+    ) -> None:
+        """`seed` chooses keys and values. None: the cluster's seed does. `earlier` is only for the report."""
+        self.earlier = earlier
         self.project, self.config = project, config
         self.nodes = [NodeName(member.node) for member in config.members()]
         self.random = Random(f"project/{config.seed if seed is None else seed}")
         self.calm, self.troubled = TimedRequests(), TimedRequests()
-        self.unexplained = ""
-        """Why the failure has no explanation, to go behind another sentence."""
-
-    def note(self, no_steps: NoSteps) -> None:
-        self.unexplained = f". {no_steps}"
+        self.printed = Prints()
+        self.no_steps: NoSteps | None = None
+        """An error of ours in the work on the report."""
 
     @contextmanager
     def afterwards(self) -> Iterator[None]:
@@ -108,7 +136,7 @@ class Visit:
             with METER.apart():
                 yield
         except Exception as error:
-            self.note(NoSteps.after(error))
+            self.no_steps = NoSteps.after(error)
 
     @contextmanager
     def shop(self) -> Iterator[ProjectHarness]:
@@ -126,11 +154,14 @@ class Visit:
         except PieceError as error:
             raise shop.crash(error) from None
         except StuckError as error:
-            stuck = shop.complaint("a server that waits between its steps", str(error))
+            stuck = shop.complaint(
+                v.FailedExpectation(expected="a server that waits between its steps", found=str(error))
+            )
             stuck.replays = False
             raise stuck from None
         finally:
             shop.world.run(shop.world.close())
+            self.printed += shop.world.print_log.prints()
 
     def require_service(self) -> None:
         """Raise the first miss, if too many requests got no answer in time."""
@@ -138,7 +169,8 @@ class Visit:
             served = tally.asked - len(tally.misses)
             if 100 * served < self.project.ok_percent * tally.asked:
                 first = tally.misses[0]
-                first.got += f". In all, {served} of {tally.asked} such requests got their answer in time"
+                count = f"In all, {served} of {tally.asked} such requests got their answer in time"
+                first.story = count if first.story == CALM else f"{first.story}. {count}"
                 raise first
         self.troubled = TimedRequests()  # the next trial has other trouble
 
@@ -150,10 +182,14 @@ class ProjectHarness:
         self.visit, self.project, self.world = visit, visit.project, SimWorld(visit.config)
         self.situation = CALM
         self.lines: list[Command] = []
+        self.last_key = b""
+        """Of the last write."""
+        self.write_ops: set[str] = set()
         self.answer_ms: float = self.project.answer_ms
         self.session = ScriptSession(self.world)
         self._faults: list[events.NodeFault] = []
-        self._printed: deque[str] = deque(maxlen=PRINTED_MAX)
+        self.question: tuple[str, str, str] | None = None
+        """While a check asks a marked method: the node, and the key or else the peer."""
         # By key, each server's last write that the others may not know yet. Under None is what all know.
         self._latest: dict[Key, dict[NodeName | None, Value]] = {}
         self.maybe: dict[Key, list[Value]] = defaultdict(list)  # what a read may find as well
@@ -167,18 +203,20 @@ class ProjectHarness:
     def _note(self, event: events.AnyEvent) -> None:
         if type(event) is events.NodeFault:
             self._faults.append(event)
-        elif type(event) is events.Said and event.node:
-            self._printed.append(f"{event.node} at {event.at_ms:.0f} ms: {event.text}")
 
-    def complaint(self, expected: str, got: str, *ending: Command, key: Key | None = None) -> CheckFailed:
+    def complaint(self, violation: v.Violation, *ending: Command, key: Key | None = None) -> CheckFailed:
         """`ending`: lines that fail if you run them now."""
-        complaint = CheckFailed(expected, got, self.situation, [*self.lines, *ending])
-        complaint.key, complaint.printed = key, tuple(self._printed)
+        complaint = CheckFailed(violation, self.situation, [*self.lines, *ending])
+        complaint.key, complaint.printed = key, self.world.print_log.prints()
         return complaint
 
     def crash(self, error: PieceError | events.NodeFault) -> CheckFailed:
         complaint = crashed(error, self.situation, self.lines)
-        complaint.printed = tuple(self._printed)
+        complaint.printed = self.world.print_log.prints()
+        if self.question is not None and isinstance(crash := complaint.violation, v.Crash):
+            node, key, peer = self.question
+            if crash.node in ("", node):  # another node may crash in the background meanwhile
+                complaint.violation = msgspec.structs.replace(crash, node=node, key=key, peer=peer)
         return complaint
 
     # -- any line --------------------------------------------------------------------------------
@@ -202,8 +240,7 @@ class ProjectHarness:
         if self._faults:
             raise self.crash(self._faults[0])
         if failure is not None:
-            got = "\n".join(map(str, (failure.found, *failure.witness)))
-            complaint = self.complaint(failure.expected, got)
+            complaint = self.complaint(violation_of(failure))
             if failure.verdict is Verdict.UNDECIDED:
                 complaint.outcome = CheckOutcome.OURS
             raise complaint
@@ -231,6 +268,9 @@ class ProjectHarness:
         """Make a request that may fail."""
         self.do(command)
         assert isinstance(self.session.last, Result)
+        if isinstance(command, Put):
+            self.last_key = command.key
+            self.write_ops.add(self.session.last.op)
         return self.session.last
 
     # -- customers -------------------------------------------------------------------------------
@@ -270,19 +310,18 @@ class ProjectHarness:
             return self.write(key, via)
         result = self._change(Put(key, self.new_value(), via, only_if=old))
         if result.error == ValueDiffers.__name__:
-            wrong = f"doesn't have {listed(old)}" if old else "isn't missing"
-            got = f"a good payment was refused: {via} says that {key.decode()} {wrong}"
-            raise self.complaint("`cas` returns True", got, Expect(ResultIs("=", "ok")), key=key)
+            refused = v.WrongCas(key=v.text(key), node=via.name, old=v.texts(old), current=v.texts(old))
+            raise self.complaint(refused, Expect(ResultIs("=", "ok")), key=key)
         return result
 
     def pay_again(self, key: Key, via: NodeName, old: Value) -> None:
         """Try a payment with a value that the card doesn't have."""
         if old in self.right(key):
             return
-        has = listed(self.right(key)[0])
+        current = v.texts(self.right(key)[0])
         if self._change(Put(key, self.new_value(), via, only_if=old)).outcome is Outcome.OK:
-            got = f"a card can pay twice: {via} paid from {listed(old)}, but {key.decode()} had {has}"
-            raise self.complaint("`cas` returns False", got, Expect(ResultIs("!=", "ok")), key=key)
+            paid = v.WrongCas(key=v.text(key), node=via.name, old=v.texts(old), current=current)
+            raise self.complaint(paid, Expect(ResultIs("!=", "ok")), key=key)
 
     def _change(self, put: Put) -> Result:
         self.right(put.key)
@@ -306,12 +345,9 @@ class ProjectHarness:
         result, right = self._served(Get(key, via)), self.right(key)
         if result.outcome is Outcome.OK and not self.is_right(key, result.values):
             self.lines.pop()  # the `expect` is that read. A second one might find it repaired
-            found = short(result.values) if result.values else "nothing"
-            got = f"a customer asked {via} for {key.decode()} and found {found}"
-            if right[0]:
-                got += f", though the shop had said ok to {short(right[0])}"
-            proof = Expect(GetIs(key, via, "!=", result.values))
-            raise self.complaint(" or ".join(map(short, right)), got, proof, key=key)
+            allowed = tuple(dict.fromkeys(map(v.texts, right)))
+            wrong = v.WrongRead(key=v.text(key), node=via.name, found=v.texts(result.values), allowed=allowed)
+            raise self.complaint(wrong, Expect(GetIs(key, via, "!=", result.values)), key=key)
         return result
 
     def _served(self, command: Put | Get) -> Result:
@@ -322,16 +358,11 @@ class ProjectHarness:
         answered = result.outcome is Outcome.OK or result.error == ValueDiffers.__name__
         if answered and result.took_ms <= self.answer_ms:
             return result
-        doing = (
-            f"to {'read' if isinstance(command, Get) else 'change'} {command.key.decode()} at {command.via}"
-        )
-        expected = f"an answer within {self.answer_ms:g} ms, for {self.project.ok_percent}% of the requests"
         if answered:
-            got, ending = f"a customer waited {result.took_ms:.0f} ms {doing}", []
+            miss = self.complaint(too_slow(result, self.answer_ms), key=command.key)
         else:
-            got = f"a customer tried {doing}, and heard {result.outcome}: {result.text}"
-            ending = [Expect(ResultIs("=", "ok"))]
-        tally.misses.append(self.complaint(expected, got, *ending, key=command.key))
+            miss = self.complaint(no_answer(result), Expect(ResultIs("=", "ok")), key=command.key)
+        tally.misses.append(miss)
         return result
 
     # -- agreeing --------------------------------------------------------------------------------
@@ -362,7 +393,8 @@ class ProjectHarness:
             self.judge(None)
             raise
         if disputed := disputed_replicas(key, named):
-            raise self.complaint("the same replicas on every server", disputed, Check(SAME), key=key)
+            broken = v.BrokenPromise(key=v.text(key), promise=SAME, reason=disputed)
+            raise self.complaint(broken, Check(SAME), key=key)
         replicas = {name for names in named.values() for name in names}
         if replicas <= named.keys():  # otherwise, another copy may be a hint for one that is away
             replicas |= {NodeId(node.name) for node in self.keepers(key)}
@@ -383,14 +415,12 @@ class ProjectHarness:
             wanted = next((value for _, value in stored if self.is_right(key, value)), self.right(key)[0])
             for node, value in stored:
                 if set(value) != set(wanted):
-                    has = ", ".join(f"{one} has {short(its) if its else 'nothing'}" for one, its in stored)
-                    got = f"after {self.project.agree_s} s, we still can't rely on {key.decode()}: {has}"
-                    keeper = "replica" if self.world.stage.places else "server"
-                    expected = f"{short(wanted)} in `self.store` of every running {keeper}"
-                    return self.complaint(expected, got, Expect(HeldIs(key, node, "=", wanted)), key=key)
+                    wrong = v.WrongCopy(
+                        key=v.text(key),
+                        node=node.name,
+                        found=v.texts(value),
+                        expected=v.texts(wanted),
+                        waited_ms=1000 * self.project.agree_s,
+                    )
+                    return self.complaint(wrong, Expect(HeldIs(key, node, "=", wanted)), key=key)
         return None
-
-
-def short(value: Value) -> str:
-    text = listed(value)
-    return text if len(text) <= 40 else f"{text[:37]}..."

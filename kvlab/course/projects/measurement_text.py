@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from itertools import product, zip_longest
 
 from kvlab.course.verdict import Measurement, RingKey
+from kvlab.explain.text.violations import amount
 from kvlab.text.wrapping import wrapped
 
 INDENT = " " * 6
@@ -21,22 +22,23 @@ MOVES = "*"
 
 def measurement_lines(measurement: Measurement, columns: int) -> list[tuple[str, str]]:
     """Return lines with their colors: the number in words, its bars, and its ring if it has one."""
-    room = columns - len(INDENT)
-    lines = [(line, "") for line in wrapped(in_words(measurement), columns=room).splitlines()]
-    lines += _bars(measurement, room)
-    if measurement.ring:
-        lines += [(line, "") for line in ("", *_ring_with_legend(measurement.ring, room))]
-    return [(f"{INDENT}{line}".rstrip(), color) for line, color in lines]
+    words = wrapped(in_words(measurement), INDENT, columns=columns).splitlines()
+    ring = ["", *ring_lines(measurement, columns)] if measurement.ring else []
+    return [*((line, "") for line in words), *bar_lines(measurement, columns), *((line, "") for line in ring)]
+
+
+def bar_lines(measurement: Measurement, columns: int) -> list[tuple[str, str]]:
+    return [(f"{INDENT}{line}".rstrip(), color) for line, color in _bars(measurement, columns - len(INDENT))]
+
+
+def ring_lines(measurement: Measurement, columns: int) -> list[str]:
+    return [f"{INDENT}{line}".rstrip() for line in _ring_with_legend(measurement.ring, columns - len(INDENT))]
 
 
 def in_words(measurement: Measurement) -> str:
     what, unit = measurement.what, measurement.unit
-    goal = f"The goal is at most {_amount(measurement.goal, unit)}."
-    return f"{what[:1].upper()}{what[1:]}: {_amount(measurement.value, unit)}. {goal}"
-
-
-def _amount(number: float, unit: str) -> str:
-    return f"{number:.10g}{'' if unit == '%' else ' '}{unit}"
+    goal = f"The goal is at most {amount(measurement.goal, unit)}."
+    return f"{what[:1].upper()}{what[1:]}: {amount(measurement.value, unit)}. {goal}"
 
 
 def _bars(measurement: Measurement, columns: int) -> Iterator[tuple[str, str]]:
@@ -45,7 +47,7 @@ def _bars(measurement: Measurement, columns: int) -> Iterator[tuple[str, str]]:
     bars = measurement.bars or (("yours", measurement.value),)
     rows = [*bars, ("goal", goal)]
     labels = max(len(label) for label, _ in rows)
-    amounts = max(len(_amount(number, unit)) for _, number in rows)
+    amounts = max(len(amount(number, unit)) for _, number in rows)
     cells = max(1, min(BAR_MAX, columns - labels - amounts - len("    |#")))
     scale = cells / (max(number for _, number in rows) or 1)
     at_goal = math.ceil(round(goal * scale, 6))
@@ -54,7 +56,7 @@ def _bars(measurement: Measurement, columns: int) -> Iterator[tuple[str, str]]:
         length = math.ceil(round(number * scale, 6))
         beyond = max(1, length - at_goal) if number > goal else 0
         bar = f"{mark * min(length, at_goal):<{at_goal}}|{mark * beyond}"
-        return f"{label:<{labels}}  {_amount(number, unit):>{amounts}}  {bar}"
+        return f"{label:<{labels}}  {amount(number, unit):>{amounts}}  {bar}"
 
     for label, number in bars:
         yield row(label, number, "#"), "red" if number > goal else "green"

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import io
 import time
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator
 from contextlib import redirect_stderr, redirect_stdout
 from functools import partial
 from pathlib import Path
@@ -22,21 +22,19 @@ from kvlab.course.mydb.harness import Harness
 from kvlab.course.mydb.task import Task
 from kvlab.course.projects import budget_checks, hard_workloads, interrupted_writes, scripted_checks
 from kvlab.course.projects.attacks.search_space import attack
+from kvlab.course.projects.failure_report import cluster_line, failure_of, joined
 from kvlab.course.projects.fuzz_checks import random_runs
-from kvlab.course.projects.harness import CheckFailed, Visit, crashed
+from kvlab.course.projects.harness import CheckFailed, Visit
 from kvlab.course.projects.project import CheckKind, CheckSpec, Project
 from kvlab.course.projects.step_budget import METER, run_counted
-from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, Failure
-from kvlab.design.loader import WARNINGS, of_node
+from kvlab.course.verdict import Check, CheckOutcome
+from kvlab.design.loader import of_node
 from kvlab.errors import UserError
-from kvlab.explain.explanation import Explanation, NoSteps
-from kvlab.explain.pipeline import explain
-from kvlab.explain.recording.replay import Reported
-from kvlab.script.commands import Check as CheckLine
-from kvlab.script.commands import Command, Expect, Get, Put, Say, StartCluster, Wait
-from kvlab.script.parse import Line, Scenario
+from kvlab.explain import violation as v
+from kvlab.explain.analysis.classify import crash_of
+from kvlab.explain.analysis.line_ranking import Earlier
+from kvlab.script.commands import StartCluster
 from kvlab.stage import TAKE_A_CONTEXT, Stage
-from kvlab.text.textfile import read_text
 from kvlab.usercode.load_file import PieceError, described
 
 TRIALS: dict[CheckKind, Callable[[Visit, CheckSpec], None]] = {
@@ -76,16 +74,23 @@ TRIALS: dict[CheckKind, Callable[[Visit, CheckSpec], None]] = {
 FIXED_SEED = 1
 """The chance of the network and the fuzzer, in mydb and with casts. So no luck decides about a grade."""
 
-CALL_LOG_MAX = 14
-"""The most lines of a run that a failure shows. Its scenario has all."""
+FIRST_WITH_A_RING = 3
+"""The chapter."""
 
 
 def run_checks(
-    project: Project, piece: Path, seed: int = 1, *, only: Collection[str] | None = None, shrinks: bool = True
+    project: Project,
+    piece: Path,
+    seed: int = 1,
+    *,
+    only: Collection[str] | None = None,
+    shrinks: bool = True,
+    earlier: str = "",
 ) -> Iterator[Check]:
     """Return the results one by one. Raises PieceError at once if the file is no node, and UserError.
 
     Without `shrinks`, a random run that fails stays as long as it was, and no failure is explained.
+    `earlier` is the reader's file of the chapter before: a report prefers the lines that are new since then.
     The outcomes are the same.
     """
     for name in only or ():
@@ -93,7 +98,9 @@ def run_checks(
             raise UserError(f"{project.name} has no check {name}. It has {', '.join(project.check_names)}")
     config = cluster_of(project, piece, seed)
     specs = [spec for spec in project.checks if only is None or spec.name in only]
-    return (_run(Visit(project, config, seed), spec, piece, shrinks) for spec in specs)
+    is_a_case = bool(project.starter) and not isinstance(project, Task)
+    began_as = Earlier(project.starter_text, has_the_bug=True) if is_a_case else Earlier(earlier)
+    return (_run(Visit(project, config, seed, began_as), spec, piece, shrinks) for spec in specs)
 
 
 def cluster_of(project: Project, piece: Path, seed: int) -> ClusterConfig:
@@ -126,6 +133,8 @@ def cluster_of(project: Project, piece: Path, seed: int) -> ClusterConfig:
 def _cluster_of_a_task(task: Task, stage: Stage) -> ClusterConfig:
     """The file may still lack what its chapter adds, and chapter 2 goes by its promises."""
     features = tuple(feature for feature in stage.features if feature not in ("deletes", "conditions"))
+    if task.chapter < FIRST_WITH_A_RING and not stage.places:
+        stage = replace(stage, replicas_min=task.nodes)  # so no checker advises @kvlab.replicas
     given = {"nodes": task.nodes, "timeout_ms": task.timeout_ms}
     return checked(StartCluster(replace(stage, features=features, host="project"), given).config(FIXED_SEED))
 
@@ -136,7 +145,7 @@ def _run(visit: Visit, spec: CheckSpec, piece: Path, shrinks: bool) -> Check:
     harness = Harness(task, visit)
     check = _checked(visit, spec, piece, shrinks, partial(run_check, harness, spec, shrinks=shrinks))
     if check.passed and check.name == task.bad_day:
-        lines = _cluster_line(visit.config, piece), *_joined(harness.first_run)
+        lines = cluster_line(visit.config, piece), *joined(harness.first_run)
         check = replace(check, scenario="".join(f"{line}\n" for line in lines))
     return replace(check, measurement=harness.measurement)
 
@@ -151,22 +160,33 @@ def _run_trials(visit: Visit, spec: CheckSpec, shrinks: bool) -> None:
         random_runs(visit, spec, shrinks=shrinks)
 
 
-def _cluster_line(config: ClusterConfig, piece: Path) -> StartCluster:
-    return StartCluster(piece.name, StartCluster.of(config).given)
-
-
 def _checked(visit: Visit, spec: CheckSpec, piece: Path, shrinks: bool, run: Callable[[], None]) -> Check:
     began = time.perf_counter()
     METER.begin(str(piece.absolute()), visit.project.steps)
     complaint = _complaint(spec, run)
     if METER.error is not None:
-        before = complaint or CheckFailed("", "", "", ())
-        complaint = crashed(METER.error, before.why, before.lines)
-        complaint.outcome, complaint.printed = CheckOutcome.ENDLESS, before.printed
+        complaint = _out_of_steps(METER.error, complaint)
     if complaint is None:
-        return Check(spec.name, spec.rule, CheckOutcome.PASSED, time.perf_counter() - began)
-    failure = _failure(visit, complaint, piece, shrinks)
+        return Check(
+            spec.name, spec.rule, CheckOutcome.PASSED, time.perf_counter() - began, printed=visit.printed
+        )
+    failure = failure_of(visit, complaint, piece, shrinks)
     return Check(spec.name, spec.rule, complaint.outcome, time.perf_counter() - began, failure)
+
+
+def _out_of_steps(error: PieceError, before: CheckFailed | None) -> CheckFailed:
+    """The reader's code may have caught that error. Then the check may even have passed."""
+    crash = crash_of(error, is_endless=True)
+    complaint = CheckFailed(crash) if before is None else before
+    seen = complaint.violation
+    if isinstance(seen, v.Crash):
+        crash = replace(crash, node=seen.node, at_ms=seen.at_ms, key=seen.key, peer=seen.peer)
+    complaint.violation, complaint.outcome, complaint.counterexample = crash, CheckOutcome.ENDLESS, None
+    complaint.key, complaint.replays = (
+        None,
+        before is not None and isinstance(seen, v.Crash) and METER.left >= 0,
+    )
+    return complaint
 
 
 def _complaint(spec: CheckSpec, run: Callable[[], None]) -> CheckFailed | None:
@@ -177,89 +197,7 @@ def _complaint(spec: CheckSpec, run: Callable[[], None]) -> CheckFailed | None:
     except MemoryError:
         raise
     except Exception as error:
-        ours = CheckFailed("", described(error), f"the check {spec.name} has a bug", ())
+        ours = CheckFailed(v.Unchecked(reason=described(error)), f"the check {spec.name} has a bug")
         ours.outcome = CheckOutcome.OURS
         return ours
     return None
-
-
-def _failure(visit: Visit, complaint: CheckFailed, piece: Path, explains: bool) -> Failure:
-    cluster = _cluster_line(complaint.config or visit.config, piece)
-    commands = _joined(_smallest(visit, complaint))
-    lines = [str(line) for line in (cluster, *commands)]
-    noticed = " ".join(complaint.got.partition("\n")[0].split())
-    scenario = [lines[0], str(Say(f"Watch for this: {noticed}")), *lines[1:]]
-    why = complaint.why
-    if not commands and not complaint.line:  # such as a measured number: there's no run to watch
-        lines, scenario = [], []
-    elif len(lines) > CALL_LOG_MAX and complaint.is_random and not explains:
-        # The mistake can be anywhere in a random run that wasn't shortened, so its end says nothing.
-        why += f". It has {len(lines)} lines. If you run only this check, kvlab shortens and explains it"
-        lines = []
-    elif len(lines) > CALL_LOG_MAX:
-        lines = [lines[0], f"# {len(lines) - CALL_LOG_MAX + 1} more lines", *lines[2 - CALL_LOG_MAX :]]
-    code = read_text(piece).split("\n")[complaint.line - 1 : complaint.line] if complaint.line else []
-    explanation = _explained(visit, complaint, commands) if explains else None
-    return Failure(
-        expected=complaint.expected,
-        got=complaint.got,
-        why=why + visit.unexplained,
-        likely=next(map(str, WARNINGS.get(piece.absolute(), ())), ""),
-        trail=tuple(line if len(line) <= 100 else f"{line[:97]}..." for line in lines),
-        file=piece.name,
-        line=complaint.line,
-        code="".join(code).strip(),
-        printed=complaint.printed,
-        scenario="".join(f"{line}\n" for line in scenario),
-        kind=CallLogKind.SCENARIO,
-        explanation=explanation,
-        needs_why=isinstance(visit.project, Task),
-    )
-
-
-def _explained(visit: Visit, complaint: CheckFailed, commands: Sequence[Command]) -> Explanation | None:
-    """Explain a wrong answer, a slow one, or an error. The outcome is certain before this runs."""
-    if complaint.outcome not in (CheckOutcome.FAILED, CheckOutcome.RAISED):
-        return None
-    why = complaint.explanation
-    if complaint.replays and commands:
-        config = complaint.config or visit.config
-        every = enumerate((StartCluster.of(config), *commands), 1)
-        scenario = Scenario("check", tuple(Line(number, str(one), one) for number, one in every))
-        is_slow = complaint.key is not None and isinstance(commands[-1], Put | Get)
-        raised = complaint.outcome is CheckOutcome.RAISED
-        must_fail = raised or isinstance(commands[-1], Expect | CheckLine)
-        with visit.afterwards():
-            reported = Reported(raised) if must_fail else None
-            starter = visit.project.starter_text if visit.project.starter else ""
-            why = explain(scenario, config, reported=reported, passed=is_slow, starter=starter)
-    if isinstance(why, NoSteps):
-        visit.note(why)
-        return None
-    return why and replace(why, moments=tuple(replace(moment, held={}) for moment in why.moments))
-
-
-def _smallest(visit: Visit, complaint: CheckFailed) -> Sequence[Command]:
-    """Return the run without the customers of other keys, if it still fails at its last line."""
-    if complaint.key is None:
-        return complaint.lines
-    lines = [one for one in complaint.lines if not isinstance(one, Put | Get) or one.key == complaint.key]
-    try:
-        with METER.apart(), visit.started() as shop:
-            shop.do(*lines)
-    except CheckFailed:
-        return complaint.lines
-    last = shop.last_step
-    too_slow = isinstance(last.command, Put | Get) and last.took_ms > visit.project.answer_ms
-    return lines if last.failure is not None or too_slow else complaint.lines
-
-
-def _joined(lines: Sequence[Command]) -> list[Command]:
-    """Make one `wait` of several in a row."""
-    joined: list[Command] = []
-    for line in lines:
-        if joined and isinstance(line, Wait) and isinstance(last := joined[-1], Wait):
-            joined[-1] = Wait(last.ms + line.ms)
-        else:
-            joined.append(line)
-    return joined

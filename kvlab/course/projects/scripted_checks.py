@@ -6,10 +6,11 @@ from collections.abc import Iterator, Sequence
 from itertools import combinations, cycle, product
 
 from kvlab.copies import Key
-from kvlab.course.projects.harness import CALM, Nodes, ProjectHarness, Visit
+from kvlab.course.projects.harness import AS_WRITTEN, CALM, Nodes, ProjectHarness, Visit
 from kvlab.course.projects.project import CheckSpec
 from kvlab.course.projects.scenario_variants import varied
 from kvlab.course.projects.teacher_scenario import parsed
+from kvlab.explain import violation as v
 from kvlab.promises import LINEAR, Fault
 from kvlab.script import commands
 from kvlab.script.commands import Expect, Get, Heal, Kill, Partition, Pause, Put, Restart, Resume, Skew, Slow
@@ -198,7 +199,7 @@ def last_copy(visit: Visit, spec: CheckSpec) -> None:
 
 def scenario(visit: Visit, spec: CheckSpec) -> None:
     written = parsed(spec.scenario, visit.project.nodes)
-    _play(visit, written, "the scenario of this check")
+    _play(visit, written, AS_WRITTEN)
     for _again in range(spec.seeds if visit.project.varies(spec) else 0):
         other = varied(written, visit.random, visit.project.nodes)
         _play(visit, other, "the scenario of this check, with other keys and values")
@@ -254,12 +255,8 @@ def _nothing_crosses(shop: ProjectHarness, one: NodeName, other: NodeName) -> No
         shop.wait(200)
         if shop.ask(Get(key, reader)).values == (value,):
             shop.lines.pop()
-            got = (
-                f"{reader} knows a write that {writer} took on the other side of the cut. Your nodes share "
-                "memory. On the shop's real servers they can't, so customers would lose their writes"
-            )
-            proof = Expect(GetIs(key, reader, "!=", (value,)))
-            raise shop.complaint("servers that learn only from messages", got, proof, key=key)
+            shared = v.SharedMemory(key=v.text(key), node=reader.name, writer=writer.name)
+            raise shop.complaint(shared, Expect(GetIs(key, reader, "!=", (value,))), key=key)
 
 
 # -- what goes wrong -------------------------------------------------------------------------------

@@ -112,7 +112,8 @@ class CountedHost(NodeHost):
         return run_counted(Path(self.stage.file), tasks)
 
     def _send(self, to: NodeId, frame: Frame, question: str = "") -> None:
-        METER.wait()
+        if not self.dead:  # after a flood, a loop that only sends must still count as one without an `await`
+            METER.wait()
         super()._send(to, frame, question)
 
 

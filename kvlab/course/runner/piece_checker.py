@@ -95,6 +95,8 @@ class Job(msgspec.Struct, kw_only=True):
     """Go on after an endless loop, and shrink every counterexample, not only the first one."""
     small: bool = True
     """Shrink counterexamples at all."""
+    earlier: str = ""
+    """For mydb: the text that the piece has begun as."""
     tick_s: float = TICK_S
 
 
@@ -440,6 +442,16 @@ def _do(job: Job) -> None:
                 from kvlab.course.runner.project_checker import grade_project
 
                 signal.signal(signal.SIGALRM, signal.SIG_DFL)  # the guard of a replay would need a thread
-                write(grade_project(chapter, Path(path), job.seed, only, whole=job.whole, report=write))
+                write(
+                    grade_project(
+                        chapter,
+                        Path(path),
+                        job.seed,
+                        only,
+                        whole=job.whole,
+                        report=write,
+                        earlier=job.earlier,
+                    )
+                )
             else:
                 write(PieceRun(chapter, Path(path), job.seed, only, job.whole, job.small, job.tick_s).grade())

@@ -33,8 +33,12 @@ def grade_project(
     whole: bool = True,
     fenced: bool = True,
     report: Callable[[Check], None] = lambda _: None,
+    earlier: str = "",
 ) -> PieceVerdict:
-    """Check a piece in this process. `whole`: go on after the first failure, and measure the design."""
+    """Check a piece in this process. `whole`: go on after the first failure, and measure the design.
+
+    `earlier`: as in `run_checks`.
+    """
     begun, judges, verdict = time.perf_counter(), TamperCheck(), unchecked(of, piece, seed)
     if fenced:
         judges.note()
@@ -43,7 +47,7 @@ def grade_project(
         try:
             restrictions.check_imports(of, piece)
             checks = []
-            for check in _climb(of, piece, seed, only, whole):
+            for check in _climb(of, piece, seed, only, whole, earlier):
                 judges.check(piece)
                 checks.append(check)
                 report(check)
@@ -74,7 +78,9 @@ def _is_like_starter(of: ProjectExercise, verdict: PieceVerdict) -> bool:
         return False
 
 
-def _climb(of: ProjectExercise, piece: Path, seed: int, only: Sequence[str], whole: bool) -> Iterator[Check]:
+def _climb(
+    of: ProjectExercise, piece: Path, seed: int, only: Sequence[str], whole: bool, earlier: str
+) -> Iterator[Check]:
     """Only the run of the first failure is made small, because that takes seconds."""
     failed = False
     for spec in of.project.checks:
@@ -83,6 +89,6 @@ def _climb(of: ProjectExercise, piece: Path, seed: int, only: Sequence[str], who
         if failed and not whole and not only:
             yield Check(spec.name, spec.rule, CheckOutcome.NOT_TRIED)
             continue
-        (check,) = run_checks(of.project, piece, seed, only=[spec.name], shrinks=not failed)
+        (check,) = run_checks(of.project, piece, seed, only=[spec.name], shrinks=not failed, earlier=earlier)
         failed = failed or not check.passed
         yield check

@@ -17,6 +17,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from kvlab.course.exercise_interface import Exercise
+from kvlab.course.mydb.starting_file import earlier_text
 from kvlab.course.runner.child_process import GraderProcess, PieceGone, Report, check_piece, ignore
 from kvlab.course.verdict import Check, PieceVerdict
 from kvlab.course.workspace import Workspace
@@ -68,7 +69,10 @@ class PieceWatcher:
 
         try:
             version = self.workspace.version(self.chapter)
-            verdict = check_piece(self.chapter, self.piece, whole=whole, process=process, report=meanwhile)
+            earlier = earlier_text(self.workspace, self.chapter)
+            verdict = check_piece(
+                self.chapter, self.piece, whole=whole, process=process, report=meanwhile, earlier=earlier
+            )
         except (PieceGone, FileNotFoundError):  # some editors remove the file for a moment
             self._saves.new = True
             return None

@@ -65,6 +65,8 @@ class FaultSpan:
     """If the fault begins with a line of the scenario: its index in `lines_run`."""
     step: NodeStep | None = None
     """The step of a restart, a skew or a rot. Such a fault has no text, because a rule tells its step."""
+    detail: str = ""
+    """A second sentence: which message with the failure's value it hits."""
 
 
 def lines_run(lines: Iterable[Step]) -> list[Step]:
@@ -105,8 +107,8 @@ def fault_spans(
             words = f"cuts {cut_off} off" if cut_off else harm.words
             begin_ms = hit[0].sent.at_ms if isinstance(commands[0], c.LoseMessage) else ms
             text = f"{_subject(commands, spares_some)} {words}{until}."
-            text += _hit_with_the_value(hit, value, begin_ms)
-            yield FaultSpan(begin_ms, "", harm.plural, text, hit, indexes[0] if begin_ms == ms else None)
+            line, detail = indexes[0] if begin_ms == ms else None, _hit_with_the_value(hit, value, begin_ms)
+            yield FaultSpan(begin_ms, "", harm.plural, text, hit, line, detail=detail)
 
 
 def in_brief(faults: Iterable[FaultSpan]) -> str:

@@ -311,6 +311,7 @@ class Findings:
         if self.crash:
             order, fault = self.crash
             steps = [step for step in self.record.steps[: order.step + 1] if step.node == fault.node]
+            steps.sort(key=lambda step: (step.last_index, -step.index))  # it may have called its own node
         else:
             steps = self.steps_of(self.wrong)
         return steps[-1] if steps else None

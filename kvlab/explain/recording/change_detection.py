@@ -13,7 +13,7 @@ from typing import Any
 
 from kvlab.design.node import Node
 from kvlab.explain.recording.steps import LOG, Variable
-from kvlab.explain.recording.value_snapshots import MISSING, ValueCopy, copied, copy_of
+from kvlab.explain.recording.value_snapshots import MISSING, ValueCopy, copied, copy_of, extended
 
 GIVEN = ("me", "nodes", "peers", "store", "disk", "random", "_Node__calls")
 """The attributes that kvlab gives each node."""
@@ -134,8 +134,13 @@ class NodeWatch:
         return copy is None or not _is_same([copy.pattern], [self._live(variable)])
 
     def _copy(self, variable: Variable) -> Any:
-        copy = self._copies[variable] = copy_of(self._live(variable))
-        self.work += copy.parts
+        live, before = self._live(variable), self._copies.get(variable)
+        if before is not None and (copy := extended(before, live)) is not None:
+            self.work += copy.parts - before.parts + before.work_to_compare
+        else:
+            copy = copy_of(live)
+            self.work += copy.parts
+        self._copies[variable] = copy
         self._recent.pop(variable, None)
         if variable.place == "disk" and copy.can_change:
             self._recent[variable] = None

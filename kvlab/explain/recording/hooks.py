@@ -9,6 +9,7 @@ import sys
 import types
 from collections import defaultdict, deque
 from collections.abc import Callable, Coroutine, Iterable, Iterator, Sequence
+from contextlib import AbstractContextManager, nullcontext
 from functools import partial
 from typing import Any, cast
 
@@ -18,7 +19,7 @@ from kvlab.config import ClusterConfig
 from kvlab.copies import Key
 from kvlab.design.disk.containers import NodeDisk, Values
 from kvlab.design.disk.serialize import text_of
-from kvlab.design.node_host import NodeHost
+from kvlab.design.node_host import AsStage, NodeHost
 from kvlab.design.rpc import NO_REPLY, Calls, Invoke, Invoked, Method
 from kvlab.design.tasks import Tasks
 from kvlab.errors import PeerRefused
@@ -32,6 +33,7 @@ from kvlab.explain.recording.steps import (
     CallMessage,
     Effect,
     EndedCall,
+    Execution,
     NodeStep,
     StepKind,
     Variable,
@@ -61,14 +63,17 @@ class RecordedTasks(Tasks):
 
     def run(self, work: Any, caller: str | None = None) -> Any:
         (kind, cause), self._next = self._next, (StepKind.CALLED, None)
-        return super().run(self._in_steps(work, kind, cause), caller)
+        is_gathered = kind is StepKind.CALLED and cause is None
+        origin = self.host.record.execution if is_gathered else None
+        return super().run(self._in_steps(work, kind, cause, origin), caller)
 
     @types.coroutine
-    def _in_steps(self, work: Any, kind: StepKind, cause: Effect | None) -> Any:
+    def _in_steps(self, work: Any, kind: StepKind, cause: Effect | None, origin: Execution | None) -> Any:
         step = None
         try:
             while True:
                 step = self._new_step(work.__name__, kind, cause, earlier=step)
+                step.cause, step.origin = cause, origin
                 with self.host.record.inside(step):
                     waits_for = work.send(None)
                 step.waits = True
@@ -102,7 +107,7 @@ class RecordedTasks(Tasks):
         if record.step is not None:
             record.step.spawns = True
         if record.step is not None and record.stack():
-            cause = Effect(record.step, len(record.step.inputs), record.stack())
+            cause = Effect(record.step, len(record.step.inputs), record.stack(), by=record.execution)
         self._spawned_by[getattr(function, "__name__", "")].append(cause)
 
     async def _alone(self, function: Callable[..., Any], args: Sequence[object]) -> None:
@@ -111,7 +116,15 @@ class RecordedTasks(Tasks):
 
     def now(self) -> float:
         self.host.record.read(CLOCK)
-        return super().now()
+        return self._noted("now", super().now())
+
+    def uptime(self) -> float:
+        return self._noted("uptime", super().uptime())
+
+    def _noted(self, clock: str, ms: float) -> float:
+        if (execution := self.host.record.execution) is not None:
+            execution.clocks[clock] = ms
+        return ms
 
 
 class RecordedCalls(Calls):
@@ -151,6 +164,8 @@ class RecordedCalls(Calls):
         silent = [node for node in question.asked if node not in answers and node not in question.refused_by]
         step.calls.append(EndedCall(question, used, errors, [] if has_enough else silent))
         step.inputs += used
+        if question.by is not None:
+            question.by.heard += dict.fromkeys([*used, *errors])
 
     def _request(self, method: Method, args: Sequence[object], *, waits: bool = True) -> Invoke:
         request, record = super()._request(method, args, waits=waits), self.host.record
@@ -261,6 +276,26 @@ class RecordedDisk(_RecordedRows, NodeDisk):
         return vars(self)["log"]
 
 
+class RecordedStage(AsStage):
+    """Makes a step of each question that kvlab asks a marked method."""
+
+    host: RecordedHost
+
+    def replicas(self, key: Key) -> list[NodeId]:
+        with self._asking():
+            return super().replicas(key)
+
+    def belief(self, peer: NodeId) -> str:
+        with self._asking():
+            return super().belief(peer)
+
+    def _asking(self) -> AbstractContextManager[None]:
+        host, record = self.host, self.host.record
+        if record.step is not None or host.is_placing:
+            return nullcontext()
+        return record.inside(NodeStep(host.me, host.at_ms(), len(record.steps), StepKind.ASKED, op=host.op))
+
+
 class RecordedHost(NodeHost):
     tasks_class: Any = RecordedTasks
     calls_class: Any = RecordedCalls
@@ -268,7 +303,13 @@ class RecordedHost(NodeHost):
 
     def __init__(self, *arguments: Any, record: Record, **more: Any) -> None:
         self.record = record
+        self.is_placing = False
+        """kvlab asks for a key's replicas only to put them into an event."""
         super().__init__(*arguments, **more)
+
+    def load(self) -> Any:
+        super().load()
+        return RecordedStage
 
     def begin(self) -> None:
         record, node = self.record, self._design.yours
@@ -282,28 +323,35 @@ class RecordedHost(NodeHost):
 
     def placed(self, key: Key) -> tuple[NodeId, ...]:
         """Inside a step, kvlab's own question would look like the node's work."""
-        return super().placed(key) if self.record.step is None else ()
+        if self.record.step is not None:
+            return ()
+        self.is_placing = True
+        try:
+            return super().placed(key)
+        finally:
+            self.is_placing = False
 
     def _note_reads_of_attributes(self, node_class: Any) -> None:
         """Each start runs the file again, so no other node has this class."""
         record, find = self.record, node_class.__getattribute__
 
         def find_and_note(node: object, name: str) -> object:
-            if record.step is not None and record.step.node != self.me:
-                record.give_up(SHARED)
-            if name not in GIVEN:
-                record.read(Variable("self", name))
+            if record.is_watching and (step := record.step) is not None:
+                if step.node != self.me:
+                    record.give_up(SHARED)
+                if name not in GIVEN:
+                    record.read(Variable("self", name))
             return find(node, name)
 
         node_class.__getattribute__ = find_and_note
 
 
 class RecordedWorld(SimWorld):
-    def __init__(self, config: ClusterConfig, record: Record) -> None:
+    def __init__(self, config: ClusterConfig, record: Record, guard_tick_s: float = GUARD_TICK_S) -> None:
         super().__init__(config)
-        self._record = record
+        self._record, self.print_log = record, record.printed
         self._host_class = cast("Any", partial(RecordedHost, record=record))
-        self.watchdog = Guard(NodeHost.files_of(config), error=Endless, tick_s=GUARD_TICK_S)
+        self.watchdog = Guard(NodeHost.files_of(config), error=Endless, tick_s=guard_tick_s)
         self.watch(record.hear)
 
     async def rot(self, node: str, key: Key) -> None:

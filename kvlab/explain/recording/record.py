@@ -2,25 +2,31 @@
 
 After each line of the reader's file, we ask what has changed. So we also notice a change in place.
 
-Invariant: looking changes nothing. If we can't go on, we give up, and the node never gets an error from us.
+Invariant: looking changes nothing. If we can't go on, we give up. Only an endless loop gets an error from us.
 """
 
 from __future__ import annotations
 
-from collections import defaultdict
-from collections.abc import Callable, Iterator
+import sys
+from collections import Counter, defaultdict
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
+from pathlib import Path
 from types import FrameType
-from typing import Any
+from typing import Any, NamedTuple
 
 from kvlab.design.node import Node
 from kvlab.explain.explanation import LOST_TRACK, TOO_COSTLY, NoSteps
 from kvlab.explain.recording.change_detection import NodeWatch
+from kvlab.explain.recording.execution_log import ExecutionLog
 from kvlab.explain.recording.relevant_steps import Focus
+from kvlab.explain.recording.source_index import index_of
 from kvlab.explain.recording.steps import (
     CLOCK,
     Assignment,
+    Call,
     CallMessage,
+    Execution,
     NodeStep,
     Stack,
     StepKind,
@@ -29,9 +35,12 @@ from kvlab.explain.recording.steps import (
     Transit,
     Variable,
 )
-from kvlab.explain.recording.value_snapshots import MISSING, copy_of
+from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, copy_of
+from kvlab.text.textfile import read_text
 from kvlab.trace import events
+from kvlab.usercode.loop_guard import Endless
 from kvlab.usercode.settrace_cleanup import stop_tracing
+from kvlab.world.print_capture import PrintLog
 
 WORK_MAX = 4_000_000
 """The most work for one record. It counts copied parts of values, and takes about ten seconds."""
@@ -40,12 +49,35 @@ THRIFTY_FROM = 1_000_000
 """After this much work, we follow only the lines of steps in the focus, and no attribute that is large."""
 ROUTINE_MAX = 20_000_000
 """The most work for all other steps from then on. That's minutes of gossip."""
+EXECUTIONS_MAX, ROUTINE_EXECUTIONS_MAX = 200_000, 50_000
+"""How many executions a record keeps, and from how many on it keeps only those of steps in the focus."""
+DEPTH_MAX = 50
+"""How deep we follow calls. In an endless recursion, the tracer itself would run out of stack."""
+ENDLESS_LINES = 2000
+"""How many lines we follow of a step that is known to be endless."""
 
 _KEPT_EVENTS = (
-    *(events.OpStarted, events.OpEnded, events.Said, events.ScriptLine),
+    *(events.OpStarted, events.OpEnded, events.ScriptLine),
     *(events.NodePaused, events.Partitioned),
     *(events.NodeStarting, events.NodeResumed, events.NodeKilled, events.NodeDied, events.NodeFault),
 )
+
+
+class EndlessLoop(NamedTuple):
+    """Where and when an earlier run got stuck."""
+
+    line: int
+    function: range
+    """The lines of the function around it."""
+    at_ms: float
+
+
+class _Running(NamedTuple):
+    """A step, with its lines and its calls, the innermost last."""
+
+    step: NodeStep
+    lines: list[int]
+    calls: list[Call]
 
 
 class Record:
@@ -54,6 +86,8 @@ class Record:
     def __init__(self, file: str, until_ms: float, focus: Focus) -> None:
         self.file, self.until_ms, self._focus = file, until_ms, focus
         self.steps: list[NodeStep] = []
+        self.log = ExecutionLog(index_of(read_text(Path(file))))
+        self.printed = PrintLog()
         self.messages: list[CallMessage] = []
         self.transits: dict[str, Transit] = {}
         self.events: list[tuple[StepOrder, events.AnyEvent]] = []
@@ -63,8 +97,16 @@ class Record:
         self.work = self._routine_work = 0
         self.gave_up: NoSteps | None = None
         self.on_giving_up: Callable[[], object] = lambda: None
-        self._running: list[tuple[NodeStep, list[int]]] = []  # each with its lines, the innermost last
+        self.endless: EndlessLoop | None = None
+        self.is_watching = False
+        """A step runs, and we note what it reads and changes. With a strict focus, that's only a few."""
+        self.summarizes = True
+        """Whether to leave out the lines of a long function that changes nothing, such as a ring walk."""
+        self._summary: Call | None = None  # such a call, while it runs
+        self._endless_lines: Counter[NodeStep] = Counter()
+        self._running: list[_Running] = []
         self._assignments: dict[str, dict[Variable, Assignment]] = defaultdict(dict)  # each node's latest
+        self._last_executions: dict[NodeStep, Execution] = {}  # of the method that each step belongs to
         self._is_looking = False
 
     # -- steps -----------------------------------------------------------------------------------
@@ -72,28 +114,42 @@ class Record:
     @property
     def step(self) -> NodeStep | None:
         """The step that runs now."""
-        return self._running[-1][0] if self._running else None
+        return self._running[-1].step if self._running else None
+
+    @property
+    def execution(self) -> Execution | None:
+        """The statement that runs now."""
+        if not self._running:
+            return None
+        step, _, calls = self._running[-1]
+        return calls[-1].executions[-1] if calls and calls[-1].executions else step.origin
 
     def stack(self) -> Stack:
         """Return the lines that run now.
 
         Without a message, the first line is only `run` or `put`, which hands the work on. So leave it out.
         """
-        step, lines = self._running[-1]
+        step, lines, _ = self._running[-1]
         return tuple(lines[1:] if len(lines) > 1 and not step.trigger else lines)
 
     @contextmanager
     def inside(self, step: NodeStep) -> Iterator[None]:
-        if self._running:
+        if self.is_watching:
             self._note_changes()
         self.steps.append(step)
-        self._running.append((step, []))
+        self._running.append(_Running(step, [], []))
+        was_watching, self.is_watching = self.is_watching, not self._focus.is_strict or self._focus.has(step)
+        sys.settrace(self.trace)  # Python drops a tracer that raises, as in a RecursionError
         self._spend(WORK_OF_A_STEP)
+        if self._focus.is_strict and self.is_watching and not step.is_start:
+            self._note_changes()  # those of the steps before it, so no statement gets the blame
         try:
             yield
         finally:
-            self._note_changes()
+            if self.is_watching:
+                self._note_changes()
             self._running.pop()
+            self.is_watching = was_watching
             step.last_index = len(self.steps) - 1
 
     def watch(self, name: str, node: Node) -> StepKind:
@@ -103,6 +159,10 @@ class Record:
             self.give_up(LOST_TRACK)
         self.watches[name] = NodeWatch(node, self._assignments[name])
         return StepKind.FIRST_START if earlier is None else StepKind.RESTART
+
+    def latest(self, node: str) -> Mapping[Variable, Assignment]:
+        """Return the last change of each variable of a node."""
+        return self._assignments[node]
 
     def finish(self) -> None:
         if any(watch.has_missed_a_change() for watch in self.watches.values()):
@@ -121,30 +181,43 @@ class Record:
         before = self._assignments[step.node].get(variable)
         old = MISSING if before is None else before.new
         if old is not new and old != new:
-            change = Assignment(step, len(step.inputs), self.stack(), variable, old, new)
+            by, index = self.execution, len(self.log.executions)
+            change = Assignment(
+                step, len(step.inputs), self.stack(), variable, old, new, before, index, by=by
+            )
+            if by is not None:
+                by.changes.append(change)
             self._assignments[step.node][variable] = change
             step.changes.append(change)
 
     def read(self, variable: Variable) -> None:
-        if (step := self.step) is None or not (stack := self.stack()):
+        if not self.is_watching or (step := self.step) is None or not (stack := self.stack()):
             return
         step.reads[variable] = stack
         change = self._assignments[step.node].get(variable)
+        if (execution := self.execution) is not None:
+            execution.reads.setdefault(variable, change)
         if change is not None and change not in step.first_read:
             step.first_read[change] = stack
             step.inputs.append(change)
 
     def send(self, step: NodeStep, method: str, data: Any, question: CallMessage | None = None) -> int:
         """Note a call, or the answer to a `question`. Return its number."""
-        copy, stack = copy_of(data), step.last_stack if question else self.stack()
-        self.messages.append(CallMessage(step, len(step.inputs), stack, method, copy.value, question))
-        step.sent.append(self.messages[-1])
+        is_watched = not self._focus.is_strict or self._focus.has(step)
+        copy, stack = copy_of(data if is_watched else UNSEEN), step.last_stack if question else self.stack()
+        by = self._last_executions.get(step) if question else self.execution
+        message = CallMessage(step, len(step.inputs), stack, method, copy.value, question, by=by)
+        self.messages.append(message)
+        step.sent.append(message)
+        if by is not None and question is None:
+            by.sent.append(message)
         self._spend(copy.parts)
         return len(self.messages) - 1
 
     # -- what the world and Python report ----------------------------------------------------------
 
     def hear(self, event: events.AnyEvent) -> None:
+        self._focus.note(event)
         match event:
             case events.Sent(shown=number) if number:
                 self.transits[event.msg] = Transit(self.messages[int(number)], event)
@@ -158,42 +231,129 @@ class Record:
             case _ if isinstance(event, _KEPT_EVENTS):
                 self.events.append((StepOrder(len(self.steps) - 1, StepPhase.EVENT), event))
 
-    def trace(self, frame: FrameType, *_: object) -> Any:
+    def trace(self, frame: FrameType, *_event: object) -> Any:
         """For `sys.settrace`. Python calls it when a function begins, or goes on after an await."""
         if frame.f_code.co_filename != self.file or not self._running or self._is_looking or self.gave_up:
             return None
-        step, lines = self._running[-1]
-        if self._is_routine(step) or _is_inside_one_line(frame, lines):
+        step, lines, _ = self._running[-1]
+        if len(lines) >= DEPTH_MAX or (_is_inside_one_line(frame, lines) and self.endless is None):
+            self.log.skip(frame)
             return None
+        if self._summary is not None or self._is_routine(step):
+            frame.f_trace_lines = False
+            self.log.skip(frame)
+            return self._watch_for_errors
+        if (
+            lines
+            and self.summarizes
+            and self.log.is_long_and_pure(frame)
+            and not self._focus.is_central(step)
+        ):
+            frame.f_trace_lines = False
+            self._summary = self.log.enter(frame, step, self.execution)
+            self.log.left_out += 1
+            return self._watch_for_the_result
+        frame.f_trace_lines = True
+        return self._follow(frame)
+
+    def _watch_for_the_result(self, frame: FrameType, event: str, argument: Any) -> Any:
+        """Note only the arguments and the result of a function whose lines we have often seen."""
+        if self._summary is None or self.step is None:
+            return None
+        call, self._summary = self._summary, None
+        if event == "return":
+            self.log.leave(call, frame, self.step, argument)
+            stop_tracing(frame)
+            return None
+        frame.f_trace_lines = True
+        return self._follow(frame)(frame, event, argument)  # an error
+
+    def _watch_for_errors(self, frame: FrameType, event: str, argument: Any) -> Any:
+        """Follow a function of a routine step from its error on, because an `except` may hide that."""
+        if event == "return":
+            stop_tracing(frame)
+            return None
+        if event != "exception" or not self._running or not self.log.is_a_new_error(frame, argument[1]):
+            return self._watch_for_errors
+        self._note_changes()  # no line that we know has made these
+        frame.f_trace_lines = True
+        return self._follow(frame)(frame, event, argument)
+
+    def _follow(self, frame: FrameType) -> Callable[[FrameType, str, Any], Any]:
+        """Return the function that gets the events of this frame."""
+        step, lines, calls = self._running[-1]
         if lines or step.is_start:  # at a start, no line is to blame for what the kill has taken
             self._note_changes()
         lines.append(frame.f_lineno or frame.f_code.co_firstlineno)
+        call = self._enter(frame, step)
+        if call is not None:
+            calls.append(call)
 
-        def on_line(frame: FrameType, event: str, _: object) -> Any:
+        def on_line(frame: FrameType, event: str, argument: Any) -> Any:
+            nonlocal call
             if self.gave_up:
                 stop_tracing(frame)  # returning None wouldn't end the calls
                 return None
             if self.step is not step or not lines:
                 return None
-            if event == "line" and frame.f_lineno == lines[-1]:
+            if self.endless is not None:
+                self._end_an_endless_loop(frame, step)
+            if event == "line" and frame.f_lineno == lines[-1] and (call is None or call.executions):
                 return on_line  # from Python 3.12 on, each turn of a comprehension comes here
             self._note_changes()
+            if call is not None and event == "line" and len(self.log.executions) >= EXECUTIONS_MAX:
+                self.log.skip(frame)
+                call = None
+                calls.pop()
+            if call is not None:
+                self._log_event(call, frame, event, argument)
             if event == "line" and frame.f_lineno:
                 lines[-1] = frame.f_lineno
             elif event == "return":
                 step.last_stack = self.stack()
                 lines.pop()
+                if call is not None:
+                    calls.pop()
+                    if not calls and call.executions:
+                        self._last_executions[step] = call.executions[-1]
                 stop_tracing(frame)
                 return None
             return on_line
 
         return on_line
 
+    def _enter(self, frame: FrameType, step: NodeStep) -> Call | None:
+        limit = EXECUTIONS_MAX if self._focus.has(step) else ROUTINE_EXECUTIONS_MAX
+        if len(self.log.executions) >= limit:
+            self.log.skip(frame)
+            return None
+        return self.log.enter(frame, step, self.execution)
+
+    def _log_event(self, call: Call, frame: FrameType, event: str, argument: Any) -> None:
+        assert self.step is not None
+        try:
+            if event == "line":
+                self.log.advance(call, frame, self.step)
+            elif event == "exception":
+                self.log.note_error(call, argument[1])
+            elif event == "return":
+                self.log.leave(call, frame, self.step, argument)
+        except Exception as error:
+            self.give_up(NoSteps.after(error))
+
+    def _end_an_endless_loop(self, frame: FrameType, step: NodeStep) -> None:
+        """Each node may get into the same loop, before the first one's error ends the run."""
+        assert self.endless is not None
+        if step.ms >= self.endless.at_ms and frame.f_code.co_firstlineno in self.endless.function:
+            self._endless_lines[step] += 1
+        if self._endless_lines[step] > ENDLESS_LINES:
+            raise Endless(self.file, self.endless.line)
+
     def _note_changes(self) -> None:
         """Note what has changed, and blame the line that has just run."""
         if self.gave_up:
             return
-        node = self._running[-1][0].node
+        node = self._running[-1].step.node
         watch = self.watches[node]
         if self.work > THRIFTY_FROM:
             for variable in watch.ignore_large():
@@ -218,6 +378,8 @@ class Record:
             self.give_up(TOO_COSTLY)
 
     def _is_routine(self, step: NodeStep) -> bool:
+        if self._focus.is_strict:
+            return not self.is_watching
         return self.work > THRIFTY_FROM and not self._focus.has(step)
 
 

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 from kvlab.env import Change
-from kvlab.explain.recording.steps import NodeStep
+from kvlab.explain.recording.steps import NodeStep, StepKind
 from kvlab.trace import events
 
 LAST_MS = 1000
@@ -30,13 +30,40 @@ class Save(NamedTuple):
 
 class Focus:
     def __init__(
-        self, key: bytes, told: Iterable[events.AnyEvent], saves: Iterable[Save], end_ms: float
+        self,
+        key: bytes,
+        told: Iterable[events.AnyEvent],
+        saves: Iterable[Save],
+        end_ms: float,
+        *,
+        is_strict: bool = False,
+        last_ms: float = LAST_MS,
+        only_node: str = "",
     ) -> None:
-        self._ops = {event.op for event in told if type(event) is events.OpStarted and event.key == key}
+        """`is_strict`: follow no other steps, even while the record is still small.
+
+        `only_node`: no other node matters.
+        """
+        self._only_node = only_node
+        self.is_strict = is_strict
+        self._key = key
+        self._ops: set[str] = set()
+        for event in told:
+            self.note(event)
         self._saving = {(save.node, save.ms) for save in saves if key and save.names(key)}
-        self._last_from_ms = end_ms - LAST_MS
+        self._last_from_ms = end_ms - last_ms
+
+    def note(self, event: events.AnyEvent) -> None:
+        if type(event) is events.OpStarted and event.key == self._key:
+            self._ops.add(event.op)
+
+    def is_central(self, step: NodeStep) -> bool:
+        """Return whether this step works for a client of the key, or answers a question of the check."""
+        return not step.op if step.kind is StepKind.ASKED else step.op in self._ops
 
     def has(self, step: NodeStep) -> bool:
-        """Return whether this step works for a client of the key, or its node saves the key just then."""
-        is_about_the_key = step.op in self._ops or (step.node, step.ms) in self._saving
-        return is_about_the_key or step.is_start or step.ms >= self._last_from_ms
+        """Return whether this step is central, or its node saves the key just then."""
+        if self._only_node not in ("", step.node):
+            return False
+        saves_the_key = (step.node, step.ms) in self._saving
+        return self.is_central(step) or saves_the_key or step.is_start or step.ms >= self._last_from_ms

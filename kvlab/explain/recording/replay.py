@@ -6,8 +6,9 @@ Invariant: the recorded run has the same events as the plain one, and that is th
 from __future__ import annotations
 
 import asyncio
+import math
 import sys
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from typing import NamedTuple
 
 from kvlab import stages
@@ -31,6 +32,8 @@ ENDS_WITHIN_MS = 3_600_000
 """How long a run may take, besides its `wait` lines."""
 MARGIN_MS = 0.01
 """How long we go on after the failure, to get all that happens in its moment."""
+WHOLE_OPERATIONS_MAX = 100
+"""With more operations, a record of all steps takes seconds."""
 
 _COMPARED_FIELDS = ("at_ms", "node", "to", "kind", "key", "value", "values", "outcome", "line")
 """What two events must have in common. Texts don't count, because they may have an object's address."""
@@ -55,6 +58,8 @@ class Replay(NamedTuple):
     record: Record
     followed: bytes | None = None
     """If nothing is wrong with the run: the key to tell of."""
+    is_partial: bool = False
+    """Outside of the focus, the record doesn't know which step has made a change."""
 
 
 class _Ended(NamedTuple):
@@ -64,13 +69,22 @@ class _Ended(NamedTuple):
 
 
 def replayed(
-    scenario: Scenario, config: ClusterConfig, reported: Reported | None, passed: bool, follow: bytes | None
+    scenario: Scenario,
+    config: ClusterConfig,
+    reported: Reported | None,
+    passed: bool,
+    follow: bytes | None,
+    *,
+    may_be_partial: bool = False,
 ) -> Replay | NoSteps | None:
-    """Return None if there is nothing to explain: the run passes, or can't even begin."""
+    """Return None if there is nothing to explain: the run passes, or can't even begin.
+
+    `may_be_partial`: of a long run, a record with only the steps in the focus will do.
+    """
     world, saves = SimWorld(config), list[Save]()
     world.on_save = lambda node, changes: saves.append(Save(node, world.at_ms(), changes))
     try:
-        plain = _run(scenario, world)
+        plain = run_world(scenario, world)
     except KvlabError:  # the error says it all, unless the reported run didn't have it
         return None if reported is None or reported.crashed else ANOTHER_WAY
     if _has_ended_a_call(world):
@@ -87,11 +101,18 @@ def replayed(
     wrong = None if world.bug or followed is not None else wrong_operation(scenario, report)
     end_ms = wrong.end_ms if wrong else world.at_ms()
     key = b"" if world.bug else followed or key_in_question(scenario, report)
-    focus = Focus(key, plain.events, saves, end_ms)
-    record = _recorded(scenario, config, plain, end_ms, focus)
+    is_partial = may_be_partial and len(report.history) > WHOLE_OPERATIONS_MAX
+    record = _recorded(
+        scenario, config, plain, end_ms, Focus(key, plain.events, saves, end_ms, is_strict=is_partial)
+    )
+    if record == TOO_COSTLY and may_be_partial and not is_partial:
+        is_partial = True
+        record = _recorded(
+            scenario, config, plain, end_ms, Focus(key, plain.events, saves, end_ms, is_strict=True)
+        )
     if isinstance(record, NoSteps):
         return record
-    return Replay(scenario, config, report, world.bug, record, followed)
+    return Replay(scenario, config, report, world.bug, record, followed, is_partial)
 
 
 def _is_as_reported(report: Report, world: SimWorld, reported: Reported) -> bool:
@@ -108,7 +129,7 @@ def _recorded(
     record = Record(stages.find(config.stage).file, end_ms + MARGIN_MS, focus)
     world = RecordedWorld(config, record)
     try:
-        recorded = _run(scenario, world, record)
+        recorded = run_world(scenario, world, record)
     except KvlabError:
         return record.gave_up or ANOTHER_WAY
     if record.gave_up:
@@ -133,7 +154,12 @@ def _has_ended_a_call(world: SimWorld) -> bool:
     return isinstance(world.watchdog, Guard) and world.watchdog.has_ended_a_call
 
 
-def _run(scenario: Scenario, world: SimWorld, record: Record | None = None) -> _Ended:
+def run_world(
+    scenario: Scenario,
+    world: SimWorld,
+    record: Record | None = None,
+    afterwards: Callable[[], Awaitable[None]] | None = None,
+) -> _Ended:
     """Run up to the first crash, or to the end of the record."""
     lines_done: list[Step] = []
     events: list[AnyEvent] = []
@@ -149,13 +175,18 @@ def _run(scenario: Scenario, world: SimWorld, record: Record | None = None) -> _
 
     async def main() -> Report:
         async with world:
-            return await run_scenario(scenario, world, watch=lines_done.append)
+            report = await run_scenario(scenario, world, watch=lines_done.append)
+            if afterwards is not None:
+                await afterwards()
+            return report
 
     world.tell_prints()
     world.watch(watch)
     task = world.loop.create_task(main())
     waits_ms = sum(command.ms for command in scenario.commands if isinstance(command, Wait))
-    world.loop.call_at((record.until_ms if record else ENDS_WITHIN_MS + waits_ms) / 1000, stop)
+    world.loop.call_at(
+        min(record.until_ms if record else math.inf, ENDS_WITHIN_MS + waits_ms + 1) / 1000, stop
+    )
     if record is not None:
         record.on_giving_up = stop
     tracer, breakpointhook = sys.gettrace(), sys.breakpointhook

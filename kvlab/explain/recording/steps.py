@@ -1,4 +1,7 @@
-"""The parts of a record: the steps of the nodes, and what each step has changed and sent."""
+"""The parts of a record: the steps of the nodes, and the calls and statements that run in them.
+
+All values in a record are copies (value_snapshots.py).
+"""
 
 from __future__ import annotations
 
@@ -7,6 +10,8 @@ from dataclasses import dataclass, field
 from enum import Enum, IntEnum, auto
 from typing import Any, NamedTuple
 
+from kvlab.explain.recording.source_index import Function, SourceStatement
+from kvlab.explain.recording.value_snapshots import MISSING, ValueCopy
 from kvlab.trace import events
 
 Stack = tuple[int, ...]
@@ -17,7 +22,6 @@ class StepPhase(IntEnum):
     """What comes first, among all that happens from the start of one step to the start of the next."""
 
     STEP = auto()
-    PRINT = auto()
     ANSWER = auto()  # to a client. A crash also counts as one
     EVENT = auto()  # such as a kill
     MESSAGE = auto()  # a message that is lost or late
@@ -51,6 +55,7 @@ class StepKind(Enum):
     BACKGROUND = auto()  # `run`, or what the node has spawned
     FIRST_START = auto()
     RESTART = auto()
+    ASKED = auto()  # kvlab calls the method with @kvlab.replicas or @kvlab.alive
     SKEW = auto()
     ROT = auto()
 
@@ -68,6 +73,10 @@ class NodeStep:
     """The client's operation that has led to it."""
     trigger: CallMessage | None = None
     """The message that has called the method."""
+    cause: Effect | None = None
+    """That message, or the `spawn` that has begun the method."""
+    origin: Execution | None = None
+    """The statement that waits for this work, if it's a part of `asyncio.gather`."""
     is_repeat: bool = False
     """That message had arrived before."""
     earlier: NodeStep | None = None
@@ -118,6 +127,8 @@ class Effect:
     step: NodeStep
     inputs_seen: int
     stack: Stack
+    by: Execution | None = field(default=None, kw_only=True)
+    """The statement that did it, if the record has followed that."""
 
 
 @dataclass(eq=False)
@@ -127,6 +138,17 @@ class Assignment(Effect):
     variable: Variable
     old: Any
     new: Any
+    before: Assignment | None = None
+    """The change that made `old`."""
+    index: int = 0
+    """How many executions had begun when we noticed it."""
+
+    def with_earlier(self) -> Iterator[Assignment]:
+        """Yield this change, and the earlier ones of the same variable."""
+        change: Assignment | None = self
+        while change is not None:
+            yield change
+            change = change.before
 
 
 @dataclass(eq=False)
@@ -167,3 +189,92 @@ class Transit:
     sent: events.Sent
     arrivals_ms: list[float] = field(default_factory=list)
     lost: events.MessageDropped | None = None
+
+
+class Local(NamedTuple):
+    """The value of a local variable, and the statement that gave it. None: it's an argument or a constant."""
+
+    copy: ValueCopy
+    by: Execution | None
+
+
+class CallEnd(Enum):
+    RUNNING = auto()  # also if a kill has ended it, or if the record has stopped following it
+    RETURNED = auto()
+    RAISED = auto()
+
+
+@dataclass(eq=False, slots=True)
+class Call:
+    function: Function
+    step: NodeStep
+    """The step in which it begins."""
+    caller: Execution | None
+    """The statement on the same node that waits for it. None if a client, a message or kvlab has begun it."""
+    has_its_start: bool = True
+    """Otherwise, we have begun to follow it later, and don't know its arguments."""
+    arguments: dict[str, Any] = field(default_factory=dict)
+    executions: list[Execution] = field(default_factory=list)
+    end: CallEnd = CallEnd.RUNNING
+    result: Any = MISSING
+    locals: dict[str, Local] = field(default_factory=dict)
+    """As they were when a statement last mentioned them."""
+    loops: dict[SourceStatement, Execution] = field(default_factory=dict)
+    """Where each `for` loop has last begun."""
+
+    @property
+    def root(self) -> Call:
+        """The outermost call on its node."""
+        call = self
+        while call.caller is not None:
+            call = call.caller.call
+        return call
+
+    @property
+    def serves_a_client(self) -> bool:
+        """Whether this is the `put`, `get`, `delete` or `cas` of a request."""
+        return self.caller is None and self.step.kind is StepKind.CALLED and self.step.cause is None
+
+    @property
+    def origin(self) -> Execution | None:
+        """The statement that has called, sent or spawned this."""
+        return self.caller or (self.step.cause.by if self.step.cause else None)
+
+
+@dataclass(eq=False, slots=True)
+class Execution:
+    """One statement, run once. The header of a loop runs once for each turn, and once more at the end."""
+
+    statement: SourceStatement
+    call: Call
+    step: NodeStep
+    """The step in which it begins."""
+    index: int
+    """Its place among all executions of the run."""
+    place: int
+    """Its place among those of its call."""
+    used: dict[str, Local]
+    """The local variables and constants that it mentions, as they were before it."""
+    assigned: dict[str, Any] = field(default_factory=dict)
+    """The local variables that it binds, or changes in place."""
+    reads: dict[Variable, Assignment | None] = field(default_factory=dict)
+    """The node's variables that it reads, each with the change that it found there."""
+    changes: list[Assignment] = field(default_factory=list)
+    clocks: dict[str, float] = field(default_factory=dict)
+    """What `now` and `uptime` have returned to it."""
+    callees: list[Call] = field(default_factory=list)
+    sent: list[CallMessage] = field(default_factory=list)
+    heard: list[CallMessage] = field(default_factory=list)
+    """The answers that it has waited for."""
+    enters: bool | None = None
+    """Whether a header's body runs next. None: it's no header, or we don't know."""
+    raised: Any = MISSING
+    end_index: int | None = None
+    """How many executions had begun when it ended. None: it still waits."""
+    end_step: NodeStep | None = None
+    loop_start: Execution | None = None
+    """If this is the header of a `for` loop whose body has just run: that header's first execution."""
+
+    @property
+    def node(self) -> str:
+        return self.step.node

@@ -114,9 +114,30 @@ def copy_of(original: object) -> ValueCopy:
     return ValueCopy(value, copier.parts, copier.can_change, pattern, work)
 
 
+def extended(before: ValueCopy, original: Any) -> ValueCopy | None:
+    """If a list has only grown since it was copied, copy only its new entries. Otherwise return None."""
+    is_exact_list = type(original) is list and type(before.value) is list and before.pattern is before.value
+    if not is_exact_list or not is_same(before, original[: len(before.value)]):
+        return None
+    new = copy_of(original[len(before.value) :])
+    parts = before.parts + new.parts - 1
+    if new.pattern is not new.value or parts > PARTS_MAX:
+        return None
+    value = before.value + new.value
+    return ValueCopy(value, parts, True, value, parts // COMPARED_PER_COPIED)
+
+
 def copied(original: object) -> Any:
     """Return an equal value that later steps can't change."""
     return original if type(original) in PLAIN else _Copier().copy(original)
+
+
+def is_same(copy: ValueCopy, original: object) -> bool:
+    """Return whether a value is as it was copied. After a change, Python may ask the reader's `__eq__`."""
+    try:
+        return bool(copy.pattern == original)
+    except Exception:  # which doesn't expect a copy
+        return False
 
 
 def leaves(value: object) -> Iterator[object]:
@@ -172,7 +193,7 @@ class _Copier:
 
     def copy(self, original: Any) -> Any:
         self.parts += 1
-        if type(original) in PLAIN or original is MISSING:
+        if type(original) in PLAIN or original is MISSING or original is UNSEEN:
             return original
         self.can_change |= type(original) not in (tuple, frozenset)
         if self.parts > PARTS_MAX or len(self._inside) > DEPTH_MAX or id(original) in self._inside:

@@ -47,7 +47,8 @@ def lines_of_the_scenario(findings: Findings) -> Iterator[Statement]:
     for fault in sorted(findings.faults, key=weight, reverse=True):
         order = orders.get(fault.line) or _order_by_time(findings, fault)
         if findings.is_before_the_end(order):
-            yield Statement(fault.ms, order, fault.node, fault.text, fault=fault, scenario_line=fault.line)
+            text = fault.text + fault.detail
+            yield Statement(fault.ms, order, fault.node, text, fault=fault, scenario_line=fault.line)
 
 
 def _order_by_time(findings: Findings, fault: FaultSpan) -> StepOrder:
@@ -89,14 +90,14 @@ def _restarts_by_moment(findings: Findings) -> list[list[NodeStep]]:
     steps = (step for step in findings.steps if step.kind is StepKind.RESTART or step.op)
 
     def moment(step: NodeStep) -> tuple[float, str] | None:
-        return (step.ms, _with_which_disk(findings, step)) if step.is_start else None
+        return (step.ms, with_which_disk(findings, step)) if step.is_start else None
 
     return [[*starts] for shared, starts in groupby(steps, moment) if shared]
 
 
 def _about_restart(findings: Findings, start: NodeStep) -> Statement:
     changes = _forgotten(findings, start)
-    words = f"restarts{_with_which_disk(findings, start)}."
+    words = f"restarts{with_which_disk(findings, start)}."
     for change in changes:
         words += f" {name_of(change.variable)} {was_and_is(change)}{where(change.stack)}."
     return about_step(start, words, *(change.stack for change in changes), changes=changes)
@@ -142,7 +143,7 @@ def _forgotten(findings: Findings, start: NodeStep) -> list[Assignment]:
     return [*dict.fromkeys([*by_a_line[:1], *(lost or added[:1])])][:FORGOTTEN_MAX]
 
 
-def _with_which_disk(findings: Findings, start: NodeStep) -> str:
+def with_which_disk(findings: Findings, start: NodeStep) -> str:
     for line in findings.report.steps:
         command = line.command
         if not isinstance(command, Restart) or line.at_ms != start.ms:

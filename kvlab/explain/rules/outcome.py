@@ -15,10 +15,7 @@ from kvlab.explain.recording.steps import NodeStep, StepOrder, StepPhase
 from kvlab.explain.statement import Statement, about_step
 from kvlab.explain.text.words import answers, cited, name_of, occasion, short, spelled, where
 from kvlab.text.script_words import quoted
-from kvlab.trace import events
 
-PRINT_ROOM = 70
-"""Characters for a printed line."""
 VARIABLES_MAX = 2
 """How many variables of a waiting line a sentence names."""
 
@@ -75,18 +72,6 @@ def errors_of_calls(findings: Findings) -> Iterator[Statement]:
         if findings.is_before_the_end(StepOrder(error.step.index)):
             words = f"{occasion(error.step)}raises {short(error.data)}{where(error.stack)}."
             yield about_step(error.step, words, error.stack)
-
-
-def prints(findings: Findings) -> Iterator[Statement]:
-    """Tell what the reader's code has printed, the last line first.
-
-    n2 prints 'get'.
-    """
-    for order, said in reversed([*findings.events(events.Said)]):
-        if said.node and findings.is_before_the_end(order):
-            text = f"{said.node} prints {short(said.text, PRINT_ROOM)}."
-            step = findings.steps[order.step] if order.step >= 0 else None
-            yield Statement(said.at_ms, StepOrder(order.step, StepPhase.PRINT), said.node, text, step=step)
 
 
 def stuck_methods(findings: Findings) -> Iterator[Statement]:

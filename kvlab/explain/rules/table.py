@@ -47,7 +47,6 @@ RULES = (
     Rule(outcome.crash, 1, 0),
     Rule(outcome.answers_to_clients, 2, 2),
     Rule(outcome.errors_of_calls, 2, 1),
-    Rule(outcome.prints, 3, 2),
     Rule(outcome.stuck_methods, 2, 0),
     Rule(failed_assertions.last_news, 2, 1),
     Rule(failed_assertions.last_message, 1, 0),

@@ -28,13 +28,13 @@ class ClientNames:
         taken = {self._name_in(command).lower() for command in replay.scenario.commands}
         numbered = (f"client {number}" for number in count(len(OUR_NAMES) + 1))
         free = chain((name for name in OUR_NAMES if name.lower() not in taken), numbered)
-        unnamed = [op for op in headline_ops if not self._given_name(op)]
+        unnamed = [op for op in headline_ops if not self.given_name(op)]
         nodes = [*map(node_of, unnamed), *map(node_of, replay.report.history), *replay.record.watches]
         self._ours = dict(zip(dict.fromkeys(filter(None, nodes)), free, strict=False))
 
     def of(self, op: Operation) -> str:
         """Return the name of this operation's client."""
-        name = self._given_name(op) or self._ours.get(node_of(op), "A client")
+        name = self.given_name(op) or self._ours.get(node_of(op), "A client")
         return name[0].upper() + name[1:]
 
     def by_node(self) -> dict[str, str]:
@@ -56,7 +56,7 @@ class ClientNames:
         names_operations = self._replay.config.chance == "named"
         return "" if names_operations and OF_AN_OPERATION.fullmatch(command.name) else command.name
 
-    def _given_name(self, op: Operation) -> str:
+    def given_name(self, op: Operation) -> str:
         """With `chance=named`, the history has no names. Then look for the operation's line."""
         if client := op.session.partition(" as ")[2]:
             return client

@@ -16,18 +16,16 @@ from kvlab.explain.rules.table import offered
 from kvlab.explain.statement import Statement
 from kvlab.explain.text.final_state import ending_of
 from kvlab.explain.text.headline import headline_of, refused_in
-from kvlab.explain.text.words import name_of, short
+from kvlab.explain.text.words import name_of
 
 TOGETHER_MS = 10
 """Nodes that do the same within this time share a sentence."""
-HELD_ROOM = 200
-"""Characters for a variable in the lab."""
 
 
 def page_of(findings: Findings) -> Explanation:
     taken = left = statements_on_the_page(findings)
     groups = groups_of(taken)
-    moments = [_with_variables(moment_of(group, taken), group[0], findings) for group in groups]
+    moments = [_with_changes(moment_of(group, taken), group[0], findings) for group in groups]
     faults = [*_all_faults(findings)]
     for at in sorted(range(len(groups)), key=lambda at: -moments[at].rank):
         if groups[at][0].restarts:
@@ -99,17 +97,13 @@ def moment_of(group: Sequence[Statement], by_rank: Sequence[Statement]) -> KeyMo
     return KeyMoment(first.ms, text, first.node, lines, rank=rank)
 
 
-def _with_variables(moment: KeyMoment, statement: Statement, findings: Findings) -> KeyMoment:
-    """Add what the lab shows of a moment: all variables, and which of them the step has changed."""
-    held = {
-        node: {name_of(variable): short(value, HELD_ROOM) for variable, value in variables.items()}
-        for node, variables in findings.state(statement.last_order).items()
-    }
+def _with_changes(moment: KeyMoment, statement: Statement, findings: Findings) -> KeyMoment:
+    """Add which variables the step has changed."""
     changes = [*statement.changes]
     if statement.step is not None and statement.step.node == statement.node:
         changes += findings.changes_of[statement.step]
     changed = [name_of(change.variable) for change in changes if change.variable != CLOCK]
-    return replace(moment, held=held, changed=tuple(dict.fromkeys(changed)))
+    return replace(moment, changed=tuple(dict.fromkeys(changed)))
 
 
 def _all_faults(findings: Findings) -> Iterator[FaultSpan]:

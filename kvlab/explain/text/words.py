@@ -27,8 +27,10 @@ TUPLE_PARTS_MIN = 4
 """A tuple is a record, so it keeps this many parts even if they have no room."""
 NUMBER_BITS_MAX = 1000
 """A longer int is no number to read, but a set of bits."""
-ROUNDED_FROM, WHOLE_FROM = 1e7, 100
-"""From the first size on, a number has three digits and an exponent. From the second, it has no fraction."""
+DIGITS_MAX = 20
+"""The digits of a 64-bit hash. Of a longer number, we show the first ones."""
+WHOLE_FROM = 100
+"""From this size on, a float has no fraction."""
 
 # -- values --------------------------------------------------------------------------------------
 
@@ -85,6 +87,8 @@ def _container(value: Any, room: int, levels: int) -> str:
     else:
         parts = [short(part, room, levels) for part in value]
     if isinstance(value, set | frozenset):
+        if not parts:
+            return f"{type(value).__name__}()"
         parts.sort()
     if isinstance(value, tuple) and len(parts) == 1:
         return f"({parts[0]},)"
@@ -100,14 +104,14 @@ def _container(value: Any, room: int, levels: int) -> str:
 
 
 def _number(number: float) -> str:
-    """Write a time of day as ms from T, the start of the run. Round other long numbers."""
+    """Write a time of day as ms from T, the start of the run. Shorten other long numbers."""
     if isinstance(number, int) and number.bit_length() > NUMBER_BITS_MAX:
         return "<int>"
     if time := time_of_day(number):
         return time
-    if abs(number) >= ROUNDED_FROM or (isinstance(number, float) and abs(number) < WHOLE_FROM):
-        return f"{number:.3g}".replace("+", "")
-    return f"{number:.0f}"
+    if isinstance(number, int):
+        return str(number) if abs(number) < 10**DIGITS_MAX else f"{str(number)[: DIGITS_MAX // 2]}..."
+    return f"{number:.0f}" if WHOLE_FROM <= abs(number) < 10**DIGITS_MAX else f"{number:.3g}"
 
 
 # -- steps ---------------------------------------------------------------------------------------

@@ -29,7 +29,7 @@ def _run_earlier_checks(harness: Harness) -> None:
         try:
             getattr(CHAPTERS[chapter], check.name)(harness)
         except CheckFailed as complaint:
-            complaint.why = f"From chapter {chapter}: {check.rule} {complaint.why}".strip()
+            complaint.rule = f"From chapter {chapter}: {check.rule}"
             raise
         harness.measurement = None  # only one that fails is news
 
@@ -39,4 +39,8 @@ def _fuzz(harness: Harness, check: CheckSpec, shrinks: bool) -> None:
     if task.has_siblings:
         clocks.require_contexts(harness)
     promised = replace(task, promises=task.promises or (cap.chosen_promise(harness),))
-    random_runs(Visit(promised, replace(harness.config, chance="named")), check, shrinks=shrinks)
+    random_runs(
+        Visit(promised, replace(harness.config, chance="named"), earlier=harness.visit.earlier),
+        check,
+        shrinks=shrinks,
+    )

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from heapq import nlargest
+
 from kvlab.course.mydb.check_thresholds import COPY_MS, FEW_WRITES, GROWTH, MANY_WRITES
-from kvlab.course.mydb.harness import CART, HOPS_MS, Harness, Run, to_do
+from kvlab.course.mydb.harness import CART, HOPS_MS, Harness, Run, Sample, to_do
+from kvlab.course.projects.traffic import Message, recording
 from kvlab.course.verdict import Measurement
 
 
@@ -120,21 +123,21 @@ def keeps_clocks_small(harness: Harness) -> None:
     require_contexts(harness)
     with harness.cluster() as run:
         run.say("Ann changes her cart again and again, and Ben changes another one.")
-        few = _largest_message(run, FEW_WRITES)
-        many = _largest_message(run, MANY_WRITES - FEW_WRITES)
+        early, late = _largest_message(run, FEW_WRITES), _largest_message(run, MANY_WRITES - FEW_WRITES)
+    few, many = (sum(len(message.payload) for message in largest) for largest in (early, late))
     bars = (f"{FEW_WRITES} writes", few), (f"{MANY_WRITES} writes", many)
     measurement = Measurement("the largest message about one cart", many, int(GROWTH * few), "bytes", bars)
-    harness.measured(measurement, f"{many} bytes after {MANY_WRITES} writes, but {few} after {FEW_WRITES}")
+    harness.measured(measurement, "bytes", Sample(run, CART, late))
 
 
-def _largest_message(run: Run, writes: int) -> int:
-    """Write so often. Then return the bytes of the largest message in a read and one more write."""
+def _largest_message(run: Run, writes: int) -> list[Message]:
+    """Write so often. Then return the largest message of a read and one more write, if they send any."""
     for number in range(writes):
         via = run.nodes[number % len(run.nodes)]
         run.put(f"milk-{run.world.at_ms():06.0f}", via)
         run.put("eggs", via, "cart:7", by="ben")
     run.wait()
     via = run.places()[-1]
-    with run.recording() as messages:
+    with recording(run.world) as messages:
         ops = run.try_get(via, by="ann").op, run.put("bread", via).op
-    return max((len(message.payload) for message in messages if message.op in ops), default=0)
+    return nlargest(1, (message for message in messages if message.op in ops), lambda one: len(one.payload))

@@ -5,9 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from kvlab.course.mydb.check_thresholds import FEW_SERVERS, GROWTH, MANY_SERVERS, NOTICE_S
-from kvlab.course.mydb.harness import Harness, Run, to_do
+from kvlab.course.mydb.harness import CART, Harness, Run, Sample, to_do
+from kvlab.course.projects.traffic import recording
 from kvlab.course.verdict import Measurement
 from kvlab.errors import Outcome
+from kvlab.explain import violation as v
 
 WATCH_MS = 1000 * (NOTICE_S + 1)
 """The time in which any timeout that the task allows runs out."""
@@ -61,12 +63,12 @@ def hears_around_a_cut_cable(harness: Harness) -> None:
 
 def sends_few_messages(harness: Harness) -> None:
     _require_the_mark(harness)
-    few, many = (_messages_per_second(harness, nodes) for nodes in (FEW_SERVERS, MANY_SERVERS))
+    (few, _), (many, sample) = (_messages_per_second(harness, nodes) for nodes in (FEW_SERVERS, MANY_SERVERS))
     bars = (f"{FEW_SERVERS} servers", few), (f"{MANY_SERVERS} servers", many)
     measurement = Measurement(
         "what a server sends in a second", many, round(GROWTH * few, 1), "messages", bars
     )
-    harness.measured(measurement, f"{many:g} among {MANY_SERVERS} servers, but {few:g} among {FEW_SERVERS}")
+    harness.measured(measurement, "messages", sample)
 
 
 def refuses_at_once(harness: Harness) -> None:
@@ -91,8 +93,10 @@ def refuses_at_once(harness: Harness) -> None:
 def expect_refusal(run: Run, via: str) -> None:
     """A write fails at once and leaves no copy. A read gets an error at once."""
     if (result := run.try_put("bread", via)).outcome is not Outcome.FAILED:
-        got = f"Ann waited {result.took_ms:.0f} ms at {via}, and heard {result.outcome}"
-        raise run.wrong("failed, at once", got, "result = failed")
+        wrong = v.NoRefusal(
+            key=CART, node=via, client="ann", outcome=str(result.outcome), took_ms=result.took_ms
+        )
+        raise run.wrong(wrong, "result = failed")
     run.expect_quick()
     run.wait()
     run.expect_stored(run.running(), within_ms=0)
@@ -118,10 +122,13 @@ def _time_to_settle(run: Run, dead: Sequence[str] = ()) -> float:
     return round((run.world.at_ms() - began_ms) / 1000, 1)
 
 
-def _messages_per_second(harness: Harness, nodes: int) -> float:
+def _messages_per_second(harness: Harness, nodes: int) -> tuple[float, Sample]:
     """Return the mean of all servers, with their answers."""
     with harness.cluster(nodes) as run:
         run.wait(500)  # a greeting to all at the start is fine
         before = run.world.network.messages
-        run.wait(1000 * COUNT_S)
-        return round((run.world.network.messages - before) / nodes / COUNT_S, 1)
+        with recording(run.world) as messages:
+            run.wait(1000 * COUNT_S)
+        return round((run.world.network.messages - before) / nodes / COUNT_S, 1), Sample(
+            run, messages=messages
+        )

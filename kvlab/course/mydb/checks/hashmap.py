@@ -5,8 +5,8 @@ from __future__ import annotations
 from kvlab.course.mydb.check_thresholds import CARTS_MAX
 from kvlab.course.mydb.harness import Harness, Run
 from kvlab.course.projects.budget_checks import on_disk
-from kvlab.course.projects.harness import GROCERIES, CheckFailed
-from kvlab.errors import listed
+from kvlab.course.projects.harness import GROCERIES
+from kvlab.explain import violation as v
 from kvlab.script.noderef import NodeName
 
 SERVER = "n1"
@@ -49,8 +49,7 @@ def keeps_to_the_limit(harness: Harness) -> None:
                 run.do(f"expect keys at {SERVER} = {min(count, CARTS_MAX)}")
         disk = on_disk(run.shop, NodeName(SERVER))
         if left := [cart for cart in carts if not run.stored(SERVER, cart) and cart.encode() in disk]:
-            got = f"`self.disk` still has something about {listed(left)}"
-            raise CheckFailed("nothing left of an evicted cart", got, run.shop.situation, ())
+            raise run.wrong(v.Leftovers(key=left[0], node=SERVER, count=len(left)))
 
 
 def evicts_the_least_recently_used(harness: Harness) -> None:
@@ -94,10 +93,10 @@ def _put(run: Run, model: dict[str, str], cart: str, value: str) -> None:
     if len(model) > CARTS_MAX:
         oldest = next(iter(model))
         if run.stored(SERVER, oldest):
-            gone = [key for key in model if not run.stored(SERVER, key)]
-            expected = f"{oldest} is evicted, because it was used longest ago"
-            got = f"{SERVER} has evicted {listed(gone) if gone else 'no cart'}"
-            raise run.wrong(expected, got, f"{oldest} at {SERVER} = missing")
+            gone = tuple(key for key in model if not run.stored(SERVER, key))
+            raise run.wrong(
+                v.WrongEviction(key=oldest, node=SERVER, evicted=gone), f"{oldest} at {SERVER} = missing"
+            )
         del model[oldest]
     for key, kept in model.items():
         run.expect_stored([SERVER], kept, key=key, within_ms=0)

@@ -7,8 +7,9 @@ from itertools import cycle
 
 from kvlab.course.mydb.check_thresholds import FEW_CARTS, GROWTH, MANY_CARTS, NAME_BYTES, REPAIR_KB, REPAIR_S
 from kvlab.course.mydb.checks.quorum import TURNS, in_turn
-from kvlab.course.mydb.harness import CART, Harness, Message, Run
-from kvlab.course.projects.harness import CheckFailed
+from kvlab.course.mydb.harness import CART, Harness, Run, Sample
+from kvlab.course.projects.harness import CALM
+from kvlab.course.projects.traffic import Message, recording
 from kvlab.course.verdict import Measurement
 
 REPAIR_MS = 1000 * REPAIR_S
@@ -89,28 +90,30 @@ def repairs_after_a_restart(harness: Harness) -> None:
 def is_quiet_when_replicas_agree(harness: Harness) -> None:
     with harness.cluster() as run:
         _fill(run, CARTS[:FEW_CARTS])
-        few = _idle_kb(run)
+        few, early = _idle_kb(run)
         run.do("slow n1 40ms+-30ms")  # it gets keys and siblings in another order than its peers
         for cart in CARTS[FEW_CARTS : 2 * FEW_CARTS]:
             run.put("milk", "n2", cart)
             run.put("eggs", "n3", cart, by="ben")
         _fill(run, CARTS[2 * FEW_CARTS :])
         run.do("heal")
-        many = _idle_kb(run)
+        many, messages = _idle_kb(run)
     bars = (f"{FEW_CARTS} carts", few), (f"{MANY_CARTS} carts", many)
     what = "the traffic in a second, while all replicas agree"
     measurement = Measurement(what, many, round(GROWTH * few, 2), "kB", bars)
-    harness.measured(measurement, f"{many:g} kB with {MANY_CARTS} carts, but {few:g} kB with {FEW_CARTS}")
+    smaller = Sample(run, CARTS[FEW_CARTS - 1], early)
+    harness.measured(measurement, "bytes", Sample(run, CARTS[2 * FEW_CARTS - 1], messages, smaller))
 
 
 def repairs_with_few_bytes(harness: Harness) -> None:
     with harness.cluster() as run:
         _fill(run, CARTS)
-        idle_kb = _idle_kb(run)
-        costs = [_repair_kb(run, CARTS[100 * turn], turn, idle_kb) for turn in TURNS]
-    bars = tuple((f"repair {number}", kb) for number, kb in enumerate(costs, 1))
+        idle_kb, _ = _idle_kb(run)
+        repairs = [_repair_kb(run, CARTS[100 * turn], turn, idle_kb) for turn in TURNS]
+    bars = tuple((f"repair {number}", kb) for number, (kb, _) in enumerate(repairs, 1))
+    most_kb, sample = max(repairs, key=lambda repair: repair[0])
     what = f"the traffic to repair one cart among {MANY_CARTS}"
-    harness.measured(Measurement(what, max(costs), REPAIR_KB, "kB", bars), f"a repair took {max(costs):g} kB")
+    harness.measured(Measurement(what, most_kb, REPAIR_KB, "kB", bars), "bytes", sample)
 
 
 def _miss(run: Run, replica: str, value: str, via: str, key: str = CART) -> None:
@@ -131,23 +134,23 @@ def _kb(messages: Sequence[Message]) -> float:
     return sum(len(message.payload) for message in messages) / 1000
 
 
-def _idle_kb(run: Run) -> float:
+def _idle_kb(run: Run) -> tuple[float, list[Message]]:
     """Return the traffic of all servers in a second."""
-    with run.recording() as messages:
+    with recording(run.world) as messages:
         run.wait(IDLE_MS)
-    return round(_kb(messages) * 1000 / IDLE_MS, 2)
+    return round(_kb(messages) * 1000 / IDLE_MS, 2), messages
 
 
-def _repair_kb(run: Run, cart: str, place: int, idle_kb: float) -> float:
+def _repair_kb(run: Run, cart: str, place: int, idle_kb: float) -> tuple[float, Sample]:
     """Let one replica miss a write. Return the traffic until it has it, beyond that of an idle cluster."""
     servers = run.places(cart)
     replica = servers[place]
     _miss(run, replica, "bread", servers[-1], cart)
     began_ms = run.world.at_ms()
-    with run.recording() as messages:
-        if not run.until(lambda: run.stored(replica, cart) == ["bread"], REPAIR_MS):
-            why = f"{replica} has missed a write of one cart among {MANY_CARTS}"
-            raise CheckFailed(f"a repair within {REPAIR_S} s", f"{replica} still has the old cart", why, ())
+    with recording(run.world) as messages:
+        run.shop.situation = f"{replica} has missed a write of one cart among {MANY_CARTS}"
+        run.expect_stored([replica], "bread", key=cart, within_ms=REPAIR_MS)
+        run.shop.situation = CALM
         run.wait(100)
     anyway_kb = idle_kb * (run.world.at_ms() - began_ms) / 1000
-    return round(max(0, _kb(messages) - anyway_kb), 1)
+    return round(max(0, _kb(messages) - anyway_kb), 1), Sample(run, cart, messages)

@@ -7,10 +7,10 @@ from collections import Counter
 import mmh3
 
 from kvlab.course.mydb.check_thresholds import AGREE_S, MOVED_PERCENT, PLACED_CARTS, SHARE_PERCENT
-from kvlab.course.mydb.harness import CART, Harness
-from kvlab.course.projects.harness import CheckFailed
+from kvlab.course.mydb.harness import CART, Harness, Sample
 from kvlab.course.verdict import Measurement, RingKey
-from kvlab.errors import Outcome, listed
+from kvlab.errors import Outcome
+from kvlab.explain import violation as v
 
 CARTS = [f"cart:{number}" for number in range(1, PLACED_CARTS + 1)]
 """The same for each seed, so a hash has no good or bad day."""
@@ -32,8 +32,10 @@ def expect_same_placement(harness: Harness, replicas: int) -> None:
         for node in others:
             for cart, answer in zip(carts, run.placement(carts, node), strict=True):
                 if list(answer) != named[cart]:
-                    got = f"{first} says {named[cart]}, but {node} says {list(answer)}"
-                    raise CheckFailed("the same list on every server", got, f"the servers of {cart}", ())
+                    found, expected = tuple(answer), tuple(named[cart])
+                    raise run.wrong(
+                        v.WrongReplicas(key=cart, node=node, found=found, expected=expected, other_node=first)
+                    )
 
 
 def stores_at_the_owner(harness: Harness) -> None:
@@ -43,7 +45,10 @@ def stores_at_the_owner(harness: Harness) -> None:
         run.wait(1000 * AGREE_S)
         have = [node for node in run.nodes if run.stored(node)]
         if len(have) > 1 and not harness.stage.places:
-            raise run.wrong("one copy", f"{listed(have)} all store {CART}", f"{CART} at {have[-1]} = missing")
+            raise run.wrong(
+                v.TooManyCopies(key=CART, node=have[-1], stored_on=tuple(have)),
+                f"{CART} at {have[-1]} = missing",
+            )
         owner, *others = run.places(replicas=1)
         run.expect_stored([owner], "milk")
         run.expect_stored(others, within_ms=0)
@@ -82,16 +87,20 @@ def waits_for_the_owner(harness: Harness) -> None:
         run.say("The owner is dead again, so it can't store Ann's bread.")
         run.kill(owner)
         if run.try_put("bread", other).outcome is Outcome.OK:
-            raise run.wrong("an error", f"{other} said ok, but {owner} is dead", "result != ok")
+            wrong = v.WrongOutcome(
+                key=CART, node=other, client="ann", value="bread", outcome="ok", dead_replicas=(owner,)
+            )
+            raise run.wrong(wrong, "result != ok")
 
 
 def shares_fairly(harness: Harness) -> None:
     with harness.cluster() as run:
-        owned = Counter(servers[0] for servers in run.placement(CARTS))
+        owners = [servers[0] for servers in run.placement(CARTS)]
+    owned = Counter(owners)
     ((fullest, count),) = owned.most_common(1)
     bars = tuple((node, _percent(owned[node])) for node in run.nodes)
     measurement = Measurement("the fullest server's share", _percent(count), SHARE_PERCENT, "%", bars)
-    harness.measured(measurement, f"{fullest} owns {count} of {len(CARTS)} carts")
+    harness.measured(measurement, "placement", Sample(run, CARTS[owners.index(fullest)]))
 
 
 def moves_few_carts(harness: Harness) -> None:
@@ -101,16 +110,18 @@ def moves_few_carts(harness: Harness) -> None:
         after, newcomer = run.placement(CARTS), run.nodes[-1]
     changes = list(zip(CARTS, before, after, strict=True))
     ring = tuple(RingKey(mmh3.hash(cart, signed=False) / 2**32, old[0], new[0]) for cart, old, new in changes)
-    moved = sum(key.owner != key.new_owner for key in ring)
+    moved = [cart for cart, old, new in changes if old[0] != new[0]]
+    needless = [(cart, old, new) for cart, old, new in changes if not set(new) <= {*old, newcomer}]
     what = "carts that a sixth server moves"
-    measurement = Measurement(what, _percent(moved), MOVED_PERCENT, "%", ring=ring)
-    harness.measured(measurement, f"{moved} of {len(CARTS)} carts get a new owner")
+    measurement = Measurement(what, _percent(len(moved)), MOVED_PERCENT, "%", ring=ring)
+    example = [*(cart for cart, _, _ in needless), *moved, CART][0]
+    harness.measured(measurement, "placement", Sample(run, example))
     if not moved:
-        raise CheckFailed(f"{newcomer} gets some carts", "it gets none. Do you use `self.nodes`?", "", ())
-    for cart, old, new in changes:
-        if not set(new) <= {*old, newcomer}:
-            got = f"{cart} moves from {listed(old)} to {listed(new)}"
-            raise CheckFailed(f"only {newcomer} gets carts that it didn't have", got, "", ())
+        raise run.wrong(v.WrongMove(key=CART, node=newcomer, newcomer=newcomer))
+    for cart, old, new in needless:
+        raise run.wrong(
+            v.WrongMove(key=cart, node=run.nodes[0], newcomer=newcomer, before=tuple(old), after=tuple(new))
+        )
 
 
 def _percent(carts: int) -> float:

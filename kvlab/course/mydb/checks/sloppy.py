@@ -5,6 +5,8 @@ from __future__ import annotations
 from kvlab.course.mydb.check_thresholds import HANDOFF_S, HINTED_CARTS
 from kvlab.course.mydb.checks.gossip import expect_refusal, expect_steady
 from kvlab.course.mydb.harness import CART, HOPS_MS, Harness, Run
+from kvlab.course.projects.traffic import recording
+from kvlab.explain import violation as v
 
 HANDOFF_MS = 1000 * HANDOFF_S
 
@@ -32,9 +34,9 @@ def uses_stand_ins(harness: Harness) -> None:
         run.say("Only one server is left, so a write can't get two copies.")
         run.kill(a, b, c, x)
         run.settle(dead=[a, b, c, x])
-        if run.places()[:3] != [a, b, c]:
-            got = f"your `@kvlab.replicas` method now names {run.places()[:3]}"
-            raise run.wrong("the same replicas, dead or alive", got, f"replicas {CART} = {a} {b} {c}")
+        if (named := tuple(run.places()[:3])) != (a, b, c):
+            wrong = v.WrongReplicas(key=CART, node=y, found=named, expected=(a, b, c))
+            raise run.wrong(wrong, f"replicas {CART} = {a} {b} {c}")
         expect_refusal(run, y)
 
 
@@ -103,7 +105,7 @@ def repeats_a_lost_handoff(harness: Harness) -> None:
         run.kill(c)
         run.restart(a, b)
         began_ms = run.world.at_ms()
-        with run.recording() as messages:
+        with recording(run.world) as messages:
             run.expect_stored([a, b], "milk", within_ms=HANDOFF_MS)
         lost_ms = round(run.world.at_ms() - began_ms) + 1500
     kinds = sorted({one.kind for one in messages if one.receiver in (a, b) and b"milk" in one.payload})

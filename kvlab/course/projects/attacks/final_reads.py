@@ -14,8 +14,9 @@ from collections.abc import Sequence
 from kvlab.check.durability import is_stale, latest_acknowledged
 from kvlab.check.history import Operation, by_key, known_to
 from kvlab.copies import Key
-from kvlab.course.projects.harness import CheckFailed, ProjectHarness, short
+from kvlab.course.projects.harness import CheckFailed, ProjectHarness, no_answer
 from kvlab.errors import Outcome
+from kvlab.explain import violation as v
 from kvlab.fuzz.plan import PATIENCE_MS
 from kvlab.promises import SAME
 from kvlab.script.commands import Check, Expect, Get
@@ -54,9 +55,7 @@ def _wrong_end(shop: ProjectHarness, keys: Sequence[Key]) -> CheckFailed | None:
         for node in shop.world.up():
             result = shop.ask(Get(key, NodeName(node)))
             if result.outcome is not Outcome.OK:
-                got = f"long after the last fault, a customer asked {node} for {key.decode()}"
-                got += f" and heard {result.outcome}: {result.text}"
-                return shop.complaint("an answer", got, Expect(ResultIs("=", "ok")), key=key)
+                return shop.complaint(no_answer(result), Expect(ResultIs("=", "ok")), key=key)
             if (complaint := old_read(shop)) and not converges:
                 raise complaint
             reads.append(shop.session.history[-1])
@@ -74,13 +73,11 @@ def old_read(shop: ProjectHarness) -> CheckFailed | None:
     known = known_to(read, shop.session.all_begun())
     if not is_stale(read, known):
         return None
-    found = short(read.found) if read.found else "nothing"
-    got = f"a customer asked {read.via} for {read.key.decode()} and found {found}"
-    right = [() if write.value is None else (write.value,) for write in latest_acknowledged(known)]
-    if right:
-        got += f", though the shop had said ok to {short(right[0]) if right[0] else 'its delete'}"
-    expected = " or ".join(map(short, right or [()]))
-    return _in_place_of_the_read(shop, expected, got, GetIs(read.key, NodeName(read.via), "!=", read.found))
+    right = [() if write.value is None else (v.text(write.value),) for write in latest_acknowledged(known)]
+    wrong = v.WrongRead(
+        key=v.text(read.key), node=read.via, found=v.texts(read.found), allowed=tuple(right or [()])
+    )
+    return _in_place_of_the_read(shop, wrong, GetIs(read.key, NodeName(read.via), "!=", read.found))
 
 
 def _is_settled(shop: ProjectHarness, key: Key) -> bool:
@@ -89,16 +86,18 @@ def _is_settled(shop: ProjectHarness, key: Key) -> bool:
 
 
 def _differs(shop: ProjectHarness, one: Operation, other: Operation) -> CheckFailed:
-    got = (
-        f"long after the last write, {one.key.decode()} is {short(one.found)} at {one.via}, "
-        f"but {short(other.found)} at {other.via}"
+    differs = v.DivergentReads(
+        key=v.text(one.key),
+        node=other.via,
+        found=v.texts(other.found),
+        other_node=one.via,
+        other_found=v.texts(one.found),
     )
-    same = GetIs(one.key, NodeName(other.via), "=", one.found)
-    return _in_place_of_the_read(shop, "the same answer at every server", got, same)
+    return _in_place_of_the_read(shop, differs, GetIs(one.key, NodeName(other.via), "=", one.found))
 
 
-def _in_place_of_the_read(shop: ProjectHarness, expected: str, got: str, condition: GetIs) -> CheckFailed:
+def _in_place_of_the_read(shop: ProjectHarness, violation: v.Violation, condition: GetIs) -> CheckFailed:
     """The `expect` is the read of the last line. A second one might find it repaired."""
-    complaint = shop.complaint(expected, got, key=condition.key)
+    complaint = shop.complaint(violation, key=condition.key)
     complaint.lines = (*complaint.lines[:-1], Expect(condition))
     return complaint

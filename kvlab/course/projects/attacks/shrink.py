@@ -25,7 +25,7 @@ def shortened(visit: Visit, complaint: CheckFailed) -> CheckFailed:
         fewer = lines[:number] + lines[number + 1 :]
         if _heard(visit, fewer, key) == heard:
             lines = fewer
-    complaint.lines = tuple(lines)
+    complaint.lines, complaint.has_other_lines = tuple(lines), True
     return complaint
 
 

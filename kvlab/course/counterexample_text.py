@@ -1,0 +1,66 @@
+"""Format the failed check of a design: its counterexample, with its measurement as a figure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from kvlab.course.projects.measurement_text import bar_lines, ring_lines
+from kvlab.course.verdict import Check, Measurement
+from kvlab.explain.counterexample import Counterexample
+from kvlab.explain.text.report import BLANK, COLUMNS, Role, Row, opening_rows, report_rows, timeline_rows
+
+CODE_ROWS_MIN = 9
+"""The rows that a figure must leave for the reader's lines, if they need so many."""
+COLORS = {
+    Role.HEADLINE: "bold",
+    Role.NOTE: "yellow",
+    Role.CALL: "cyan",
+    Role.OVER: "red",
+    Role.WITHIN: "green",
+}
+
+
+def counterexample_lines(check: Check, columns: int, rows: int | None) -> list[tuple[str, str]]:
+    """Return lines with their colors. Without a limit on `rows`, they also tell the run step by step."""
+    assert check.failure is not None
+    found = check.failure.counterexample
+    assert found is not None
+    columns = min(columns, COLUMNS)  # a student and a teacher see the same lines, whatever their windows
+    figure = _figure(check, found, columns, rows)
+    lines = report_rows(found, columns, rows, rule=check.rule, figure=figure)
+    if not found.calls and not figure and check.failure.trail:
+        scenario = [
+            BLANK,
+            Row("The scenario that shows it:"),
+            *(Row(f"  {one}") for one in check.failure.trail),
+        ]
+        fits = rows is None or (
+            len(lines) + len(scenario) <= rows and max(len(row.text) for row in scenario) <= columns
+        )
+        lines += scenario if fits else []
+    return in_color(lines)
+
+
+def in_color(rows: Sequence[Row]) -> list[tuple[str, str]]:
+    return [(row.text, COLORS.get(row.role, "")) for row in rows]
+
+
+def _figure(check: Check, found: Counterexample, columns: int, rows: int | None) -> list[Row]:
+    """Return the largest figure that fits. A number that meets its goal isn't what has failed."""
+    measurement = check.measurement
+    if measurement is None or measurement.value <= measurement.goal:
+        return []
+    figures = [*_figures(measurement, columns)]
+    if rows is None:
+        return figures[0]
+    for_code = min(CODE_ROWS_MIN, len(timeline_rows(found, columns, None)))
+    room = rows - len(opening_rows(found, columns, check.rule)) - for_code - len([BLANK, BLANK])
+    return next((figure for figure in figures if len(figure) <= room), [])
+
+
+def _figures(measurement: Measurement, columns: int) -> Iterator[list[Row]]:
+    roles = {color: role for role, color in COLORS.items()}
+    bars = [Row(text, roles.get(color, Role.PLAIN)) for text, color in bar_lines(measurement, columns)]
+    if measurement.ring:
+        yield [*bars, BLANK, *map(Row, ring_lines(measurement, columns))]
+    yield bars

@@ -1,0 +1,130 @@
+"""Turn a check's complaint into its counterexample, and into the Failure that `--json` has always had."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from kvlab.config import ClusterConfig
+from kvlab.course.mydb.task import Task
+from kvlab.course.projects.harness import AS_WRITTEN, CALM, CheckFailed, Visit
+from kvlab.course.projects.step_budget import METER
+from kvlab.course.verdict import CallLogKind, CheckOutcome, Failure
+from kvlab.design.loader import WARNINGS
+from kvlab.explain import violation as v
+from kvlab.explain.counterexample import Counterexample, Note, NoteKind
+from kvlab.explain.pipeline import counterexample_of, unexplained
+from kvlab.explain.text.violations import words_for
+from kvlab.script.commands import Command, Get, Put, Say, StartCluster, Wait
+from kvlab.script.parse import Line, Scenario
+from kvlab.text.textfile import read_text
+
+CALL_LOG_MAX, PRINTED_MAX = 14, 8
+"""The most lines of a run, and the most prints, in a Failure itself. Its scenario has all."""
+
+
+def failure_of(visit: Visit, complaint: CheckFailed, piece: Path, explains: bool) -> Failure:
+    """The outcome is certain before this runs."""
+    cluster = cluster_line(complaint.config or visit.config, piece)
+    commands = joined(_smallest(visit, complaint))
+    lines = [str(line) for line in (cluster, *commands)]
+    found = _counterexample(visit, complaint, commands, piece, explains)
+    found = replace(found, scenario="".join(f"{line}\n" for line in lines))
+    violation, words = found.violation, words_for(found.violation)
+    line = violation.line if isinstance(violation, v.Crash) else 0
+    has_a_run = bool(commands or line) and not isinstance(violation, v.Unchecked)
+    scenario = [lines[0], str(Say(f"Watch for this: {' '.join(words.got.split())}")), *lines[1:]]
+    why = f"{complaint.rule} {complaint.story}".strip()
+    operations = violation.operations if isinstance(violation, v.BrokenPromise) else ()
+    is_judged = complaint.outcome not in (CheckOutcome.TO_DO, CheckOutcome.OURS)
+    return Failure(
+        expected=words.expected,
+        got="\n".join([words.got, *operations]),
+        why=". ".join(filter(None, (why, str(found.no_steps or "")))),
+        likely=next(map(str, WARNINGS.get(piece.absolute(), ())), ""),
+        trail=_trail(lines, is_cut_at_random=complaint.is_random and not explains) if has_a_run else (),
+        file=piece.name,
+        line=line,
+        code="".join(read_text(piece).split("\n")[line - 1 : line]).strip() if line else "",
+        printed=tuple(
+            f"{one.node} at {one.at_ms:.0f} ms: {one.text}" for one in found.printed.lines[-PRINTED_MAX:]
+        ),
+        scenario="".join(f"{line}\n" for line in scenario) if has_a_run else "",
+        kind=CallLogKind.SCENARIO,
+        counterexample=found if is_judged else None,
+        needs_why=isinstance(visit.project, Task),
+    )
+
+
+def cluster_line(config: ClusterConfig, piece: Path) -> StartCluster:
+    return StartCluster(piece.name, StartCluster.of(config).given)
+
+
+def joined(lines: Sequence[Command]) -> list[Command]:
+    """Make one `wait` of several in a row."""
+    commands: list[Command] = []
+    for line in lines:
+        if commands and isinstance(line, Wait) and isinstance(last := commands[-1], Wait):
+            commands[-1] = Wait(last.ms + line.ms)
+        else:
+            commands.append(line)
+    return commands
+
+
+def _counterexample(
+    visit: Visit, complaint: CheckFailed, commands: Sequence[Command], piece: Path, explains: bool
+) -> Counterexample:
+    found = complaint.counterexample or unexplained(complaint.violation, piece)
+    if explains and complaint.replays and complaint.outcome not in (CheckOutcome.TO_DO, CheckOutcome.OURS):
+        config = complaint.config or visit.config
+        every = enumerate((StartCluster.of(config), *commands), 1)
+        scenario = Scenario("check", tuple(Line(number, str(one), one) for number, one in every))
+        with visit.afterwards():
+            found = counterexample_of(complaint.violation, scenario, config, earlier=visit.earlier)
+    warnings = [Note(NoteKind.WARNING, 0, str(warning)) for warning in WARNINGS.get(piece.absolute(), ())]
+    is_outdated = complaint.has_other_lines and bool(found.calls or found.events)
+    return replace(
+        found,
+        rule=complaint.rule,
+        story=_story(complaint, has_events=bool(found.events)),
+        is_random=complaint.is_random,
+        notes=found.notes or tuple(warnings[:1]),
+        printed=found.printed if complaint.printed is None or is_outdated else complaint.printed,
+        no_steps=visit.no_steps or found.no_steps,
+    )
+
+
+def _story(complaint: CheckFailed, has_events: bool) -> str:
+    story = complaint.story
+    if not story or story in (CALM, AS_WRITTEN) or (complaint.is_random and has_events):
+        return ""
+    starts_with_a_node = story[1:2].isdigit()
+    return f"{story if starts_with_a_node else story[0].upper() + story[1:]}."
+
+
+def _trail(lines: Sequence[str], is_cut_at_random: bool) -> tuple[str, ...]:
+    if len(lines) > CALL_LOG_MAX and is_cut_at_random:
+        return ()  # the mistake can be anywhere in a run that wasn't shortened, so its end says nothing
+    if len(lines) > CALL_LOG_MAX:
+        lines = [lines[0], f"# {len(lines) - CALL_LOG_MAX + 1} more lines", *lines[2 - CALL_LOG_MAX :]]
+    return tuple(line if len(line) <= 100 else f"{line[:97]}..." for line in lines)
+
+
+def _smallest(visit: Visit, complaint: CheckFailed) -> Sequence[Command]:
+    """Return the run without the customers of other keys, if it still fails at its last line."""
+    if complaint.key is None:
+        return complaint.lines
+    lines = [one for one in complaint.lines if not isinstance(one, Put | Get) or one.key == complaint.key]
+    try:
+        with METER.apart(), visit.started() as shop:
+            shop.do(*lines)
+    except CheckFailed:
+        return complaint.lines
+    last = shop.last_step
+    too_slow = isinstance(last.command, Put | Get) and last.took_ms > visit.project.answer_ms
+    if last.failure is None and not too_slow:
+        return complaint.lines
+    complaint.printed = shop.world.print_log.prints()
+    return lines

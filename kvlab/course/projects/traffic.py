@@ -1,0 +1,68 @@
+"""Collect the messages of a part of a run, and find the method that causes most of them."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from kvlab.design.rpc import Invoked
+from kvlab.explain.violation import OverBudget
+from kvlab.messages import Frame, kind
+from kvlab.world.sim import SimWorld
+
+
+class Message(NamedTuple):
+    at_ms: float
+    receiver: str
+    frame: Frame
+
+    @property
+    def kind(self) -> str:
+        return kind(self.frame.body)
+
+    @property
+    def payload(self) -> bytes:
+        return getattr(self.frame.body, "packed", b"")
+
+    @property
+    def op(self) -> str:
+        """The client's operation that has caused it."""
+        return self.frame.op
+
+
+@contextmanager
+def recording(world: SimWorld) -> Iterator[list[Message]]:
+    """Collect the messages that arrive during this block, with those that a `hold` takes."""
+    messages: list[Message] = []
+
+    def note(_sender: str, receiver: str, frame: Frame) -> None:
+        messages.append(Message(world.loop.now * 1000, receiver, frame))
+
+    world.network.on_arrival = note
+    try:
+        yield messages
+    finally:
+        world.network.on_arrival = None
+
+
+def with_its_cause(budget: OverBudget, messages: Sequence[Message]) -> OverBudget:
+    """Name the method with the largest share of these messages. Only bytes tell a call from its answer."""
+    groups: dict[tuple[str, bool], list[Message]] = defaultdict(list)
+    for message in messages:
+        is_answer = isinstance(message.frame.body, Invoked)
+        method = message.kind.rpartition("_")[0] if is_answer else message.kind  # without _ok or _no
+        groups[method, is_answer and budget.cost == "bytes"].append(message)
+
+    def amount(part: Sequence[Message]) -> int:
+        return sum(len(message.payload) for message in part) if budget.cost == "bytes" else len(part)
+
+    if not amount(messages):
+        return budget
+    (method, is_answer), heaviest = max(groups.items(), key=lambda group: amount(group[1]))
+    largest = max(heaviest, key=lambda message: amount([message]))
+    share = amount(heaviest) / amount(messages)
+    return replace(budget, method=method, is_answer=is_answer, share=share, at_ms=largest.at_ms)

@@ -1,0 +1,128 @@
+"""Find what a run hides from its author: a missing `await`, a swallowed error, a method that never runs."""
+
+from __future__ import annotations
+
+import ast
+import builtins
+import inspect
+from collections import Counter
+from collections.abc import Iterator
+from types import CoroutineType
+from typing import Any, NamedTuple, cast
+
+from kvlab.explain.recording.execution_log import ExecutionLog
+from kvlab.explain.recording.source_index import Function, SourceStatement, StatementKind, walk
+from kvlab.explain.recording.steps import CallEnd, Execution
+from kvlab.explain.recording.value_snapshots import MISSING, Foreign, leaves
+
+_OUR_COROUTINES = ("call", "each", "majority", "sleep", "until", "gather")
+_CALLED_BY_KVLAB = ("put", "get", "delete", "cas")
+_CATCH_ALL = ("Exception", "BaseException", "RuntimeError")  # the last is how kvlab refuses a module
+
+
+class MissingAwait(NamedTuple):
+    execution: Execution
+    variable: str
+    """Where the coroutine is. "" if the statement returns it."""
+
+
+class CaughtError(NamedTuple):
+    raised_in: Execution
+    handler: SourceStatement
+    times: int
+
+
+def missing_awaits(log: ExecutionLog, crash: Execution | None) -> list[MissingAwait]:
+    """Return the last execution of each statement that makes a coroutine which is never started."""
+    functions = log.source.functions.values()
+    names = {function.name for function in functions if isinstance(function.tree, ast.AsyncFunctionDef)}
+    suspects = {one for one in log.source.statements if _calls_any(one, {*names, *_OUR_COROUTINES})}
+    found: dict[SourceStatement, MissingAwait] = {}
+    for execution in log.executions:
+        has_ended = execution.call.end is not CallEnd.RUNNING or (crash and execution.call is crash.call)
+        if execution.statement in suspects and has_ended:
+            returned = {"": execution.call.result} if execution.statement.kind is StatementKind.RETURN else {}
+            for name, value in (execution.assigned | returned).items():
+                for unstarted in filter(_is_unstarted, leaves(value)):
+                    cast("Any", unstarted).original.close()  # or Python warns about it once more
+                    found[execution.statement] = MissingAwait(execution, name)
+    return [*found.values()]
+
+
+def caught_errors(log: ExecutionLog) -> list[CaughtError]:
+    """Return the errors of Python's own that a handler for all errors has caught, the last of each line."""
+    last: dict[SourceStatement, tuple[Execution, SourceStatement]] = {}
+    counts: Counter[SourceStatement] = Counter()
+    for execution in log.executions:
+        if execution.raised is not MISSING and hasattr(builtins, getattr(execution.raised, "kind", "")):
+            handler = handler_of(execution)
+            if handler is not None and _catches_all(handler):
+                source = innermost(execution)
+                last[source.statement] = source, handler
+                counts[source.statement] += 1
+    return [CaughtError(*found, counts[statement]) for statement, found in last.items()]
+
+
+def handler_of(execution: Execution) -> SourceStatement | None:
+    """Return the `except` or `with` that has caught this execution's error in the same call, if one has."""
+    handler = None
+    for place in range(execution.place + 1, len(execution.call.executions)):
+        later = execution.call.executions[place]
+        statement = later.statement
+        leaves_a_with = statement.kind is StatementKind.WITH and execution.statement.line in statement.body
+        if statement.kind is StatementKind.HANDLER or leaves_a_with:
+            handler = statement
+        elif not statement.is_cleanup:
+            return None if _raises_again(statement) else handler
+    return handler if execution.call.end is CallEnd.RETURNED else None
+
+
+def innermost(execution: Execution) -> Execution:
+    """Return the statement in which this execution's error began."""
+    while execution.callees and execution.callees[-1].end is CallEnd.RAISED:
+        raising = [one for one in execution.callees[-1].executions if one.raised is not MISSING]
+        if not raising:
+            break
+        execution = raising[-1]
+    return execution
+
+
+def never_ran(log: ExecutionLog, old: set[SourceStatement]) -> Iterator[Function]:
+    """Yield the background loops that never began, and the new coroutines that no line mentions."""
+    parts = walk(part for statement in log.source.statements for part in statement.parts)
+    mentioned = {getattr(part, "attr", None) or getattr(part, "id", None) for part in parts}
+    ran = {function.name for function in log.ran}  # a subclass may have replaced it
+    for function in log.source.functions.values():
+        is_idle = isinstance(function.tree, ast.AsyncFunctionDef) and function.name not in (
+            *ran,
+            *_CALLED_BY_KVLAB,
+        )
+        is_forgotten = function.name not in mentioned and not old.issuperset(function.statements)
+        if is_idle and (is_forgotten or _is_a_background_loop(function)):
+            yield function
+
+
+def _is_a_background_loop(function: Function) -> bool:
+    loops = [part for part in function.tree.body if isinstance(part, ast.While | ast.For)]
+    sleeps = any(isinstance(part, ast.Attribute) and part.attr == "sleep" for part in walk(loops))
+    return sleeps and len(function.tree.args.args) == 1
+
+
+def _calls_any(statement: SourceStatement, names: set[str]) -> bool:
+    called = (part.func for part in walk(statement.parts) if isinstance(part, ast.Call))
+    return any(getattr(one, "attr", None) in names or getattr(one, "id", None) in names for one in called)
+
+
+def _is_unstarted(value: object) -> bool:
+    if not isinstance(value, Foreign) or type(value.original) is not CoroutineType:
+        return False
+    return inspect.getcoroutinestate(value.original) == inspect.CORO_CREATED
+
+
+def _catches_all(handler: SourceStatement) -> bool:
+    is_bare = handler.kind is StatementKind.HANDLER and not handler.reads
+    return is_bare or any(name in _CATCH_ALL for name in handler.reads)
+
+
+def _raises_again(statement: SourceStatement) -> bool:
+    return any(isinstance(part, ast.Raise) and part.exc is None for part in statement.parts)

@@ -1,0 +1,208 @@
+"""Say where the slice of a failure begins: at the wrong answer or copy, the crash, or the messages."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from heapq import nlargest
+from typing import NamedTuple
+
+from kvlab.check.history import Operation
+from kvlab.design.disk.serialize import text_of
+from kvlab.explain import violation as v
+from kvlab.explain.analysis.dynamic_slice import POTENTIAL, Dependence, Slicer
+from kvlab.explain.analysis.failure_facts import Findings
+from kvlab.explain.analysis.potential_dependence import Subject
+from kvlab.explain.recording.record import Record
+from kvlab.explain.recording.steps import Assignment, Call, Execution, StepKind, Variable
+from kvlab.explain.recording.value_snapshots import contains, leaves
+from kvlab.trace import events
+
+MISSED_WRITE, LOST_VALUE, STILL_WAITING = 3.0, 1.0, 1.0
+OLD_COPY, MISSING_CHANGE = 2.0, 1.0
+LAST_WRITE, FAITHFUL_READ, SAME_KEY = 2.0, 5.0, 8.0
+"""The distances at which other parts of the run join the slice."""
+CRASH = 3.0
+"""What multiplies the distances from a crash, because its cause is usually near."""
+LOOP_MAX = 12
+"""How many of the last executions of an endless loop join it."""
+REQUESTS_MAX = 4
+"""How many of the last requests for the key join it."""
+
+
+class Slice(NamedTuple):
+    distances: dict[Execution, float]
+    failure: Execution | None
+    """The execution that has given the wrong answer, or has crashed."""
+    subject: Subject
+
+
+def slice_of(record: Record, violation: v.Violation, findings: Findings | None) -> Slice:
+    subject = _subject(record, violation, findings)
+    slicer = Slicer(record, subject)
+    failure = _failing_execution(record, violation, findings)
+    if isinstance(violation, v.Crash):
+        last = failure.call.executions[-LOOP_MAX:] if failure and violation.is_endless else []
+        distances = slicer.slice(Dependence(one, 0) for one in (failure, *last) if one)
+        return Slice({one: CRASH * distance for one, distance in distances.items()}, failure, subject)
+    seeds = [
+        *_requests_for(record, subject.key, violation),
+        *(_of_the_history(record, findings) if findings else ()),
+    ]
+    if failure is None:
+        seeds += _wrong_copies(record, violation, subject, slicer)
+    elif findings is not None and (writes := _writes_of_the_answer(record, findings)):
+        seeds += [Dependence(failure, FAITHFUL_READ), *writes]
+        failure = None
+    else:
+        seeds.append(Dependence(failure, 0))
+    return Slice(slicer.slice(seeds), failure, subject)
+
+
+def _writes_of_the_answer(record: Record, findings: Findings) -> list[Dependence]:
+    """If all copies agree with a wrong read, the error is older. Then return the last write."""
+    read = findings.wrong
+    if read is None or (read.kind, read.outcome) != ("get", "ok"):
+        return []
+    rows = [row for node in record.watches if (row := record.latest(node).get(findings.place)) and row.by]
+    found = {*map(text_of, read.found)}
+    if not rows or any({*leaves(row.new)} != found for row in rows):
+        return []
+    earlier = (op for op in reversed(findings.report.history) if op.key == read.key and op.is_write)
+    write = _call_for(record, findings, next(earlier, None))
+    seeds = [Dependence(one, LAST_WRITE) for one in write.executions] if write else []
+    last = max(rows, key=lambda row: row.index)
+    return [*seeds, *([Dependence(last.by, 0)] if last.by else [])]
+
+
+def _subject(record: Record, violation: v.Violation, findings: Findings | None) -> Subject:
+    key = violation.key or (v.text(findings.key) if findings else "")
+    keys = {v.text(event.key) for _, event in record.events if isinstance(event, events.OpStarted)}
+    if len(record.watches) == 1:  # there, only the other keys can be in the way
+        keys = set()
+    if isinstance(violation, v.WrongCopy):
+        lacking = [value for value in violation.expected if value not in violation.found]
+    else:
+        lacking = [findings.value] if findings and findings.missed and findings.value else []
+    rows = {node: record.latest(node).get(Variable("store", key)) for node in record.watches}
+    holders = (node for node, row in rows.items() if row and any(contains(row.new, one) for one in lacking))
+    peer = violation.peer if isinstance(violation, v.WrongBelief | v.Crash) else ""
+    return Subject(key, violation.node, peer, tuple(lacking), frozenset(holders), frozenset(keys - {key}))
+
+
+def _failing_execution(record: Record, violation: v.Violation, findings: Findings | None) -> Execution | None:
+    if isinstance(violation, v.Crash):
+        return _crashed(record, violation)
+    if isinstance(violation, v.WrongBelief | v.WrongReplicas | v.WrongMove) or (
+        isinstance(violation, v.OverBudget) and violation.cost == "placement"
+    ):
+        asked = (call for call in reversed(record.log.calls) if call.step.kind is StepKind.ASKED)
+        return _last_of(next((call for call in asked if call.caller is None), None))
+    if isinstance(violation, v.OverBudget) and violation.method:
+        return _sender_of_the_largest(record, violation)
+    if isinstance(violation, v.OverBudget) and violation.cost == "time":
+        return _last_of(
+            next((call for call in reversed(record.log.calls) if _writes_for(call, violation)), None)
+        )
+    return _last_of(_call_for(record, findings, findings.wrong)) if findings else None
+
+
+def _sender_of_the_largest(record: Record, budget: v.OverBudget) -> Execution | None:
+    transits = [
+        transit
+        for transit in reversed(record.transits.values())
+        if transit.message.by is not None
+        and (transit.message.method, transit.message.question is not None)
+        == (budget.method, budget.is_answer)
+    ]
+    return max(transits, key=lambda transit: transit.sent.size).message.by if transits else None
+
+
+def _writes_for(call: Call, budget: v.OverBudget) -> bool:
+    return call.serves_a_client and call.step.node == budget.node and call.function.name != "get"
+
+
+def _crashed(record: Record, crash: v.Crash) -> Execution | None:
+    """If a method has returned what kvlab can't use, the line of the crash is that of its `def`."""
+    source = record.log.source
+    function, statement = source.functions.get(crash.line), source.at.get(crash.line)
+    fault = next((order for order, event in record.events if isinstance(event, events.NodeFault)), None)
+    for execution in reversed(record.log.executions):
+        is_in_time = fault is None or execution.step.index <= fault.step
+        is_on_the_node = crash.node in ("", execution.node)
+        is_the_line = execution.statement is statement or execution.call.function is function
+        if is_in_time and is_on_the_node and is_the_line:
+            return execution
+    return None
+
+
+def _wrong_copies(
+    record: Record, violation: v.Violation, subject: Subject, slicer: Slicer
+) -> Iterator[Dependence]:
+    """Yield how the nodes got their rows for the key, and what could have changed those since."""
+    removes = _lacks_a_removal(violation)
+    for node in [subject.node] if subject.node else record.watches:
+        latest = record.latest(node)
+        for row in _rows_in_question(latest, violation, subject.key):
+            change = latest.get(row)
+            has_lost_a_value = change is not None and any(
+                contains(change.old, one) for one in subject.lacking
+            )
+            if change is not None and change.by is not None:
+                yield Dependence(change.by, 0 if has_lost_a_value else OLD_COPY)
+            missing_change = OLD_COPY + MISSING_CHANGE if has_lost_a_value else MISSING_CHANGE
+            span = range(change.index if change else 0, len(record.log.executions))
+            for execution, distance in slicer.unwritten(node, row, span, removes):
+                yield Dependence(execution, distance - POTENTIAL + missing_change)
+
+
+def _lacks_a_removal(violation: v.Violation) -> bool | None:
+    """Return whether the wrong row should be gone, or should have another value. None if we don't know."""
+    if isinstance(violation, v.WrongCopy):
+        return not violation.expected
+    return True if isinstance(violation, v.WrongEviction | v.Leftovers) else None
+
+
+def _rows_in_question(
+    latest: Mapping[Variable, Assignment], violation: v.Violation, key: str
+) -> list[Variable]:
+    if isinstance(violation, v.Leftovers):
+        return [
+            row for row, change in latest.items() if row.is_saved and key in leaves([row.key, change.new])
+        ]
+    if key:
+        evicted = violation.evicted if isinstance(violation, v.WrongEviction) else ()
+        return [Variable("store", one) for one in (key, *evicted)]
+    return nlargest(1, (row for row in latest if row.place == "store"), lambda row: latest[row].index)
+
+
+def _of_the_history(record: Record, findings: Findings) -> Iterator[Dependence]:
+    if (missed := _call_for(record, findings, findings.missed)) is not None:
+        yield from (Dependence(execution, MISSED_WRITE) for execution in missed.executions)
+    yield from (Dependence(drop.by, LOST_VALUE) for drop in findings.drops if drop.by)
+    waiting = {*findings.waiting}
+    for execution in record.log.executions if waiting else ():
+        if execution.step in waiting and execution.end_index is None:
+            yield Dependence(execution, STILL_WAITING)
+
+
+def _requests_for(record: Record, key: str, violation: v.Violation) -> Iterator[Dependence]:
+    """A line that should have had an effect, and writes to the wrong place, is in no other slice."""
+    started = (event for _, event in record.events if isinstance(event, events.OpStarted))
+    ops = [event.op for event in started if v.text(event.key) == key][-REQUESTS_MAX:]
+    distances: dict[str, float] = dict.fromkeys(ops, SAME_KEY)
+    if isinstance(violation, v.WrongEviction):  # which cart goes depends on the last use of each
+        started = (event for _, event in record.events if isinstance(event, events.OpStarted))
+        last_uses = {v.text(event.key): event.op for event in started}
+        distances |= {last_uses[one]: LAST_WRITE for one in (key, *violation.evicted) if one in last_uses}
+    for execution in record.log.executions if distances else ():
+        if execution.step.op in distances and execution.step.kind is not StepKind.ASKED:
+            yield Dependence(execution, distances[execution.step.op])
+
+
+def _call_for(record: Record, findings: Findings, op: Operation | None) -> Call | None:
+    steps = (findings.steps_of(op) or findings.begun_for(op)) if op else []
+    return next((call for call in record.log.calls if call.step is steps[0]), None) if steps else None
+
+
+def _last_of(call: Call | None) -> Execution | None:
+    return call.executions[-1] if call and call.executions else None

@@ -1,0 +1,113 @@
+"""Counterexample: one failing run of a design, as the checks, the fuzzer and `kvlab run` all return it.
+
+text/report.py lays it out. A part with a higher `rank` is left out sooner, where there is too little room.
+"""
+
+from __future__ import annotations
+
+from enum import StrEnum
+
+import msgspec
+
+from kvlab.explain.explanation import Explanation, NoSteps
+from kvlab.explain.violation import Violation
+from kvlab.world.print_capture import Prints
+
+
+class SceneEvent(msgspec.Struct, frozen=True):
+    """A fault, or what a client has heard."""
+
+    at_ms: float
+    step: int
+    """How many steps of the nodes lie before it."""
+    text: str
+    rank: int
+
+
+class NamedValue(msgspec.Struct, frozen=True):
+    """The name is "" for the result of the line itself."""
+
+    name: str
+    text: str
+
+
+class ShownLine(msgspec.Struct, frozen=True, kw_only=True):
+    """One statement of the reader's file, with the values that it had this time."""
+
+    number: int
+    code: tuple[str, ...]
+    """Its lines, without their common indent."""
+    function: str = ""
+    outcome: str = ""
+    """Such as "True", "no turn" or "raises KeyError". "": the values say it all."""
+    values: tuple[NamedValue, ...] = ()
+    """The most telling one first."""
+    needs: int = 0
+    """How many of those values it takes to understand the line."""
+    at_ms: float = 0
+    """When it began."""
+    execution: int = -1
+    """Its index among the executions of the record. -1 for a constant at the top of the file."""
+    rank: int
+
+
+class ShownCall(msgspec.Struct, frozen=True):
+    """What a client, a message or a timer has begun on one node. Its lines are in the order of the run."""
+
+    at_ms: float
+    step: int
+    node: str
+    method: str
+    text: str
+    """Such as "n1 calls n2: keep('cart:42', 'milk')"."""
+    lines: tuple[ShownLine, ...]
+
+
+class NoteKind(StrEnum):
+    MISSING_AWAIT = "missing await"
+    CAUGHT_ERROR = "caught error"
+    NEVER_RAN = "never ran"
+    TRAFFIC = "traffic"
+    WARNING = "warning"
+
+
+class Note(msgspec.Struct, frozen=True):
+    """A fact about the whole run that no single line shows."""
+
+    kind: NoteKind
+    line: int
+    text: str
+
+
+class Counterexample(msgspec.Struct, frozen=True, kw_only=True):
+    violation: Violation
+    headline: str
+    """What went wrong."""
+    file: str
+    scenario: str = ""
+    rule: str = ""
+    """The rule that it breaks, if the headline and the name of the check don't say that."""
+    story: str = ""
+    """What the check was trying."""
+    is_random: bool = False
+    """The fuzzer has found it."""
+    events: tuple[SceneEvent, ...] = ()
+    calls: tuple[ShownCall, ...] = ()
+    notes: tuple[Note, ...] = ()
+    printed: Prints = Prints()
+    explanation: Explanation | None = None
+    """The long account, step by step."""
+    no_steps: NoSteps | None = None
+    """Why there are no lines."""
+
+    @property
+    def first_line(self) -> ShownLine | None:
+        """Return the line to look at first."""
+        lines = (line for call in self.calls for line in call.lines if line.execution >= 0)
+        return min(lines, key=lambda line: line.rank, default=None)
+
+    def as_json(self) -> dict[str, object]:
+        """Return the fields for `--json`. The explanation and the scenario have their own keys there."""
+        names = ("violation", "headline", "file", "rule", "story", "is_random", "events", "calls", "notes")
+        fields = {name: msgspec.to_builtins(getattr(self, name)) for name in (*names, "printed")}
+        return fields | {"no_steps": self.no_steps.reason if self.no_steps else ""}

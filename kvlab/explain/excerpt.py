@@ -1,0 +1,123 @@
+"""Turn the record of a failure into what its report shows: some events, some lines with values, and notes."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from kvlab.explain import violation as v
+from kvlab.explain.analysis import anomalies
+from kvlab.explain.analysis.failure_facts import Findings
+from kvlab.explain.analysis.line_ranking import Earlier, Pick, block_of, familiarity_of, ranked
+from kvlab.explain.analysis.slicing_criterion import slice_of
+from kvlab.explain.counterexample import Note, NoteKind, SceneEvent, ShownCall, ShownLine
+from kvlab.explain.recording.record import Record
+from kvlab.explain.recording.source_index import SourceStatement
+from kvlab.explain.recording.steps import Execution, NodeStep
+from kvlab.explain.text import notes
+from kvlab.explain.text.client_names import OF_AN_OPERATION
+from kvlab.explain.text.executions import ExecutionWords
+from kvlab.explain.text.scene import client_of, scene_of
+from kvlab.trace import events
+
+NOTES_MAX = 2
+LINES_FOR_AN_EVENT = 2
+"""How many lines rank between one event and the next."""
+
+
+class Excerpt(NamedTuple):
+    events: tuple[SceneEvent, ...]
+    calls: tuple[ShownCall, ...]
+    notes: tuple[Note, ...]
+
+
+def excerpt_of(
+    record: Record, violation: v.Violation, findings: Findings | None, earlier: Earlier
+) -> Excerpt:
+    distances, failure, subject = slice_of(record, violation, findings)
+    familiarity = familiarity_of(record.log.source, earlier)
+    old = {statement for statement, value in familiarity.items() if value == 1}
+    noted = [*_notes(record, violation, failure, old)][:NOTES_MAX]
+    required = [*filter(None, [failure, *(execution for _, execution in noted)])]
+    if any(note.kind is NoteKind.MISSING_AWAIT for note, _ in noted) and isinstance(violation, v.Crash):
+        distances = {}  # we know the cause, and more lines would only hide it
+    picks = ranked(record.log, distances, required, familiarity)
+    about = frozenset({subject.key, subject.node, subject.peer})
+    words = ExecutionWords(record, clients_of(record, violation, findings), about)
+    scene = scene_of(findings, violation) if findings else []
+    return Excerpt(
+        tuple(
+            SceneEvent(event.at_ms, event.order.step + 1, event.text, LINES_FOR_AN_EVENT * (rank + 1))
+            for rank, event in enumerate(scene)
+        ),
+        tuple(sorted(_calls(picks, failure, words), key=lambda call: call.step)),
+        tuple(note for note, _ in noted),
+    )
+
+
+def _notes(
+    record: Record, violation: v.Violation, failure: Execution | None, old: set[SourceStatement]
+) -> Iterator[tuple[Note, Execution | None]]:
+    """Yield each note, with the execution that it's about."""
+    has_crashed = isinstance(violation, v.Crash)
+    for missing in anomalies.missing_awaits(record.log, failure if has_crashed else None):
+        yield notes.about_missing_await(missing), missing.execution
+    for caught in anomalies.caught_errors(record.log):
+        yield notes.about_caught_error(caught), caught.raised_in
+    if isinstance(violation, v.OverBudget):
+        if violation.method:
+            yield notes.about_traffic(violation, failure), None
+    elif not has_crashed and record.log.calls and record.steps[-1].ms > 0:  # otherwise, nothing had time to
+        yield from ((notes.about_unused(function), None) for function in anomalies.never_ran(record.log, old))
+
+
+def clients_of(record: Record, violation: v.Violation, findings: Findings | None) -> dict[str, str]:
+    """Return the name of the client of each operation that has one."""
+    started = (event for _, event in record.events if isinstance(event, events.OpStarted))
+    names: dict[str, str] = {
+        event.op: event.client.capitalize()
+        for event in started
+        if not OF_AN_OPERATION.fullmatch(event.client)
+    }
+    if findings is not None:
+        for op in findings.ops:
+            names |= {step.op: client_of(findings, violation, op) for step in findings.begun_for(op)[:1]}
+    return names
+
+
+def _calls(picks: Sequence[Pick], failure: Execution | None, words: ExecutionWords) -> Iterator[ShownCall]:
+    blocks: dict[NodeStep, list[tuple[int, Execution]]] = defaultdict(list)
+    constants = []
+    for rank, (statement, execution) in enumerate(picks):
+        if statement.function is None:
+            constants.append(ShownLine(number=statement.line, code=words.code(statement), rank=rank))
+        else:
+            blocks[block_of(execution)].append((rank, execution))
+    if constants:
+        yield ShownCall(0, -1, "", "", "", tuple(sorted(constants, key=lambda line: line.number)))
+    for block in blocks.values():
+        block.sort(key=lambda ranked_execution: ranked_execution[1].index)
+        first = block[0][1]
+        step = first.step
+        if failure is not None and any(execution is failure for _, execution in block):
+            step = failure.end_step or failure.step  # so all that it has waited for stands above it
+        lines = tuple(_line(execution, rank, words) for rank, execution in block)
+        root = first.call.root
+        method = root.function.name if root.has_its_start else root.step.method
+        yield ShownCall(step.ms, step.index, step.node, method, words.heading(root), lines)
+
+
+def _line(execution: Execution, rank: int, words: ExecutionWords) -> ShownLine:
+    statement = execution.statement
+    return ShownLine(
+        number=statement.line,
+        code=words.code(statement),
+        function=execution.call.function.name,
+        outcome=words.outcome(execution),
+        values=words.values(execution),
+        needs=words.values_needed(execution),
+        at_ms=execution.step.ms,
+        execution=execution.index,
+        rank=rank,
+    )

@@ -1,0 +1,209 @@
+"""Turn the events of Python's tracer into calls and executions. The tracer itself is in record.py.
+
+After a statement, we copy only those local variables that it mentions, and only if they have changed.
+"""
+
+from __future__ import annotations
+
+import dis
+import inspect
+from collections import Counter
+from collections.abc import Mapping
+from functools import lru_cache
+from types import CodeType, FrameType
+from typing import Any
+
+from kvlab.design.node import Node
+from kvlab.explain.recording.source_index import Function, SourceIndex, StatementKind
+from kvlab.explain.recording.steps import Call, CallEnd, Execution, Local, NodeStep
+from kvlab.explain.recording.value_snapshots import MISSING, PLAIN, ValueCopy, copied, copy_of, is_same
+
+SHARED_FROM_PARTS = 20
+"""A value with so many parts is copied once, however many calls get it as an argument."""
+LONG_CALL, LONG_CALLS_SEEN = 40, 3
+"""From how many executions on a call is long, and how many such calls of a function we follow in any case."""
+ERRORS_OF_A_LINE = 3
+"""How often we follow the errors of one line in routine steps."""
+
+_HEADERS = (StatementKind.CONDITION, StatementKind.FOR, StatementKind.HANDLER)
+NO_ERRORS = (StopIteration, StopAsyncIteration, GeneratorExit)
+_RETURNS = {dis.opmap.get(name) for name in ("RETURN_VALUE", "RETURN_CONST")}
+SUSPENDS = {dis.opmap["YIELD_VALUE"], dis.opmap["RESUME"]}  # from Python 3.13 on, it stands at the latter
+
+
+class ExecutionLog:
+    def __init__(self, source: SourceIndex) -> None:
+        self.source = source
+        self.calls: list[Call] = []
+        self.executions: list[Execution] = []
+        self.ran: set[Function] = set()
+        """All functions that have begun, also those that we didn't follow."""
+        self.left_out = 0
+        """How often a function has begun or gone on without being followed."""
+        self._suspended: dict[int, Call] = {}  # by the id of the frame. The frame would keep its values alive
+        self._long_calls: Counter[Function | None] = Counter()
+        self._impure: set[Function] = set()
+        self._errors: Counter[int] = Counter()
+        self._raising: tuple[int, Call | None] = 0, None  # the id of the last error, and where it was seen
+        self._large: dict[tuple[int, type], ValueCopy] = {}
+
+    def skip(self, frame: FrameType) -> None:
+        """Note a function that begins or goes on, and that we don't follow."""
+        if function := self._function_of(frame.f_code):
+            self.ran.add(function)
+            self.left_out += 1
+            self._suspended.pop(id(frame), None)
+
+    def enter(self, frame: FrameType, step: NodeStep, caller: Execution | None) -> Call | None:
+        """Note a function that begins or goes on. Return None for a lambda or a comprehension."""
+        if (function := self._function_of(frame.f_code)) is None:
+            return None
+        call = self._suspended.pop(id(frame), None)
+        is_new = frame.f_lasti <= _first_instruction(frame.f_code)
+        if call is not None and not is_new:
+            return call
+        self.ran.add(function)
+        self.calls.append(call := Call(function, step, caller, has_its_start=is_new))
+        if caller is not None:
+            caller.callees.append(call)
+        if is_new:
+            variables = frame.f_locals
+            for name in _parameters(frame.f_code):
+                if local := self._look(call, name, variables.get(name, MISSING), None):
+                    call.arguments[name] = local.copy.value
+        else:
+            self.advance(call, frame, step)  # we join it in the middle of a statement
+        return call
+
+    def advance(self, call: Call, frame: FrameType, step: NodeStep) -> None:
+        """Note that a line begins."""
+        statement = self.source.at.get(frame.f_lineno)
+        last = call.executions[-1] if call.executions else None
+        if statement is None or (last is not None and last.statement is statement):
+            return
+        variables = frame.f_locals
+        if last is not None:
+            leaves_a_with = statement.kind is StatementKind.WITH and last.statement.line in statement.body
+            if leaves_a_with and last.raised is MISSING:
+                return
+            self._finish(last, variables, statement.line, step)
+        used = {}
+        for name in statement.reads:
+            live = variables.get(name, MISSING)
+            if live is MISSING and name in self.source.constants:
+                live = frame.f_globals.get(name, MISSING)
+            if local := self._look(call, name, live, None):
+                used[name] = local
+        execution = Execution(statement, call, step, len(self.executions), len(call.executions), used)
+        if statement.kind is StatementKind.FOR:
+            if last is not None and last.statement.line in statement.body:
+                execution.loop_start = call.loops.get(statement)
+            else:
+                call.loops[statement] = execution
+        self.executions.append(execution)
+        call.executions.append(execution)
+
+    def note_error(self, call: Call, error: BaseException) -> None:
+        if not call.executions or issubclass(type(error), NO_ERRORS):
+            return
+        execution = call.executions[-1]
+        execution.raised = copied(error)
+        last_error, inner = self._raising
+        if inner is not None and last_error == id(error) and inner.step is call.step and _is_orphan(inner):
+            inner.caller = execution  # we have joined both only at this error
+            execution.callees.append(inner)
+        self._raising = id(error), call
+
+    def is_a_new_error(self, frame: FrameType, error: BaseException) -> bool:
+        """Return whether this is an error of Python's own, in a line that hasn't had many."""
+        if type(error).__module__ != "builtins" or issubclass(type(error), NO_ERRORS):
+            return False
+        self._errors[frame.f_lineno] += 1
+        return self._errors[frame.f_lineno] <= ERRORS_OF_A_LINE
+
+    def leave(self, call: Call, frame: FrameType, step: NodeStep, value: object) -> None:
+        """Note that a function returns, raises, or waits."""
+        instruction = frame.f_code.co_code[frame.f_lasti]
+        last = call.executions[-1] if call.executions else None
+        if instruction in SUSPENDS and (last is None or last.raised is MISSING):
+            self._suspended[id(frame)] = call
+            return
+        if last is not None:
+            self._finish(last, frame.f_locals, 0, step)
+        call.end = CallEnd.RETURNED if instruction in _RETURNS else CallEnd.RAISED
+        if call.end is CallEnd.RETURNED:
+            call.result = self._copy(value).value
+            self._note_length(call)
+
+    def is_long_and_pure(self, frame: FrameType) -> bool:
+        """Return whether we have seen several long calls of this function, and none that changed anything."""
+        function = self._function_of(frame.f_code)
+        return function not in self._impure and self._long_calls[function] >= LONG_CALLS_SEEN
+
+    def _note_length(self, call: Call) -> None:
+        """Only a plain function counts. One that can wait might do anything in the meantime."""
+        executions = (
+            self.executions[call.executions[0].index :] if call.executions and call.function.is_plain else []
+        )
+        if any(one.changes or one.sent or one.call.function in self._impure for one in executions):
+            self._impure.add(call.function)
+        elif len(executions) >= LONG_CALL:
+            self._long_calls[call.function] += 1
+
+    def _finish(
+        self, execution: Execution, variables: Mapping[str, Any], next_line: int, step: NodeStep
+    ) -> None:
+        statement, call = execution.statement, execution.call
+        execution.end_index, execution.end_step = len(self.executions), step
+        has_worked = execution.raised is MISSING
+        if statement.kind in _HEADERS and statement.body and has_worked:
+            execution.enters = next_line in statement.body
+        for name, before in execution.used.items():
+            if before.copy.can_change and name in variables:
+                after = self._look(call, name, variables[name], execution)
+                if after is not None and after is not before:
+                    execution.assigned[name] = after.copy.value
+        ends_a_loop = statement.kind is StatementKind.FOR and execution.enters is False
+        for name in statement.binds if has_worked and not ends_a_loop else ():
+            call.locals.pop(name, None)
+            if local := self._look(call, name, variables.get(name, MISSING), execution):
+                execution.assigned[name] = local.copy.value
+
+    def _look(self, call: Call, name: str, live: object, by: Execution | None) -> Local | None:
+        """Return a variable as it is now. None if it doesn't exist, or is the node itself."""
+        if live is MISSING or issubclass(type(live), Node):
+            return None
+        known = call.locals.get(name)
+        if known is None or not is_same(known.copy, live):
+            known = call.locals[name] = Local(self._copy(live), by or (known and known.by))
+        return known
+
+    def _copy(self, live: object) -> ValueCopy:
+        if type(live) in PLAIN:
+            return ValueCopy(live, 1, False, live, 0)
+        identity = id(live), type(live)
+        if (copy := self._large.get(identity)) is not None and is_same(copy, live):
+            return copy
+        copy = copy_of(live)
+        if copy.parts >= SHARED_FROM_PARTS:
+            self._large[identity] = copy
+        return copy
+
+    def _function_of(self, code: CodeType) -> Function | None:
+        function = self.source.functions.get(code.co_firstlineno)
+        return function if function is not None and function.name == code.co_name else None
+
+
+def _is_orphan(call: Call) -> bool:
+    return call.caller is None and not call.has_its_start and call.end is CallEnd.RAISED
+
+
+@lru_cache(maxsize=512)
+def _first_instruction(code: CodeType) -> int:
+    return code.co_code[::2].index(dis.opmap["RESUME"]) * 2
+
+
+@lru_cache(maxsize=512)
+def _parameters(code: CodeType) -> list[str]:
+    names, starred, double_starred = inspect.getargs(code)
+    return [*names, *filter(None, (starred, double_starred))]

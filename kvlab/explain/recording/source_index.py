@@ -1,0 +1,243 @@
+"""Index the statements of a design's file, so a line number leads to the statement that it belongs to.
+
+Here, a compound statement such as `if` is only its header. Statements that share a line count as one.
+"""
+
+from __future__ import annotations
+
+import ast
+import io
+import tokenize
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, field
+from enum import Enum, auto
+from functools import cached_property, lru_cache
+
+FunctionNode = ast.FunctionDef | ast.AsyncFunctionDef
+_EXITS = ast.Return | ast.Raise | ast.Continue | ast.Break
+
+
+class StatementKind(Enum):
+    SIMPLE = auto()
+    CONDITION = auto()  # if, elif, while and case
+    FOR = auto()
+    RETURN = auto()
+    RAISE = auto()
+    HANDLER = auto()  # except
+    WITH = auto()
+
+
+@dataclass(eq=False)
+class Function:
+    tree: FunctionNode
+    line: int
+    """Where it begins, with its decorators. Python's `co_firstlineno` is the same."""
+    statements: list[SourceStatement] = field(default_factory=list)
+
+    @property
+    def name(self) -> str:
+        return self.tree.name
+
+    @cached_property
+    def is_plain(self) -> bool:
+        """Whether it's neither a coroutine nor a generator."""
+        yields = any(isinstance(part, ast.Yield | ast.YieldFrom) for part in ast.walk(self.tree))
+        return isinstance(self.tree, ast.FunctionDef) and not yields
+
+
+@dataclass(eq=False)
+class SourceStatement:
+    kind: StatementKind
+    line: int
+    last_line: int
+    function: Function | None
+    """None at the top of the file, or of a class."""
+    parts: list[ast.AST]
+    """What Python evaluates when this runs."""
+    guards: Sequence[SourceStatement]
+    """The headers that decide whether this runs, the nearest last. A guard clause before it is one too."""
+    body: range = range(0)
+    """The lines that run if a condition is true. It's empty if they share the header's line."""
+    skipped: dict[bool, Sequence[ast.stmt]] = field(default_factory=dict)
+    """What doesn't run if a condition is true, and if it's false."""
+    rest: Sequence[ast.stmt] = ()
+    """The later statements of its block."""
+    is_cleanup: bool = False
+    """It stands in a `finally`."""
+    reads: Sequence[str] = ()
+    binds: Sequence[str] = ()
+
+
+class SourceIndex:
+    def __init__(self, text: str) -> None:
+        tree = ast.parse(text)  # first, because the tokenizer has errors of its own
+        self.lines = _without_comments(text)
+        self.at: dict[int, SourceStatement] = {}
+        """The statement of each line."""
+        self.statements: list[SourceStatement] = []
+        self.functions: dict[int, Function] = {}
+        """By their first line."""
+        self._add_block(tree.body, None, (), is_cleanup=False)
+        for statement in self.statements:
+            statement.reads, statement.binds = _names_in(statement.parts)
+        self.constants = {
+            name: statement
+            for statement in self.statements
+            if statement.function is None
+            for name in statement.binds
+        }
+        """The statements that set a name at the top of the file, or of a class."""
+
+    def around(self, line: int) -> range:
+        """Return the lines of the innermost function that has this line. It's empty outside of functions."""
+        spans = (range(one.line, (one.tree.end_lineno or 0) + 1) for one in self.functions.values())
+        return min((span for span in spans if line in span), key=len, default=range(0))
+
+    def _add_block(
+        self,
+        block: Sequence[ast.stmt],
+        function: Function | None,
+        guards: Sequence[SourceStatement],
+        *,
+        is_cleanup: bool,
+    ) -> None:
+        for at, tree in enumerate(block):
+            if isinstance(tree, FunctionNode):
+                first = min(part.lineno for part in (tree, *tree.decorator_list))
+                inner = self.functions[first] = Function(tree, first)
+                self._add_block(tree.body, inner, (), is_cleanup=False)
+            elif isinstance(tree, ast.ClassDef):
+                self._add_block(tree.body, None, (), is_cleanup=False)
+            else:
+                first_new = len(self.statements)
+                self._add_statement(tree, function, guards, block[at + 1 :], is_cleanup)
+                guards = [*guards, *filter(_is_guard_clause, self.statements[first_new:])]
+
+    def _add_statement(
+        self,
+        tree: ast.stmt,
+        function: Function | None,
+        guards: Sequence[SourceStatement],
+        rest: Sequence[ast.stmt],
+        is_cleanup: bool,
+    ) -> None:
+        def add(kind: StatementKind, line: int, *parts: ast.AST | None) -> SourceStatement:
+            statement = self._add(kind, line, [part for part in parts if part], function, guards)
+            statement.rest, statement.is_cleanup = rest, is_cleanup
+            return statement
+
+        def add_branches(header: SourceStatement, body: list[ast.stmt], otherwise: list[ast.stmt]) -> None:
+            if body[0].lineno > header.last_line:
+                header.body = range(body[0].lineno, (body[-1].end_lineno or 0) + 1)
+            header.skipped = {
+                True: [*otherwise, *(rest if _exits(body) else ())],
+                False: [*body, *(rest if _exits(otherwise) else ())],
+            }
+            for block in (body, otherwise):
+                self._add_block(block, function, [*guards, header], is_cleanup=is_cleanup)
+
+        match tree:
+            case ast.If() | ast.While():
+                add_branches(add(StatementKind.CONDITION, tree.lineno, tree.test), tree.body, tree.orelse)
+            case ast.For() | ast.AsyncFor():
+                header = add(StatementKind.FOR, tree.lineno, tree.target, tree.iter)
+                add_branches(header, tree.body, tree.orelse)
+            case ast.With() | ast.AsyncWith():
+                parts = [part for item in tree.items for part in (item.context_expr, item.optional_vars)]
+                header = add(StatementKind.WITH, tree.lineno, *parts)
+                header.body = range(header.last_line + 1, (tree.end_lineno or 0) + 1)
+                self._add_block(tree.body, function, guards, is_cleanup=is_cleanup)
+            case ast.Try() | ast.TryStar():
+                self._add_block([*tree.body, *tree.orelse], function, guards, is_cleanup=is_cleanup)
+                for handler in tree.handlers:
+                    name = ast.Name(handler.name, ast.Store()) if handler.name else None
+                    add_branches(
+                        add(StatementKind.HANDLER, handler.lineno, handler.type, name), handler.body, []
+                    )
+                self._add_block(tree.finalbody, function, guards, is_cleanup=True)
+            case ast.Match():
+                guards = [*guards, add(StatementKind.SIMPLE, tree.lineno, tree.subject)]
+                for case in tree.cases:
+                    header = add(StatementKind.CONDITION, case.pattern.lineno, case.pattern, case.guard)
+                    add_branches(header, case.body, [])
+            case ast.Expr(value=ast.Constant()):
+                pass  # a docstring
+            case ast.Return():
+                add(StatementKind.RETURN, tree.lineno, tree)
+            case ast.Raise():
+                add(StatementKind.RAISE, tree.lineno, tree)
+            case _:
+                add(StatementKind.SIMPLE, tree.lineno, tree)
+
+    def _add(
+        self,
+        kind: StatementKind,
+        line: int,
+        parts: list[ast.AST],
+        function: Function | None,
+        guards: Sequence[SourceStatement],
+    ) -> SourceStatement:
+        if (statement := self.at.get(line)) is None:
+            statement = SourceStatement(kind, line, line, function, [], guards)
+            self.statements.append(statement)
+            if function is not None:
+                function.statements.append(statement)
+        statement.parts += parts
+        statement.last_line = max([statement.last_line, *(getattr(part, "end_lineno", 0) for part in parts)])
+        self.at |= dict.fromkeys(range(line, statement.last_line + 1), statement)
+        return statement
+
+
+@lru_cache(maxsize=8)
+def index_of(text: str) -> SourceIndex:
+    """Raises SyntaxError."""
+    return SourceIndex(text)
+
+
+def walk(parts: Iterable[ast.AST]) -> Iterator[ast.AST]:
+    """Yield these trees and all that is in them, in the order of the text."""
+    for part in parts:
+        yield part
+        yield from walk(ast.iter_child_nodes(part))
+
+
+def _without_comments(text: str) -> list[str]:
+    lines = text.split("\n")
+    for token in tokenize.generate_tokens(io.StringIO(text).readline):
+        if token.type == tokenize.COMMENT:
+            row, column = token.start
+            lines[row - 1] = lines[row - 1][:column]
+    return [line.rstrip() for line in lines]
+
+
+def _exits(block: Sequence[ast.stmt]) -> bool:
+    return bool(block) and isinstance(block[-1], _EXITS)
+
+
+def _is_guard_clause(statement: SourceStatement) -> bool:
+    """Return whether this is a condition with a branch that leaves the block, as by `return`."""
+    if statement.kind is not StatementKind.CONDITION:
+        return False
+    rest = {*statement.rest}
+    branches = ([tree for tree in block if tree not in rest] for block in statement.skipped.values())
+    return any(map(_exits, branches))
+
+
+def _names_in(parts: Sequence[ast.AST]) -> tuple[list[str], list[str]]:
+    """Return the names that these parts read, and those that they bind. A comprehension has its own."""
+    reads: dict[str, None] = {}
+    binds: dict[str, None] = {}
+    own: set[str] = set()
+    for part in walk(parts):
+        match part:
+            case ast.comprehension(target=target):
+                own |= {name.id for name in ast.walk(target) if isinstance(name, ast.Name)}
+            case ast.arg(arg=name):
+                own.add(name)
+            case ast.AugAssign(target=ast.Name(id=name)) | ast.Name(id=name, ctx=ast.Load()):
+                reads[name] = None
+            case ast.Name(id=name) | ast.MatchAs(name=str(name)) | ast.MatchStar(name=str(name)):
+                binds[name] = None
+    targets = (target for part in parts if isinstance(part, ast.Assign) for target in part.targets)
+    assigned = {name.id for name in walk(targets) if isinstance(name, ast.Name)}
+    return [name for name in reads if name not in own], [name for name in binds if name not in own - assigned]

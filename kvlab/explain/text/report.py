@@ -1,0 +1,200 @@
+"""Lay out a counterexample as text, with as many of its lines and events as fit. It needs only ASCII."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from enum import Enum, auto
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from kvlab.explain.counterexample import Counterexample, SceneEvent, ShownCall, ShownLine
+from kvlab.explain.text import times
+from kvlab.text.cells import beginning, columns_of, filled, padded, without_controls
+from kvlab.text.wrapping import with_command
+from kvlab.world.print_capture import Prints
+
+COLUMNS, ROWS = 80, 24
+PRINTS_SHOWN = 20
+HEADLINE_ROWS, SENTENCE_ROWS, CODE_ROWS = 4, 2, 4
+"""The most rows for the headline, for any other sentence, and for one statement."""
+TO_PLAY, TO_SEE_MORE = "Step through this run:", "To see more, add --all."
+ARROW, _CUT, _INDENT = "-> ", "...", " " * 7
+
+
+class Role(Enum):
+    PLAIN = auto()
+    HEADLINE = auto()
+    NOTE = auto()
+    CALL = auto()
+    CODE = auto()
+    VALUES = auto()
+    OVER = auto()  # a bar that goes past its goal
+    WITHIN = auto()
+
+
+class Row(NamedTuple):
+    text: str
+    role: Role = Role.PLAIN
+
+
+BLANK = Row("")
+
+
+def report_text(found: Counterexample, columns: int, rows: int | None, command: str, title: str = "") -> str:
+    """Return the prints, and then a report of at most so many rows that ends with this command."""
+    prints = print_rows(found.printed, columns, None if rows is None else PRINTS_SHOWN, TO_SEE_MORE)
+    end = ["", *with_command(TO_PLAY, command, columns).splitlines()] if command else []
+    wraps = sum((columns_of(line) - 1) // columns for line in end if line)  # the terminal breaks a long path
+    top = [Row(line) for line in title.splitlines()]
+    report = top + report_rows(found, columns, None if rows is None else rows - len(top) - len(end) - wraps)
+    return "\n".join([*(row.text for row in (*prints, *([BLANK] if prints else []), *report)), *end])
+
+
+def report_rows(
+    found: Counterexample,
+    columns: int = COLUMNS,
+    rows: int | None = ROWS,
+    *,
+    rule: str = "",
+    figure: Sequence[Row] = (),
+) -> list[Row]:
+    """Return what went wrong, the rule, and how it came about.
+
+    `rows` is None if there is no limit. Then the long account follows.
+    """
+    top = opening_rows(found, columns, rule, is_whole=rows is None)
+    top += [BLANK, *figure] if figure else []
+    room = None if rows is None else rows - len(top) - 1
+    timeline = timeline_rows(found, columns, room)
+    report = [*top, *([BLANK, *timeline] if timeline else [])][:rows]
+    if rows is None and found.explanation is not None:
+        steps = replace(found.explanation, headline="").lines(min(columns, COLUMNS))
+        report += [BLANK, Row("Step by step:", Role.CALL), *map(Row, steps)]
+    return report
+
+
+def opening_rows(found: Counterexample, columns: int, rule: str, *, is_whole: bool = False) -> list[Row]:
+    def sentence(text: str, rows: int, role: Role = Role.PLAIN) -> list[Row]:
+        most = None if is_whole else max(rows, rows * COLUMNS // columns)
+        return [Row(line, role) for line in _wrapped(text, columns, most)]
+
+    top = sentence(found.headline, HEADLINE_ROWS, Role.HEADLINE) + sentence(found.rule or rule, SENTENCE_ROWS)
+    for note in found.notes:
+        top += sentence(note.text, SENTENCE_ROWS, Role.NOTE)
+    return top + sentence(str(found.no_steps or ""), SENTENCE_ROWS)
+
+
+def timeline_rows(found: Counterexample, columns: int, rows: int | None) -> list[Row]:
+    """Return the story, and then events and lines in the order of the run. Take each one that still fits."""
+    story = [Row(line) for line in _wrapped(found.story, columns, SENTENCE_ROWS)]
+    parts: list[SceneEvent | ShownLine] = [line for call in found.calls for line in call.lines]
+    parts += found.events
+    events_weight = 2 if story else 1  # the story already tells most of them
+    parts.sort(key=lambda part: part.rank * events_weight if isinstance(part, SceneEvent) else part.rank)
+    taken: set[SceneEvent | ShownLine] = set()
+    for part in parts:
+        if rows is None or len(story) + len(_laid_out(found, {*taken, part}, columns)) <= rows:
+            taken.add(part)
+    return [*story, *_laid_out(found, taken, columns)][:rows]
+
+
+def print_rows(prints: Prints, columns: int, most: int | None, to_see_all: str) -> list[Row]:
+    """Return the last prints, whole. `to_see_all` ends the sentence about the others."""
+    shown = prints.lines if most is None else prints.lines[-most:]
+    if not shown:
+        return []
+    count = len(prints.lines) + prints.dropped
+    title = "Your code printed:"
+    if len(shown) < count:
+        more = f" {to_see_all}" if len(shown) < len(prints.lines) and to_see_all else ""
+        title = f"Your code printed {count:,} lines. These are the last {len(shown):,}.{more}"
+    rows = [Row(line, Role.CALL) for line in _wrapped(title, columns, None)]
+    for one in shown:
+        place = f"{one.node}, line {one.line}" if one.line else one.node
+        rows.append(Row(f"{one.at_ms:6.0f} ms  {place}: {one.text}"))
+    return rows
+
+
+def _laid_out(found: Counterexample, taken: set[SceneEvent | ShownLine], columns: int) -> list[Row]:
+    calls = [call for call in found.calls if not taken.isdisjoint(call.lines)]
+    entries: list[SceneEvent | ShownCall] = [*(event for event in found.events if event in taken), *calls]
+    entries.sort(key=lambda entry: (entry.step, isinstance(entry, ShownCall), entry.at_ms))
+    margin = max((len(_time(entry.at_ms)) for entry in entries), default=0)
+    rows: list[Row] = []
+    for entry in entries:
+        start = f"{_time(entry.at_ms):>{margin}}  "
+        if isinstance(entry, SceneEvent):
+            rows += map(Row, _wrapped(entry.text, columns, SENTENCE_ROWS, start))
+            continue
+        if entry.text:
+            rows.append(Row(_cut(start + entry.text, columns), Role.CALL))
+        function = entry.method
+        for line in (line for line in entry.lines if line in taken):
+            rows += _line_rows(line, f"(in {line.function})" if line.function != function else "", columns)
+            function = line.function
+    return rows
+
+
+def _line_rows(line: ShownLine, label: str, columns: int) -> list[Row]:
+    """The values stand next to the code if those that it needs fit there. Otherwise they stand below it.
+
+    The label stands at the right edge, where there is room for it.
+    """
+    code = _code_rows(line, columns)
+    rows = [Row(text, Role.CODE) for text in code]
+    beside, below = f"{code[-1]}  {ARROW}", f"{_INDENT}  {ARROW}"
+    needed = _annotation(line, 0, line.needs)
+    label_room = columns_of(label) + len("  ") if label else 0
+    if needed and columns_of(beside + needed) <= columns - label_room:
+        rows[-1] = Row(
+            beside + _annotation(line, columns - label_room - columns_of(beside), line.needs), Role.CODE
+        )
+    elif needed:
+        has_a_place = any(columns_of(text) + label_room <= columns for text in code)
+        room = columns - columns_of(below)
+        values = _annotation(line, room if has_a_place else room - label_room, line.needs)
+        rows.append(Row(below + _cut(values, room), Role.VALUES))
+    for at, (text, role) in enumerate(rows):
+        if label and columns_of(text) + label_room <= columns:
+            rows[at] = Row(padded(text, min(columns, COLUMNS) - columns_of(label) - 2) + f"  {label}", role)
+            break
+    return rows
+
+
+def _code_rows(line: ShownLine, columns: int) -> list[str]:
+    rows: list[str] = []
+    for number, text in enumerate(line.code, line.number):
+        start = f"{number:>{len(_INDENT) - 2}}  "
+        fits = columns_of(start + text) <= columns
+        rows += [start + text] if fits else filled(text.split(" "), columns, start, _INDENT + "    ")
+    return rows if len(rows) <= CODE_ROWS else [*rows[: CODE_ROWS - 1], _INDENT + _CUT]
+
+
+def _annotation(line: ShownLine, room: int, at_least: int) -> str:
+    """Return the outcome and the first values, and each further value that fits into the room."""
+    text, separator = line.outcome, ", with " if line.outcome else ""
+    for count, value in enumerate(line.values):
+        if value.name:
+            longer, next_separator = f"{text}{separator}{value.name} = {value.text}", ", "
+        else:
+            longer, next_separator = f"{text}: {value.text}" if text else value.text, ", with "
+        if count < at_least or columns_of(longer) <= room:
+            text, separator = longer, next_separator
+    return text
+
+
+def _time(ms: float) -> str:
+    return f"{ms:.0f} ms" if ms < times.COUNTED_UNTIL_MS else times.in_a_column(ms, 0).removeprefix("+")
+
+
+def _wrapped(text: str, columns: int, most: int | None, start: str = "") -> list[str]:
+    words = without_controls(text).split()
+    lines = filled(words, columns, start, " " * columns_of(start)) if words else []
+    if most is None or len(lines) <= most:
+        return lines
+    return [*lines[: most - 1], beginning(lines[most - 1], columns - len(_CUT)) + _CUT]
+
+
+def _cut(text: str, columns: int) -> str:
+    return text if columns_of(text) <= columns else beginning(text, max(0, columns - len(_CUT))) + _CUT

@@ -1,0 +1,117 @@
+"""The report of a failed check shows the reader's own line, for each kind of violation."""
+
+import pytest
+
+from kvlab.course.counterexample_text import counterexample_lines
+from kvlab.course.mydb.task import task
+from kvlab.course.projects.run_checks import run_checks
+from kvlab.course.verdict import CheckOutcome
+from kvlab.explain import violation as v
+from kvlab.explain.counterexample import NoteKind
+from kvlab.usercode.load_file import ERROR_MAX
+from tests.mydb.edits import edited
+
+pytestmark = pytest.mark.long
+
+ROWS = 20
+"""A screen has 24, with the title, the next command and an empty line for each."""
+SLIPS = {
+    v.WrongEviction: (1, "evicts_the_least_recently_used", "pop(0)", "pop(1)"),
+    v.Leftovers: (1, "keeps_to_the_limit", "store[key] =", "store[key] = self.disk[key] ="),
+    v.Crash: (3, "names_an_owner", "self.ring[start:] + self.ring[:start]", "self.ring[start:][:]"),
+    v.OverBudget: (3, "shares_fairly", "TOKENS = 16", "TOKENS = 1"),
+    v.WrongMove: (3, "moves_few_carts", "in self.nodes", "in self.nodes[:5]"),
+    v.WrongReplicas: (4, "names_three_replicas", "[:N]", "[: N - 1]"),
+    v.WrongOutcome: (5, "confirms_two_copies", "self.ask(W,", "self.ask(1,"),
+    v.NoAnswer: (5, "works_with_a_dead_replica", "self.ask(W,", "self.ask(3,"),
+    v.TooSlow: (5, "works_with_a_dead_replica", ", need=need", ", timeout_ms=200"),
+    v.WrongCopy: (5, "repairs_on_a_read", "key, newest)", "key, answer)"),
+    v.WrongRead: (6, "replaces_what_was_seen", "context or NOTHING", "NOTHING or None"),
+    v.WrongBelief: (7, "notices_a_death", "beat > self.beats", "beat >= self.beats"),
+}
+
+
+def checked(chapter, name, edits, folder):
+    piece = edited(chapter, edits, folder)
+    earlier = task(chapter).starter_text
+    (check,) = run_checks(task(chapter), piece, only=[name], earlier=earlier)
+    return check
+
+
+def report(check):
+    return [line for line, _ in counterexample_lines(check, 80, ROWS)]
+
+
+@pytest.mark.parametrize("kind", SLIPS, ids=lambda kind: kind.__name__)
+def test_the_report_has_the_faulty_line(kind, tmp_path):
+    chapter, name, right, wrong = SLIPS[kind]
+    check = checked(chapter, name, {right: wrong}, tmp_path)
+    assert type(check.failure.counterexample.violation) is kind
+    rows = report(check)
+    assert any(wrong in row for row in rows), "\n".join(rows)
+    assert len(rows) <= ROWS
+    assert max(map(len, rows)) <= 80
+
+
+def test_too_many_messages_lead_to_the_lines_that_send_them(tmp_path):
+    check = checked(7, "sends_few_messages", {"self.random.sample(self.peers, 2)": "self.peers"}, tmp_path)
+    found = check.failure.counterexample
+    assert (found.violation.method, found.violation.share) == ("hear", 1)
+    assert found.first_line.code == ("self.send(peer, self.hear, self.beats)",)
+    assert [note.kind for note in found.notes] == [NoteKind.TRAFFIC]
+    assert any("for peer in self.peers:" in row for row in report(check))
+    assert any("|###" in row for row in report(check))
+
+
+def test_a_failure_doesnt_stand_under_a_bar_that_meets_its_goal(tmp_path):
+    check = checked(3, "moves_few_carts", {"in self.nodes": "in self.nodes[:5]"}, tmp_path)
+    assert check.measurement.value <= check.measurement.goal
+    assert not any("|" in row for row in report(check))
+
+
+def test_a_loop_that_only_sends_is_one_without_an_await(tmp_path):
+    """The long start has the same time and node, but it isn't that loop."""
+    start = "def __init__(self):\n        for number in range(3000):\n            self.last = number\n"
+    edits = {"def __init__(self):\n": start, "            await self.sleep(ROUND_MS)\n": ""}
+    check = checked(7, "knows_the_living", edits, tmp_path)
+    found = check.failure.counterexample
+    assert (check.outcome, found.violation.is_endless) == (CheckOutcome.ENDLESS, True)
+    assert "without an `await`" in found.headline
+    assert any("self.send(peer" in row for row in report(check))
+
+
+def test_a_crash_in_the_start_shows_its_variables(tmp_path):
+    found = checked(
+        3, "names_an_owner", {"range(TOKENS)": "range(TOKENS / 2)"}, tmp_path
+    ).failure.counterexample
+    assert found.first_line.outcome == "raises TypeError"
+    assert ("TOKENS", "16") in [(value.name, value.text) for value in found.first_line.values]
+
+
+def test_a_crash_in_a_marked_method_is_asked_for_again(tmp_path):
+    found = checked(
+        7, "knows_the_living", {"self.heard[node] <": "self.heard[0] <"}, tmp_path
+    ).failure.counterexample
+    assert found.calls[-1].text == "kvlab asks n1: alive('n2')"
+    assert found.first_line.outcome == "raises KeyError"
+
+
+def test_the_text_of_an_error_is_cut(tmp_path):
+    check = checked(1, "finds_a_cart", {"self.store[key] = value": "raise ValueError('x' * 10**6)"}, tmp_path)
+    assert len(check.failure.got) == ERROR_MAX
+    assert len(report(check)) <= ROWS
+
+
+def test_an_earlier_chapters_check_names_its_own_rule(tmp_path):
+    found = checked(
+        5, "keeps_earlier_promises", {"TOKENS = 16": "TOKENS = 1"}, tmp_path
+    ).failure.counterexample
+    assert found.rule.startswith("From chapter 3: ")
+
+
+def test_chapter_2_neither_advises_replicas_nor_denies_a_lost_message(tmp_path):
+    edits = {"while True": "while False"}
+    failure = checked(2, "survives_the_fuzzer", edits, tmp_path).failure
+    assert failure.counterexample.is_random
+    assert "@kvlab.replicas" not in failure.got + failure.counterexample.headline
+    assert "no fault" not in failure.why
