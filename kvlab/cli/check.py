@@ -27,7 +27,8 @@ from kvlab.course.verdict import Check, PieceVerdict
 from kvlab.course.verdict_text import Line, list_line, next_steps, verdict_lines
 from kvlab.errors import KvlabError, UserError
 from kvlab.explain.text.report import TO_PLAY
-from kvlab.script.debugger import IN_A_SAVED_RUN, KEYS, Quit
+from kvlab.script.debugger import KEYS, Quit
+from kvlab.text.textfile import pinned
 from kvlab.text.wrapping import short_path, width, with_command
 
 NAME_MAX = 16
@@ -51,7 +52,8 @@ def _short(name: str) -> str:
     "--pdb",
     "debugged",
     is_flag=True,
-    help="Open the debugger in your code, at breakpoint() or at the failure.",
+    help="Show the report, then run the first failure again in pdb. Stop at the failure in your code, and "
+    "at each breakpoint().",
 )
 @click.option(
     "--play",
@@ -112,7 +114,7 @@ def check_command(
         if debugged and reported:
             raise UserError("a run with --pdb is never a grade. Leave out --json, --junit and --gradescope")
         if debugged:
-            sys.exit(0 if _debug(of, path, seed, only, lines_of) else 1)
+            sys.exit(0 if _debug(of, path, seed, only, whole, earlier_text(mine, of), lines_of) else 1)
         with showing_progress(of, only) as report:
             verdict = check_piece(
                 of,
@@ -253,25 +255,36 @@ def showing_progress(of: Exercise, only: Sequence[str] = ()) -> Iterator[Report]
 
 
 def _debug(
-    of: Exercise, path: Path, seed: int, only: Sequence[str], lines_of: Callable[[PieceVerdict], list[Line]]
+    of: Exercise,
+    path: Path,
+    seed: int,
+    only: Sequence[str],
+    whole: bool,
+    earlier: str,
+    lines_of: Callable[[PieceVerdict], list[Line]],
 ) -> bool:
     """Show the verdict, and let the reader step through their code. Return whether all checks passed."""
-    from kvlab.course.runner.debugging import debug  # slow to import
-
-    if of.key in MYDB:
-        raise UserError(
-            f"--pdb is for the pieces. `kvlab check {of.key}` saves a failed run. {IN_A_SAVED_RUN}"
-        )
-    if isinstance(of, ProjectExercise):
-        raise UserError(f"--pdb is for chapters. A project's failed check saves its run. {IN_A_SAVED_RUN}")
+    from kvlab.course.runner.debug_process import debug_design  # both are slow to import
+    from kvlab.course.runner.debugging import debug
 
     def show(verdict: PieceVerdict) -> None:
         show_lines(lines_of(verdict))
         say(f"\nNow with the debugger. {KEYS}\n", bold=True)
 
     passed = False
-    with contextlib.suppress(Quit):
-        passed = debug(of, path, seed, only, show).passed
+    if isinstance(of, ProjectExercise):
+        with pinned(filter(Path.is_file, [path])):  # you may save the file while the debugger waits
+            with showing_progress(of, only) as report:
+                verdict = check_piece(
+                    of, path, seed=seed, only=only, whole=whole, report=report, earlier=earlier,
+                    skips_breakpoints=True,
+                )  # fmt: skip
+            show_lines(lines_of(verdict))
+            debug_design(of, verdict)
+        passed = verdict.passed
+    else:
+        with contextlib.suppress(Quit):
+            passed = debug(of, path, seed, only, show).passed
     say(f"\nA run with --pdb isn't noted in your progress. `kvlab check {of.key}` does that.")
     return passed
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import builtins
 import contextlib
 import pdb
 import sys
@@ -15,7 +16,6 @@ KEYS = (
     "on, and `q` quits."
 )
 NO_KEYBOARD = "a debugger waits for you to type, but this run has no keyboard"
-IN_A_SAVED_RUN = "breakpoint() stops when you play a saved run with `kvlab run FILE --world sim`"
 
 
 class Quit(KeyboardInterrupt):
@@ -47,7 +47,9 @@ class Debugger(pdb.Pdb):
 
 def refuse(*_: object, **__: object) -> NoReturn:
     """Stand in for `breakpoint()`. The command line names this function in PYTHONBREAKPOINT."""
-    raise RuntimeError(f"{NO_KEYBOARD}. {IN_A_SAVED_RUN}")
+    raise RuntimeError(
+        f"{NO_KEYBOARD}. breakpoint() stops when you play a saved run with `kvlab run FILE --world sim`"
+    )
 
 
 @contextlib.contextmanager
@@ -84,6 +86,16 @@ def breakpoints(stop: Callable[[FrameType], object]) -> Iterator[None]:
         stop(sys._getframe(1))
 
     with replaced(sys, "breakpointhook", hook), replaced(pdb, "set_trace", hook):
+        yield
+
+
+@contextlib.contextmanager
+def design_breakpoints(stop: Callable[[FrameType], object]) -> Iterator[None]:
+    """Do what `breakpoints` does, for the designs that are loaded in this block.
+
+    They get another `breakpoint`, because a check refuses Python's own, and a replay turns its hook off.
+    """
+    with breakpoints(stop), replaced(builtins, "breakpoint", sys.breakpointhook):
         yield
 
 

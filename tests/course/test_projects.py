@@ -139,7 +139,6 @@ def test_a_new_save_ends_the_checks_of_the_old_file(mine: workspace.Workspace) -
         ("predict gift-card", "kvlab lab projects/gift-card/gift_card.py"),
         ("break gift_card", "kvlab fuzz projects/gift-card/gift_card.py"),
         ("measure gift-card", "kvlab check gift-card --all"),
-        ("check gift-card --pdb", "kvlab run FILE --world sim"),
         ("check gift-card --only answer", "Do you mean answers?"),
         ("check giftcard", "always-open, too-big or gift-card"),
         ("check gone.toml", "gone.toml"),

@@ -1,4 +1,4 @@
-"""`breakpoint()` stops in a saved run. Wherever it can't, kvlab says where it does."""
+"""`breakpoint()` stops in a saved run, and with --pdb. Wherever it can't, kvlab says where it does."""
 
 from __future__ import annotations
 
@@ -70,9 +70,8 @@ def test_run_without_a_keyboard_names_the_one_that_stops(line: str) -> None:
 @pytest.mark.processes
 @pytest.mark.long
 def test_advice_of_a_projects_check_leads_to_the_debugger() -> None:
-    said = kvlab("check always-open --piece mine.py").stdout
-    assert "--pdb" not in said
-    assert "(Pdb) 'str'" in kvlab(said.rpartition("kvlab ")[2], "p type(key).__name__", "q").stdout
+    assert "with --pdb" in " ".join(kvlab("check always-open --piece mine.py").stdout.split())
+    assert "(Pdb) True\n" in kvlab("check always-open --piece mine.py --pdb", "p key > ''", "q").stdout
 
 
 @pytest.mark.processes

@@ -168,16 +168,19 @@ def check_piece(
     process: GraderProcess | None = None,
     report: Report | None = None,
     earlier: str = "",
+    skips_breakpoints: bool = False,
 ) -> PieceVerdict:
     """Check one piece in a new process, or in this one. Raises PieceGone, or KvlabError if it has a bug.
 
     Only a project takes long enough for a `report`. Without `whole`, it ends at its first failure.
     `earlier` is the text that a file of mydb has begun as.
+    With `skips_breakpoints`, a breakpoint() does nothing. Otherwise, it fails its check.
     """
     limit_s = limit_s or chapter.limit_s
     job: dict[str, object] = {
         "chapter": chapter.found_by, "pieces": [str(piece)], "seed": seed, "only": [list(only)],
         "megabytes": memory_mb, "whole": whole, "tick_s": tick_s, "earlier": earlier,
+        "skips_breakpoints": skips_breakpoints,
     }  # fmt: skip
     empty = unchecked(chapter, piece, seed)
     try:

@@ -1,4 +1,4 @@
-"""Debugging: run checks in this process, where a debugger can stop them. That's never a grade.
+"""Debug a piece: run checks in this process, where a debugger can stop them. That's never a grade.
 
 A check may try thousands of examples before it settles on a small one that fails. So `debug` runs it twice:
 once to find that example and its last call of the wrong function, and once more to stop there.

@@ -51,6 +51,7 @@ from kvlab.course.runner.failed_function import failed_function_line
 from kvlab.course.runner.silent_mistakes import shared, uncalled
 from kvlab.course.runner.tampering import TamperCheck
 from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, Ending, Failure, Key, PieceVerdict
+from kvlab.script.debugger import design_breakpoints
 from kvlab.text.textfile import read_text
 from kvlab.usercode import load_file
 from kvlab.usercode.load_file import NotWritten, PieceError, PieceFailed, execute, line_of
@@ -97,6 +98,7 @@ class Job(msgspec.Struct, kw_only=True):
     """Shrink counterexamples at all."""
     earlier: str = ""
     """For mydb: the text that the piece has begun as."""
+    skips_breakpoints: bool = False
     tick_s: float = TICK_S
 
 
@@ -430,7 +432,8 @@ def _do(job: Job) -> None:
             resource.setrlimit(what, (soft, hard))
     chapter = exercise(job.chapter)
     chosen = job.only or [[] for _ in job.pieces]
-    with Path(job.folder, "answer").open("wb") as answer:
+    skipping = design_breakpoints(lambda _: None) if job.skips_breakpoints else contextlib.nullcontext()
+    with Path(job.folder, "answer").open("wb") as answer, skipping:
 
         def write(result: Check | PieceVerdict) -> None:
             answer.write(job.sign.encode() + msgspec.json.encode(result) + b"\n")

@@ -19,7 +19,6 @@ from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.runner import restrictions
 from kvlab.course.runner.tampering import TamperCheck
 from kvlab.course.verdict import Check, CheckOutcome, PieceVerdict
-from kvlab.script.debugger import IN_A_SAVED_RUN
 from kvlab.text.textfile import pinned
 from kvlab.usercode.load_file import PieceError
 
@@ -42,7 +41,7 @@ def grade_project(
     begun, judges, verdict = time.perf_counter(), TamperCheck(), unchecked(of, piece, seed)
     if fenced:
         judges.note()
-    watched = restrictions.around(piece, IN_A_SAVED_RUN) if fenced else contextlib.nullcontext()
+    watched = restrictions.around(piece) if fenced else contextlib.nullcontext()
     with pinned(filter(Path.is_file, [piece])), watched:
         try:
             restrictions.check_imports(of, piece)

@@ -96,16 +96,14 @@ _WRITING = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_APPEND
 
 _fenced = ""
 """The file that is being checked, or "". Python can't remove an audit hook, so the hook looks here."""
-_to_debug = ""
-"""What to tell a reader who wants a debugger."""
 _our_threads: set[int] = set()
 """The threads that ran before the piece. It has started all others."""
 
 
 @contextmanager
-def around(path: Path, to_debug: str = "`kvlab check --pdb` stops here") -> Iterator[None]:
+def around(path: Path) -> Iterator[None]:
     """Watch this file's code in a `with` block."""
-    global _fenced, _to_debug, _our_threads
+    global _fenced, _our_threads
     sleep, no_bytecode = time.sleep, sys.dont_write_bytecode
 
     def refused(seconds: float, /) -> None:
@@ -117,7 +115,7 @@ def around(path: Path, to_debug: str = "`kvlab check --pdb` stops here") -> Iter
     if not _hooked:
         _hooked.append(True)
         sys.addaudithook(_audit)
-    _fenced, _to_debug, _our_threads = str(path), to_debug, set(sys._current_frames())
+    _fenced, _our_threads = str(path), set(sys._current_frames())
     time.sleep = refused  # type: ignore[assignment]
     sys.dont_write_bytecode = True  # otherwise Python writes files, and we'd blame the piece
     try:
@@ -199,7 +197,7 @@ def _refusal(event: str, args: tuple[object, ...]) -> str | None:
         case "sqlite3.connect/handle":
             return None if isinstance(args[0], _InMemory) else _FILES
         case "builtins.breakpoint" | "pdb.Pdb":
-            return f"{NO_KEYBOARD}. {_to_debug}"
+            return f"{NO_KEYBOARD}. To debug, run `kvlab check` with --pdb"
         case _:
             return _REFUSED.get(event)
 

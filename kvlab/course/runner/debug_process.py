@@ -1,0 +1,86 @@
+"""Debug a design after its checks, in a process that has the terminal and the grader's PYTHONHASHSEED.
+
+With another seed, a loop over a set would lead to another run than the reported one.
+"""
+
+from __future__ import annotations
+
+import os
+import signal
+import subprocess
+import sys
+import tempfile
+from collections.abc import Sequence
+from contextlib import suppress
+from pathlib import Path
+
+import msgspec
+
+from kvlab.course.exercise_interface import ProjectExercise, exercise
+from kvlab.course.projects.project import Project
+from kvlab.course.projects.run_checks import cluster_of, run_checks
+from kvlab.course.runner.debug_replay import debug_counterexample
+from kvlab.course.runner.node_debugger import NodeDebugger
+from kvlab.course.verdict import PieceVerdict
+from kvlab.script.commands import StartCluster
+from kvlab.script.debugger import Quit, design_breakpoints
+from kvlab.script.parse import parse
+from kvlab.text.wrapping import sentences
+from kvlab.world.child_imports import same_imports
+
+START = "import sys; from kvlab.course.runner import debug_process; debug_process.main(*sys.argv[1:])"
+
+
+def debug_design(of: ProjectExercise, verdict: PieceVerdict) -> None:
+    """Run the verdict's first failure again in the debugger. If there is none, run all of its checks."""
+    print(flush=True)
+    if verdict.first is None and not verdict.passed:
+        print(sentences("The checks have no run to show, so the debugger doesn't open."))
+        return
+    with tempfile.NamedTemporaryFile(prefix="kvlab-verdict-") as file:
+        file.write(msgspec.json.encode(verdict))
+        file.flush()
+        before = signal.signal(signal.SIGINT, lambda *_: None)  # the child decides what Ctrl-C means
+        try:
+            subprocess.run(
+                [sys.executable, "-c", START, of.found_by, file.name],
+                env={**same_imports(), "PYTHONHASHSEED": "0"},
+                stdin=None if sys.stdin else subprocess.DEVNULL,
+                check=False,
+            )
+        finally:
+            signal.signal(signal.SIGINT, before)
+
+
+def main(found_by: str, verdict_file: str) -> None:
+    signal.signal(signal.SIGINT, signal.SIG_DFL)  # outside the prompt, Ctrl-C ends any loop at once
+    sys.unraisablehook = lambda _: None  # after a simulation, unfinished coroutines are normal
+    of = exercise(found_by)
+    assert isinstance(of, ProjectExercise)
+    with suppress(Quit):
+        _debug(of.project, msgspec.json.decode(Path(verdict_file).read_bytes(), type=PieceVerdict))
+    sys.stdout.flush()
+    os._exit(0)  # at once, so no `finally` of a waiting method reaches a breakpoint
+
+
+def _debug(project: Project, verdict: PieceVerdict) -> None:
+    piece, first = Path(verdict.piece).absolute(), verdict.first
+    if first is None or first.failure is None or (found := first.failure.counterexample) is None:
+        names = [check.name for check in verdict.checks] if first is None else [first.name]
+        _debug_checks(project, piece, verdict.seed, names)
+        return
+    with design_breakpoints(lambda _: None):
+        stage = cluster_of(project, piece, verdict.seed).stage
+    scenario = parse(found.scenario)
+    debug_counterexample(found, scenario, StartCluster(stage, scenario.cluster.given).config(), piece)
+
+
+def _debug_checks(project: Project, piece: Path, seed: int, names: Sequence[str]) -> None:
+    debugger = NodeDebugger(piece)
+    debugger.say(
+        f"Running {names[0] if len(names) == 1 else 'the checks'} again, to stop at each breakpoint()."
+    )
+    with design_breakpoints(debugger.stop_at_breakpoint):
+        for _ in run_checks(project, piece, seed, only=names, shrinks=False):
+            pass
+    debugger.say("The run has ended." if debugger.has_stopped else "Your code has reached no breakpoint().")
