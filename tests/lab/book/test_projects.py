@@ -1,10 +1,11 @@
-"""A project in the terminal's book: its letter, its checks, and a failure in the picture."""
+"""A project in the terminal's book: its letter, its checks, and a failure on the board."""
 
 import pytest
 
 from kvlab.course import workspace
 from kvlab.course.exercise_interface import exercise
 from kvlab.course.progress import user_state
+from kvlab.lab.game.screen import GameScreen
 from tests.lab.pilot import lab, shows, sim
 from tests.projects.alone import ALONE
 
@@ -26,7 +27,8 @@ def test_list_opens_the_letter_and_one_key_plays_the_failure(tmp_path, monkeypat
         await pilot.press("h")
         await shows(pilot, app, "Tip 1 of")
         await pilot.press("escape", "w")
-        await shows(pilot, app, "too_big.py · the check", "Tab letter")
+        await shows(pilot, app, "Back to your code")
+        assert isinstance(app.screen, GameScreen)
         await pilot.press("escape")
         await shows(pilot, app, "Watch it go wrong")
         await pilot.press("escape")

@@ -31,7 +31,7 @@ from kvlab.lab.book.base_page import BookPage
 from kvlab.lab.book.blocks import Block, Button, Code, Fold, Group, Heading, Prose, Verbatim, said
 from kvlab.lab.book.links import CallPage, OpenPage, Unfold
 from kvlab.lab.book.pages import create_workspace
-from kvlab.lab.book.scenario_runs import Simulated, simulate
+from kvlab.lab.book.scenario_runs import simulate
 from kvlab.lab.book.shared_state import BookContext
 from kvlab.script.validate import validated
 from kvlab.text.textfile import read_text
@@ -298,20 +298,14 @@ class ExercisePage(BookPage):
         return check
 
     async def _show_failure(self) -> None:
-        failure = self._check_to_watch(_has_a_run).failure
-        assert failure is not None
-        assert self._verdict is not None
-        run, sentence = await self._simulate(failure.scenario, self._verdict)
-        # The number of the line that fails would mean nothing.
-        await self._context.runs.show(run._replace(failure=""), "the check", sentence)
-
-    async def _simulate(self, text: str, verdict: PieceVerdict) -> tuple[Simulated, str]:
-        """Run the scenario of the first failure. Also return what to say at its end."""
-        assert verdict.first is not None
-        scenario, stage = validated(text, "check"), self._chapter.number
+        check = self._check_to_watch(_has_a_run)
+        assert check.failure is not None
+        scenario, stage = validated(check.failure.scenario, "check"), self._chapter.number
         code = loader.all_own_code(stage, {stage: self._watcher.piece}, completed=True)
         run = await simulate(scenario, (), scenario.lines, code=code)
-        return run, f"Your code breaks this rule: {verdict.first.rule}"
+        sentence = f"Your code breaks this rule: {check.rule}"
+        # The number of the line that fails would mean nothing.
+        await self._context.runs.show(run._replace(failure=""), "the check", sentence)
 
     def _solution(self) -> None:
         self._context.push(solution_page(self._of))

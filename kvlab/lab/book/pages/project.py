@@ -1,31 +1,30 @@
-"""The page of a project: its checks in order. You can watch each failure in the picture."""
+"""The page of a project: its checks in order. You can watch each failure on the board."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from functools import partial
-from itertools import takewhile
 
 from msgspec.structs import replace
 
 from kvlab.course.exercise_interface import ProjectExercise
-from kvlab.course.verdict import PieceVerdict
+from kvlab.course.verdict import Check
 from kvlab.course.verdict_text import MEASURED
 from kvlab.course.workspace import Workspace
 from kvlab.design.loader import declared
 from kvlab.errors import UserError
 from kvlab.game.own_code.case_controller import TRY_ATTACK, RepairController
+from kvlab.game.own_code.check_playback import CheckController
 from kvlab.game.own_code.failure_playback import can_be_played
+from kvlab.game.own_code.repair_snapshot import text_in
 from kvlab.lab.book import markdown, navigation_buttons
 from kvlab.lab.book.blocks import Block, Button, Group, said
 from kvlab.lab.book.links import CallPage
 from kvlab.lab.book.pages.exercise import NEEDS_A_CLUSTER, ExercisePage
-from kvlab.lab.book.scenario_runs import Simulated, simulate
 from kvlab.lab.book.shared_state import BookContext
 from kvlab.lab.defaults import default_config
 from kvlab.lab.game.own_code import Begin
-from kvlab.script.commands import Say, StartCluster, Wait
-from kvlab.script.validate import validated
+from kvlab.lab.game.screen import GameScreen
 
 
 class ProjectPage(ExercisePage):
@@ -33,13 +32,18 @@ class ProjectPage(ExercisePage):
 
     def __init__(self, context: BookContext, mine: Workspace, of: ProjectExercise) -> None:
         super().__init__(context, mine, of)
-        self._project = of.project
+        self._exercise, self._project = of, of.project
         self.keys |= {"w": ("watch", self._watch_failure), "a": ("all", self._check_all)}
 
     def _check_all(self) -> None:
         if self._checking:
             raise UserError("Your file is being checked. Try again in a moment")
         self._begin_check(whole=True)
+
+    def _watch_button(self) -> Iterator[Block]:
+        if self._verdict is not None and can_be_played(self._verdict.first):
+            watch = CallPage(self._watch_failure, label="watch")
+            yield Button("Watch it go wrong", watch, "On the board, step by step.")
 
     def _passed(self, path: str) -> Iterator[Block]:
         yield said(f"It works! Is it homework? Then hand in {path}")
@@ -71,17 +75,19 @@ class ProjectPage(ExercisePage):
         context = self._context
         context.after_asking(NEEDS_A_CLUSTER, lambda: context.app.begin(context.runs.replace_cluster(config)))
 
-    async def _simulate(self, text: str, verdict: PieceVerdict) -> tuple[Simulated, str]:
-        failure = verdict.failures[0].failure
-        assert failure is not None
-        scenario = validated(text, "check", folder=self._watcher.piece.parent)
-        # The check gives the nodes seconds to start. There is nothing to see in those.
-        start = list(
-            takewhile(lambda line: isinstance(line.command, StartCluster | Say | Wait), scenario.lines)
-        )
-        intro = " ".join(line.command.text for line in start if isinstance(line.command, Say))
-        run = await simulate(scenario, start, scenario.lines[len(start) :] or start[-1:], intro=intro)
-        return run, f"{failure.got[:1].upper()}{failure.got[1:]}."
+    def _watch_failure(self) -> None:
+        self._play(self._check_to_watch(can_be_played), text_in(self._watcher.piece))
+
+    def _play(self, check: Check, text: str) -> None:
+        context = self._context
+        if not isinstance(context.app.screen, GameScreen):  # a second key may have been on its way
+            screen = GameScreen(
+                CheckController(self._exercise, text, check),
+                context.look,
+                in_book=True,
+                animate=context.app.slow_motion,
+            )
+            context.app.push_screen(screen, lambda _: context.redraw())
 
 
 class CasePage(ProjectPage):
@@ -99,11 +105,6 @@ class CasePage(ProjectPage):
     def _try_attack(self) -> None:
         self.viewport.go_past(CallPage(self._try_attack, label="watch"))  # so Enter leads on afterward
         self._open_game(RepairController.try_attack)
-
-    def _watch_button(self) -> Iterator[Block]:
-        if self._verdict is not None and can_be_played(self._verdict.first):
-            watch = CallPage(self._watch_failure, label="watch")
-            yield Button("Watch it go wrong", watch, "On the board, step by step.")
 
     def _watch_failure(self) -> None:
         check = self._check_to_watch(can_be_played)

@@ -14,10 +14,9 @@ from kvlab.course.mydb.task import Task
 from kvlab.course.projects.measurement_text import measurement_lines
 from kvlab.course.runner.child_process import GraderProcess, check_piece
 from kvlab.course.runner.choose_hint import check_to_help_with
-from kvlab.course.verdict import Check, PieceVerdict
+from kvlab.course.verdict import PieceVerdict
 from kvlab.course.workspace import Workspace
 from kvlab.errors import UserError
-from kvlab.game.own_code.check_playback import CheckController
 from kvlab.game.own_code.failure_playback import can_be_played
 from kvlab.game.own_code.repair_snapshot import text_in
 from kvlab.lab.book import markdown, navigation_buttons
@@ -27,7 +26,6 @@ from kvlab.lab.book.links import CallPage, OpenPage
 from kvlab.lab.book.pages.exercise import HintsPage, sign_of, verbatim
 from kvlab.lab.book.pages.project import ProjectPage
 from kvlab.lab.book.shared_state import BookContext
-from kvlab.lab.game.screen import GameScreen
 
 
 class MydbPage(ProjectPage):
@@ -36,7 +34,7 @@ class MydbPage(ProjectPage):
     def __init__(self, context: BookContext, mine: Workspace, of: ProjectExercise) -> None:
         super().__init__(context, mine, of)
         assert isinstance(of.project, Task)
-        self._step, self._task = of, of.project
+        self._task = of.project
         self._letter = markdown.blocks_of(of.letter, of.checks.parent)
         self._bad_day = CallPage(self._watch_bad_day, label="watch")
         self.keys |= {"t": ("task", self._show_task), "d": ("bad day", self._watch_bad_day)}
@@ -85,11 +83,6 @@ class MydbPage(ProjectPage):
         rows += [("○", "dim", check.rule) for check in self._task.checks[len(done) :]]
         yield said(f"Checking ... {len(done)} of {len(rows)} done. If you save again, it starts over.", "dim")
         yield Group([Group([said(rule, color)], f"{sign} ", "  ") for sign, color, rule in rows], tight=True)
-
-    def _watch_button(self) -> Iterator[Block]:
-        if self._verdict is not None and can_be_played(self._verdict.first):
-            watch = CallPage(self._watch_failure, label="watch")
-            yield Button("Watch it go wrong", watch, "On the board, step by step.")
 
     def _other_beginning(self) -> Iterator[Button]:
         if (before := starting_file.step_before(self._of)) is None:
@@ -151,7 +144,7 @@ class MydbPage(ProjectPage):
         if self._verdict is not None and self._verdict.passed and not self._checking:
             self._watch_bad_day()
         else:
-            self._play(self._check_to_watch(can_be_played), text_in(self._watcher.piece))
+            super()._watch_failure()
 
     def _watch_bad_day(self) -> None:
         self.viewport.go_past(self._bad_day)  # so Enter leads on afterward
@@ -177,17 +170,6 @@ class MydbPage(ProjectPage):
         failure = verdict.problem or (verdict.first and verdict.first.failure)
         why = failure.got.partition("\n")[0] if failure else verdict.broken
         raise UserError(f"The bad day can't play on your file: {why}")
-
-    def _play(self, check: Check, text: str) -> None:
-        context = self._context
-        if not isinstance(context.app.screen, GameScreen):  # a second key may have been on its way
-            screen = GameScreen(
-                CheckController(self._step, text, check),
-                context.look,
-                in_book=True,
-                animate=context.app.slow_motion,
-            )
-            context.app.push_screen(screen, lambda _: context.redraw())
 
     def _reset(self, *, ours: bool = False) -> None:
         kept = starting_file.reset(self._mine, self._of, ours=ours)
