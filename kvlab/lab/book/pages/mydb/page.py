@@ -167,8 +167,13 @@ class MydbPage(ProjectPage):
             self._context.say("")
             self._play(verdict.checks[0], text)
             return
-        failure = verdict.problem or (verdict.first and verdict.first.failure)
-        why = failure.got.partition("\n")[0] if failure else verdict.broken
+        failure = verdict.problem or (verdict.first.failure if verdict.first else None)
+        if failure is None:
+            why = verdict.broken
+        elif failure.counterexample is not None:
+            why = failure.counterexample.headline
+        else:
+            why = failure.got.partition("\n")[0]  # a file that can't be loaded, or lacks a method
         raise UserError(f"The bad day can't play on your file: {why}")
 
     def _reset(self, *, ours: bool = False) -> None:
