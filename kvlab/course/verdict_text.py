@@ -68,10 +68,12 @@ def verdict_lines(
     columns: int = WIDTH_MAX,
     piece: str = "",
     rows: int = ROWS,
+    brief: bool = False,
 ) -> list[Line]:
     """Format a verdict. `again`: the command to run it again. `whole`: show every failure, not only the
     first. `folded`: leave out the list of checks, because there's no room for it. `piece`: the file, if it
-    isn't the one in the reader's workspace. `rows`: the room for a project's verdict."""
+    isn't the one in the reader's workspace. `rows`: the room for a project's verdict. `brief`: with
+    `whole`, each report of a design still has to fit into that room."""
     title = f"{label(verdict.chapter)}: {verdict.title}"
     lines: list[Line] = [(title, "bold"), ("", "")]
     if verdict.broken:
@@ -92,7 +94,10 @@ def verdict_lines(
     explained = _different(verdict.failures) if whole else verdict.failures[:1]
     paste = paste_line(verdict.chapter, piece)
     for check in explained:
-        lines += [*failure_lines(check, again, verdict.seed, columns, paste, rows=None), ("", "")]
+        lines += [
+            *failure_lines(check, again, verdict.seed, columns, paste, rows if brief else None),
+            ("", ""),
+        ]
     if whole and verdict.first is not None and verdict.count:
         passed = [
             line for check in verdict.checks if check.passed for line in _with_measurement(check, columns)
@@ -100,9 +105,9 @@ def verdict_lines(
         lines += [("These pass:", "bold"), *passed, ("", "")]
     for note, color in _notes(verdict, len(explained), whole, folded, columns):
         lines += [*colored(sentences(note, columns), color), ("", "")]
-    printed = sum((check.printed for check in verdict.checks), Prints()) if verdict.passed else Prints()
+    printed = prints_of(verdict) if verdict.passed else Prints()
     return [
-        *print_lines(printed, columns, again, whole=whole),
+        *print_lines(printed, columns, again, whole=whole and not brief),
         *lines,
         (summary(verdict), "green" if verdict.passed else ""),
     ]
@@ -130,10 +135,18 @@ def _first_failure_of_a_design(
     return [*prints, *heading, ("", ""), *counterexample_lines(check, columns, rows - len(heading) - 1)]
 
 
+def prints_of(verdict: PieceVerdict) -> Prints:
+    """Return what a design has printed in its first failure, or in all checks if they pass."""
+    if verdict.passed:
+        return sum((check.printed for check in verdict.checks), Prints())
+    failure = verdict.first and verdict.first.failure
+    return failure.counterexample.printed if failure and failure.counterexample else Prints()
+
+
 def print_lines(printed: Prints, columns: int, again: str, *, whole: bool) -> list[Line]:
     """Return what a design has printed, and an empty line after that."""
-    most = None if whole and again else report.PRINTS_SHOWN
-    rows = report.print_rows(printed, columns, most, again and report.TO_SEE_MORE)
+    to_see_more = again and f"To see more, add --all to `{again}`."
+    rows = report.print_rows(printed, columns, None if whole else report.PRINTS_SHOWN, to_see_more)
     return in_color([*rows, report.BLANK] if rows else [])
 
 
@@ -288,6 +301,13 @@ def failure_lines(
         yield from colored(wrapped(f"{found.got}{place}. Start here.", "  ", columns=columns), "yellow")
         return
     yield from (*_details(found, columns, paste), *end)
+
+
+def page_lines(check: Check, columns: int, paste: str = "", rows: int = ROWS) -> list[Line]:
+    """Explain a failure without a design's prints. A page is read from its top, so they go below it."""
+    if check.failure is not None and check.failure.counterexample is not None:
+        return counterexample_lines(check, columns, rows)
+    return list(failure_lines(check, "", 1, columns, paste))
 
 
 def _details(found: Failure, columns: int, paste: str = "") -> Iterator[Line]:

@@ -29,7 +29,7 @@ from kvlab.course.runner import piece_checker
 from kvlab.course.runner.choose_hint import hints_for
 from kvlab.course.runner.project_checker import grade_project
 from kvlab.course.verdict import Check, CheckOutcome, Key, PieceVerdict
-from kvlab.course.verdict_text import ROWS, Line, failure_lines, summary, verdict_lines
+from kvlab.course.verdict_text import ROWS, Line, page_lines, print_lines, prints_of, summary, verdict_lines
 from kvlab.design.examples import EXAMPLES, UNFINISHED
 from kvlab.errors import KvlabError, UserError
 from kvlab.script.parse import ScriptError
@@ -268,13 +268,15 @@ def _in_list(check: Check) -> dict[str, str]:
 
 
 def _explained(verdict: PieceVerdict, columns: int) -> list[Line]:
-    """Explain the first failure, as lines with colors. The page shows the list of checks itself."""
+    """Return the first failure and a design's prints, as lines with colors. The page lists the checks."""
     if verdict.problem is not None or verdict.broken:
         return verdict_lines(verdict, "", columns=columns)[2:]
-    return _why(verdict.first, columns) if verdict.first else []
+    why = _why(verdict.first, columns) if verdict.first else []
+    prints = print_lines(prints_of(verdict), columns, f"kvlab check {verdict.chapter}", whole=False)[:-1]
+    return [*why, ("", ""), *prints] if why and prints else why or prints
 
 
 def _why(check: Check, columns: int) -> list[Line]:
     """A page scrolls, so narrow lines leave out no step. It draws a measurement itself."""
     check = replace(check, measurement=None)
-    return list(failure_lines(check, "", 1, columns, rows=ROWS * COLUMNS // columns)) if check.failure else []
+    return page_lines(check, columns, rows=ROWS * COLUMNS // columns) if check.failure else []

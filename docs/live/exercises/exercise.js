@@ -13,7 +13,8 @@ import { columnsOf, drawSquares, showLines, showSolution } from "./report.js";
 import { Tips } from "./tips.js";
 import "./workspace.js";
 
-const RESULTS = `<pre class="kv-explained" tabindex="0" aria-label="Why it fails" hidden></pre>
+const WHY = "Why it fails";
+const RESULTS = `<pre class="kv-explained" tabindex="0" aria-label="${WHY}" hidden></pre>
   <div class="kv-after" tabindex="-1" hidden></div>
   <div class="kv-hints" aria-live="polite"></div>
   <pre class="kv-explained kv-solution" tabindex="0" aria-label="Our solution" hidden></pre>
@@ -251,7 +252,7 @@ export class Exercise extends Layout {
     const { passed, said, line, lines, checks } = verdict;
     this.showSquares(checks);
     this.fitTips(verdict);
-    this.explain(lines);
+    this.explain(lines, passed ? "What your code printed" : WHY);
     const words = lines.map(([text]) => text).join("\n");
     mark(this.editor, line, words.trim());
     this.say(`${said[0].toUpperCase()}${said.slice(1)}.`, passed ? "passed" : "failed");
@@ -265,7 +266,8 @@ export class Exercise extends Layout {
     this.$(".kv-squares").replaceChildren(...drawSquares(this.about.rules, checks));
   }
 
-  explain(lines) {
+  explain(lines, label = WHY) {
+    this.$(".kv-explained").setAttribute("aria-label", label);
     showLines(this.$(".kv-explained"), lines);
     if (lines.length) this.foldTask();
   }

@@ -125,4 +125,4 @@ def _text(
 def report(verdict: PieceVerdict) -> Iterator[str]:
     """Format a verdict as a text that explains every failure."""
     again = f"kvlab check {verdict.chapter}" if verdict.seed == 1 else ""
-    return (line for line, _ in verdict_lines(verdict, again, whole=True))
+    return (line for line, _ in verdict_lines(verdict, again, whole=True, brief=True))

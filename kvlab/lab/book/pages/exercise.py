@@ -18,9 +18,11 @@ from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, PieceVerdict
 from kvlab.course.verdict_text import (
     LIKE_STARTER,
     Line,
-    failure_lines,
     last_part_that_works,
+    page_lines,
     paste_line,
+    print_lines,
+    prints_of,
     summary,
     verdict_lines,
 )
@@ -149,6 +151,7 @@ class ExercisePage(BookPage):
             yield self._signs(verdict)
             yield from self._failure(verdict, self._context.columns)
         if verdict is not None and verdict.checks:
+            yield from self._prints(verdict)
             signs = [(*sign_of(one), one.rule) for one in verdict.checks]
             rules = [Group([said(rule, color)], f"{sign} ", "  ") for sign, color, rule in signs]
             yield Fold(f"All {len(rules)} checks", Unfold(0), [Group(rules, tight=True)])
@@ -177,9 +180,7 @@ class ExercisePage(BookPage):
             if part := last_part_that_works(verdict):
                 yield said(f"{part.title}: done. To watch it in the servers, press r.", "green")
             yield from self._watch_button()
-            yield verbatim(
-                failure_lines(verdict.first, "", verdict.seed, columns, paste_line(verdict.chapter))
-            )
+            yield verbatim(page_lines(verdict.first, columns, paste_line(verdict.chapter)))
             if _calls(verdict):
                 yield Button("Copy these lines", CallPage(self._copy), "They work in python, in any folder.")
         if verdict.like_starter:
@@ -196,6 +197,11 @@ class ExercisePage(BookPage):
                 navigation_buttons.skip_button(replace(self._context.reader.way(here), is_done=False))
             )
         yield Group(buttons, tight=True)
+
+    def _prints(self, verdict: PieceVerdict) -> Iterator[Block]:
+        again = f"kvlab check {self._of.key}"
+        if lines := print_lines(prints_of(verdict), self._context.columns, again, whole=False):
+            yield verbatim(lines[:-1])
 
     def _ways_to_start_over(self, verdict: PieceVerdict) -> Iterator[Button]:
         if verdict.problem is not None or verdict.older:
