@@ -94,8 +94,10 @@ class Progress(msgspec.Struct, frozen=True):
     ) -> list[Line]:
         """Return the lines to show. If they don't fit into `rows`, leave out the list of all checks."""
         lines = list(self._screen(file, whole, False, columns, ROWS))
-        fits = whole or rows is None or len(lines) < rows
-        return lines if fits else list(self._screen(file, whole, True, columns, (rows or 0) - 7))
+        if whole or rows is None or len(lines) < rows:
+            return lines
+        room = rows - len([*self._end(columns)]) - 1  # the cursor has the last row
+        return list(self._screen(file, whole, True, columns, min(ROWS, room)))
 
     def _screen(self, file: Path, whole: bool, folded: bool, columns: int, rows: int) -> Iterator[Line]:
         if self.way is not None and not self.way.is_done:
@@ -125,10 +127,14 @@ class Progress(msgspec.Struct, frozen=True):
             yield "", ""
         elif self.is_starter:
             read = f"Read {short_path(file.with_name(LETTER))}. Then repair {short_path(file)}"
-            yield from colored(wrapped(f"{read}. Each save is checked.", columns=columns), "bold")
-            rows -= 2
+            intro = colored(wrapped(f"{read}. Each save is checked.", columns=columns), "bold")
+            yield from intro
+            rows -= len(intro)
         again = f"kvlab check {self.chapter.key}"
         yield from verdict_lines(self.verdict, again, whole=whole, folded=folded, columns=columns, rows=rows)
+        yield from self._end(columns)
+
+    def _end(self, columns: int) -> Iterator[Line]:
         yield "", ""
         if way := way_to_the_board(self.chapter, self.verdict):
             play = f"kvlab check {shlex.quote(str(self.chapter.found_by))} --play"
