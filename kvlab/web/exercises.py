@@ -115,11 +115,13 @@ class Exercises:
         report: Callable[[Any], object] = lambda _: None,
         columns: int = COLUMNS,
         pulse: Callable[[], object] = lambda: None,
+        earlier: str = "",
     ) -> dict[str, Any]:
         """Run the chapter's checks on this text, and explain the first failure as `kvlab check` does.
 
         `report` gets each check as soon as it's done, with the lines that explain its failure. One of a
         project's checks can take a slow phone minutes, so `pulse` is called while it makes progress.
+        `earlier` is the text that a file of mydb began as. A report prefers the lines that are new.
         """
         chapter = exercise(number)
         path = self._saved(chapter, text)
@@ -130,7 +132,7 @@ class Exercises:
 
         if isinstance(chapter, ProjectExercise):
             with METER.pulsing(pulse):
-                verdict = grade_project(chapter, path, whole=False, report=hear)
+                verdict = grade_project(chapter, path, whole=False, report=hear, earlier=earlier)
         else:
             verdict = piece_checker.PieceRun(chapter, path, whole=False, report=hear).grade()
         found = verdict.problem or (verdict.first and verdict.first.failure)

@@ -71,6 +71,11 @@ export class Exercise extends Layout {
     return [this.stop.where, this.stop.step];
   }
 
+  /** The text that the file is a copy of, if any. A report prefers the lines that are new since then. */
+  get beganAs() {
+    return "";
+  }
+
   showHeading() {
     const [above, kind] = this.heading;
     this.showHeadline(above, this.about ? `${kind}: ${this.about.title}` : kind);
@@ -200,7 +205,8 @@ export class Exercise extends Layout {
     this.say("Checking …");
     this.showCodeAndVerdict();
     try {
-      const asked = { chapter: this.chapter, text, columns: columnsOf(this.$(".kv-explained")) };
+      const columns = columnsOf(this.$(".kv-explained"));
+      const asked = { chapter: this.chapter, text, columns, earlier: this.beganAs };
       const verdict = await this.checker.ask("check", asked, (news) => this.say(news));
       this.checking = false; // the board needs Python
       this.showVerdict(verdict, text);

@@ -60,6 +60,10 @@ export class MydbExercise extends BoardExercise {
     return ownFile(this.number) ? kept(this.chapter).origin : originOf(this.number, this.about.starter);
   }
 
+  get beganAs() {
+    return this.shownOrigin?.text ?? "";
+  }
+
   storedText() {
     this.shownOrigin = this.origin;
     return ownFile(this.number)?.text ?? this.shownOrigin.text;
