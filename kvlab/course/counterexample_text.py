@@ -8,6 +8,7 @@ from kvlab.course.projects.measurement_text import bar_lines, ring_lines
 from kvlab.course.verdict import Check, Measurement
 from kvlab.explain.counterexample import Counterexample
 from kvlab.explain.text.report import BLANK, COLUMNS, Role, Row, opening_rows, report_rows, timeline_rows
+from kvlab.text.wrapping import wrapped
 
 CODE_ROWS_MIN = 9
 """The rows that a figure must leave for the reader's lines, if they need so many."""
@@ -38,6 +39,10 @@ def counterexample_lines(check: Check, columns: int, rows: int | None) -> list[t
             len(lines) + len(scenario) <= rows and max(len(row.text) for row in scenario) <= columns
         )
         lines += scenario if fits else []
+    elif found.is_random and not (found.calls or found.no_steps or figure) and check.failure.scenario:
+        length = len(found.scenario.splitlines())
+        advice = f"This run has {length} lines. If you run only this check, kvlab shortens and explains it."
+        lines += map(Row, wrapped(advice, columns=columns).splitlines())
     return in_color(lines)
 
 

@@ -95,7 +95,8 @@ def test_random_run_that_was_not_shortened_is_not_shown():
     said = " ".join(" ".join(line for line, _ in failure_lines(check, "kvlab check too-big", 1)).split())
     assert "shortest" not in said
     assert "more lines" not in said
-    assert f"It has {len(check.failure.scenario.splitlines()) - 1} lines" in said
+    assert f"has {len(check.failure.counterexample.scenario.splitlines())} lines" in said
+    assert "--only survives_anything" in said
 
 
 # -- hints ---------------------------------------------------------------------------------------
