@@ -122,7 +122,7 @@ def test_breakpoint_stops_in_checks_that_pass_and_an_expression_may_take_many_st
 def test_set_has_the_order_that_it_had_in_the_report() -> None:
     text = COPIES.replace("return value", "return ''.join(set('abcdefghij'))")
     start, order, _ = debug(text, "p ''.join(set('abcdefghij'))", "q")
-    assert f"found {order.strip()}" in start
+    assert f"read {order.strip()}" in start
 
 
 def test_debugger_says_if_the_run_differs_from_the_reported_one() -> None:

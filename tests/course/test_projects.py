@@ -87,10 +87,12 @@ def test_check_ends_at_the_first_failure_and_saves_a_run_that_fails() -> None:
     assert done.exit_code == 1
     assert "project too-big: Too big for one" in done.output
     assert "check 2 of" in done.output
-    assert "kvlab check too-big --all" in done.output
-    run, _, play = (
-        said(done).rpartition("first failure: kvlab ")[2].partition(" To watch it on the board: kvlab ")
-    )
+    assert "--all tries the rest" in done.output
+    play = done.output.splitlines()[-1].partition(": kvlab ")[2]
+    assert play == "check too-big --play"
+    (saved,) = Path("failures").iterdir()
+    run = f"run {saved} --world sim"
+    assert f"first failure: kvlab {run}" in said(kvlab("check too-big --all"))
     assert "Your code fails this check." in kvlab(f"{play} --plain").output
     again = kvlab(run)
     assert again.exit_code == 1, again.output
@@ -119,8 +121,15 @@ def test_a_teachers_file_stands_for_a_name(mine: workspace.Workspace) -> None:
 def test_watch_fits_a_failure_into_a_small_window() -> None:
     of, piece = exercise("too-big"), put("projects/too-big/too_big.py", ALONE)
     now = Progress(of, grade_project(of, piece, whole=False), None, replay="kvlab run it")
-    assert len(now.screen(piece, columns=80, rows=20)) < 20
-    assert "kvlab check too-big --all lists" in str(now.screen(piece, columns=80, rows=20))
+    assert now.verdict.first is not None
+    assert now.verdict.first.failure is not None
+    found = now.verdict.first.failure.counterexample
+    assert found is not None
+    for rows in (12, 20):
+        screen = [line for line, _ in now.screen(piece, columns=80, rows=rows)]
+        assert len(screen) < rows
+        assert found.headline in screen
+        assert screen[-3].endswith("kvlab check too-big --play")
     assert list(now.keys) == ["enter", "p", "h", "a", "q"]
 
 
@@ -253,8 +262,12 @@ def test_no_report_has_the_seed_in_the_fuzzers_last_value() -> None:
     put("class/Ann Lee/rush.py", RIGHT)
     kvlab("grade class --project rush.toml --seed 4711")
     report = Path("reports/project-rush/feedback/Ann Lee.txt").read_text()
-    assert "Ann " in report, "it's explained"
+    assert "-> " in report, "it has lines with their values"
     assert "471" not in report
+    assert "Step by step" not in report, "it's told once"
+    results = json.loads(Path("reports/project-rush/feedback/Ann Lee.gradescope.json").read_text())
+    assert "471" not in str(results["tests"])
+    assert Path("reports/project-rush/class.html").is_file()
 
 
 @pytest.mark.processes

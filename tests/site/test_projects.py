@@ -22,7 +22,7 @@ def test_reader_goes_from_the_letter_to_a_failure_and_downloads_the_design(
     write(page, ALONE)
     button(page, "Check").click()
     says(page, "Check 2 of")
-    expect(page.get_by_label("Why it fails")).to_contain_text("(line 9)")  # only the explanation cites it
+    expect(page.get_by_label("Why it fails")).to_contain_text("self.store.get(key)")  # a line of the design
     button(page, "Watch it go wrong").click()
     button(page, "End").click(timeout=PATIENCE_MS)
     expect(page.locator(".kv-game")).to_have_attribute("data-outcome", "loss")

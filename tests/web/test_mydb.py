@@ -46,6 +46,27 @@ def test_measurement_comes_with_its_check(exercises, tmp_path):
     assert measured["failed"]["ring"]
 
 
+def test_prints_follow_the_report_and_a_pass_has_them_too(exercises):
+    def lines(text):
+        printing = text.replace("async def get(self, key):", "async def get(self, key):\n        print('hi')")
+        return [line for line, _ in exercises.check("mydb-1", printing)["lines"]]
+
+    failed, passed = lines(FORGETFUL), lines(exercises.solution("mydb-1"))
+    assert not failed[0].startswith("Your code printed")
+    assert passed[0].startswith("Your code printed")
+    assert failed[-1].endswith(": hi")
+    assert passed[-1].endswith(": hi")
+
+
+def test_report_leaves_out_lines_of_the_earlier_file(exercises, tmp_path):
+    def rows_of_the_ring(**more):
+        lines = exercises.check("mydb-5", text, **more)["lines"]
+        return sum("clockwise" in line or "self.walk" in line for line, _ in lines)
+
+    text = edited(5, {"max(answers.values())": "min(answers.values())"}, tmp_path).read_text()
+    assert rows_of_the_ring(earlier=mydb(5).starter_text) < rows_of_the_ring()
+
+
 def test_page_gets_each_check_with_its_own_tips():
     shown = task_for_page(task(3))
     assert "<table>" in shown["task"]

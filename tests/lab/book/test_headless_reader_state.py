@@ -24,8 +24,11 @@ from kvlab.course.exercise_interface import exercise
 from kvlab.course.progress import user_state
 from kvlab.course.projects.metrics import Figures
 from kvlab.course.runner.child_process import PieceGone
+from kvlab.course.runner.project_checker import grade_project
 from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, Failure, PieceVerdict
 from kvlab.errors import UserError
+from kvlab.explain.counterexample import Counterexample
+from kvlab.explain.violation import Crash
 from kvlab.lab.book.base_page import BookPage
 from kvlab.lab.book.links import Answer, BookLink, CallPage, GoOn, Unfold
 from kvlab.lab.book.pages.command_output import BreakPage, MeasurePage
@@ -37,10 +40,12 @@ from kvlab.lab.book.scenario_runs import Runs, simulate
 from kvlab.lab.book.shared_state import BookContext
 from kvlab.lab.cluster_lifecycle import Runner
 from kvlab.lab.drawing.theme import Theme
+from kvlab.lab.game.screen import GameScreen
 from kvlab.lab.input_controller import Controls
 from kvlab.lab.tabs.view_model import Caption
 from kvlab.script.validate import validated
 from kvlab.trace.events import Said
+from kvlab.world.print_capture import Print, Prints
 from tests.lab.pilot import LIMIT_S, sim
 from tests.projects.alone import ALONE
 
@@ -484,23 +489,28 @@ def test_r_runs_a_design_on_the_nodes_of_its_project(designer: Reader, begun: bo
 
 
 @pytest.mark.long
-@pytest.mark.parametrize(
-    ("lines", "told"), [("put a 1", []), ("", ["We wait for 2 s.", "It's 2 s later now."])]
-)
-def test_the_film_of_a_designs_failure_begins_when_its_nodes_have_started(
-    designer: Reader, lines: str, told: list[str]
-) -> None:
+def test_w_opens_a_projects_failure_on_the_board(designer: Reader) -> None:
     async def watch() -> None:
         designer.presses("w")
-        await designer.waits()
-        events = designer.controls.driver.timeline.with_summary()
-        said = [event.text for event in events if isinstance(event, Said)]
-        assert said == ["A bad day.", "We wait for 2 s.", "A bad day.", *told]
-        assert designer.caption.sentence == "The cart is gone."
+        screen, _ = designer.app.push_screen.call_args.args
+        assert isinstance(screen, GameScreen)
+        assert not designer.context.notice
 
-    scenario = f'cluster stage=too_big.py\nsay "A bad day."\nwait 2s\n{lines}\n'
-    failure = Failure(got="the cart is gone", **STORY | {"scenario": scenario})
-    designer.gets(design(replace(fails(), failure=failure)), watch)
+    designer.gets(grade_project(exercise("too-big"), designer.piece, whole=False), watch)
+
+
+@pytest.mark.parametrize("passes", [True, False])
+def test_prints_of_a_design_stand_below_its_result(designer: Reader, passes: bool) -> None:
+    async def look() -> None:
+        assert designer.text.index(result) < designer.text.index("n1, line 3: print 29")
+        assert "print 9 " not in designer.text
+        assert "add --all to `kvlab check too-big`" in designer.text
+
+    printed = Prints(tuple(Print(5, "n1", 3, f"print {number}") for number in range(30)))
+    result = "It works!" if passes else "n1 crashes."
+    found = Counterexample(violation=Crash(error="no"), headline=result, file="too_big.py", printed=printed)
+    check = replace(PASSES, printed=printed) if passes else fails(counterexample=found)
+    designer.gets(design(check), look)
 
 
 # -- break and measure ---------------------------------------------------------------------------
