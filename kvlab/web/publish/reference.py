@@ -25,6 +25,9 @@ from kvlab.design.contexts import validate
 from kvlab.design.examples import AFTER_CHAPTER, UNFINISHED
 from kvlab.design.examples import EXAMPLES as EXAMPLE_DESIGNS
 from kvlab.errors import listed
+from kvlab.explain import excerpt
+from kvlab.explain.analysis import line_ranking
+from kvlab.explain.text import report
 from kvlab.grade.uploads import archives
 from kvlab.lab.drivers import replay
 from kvlab.script import token_reader
@@ -35,11 +38,12 @@ from kvlab.script.help import EXPLAINED, NODE
 from kvlab.settings import SETTINGS
 from kvlab.stages import STAGES
 from kvlab.text import textfile
-from kvlab.usercode import loop_guard
+from kvlab.usercode import load_file, loop_guard
 from kvlab.web.publish.curriculum_pages import chapters_page, lessons_template, path_script
 from kvlab.web.publish.demo_pages import page as demo_page
 from kvlab.web.publish.dynamo_solutions import step_file
 from kvlab.web.publish.fault_tables import with_changes
+from kvlab.world import print_capture
 from kvlab.world.process import child_handle
 from kvlab.world.process.resp import parser as resp_parser
 from kvlab.world.process.resp import server
@@ -390,6 +394,25 @@ def code_limits() -> Iterator[str]:
     )
 
 
+def report_limits() -> Iterator[str]:
+    yield "## Reports"
+    yield "These limits apply to [the report](reports.md) of a design's failure."
+    cut = "the rest is replaced by `...`"
+    yield limits_table(
+        (
+            "size of a report, without prints",
+            f"{report.COLUMNS} columns, {report.ROWS} rows",
+            "some lines and events are left out. `--all` shows them",
+        ),
+        ("lines of your code, with `--all`", str(line_ranking.LINES_MAX), "other lines are left out"),
+        ("notes", str(excerpt.NOTES_MAX), "other notes are left out"),
+        ("printed lines", str(report.PRINTS_SHOWN), "you see the last ones, and how many there were"),
+        ("printed lines, with `--all` or `--json`", f"{print_capture.PRINTS_MAX:,}", "you get the last ones"),
+        ("characters in a printed line", f"{print_capture.PRINT_WIDTH_MAX:,}", cut),
+        ("characters in the text of an exception", f"{load_file.ERROR_MAX:,}", cut),
+    )
+
+
 def file_limits() -> Iterator[str]:
     yield "## Files"
     yield limits_table(
@@ -428,7 +451,7 @@ def limits() -> Iterator[str]:
         "Below these limits, kvlab's run time and memory use grow at most linearly with the workload. If a "
         "node rejects a request because of a limit, nothing is written."
     )
-    for section in (cluster_limits, raft_limits, code_limits, file_limits):
+    for section in (cluster_limits, raft_limits, code_limits, report_limits, file_limits):
         yield from section()
 
 
