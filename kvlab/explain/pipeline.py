@@ -22,7 +22,7 @@ from kvlab.explain.counterexample import Counterexample
 from kvlab.explain.excerpt import excerpt_of
 from kvlab.explain.explanation import ANOTHER_WAY, ENDLESS, NONE_FOUND, Explanation, NoSteps
 from kvlab.explain.recording.direct_replay import record_directly
-from kvlab.explain.recording.record import Record
+from kvlab.explain.recording.record import FOR_A_REPORT, Effort, Record
 from kvlab.explain.recording.replay import Replay, Reported, replayed
 from kvlab.explain.text.fit_to_page import page_of
 from kvlab.explain.text.headline import headline_of
@@ -78,7 +78,11 @@ def unexplained(violation: v.Violation, file: str | Path) -> Counterexample:
 
 
 def record_of(
-    violation: v.Violation, scenario: Scenario, config: ClusterConfig, reported: Reported | None = None
+    violation: v.Violation,
+    scenario: Scenario,
+    config: ClusterConfig,
+    reported: Reported | None = None,
+    effort: Effort = FOR_A_REPORT,
 ) -> Recorded | NoSteps:
     """Run the scenario again, and record each statement up to the violation."""
     config = without_a_step_budget(config)
@@ -94,7 +98,8 @@ def record_of(
             None if is_slow else reported or Reported(is_crash),
             is_slow,
             None,
-            may_be_partial=True,
+            effort,
+            may_be_partial=effort.is_strict,
         )
         if isinstance(replay, Replay):
             return Recorded(replay.record, replay)
@@ -102,7 +107,7 @@ def record_of(
             return replay
         if not isinstance(violation, v.Crash) or not violation.line:
             return replay or NONE_FOUND
-    record = record_directly(scenario, config, violation)
+    record = record_directly(scenario, config, violation, effort)
     if record == ANOTHER_WAY and isinstance(violation, v.Crash) and violation.is_endless:
         return ENDLESS
     return record if isinstance(record, NoSteps) else Recorded(record, None)
@@ -139,12 +144,13 @@ def replay_of(
     reported: Reported | None = None,
     passed: bool = False,
     follow: bytes | None = None,
+    effort: Effort = FOR_A_REPORT,
 ) -> Replay | NoSteps | None:
     """Do the first part of `explain`: record the run. With a key to `follow`, also one that passes."""
     config = config or config_of(scenario)
     if not is_a_design(config):
         return None
-    return replayed(scenario, without_a_step_budget(config), reported, passed, follow)
+    return replayed(scenario, without_a_step_budget(config), reported, passed, follow, effort)
 
 
 def is_a_design(config: ClusterConfig) -> bool:

@@ -117,7 +117,7 @@ def test_row_of_a_large_disk_is_watched_again_once_it_is_read(explained):
 
 
 def test_error_while_we_look_at_a_node_never_reaches_the_node(explained, monkeypatch):
-    monkeypatch.setattr("kvlab.explain.recording.change_detection.copy_of", lambda _: 1 / 0)
+    monkeypatch.setattr("kvlab.explain.recording.change_detection.copy_of", lambda *_: 1 / 0)
     assert "ZeroDivisionError" in explained(COPIES, STALE).reason
 
 

@@ -30,9 +30,9 @@ _PLACES = ("log", "self", "store", "disk")
 class NodeWatch:
     """One node, from a start to its end. `work` counts the parts that we have copied, or the same effort."""
 
-    def __init__(self, node: Node, before: Iterable[Variable]) -> None:
-        """`before`: the variables that the node had before this start."""
-        self.work = 0
+    def __init__(self, node: Node, before: Iterable[Variable], scale: int = 1) -> None:
+        """`before`: the variables that the node had before this start. `scale` is for `copy_of`."""
+        self.work, self._scale = 0, scale
         self._attributes: dict[str, Any] = object.__getattribute__(node, "__dict__")
         self._before = [variable for variable in before if variable.place in _PLACES]
         self._copies: dict[Variable, ValueCopy] = {}
@@ -135,10 +135,10 @@ class NodeWatch:
 
     def _copy(self, variable: Variable) -> Any:
         live, before = self._live(variable), self._copies.get(variable)
-        if before is not None and (copy := extended(before, live)) is not None:
+        if before is not None and (copy := extended(before, live, self._scale)) is not None:
             self.work += copy.parts - before.parts + before.work_to_compare
         else:
-            copy = copy_of(live)
+            copy = copy_of(live, self._scale)
             self.work += copy.parts
         self._copies[variable] = copy
         self._recent.pop(variable, None)

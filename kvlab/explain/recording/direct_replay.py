@@ -17,7 +17,7 @@ from kvlab.errors import KvlabError
 from kvlab.explain import violation as v
 from kvlab.explain.explanation import ANOTHER_WAY, NoSteps
 from kvlab.explain.recording.hooks import GUARD_TICK_S, RecordedWorld
-from kvlab.explain.recording.record import EndlessLoop, Record
+from kvlab.explain.recording.record import FOR_A_REPORT, Effort, EndlessLoop, Record
 from kvlab.explain.recording.relevant_steps import Focus
 from kvlab.explain.recording.replay import MARGIN_MS, run_world
 from kvlab.explain.recording.steps import StepKind
@@ -31,17 +31,25 @@ LAST_MS = 250
 """How long before the violation we begin to follow all steps."""
 
 
-def record_directly(scenario: Scenario, config: ClusterConfig, violation: v.Violation) -> Record | NoSteps:
+def record_directly(
+    scenario: Scenario, config: ClusterConfig, violation: v.Violation, effort: Effort = FOR_A_REPORT
+) -> Record | NoSteps:
     end_ms = _moment_of(violation)
     asked = _nodes_to_ask(violation)
-    only_node = asked[0] if len(asked) == 1 else ""
+    only_node = asked[0] if len(asked) == 1 and effort.is_strict else ""
     focus = Focus(
-        violation.key.encode(), (), (), end_ms, is_strict=True, last_ms=LAST_MS, only_node=only_node
+        violation.key.encode(),
+        (),
+        (),
+        end_ms,
+        is_strict=effort.is_strict,
+        last_ms=LAST_MS,
+        only_node=only_node,
     )
     until_ms = (
         math.inf if isinstance(violation, v.Crash) else end_ms + MARGIN_MS
     )  # a crash ends the run itself
-    record = Record(stages.find(config.stage).file, until_ms, focus)
+    record = Record(stages.find(config.stage).file, until_ms, focus, effort)
     tick_s = GUARD_TICK_S
     if isinstance(violation, v.Crash) and violation.is_endless:
         record.endless = EndlessLoop(

@@ -32,14 +32,17 @@ SUSPENDS = {dis.opmap["YIELD_VALUE"], dis.opmap["RESUME"]}  # from Python 3.13 o
 
 
 class ExecutionLog:
-    def __init__(self, source: SourceIndex) -> None:
-        self.source = source
+    def __init__(self, source: SourceIndex, scale: int = 1) -> None:
+        """`scale` is for `copy_of`."""
+        self.source, self._scale = source, scale
         self.calls: list[Call] = []
         self.executions: list[Execution] = []
         self.ran: set[Function] = set()
         """All functions that have begun, also those that we didn't follow."""
         self.left_out = 0
         """How often a function has begun or gone on without being followed."""
+        self.skipped: set[Function] = set()
+        """Those functions."""
         self._suspended: dict[int, Call] = {}  # by the id of the frame. The frame would keep its values alive
         self._long_calls: Counter[Function | None] = Counter()
         self._impure: set[Function] = set()
@@ -51,6 +54,7 @@ class ExecutionLog:
         """Note a function that begins or goes on, and that we don't follow."""
         if function := self._function_of(frame.f_code):
             self.ran.add(function)
+            self.skipped.add(function)
             self.left_out += 1
             self._suspended.pop(id(frame), None)
 
@@ -184,7 +188,7 @@ class ExecutionLog:
         identity = id(live), type(live)
         if (copy := self._large.get(identity)) is not None and is_same(copy, live):
             return copy
-        copy = copy_of(live)
+        copy = copy_of(live, self._scale)
         if copy.parts >= SHARED_FROM_PARTS:
             self._large[identity] = copy
         return copy

@@ -36,6 +36,7 @@ from kvlab.explain.recording.steps import (
     Variable,
 )
 from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, copy_of
+from kvlab.script.run import Report
 from kvlab.text.textfile import read_text
 from kvlab.trace import events
 from kvlab.usercode.loop_guard import Endless
@@ -72,6 +73,22 @@ class EndlessLoop(NamedTuple):
     at_ms: float
 
 
+class Effort(NamedTuple):
+    """How much more a record may cost than that of a report, which has to be fast."""
+
+    work: int = 1
+    """The factor for the limits on work and on executions."""
+    parts: int = 1
+    """The factor for the size of a value that we copy whole."""
+    is_strict: bool = True
+    """Of a long run, or one in which no line fails, the steps in the focus will do."""
+    summarizes: bool = True
+    """Some calls of a long function that changes nothing will do."""
+
+
+FOR_A_REPORT = Effort()
+
+
 class _Running(NamedTuple):
     """A step, with its lines and its calls, the innermost last."""
 
@@ -83,10 +100,15 @@ class _Running(NamedTuple):
 class Record:
     """One run, up to `until_ms`."""
 
-    def __init__(self, file: str, until_ms: float, focus: Focus) -> None:
-        self.file, self.until_ms, self._focus = file, until_ms, focus
+    def __init__(self, file: str, until_ms: float, focus: Focus, effort: Effort = FOR_A_REPORT) -> None:
+        self.file, self.until_ms, self._focus, self.effort = file, until_ms, focus, effort
+        self.is_partial = focus.is_strict
+        """Between the steps in the focus, it doesn't know what the nodes have."""
+        self.report = Report((), 0, 0)
+        """What the lines of the scenario have done."""
+        self.changes: list[Assignment] = []
         self.steps: list[NodeStep] = []
-        self.log = ExecutionLog(index_of(read_text(Path(file))))
+        self.log = ExecutionLog(index_of(read_text(Path(file))), effort.parts)
         self.printed = PrintLog()
         self.messages: list[CallMessage] = []
         self.transits: dict[str, Transit] = {}
@@ -100,7 +122,7 @@ class Record:
         self.endless: EndlessLoop | None = None
         self.is_watching = False
         """A step runs, and we note what it reads and changes. With a strict focus, that's only a few."""
-        self.summarizes = True
+        self.summarizes = effort.summarizes
         """Whether to leave out the lines of a long function that changes nothing, such as a ring walk."""
         self._summary: Call | None = None  # such a call, while it runs
         self._endless_lines: Counter[NodeStep] = Counter()
@@ -157,7 +179,7 @@ class Record:
         earlier = self.watches.get(name)
         if earlier is not None and earlier.has_missed_a_change():
             self.give_up(LOST_TRACK)
-        self.watches[name] = NodeWatch(node, self._assignments[name])
+        self.watches[name] = NodeWatch(node, self._assignments[name], self.effort.parts)
         return StepKind.FIRST_START if earlier is None else StepKind.RESTART
 
     def latest(self, node: str) -> Mapping[Variable, Assignment]:
@@ -189,6 +211,7 @@ class Record:
                 by.changes.append(change)
             self._assignments[step.node][variable] = change
             step.changes.append(change)
+            self.changes.append(change)
 
     def read(self, variable: Variable) -> None:
         if not self.is_watching or (step := self.step) is None or not (stack := self.stack()):
@@ -301,7 +324,11 @@ class Record:
             if event == "line" and frame.f_lineno == lines[-1] and (call is None or call.executions):
                 return on_line  # from Python 3.12 on, each turn of a comprehension comes here
             self._note_changes()
-            if call is not None and event == "line" and len(self.log.executions) >= EXECUTIONS_MAX:
+            if (
+                call is not None
+                and event == "line"
+                and len(self.log.executions) >= EXECUTIONS_MAX * self.effort.work
+            ):
                 self.log.skip(frame)
                 call = None
                 calls.pop()
@@ -324,7 +351,7 @@ class Record:
 
     def _enter(self, frame: FrameType, step: NodeStep) -> Call | None:
         limit = EXECUTIONS_MAX if self._focus.has(step) else ROUTINE_EXECUTIONS_MAX
-        if len(self.log.executions) >= limit:
+        if len(self.log.executions) >= limit * self.effort.work:
             self.log.skip(frame)
             return None
         return self.log.enter(frame, step, self.execution)
@@ -355,7 +382,7 @@ class Record:
             return
         node = self._running[-1].step.node
         watch = self.watches[node]
-        if self.work > THRIFTY_FROM:
+        if self._is_thrifty:
             for variable in watch.ignore_large():
                 self.unfollowed[node, variable] = None
                 self._assignments[node].pop(variable, None)  # we no longer know its value
@@ -374,13 +401,17 @@ class Record:
             self._routine_work += work
         else:
             self.work += work
-        if self.work > WORK_MAX or self._routine_work > ROUTINE_MAX:
+        if self.work > WORK_MAX * self.effort.work or self._routine_work > ROUTINE_MAX:
             self.give_up(TOO_COSTLY)
+
+    @property
+    def _is_thrifty(self) -> bool:
+        return self.work > THRIFTY_FROM * self.effort.work
 
     def _is_routine(self, step: NodeStep) -> bool:
         if self._focus.is_strict:
             return not self.is_watching
-        return self.work > THRIFTY_FROM and not self._focus.has(step)
+        return self._is_thrifty and not self._focus.has(step)
 
 
 def _is_inside_one_line(frame: FrameType, lines: list[int]) -> bool:

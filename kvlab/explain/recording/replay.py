@@ -18,7 +18,7 @@ from kvlab.errors import KvlabError
 from kvlab.explain.analysis.contradiction import key_in_question, wrong_operation
 from kvlab.explain.explanation import ANOTHER_WAY, ENDLESS, NONE_FOUND, TOO_COSTLY, NoSteps
 from kvlab.explain.recording.hooks import RecordedWorld
-from kvlab.explain.recording.record import Record
+from kvlab.explain.recording.record import FOR_A_REPORT, Effort, Record
 from kvlab.explain.recording.relevant_steps import Focus, Save
 from kvlab.script.commands import Wait
 from kvlab.script.parse import Scenario
@@ -74,6 +74,7 @@ def replayed(
     reported: Reported | None,
     passed: bool,
     follow: bytes | None,
+    effort: Effort = FOR_A_REPORT,
     *,
     may_be_partial: bool = False,
 ) -> Replay | NoSteps | None:
@@ -103,12 +104,12 @@ def replayed(
     key = b"" if world.bug else followed or key_in_question(scenario, report)
     is_partial = may_be_partial and len(report.history) > WHOLE_OPERATIONS_MAX
     record = _recorded(
-        scenario, config, plain, end_ms, Focus(key, plain.events, saves, end_ms, is_strict=is_partial)
+        scenario, config, plain, end_ms, Focus(key, plain.events, saves, end_ms, is_strict=is_partial), effort
     )
     if record == TOO_COSTLY and may_be_partial and not is_partial:
         is_partial = True
         record = _recorded(
-            scenario, config, plain, end_ms, Focus(key, plain.events, saves, end_ms, is_strict=True)
+            scenario, config, plain, end_ms, Focus(key, plain.events, saves, end_ms, is_strict=True), effort
         )
     if isinstance(record, NoSteps):
         return record
@@ -124,9 +125,9 @@ def _is_as_reported(report: Report, world: SimWorld, reported: Reported) -> bool
 
 
 def _recorded(
-    scenario: Scenario, config: ClusterConfig, plain: _Ended, end_ms: float, focus: Focus
+    scenario: Scenario, config: ClusterConfig, plain: _Ended, end_ms: float, focus: Focus, effort: Effort
 ) -> Record | NoSteps:
-    record = Record(stages.find(config.stage).file, end_ms + MARGIN_MS, focus)
+    record = Record(stages.find(config.stage).file, end_ms + MARGIN_MS, focus, effort)
     world = RecordedWorld(config, record)
     try:
         recorded = run_world(scenario, world, record)
@@ -193,9 +194,12 @@ def run_world(
     sys.breakpointhook = lambda *_, **__: None  # you have seen this run already
     sys.settrace(record.trace if record else None)
     try:
-        return _Ended(world.run(task), events, was_stopped=False)
+        ended = _Ended(world.run(task), events, was_stopped=False)
     except asyncio.CancelledError:
-        return _Ended(Report(tuple(lines_done), 0, world.at_ms()), events, was_stopped=True)
+        ended = _Ended(Report(tuple(lines_done), 0, world.at_ms()), events, was_stopped=True)
     finally:
         sys.settrace(tracer)
         sys.breakpointhook = breakpointhook
+    if record is not None:
+        record.report = ended.report
+    return ended

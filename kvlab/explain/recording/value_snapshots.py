@@ -95,33 +95,33 @@ class _SameEnd:
 class _SameCopy:
     """The pattern of a value with a gap or an enum in it. It's slow, because it copies the value again."""
 
-    def __init__(self, value: object) -> None:
-        self._value = value
+    def __init__(self, value: object, scale: int) -> None:
+        self._value, self._scale = value, scale
 
     def __eq__(self, original: object) -> bool:
-        return bool(self._value == copied(original))
+        return bool(self._value == _Copier(self._scale).copy(original))
 
 
-def copy_of(original: object) -> ValueCopy:
-    """Copy a value. Of a list or dict that is too long, copy only the end."""
-    copier = _Copier()
+def copy_of(original: object, scale: int = 1) -> ValueCopy:
+    """Copy a value. Of a list or dict with more than `scale` times PARTS_MAX parts, copy only the end."""
+    copier = _Copier(scale)
     value = copier.copy(original)
     pattern, work = value, copier.parts // COMPARED_PER_COPIED
     if copier.inexact == 1 and type(value) is list and value[0] is UNSEEN and len(value) > LAST_ENTRIES:
         pattern = _SameEnd(value[1:])
     elif copier.inexact:
-        pattern, work = _SameCopy(value), copier.parts
+        pattern, work = _SameCopy(value, scale), copier.parts
     return ValueCopy(value, copier.parts, copier.can_change, pattern, work)
 
 
-def extended(before: ValueCopy, original: Any) -> ValueCopy | None:
+def extended(before: ValueCopy, original: Any, scale: int = 1) -> ValueCopy | None:
     """If a list has only grown since it was copied, copy only its new entries. Otherwise return None."""
     is_exact_list = type(original) is list and type(before.value) is list and before.pattern is before.value
     if not is_exact_list or not is_same(before, original[: len(before.value)]):
         return None
-    new = copy_of(original[len(before.value) :])
+    new = copy_of(original[len(before.value) :], scale)
     parts = before.parts + new.parts - 1
-    if new.pattern is not new.value or parts > PARTS_MAX:
+    if new.pattern is not new.value or parts > scale * PARTS_MAX:
         return None
     value = before.value + new.value
     return ValueCopy(value, parts, True, value, parts // COMPARED_PER_COPIED)
@@ -186,8 +186,9 @@ def smaller(left: Any, right: Any) -> bool:
 class _Copier:
     """Copies one value. It uses the methods of `dict` and `list`, because a subclass may replace them."""
 
-    def __init__(self) -> None:
+    def __init__(self, scale: int = 1) -> None:
         self.parts, self.can_change = 0, False
+        self._parts_max = scale * PARTS_MAX
         self.inexact = 0  # how many parts of the copy aren't equal to their originals
         self._inside: set[int] = set()  # the ids of the containers around the part that we copy now
 
@@ -196,7 +197,7 @@ class _Copier:
         if type(original) in PLAIN or original is MISSING or original is UNSEEN:
             return original
         self.can_change |= type(original) not in (tuple, frozenset)
-        if self.parts > PARTS_MAX or len(self._inside) > DEPTH_MAX or id(original) in self._inside:
+        if self.parts > self._parts_max or len(self._inside) > DEPTH_MAX or id(original) in self._inside:
             return self._inexact(UNSEEN)
         self._inside.add(id(original))
         value = self._copy_by_kind(original)
@@ -255,7 +256,7 @@ class _Copier:
     def _copy_set(self, original: Any, base: Any) -> Any:
         """A set has no end that we could keep."""
         length = base.__len__(original)
-        if self.parts + length > PARTS_MAX:
+        if self.parts + length > self._parts_max:
             return self._inexact(base([UNSEEN]))
         members = {self._copy_key(member) for member in base.__iter__(original)}  # two may look the same
         return base(members if len(members) == length else members | {UNSEEN})
@@ -267,12 +268,12 @@ class _Copier:
     def _has_room(self, others: int, parts_before: int) -> bool:
         """Return whether the other entries fit, if they are as large as the last ones that we have copied."""
         parts_of_each = (self.parts - parts_before) / LAST_ENTRIES
-        return others == 0 or self.parts + others * parts_of_each <= PARTS_MAX
+        return others == 0 or self.parts + others * parts_of_each <= self._parts_max
 
     def _copy_fields(self, original: object) -> dict[str, Any]:
         self.parts += PARTS_OF_AN_OBJECT
         fields = _fields(original)
-        copies = {name: self.copy(field) for name, field in islice(fields.items(), PARTS_MAX)}
+        copies = {name: self.copy(field) for name, field in islice(fields.items(), self._parts_max)}
         return copies if len(copies) == len(fields) else self._inexact(copies | {"others": UNSEEN})
 
 
