@@ -58,8 +58,8 @@ def _short(name: str) -> str:
 @click.option(
     "--play",
     is_flag=True,
-    help="For mydb, a project or a case: replay the first failure step by step. If all checks of mydb or a "
-    "case pass, replay a successful run.",
+    help="For mydb, a project or a case: step through the first failure in the debugger, and check again "
+    "after each save. If all checks of mydb or a case pass, replay a successful run.",
 )
 @click.option("--plain", is_flag=True, help="With --play: print text, and read choices from stdin.")
 @click.option("--ascii", "ascii_only", is_flag=True, help="With --play: draw with ASCII characters only.")
@@ -132,10 +132,8 @@ def check_command(
     progress = None if only else mine  # a part of the checks is no progress
     if as_json:
         click.echo(verdict_json.as_json(verdict))
-    elif progress and verdict.passed:
-        show_lines([*lines_of(verdict), ("", ""), *next_steps(of), *way_after(progress, of.key, "build")])
     else:
-        show_lines(lines_of(verdict))
+        show_lines(_with_the_way_on(lines_of(verdict), of, verdict, progress))
     for sentence in of_the_starter:
         say(sentence, err=as_json)
     unsaved: list[str] = []
@@ -153,7 +151,10 @@ def check_command(
     if play:
         from kvlab.cli.play_level import play_verdict  # a check doesn't wait for the game's imports
 
-        play_verdict(of, mine, verdict, plain=plain, ascii_only=ascii_only)
+        last = play_verdict(of, mine, verdict, plain=plain, ascii_only=ascii_only, only=only)
+        if last is not verdict:
+            say("\nThe result of your last save:")
+            show_lines(_with_the_way_on(lines_of(verdict := last), of, verdict, progress))
     elif not as_json and (way := way_to_the_board(of, verdict)):
         chosen = [word for name in only for word in ("--only", name)]
         chosen += [] if seed == 1 else ["--seed", str(seed)]
@@ -161,6 +162,14 @@ def check_command(
     if unsaved:
         sys.exit(2)
     sys.exit(0 if verdict.passed and is_fit else 1)
+
+
+def _with_the_way_on(
+    lines: list[Line], of: Exercise, verdict: PieceVerdict, progress: workspace.Workspace | None
+) -> list[Line]:
+    if progress is None or not verdict.passed:
+        return lines
+    return [*lines, ("", ""), *next_steps(of), *way_after(progress, of.key, "build")]
 
 
 def has_a_board(of: Exercise) -> bool:

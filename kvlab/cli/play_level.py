@@ -6,8 +6,10 @@ import contextlib
 import io
 import os
 import sys
+from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
+from typing import Any
 
 from msgspec.structs import replace
 
@@ -21,14 +23,17 @@ from kvlab.course.chapters import Chapter
 from kvlab.course.curriculum import Step
 from kvlab.course.exercise_interface import Exercise, ProjectExercise
 from kvlab.course.projects.project import MYDB
-from kvlab.course.verdict import PieceVerdict
+from kvlab.course.verdict import Check, PieceVerdict
 from kvlab.course.workspace import Workspace
 from kvlab.errors import KvlabError, UserError
+from kvlab.explain.counterexample import Counterexample
 from kvlab.game.own_code.case_controller import RepairController
 from kvlab.game.own_code.check_playback import CheckController, FailureController
-from kvlab.game.own_code.failure_playback import check_to_play
+from kvlab.game.own_code.recorded_run import check_to_play
 from kvlab.game.own_code.repair_snapshot import text_in
 from kvlab.lab.game.checkpoints import Checkpoints
+from kvlab.lab.game.debugger.piece_checker import PieceChecker
+from kvlab.lab.game.debugger.recheck import News, Recheck
 from kvlab.lab.game.level_navigation import SKIP, Levels
 from kvlab.lab.game.own_code import Begin, OwnFiles
 from kvlab.lab.game.plain_text import play_plain
@@ -47,24 +52,29 @@ def play_level(
     second: bool = False,
     yours: OwnFiles | None = None,
     begin: Begin | None = None,
-    has_come_to_watch: bool = False,
+    checker: PieceChecker | None = None,
 ) -> bool:
-    """Play until you quit. Returns whether you have won."""
+    """Play until you quit. Returns whether you have won. With a `checker`, you have come for its verdict."""
     you, yours = reader_in(mine), yours or OwnFiles.of_case(of, mine)
     # The numbers in a pipe are meant for a new game, and must not replace the one that you play by hand.
     checkpoints = Checkpoints(lambda: you.mine) if sys.stdin and sys.stdin.isatty() else None
     with contextlib.closing(
         Levels(of, you.save_win, lambda: you.noted, second=second, yours=yours, checkpoints=checkpoints)
     ) as levels:
+
+        def load(check: Check) -> None:
+            levels.begin(partial(RepairController.load_failure, check=check, debugs=True))
+
+        recheck = checker.recheck(load) if checker else None
         if begin is not None:
             levels.begin(begin)
-        offer = _show(levels, plain=plain, ascii_only=ascii_only)
+        offer = _show(levels, recheck, plain=plain, ascii_only=ascii_only)
         way = levels.way()
         if offer == SKIP and (stop := levels.stop_after(offer)) is not None:
             way = you.way(stop)
             you.go_to(stop)
     has_won = bool(levels.won) or levels.has_beaten_yours()
-    if has_won or not has_come_to_watch:
+    if has_won or checker is None:
         say(levels.result())
     if KEPT in levels.won.values():
         say("`kvlab init ~/kv` makes that folder.")
@@ -92,61 +102,105 @@ def play_with_yours(
 
 
 def play_verdict(
-    of: Exercise, mine: Workspace | None, verdict: PieceVerdict, *, plain: bool, ascii_only: bool
-) -> None:
-    """Show the first failure on the board. If all checks pass, show the bad day, or your attack on a case."""
-    check = check_to_play(verdict)
+    of: Exercise,
+    mine: Workspace | None,
+    verdict: PieceVerdict,
+    *,
+    plain: bool,
+    ascii_only: bool,
+    only: Sequence[str] = (),
+) -> PieceVerdict:
+    """Debug the first failure. If all checks pass, show the bad day, or your attack on a case.
+
+    Each save is checked again, with `only` these checks if there are any. Returns the last verdict.
+    """
+    assert isinstance(of, ProjectExercise)
+    check, piece = check_to_play(verdict), Path(verdict.piece)
     if check is None and not verdict.passed:
         say("This failure has no run to watch. Fix it, and try again.")
-        return
-    if isinstance(of, ProjectExercise) and not of.has_level:
-        if check is None:
-            to_do = " Leave out --only to see the bad day." if of.key in MYDB else ""
-            say(f"These checks pass, and have no run to watch.{to_do}")
-        else:
-            _show(
-                CheckController(of, text_in(Path(verdict.piece)), check), plain=plain, ascii_only=ascii_only
-            )
-        return
-    begin: Begin = (
-        RepairController.try_attack if check is None else partial(RepairController.watch_failure, check=check)
-    )
-    yours = OwnFiles.of_case(of, mine, Path(verdict.piece))
-    play_level(of, mine, plain=plain, ascii_only=ascii_only, yours=yours, begin=begin, has_come_to_watch=True)
+        return verdict
+    if check is not None:
+        _say_that_it_begins()
+    checker = PieceChecker(of, mine, verdict, only)
+    if of.has_level:
+        begin: Begin = RepairController.try_attack
+        if check is not None:
+            begin = partial(RepairController.watch_failure, check=check, debugs=True)
+        play_level(
+            of,
+            mine,
+            plain=plain,
+            ascii_only=ascii_only,
+            yours=OwnFiles.of_case(of, mine, piece),
+            begin=begin,
+            checker=checker,
+        )
+    elif check is None:
+        to_do = " Leave out --only to see the bad day." if of.key in MYDB else ""
+        say(f"These checks pass, and have no run to watch.{to_do}")
+    else:
+        recheck = checker.recheck(lambda check: player.load(text_in(piece), check))
+        try:
+            player = CheckController(of, text_in(piece), check, debugs=True)
+        except KvlabError as error:
+            say(str(error), err=True)
+            return verdict
+        _show(player, recheck, plain=plain, ascii_only=ascii_only)
+    return checker.verdict
 
 
-def play_scenario(scenario: Scenario, config: ClusterConfig) -> None:
-    """Show a scenario in which a design fails. `config` may have another seed than the scenario."""
+def play_scenario(
+    scenario: Scenario, config: ClusterConfig, found: Counterexample | None, *, plain: bool, ascii_only: bool
+) -> None:
+    """Debug the run of a design. `config` may have another seed than the scenario."""
     cluster = replace(scenario.lines[0], command=StartCluster.of(config))
     scenario = replace(scenario, lines=(cluster, *scenario.lines[1:]))
+    file = Path(stages.find(config.stage).file)
+    _say_that_it_begins()
     try:
-        player = FailureController(Path(stages.find(config.stage).file), scenario, scenario.name)
+        player = FailureController(file, scenario, scenario.name, found=found, debugs=True)
     except KvlabError as error:
         say(f"kvlab run: {error}", err=True)
-    else:
-        _show(player, plain=False, ascii_only=False)
+        return
+
+    def run_again(_: None) -> News:
+        player.run_again()
+        if player.has_failed:
+            return News("The scenario fails on the file that you have saved.", "loss", is_shown=True)
+        return News("The scenario passes on the file that you have saved.", "win", is_shown=True)
+
+    _show(player, Recheck(file, lambda: None, run_again), plain=plain, ascii_only=ascii_only)
 
 
-def _show(levels: Levels | FailureController, *, plain: bool, ascii_only: bool) -> str:
+def _say_that_it_begins() -> None:
+    """A long run takes some seconds to record."""
+    if sys.stderr.isatty():
+        say("\nRecording the run for the debugger ...", err=True)
+
+
+def _show(
+    levels: Levels | FailureController, recheck: Recheck[Any] | None, *, plain: bool, ascii_only: bool
+) -> str:
     """Return the offer by which you have left, if any."""
-    if not plain and _has_screen():
-        return _on_screen(levels, ascii_only=ascii_only)
-    if isinstance(sys.stdin, io.TextIOWrapper):
-        sys.stdin.reconfigure(errors="replace")  # a stray byte is a wrong choice like any other
-    return play_plain(levels, sys.stdin or io.StringIO(), sys.stdout)
+    with contextlib.closing(recheck) if recheck else contextlib.nullcontext():
+        if not plain and _has_screen():
+            return _on_screen(levels, recheck, ascii_only=ascii_only)
+        if isinstance(sys.stdin, io.TextIOWrapper):
+            sys.stdin.reconfigure(errors="replace")  # a stray byte is a wrong choice like any other
+        return play_plain(levels, sys.stdin or io.StringIO(), sys.stdout, recheck)
 
 
 def _has_screen() -> bool:
     return bool(sys.stdin) and sys.stdin.isatty() and sys.stdout.isatty() and os.environ.get("TERM") != "dumb"
 
 
-def _on_screen(levels: Levels | FailureController, *, ascii_only: bool) -> str:
+def _on_screen(levels: Levels | FailureController, recheck: Recheck[Any] | None, *, ascii_only: bool) -> str:
     # Textual takes 0.3 s to import, so the plain game doesn't.
     from kvlab.lab.drawing.theme import theme_for
     from kvlab.lab.game.screen import GameApp
     from kvlab.lab.terminal.restore import guarded
 
-    app = GameApp(levels, theme_for(ascii=ascii_only))
+    app = GameApp(levels, theme_for(ascii=ascii_only), recheck)
     with guarded():
         offer = app.run()
     if app.failure is not None:

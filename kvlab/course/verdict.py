@@ -7,7 +7,7 @@ from enum import IntEnum, StrEnum
 import msgspec
 
 from kvlab.explain.counterexample import Counterexample
-from kvlab.explain.explanation import Explanation
+from kvlab.explain.explanation import NONE_FOUND, Explanation
 from kvlab.world.print_capture import Prints
 
 Key = int | str
@@ -124,6 +124,8 @@ class Check(msgspec.Struct, frozen=True):
     """The run of a bad day that the design has survived."""
     printed: Prints = Prints()
     """What a design has printed in a check that passes."""
+    digest: str = ""
+    """Of the design's text. A replay on another text wouldn't show this result."""
 
     @property
     def passed(self) -> bool:
@@ -132,11 +134,12 @@ class Check(msgspec.Struct, frozen=True):
     @property
     def has_a_run(self) -> bool:
         """Return whether it has failed in a run that you can watch."""
-        if self.outcome is CheckOutcome.RAISED:  # a piece's error, or one while the nodes start, has none
-            return self.failure is not None and self.failure.explanation is not None
-        return (
-            self.outcome is CheckOutcome.FAILED and self.failure is not None and bool(self.failure.scenario)
-        )
+        if self.failure is None or (found := self.failure.counterexample) is None:
+            return False
+        if found.calls:
+            return True
+        can_be_recorded = found.no_steps in (None, NONE_FOUND)
+        return self.outcome is CheckOutcome.FAILED and bool(self.failure.scenario) and can_be_recorded
 
     @property
     def found_mistake(self) -> bool:

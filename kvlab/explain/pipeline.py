@@ -59,8 +59,19 @@ def counterexample_of(
             return replace(found, no_steps=recorded)
         record, replay = recorded
         findings = replay and Findings(replay, earlier.text if earlier.has_the_bug else "")
-        if replay is not None and findings is not None:
-            violation, page = refined(violation, findings), None if replay.is_partial else page_of(findings)
+    except Exception as error:
+        return replace(found, no_steps=NoSteps.after(error))
+    return explained(violation, record, findings, earlier)
+
+
+def explained(
+    violation: v.Violation, record: Record, findings: Findings | None, earlier: Earlier = NO_EARLIER_FILE
+) -> Counterexample:
+    """Return the counterexample of a failure that is recorded already."""
+    found = unexplained(violation, record.file)
+    try:
+        if findings is not None:
+            violation, page = refined(violation, findings), None if record.is_partial else page_of(findings)
             headline = (
                 headline_of(findings) if isinstance(violation, v.BrokenPromise) else headline_for(violation)
             )

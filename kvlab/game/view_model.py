@@ -186,6 +186,68 @@ class Defending(msgspec.Struct, frozen=True, kw_only=True):
     legend: str
 
 
+class LineValues(msgspec.Struct, frozen=True):
+    """What stands next to a statement of the call that the debugger shows."""
+
+    line: int
+    last_line: int
+    parts: tuple[str, ...]
+    """Its outcome and its values, the most telling one first."""
+    is_later: bool = False
+    """It runs after the current line."""
+    is_suspect: bool = False
+    """The report counts it among the lines that led to the failure."""
+
+
+class VariableGroup(msgspec.Struct, frozen=True):
+    title: str
+    rows: tuple[str, ...]
+    """Such as "store['cart:42'] = 'milk'"."""
+    is_change: bool = False
+
+
+class ServerVariables(msgspec.Struct, frozen=True):
+    """What one server has at one moment."""
+
+    node: str
+    title: str
+    groups: tuple[VariableGroup, ...]
+
+
+class Menu(msgspec.Struct, frozen=True):
+    title: str
+    offers: tuple[Offer, ...]
+    main: str = ""
+    """The id at which the cursor begins."""
+
+
+class Debugging(msgspec.Struct, frozen=True, kw_only=True):
+    """A place in a recorded run. The view's picture has the servers there, and the event's sentence."""
+
+    verdict: str
+    """What went wrong in this run, or that nothing did."""
+    place: str
+    """Such as "event 3 of 9, 58 ms"."""
+    key: str = ""
+    """The key whose values the cards show."""
+    call: str = ""
+    """Who has begun the call that the line belongs to. "": the event has run no line."""
+    function: tuple[int, int] = (0, 0)
+    """The first and the last line of the function that runs."""
+    values: tuple[LineValues, ...] = ()
+    variables: ServerVariables | None = None
+    shows_variables: bool = False
+    """They take the place of the code, and are uncut."""
+    menu: Menu | None = None
+    """It takes the place of the code."""
+    commands: tuple[Offer, ...] = ()
+    """To choose one that isn't enabled only makes the view's `notice` say why."""
+
+    @property
+    def offers(self) -> tuple[Offer, ...]:
+        return (*self.commands, *(self.menu.offers if self.menu else ()))
+
+
 class View(msgspec.Struct, frozen=True, kw_only=True):
     """One screen."""
 
@@ -204,6 +266,8 @@ class View(msgspec.Struct, frozen=True, kw_only=True):
     """None: the servers run a stage."""
     defense: Defending | None = None
     """It stands in for the picture's servers and customers."""
+    debugging: Debugging | None = None
+    """Only a controller that `debugs` has it. It stands in for the goal, the banner and the tools."""
     fault_models: tuple[FaultModel, ...] = ()
     outcome: Outcome = ""
     """For the player, whether they attack or defend."""

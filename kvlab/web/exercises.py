@@ -258,7 +258,7 @@ def _task(name: str) -> Task:
 
 def _for_the_board(check: Check | None, key: str) -> dict[str, str]:
     """Return a check for the game's board under this key, if it has a run to watch."""
-    from kvlab.game.own_code.failure_playback import (
+    from kvlab.game.own_code.recorded_run import (
         can_be_played,  # checking a piece doesn't wait for the game's imports
     )
 

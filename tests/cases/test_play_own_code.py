@@ -49,9 +49,10 @@ def test_chapters_servers_run_your_piece_and_the_cure_runs_ours(mine):
 @pytest.mark.processes
 def test_check_leads_to_the_board_and_plays_there(mine):
     check = "check stale-cache --only survives_the_attack"
-    assert f"on the board: kvlab {check} --play" in said(kvlab(check))
-    result = kvlab(f"{check} --play --plain", typed(2))
-    assert (result.exit_code, "read milk at n2 (wrong)" in result.output) == (1, True)
+    assert f"Step through this run: kvlab {check} --play" in said(kvlab(check))
+    result = kvlab(f"{check} --play --plain", typed("g"))
+    debugger, _, game = result.output.partition("Your choice: g")
+    assert (result.exit_code, "(now, suspect)" in debugger, "Goal:" in game) == (1, True, True)
     assert "You haven't won" not in result.output
     kvlab("break stale-cache --play --plain", typed(*digits(CACHE.key)))
     mine.piece(CACHE).write_text(REPAIR)

@@ -100,8 +100,8 @@ def test_check_that_crashes_plays_until_the_error_is_fixed(tmp_path):
     assert (check.outcome, check.has_a_run) == (CheckOutcome.RAISED, True)
     *_, last = views_of(CheckController(of, file.read_text(encoding="utf-8"), check))
     assert (last.outcome, last.picture.ran.line) == ("loss", check.failure.line)
-    *_, last = views_of(CheckController(of, of.project.solution_file.read_text(encoding="utf-8"), check))
-    assert (last.outcome, last.picture.broken) == ("", "")
+    with pytest.raises(UserError, match="changed"):
+        CheckController(of, of.project.solution_file.read_text(encoding="utf-8"), check)
 
 
 @pytest.mark.long

@@ -1,11 +1,17 @@
 """A case's failed check on its board."""
 
 import pytest
+from msgspec.structs import replace
 
 from kvlab.course.exercise_interface import our_cases
 from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.verdict import Check, CheckOutcome, Failure
+from kvlab.explain.pipeline import unexplained
+from kvlab.explain.violation import Leftovers
 from kvlab.game.own_code.failure_playback import GAP
+from kvlab.game.own_code.recorded_run import run_of_scenario
+from kvlab.game.own_code.repair_snapshot import starter_of
+from kvlab.script.parse import parse
 from tests.cases.repairs import RIGHT, WRONG
 from tests.game.repairing import table as table
 from tests.game.repairing import wrong_errands
@@ -30,9 +36,14 @@ check linearizable
 """
 
 
-def watched(game, lines, got="milk"):
-    cluster = "cluster stage=elsewhere.py nodes=3 chance=named"
-    failure = Failure(expected="bread", got=got, scenario=f"{cluster}\n{lines}")
+def watched(game, lines, violation=None):
+    """Without a `violation`, it's that of the line that fails on the starter."""
+    scenario = f"cluster stage=elsewhere.py nodes=3 chance=named\n{lines}"
+    if violation is None:
+        found = run_of_scenario(parse(scenario), starter_of(game.level), debugs=False).found
+    else:
+        found = unexplained(violation, game.piece)
+    failure = Failure(scenario=scenario, counterexample=replace(found, scenario=scenario))
     game.play.watch_failure(Check("late", "No cache stays old.", CheckOutcome.FAILED, failure=failure))
     return game.film()
 
@@ -48,7 +59,7 @@ def test_real_check_has_the_names_of_its_text_and_ends_as_a_failure(table):
     for moment in check.failure.explanation.moments:
         assert any(view.picture.said.endswith(moment.text) for view in views)
     names = check.failure.explanation.clients
-    assert (last.phase, last.picture.broken) == ("failed", check.failure.explanation.headline)
+    assert (last.phase, last.picture.broken) == ("failed", check.failure.counterexample.headline)
     assert wrong_errands(last) == [(names["n2"], "read milk at n2")]
     errands = {one.name: [errand.text for errand in one.errands] for one in last.picture.customers}
     assert errands[names["n3"]] == ["heard ok for bread at n3"]
@@ -115,8 +126,9 @@ def test_cards_show_the_key_on_which_the_replicas_differ(table):
 
 
 def test_check_that_measures_the_servers_blames_no_customer(table):
-    *_, last = watched(table(), "put cart:11 eggs via n1\nput cart:1 milk via n1\n", "n1 still has cart:11.")
-    assert (last.phase, last.picture.broken, wrong_errands(last)) == ("failed", "n1 still has cart:11.", [])
+    lines = "put cart:11 eggs via n1\nput cart:1 milk via n1\nput cart:1 milk via n1\n"
+    *_, last = watched(table(), lines, Leftovers(key="cart:11", node="n1", count=1))
+    assert (last.phase, "cart:11" in last.picture.broken, wrong_errands(last)) == ("failed", True, [])
     assert last.picture.servers[0].values == ("eggs",)
 
 
@@ -125,7 +137,7 @@ def test_run_that_passes_this_time_marks_nothing(table):
     assert (last.banner, last.picture.broken) == ("This time, the run went another way.", "")
 
 
-def test_endless_loop_is_not_run_again(table):
+def test_endless_loop_without_lines_is_not_run_again(table):
     game = table()
     failure = Failure(scenario=f"cluster stage=stale_cache.py\n{LATE_ANSWER}")
     game.play.watch_failure(Check("late", "", CheckOutcome.ENDLESS, failure=failure))

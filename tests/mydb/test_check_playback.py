@@ -2,7 +2,6 @@
 
 import msgspec
 import pytest
-from msgspec.structs import replace
 
 from kvlab.course.exercise_interface import exercise
 from kvlab.course.projects.measurement_text import measurement_lines
@@ -11,7 +10,7 @@ from kvlab.course.verdict import Check, CheckOutcome, Failure, Measurement, Piec
 from kvlab.course.verdict_text import failure_lines, verdict_lines
 from kvlab.errors import KvlabError
 from kvlab.game.own_code.check_playback import CheckController
-from kvlab.game.own_code.failure_playback import check_to_play
+from kvlab.game.own_code.recorded_run import check_to_play
 from kvlab.web.game import Game
 from tests.game.repairing import wrong_errands
 from tests.mydb.edits import edited
@@ -78,10 +77,9 @@ def test_single_server_shows_all_keys_and_the_eviction(tmp_path):
     check, views = failure_of(1, {"order.pop(0)": "order.pop(1)"}, tmp_path)
     assert "deletes store[" in told(views)
     assert views[-1].picture.servers[0].notes[0].count("cart:") == 3
-    earlier = replace(check, failure=replace(check.failure, why=f"From before. {check.failure.why}"))
-    first = views_of(exercise("mydb-1"), tmp_path / "mydb_1.py", earlier)[0]
-    assert first.picture.said == f"From before. {views[0].picture.said}"
-    assert check.failure.why in " ".join(line for line, _ in failure_lines(check, "", 1, 200))
+    found = check.failure.counterexample
+    assert [view.picture.broken for view in views if found.headline in repr(view)] == [found.headline]
+    assert told(views).count(found.story) == 1
 
 
 @pytest.mark.long

@@ -27,6 +27,7 @@ from kvlab.course.projects.fuzz_checks import random_runs
 from kvlab.course.projects.harness import CheckFailed, Visit
 from kvlab.course.projects.project import CheckKind, CheckSpec, Project
 from kvlab.course.projects.step_budget import METER, run_counted
+from kvlab.course.released_files import digest
 from kvlab.course.verdict import Check, CheckOutcome
 from kvlab.design.loader import of_node
 from kvlab.errors import UserError
@@ -35,6 +36,7 @@ from kvlab.explain.analysis.classify import crash_of
 from kvlab.explain.analysis.line_ranking import Earlier
 from kvlab.script.commands import StartCluster
 from kvlab.stage import TAKE_A_CONTEXT, Stage
+from kvlab.text.textfile import read_text
 from kvlab.usercode.load_file import PieceError, described
 
 TRIALS: dict[CheckKind, Callable[[Visit, CheckSpec], None]] = {
@@ -100,7 +102,9 @@ def run_checks(
     specs = [spec for spec in project.checks if only is None or spec.name in only]
     is_a_case = bool(project.starter) and not isinstance(project, Task)
     began_as = Earlier(project.starter_text, has_the_bug=True) if is_a_case else Earlier(earlier)
-    return (_run(Visit(project, config, seed, began_as), spec, piece, shrinks) for spec in specs)
+    version = digest(read_text(piece))
+    checks = (_run(Visit(project, config, seed, began_as), spec, piece, shrinks) for spec in specs)
+    return (replace(check, digest=version) for check in checks)
 
 
 def cluster_of(project: Project, piece: Path, seed: int) -> ClusterConfig:

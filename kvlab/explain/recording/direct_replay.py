@@ -59,6 +59,7 @@ def record_directly(
     world = RecordedWorld(config, record, tick_s)
     with suppress(KvlabError):  # it's the crash that we came for, or else we notice it below
         run_world(scenario, world, record, afterwards=partial(ask_marked_methods, world, violation))
+    record.until_ms = min(record.until_ms, world.at_ms() + MARGIN_MS)
     if record.gave_up:
         return record.gave_up
     return record if _has_happened_again(violation, record) else ANOTHER_WAY

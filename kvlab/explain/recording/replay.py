@@ -58,8 +58,6 @@ class Replay(NamedTuple):
     record: Record
     followed: bytes | None = None
     """If nothing is wrong with the run: the key to tell of."""
-    is_partial: bool = False
-    """Outside of the focus, the record doesn't know which step has made a change."""
 
 
 class _Ended(NamedTuple):
@@ -107,13 +105,12 @@ def replayed(
         scenario, config, plain, end_ms, Focus(key, plain.events, saves, end_ms, is_strict=is_partial), effort
     )
     if record == TOO_COSTLY and may_be_partial and not is_partial:
-        is_partial = True
         record = _recorded(
             scenario, config, plain, end_ms, Focus(key, plain.events, saves, end_ms, is_strict=True), effort
         )
     if isinstance(record, NoSteps):
         return record
-    return Replay(scenario, config, report, world.bug, record, followed, is_partial)
+    return Replay(scenario, config, report, world.bug, record, followed)
 
 
 def _is_as_reported(report: Report, world: SimWorld, reported: Reported) -> bool:

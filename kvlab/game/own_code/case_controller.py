@@ -13,9 +13,11 @@ from kvlab.errors import KvlabError, UserError
 from kvlab.game.controller import GameController, reason_of
 from kvlab.game.defense.attack_replay import DEFEND
 from kvlab.game.own_code.attack_replay import Attack, film_of_attack, saved_attack
-from kvlab.game.own_code.failure_playback import FAILS, film_of_check, frame_for
+from kvlab.game.own_code.check_playback import Player, player_of
+from kvlab.game.own_code.failure_playback import FAILS, frame_for
 from kvlab.game.own_code.level_controller import OwnCodeController
-from kvlab.game.own_code.playback import RESUME, Playback
+from kvlab.game.own_code.playback import RESUME
+from kvlab.game.own_code.recorded_run import run_of_check
 from kvlab.game.own_code.repair_snapshot import Repair, starter_of, text_in
 from kvlab.game.view_model import Offer, View
 from kvlab.text.textfile import read_text
@@ -48,7 +50,7 @@ class RepairController:
         self._play = starter  # the one on the screen
         self._yours: tuple[Repair, OwnCodeController] | None = None
         self._carried: Sequence[str] | None = None  # the moves of `_play` right after the last switch
-        self._film: Playback | None = None
+        self._film: Player | None = None
         self._notice = ""
         self.has_beaten_yours = False
         """Whether a game on your repair was won, at any time."""
@@ -81,7 +83,7 @@ class RepairController:
         view = self.view()
         cells = [cell.offer for row in view.defense.rows for cell in row.cells] if view.defense else []
         offered = *view.offers, *view.tools, *cells, *view.picture.clicks
-        if not any(one.id == offer and one.enabled for one in offered):
+        if view.debugging is None and not any(one.id == offer and one.enabled for one in offered):
             return
         self._notice = ""
         if self._film is not None and offer == RESUME:
@@ -125,10 +127,18 @@ class RepairController:
         self._film = None
         self._try(self._begin_attack)
 
-    def watch_failure(self, check: Check) -> None:
-        """Show the run of a check that your file has failed. `failure.can_be_played` says if it has one."""
+    def watch_failure(self, check: Check, *, debugs: bool = False) -> None:
+        """Show the run of a check that your file has failed. `can_be_played` says if it has one."""
         self._film = None
-        self._try(partial(self._begin_failure, check))
+        self._try(partial(self.load_failure, check, debugs=debugs))
+
+    def load_failure(self, check: Check, *, debugs: bool) -> None:
+        """Do the same, but raise KvlabError if that doesn't work. Then the view stays as it is."""
+        repair = Repair(self.starter.level, text_in(self._piece))
+        level = repair.level()
+        frame = frame_for(check, level.title, repair.code(), FAILS, Offer(RESUME, "Go to the game"))
+        run = run_of_check(check, repair.file, self._starter_text, debugs=debugs)
+        self._film = player_of(run, frame, level, debugs=debugs)
 
     # -- how that is done ------------------------------------------------------------------------
 
@@ -188,9 +198,3 @@ class RepairController:
         repair, game = self._repair(), self.starter.game
         attack = Attack(game) if game.position.won else saved_attack(game.level, self._saved_win)
         self._film = film_of_attack(attack, repair)
-
-    def _begin_failure(self, check: Check) -> None:
-        repair = Repair(self.starter.level, text_in(self._piece))
-        level = repair.level()
-        frame = frame_for(check, level.title, repair.code(), FAILS, Offer(RESUME, "Go to the game"))
-        self._film = film_of_check(check, repair.file, frame, self._starter_text, level)

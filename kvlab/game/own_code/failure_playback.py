@@ -1,130 +1,71 @@
-"""Play back a design's run on the board: one that fails, or a fault scenario that the code has survived.
+"""Choose the events of a recorded run, and draw the board's picture for each.
 
-The run is recorded as for an explanation. Each frame is a moment of its timeline (explain/timeline.py).
+Each event is a moment of the run's timeline (explain/timeline.py).
 """
 
 from __future__ import annotations
 
-import re
-from collections import Counter
-from collections.abc import Collection, Iterator, Sequence
-from pathlib import Path
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
-from kvlab.errors import UserError
+from kvlab.course.verdict import Check
 from kvlab.explain.analysis.contradiction import node_of
 from kvlab.explain.analysis.failure_facts import Findings
-from kvlab.explain.explanation import NoSteps
-from kvlab.explain.pipeline import replay_of
-from kvlab.explain.recording.replay import Replay
-from kvlab.explain.recording.steps import StepOrder, StepPhase
+from kvlab.explain.counterexample import Counterexample
+from kvlab.explain.recording.steps import NodeStep, StepOrder, StepPhase
 from kvlab.explain.rules import outcome
 from kvlab.explain.text import times
-from kvlab.explain.text.headline import headline_of
 from kvlab.explain.timeline import Entry, Position, end_of, start_of, timeline_of
+from kvlab.explain.violation import Crash
 from kvlab.facts.message_labels import shown
 from kvlab.game.level import Level
 from kvlab.game.own_code.client_history import Customers
+from kvlab.game.own_code.node_state import Moment, NodeState
 from kvlab.game.own_code.playback import Ending, Playback
+from kvlab.game.own_code.recorded_run import RecordedRun, Result
 from kvlab.game.own_code.server_cards import Cards
 from kvlab.game.view_model import Card, Code, Offer, Picture, Ran, View
-from kvlab.script.commands import Check as CheckLine
-from kvlab.script.commands import Expect, Say, StartCluster, WaitUntil
-from kvlab.script.conditions import GetIs, HeldIs, KeysAre, Sees
-from kvlab.script.parse import Scenario, parse
 from kvlab.text.cells import without_controls
-from kvlab.trace import events
 
 STEPS_MAX = 15
 FAILS = "The check that fails"
-CANT_SHOW = "kvlab can't show this run"
-HAS_AN_ERROR = "your file has an error now. Check it again."
-NO_REPLAY = "it can't be replayed on your file as it is now."
 GAP = "(Some steps are left out.)"
 ANOTHER_WAY = Ending(
-    "This time, the run went another way.",
-    "Have you changed your file since the check? Or does your code loop over a set? Check it again.",
-    outcome="",
+    "This time, the run went another way.", "Does your code loop over a set? Check it again.", outcome=""
 )
-PASSES_NOW = Ending(
-    "This time, the run passes.",
-    "Have you changed your file since it failed? Or does your code loop over a set?",
-    outcome="",
-)
-CRASHED = Ending("Your code raises an error.", "", outcome="loss")
+PASSES = Ending("This run passes.", "All went as its scenario expects.", outcome="")
 SURVIVED = Ending("Your code survives this day.", "All went as the check expects.", outcome="win")
 
 
-def can_be_played(check: Check | None) -> bool:
-    """Return whether this check has a run to watch. An endless loop only has a line to fix."""
-    return check is not None and (check.has_a_run or (check.passed and bool(check.scenario)))
+class RunEvent(NamedTuple):
+    position: Position
+    text: str
+    ran: Ran | None = None
+    step: NodeStep | None = None
+    """The step of a node that the text is about."""
+    follows_a_gap: bool = False
 
 
-def check_to_play(verdict: PieceVerdict) -> Check | None:
-    """Return the first failure, if it has a run. If all checks pass, return the bad day, if there is one."""
-    return next(filter(can_be_played, verdict.checks if verdict.passed else [verdict.first]), None)
+class Pictures:
+    """Draws the board for any moment of a run. A case's `level` adds roles and variables."""
 
+    def __init__(self, findings: Findings, level: Level | None) -> None:
+        self.state = NodeState(findings.record)
+        self._cards, self._customers = Cards(findings, level), Customers(findings)
 
-def shows_its_failure(check: Check) -> bool:
-    """Return whether the check's scenario alone shows that it fails, by a crash or a failing line."""
-    if not check.has_a_run:
-        return False
-    last = _scenario_of(check).commands[-1]
-    return check.outcome is CheckOutcome.RAISED or isinstance(last, Expect | WaitUntil | CheckLine)
-
-
-def film_of_check(
-    check: Check, file: Path, frame: View, starter: str, level: Level | None = None
-) -> Playback:
-    """Run the check's scenario on this file, whichever one it names. Raises KvlabError."""
-    if not can_be_played(check):
-        raise UserError("This check has no run to watch")
-    scenario = _scenario_of(check)
-    must_fail = shows_its_failure(check)
-    # Otherwise a failed check has measured something. It's explained if that is how long a customer waits.
-    is_slow = not must_fail and check.failure is not None and check.failure.explanation is not None
-    replay = _replay(scenario, file, passed=is_slow, follow=None if is_slow else _key_of(check, scenario))
-    must_crash = check.outcome is CheckOutcome.RAISED
-    if replay.crash and not must_crash:
-        raise UserError(f"{CANT_SHOW}: {HAS_AN_ERROR}")
-    findings = Findings(replay, "" if check.passed else starter)  # only a failure needs your new variables
-    pictures = _with_changes_marked([*_pictures(findings, level)])
-    if _has_failed(findings) != must_fail or bool(replay.crash) != must_crash:
-        return Playback(frame, pictures, ANOTHER_WAY)
-    if check.failure is None:
-        return Playback(frame, pictures, SURVIVED)
-    pictures[0] = replace(pictures[0], said=_background(check.failure, scenario) + pictures[0].said)
-    if replay.crash:
-        return _ending_in_a_crash(frame, pictures, findings)
-    pictures[-1] = _last_picture(pictures, findings, _contradiction(findings, check.failure.got))
-    text = f"Expected: {check.failure.expected}. {_origin(findings, pictures)}"
-    return Playback(frame, pictures, Ending("Your code fails this check.", text.strip(), outcome="loss"))
-
-
-def film_of_scenario(scenario: Scenario, file: Path, frame: View) -> Playback:
-    """Run a scenario that has failed on this file, up to its first failure. Raises KvlabError."""
-    replay = _replay(scenario, file, passed=False, follow=_most_used_key(scenario))
-    findings = Findings(replay)
-    pictures = _with_changes_marked([*_pictures(findings, None)])
-    if not _has_failed(findings):
-        for _, died in findings.events(events.NodeDied):  # that fails a run, although no line does
-            raise UserError(f"{CANT_SHOW}: {died.node} has stopped: {died.why}")
-        return Playback(frame, pictures, PASSES_NOW)
-    if replay.crash:
-        return _ending_in_a_crash(frame, pictures, findings)
-    pictures[-1] = _last_picture(pictures, findings, headline_of(findings))
-    ending = Ending("Your code fails in this run.", _origin(findings, pictures), outcome="loss")
-    return Playback(frame, pictures, ending)
+    def at(self, moment: Moment, said: str, ran: Ran | None) -> Picture:
+        cards = self._cards.at(moment.position, self.state.at(moment))
+        return Picture(cards, self._customers.at(moment.position), said, ran)
 
 
 def frame_for(check: Check | None, title: str, code: Code, banner: str, way_out: Offer) -> View:
     """Return what stays the same in each step. Without a `check`, the run is a scenario of its own."""
-    run = "the run that fails" if check is None else f"the check {check.name}"
+    run = "the run" if check is None else f"the check {check.name}"
     return View(
         title=title,
-        goal="Find the step at which it goes wrong." if check is None else check.rule.replace("`", ""),
+        goal="Follow what your code does." if check is None else check.rule.replace("`", ""),
         rule=f"These are the main steps of {run}.",
         phase="replay",
         picture=Picture((), (), ""),
@@ -137,85 +78,80 @@ def frame_for(check: Check | None, title: str, code: Code, banner: str, way_out:
     )
 
 
-def _replay(scenario: Scenario, file: Path, *, passed: bool, follow: bytes | None) -> Replay:
-    config = StartCluster(str(file), scenario.cluster.given).config()
-    replay = replay_of(scenario, config, passed=passed, follow=follow)
-    if not isinstance(replay, Replay):
-        raise UserError(f"{CANT_SHOW}: {replay.reason if isinstance(replay, NoSteps) else NO_REPLAY}")
-    return replay
-
-
-def _has_failed(findings: Findings) -> bool:
-    return findings.crash is not None or not findings.report.holds
-
-
-def _last_picture(pictures: Sequence[Picture], findings: Findings, broken: str) -> Picture:
-    if findings.wrong is None and isinstance(findings.condition, Sees | HeldIs | KeysAre):
-        return replace(_ending_at(str(findings.condition.node), pictures), broken=broken)
-    return replace(pictures[-1], broken=broken)
-
-
-def _ending_in_a_crash(frame: View, pictures: Sequence[Picture], findings: Findings) -> Playback:
-    """Let the last picture point at the node that has raised the error, and at the line."""
-    assert findings.crash is not None
-    (_, fault), last = findings.crash, pictures[-1]
-    servers = tuple(
-        replace(card, changed=True, trouble="error") if card.name == fault.node else card
-        for card in last.servers
-    )
-    ran = Ran((fault.line,), fault.node, fault.line) if fault.line else None
-    last = replace(last, servers=servers, ran=ran, broken=without_controls(headline_of(findings)))
-    return Playback(frame, [*pictures[:-1], last], CRASHED)
-
-
-def _scenario_of(check: Check) -> Scenario:
-    """A failure's scenario begins with a `say` that gives away its end. Leave that one out."""
-    if check.failure is None:
-        return parse(check.scenario, "the check")
-    scenario = parse(check.failure.scenario, "the check")
-    cluster, first, *rest = scenario.lines
-    return replace(scenario, lines=(cluster, *rest)) if rest and isinstance(first.command, Say) else scenario
-
-
-def _key_of(check: Check, scenario: Scenario) -> bytes:
-    """Return the key to show if no line fails: one that the complaint names, or else the most used one."""
-    named = re.findall(r"[\w:-]*\w", check.failure.got) if check.failure else []
-    return _most_used_key(scenario, named)
-
-
-def _most_used_key(scenario: Scenario, preferred: Collection[str] = ()) -> bytes:
-    parts = (getattr(one, "command", getattr(one, "condition", one)) for one in scenario.commands)
-    used = Counter(key for part in parts if (key := getattr(part, "key", b"")))
-    return max(used, key=lambda key: (shown(key) in preferred, used[key]), default=b"")
-
-
-def _pictures(findings: Findings, level: Level | None) -> Iterator[Picture]:
-    cards, customers = Cards(findings, level), Customers(findings)
-    subject = f"The cards show {shown(findings.key)}. " if findings.key else ""
-    yield Picture(cards.at(_start_of(findings)), (), f"{subject}You'll see only the main steps of this run.")
-    told_ms, end = 0, end_of(findings)
+def events_of(run: RecordedRun) -> Iterator[RunEvent]:
+    """Yield at most STEPS_MAX events, in the order of the run."""
+    findings, end = run.findings, end_of(run.findings)
     ends_with_an_answer = findings.wrong is not None
-    for entry in timeline_of(findings, STEPS_MAX if ends_with_an_answer else STEPS_MAX - 1):
-        said = _when(entry.moment.at_ms, told_ms) + without_controls(entry.moment.text)
-        said, told_ms = f"{GAP} {said}" if entry.follows_a_gap else said, round(entry.moment.at_ms)
-        yield Picture(cards.at(entry.position), customers.at(entry.position), said, _lines_of(entry))
-    if findings.crash is not None:
-        fault = findings.crash[1]
-        said = next((one.text for one in outcome.crash(findings)), f"{fault.node} crashes.")
-        yield Picture(cards.at(end), customers.at(end), _when(fault.at_ms, told_ms) + without_controls(said))
+    limit = STEPS_MAX if ends_with_an_answer else STEPS_MAX - 1
+    has_begun = bool(findings.event_of_line) or findings.crash is not None
+    for entry in timeline_of(findings, limit) if has_begun and not findings.record.is_partial else ():
+        text, step = without_controls(entry.moment.text), entry.statements[0].step
+        yield RunEvent(entry.position, text, _lines_of(entry), step, entry.follows_a_gap)
+    if run.found is not None and isinstance(crash := run.found.violation, Crash):
+        step = findings.last_step or next(reversed(findings.steps), None)
+        node = crash.node or (step.node if step else "")
+        text = f"{node or 'A server'} {'gets stuck' if crash.is_endless else 'crashes'}."
+        if not crash.is_endless:
+            text = next((one.text for one in outcome.crash(findings)), text)
+        ran = Ran((crash.line,), node, crash.line) if crash.line else None
+        yield RunEvent(end, without_controls(text), ran, step)
     elif not ends_with_an_answer:
-        yield Picture(
-            cards.at(end), customers.at(end), f"{_when(end.ms, told_ms)}The check looks at the result."
-        )
+        yield RunEvent(end, "The run ends here.")
 
 
-def _start_of(findings: Findings) -> Position:
+def start_event(run: RecordedRun) -> RunEvent:
     """A crash may come before any line of the scenario has ended."""
-    return start_of(findings) if findings.event_of_line else Position(0.0, StepOrder(-1), 0)
+    findings = run.findings
+    position = start_of(findings) if findings.event_of_line else Position(0.0, StepOrder(-1), 0)
+    return RunEvent(position, run.story)
 
 
-def _when(ms: float, told_ms: int) -> str:
-    return "" if round(ms) == told_ms else f"{times.at(ms, told_ms).capitalize()}: "
+def ending_of(run: RecordedRun) -> Ending:
+    if run.result is Result.ANOTHER_WAY:
+        return ANOTHER_WAY
+    if run.result is Result.PASSES:
+        return SURVIVED if run.is_a_check else PASSES
+    return Ending(f"Your code fails {'this check' if run.is_a_check else 'in this run'}.", "", outcome="loss")
+
+
+def film_of(run: RecordedRun, frame: View, level: Level | None) -> Playback:
+    """Return the events as steps to watch."""
+    pictures = _with_changes_marked([*_pictures(run, Pictures(run.findings, level))])
+    if run.found is None:
+        return Playback(frame, pictures, ending_of(run))
+    pictures[-1] = _last_picture(pictures, run.findings, run.found)
+    return Playback(frame, pictures, ending_of(run)._replace(text=_origin(run.findings, pictures)))
+
+
+def _pictures(run: RecordedRun, pictures: Pictures) -> Iterator[Picture]:
+    start, key = start_event(run), run.findings.key
+    opening = start.text, f"The cards show {shown(key)}." if key else "", "You'll see only the main steps."
+    first = pictures.at(pictures.state.moment_at(start.position), " ".join(filter(None, opening)), None)
+    yield replace(first, customers=())
+    told_ms = 0
+    for event in events_of(run):
+        ms = event.position.ms
+        when = "" if round(ms) == told_ms else f"{times.at(ms, told_ms).capitalize()}: "
+        said, told_ms = f"{GAP} {when}" if event.follows_a_gap else when, round(ms)
+        yield pictures.at(pictures.state.moment_at(event.position), said + event.text, event.ran)
+
+
+def _last_picture(pictures: Sequence[Picture], findings: Findings, found: Counterexample) -> Picture:
+    """Let it point at the server that has crashed, or at the one that the check looks into."""
+    last = replace(pictures[-1], broken=without_controls(found.headline))
+    node = found.violation.node
+    if isinstance(found.violation, Crash):
+        servers = (
+            replace(card, changed=True, trouble="error") if card.name == node else card
+            for card in last.servers
+        )
+        return replace(last, servers=tuple(servers))
+    if findings.wrong is not None or not node:
+        return last
+    lines = [one.ran.line for one in pictures if one.ran and one.ran.node == node]
+    line = found.first_line.number if found.first_line else next(reversed(lines), 0)
+    servers = (replace(card, changed=card.name == node) for card in last.servers)
+    return replace(last, servers=tuple(servers), ran=Ran((line,), "", line) if line else None)
 
 
 def _lines_of(entry: Entry) -> Ran | None:
@@ -234,29 +170,6 @@ def _with_changes_marked(pictures: Sequence[Picture]) -> list[Picture]:
         replace(picture, servers=tuple(map(marked, before.servers, picture.servers)))
         for before, picture in zip([pictures[0], *pictures], pictures, strict=False)
     ]
-
-
-def _ending_at(node: str, pictures: Sequence[Picture]) -> Picture:
-    """Let the last picture point at the server that the check looks into, and at its last change."""
-    lines = [replace(one.ran, node="") for one in pictures if one.ran and one.ran.node == node]
-    servers = tuple(replace(card, changed=card.name == node) for card in pictures[-1].servers)
-    return replace(pictures[-1], servers=servers, ran=lines[-1] if lines else None)
-
-
-def _background(failure: Failure, scenario: Scenario) -> str:
-    """Return what the reader must know of the check, as far as its last `say` line doesn't tell it."""
-    story = [command.text for command in scenario.commands if isinstance(command, Say)]
-    rest = failure.why.removesuffix(story[-1].removesuffix(".") if story else "").strip(" .")
-    return f"{rest[0].upper()}{rest[1:]}. " if rest and failure.needs_why else ""
-
-
-def _contradiction(findings: Findings, got: str) -> str:
-    """The headline is best for what the clients saw. For anything else, a check may have its own words."""
-    failure = findings.report.failure
-    is_one_value = isinstance(findings.condition, GetIs) and len(findings.condition.values) < 2
-    if failure and (findings.condition is None or is_one_value or got == failure.found):
-        return headline_of(findings)
-    return got.partition("\n")[0].rstrip(".") + "."
 
 
 def _origin(findings: Findings, pictures: Sequence[Picture]) -> str:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 
 from msgspec.structs import replace
 
@@ -39,11 +39,13 @@ class Cards:
             and contains((transit.message.question or transit.message).data, self._key)
         ]
 
-    def at(self, position: Position) -> tuple[Card, ...]:
+    def at(self, position: Position, state: Mapping[str, Variables]) -> tuple[Card, ...]:
         troubles, cards = self._troubles(position), []
-        for node, variables in self._findings.state(position.order).items():
+        for node, variables in state.items():
             values = _values(variables.get(self._findings.place, MISSING))
-            if troubles.get(node) == "dead":
+            if self._findings.record.is_partial:
+                cards.append(Card(node, troubles.get(node) != "dead", "", (), hidden=True))
+            elif troubles.get(node) == "dead":
                 notes = (f"its disk has {' and '.join(values)}",) if values else ()
                 cards.append(Card(node, False, "dead", (), notes))
             else:

@@ -6,5 +6,6 @@ level_navigation.py  opens levels and saves wins. checkpoints.py stores unfinish
 compose.py           lays out a screen: the header, body_layout.py or defense.py, and the footer
 board.py             draws the clients, the servers, and the chapter's diagram (diagrams/)
 text_panel.py        draws the text around the board
+debugger/            draws the debugger for a run of the reader's design
 text_layout.py       has the layout primitives
 """

@@ -5,19 +5,21 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from kvlab.game.defense.controller import STOP
-from kvlab.game.view_model import Code, View
+from kvlab.game.view_model import Code, Debugging, Offer, View
 from kvlab.lab.drawing.canvas import Canvas, Size
-from kvlab.lab.drawing.format_values import fit
+from kvlab.lab.drawing.format_values import fit, shortened
 from kvlab.lab.drawing.spans import Span, length
-from kvlab.lab.drawing.theme import ACCENT, BAD, BAR, DEAD, DIM, TEXT, Theme
+from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, BAR, DEAD, DIM, TEXT, Theme
 from kvlab.lab.game import text_panel
 from kvlab.lab.game.autoplay import PAUSE, has_next_step
 from kvlab.lab.game.body_layout import Body
 from kvlab.lab.game.code_listing import columns_for, listing
+from kvlab.lab.game.debugger import layout as debugger
+from kvlab.lab.game.debugger.recheck import News
 from kvlab.lab.game.defense import desk
 from kvlab.lab.game.draw_context import OFFER_KEYS, Room, keys_of
 from kvlab.lab.game.level_navigation import TOOL_KEYS, short_title, shown_tools
-from kvlab.lab.game.text_layout import Line, beside, blank, flowed, write
+from kvlab.lab.game.text_layout import Line, beside, blank, broken, flowed, padded, write
 
 LEAVE = "leave the game"
 """What a click on the last key of the footer chooses."""
@@ -30,6 +32,9 @@ CODE_ROWS = (12, 9, 6, 4, 2)
 """The heights of that strip, with its title."""
 BOARD_ROWS, VERDICT_ROWS = 16, 18
 """Rows that the strip leaves to the game at least: while you play, and with a verdict."""
+NEWS_ROWS = 3
+LABEL_COLUMNS = (40, 26, 22, 19)
+"""The widths to try for what a key of the debugger does."""
 
 
 class Focus(NamedTuple):
@@ -41,6 +46,7 @@ class Focus(NamedTuple):
     only_code: bool = False
     code_top: int | None = None  # the lines that you have scrolled past. None: follow the line that runs
     is_paused: bool = False
+    news: News | None = None  # in the debugger, about the last save
 
 
 class Drawn(NamedTuple):
@@ -62,7 +68,12 @@ def compose(view: View, size: Size, theme: Theme, focus: Focus) -> Drawn:
     left = max(0, (columns - width) // 2)
     footer = _footer(view, focus, width, theme)
     room = width, height - 1 - len(footer)
-    if view.defense is not None:
+    if view.debugging is not None:
+        news = _news(focus.news, width) if focus.news else []
+        rest = Room(width, room[1] - len(news), theme, {}, focus.chosen)
+        body, top = debugger.body(view, view.debugging, rest, focus.code_top)
+        body, drawn = [*news, *body], drawn._replace(code_top=top)
+    elif view.defense is not None:
         body = desk(view, view.defense, Room(*room, theme, keys_of(view), focus.chosen))
     elif view.code is None:
         body = Body(view, focus.chosen, room, theme).lines()
@@ -77,6 +88,12 @@ def compose(view: View, size: Size, theme: Theme, focus: Focus) -> Drawn:
         drawn.canvas.fill(y, BAR)
         _write(drawn, left, y, [part._replace(bg=BAR) for part in line])
     return drawn
+
+
+def _news(news: News, width: int) -> list[Line]:
+    sign, color = text_panel.OUTCOMES[news.outcome]
+    texts = shortened(broken(sign + news.sentence, width - 2), NEWS_ROWS, width - 2, "…")
+    return [padded([Span(f" {text}", BACKGROUND, color, True)], width, color) for text in texts]
 
 
 def _with_code(view: View, code: Code, focus: Focus, room: Size, theme: Theme) -> tuple[list[Line], int]:
@@ -114,7 +131,9 @@ def _header(view: View, focus: Focus, width: int) -> Line:
     ]
     if not text_panel.counts_moves(view):
         count = []
-    if view.whose:
+    if view.debugging is not None:
+        count = [Span(fit(view.debugging.place, width // 2), ACCENT, bold=True)]
+    elif view.whose:
         count = [Span(fit(f" Code: {view.whose} ", width // 2), ACCENT, bold=True), Span(" "), *count]
     room = width - length(count)
     title = short_title(view.title) if len(view.title) > room - 2 else view.title
@@ -123,6 +142,8 @@ def _header(view: View, focus: Focus, width: int) -> Line:
 
 def _footer(view: View, focus: Focus, width: int, theme: Theme) -> list[Line]:
     """Return the keys. Those for the offers go first if there is no room, because they have their numbers."""
+    if view.debugging is not None:
+        return _debugger_footer(view, view.debugging, focus, width, theme)
     keys = [_key(TOOL_KEYS[tool.id], tool.label, tool.id, usable=tool.enabled) for tool in shown_tools(view)]
     if has_next_step(view):
         keys.insert(0, _key("Space", "Play " if focus.is_paused else "Pause", PAUSE))
@@ -137,6 +158,21 @@ def _footer(view: View, focus: Focus, width: int, theme: Theme) -> list[Line]:
         keys.append(_key(*focus.leave, LEAVE))
     with_arrows = flowed([*_arrows(view, focus, theme), *keys], width)
     return with_arrows if len(with_arrows) == 1 else flowed(keys, width)
+
+
+def _debugger_footer(view: View, debugging: Debugging, focus: Focus, width: int, theme: Theme) -> list[Line]:
+    """Keep the rows as they are, so the code stays put. Long names of methods get cut."""
+    rows = debugger.keys(view, debugging, focus.chosen, theme)
+    leave = focus.leave if len(rows) > 1 else ("q", "Quit")  # in a list, Esc leads back to the code
+    rows[-1].append(debugger.Key(leave[0], Offer(LEAVE if len(rows) > 1 else "", leave[1])))
+    lines = []
+    for row in rows:
+        for room in LABEL_COLUMNS:
+            keys = [_key(name, fit(offer.label, room), offer.id, usable=offer.enabled) for name, offer in row]
+            if len(flowed(keys, width)) == 1:
+                break
+        lines += flowed(keys, width)
+    return lines
 
 
 def _arrows(view: View, focus: Focus, theme: Theme) -> list[Line]:

@@ -14,13 +14,23 @@ def cells_of(view: View) -> list[Cell]:
 
 def choices_of(view: View) -> list[Offer]:
     """Return all that the cursor can reach. The cells come first, so they keep their numbers in a list."""
+    if view.debugging is not None:
+        return list(view.debugging.menu.offers) if view.debugging.menu else []
     return [*(cell.offer for cell in cells_of(view)), *view.offers]
 
 
 def start(view: View) -> str:
     """Return the id at which the cursor begins."""
+    if view.debugging is not None:
+        return view.debugging.menu.main if view.debugging.menu else ""
     chosen = [cell.offer for cell in cells_of(view) if cell.is_chosen]
     return view.main or next((offer.id for offer in (*chosen, *view.offers)), "")
+
+
+def moved_in_menu(view: View, at: str, rows: int) -> str:
+    """Return the id so many rows below this one in the debugger's menu, or that at its end."""
+    ids = [offer.id for offer in choices_of(view)]
+    return ids[max(0, min(ids.index(at) + rows, len(ids) - 1))]
 
 
 def moved(view: View, at: str, arrow: str) -> str:

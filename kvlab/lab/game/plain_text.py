@@ -2,38 +2,50 @@
 
 from __future__ import annotations
 
+import select
 import signal
 import threading
 import time
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
-from typing import TextIO
+from typing import Any, TextIO
 
 from kvlab.errors import UserError
 from kvlab.game.defense.controller import STOP
 from kvlab.game.own_code.check_playback import FailureController
 from kvlab.game.own_code.playback import NEXT
-from kvlab.game.view_model import Card, Cell, Code, Customer, Message, Picture, View
+from kvlab.game.view_model import Card, Cell, Code, Customer, Debugging, Message, Picture, View
 from kvlab.lab.drawing.format_values import printable
 from kvlab.lab.game.autoplay import BACK, has_next_step
 from kvlab.lab.game.cursor import cells_of, choices_of
+from kvlab.lab.game.debugger import plain_text as debugger
+from kvlab.lab.game.debugger.recheck import LOOK_S, Recheck
 from kvlab.lab.game.level_navigation import EXITS, TOOL_KEYS, Levels, shown_tools
 from kvlab.lab.game.text_panel import counts_moves
 from kvlab.text.wrapping import width, wrapped
 
 QUIT, AGAIN = ("q", "quit"), ("", "?")
 CODE = ("c", "code")
+PROMPT = "Your choice: "
 PROGRESS_EVERY_S = 5
 """Seconds between two lines about a search. A screen reader reads each of them aloud."""
 STATES = {"later": " (later)", "waiting": " (waiting)", "ok": "", "no ok": " (no ok)", "wrong": " (wrong)"}
 
 
-def play_plain(levels: Levels | FailureController, typed: TextIO, out: TextIO) -> str:
+def play_plain(
+    levels: Levels | FailureController, typed: TextIO, out: TextIO, recheck: Recheck[Any] | None = None
+) -> str:
     """Print each view and read a choice, until you quit or the input ends. Returns the last offer, if any."""
     try:
         _search(levels, out)
         view = _print_news(levels, None, out)
-        while (line := _read(typed, out)).lower() not in QUIT:
+        while True:
+            print(PROMPT, end="", file=out, flush=True)
+            if recheck is not None and view.debugging is not None and _is_saved(recheck, typed, out):
+                view = _print_recheck(levels, recheck, out)
+                continue
+            if (line := _read(typed, out)).lower() in QUIT:
+                break
             if line in AGAIN:
                 _say(["", *described(view)], out)
                 continue
@@ -71,6 +83,28 @@ def _print_news(
             before, view = view, levels.view()
             _say([view.banner, *_step(view)] if has_next_step(view) else ["The last step:"], out)
     _say(described(view, before), out)
+    return view
+
+
+def _is_saved(recheck: Recheck[Any], typed: TextIO, out: TextIO) -> bool:
+    """Wait until you save your file, or end a line. The lines in a pipe are there already."""
+    while (news := recheck.poll() or recheck.poll()) is None:  # it takes two looks to notice a save
+        if not typed.isatty() or select.select([typed], [], [], LOOK_S)[0]:
+            return False
+    _say(["", news.sentence], out)
+    out.flush()
+    return True
+
+
+def _print_recheck(levels: Levels | FailureController, recheck: Recheck[Any], out: TextIO) -> View:
+    recheck.wait()
+    news, view = recheck.poll(), levels.view()
+    if news is not None:
+        _say([news.text], out)
+        if news.is_shown and view.debugging is not None:
+            _say([view.debugging.verdict, *described(view)], out)
+        else:
+            _say(["You are still in the run from before that save."], out)
     return view
 
 
@@ -115,8 +149,7 @@ def _say(lines: Iterable[str], out: TextIO) -> None:
 
 
 def _read(typed: TextIO, out: TextIO) -> str:
-    """Ask for a line. Raises EOFError if there is none."""
-    print("Your choice: ", end="", file=out, flush=True)
+    """Read a line. Raises EOFError if there is none."""
     if not (line := typed.readline()):
         raise EOFError
     line = printable(line.strip().encode(errors="replace") or None)
@@ -127,6 +160,8 @@ def _read(typed: TextIO, out: TextIO) -> str:
 
 def chosen(view: View, line: str) -> str:
     """Return the id of the offer that this line chooses. Raises UserError."""
+    if view.debugging is not None:
+        return debugger.chosen(view, view.debugging, line)
     word = line.lower()
     offers = {str(number): offer for number, offer in enumerate(choices_of(view), start=1)}
     for tool in view.tools:
@@ -151,6 +186,9 @@ def _how(view: View) -> str:
 
 def described(view: View, before: View | None = None) -> Iterator[str]:
     """Yield the lines of a view, the news first. Leave out long parts that `before` had too."""
+    if view.debugging is not None:
+        yield from _debugger(view, view.debugging, before)
+        return
     if before is not None and before.title != view.title:
         before = None
     yield from _heading(view, before)
@@ -177,6 +215,19 @@ def described(view: View, before: View | None = None) -> Iterator[str]:
     for number, offer in enumerate(view.offers, start=len(cells) + 1):
         yield f"  {number}. {offer.label}{'' if offer.enabled else ' (not now)'}"
     yield _how(view)
+
+
+def _debugger(view: View, debugging: Debugging, before: View | None) -> Iterator[str]:
+    """The report stands above, so this doesn't repeat the verdict."""
+    if view.notice:
+        yield view.notice
+    else:
+        yield from debugger.described(view, debugging, before.debugging if before else None)
+        is_a_list = debugging.menu is not None or debugging.shows_variables
+        if not is_a_list and (before is None or before.picture.servers != view.picture.servers):
+            yield f"The servers{f', and what they store for {debugging.key}' if debugging.key else ''}:"
+            yield from (f"  {_server(card)}" for card in view.picture.servers)
+    yield debugger.how(view, debugging)
 
 
 def _heading(view: View, before: View | None) -> Iterator[str]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from typing import ClassVar
+from typing import Any, ClassVar
 
 from textual import events as ui
 from textual.app import ComposeResult
@@ -14,10 +14,13 @@ from textual.timer import Timer
 from kvlab.game.defense.controller import STOP
 from kvlab.game.own_code.check_playback import FailureController
 from kvlab.game.own_code.playback import NEXT
+from kvlab.game.view_model import Debugging, Menu, View
 from kvlab.lab.drawing.theme import BACKGROUND, Theme
 from kvlab.lab.game import cursor
 from kvlab.lab.game.autoplay import BACK, PAUSE, Autoplay, has_next_step, is_watched
 from kvlab.lab.game.compose import CODE, LEAVE, Drawn, Focus, compose
+from kvlab.lab.game.debugger import keys as debugger_keys
+from kvlab.lab.game.debugger.recheck import LOOK_S, News, Recheck
 from kvlab.lab.game.draw_context import keys_of
 from kvlab.lab.game.level_navigation import EXITS, SKIP, TOOL_KEYS, Levels
 from kvlab.lab.terminal.base_app import TerminalApp
@@ -35,6 +38,7 @@ PREPARE_AFTER_S = 0.04
 SEARCH_AFTER_S = 0.001
 CLOSE_MENU = "close"
 NO_KEY = "That key does nothing here. Press the number of a choice, or a key below."
+NO_DEBUGGER_KEY = "That key does nothing here. The keys are at the bottom."
 CHOOSE = (
     "Choose a move: press its number.",
     "To play, press a move's number. To skip this game, press Enter again.",
@@ -58,9 +62,17 @@ class GameScreen(Screen[str]):
     """
 
     def __init__(
-        self, levels: Levels | FailureController, theme: Theme, *, in_book: bool = False, animate: bool = True
+        self,
+        levels: Levels | FailureController,
+        theme: Theme,
+        *,
+        in_book: bool = False,
+        animate: bool = True,
+        recheck: Recheck[Any] | None = None,
     ) -> None:
         super().__init__()
+        self._recheck = recheck
+        self._news: News | None = None
         self.levels, self._look, self._in_book = levels, theme, in_book
         self._view = levels.view()
         self._at = cursor.start(self._view)  # the id that Enter would choose
@@ -81,6 +93,14 @@ class GameScreen(Screen[str]):
 
     def on_mount(self) -> None:
         self._schedule()
+        if self._recheck is not None:
+            self.set_interval(LOOK_S, self.look_for_a_save)
+
+    def look_for_a_save(self) -> None:
+        """A case's game reloads the file by itself."""
+        if self._recheck is not None and self._view.debugging is not None and (news := self._recheck.poll()):
+            self._news = news
+            self._show_news()
 
     def on_unmount(self) -> None:
         if isinstance(self.levels, Levels):
@@ -92,7 +112,9 @@ class GameScreen(Screen[str]):
     def _draw(self) -> None:
         chosen = "" if self._waits and self._view.defense is None else self._at
         leave = ("Esc", "Back") if self._in_book else ("q", "Quit")
-        focus = Focus(chosen, self._notice, leave, self._only_code, self._code_top, self._autoplay.is_paused)
+        focus = Focus(
+            chosen, self._notice, leave, self._only_code, self._code_top, self._autoplay.is_paused, self._news
+        )
         self._drawn = compose(self._view, self.app.size, self._look, focus)
         self._canvas.show(self._drawn.canvas.rows())
 
@@ -107,6 +129,8 @@ class GameScreen(Screen[str]):
         known = {other.id: other for other in (*cursor.choices_of(view), *view.tools, *view.picture.clicks)}
         if offer == LEAVE:
             self._leave()
+        elif view.debugging is not None:
+            self._debug(offer, view.debugging)
         elif offer == CODE and view.code is not None:
             self._only_code, self._code_top = not self._only_code, None
             self._pause(is_paused=True)
@@ -128,17 +152,26 @@ class GameScreen(Screen[str]):
             self._show_news()
             self._prepare_soon()
 
+    def _debug(self, offer: str, debugging: Debugging) -> None:
+        if all(one.id != offer for one in (*debugging.offers, *self._view.offers)):
+            self.say(NO_DEBUGGER_KEY)
+            return
+        if self._news is not None and self._news.is_shown:
+            self._news = None
+        self.levels.choose(offer)
+        self._show_news()
+
     def _show_news(self) -> None:
         before, now = self._view, self.levels.view()
         self._view, self._code_top = now, None
         self._autoplay.note_change(before, now, time.monotonic())
-        if now.offers != before.offers or now.defense != before.defense:
+        if (now.offers, now.defense, _menu_of(now)) != (before.offers, before.defense, _menu_of(before)):
             self._at = cursor.start(now)
         if now.defense is not None:
             self._waits = now.outcome == "loss" and not now.main
         elif now.phase != "playing":
             self._waits = False
-        self.say("")
+        self.say(now.notice if now.debugging else "")
         self._schedule()
 
     def _schedule(self) -> None:
@@ -206,7 +239,10 @@ class GameScreen(Screen[str]):
             self._show_news()
 
     def _scroll_code(self, lines: int) -> None:
-        if self._drawn is not None and self._view.code is not None:
+        if _menu_of(self._view) is not None:
+            self._at = cursor.moved_in_menu(self._view, self._at, lines)
+            self.say("")
+        elif self._drawn is not None and self._view.code is not None:
             self._code_top = self._drawn.code_top + lines
             self._pause(is_paused=True)
 
@@ -225,6 +261,8 @@ class GameScreen(Screen[str]):
         by_key = {its_key: offer for offer, its_key in keys_of(self._view).items()}
         if key == "q":
             self.app.exit()
+        elif self._view.debugging is not None:
+            self._on_debugger_key("enter" if key in ENTER else key, typed, self._view.debugging)
         elif key in SCROLLS and self._view.code is not None:
             self._scroll_code(SCROLLS[key])
         elif self._only_code and key in cursor.ARROWS:
@@ -249,6 +287,16 @@ class GameScreen(Screen[str]):
         else:
             self.say(NO_KEY)
 
+    def _on_debugger_key(self, key: str, typed: str, debugging: Debugging) -> None:
+        if rows := debugger_keys.rows_for(key, debugging):
+            self._scroll_code(rows)
+        elif command := debugger_keys.command_for(key, debugging, self._at):
+            self._choose(command)
+        elif key == "escape" and self._in_book:
+            self._leave()
+        else:
+            self.say(NOT_LATIN if typed.isalpha() and not typed.isascii() else NO_DEBUGGER_KEY)
+
     def _offer_at(self, event: ui.MouseEvent) -> str:
         return self._drawn.offer_at(*event.screen_offset) if self._drawn else ""
 
@@ -271,9 +319,13 @@ class GameScreen(Screen[str]):
 
     def on_mouse_move(self, event: ui.MouseMove) -> None:
         ids, offer = [offer.id for offer in cursor.choices_of(self._view)], self._offer_at(event)
-        if offer in ids and (offer != self._at or self._waits):
+        if offer in ids and self._view.debugging is None and (offer != self._at or self._waits):
             self._at, self._waits = offer, False
             self._draw()
+
+
+def _menu_of(view: View) -> Menu | None:
+    return view.debugging.menu if view.debugging else None
 
 
 class GameApp(TerminalApp[str]):
@@ -283,9 +335,11 @@ class GameApp(TerminalApp[str]):
     ENABLE_COMMAND_PALETTE = False
     BINDINGS: ClassVar[list[BindingType]] = [Binding("ctrl+c", "quit", priority=True)]
 
-    def __init__(self, levels: Levels | FailureController, theme: Theme) -> None:
+    def __init__(
+        self, levels: Levels | FailureController, theme: Theme, recheck: Recheck[Any] | None = None
+    ) -> None:
         super().__init__()
-        self._game = GameScreen(levels, theme)
+        self._game = GameScreen(levels, theme, recheck=recheck)
 
     def on_ready(self) -> None:
         self.collect_garbage_rarely()

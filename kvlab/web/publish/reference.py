@@ -27,7 +27,10 @@ from kvlab.design.examples import EXAMPLES as EXAMPLE_DESIGNS
 from kvlab.errors import listed
 from kvlab.explain import excerpt
 from kvlab.explain.analysis import line_ranking
+from kvlab.explain.recording import record, value_snapshots
 from kvlab.explain.text import report
+from kvlab.game.own_code import recorded_run
+from kvlab.game.own_code.debugger import full_text
 from kvlab.grade.uploads import archives
 from kvlab.lab.drivers import replay
 from kvlab.script import token_reader
@@ -413,6 +416,29 @@ def report_limits() -> Iterator[str]:
     )
 
 
+def debugger_limits() -> Iterator[str]:
+    effort = recorded_run.FOR_THE_DEBUGGER
+    left_out = "the list of methods says that calls are missing"
+    yield "## The debugger"
+    yield "[The debugger](game.md#watch-a-failed-check) shows a record of a run, which has a limited size."
+    yield limits_table(
+        (
+            "parts of one value, such as the entries of a list",
+            f"{value_snapshots.PARTS_MAX * effort.parts:,}",
+            f"you see the last {value_snapshots.LAST_ENTRIES} entries, and `...` for the rest",
+        ),
+        ("nesting depth of one value", f"{value_snapshots.DEPTH_MAX}", "you see `...` for the deeper parts"),
+        ("characters of one value", f"{full_text.CHARACTERS_MAX:,}", "you see the beginning"),
+        ("depth of calls", f"{record.DEPTH_MAX}", left_out),
+        ("lines that have run", f"{record.EXECUTIONS_MAX * effort.work:,}", left_out),
+    )
+    yield (
+        f"After {record.ROUTINE_EXECUTIONS_MAX * effort.work:,} lines, or sooner if their values are large, "
+        "kvlab records only the calls about the failure's key, and those near the end of the run. It may "
+        "also stop following a large attribute, and says that it doesn't know its value."
+    )
+
+
 def file_limits() -> Iterator[str]:
     yield "## Files"
     yield limits_table(
@@ -451,7 +477,7 @@ def limits() -> Iterator[str]:
         "Below these limits, kvlab's run time and memory use grow at most linearly with the workload. If a "
         "node rejects a request because of a limit, nothing is written."
     )
-    for section in (cluster_limits, raft_limits, code_limits, report_limits, file_limits):
+    for section in (cluster_limits, raft_limits, code_limits, report_limits, debugger_limits, file_limits):
         yield from section()
 
 

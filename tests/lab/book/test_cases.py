@@ -141,10 +141,8 @@ def test_book_leads_from_the_lesson_through_the_game_and_the_repair_back_to_the_
         await shows(pilot, app, "check 2 of 5")
         assert "engineers" not in text(app)
         await click_on(pilot, app, "Watch it go wrong")
-        await shows(pilot, app, "The check that fails: step 0", "Code: your stale_cache.py")
-        await pilot.press("2")
-        await shows(pilot, app, "Your code fails this check.", "wrong: read milk")
-        await pilot.press("enter")
+        await shows(pilot, app, "Next suspect line", "g Go to the game")
+        await pilot.press("escape")
         await shows(pilot, app, "check 2 of 5")
         mine.piece(case).write_text(repaired(case.key, RIGHT[case.key]["counts the forgets"]))
         passed = "What the real engineers did"

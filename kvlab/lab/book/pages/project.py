@@ -15,7 +15,7 @@ from kvlab.design.loader import declared
 from kvlab.errors import UserError
 from kvlab.game.own_code.case_controller import TRY_ATTACK, RepairController
 from kvlab.game.own_code.check_playback import CheckController
-from kvlab.game.own_code.failure_playback import can_be_played
+from kvlab.game.own_code.recorded_run import can_be_played
 from kvlab.game.own_code.repair_snapshot import text_in
 from kvlab.lab.book import markdown, navigation_buttons
 from kvlab.lab.book.blocks import Block, Button, Group, said
@@ -82,7 +82,7 @@ class ProjectPage(ExercisePage):
         context = self._context
         if not isinstance(context.app.screen, GameScreen):  # a second key may have been on its way
             screen = GameScreen(
-                CheckController(self._exercise, text, check),
+                CheckController(self._exercise, text, check, debugs=True),
                 context.look,
                 in_book=True,
                 animate=context.app.slow_motion,
@@ -108,4 +108,4 @@ class CasePage(ProjectPage):
 
     def _watch_failure(self) -> None:
         check = self._check_to_watch(can_be_played)
-        self._open_game(partial(RepairController.watch_failure, check=check))
+        self._open_game(partial(RepairController.watch_failure, check=check, debugs=True))

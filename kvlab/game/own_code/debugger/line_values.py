@@ -1,0 +1,86 @@
+"""Choose the values that stand next to the code: those of one pass through the current call."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping
+
+from kvlab.explain.recording.source_index import SourceStatement
+from kvlab.explain.recording.steps import Call, Execution
+from kvlab.explain.text.executions import ExecutionWords
+from kvlab.explain.text.words import short
+from kvlab.game.view_model import LineValues
+
+ROOM = 64
+"""About how many characters a value gets."""
+NEVER_ENDS = "doesn't finish in this run"
+
+
+class CallValues:
+    def __init__(self, words: ExecutionWords, suspects: Collection[Execution]) -> None:
+        self._words, self._suspects = words, {*suspects}
+        self._parts: dict[Execution, tuple[str, ...]] = {}
+
+    def around(self, current: Execution) -> Iterator[LineValues]:
+        """Yield the arguments, the lines that have led to this one, itself, and those that follow."""
+        yield _arguments(current.call)
+        for execution in (*_earlier(current), current, *_later(current)):
+            statement = execution.statement
+            yield LineValues(
+                statement.line,
+                statement.last_line,
+                self._parts_of(execution),
+                is_later=execution.index > current.index,
+                is_suspect=execution in self._suspects,
+            )
+
+    def _parts_of(self, execution: Execution) -> tuple[str, ...]:
+        if execution not in self._parts:
+            values = self._words.values(execution)
+            result = next((value.text for value in values if not value.name), None)
+            values = tuple(value for value in values if not value.name or value.text != result)
+            named = (f"{value.name} = {value.text}" if value.name else value.text for value in values)
+            waits = NEVER_ENDS if execution.end_index is None else ""
+            self._parts[execution] = tuple(filter(None, (self._words.outcome(execution), waits, *named)))
+        return self._parts[execution]
+
+
+def _arguments(call: Call) -> LineValues:
+    tree = call.function.tree
+    parts = tuple(f"{name} = {short(value, ROOM)}" for name, value in call.arguments.items())
+    last_line = max(getattr(one, "end_lineno", 0) for one in (*tree.args.args, *tree.args.kwonlyargs, None))
+    return LineValues(tree.lineno, max(tree.lineno, last_line), parts)
+
+
+def _earlier(current: Execution) -> list[Execution]:
+    """Return the last execution of each line above. In a loop, only the latest turn counts."""
+    found: dict[SourceStatement, Execution] = {}
+    closed: set[int] = set()
+    for execution in reversed(current.call.executions[: current.place + 1]):
+        statement = execution.statement
+        if statement.line < current.statement.line and statement.line not in closed:
+            found.setdefault(statement, execution)
+        if execution.enters:
+            closed.update(statement.body)
+    return [*reversed(found.values())]
+
+
+def _later(current: Execution) -> Iterator[Execution]:
+    """Yield the next execution of each line below. In a loop, only the present or the first turn counts."""
+    reached = current.statement.line
+    for execution in current.call.executions[current.place + 1 :]:
+        statement = execution.statement
+        if statement.line > reached:
+            reached = statement.line
+            yield execution
+        elif statement.body:
+            reached = max(reached, statement.body[-1])
+
+
+def locals_after(current: Execution) -> Mapping[str, object]:
+    """Return the local variables, each as the last line that mentions it has left it."""
+    values = dict(current.call.arguments)
+    for execution in current.call.executions[: current.place + 1]:
+        for name, local in execution.used.items():
+            values[name] = local.copy.value
+        values |= execution.assigned
+    return values

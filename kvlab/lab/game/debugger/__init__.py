@@ -1,0 +1,7 @@
+"""The board's debugger in a terminal. Its rules are in kvlab/game/own_code/debugger/.
+
+keys.py        says what each key does
+layout.py      draws a screen, with annotated_code.py
+plain_text.py  is the text-only alternative
+recheck.py     checks the file again after each save, for an exercise with piece_checker.py
+"""

@@ -1,0 +1,82 @@
+"""Check the reader's file again after each save, while the debugger stays open."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from concurrent.futures import Future, ThreadPoolExecutor, wait
+from pathlib import Path
+from typing import Generic, NamedTuple, TypeVar
+
+from kvlab.errors import KvlabError
+from kvlab.game.controller import reason_of
+from kvlab.game.view_model import Outcome
+from kvlab.usercode.load_file import Saves
+
+T = TypeVar("T")
+
+LOOK_S = 0.2
+"""Seconds between two calls of `poll`."""
+OLD_RUN = "Below is still the run from before that save."
+
+
+class News(NamedTuple):
+    """What has become of the last save."""
+
+    text: str
+    outcome: Outcome = ""
+    is_shown: bool = False
+    """The debugger now shows the run of that save."""
+
+    @property
+    def sentence(self) -> str:
+        return self.text if self.is_shown or not self.outcome else f"{self.text} {OLD_RUN}"
+
+
+class Recheck(Generic[T]):
+    """`check` runs in a thread, so the keys go on working. `show` gets its result, and loads the new run.
+
+    Both may raise KvlabError. `cancel` must make a running `check` return soon.
+    """
+
+    def __init__(
+        self,
+        file: Path,
+        check: Callable[[], T],
+        show: Callable[[T], News],
+        cancel: Callable[[], None] = lambda: None,
+    ) -> None:
+        self._check, self._show, self._cancel = check, show, cancel
+        self._name, self._saves = file.name, Saves(file)
+        self._saves.take()
+        self._thread = ThreadPoolExecutor(1)
+        self._running: Future[T] | None = None
+
+    def poll(self) -> News | None:
+        """Look at the file and at the check. Return what is new, if anything is."""
+        is_saved = self._saves.due() and self._saves.state is not None
+        if self._running is None:
+            if not is_saved:
+                return None
+            self._saves.take()
+            self._running = self._thread.submit(self._check)
+            return News(f"You have saved {self._name}. Checking it again ...")
+        if not self._running.done():
+            if self._saves.new:
+                self._cancel()
+            return None
+        done, self._running = self._running, None
+        if self._saves.new:  # its result is about a text that is gone
+            return News(f"{self._name} isn't there any more.", "loss") if self._saves.state is None else None
+        try:
+            return self._show(done.result())
+        except KvlabError as error:
+            return News(f"{reason_of(error).splitlines()[0].rstrip('.')}.", "loss")
+
+    def wait(self) -> None:
+        """Return when `poll` has the result of the running check."""
+        if self._running is not None:
+            wait([self._running])
+
+    def close(self) -> None:
+        self._cancel()
+        self._thread.shutdown()
