@@ -79,6 +79,8 @@ class Commands(click.Group):
             close = difflib.get_close_matches(name, COMMANDS, n=1, cutoff=0.5)
             hint = f"Did you mean {close[0]}?" if close else f"The commands are {', '.join(COMMANDS)}"
             ctx.fail(f"there is no command {name!r}. {hint}")
+        if name == "watch" or (name == "check" and "--play" in args):
+            _order_sets_as_the_checks_do(args)
         return super().resolve_command(ctx, args)
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
@@ -98,6 +100,13 @@ class Commands(click.Group):
                     raise wrapped_error(KvlabError(NO_TEMPORARY_FOLDER)) from error
                 raise  # not about a file. A closed pipe, which click handles, or a bug
             raise wrapped_error(error) from error
+
+
+def _order_sets_as_the_checks_do(args: list[str]) -> None:
+    """Start again with their hash seed. Otherwise a design that loops over a set replays another way."""
+    is_the_program = args == sys.argv[1:] and sys.stdout is sys.__stdout__
+    if is_the_program and os.environ.get("PYTHONHASHSEED") != "0":
+        os.execve(sys.executable, [sys.executable, *sys.orig_argv[1:]], os.environ | {"PYTHONHASHSEED": "0"})
 
 
 _NO_ROOM = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG)
