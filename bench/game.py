@@ -42,14 +42,14 @@ def measure() -> Iterator[Figure]:
     rounds = []
     with tempfile.TemporaryDirectory() as folder, contextlib.chdir(folder):  # no workspace gets these wins
         for _ in range(ROUNDS):
-            took_ms: dict[str, list[float]] = {"key": _in_the_lab(), "move": [], "undo": [], "answer": []}
+            took_ms: dict[str, list[float]] = {"key": in_the_lab(), "move": [], "undo": [], "answer": []}
             for number, keys in solutions.items():
                 with _new_game(number) as game:
                     _play(game, number, keys, took_ms)
                 if level_of(chapters()[number]).defense is not None:
                     took_ms["answer"] += _defend(number, keys)
             rounds.append(took_ms)
-    for name, of_all in (("median", median), ("p95", _p95)):
+    for name, of_all in (("median", median), ("p95", p95)):
         key_ms = [of_all(took_ms["key"]) for took_ms in rounds]
         for what in ("move", "undo"):
             ours_ms = [of_all(took_ms[what]) for took_ms in rounds]
@@ -69,11 +69,11 @@ def measure() -> Iterator[Figure]:
         yield Figure(f"game: answer to a choice, {name}", answer_ms, "ms")
 
 
-def _p95(took_ms: list[float]) -> float:
+def p95(took_ms: list[float]) -> float:
     return quantiles(took_ms, n=20)[-1]
 
 
-def _in_the_lab() -> list[float]:
+def in_the_lab() -> list[float]:
     lab = Terminal("lab", "4")
     lab.wait_for(AT_REST, lab.started)
     lab.watch(2)
