@@ -16,8 +16,9 @@ from kvlab import stages
 from kvlab.design.examples import day_text
 from kvlab.design.loader import WARNINGS, declared
 from kvlab.errors import KvlabError
-from kvlab.explain.explanation import Explanation
-from kvlab.explain.pipeline import explain
+from kvlab.explain.analysis.classify import crash_of, violation_of
+from kvlab.explain.pipeline import counterexample_of
+from kvlab.explain.violation import Crash, Violation
 from kvlab.fuzz import report
 from kvlab.fuzz.judge import Judged, Kind
 from kvlab.fuzz.pipeline import find_counterexample
@@ -129,17 +130,19 @@ class Workbench:
         world.tell_prints()
         world.watch(note, traffic=False)
         failure = run_scenario.play(scenario, world).failure
+        violation: Violation
         if world.crash:
-            headline = world.crash
+            violation = crash_of(faults[0]) if faults else Crash(error=world.crash)
         elif failure is not None:
-            headline = f"Expected {failure.expected}, but found {failure.found}"
+            violation = violation_of(failure)
         else:
             return {}
-        found = {"line": faults[0].line if faults else 0}
-        why = explain(scenario)
-        if isinstance(why, Explanation):
-            return found | {"headline": why.headline, "run": _for_the_board(scenario, self.file)}
-        return found | {"headline": f"{headline.rstrip('.')}. {why or ''}".strip()}
+        why = counterexample_of(violation, scenario, config_of(scenario))
+        found = {
+            "line": faults[0].line if faults else 0,
+            "headline": f"{why.headline} {why.no_steps or ''}".strip(),
+        }
+        return found | {"run": _for_the_board(scenario, self.file)} if why.explanation else found
 
 
 def problem_of(error: KvlabError) -> dict[str, Any]:

@@ -134,7 +134,7 @@ def test_reader_grows_the_dictionary_until_its_first_day_passes(page: Page) -> N
     says(page, "n1 stores it")
     says(page, "Give each key one owner")
     button(page, "Try this day").click()
-    says(page, "Day 1 fails. Ann wrote 'milk'")
+    says(page, "Day 1 fails. A customer read nothing")
     says(page, "Code: your mine.py")
     write(page, example("dynamo_1").read_text(encoding="utf-8"))
     button(page, "Try this day").click()
