@@ -125,7 +125,6 @@ def test_a_failed_check_shows_an_added_attribute_that_decides_nothing(tmp_path):
 
 @pytest.mark.long
 def test_a_refused_write_comes_before_a_rule_about_reads(tmp_path):
-    first, second, *_ = failure(tmp_path, "two-owners", [("need=2", "need=3")])
-    assert first == "Ann's write got no ok, and this check needs one."
-    assert second.startswith("The check: A read finds")
-    assert failure(tmp_path, "two-owners", [])[0].startswith("A read finds")
+    refused = " ".join(failure(tmp_path, "two-owners", [("need=2", "need=3")]))
+    assert refused.index("tried to write") < refused.index("This check needs an ok. A read finds")
+    assert "needs an ok" not in " ".join(failure(tmp_path, "two-owners", []))

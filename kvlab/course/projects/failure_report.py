@@ -84,6 +84,9 @@ def _counterexample(
         with visit.afterwards():
             found = counterexample_of(complaint.violation, scenario, config, earlier=visit.earlier)
     warnings = [Note(NoteKind.WARNING, 0, str(warning)) for warning in WARNINGS.get(piece.absolute(), ())]
+    if isinstance(found.violation, v.NoAnswer) and found.violation.request != "get":
+        # The rule may speak only of reads.
+        found = replace(found, headline=f"{found.headline} This check needs an ok.")
     is_outdated = complaint.has_other_lines and bool(found.calls or found.events)
     return replace(
         found,
