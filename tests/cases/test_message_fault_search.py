@@ -11,8 +11,10 @@ from kvlab.course.projects.project import find
 from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.projects.step_budget import METER
 from kvlab.errors import UserError
+from kvlab.explain import violation as v
 from tests.cases.fixtures import kvlab
 from tests.helpers.variants import edited
+from tests.projects.mistakes import assert_violation, like
 
 pytestmark = pytest.mark.long
 
@@ -98,7 +100,8 @@ def test_write_that_waits_for_each_copy_stands(folder):
 def test_lost_message_makes_a_short_scenario_that_fails_by_itself_with_any_seed(folder):
     failure = checked(folder, project(folder), HOPES).failure
     assert failure.why.startswith("Ann writes twice. Then `keep` from n1 to n")
-    assert (failure.expected, failure.explanation is not None) == ("bread", True)
+    assert_violation(failure, like(v.WrongRead, allowed=(("bread",),)))
+    assert failure.explanation is not None
     assert "cart:7" not in failure.scenario
     assert failure.scenario.count("get cart:42") == 1
     assert fails_by_itself(folder, failure)
@@ -158,7 +161,7 @@ def test_servers_must_agree_on_two_writes_at_once(folder):
     lines = "begin put cart:42 milk via n1 as ann\nbegin put cart:42 bread via n2 as ben"
     written = "put cart:42 milk via n1 as ann\nput cart:42 bread via n1 as ann"
     failure = checked(folder, project(folder, (written, lines), ('"loss"', '"delay"'))).failure
-    assert failure.expected == "the same answer at every server"
+    assert_violation(failure, like(v.DivergentReads, key="cart:42"))
     assert fails_by_itself(folder, failure)
 
 
@@ -174,7 +177,8 @@ def test_server_has_half_a_minute_to_answer_again(folder, back_ms, passes):
 
 def test_ending_is_judged(folder):
     ending = ('["loss"]', '[]\nending = "expect cart:7 at n2 = milk"')
-    assert checked(folder, project(folder, ending)).failure.got == "eggs at n2"
+    wrong = like(v.WrongCopy, key="cart:7", node="n2", found=("eggs",), expected=("milk",))
+    assert_violation(checked(folder, project(folder, ending)).failure, wrong)
 
 
 def test_many_games_dont_use_up_the_steps_of_a_right_design(folder):

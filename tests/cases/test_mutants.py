@@ -26,7 +26,7 @@ def test_mutant_that_passes_the_checks_survives_a_long_search(case, seed, tmp_pa
     (piece := tmp_path / project.piece).write_text(text)
     if all(check.passed for check in run_checks(project, piece, seed, shrinks=False)):
         mistake = mistake_in(project, piece, seed)
-        assert mistake is None, f"{repair}, {name}. {mistake.why}: {mistake.got}"
+        assert mistake is None, f"{repair}, {name}. {mistake.story}: {mistake.violation}"
 
 
 def test_mutants_change_only_the_methods_of_the_repair():

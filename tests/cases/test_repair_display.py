@@ -112,15 +112,16 @@ def test_the_board_quotes_an_error_that_no_call_explains(tmp_path):
     assert said.endswith('Ben gets an error. The error says "not today".')
 
 
-def failure(folder, case, edits):
+def failure(folder, case, edits, **more):
     (check,) = run_checks(
         our_cases()[case].project, written(folder, case, edits), only=["survives_the_attack"]
     )
-    return [text for text, _ in failure_lines(check, "", 1, 80)]
+    return [text for text, _ in failure_lines(check, "", 1, 80, **more)]
 
 
 def test_a_failed_check_shows_an_added_attribute_that_decides_nothing(tmp_path):
-    assert any(line.startswith("self.dirty ") for line in failure(tmp_path, "stale-cache", MARKS))
+    assert any("self.dirty = key" in line for line in failure(tmp_path, "stale-cache", MARKS))
+    assert any(line.startswith("self.dirty ") for line in failure(tmp_path, "stale-cache", MARKS, rows=None))
 
 
 @pytest.mark.long
