@@ -14,7 +14,7 @@ WARNING = "mine.py, line 12: nothing uses `Run`. Did you mean `run`?"
 def test_the_lab_says_a_warning_before_what_the_fuzzer_found(design):
     found = next(filter(None, background_fuzz.searching(design(DOUBTFUL))))
     assert found.kind == "failure"
-    assert found.sentence.startswith(f"Warning: {WARNING} {found.why.headline}")
+    assert found.sentence.startswith(f"Warning: {WARNING} Ann ")
 
 
 def test_the_workbench_gets_a_warning_until_you_fix_the_line(design, tmp_path, monkeypatch):

@@ -43,8 +43,9 @@ def never(self):
 def test_design_with_such_an_object_runs_and_its_failure_is_explained(design, monkeypatch, odd):
     monkeypatch.chdir(design(BODY, ODD[odd] + TOP).parent)
     Path("a.scenario").write_text("cluster stage=mine.py nodes=2\nput k v via n2\nexpect get k via n2 = v")
-    result = kvlab("run a.scenario --world sim")
+    result = kvlab("run a.scenario --world sim --all")
     assert result.exit_code == 1
+    assert "return self.store.get(key)  -> None" in result.output
     assert "looked in its own store" in " ".join(result.output.split()), result.output
 
 

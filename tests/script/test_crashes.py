@@ -50,7 +50,7 @@ def test_scenario_runs_to_its_end_after_a_crash_and_then_fails(world: str) -> No
     result = kvlab(f"run s.scenario --world {world}", AT_ONCE, "put a 1\nexpect get a = 1")
     assert result.exit_code == 1
     assert "expect get a = 1 yes s.scenario fails" in said(result)
-    assert "mine.py, line 10: ZeroDivisionError" in said(result).partition("s.scenario fails")[2]
+    assert "line 10: ZeroDivisionError" in said(result).partition("s.scenario fails")[2]
 
 
 def test_json_report_of_a_crash_has_the_keys_of_any_failure() -> None:

@@ -11,6 +11,7 @@ from click.testing import CliRunner
 from kvlab.cli import main
 from kvlab.explain.explanation import Explanation
 from kvlab.explain.pipeline import explain
+from kvlab.explain.text.report import PRINTS_SHOWN, ROWS
 from kvlab.script.validate import read_scenario
 from tests.projects.alone import ALONE
 
@@ -18,6 +19,7 @@ pytestmark = pytest.mark.long
 
 FILE = Path("x.scenario")
 LOGGED = "s  put cart milk via n1"
+WRONG_LINE = "return self.store.get(key)  -> None"
 
 
 @pytest.fixture(autouse=True)
@@ -44,24 +46,30 @@ def change(file: Path, old: str, new: str) -> None:
     file.write_text(file.read_text().replace(old, new))
 
 
-def test_saved_failure_shows_its_explanation_in_40_lines() -> None:
+def test_saved_failure_shows_its_report_on_one_screen_and_its_steps_with_all() -> None:
     said = run()
-    assert "\n".join(why().lines()) in said
+    assert why().headline in " ".join(said.split())
+    assert WRONG_LINE in said
     assert LOGGED not in said
-    assert len(said.splitlines()) <= 40
+    assert len(said.strip().splitlines()) <= ROWS
+    steps = "\n".join(why().lines()).partition("\n\n")[2]
+    assert (steps in said, steps in run("--all")) == (False, True)
 
 
-def test_scenario_of_your_own_shows_each_line_and_then_the_explanation() -> None:
+def test_scenario_of_your_own_shows_each_line_and_then_the_report() -> None:
     change(FILE, " chance=named", "")
-    assert "\n".join(why().lines()) in run().rpartition(LOGGED)[2]
+    report = run().rpartition(LOGGED)[2]
+    assert why().headline in " ".join(report.split())
+    assert WRONG_LINE in report
 
 
-def test_many_prints_still_fit_in_40_lines_and_diagram_has_them_all() -> None:
+def test_last_prints_stand_above_the_report_and_options_show_them_all() -> None:
     change(Path("mine.py"), "self.store[key] =", "print('saving')\n        self.store[key] =")
-    said = run()
-    assert len(said.splitlines()) <= 40
-    assert "n1 prints 'saving'." in said
-    assert "To see all 50 prints" in said
+    prints, _, report = run().strip().partition("\n\n")
+    assert len(report.splitlines()) <= ROWS
+    assert prints.count("n1, line 6: saving") == PRINTS_SHOWN
+    assert ("50 lines" in prints, "--all" in prints) == (True, True)
+    assert run("--all").count("n1, line 6: saving") == 50
     assert run("--diagram").count("n1 prints: saving") == 50
 
 
