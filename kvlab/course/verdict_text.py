@@ -132,7 +132,7 @@ def _first_failure_of_a_design(
     if found is None:
         return [*heading, ("", ""), *failure_lines(check, "", verdict.seed, columns)]
     prints = print_lines(found.printed, columns, again, whole=False)
-    return [*prints, *heading, ("", ""), *counterexample_lines(check, columns, rows - len(heading) - 1)]
+    return [*prints, *heading, *counterexample_lines(check, columns, rows - len(heading))]
 
 
 def prints_of(verdict: PieceVerdict) -> Prints:

@@ -14,10 +14,10 @@ from kvlab.explain.analysis.slicing_criterion import slice_of
 from kvlab.explain.counterexample import Note, NoteKind, SceneEvent, ShownCall, ShownLine
 from kvlab.explain.recording.record import Record
 from kvlab.explain.recording.source_index import SourceStatement
-from kvlab.explain.recording.steps import Execution, NodeStep
+from kvlab.explain.recording.steps import Execution, NodeStep, StepKind
 from kvlab.explain.text import notes
 from kvlab.explain.text.client_names import OF_AN_OPERATION
-from kvlab.explain.text.executions import ExecutionWords
+from kvlab.explain.text.executions import CUSTOMER, ExecutionWords
 from kvlab.explain.text.scene import client_of, scene_of
 from kvlab.trace import events
 
@@ -42,7 +42,7 @@ def excerpt_of(
     required = [*filter(None, [failure, *(execution for _, execution in noted)])]
     if any(note.kind is NoteKind.MISSING_AWAIT for note, _ in noted) and isinstance(violation, v.Crash):
         distances = {}  # we know the cause, and more lines would only hide it
-    picks = ranked(record.log, distances, required, familiarity)
+    picks = ranked(record.log, distances, required, familiarity, subject)
     about = frozenset({subject.key, subject.node, subject.peer})
     words = ExecutionWords(record, clients_of(record, violation, findings), about)
     scene = scene_of(findings, violation) if findings else []
@@ -83,7 +83,9 @@ def clients_of(record: Record, violation: v.Violation, findings: Findings | None
     if findings is not None:
         for op in findings.ops:
             names |= {step.op: client_of(findings, violation, op) for step in findings.begun_for(op)[:1]}
-    return names
+        for step in findings.begun_for(findings.wrong)[:1] if findings.wrong else ():
+            names[step.op] = getattr(violation, "client", "").capitalize() or names.get(step.op, "")
+    return {op: name for op, name in names.items() if name != CUSTOMER}
 
 
 def _calls(picks: Sequence[Pick], failure: Execution | None, words: ExecutionWords) -> Iterator[ShownCall]:
@@ -99,13 +101,15 @@ def _calls(picks: Sequence[Pick], failure: Execution | None, words: ExecutionWor
     for block in blocks.values():
         block.sort(key=lambda ranked_execution: ranked_execution[1].index)
         first = block[0][1]
-        step = first.step
-        if failure is not None and any(execution is failure for _, execution in block):
-            step = failure.end_step or failure.step  # so all that it has waited for stands above it
-        lines = tuple(_line(execution, rank, words) for rank, execution in block)
         root = first.call.root
+        step = first.step if root.step.kind is StepKind.BACKGROUND else root.step
+        ends_the_run = root.serves_a_client and any(execution is failure for _, execution in block)
+        if failure is not None and ends_the_run:
+            step = failure.end_step or failure.step  # so all that it has waited for stands above it
+        heading = words.heading(root, at_its_end=round(step.ms) != round(root.step.ms))
         method = root.function.name if root.has_its_start else root.step.method
-        yield ShownCall(step.ms, step.index, step.node, method, words.heading(root), lines)
+        lines = tuple(_line(execution, rank, words) for rank, execution in block)
+        yield ShownCall(step.ms, step.index, step.node, method, heading, lines)
 
 
 def _line(execution: Execution, rank: int, words: ExecutionWords) -> ShownLine:

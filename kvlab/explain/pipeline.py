@@ -30,6 +30,7 @@ from kvlab.explain.text.violations import headline_for
 from kvlab.script.parse import Scenario
 from kvlab.script.run import config_of
 from kvlab.world.host import host_class
+from kvlab.world.print_capture import without_await_warnings
 
 _WITHOUT_A_FAILING_LINE = (v.WrongReplicas, v.WrongMove, v.OverBudget, v.Leftovers)
 
@@ -40,6 +41,7 @@ class Recorded(NamedTuple):
     """None if no line of the scenario shows the violation."""
 
 
+@without_await_warnings()
 def counterexample_of(
     violation: v.Violation,
     scenario: Scenario,

@@ -5,6 +5,7 @@ from __future__ import annotations
 import io
 import logging
 import sys
+import warnings
 from collections import deque
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager, redirect_stderr, redirect_stdout
@@ -124,6 +125,14 @@ class Split:
 
     def write(self, text: str) -> int:
         return (self._lines if self._prints() else self._stream).write(text)
+
+
+@contextmanager
+def without_await_warnings() -> Iterator[None]:
+    """Python's warning would count as a print, at a time that the collector chooses. A report has its own."""
+    with warnings.catch_warnings():
+        warnings.filterwarnings("ignore", "coroutine .* was never awaited", RuntimeWarning)
+        yield
 
 
 @contextmanager

@@ -13,8 +13,8 @@ from tests.mydb.edits import edited
 
 pytestmark = pytest.mark.long
 
-ROWS = 20
-"""A screen has 24, with the title, the next command and an empty line for each."""
+ROWS = 21
+"""A screen has 24, with the title, an empty line and the next command."""
 SLIPS = {
     v.WrongEviction: (1, "evicts_the_least_recently_used", "pop(0)", "pop(1)"),
     v.Leftovers: (1, "keeps_to_the_limit", "store[key] =", "store[key] = self.disk[key] ="),

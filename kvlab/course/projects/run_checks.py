@@ -38,6 +38,7 @@ from kvlab.script.commands import StartCluster
 from kvlab.stage import TAKE_A_CONTEXT, Stage
 from kvlab.text.textfile import read_text
 from kvlab.usercode.load_file import PieceError, described
+from kvlab.world.print_capture import without_await_warnings
 
 TRIALS: dict[CheckKind, Callable[[Visit, CheckSpec], None]] = {
     CheckKind.ANSWERS: scripted_checks.answers,
@@ -164,6 +165,7 @@ def _run_trials(visit: Visit, spec: CheckSpec, shrinks: bool) -> None:
         random_runs(visit, spec, shrinks=shrinks)
 
 
+@without_await_warnings()
 def _checked(visit: Visit, spec: CheckSpec, piece: Path, shrinks: bool, run: Callable[[], None]) -> Check:
     began = time.perf_counter()
     METER.begin(str(piece.absolute()), visit.project.steps)

@@ -22,8 +22,8 @@ _CATCH_ALL = ("Exception", "BaseException", "RuntimeError")  # the last is how k
 
 class MissingAwait(NamedTuple):
     execution: Execution
-    variable: str
-    """Where the coroutine is. "" if the statement returns it."""
+    variable: str | None
+    """Where the coroutine is. "" if the statement returns it, and None if it uses it itself."""
 
 
 class CaughtError(NamedTuple):
@@ -46,7 +46,24 @@ def missing_awaits(log: ExecutionLog, crash: Execution | None) -> list[MissingAw
                 for unstarted in filter(_is_unstarted, leaves(value)):
                     cast("Any", unstarted).original.close()  # or Python warns about it once more
                     found[execution.statement] = MissingAwait(execution, name)
+    if not found and crash is not None and _uses_a_coroutine(crash, {*names, *_OUR_COROUTINES}):
+        return [MissingAwait(crash, None)]
     return [*found.values()]
+
+
+def _uses_a_coroutine(crash: Execution, names: set[str]) -> bool:
+    """Return whether Python has tripped over a coroutine that this statement makes, and doesn't await."""
+    awaited = {
+        part
+        for outer in walk(crash.statement.parts)
+        if isinstance(outer, ast.Await)
+        for part in ast.walk(outer)
+    }
+    calls = (
+        part for part in walk(crash.statement.parts) if isinstance(part, ast.Call) and part not in awaited
+    )
+    names_one = any(type(leaf) is str and "'coroutine'" in leaf for leaf in leaves(crash.raised))
+    return names_one and any(getattr(call.func, "attr", None) in names for call in calls)
 
 
 def caught_errors(log: ExecutionLog) -> list[CaughtError]:

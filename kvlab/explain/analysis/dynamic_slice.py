@@ -10,7 +10,7 @@ Invariant: the slice has at most SLICE_MAX executions, the nearest ones.
 from __future__ import annotations
 
 import heapq
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator
 from itertools import islice
 from typing import NamedTuple
@@ -18,11 +18,12 @@ from typing import NamedTuple
 from kvlab.explain.analysis.potential_dependence import Candidate, PotentialDependence, Subject, any_write
 from kvlab.explain.analysis.side_effects import Write, name_in_code
 from kvlab.explain.recording.record import Record
-from kvlab.explain.recording.source_index import Function
+from kvlab.explain.recording.source_index import Function, SourceStatement
 from kvlab.explain.recording.steps import Assignment, Call, Execution, Variable
-from kvlab.explain.recording.value_snapshots import MISSING
+from kvlab.explain.recording.value_snapshots import MISSING, ObjectCopy, changed_part
 
-SLICE_MAX = 1500
+SLICE_MAX, REPEATS_MAX = 1500, 30
+"""The most executions in a slice, and of one statement. So one long loop can't fill it."""
 HISTORY_MAX = 200
 """How far we look back for a condition in a call, or for the change of one entry of a dict."""
 
@@ -44,11 +45,13 @@ class Slicer:
         for call in reversed(record.log.calls):
             if call.executions and len(self._followed_calls[call.function]) < HISTORY_MAX:
                 self._followed_calls[call.function].append(call)
+        self._changed_entries: dict[Assignment, set[object]] = {}
         self._searched: set[tuple[object, object]] = set()  # the variables whose potential writes we have
 
     def slice(self, seeds: Iterable[Dependence]) -> dict[Execution, float]:
         """Return the executions with their distances, the nearest first. This is Dijkstra's algorithm."""
         distances: dict[Execution, float] = {}
+        counts: Counter[SourceStatement] = Counter()
         known: dict[int, Execution] = {}
         ahead: list[tuple[float, int]] = []
 
@@ -60,7 +63,9 @@ class Slicer:
             reach(*seed)
         while ahead and len(distances) < SLICE_MAX:
             distance, index = heapq.heappop(ahead)
-            if (execution := known[-index]) not in distances:
+            execution = known[-index]
+            if execution not in distances and counts[execution.statement] < REPEATS_MAX:
+                counts[execution.statement] += 1
                 distances[execution] = distance
                 for on, further in self._dependences(execution):
                     reach(on, distance + further)
@@ -112,7 +117,7 @@ class Slicer:
                 )
 
     def _on_state(self, execution: Execution) -> Iterator[Dependence]:
-        if execution.loop_start is not None:
+        if execution.is_later_turn:
             return
         for variable, latest in execution.reads.items():
             if variable.is_saved and variable.key in self._subject.other_keys and self._subject.key:
@@ -125,13 +130,20 @@ class Slicer:
             yield from self.unwritten(execution.node, variable, span, removes=False if is_empty else None)
 
     def _changes_read(self, execution: Execution, latest: Assignment) -> list[Assignment]:
-        """Of a dict, return the last change of each entry that this execution or the failure is about."""
-        if latest.variable.place != "self" or type(latest.new) is not dict:
+        """Of a dict, also one inside an object, return the last change of each entry that this is about."""
+        if latest.variable.place != "self" or type(latest.new) not in (dict, ObjectCopy):
             return [latest]
         own = [local.copy.value for local in execution.used.values() if type(local.copy.value) is str]
-        entries = [name for name in own if name in latest.new]
-        entries = entries or [name for name in (self._subject.key, self._subject.peer) if name in latest.new]
-        return [_last_change_of(entry, latest) for entry in entries] or [latest]
+        entries = own or [*filter(None, (self._subject.key, self._subject.peer))]
+        return [*filter(None, (self._last_change_of(entry, latest) for entry in entries))] or [latest]
+
+    def _last_change_of(self, entry: str, latest: Assignment) -> Assignment | None:
+        for change in islice(latest.with_earlier(), HISTORY_MAX):
+            if change not in self._changed_entries:
+                self._changed_entries[change] = _changed_entries(change)
+            if entry in self._changed_entries[change]:
+                return change
+        return None
 
     def _giver_of_the_context(self, call: Call, name: str) -> Execution | None:
         """A client hands back the context that an earlier request has returned."""
@@ -160,8 +172,8 @@ def _decider(execution: Execution) -> Execution | None:
     return execution.call.origin
 
 
-def _last_change_of(entry: str, latest: Assignment) -> Assignment:
-    for change in islice(latest.with_earlier(), HISTORY_MAX):
-        if type(change.old) is not dict or change.old.get(entry, MISSING) != change.new.get(entry, MISSING):
-            return change
-    return latest
+def _changed_entries(change: Assignment) -> set[object]:
+    path, old, new = changed_part(change.old, change.new)
+    before = old if type(old) is dict else {}
+    differing = [key for key in new if before.get(key, MISSING) != new[key]] if type(new) is dict else []
+    return {*path, *differing}

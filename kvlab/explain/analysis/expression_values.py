@@ -20,7 +20,10 @@ def operands(execution: Execution) -> dict[str, Any]:
     """Return the largest parts whose values we know, by their text. Their keys and arguments come last."""
     found = [*_known_parts(execution.statement.parts, execution)]
     inner = [part for tree, _ in found for part in _inputs_of(tree)]
-    return {_label(tree): value for tree, value in (*found, *_known_parts(inner, execution))}
+    values = {_label(tree): value for tree, value in (*found, *_known_parts(inner, execution))}
+    return values | {
+        f"self.{clock}()": ms for clock, ms in execution.clocks.items()
+    }  # also under another name
 
 
 def _label(tree: ast.AST) -> str:

@@ -13,9 +13,11 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from kvlab.explain.analysis.dead_stores import dead_stores
+from kvlab.explain.analysis.potential_dependence import Subject
 from kvlab.explain.recording.execution_log import ExecutionLog
 from kvlab.explain.recording.source_index import SourceIndex, SourceStatement, StatementKind, index_of, walk
 from kvlab.explain.recording.steps import Execution, NodeStep, StepKind
+from kvlab.explain.recording.value_snapshots import contains, leaves
 
 LINES_MAX = 14
 EXECUTIONS_MAX = 12
@@ -32,6 +34,8 @@ MOVED, IN_THE_STARTER = 0.5, 0.25
 """The parts of UNCHANGED for a line from another function, and for one that may have been wrong all along."""
 DEAD_STORE, DEAD_STORE_DISTANCE = 3.0, 6.0
 """What it takes off the cost if a statement throws a value away, and its distance outside of the slice."""
+LOSS = 3.0
+"""What it takes off the cost if the missing value gets lost in an execution."""
 DISTANCE = 0.5
 """The cost of each unit of distance."""
 ELSEWHERE_IN_THE_CALL = 0.05
@@ -70,6 +74,7 @@ def ranked(
     distances: dict[Execution, float],
     required: Sequence[Execution],
     familiarity: Mapping[SourceStatement, float],
+    subject: Subject,
 ) -> list[Pick]:
     """Return the required executions, and then at most one of each other statement."""
     own_costs = {one: _plainness(one) + UNCHANGED * familiarity[one] for one in log.source.statements}
@@ -81,14 +86,18 @@ def ranked(
     executions: dict[SourceStatement, list[Execution]] = defaultdict(list)
     for execution in distances:
         executions[execution.statement].append(execution)
+    costs = {
+        execution: own_costs[statement] + DISTANCE * distances[execution] - _loss(execution, subject)
+        for statement, nearest in executions.items()
+        for execution in nearest[:EXECUTIONS_MAX]
+    }
     picks = [*{one.statement: Pick(one.statement, one) for one in required}.values()]
 
     def options() -> Iterator[tuple[float, Pick]]:
         taken, context = {pick.statement for pick in picks}, _Context(picks)
-        for statement, nearest in executions.items():
-            for execution in nearest[:EXECUTIONS_MAX] if statement not in taken else ():
-                cost = own_costs[statement] + DISTANCE * distances[execution] + context.cost(execution)
-                yield cost, Pick(statement, execution)
+        for execution, cost in costs.items():
+            if execution.statement not in taken:
+                yield cost + context.cost(execution), Pick(execution.statement, execution)
         for _, execution in picks if distances else ():
             for constant in _constants_in(execution, log.source):
                 if constant not in taken and familiarity[constant] < 1:
@@ -151,10 +160,27 @@ class _Context:
         return crowding + (OTHER_CALL if self._blocks[block] else OTHER_BLOCK)
 
 
+def _loss(execution: Execution, subject: Subject) -> float:
+    """Return LOSS if a value that the failure lacks goes into this execution, and another one comes out."""
+    if not subject.lacking:
+        return 0
+    outputs = [*execution.assigned.values(), *(change.new for change in execution.changes)]
+    if execution.statement.kind is StatementKind.RETURN:
+        outputs.append(execution.call.result)
+    kept = {leaf for leaf in leaves(outputs) if type(leaf) is str}
+    is_a_choice = execution.statement.kind is not StatementKind.FOR and not kept.isdisjoint(subject.written)
+    if kept.issuperset(subject.lacking) or not (is_a_choice or execution.changes):
+        return 0
+    inputs = [change.old for change in execution.changes]
+    inputs += [local.copy.value for local in execution.used.values()] if is_a_choice else []
+    return LOSS if any(contains(inputs, value) for value in subject.lacking if value not in kept) else 0
+
+
 def _constants_in(execution: Execution, source: SourceIndex) -> Iterator[SourceStatement]:
     """Yield the statements at the top of the file whose numbers this execution uses."""
     for name, local in execution.used.items():
-        if name in source.constants and local.by is None and type(local.copy.value) in (int, float):
+        is_global = local.by is None and name not in execution.call.arguments
+        if name in source.constants and is_global and type(local.copy.value) in (int, float):
             yield source.constants[name]
 
 
@@ -169,6 +195,8 @@ def _plainness(statement: SourceStatement) -> float:
     operations = sum(_OPERATIONS.get(type(part), 0) for part in parts)
     operations += 2 * sum(isinstance(part, ast.Name) and part.id in _CHOOSERS for part in parts)
     operations += 2 * sum(isinstance(part, ast.Attribute) and part.attr in _SENDERS for part in parts)
+    operations += sum(max(0, len(part.args) - 1) for part in parts if isinstance(part, ast.Call)) / 2
+    operations += sum(isinstance(part, ast.Subscript) and type(part.ctx) is not ast.Load for part in parts)
     operations += 2 if statement.kind in (StatementKind.CONDITION, StatementKind.FOR) else 0
     return max(0, PLUMBING - LOGIC * operations)
 

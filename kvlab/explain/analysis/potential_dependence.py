@@ -10,6 +10,7 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
+from itertools import chain
 from typing import NamedTuple
 
 from kvlab.explain.analysis.side_effects import SideEffects, Write, Writes
@@ -20,10 +21,12 @@ from kvlab.explain.recording.value_snapshots import MISSING
 
 EXECUTIONS_SEARCHED = 400
 """How many executions of one statement we look at, from the last one backward."""
-OTHER_KEY, OTHER_NODE, LATER_TURN = 4, 3, 2
+OTHER_KEY, OTHER_NODE, LATER_TURN, BEFORE_THE_WRITE = 4, 3, 3, 3
 NO_HOLDER, NO_HOLDER_IN_A_REQUEST, BEFORE_A_RESTART, NOTHING_TO_DO = 4, 1, 3, 1
 """How much each hint adds to the doubt."""
 DOUBT_MAX = 6
+LOOK_BACK = 6
+"""How many executions before a statement may say which peer it is about."""
 
 
 class Subject(NamedTuple):
@@ -37,6 +40,10 @@ class Subject(NamedTuple):
     holders: frozenset[str] = frozenset()
     """The nodes that store one of those."""
     other_keys: frozenset[str] = frozenset()
+    written: frozenset[str] = frozenset()
+    """All values that clients have written to the key."""
+    since_ms: float = 0
+    """When the write began that should have had an effect."""
 
 
 class Candidate(NamedTuple):
@@ -113,17 +120,23 @@ class PotentialDependence:
 
     def _distraction(self, execution: Execution, node: str) -> int:
         """Count the hints that this execution is about another key, or about another node than this one."""
-        values = [local.copy.value for local in execution.used.values()]
-        values += execution.call.arguments.values()
-        names = {value for value in values if type(value) is str}
-        doubt = 0
+        names = _texts_in(execution)
+        earlier = reversed(execution.call.executions[max(0, execution.place - LOOK_BACK) : execution.place])
+        recent = (texts & self._nodes for texts in chain([names], map(_texts_in, earlier))) if node else ()
+        peers = next(filter(None, recent), set())
+        doubt = BEFORE_THE_WRITE if execution.step.ms < self._subject.since_ms else 0
         if self._subject.key not in names and not names.isdisjoint(self._subject.other_keys):
             doubt += OTHER_KEY
-        if node and node not in names and not names.isdisjoint(self._nodes):
+        if peers and node not in peers:
             doubt += OTHER_NODE
-        if execution.loop_start is not None:
+        if execution.is_later_turn:
             doubt += LATER_TURN  # each loop ends. It says more if it has had no turn at all
         return doubt
+
+
+def _texts_in(execution: Execution) -> set[str]:
+    values = [*(local.copy.value for local in execution.used.values()), *execution.call.arguments.values()]
+    return {value for value in values if type(value) is str}
 
 
 def any_write(variable: str) -> set[Write]:

@@ -25,6 +25,8 @@ CRASH = 3.0
 """What multiplies the distances from a crash, because its cause is usually near."""
 LOOP_MAX = 12
 """How many of the last executions of an endless loop join it."""
+FLIGHT_MS = 100
+"""How long before its arrival a measured message may have been sent."""
 REQUESTS_MAX = 4
 """How many of the last requests for the key join it."""
 
@@ -85,8 +87,19 @@ def _subject(record: Record, violation: v.Violation, findings: Findings | None) 
         lacking = [findings.value] if findings and findings.missed and findings.value else []
     rows = {node: record.latest(node).get(Variable("store", key)) for node in record.watches}
     holders = (node for node, row in rows.items() if row and any(contains(row.new, one) for one in lacking))
+    history = findings.report.history if findings else ()
+    written = (v.text(op.value) for op in history if op.value is not None and v.text(op.key) == key)
     peer = violation.peer if isinstance(violation, v.WrongBelief | v.Crash) else ""
-    return Subject(key, violation.node, peer, tuple(lacking), frozenset(holders), frozenset(keys - {key}))
+    return Subject(
+        key,
+        violation.node,
+        peer,
+        tuple(lacking),
+        frozenset(holders),
+        frozenset(keys - {key}),
+        frozenset(written),
+        findings.since_ms if findings else 0,
+    )
 
 
 def _failing_execution(record: Record, violation: v.Violation, findings: Findings | None) -> Execution | None:
@@ -111,6 +124,7 @@ def _sender_of_the_largest(record: Record, budget: v.OverBudget) -> Execution | 
         transit
         for transit in reversed(record.transits.values())
         if transit.message.by is not None
+        and transit.sent.at_ms > budget.at_ms - FLIGHT_MS
         and (transit.message.method, transit.message.question is not None)
         == (budget.method, budget.is_answer)
     ]

@@ -1,7 +1,7 @@
 """Record a run whose failure no line of its scenario shows, so there is no plain run to compare it with.
 
 That's a measured number, an answer of a marked method, an endless loop, or a start that fails. Such runs can
-be long. So we follow only the starts, the last request for the key, and the moment of the violation.
+be long. So we follow only the starts, the last requests for the key, and the moment of the violation.
 """
 
 from __future__ import annotations
@@ -22,11 +22,14 @@ from kvlab.explain.recording.relevant_steps import Focus
 from kvlab.explain.recording.replay import MARGIN_MS, run_world
 from kvlab.explain.recording.steps import StepKind
 from kvlab.messages import NodeId
+from kvlab.script.commands import Get, Put
 from kvlab.script.parse import Scenario
 from kvlab.world import node_calls
 
 ENDLESS_TICK_S = 4
 """The record itself ends an endless loop. The guard only has to, if the replay goes another way."""
+REQUESTS_MAX = 4
+"""How many of the last requests for the key we follow."""
 LAST_MS = 250
 """How long before the violation we begin to follow all steps."""
 
@@ -35,6 +38,9 @@ def record_directly(
     scenario: Scenario, config: ClusterConfig, violation: v.Violation, effort: Effort = FOR_A_REPORT
 ) -> Record | NoSteps:
     end_ms = _moment_of(violation)
+    requests = [
+        one for one in scenario.commands if isinstance(one, Put | Get) and one.key == violation.key.encode()
+    ]
     asked = _nodes_to_ask(violation)
     only_node = asked[0] if len(asked) == 1 and effort.is_strict else ""
     focus = Focus(
@@ -45,6 +51,7 @@ def record_directly(
         is_strict=effort.is_strict,
         last_ms=LAST_MS,
         only_node=only_node,
+        skipped_ops=len(requests) - REQUESTS_MAX if effort.is_strict else 0,
     )
     until_ms = (
         math.inf if isinstance(violation, v.Crash) else end_ms + MARGIN_MS

@@ -101,7 +101,7 @@ class ExecutionLog:
         execution = Execution(statement, call, step, len(self.executions), len(call.executions), used)
         if statement.kind is StatementKind.FOR:
             if last is not None and last.statement.line in statement.body:
-                execution.loop_start = call.loops.get(statement)
+                execution.is_later_turn, execution.loop_start = True, call.loops.get(statement)
             else:
                 call.loops[statement] = execution
         self.executions.append(execution)

@@ -13,7 +13,7 @@ from kvlab.env import Change
 from kvlab.explain.recording.steps import NodeStep, StepKind
 from kvlab.trace import events
 
-LAST_MS = 1000
+LAST_MS = 2500
 """All steps in this last part of a run count, because the failure may have no key."""
 
 
@@ -39,12 +39,13 @@ class Focus:
         is_strict: bool = False,
         last_ms: float = LAST_MS,
         only_node: str = "",
+        skipped_ops: int = 0,
     ) -> None:
         """`is_strict`: follow no other steps, even while the record is still small.
 
-        `only_node`: no other node matters.
+        `only_node`: no other node matters. `skipped_ops`: nor do the first so many operations on the key.
         """
-        self._only_node = only_node
+        self._only_node, self._skipped_ops = only_node, skipped_ops
         self.is_strict = is_strict
         self._key = key
         self._ops: set[str] = set()
@@ -55,7 +56,9 @@ class Focus:
 
     def note(self, event: events.AnyEvent) -> None:
         if type(event) is events.OpStarted and event.key == self._key:
-            self._ops.add(event.op)
+            self._skipped_ops -= 1
+            if self._skipped_ops < 0:
+                self._ops.add(event.op)
 
     def is_central(self, step: NodeStep) -> bool:
         """Return whether this step works for a client of the key, or answers a question of the check."""

@@ -32,6 +32,8 @@ ENDS_WITHIN_MS = 3_600_000
 """How long a run may take, besides its `wait` lines."""
 MARGIN_MS = 0.01
 """How long we go on after the failure, to get all that happens in its moment."""
+PARTIAL_LAST_MS = 1000
+"""How much of the end of a run a partial record follows."""
 WHOLE_OPERATIONS_MAX = 100
 """With more operations, a record of all steps takes seconds."""
 
@@ -100,14 +102,12 @@ def replayed(
     wrong = None if world.bug or followed is not None else wrong_operation(scenario, report)
     end_ms = wrong.end_ms if wrong else world.at_ms()
     key = b"" if world.bug else followed or key_in_question(scenario, report)
-    is_partial = may_be_partial and len(report.history) > WHOLE_OPERATIONS_MAX
-    record = _recorded(
-        scenario, config, plain, end_ms, Focus(key, plain.events, saves, end_ms, is_strict=is_partial), effort
-    )
-    if record == TOO_COSTLY and may_be_partial and not is_partial:
-        record = _recorded(
-            scenario, config, plain, end_ms, Focus(key, plain.events, saves, end_ms, is_strict=True), effort
-        )
+    record: Record | NoSteps = TOO_COSTLY
+    if not may_be_partial or len(report.history) <= WHOLE_OPERATIONS_MAX:
+        record = _recorded(scenario, config, plain, end_ms, Focus(key, plain.events, saves, end_ms), effort)
+    if record == TOO_COSTLY and may_be_partial:
+        strict = Focus(key, plain.events, saves, end_ms, is_strict=True, last_ms=PARTIAL_LAST_MS)
+        record = _recorded(scenario, config, plain, end_ms, strict, effort)
     if isinstance(record, NoSteps):
         return record
     return Replay(scenario, config, report, world.bug, record, followed)

@@ -62,6 +62,8 @@ class SourceStatement:
     """What doesn't run if a condition is true, and if it's false."""
     rest: Sequence[ast.stmt] = ()
     """The later statements of its block."""
+    is_guard_clause: bool = False
+    """One of its branches leaves the block, as by `return`."""
     is_cleanup: bool = False
     """It stands in a `finally`."""
     reads: Sequence[str] = ()
@@ -83,10 +85,10 @@ class SourceIndex:
         self.constants = {
             name: statement
             for statement in self.statements
-            if statement.function is None
+            if statement.function is None and not self.lines[statement.line - 1][:1].isspace()
             for name in statement.binds
         }
-        """The statements that set a name at the top of the file, or of a class."""
+        """The statements that set a name at the top of the file."""
 
     def around(self, line: int) -> range:
         """Return the lines of the innermost function that has this line. It's empty outside of functions."""
@@ -111,7 +113,7 @@ class SourceIndex:
             else:
                 first_new = len(self.statements)
                 self._add_statement(tree, function, guards, block[at + 1 :], is_cleanup)
-                guards = [*guards, *filter(_is_guard_clause, self.statements[first_new:])]
+                guards = [*guards, *(one for one in self.statements[first_new:] if one.is_guard_clause)]
 
     def _add_statement(
         self,
@@ -129,9 +131,10 @@ class SourceIndex:
         def add_branches(header: SourceStatement, body: list[ast.stmt], otherwise: list[ast.stmt]) -> None:
             if body[0].lineno > header.last_line:
                 header.body = range(body[0].lineno, (body[-1].end_lineno or 0) + 1)
+            header.is_guard_clause = _exits(body) or _exits(otherwise)
             header.skipped = {
-                True: [*otherwise, *(rest if _exits(body) else ())],
-                False: [*body, *(rest if _exits(otherwise) else ())],
+                True: [*otherwise, *_left_behind(body, rest, function)],
+                False: [*body, *_left_behind(otherwise, rest, function)],
             }
             for block in (body, otherwise):
                 self._add_block(block, function, [*guards, header], is_cleanup=is_cleanup)
@@ -214,13 +217,19 @@ def _exits(block: Sequence[ast.stmt]) -> bool:
     return bool(block) and isinstance(block[-1], _EXITS)
 
 
-def _is_guard_clause(statement: SourceStatement) -> bool:
-    """Return whether this is a condition with a branch that leaves the block, as by `return`."""
-    if statement.kind is not StatementKind.CONDITION:
-        return False
-    rest = {*statement.rest}
-    branches = ([tree for tree in block if tree not in rest] for block in statement.skipped.values())
-    return any(map(_exits, branches))
+def _left_behind(
+    branch: Sequence[ast.stmt], rest: Sequence[ast.stmt], function: Function | None
+) -> list[ast.stmt]:
+    """Return what a branch skips by its last statement. A `return` also skips what follows a loop."""
+    if not _exits(branch):
+        return []
+    is_the_end = isinstance(branch[-1], ast.Return | ast.Raise)
+    later = (
+        [tree for tree in function.tree.body if tree.lineno > branch[-1].lineno]
+        if function and is_the_end
+        else []
+    )
+    return [*dict.fromkeys([*rest, *later])]
 
 
 def _names_in(parts: Sequence[ast.AST]) -> tuple[list[str], list[str]]:

@@ -272,8 +272,10 @@ class Execution:
     end_index: int | None = None
     """How many executions had begun when it ended. None: it still waits."""
     end_step: NodeStep | None = None
+    is_later_turn: bool = False
+    """This is the header of a `for` loop whose body has just run."""
     loop_start: Execution | None = None
-    """If this is the header of a `for` loop whose body has just run: that header's first execution."""
+    """Then, that header's first execution, if the record has it."""
 
     @property
     def node(self) -> str:

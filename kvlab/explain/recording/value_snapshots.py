@@ -70,6 +70,10 @@ class Foreign:
         return hash(type(self.original).__name__)
 
 
+class Field(NamedTuple):
+    name: str
+
+
 class ValueCopy(NamedTuple):
     """A copied `value`, and what we have learned about its original."""
 
@@ -151,6 +155,24 @@ def leaves(value: object) -> Iterator[object]:
             yield from leaves(part)
     else:
         yield value
+
+
+def changed_part(old: Any, new: Any) -> tuple[list[object], Any, Any]:
+    """Go into two copies as long as only one part differs. Return the way there, and that part of each.
+
+    The way has the keys of dicts, and a Field for each attribute of an object.
+    """
+    path: list[object] = []
+    while True:
+        is_object = type(old) is type(new) is ObjectCopy and old.kind == new.kind
+        before, after = (old.fields, new.fields) if is_object else (old, new)
+        if type(before) is not dict or type(after) is not dict or UNSEEN in before or UNSEEN in after:
+            return path, old, new
+        keys = [key for key in before | after if before.get(key, MISSING) != after.get(key, MISSING)]
+        if len(keys) != 1:
+            return path, old, new
+        path.append(Field(keys[0]) if is_object else keys[0])
+        old, new = before.get(keys[0], MISSING), after.get(keys[0], MISSING)
 
 
 def entry_for(peer: str, value: object) -> object:

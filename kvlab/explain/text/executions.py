@@ -25,12 +25,16 @@ from kvlab.explain.recording.steps import (
     StepKind,
     Transit,
 )
-from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, is_whole
+from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, Field, changed_part, is_whole
+from kvlab.explain.text.times import spoken
 from kvlab.explain.text.words import name_of, short
 from kvlab.text.cells import without_controls
 
 VALUE_ROOM, ARGUMENT_ROOM, TEXT_ROOM = 60, 40, 28
 """About how many characters a value gets next to a line, as an argument, and if it's a string."""
+CUSTOMER = "A customer"
+LATE_MS = 20
+"""From this age on, a heading says how old its message is."""
 _OUR_ERRORS = ("", "PieceError", "PieceFailed", "Endless")
 VALUES_MAX, TURNS_MAX, OPERANDS_NEEDED = 6, 6, 3
 
@@ -52,7 +56,7 @@ class ExecutionWords:
         text = textwrap.dedent("\n".join(lines).expandtabs(4))
         return tuple(without_controls(text).split("\n"))
 
-    def heading(self, call: Call) -> str:
+    def heading(self, call: Call, *, at_its_end: bool = False) -> str:
         """Say who has begun the outermost call: "n1 calls n2: keep('cart:42', 'milk')"."""
         step = call.step
         if step.is_start:
@@ -64,9 +68,14 @@ class ExecutionWords:
         if step.kind is StepKind.BACKGROUND:
             return f"{step.node}, in the background: {called}"
         if step.trigger is None:
-            return f"{self._clients.get(step.op) or 'A customer'} asks {step.node}: {called}"
+            client = self._clients.get(step.op) or CUSTOMER
+            if at_its_end:
+                return f"{step.node} serves {self._clients.get(step.op) or CUSTOMER.lower()}: {called}"
+            return f"{client} asks {step.node}: {called}"
         sender = step.trigger.step.node
         again = " (a duplicate)" if step.is_repeat else ""
+        if (late_ms := step.ms - step.trigger.step.ms) >= LATE_MS and call.has_its_start and not step.earlier:
+            return f"{step.node} gets a call that {sender} sent {spoken(late_ms)} ago{again}: {called}"
         return f"{sender} calls {'itself' if sender == step.node else step.node}{again}: {called}"
 
     def outcome(self, execution: Execution) -> str:
@@ -80,7 +89,7 @@ class ExecutionWords:
         if kind is StatementKind.CONDITION and execution.enters is not None:
             return str(execution.enters)
         if kind is StatementKind.FOR and execution.enters is False:
-            return "no more turns" if execution.loop_start else "no turn"
+            return "no more turns" if execution.is_later_turn else "no turn"
         if _has_no_effect(execution):
             return "no change"
         return ", ".join(dict.fromkeys(map(self._receivers, execution.sent[:2])))
@@ -93,7 +102,8 @@ class ExecutionWords:
             values |= dict(self._turns(first, execution))
         values = dict(sorted(values.items(), key=lambda pair: pair[0] != ""))  # the line's own result first
         results, outcome = [*values], self.outcome(execution)
-        for name, value in sorted(operands(first).items(), key=lambda pair: self._is_obvious(first, *pair)):
+        known = operands(first) if first is not execution or not execution.is_later_turn else {}
+        for name, value in sorted(known.items(), key=lambda pair: self._is_obvious(first, *pair)):
             text = self._short(value)
             repeats = text == values.get("") or any(result.startswith(name) for result in results)
             is_a_silent_call = name.endswith(")") and (value is None or text == outcome)
@@ -144,14 +154,11 @@ class ExecutionWords:
             )
 
     def _changed(self, change: Assignment) -> tuple[str, str]:
-        """Name the one entry of a dict that has changed, if it's only one."""
+        """Name the one entry or attribute that has changed, if it's only one."""
         name, old, new = name_of(change.variable), change.old, change.new
-        while type(old) is dict and type(new) is dict and UNSEEN not in (*old, *new):
-            keys = [key for key in old | new if old.get(key, MISSING) != new.get(key, MISSING)]
-            if len(keys) != 1 or change.variable.is_saved:
-                break
-            name += f"[{short(keys[0])}]"
-            old, new = old.get(keys[0], MISSING), new.get(keys[0], MISSING)
+        if not change.variable.is_saved:
+            path, old, new = changed_part(old, new)
+            name += "".join(f".{part.name}" if type(part) is Field else f"[{short(part)}]" for part in path)
         if new is MISSING:
             return name, "(deleted)"
         was = f" (was {self._short(old, ARGUMENT_ROOM)})" if change.variable.place == "store" else ""

@@ -14,7 +14,7 @@ ERROR_ROOM = 110
 
 def about_missing_await(missing: MissingAwait) -> Note:
     line = missing.execution.statement.line
-    where = f"`{missing.variable}` has" if missing.variable else "it returns"
+    where = {"": "it returns", None: "it gets"}.get(missing.variable, f"`{missing.variable}` has")
     text = f"An `await` is missing in line {line}, so {where} a coroutine that never runs."
     return Note(NoteKind.MISSING_AWAIT, line, text)
 

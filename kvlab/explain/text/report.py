@@ -18,6 +18,8 @@ COLUMNS, ROWS = 80, 24
 PRINTS_SHOWN = 20
 HEADLINE_ROWS, SENTENCE_ROWS, CODE_ROWS = 4, 2, 4
 """The most rows for the headline, for any other sentence, and for one statement."""
+BRIEF_FROM = 4
+"""From this rank on, an outcome such as False may stand without its operands, if that saves a row."""
 TO_PLAY, TO_SEE_MORE = "Step through this run:", "To see more, add --all."
 ARROW, _CUT, _INDENT = "-> ", "...", " " * 7
 
@@ -91,7 +93,7 @@ def timeline_rows(found: Counterexample, columns: int, rows: int | None) -> list
     parts: list[SceneEvent | ShownLine] = [line for call in found.calls for line in call.lines]
     parts += found.events
     events_weight = 2 if story else 1  # the story already tells most of them
-    parts.sort(key=lambda part: part.rank * events_weight if isinstance(part, SceneEvent) else part.rank)
+    parts.sort(key=lambda part: part.rank**events_weight if isinstance(part, SceneEvent) else part.rank)
     taken: set[SceneEvent | ShownLine] = set()
     for part in parts:
         if rows is None or len(story) + len(_laid_out(found, {*taken, part}, columns)) <= rows:
@@ -144,11 +146,12 @@ def _line_rows(line: ShownLine, label: str, columns: int) -> list[Row]:
     code = _code_rows(line, columns)
     rows = [Row(text, Role.CODE) for text in code]
     beside, below = f"{code[-1]}  {ARROW}", f"{_INDENT}  {ARROW}"
-    needed = _annotation(line, 0, line.needs)
+    needs = 0 if line.outcome and line.rank >= BRIEF_FROM else line.needs
+    needed = _annotation(line, 0, needs)
     label_room = columns_of(label) + len("  ") if label else 0
     if needed and columns_of(beside + needed) <= columns - label_room:
         rows[-1] = Row(
-            beside + _annotation(line, columns - label_room - columns_of(beside), line.needs), Role.CODE
+            beside + _annotation(line, columns - label_room - columns_of(beside), needs), Role.CODE
         )
     elif needed:
         has_a_place = any(columns_of(text) + label_room <= columns for text in code)

@@ -15,6 +15,7 @@ from kvlab.explain.recording.steps import CLOCK, StepKind, StepOrder
 from kvlab.explain.recording.value_snapshots import UNSEEN, is_stored
 from kvlab.explain.rules import faults
 from kvlab.explain.text import times
+from kvlab.explain.text.executions import CUSTOMER
 from kvlab.explain.text.words import short, spelled
 from kvlab.text.script_words import quoted
 
@@ -37,7 +38,7 @@ def client_of(findings: Findings, violation: v.Violation, op: Operation) -> str:
     """Name a client as the headline does. Only that of a broken promise makes up names."""
     if isinstance(violation, v.BrokenPromise):
         return findings.people.of(op)
-    return findings.people.given_name(op).capitalize() or "A customer"
+    return findings.people.given_name(op).capitalize() or CUSTOMER
 
 
 def _requests(findings: Findings, violation: v.Violation) -> Iterator[Event]:
