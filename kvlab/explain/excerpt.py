@@ -17,8 +17,8 @@ from kvlab.explain.recording.source_index import SourceStatement
 from kvlab.explain.recording.steps import Execution, NodeStep, StepKind
 from kvlab.explain.text import notes
 from kvlab.explain.text.client_names import OF_AN_OPERATION
-from kvlab.explain.text.executions import CUSTOMER, ExecutionWords
-from kvlab.explain.text.scene import client_of, scene_of
+from kvlab.explain.text.executions import ExecutionWords
+from kvlab.explain.text.scene import scene_of
 from kvlab.trace import events
 
 NOTES_MAX = 2
@@ -44,7 +44,7 @@ def excerpt_of(
         distances = {}  # we know the cause, and more lines would only hide it
     picks = ranked(record.log, distances, required, familiarity, subject)
     about = frozenset({subject.key, subject.node, subject.peer})
-    words = ExecutionWords(record, clients_of(record, violation, findings), about)
+    words = ExecutionWords(record, _clients(record, findings), about)
     scene = scene_of(findings, violation) if findings else []
     return Excerpt(
         tuple(
@@ -72,7 +72,7 @@ def _notes(
         yield from ((notes.about_unused(function), None) for function in anomalies.never_ran(record.log, old))
 
 
-def clients_of(record: Record, violation: v.Violation, findings: Findings | None) -> dict[str, str]:
+def _clients(record: Record, findings: Findings | None) -> dict[str, str]:
     """Return the name of the client of each operation that has one."""
     started = (event for _, event in record.events if isinstance(event, events.OpStarted))
     names: dict[str, str] = {
@@ -82,10 +82,8 @@ def clients_of(record: Record, violation: v.Violation, findings: Findings | None
     }
     if findings is not None:
         for op in findings.ops:
-            names |= {step.op: client_of(findings, violation, op) for step in findings.begun_for(op)[:1]}
-        for step in findings.begun_for(findings.wrong)[:1] if findings.wrong else ():
-            names[step.op] = getattr(violation, "client", "").capitalize() or names.get(step.op, "")
-    return {op: name for op, name in names.items() if name != CUSTOMER}
+            names |= {step.op: findings.people.of(op) for step in findings.begun_for(op)[:1]}
+    return names
 
 
 def _calls(picks: Sequence[Pick], failure: Execution | None, words: ExecutionWords) -> Iterator[ShownCall]:

@@ -73,8 +73,6 @@ class Explanation(msgspec.Struct, frozen=True):
     legend: str = ""
     others: str = ""
     """The faults that no moment tells, in one sentence."""
-    refused: str = ""
-    """Such as "Ann's write got no ok", if the run fails only because of that."""
 
     def lines(self, columns: int = COLUMNS, rows: int = ROWS, encoding: str = "utf-8") -> list[str]:
         """Lay it out. Leave out the least important moments until it fits."""

@@ -60,7 +60,7 @@ def counterexample_of(
         if isinstance(recorded, NoSteps):
             return replace(found, no_steps=recorded)
         record, replay = recorded
-        findings = replay and Findings(replay, earlier.text if earlier.has_the_bug else "")
+        findings = replay and Findings(replay, earlier.starter)
     except Exception as error:
         return replace(found, no_steps=NoSteps.after(error))
     return explained(violation, record, findings, earlier)
@@ -73,7 +73,10 @@ def explained(
     found = unexplained(violation, record.file)
     try:
         if findings is not None:
-            violation, page = refined(violation, findings), None if record.is_partial else page_of(findings)
+            violation = refined(violation, findings)
+            if not isinstance(violation, v.BrokenPromise):
+                findings.people.make_up_none(findings.wrong, getattr(violation, "client", ""))
+            page = None if record.is_partial else page_of(findings)
             headline = (
                 headline_of(findings) if isinstance(violation, v.BrokenPromise) else headline_for(violation)
             )

@@ -14,6 +14,7 @@ from kvlab.explain.recording import record, replay
 from kvlab.explain.recording.replay import run_world
 from kvlab.explain.text.report import report_rows
 from kvlab.script.run import config_of
+from kvlab.world.print_capture import without_await_warnings
 from kvlab.world.sim import SimWorld
 from tests.explain.small import COPIES, STALE
 
@@ -178,6 +179,28 @@ def test_a_missing_await_is_named_at_its_own_line(found_in):
     assert [(note.kind, note.line) for note in found.notes] == [(NoteKind.MISSING_AWAIT, 6)]
     assert sorted(line.number for line in shown(found).values()) == [6, 7]
     gc.collect()  # or Python warns in a later test
+
+
+def test_a_missing_await_inside_the_line_that_crashes_is_named(found_in):
+    with without_await_warnings():
+        found = found_in(
+            PLAIN.replace("self.store.get(key)", "max(self.each(self.nodes, self.get, key))"), "get k via n1"
+        )
+        gc.collect()
+    assert [(note.kind, note.line) for note in found.notes] == [(NoteKind.MISSING_AWAIT, 6)]
+
+
+def test_the_line_in_which_the_missing_value_gets_lost_ranks_high(found_in):
+    padding = "".join(
+        f"        if len(copies) > {number}:\n            return None\n" for number in range(5, 9)
+    )
+    getting = f"copies = self.disk[key]\n        first = copies[0]\n{padding}        return first"
+    methods = PLAIN.replace("self.store[key] = value", "self.disk.setdefault(key, []).append(value)")
+    found = found_in(
+        methods.replace("return self.store.get(key)", getting),
+        "put k milk via n1; put k eggs via n1; expect get k via n1 = eggs",
+    )
+    assert shown(found)["first = copies[0]"].rank <= 2
 
 
 def test_a_coroutine_that_is_awaited_later_gets_no_note(found_in):

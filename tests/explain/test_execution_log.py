@@ -219,6 +219,20 @@ def test_a_long_function_is_summarized_only_if_it_changes_nothing(recorded, chan
     assert (sum(bool(call.executions) for call in walks), log.left_out) == (followed, 6 - followed)
 
 
+def test_a_loop_that_is_joined_late_isnt_said_to_have_no_turn(recorded, monkeypatch):
+    monkeypatch.setattr(record, "THRIFTY_FROM", 0)
+    methods = """
+    async def put(self, key, value):
+        pass
+    async def run(self):
+        for _ in range(2):
+            await self.sleep(1500)
+    """
+    found = recorded(methods, "wait 5s; expect k at n1 = milk")
+    headers = [one for one in found.log.executions if one.statement.line == 6]
+    assert {ExecutionWords(found, {}).outcome(one) for one in headers} == {"no more turns"}
+
+
 def test_a_record_has_a_limited_number_of_executions(recorded, monkeypatch):
     monkeypatch.setattr(record, "EXECUTIONS_MAX", 10)
     log = recorded("""

@@ -118,7 +118,7 @@ def test_table_has_the_disk_and_no_attribute_that_never_changes(tmp_path):
 @pytest.mark.long
 def test_error_is_printed_once(tmp_path):
     check = bad_day(exercise("mydb-1"), edited(1, {"store[key] = value": "store[key] = 1 / 0"}, tmp_path))
-    assert str([*failure_lines(check, "", 1)]).count("ZeroDivisionError") == 1
+    assert str([*failure_lines(check, "", 1)]).count("division by zero") == 1
 
 
 @pytest.mark.long
@@ -179,7 +179,9 @@ def test_ring_marks_the_quarter_that_moves(columns):
 
 @pytest.mark.parametrize("folded", [False, True])
 @pytest.mark.parametrize("failure", [None, Failure(got="many")])
-def test_verdict_has_a_measurement_once(failure, folded):
+def test_only_a_check_that_passes_shows_a_number_that_meets_its_goal(failure, folded):
     outcome = CheckOutcome.FAILED if failure else CheckOutcome.PASSED
     check = Check("few", "Few.", outcome, failure=failure, measurement=Measurement("traffic", 0, 0, "kB"))
-    assert str(verdict_lines(verdict_of(check), "", folded=folded)).count("Traffic: 0 kB.") == 1
+    assert str(verdict_lines(verdict_of(check), "", folded=folded)).count("Traffic: 0 kB.") == (
+        0 if failure else 1
+    )

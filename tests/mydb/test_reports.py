@@ -96,6 +96,17 @@ def test_a_crash_in_a_marked_method_is_asked_for_again(tmp_path):
     assert found.first_line.outcome == "raises KeyError"
 
 
+def test_a_client_has_one_name_in_the_headline_the_lines_and_the_steps(tmp_path):
+    edits = {"max(answers.values())": "min(answers.values())"}
+    found = checked(5, "reads_the_newest", edits, tmp_path).failure.counterexample
+    assert found.headline.startswith("A customer read")
+    assert (found.calls[-1].at_ms, found.calls[-1].text) == (
+        found.explanation.moments[-1].at_ms,
+        "n2 serves a customer: get('cart:42')",
+    )
+    assert "answers a customer" in found.explanation.moments[-1].text
+
+
 def test_the_text_of_an_error_is_cut(tmp_path):
     check = checked(1, "finds_a_cart", {"self.store[key] = value": "raise ValueError('x' * 10**6)"}, tmp_path)
     assert len(check.failure.got) == ERROR_MAX

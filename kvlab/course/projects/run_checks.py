@@ -102,7 +102,8 @@ def run_checks(
     config = cluster_of(project, piece, seed)
     specs = [spec for spec in project.checks if only is None or spec.name in only]
     is_a_case = bool(project.starter) and not isinstance(project, Task)
-    began_as = Earlier(project.starter_text, has_the_bug=True) if is_a_case else Earlier(earlier)
+    starter = project.starter_text if project.starter else ""
+    began_as = Earlier(starter if is_a_case else earlier, is_a_case, starter)
     version = digest(read_text(piece))
     checks = (_run(Visit(project, config, seed, began_as), spec, piece, shrinks) for spec in specs)
     return (replace(check, digest=version) for check in checks)

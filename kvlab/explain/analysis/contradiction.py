@@ -22,8 +22,6 @@ class Contradiction(NamedTuple):
     wrong: Operation | None = None
     missed: Operation | None = None
     """The operation whose value the wrong one should have found."""
-    needs_an_ok: bool = False
-    """The line that fails has asked for the wrong operation's ok."""
 
 
 def contradiction_in(scenario: Scenario, report: Report) -> Contradiction:
@@ -39,8 +37,7 @@ def contradiction_in(scenario: Scenario, report: Report) -> Contradiction:
     proof = report.failure.witness if report.failure and report.failure.wrong else ()
     others = [op for op in dict.fromkeys([*map(as_it_ended, proof), missed]) if op and op != wrong]
     ops = sorted(others, key=lambda op: op.start_ms)
-    needs_an_ok = failed_condition(scenario, report) == ResultIs("=", "ok")
-    return Contradiction(key, (*ops, wrong) if wrong else tuple(ops), wrong, missed, needs_an_ok)
+    return Contradiction(key, (*ops, wrong) if wrong else tuple(ops), wrong, missed)
 
 
 def wrong_operation(scenario: Scenario, report: Report) -> Operation | None:

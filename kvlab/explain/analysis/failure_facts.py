@@ -93,7 +93,6 @@ class Findings:
         """The one whose answer can't be right. None after a crash, or if only the copies differ."""
         self.missed = contradiction.missed
         """The write that it had to find, if there is one."""
-        self.needs_an_ok = contradiction.needs_an_ok
         self.people = ClientNames(replay, self.ops)
 
         # The steps, and what they change.

@@ -48,7 +48,7 @@ def answers_to_clients(findings: Findings) -> Iterator[Statement]:
             yield statement
         elif op is findings.wrong and op.outcome != "ok":
             waits, lines = _whom_it_waits_for(findings, op)
-            text = f"{node_of(op)} doesn't answer {findings.people.of(op)}.{waits}"
+            text = f"{node_of(op)} doesn't answer {findings.people.within_a_sentence(op)}.{waits}"
             yield Statement(op.end_ms, StepOrder(len(findings.steps)), node_of(op), text, lines)
 
 
@@ -103,7 +103,7 @@ def about_answer(findings: Findings, op: Operation) -> Statement | None:
     order = StepOrder(step.last_index if step else served.order.step, StepPhase.ANSWER)
     if not findings.is_before_the_end(StepOrder(step.index) if step else order):
         return None
-    client = findings.people.of(op)
+    client = findings.people.within_a_sentence(op)
     raised_at = (served.ended.line,) if op.outcome != "ok" and served.ended.line else ()
     other_key = "" if op.key == findings.key else f" for {quoted(op.key)}"
     if op.kind == "get" and op.outcome == "ok":

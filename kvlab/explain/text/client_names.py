@@ -15,6 +15,7 @@ from kvlab.script.commands import At, Begin, Command, Delete, Get, Put, Then
 from kvlab.script.noderef import NodeName
 from kvlab.script.step_result import Step
 
+CUSTOMER = "A customer"
 OUR_NAMES = ("Ann", "Ben", "Cleo", "Dan", "Eve", "Finn", "Gus", "Hana", "Ivo")
 OF_AN_OPERATION = re.compile(r"[a-z]\d*|last\d+")
 """With `chance=named`, a name such as w3 or last2 stands for one operation. The fuzzer has made it up."""
@@ -25,6 +26,7 @@ class ClientNames:
 
     def __init__(self, replay: Replay, headline_ops: Sequence[Operation]) -> None:
         self._replay, self._headline_ops = replay, headline_ops
+        self._known: dict[Operation, str] = {}  # an `expect` line has no place for a name
         taken = {self._name_in(command).lower() for command in replay.scenario.commands}
         numbered = (f"client {number}" for number in count(len(OUR_NAMES) + 1))
         free = chain((name for name in OUR_NAMES if name.lower() not in taken), numbered)
@@ -32,10 +34,19 @@ class ClientNames:
         nodes = [*map(node_of, unnamed), *map(node_of, replay.report.history), *replay.record.watches]
         self._ours = dict(zip(dict.fromkeys(filter(None, nodes)), free, strict=False))
 
+    def make_up_none(self, wrong: Operation | None, client: str) -> None:
+        """Use only real names from now on, as a violation's headline does. `client` has made `wrong`."""
+        self._ours = {}
+        if wrong is not None and client:
+            self._known[wrong] = client
+
     def of(self, op: Operation) -> str:
-        """Return the name of this operation's client."""
-        name = self.given_name(op) or self._ours.get(node_of(op), "A client")
+        """Return the name of this operation's client, to begin a sentence with."""
+        name = self._known.get(op) or self.given_name(op) or self._ours.get(node_of(op), CUSTOMER)
         return name[0].upper() + name[1:]
+
+    def within_a_sentence(self, op: Operation) -> str:
+        return CUSTOMER.lower() if (name := self.of(op)) == CUSTOMER else name
 
     def by_node(self) -> dict[str, str]:
         """Return one name for each node. A picture has no room for more."""
@@ -45,7 +56,7 @@ class ClientNames:
         """Say which nodes the clients in the headline ask: "Ann uses n1 and Ben uses n2 or n3"."""
         nodes: dict[str, dict[str, None]] = defaultdict(dict)
         for op in self._headline_ops:
-            nodes[self.of(op)][node_of(op)] = None
+            nodes[self.within_a_sentence(op) if nodes else self.of(op)][node_of(op)] = None
         return listed(f"{name} uses {listed(used, 'or')}" for name, used in nodes.items())
 
     def _name_in(self, command: Command) -> str:

@@ -26,13 +26,13 @@ from kvlab.explain.recording.steps import (
     Transit,
 )
 from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, Field, changed_part, is_whole
+from kvlab.explain.text.client_names import CUSTOMER
 from kvlab.explain.text.times import spoken
 from kvlab.explain.text.words import name_of, short
 from kvlab.text.cells import without_controls
 
 VALUE_ROOM, ARGUMENT_ROOM, TEXT_ROOM = 60, 40, 28
 """About how many characters a value gets next to a line, as an argument, and if it's a string."""
-CUSTOMER = "A customer"
 LATE_MS = 20
 """From this age on, a heading says how old its message is."""
 _OUR_ERRORS = ("", "PieceError", "PieceFailed", "Endless")
@@ -70,7 +70,7 @@ class ExecutionWords:
         if step.trigger is None:
             client = self._clients.get(step.op) or CUSTOMER
             if at_its_end:
-                return f"{step.node} serves {self._clients.get(step.op) or CUSTOMER.lower()}: {called}"
+                return f"{step.node} serves {CUSTOMER.lower() if client == CUSTOMER else client}: {called}"
             return f"{client} asks {step.node}: {called}"
         sender = step.trigger.step.node
         again = " (a duplicate)" if step.is_repeat else ""

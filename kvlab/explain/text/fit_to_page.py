@@ -15,7 +15,7 @@ from kvlab.explain.recording.steps import CLOCK, StepKind, StepPhase
 from kvlab.explain.rules.table import offered
 from kvlab.explain.statement import Statement
 from kvlab.explain.text.final_state import ending_of
-from kvlab.explain.text.headline import headline_of, refused_in
+from kvlab.explain.text.headline import headline_of
 from kvlab.explain.text.words import name_of
 
 TOGETHER_MS = 10
@@ -53,8 +53,7 @@ def _frame(findings: Findings) -> Explanation:
     file = Path(findings.record.file).name
     uses = f"{findings.people.who_uses_what()}. " if findings.ops else ""
     legend, clients = f"{uses}Lines are in {file}.", findings.people.by_node()
-    frame = Explanation(headline_of(findings), file, (), ending_of(findings), clients, legend)
-    return replace(frame, refused=refused_in(findings))
+    return Explanation(headline_of(findings), file, (), ending_of(findings), clients, legend)
 
 
 def tell_the_same(statement: Statement, other: Statement) -> bool:

@@ -11,8 +11,6 @@ from kvlab.script.conditions import Sees
 from kvlab.script.step_result import StepFailure
 from kvlab.text.script_words import quoted
 
-REFUSALS = {"put": "write got no ok", "get": "read got no result", "delete": "delete got no ok"}
-
 
 def headline_of(findings: Findings) -> str:
     """Return "Ann wrote 'milk' to k and heard ok. Later, Ben read nothing. That breaks linearizable."."""
@@ -21,18 +19,11 @@ def headline_of(findings: Findings) -> str:
     sentences = []
     for at, op in enumerate(findings.ops):
         when = _when(op, findings.ops[at - 1], at) if at else ""
-        sentences.append(f"{when}{findings.people.of(op)} {_deed(op, with_key=at == 0)}.")
+        client = findings.people.within_a_sentence(op) if when else findings.people.of(op)
+        sentences.append(f"{when}{client} {_deed(op, with_key=at == 0)}.")
     if findings.report.failure is not None:
         sentences.append(_verdict(findings, findings.report.failure))
     return " ".join(sentences)
-
-
-def refused_in(findings: Findings) -> str:
-    """Return "Ann's write got no ok", if that's why the run fails."""
-    op = findings.wrong
-    if op is None or op.outcome == "ok" or not findings.needs_an_ok:
-        return ""
-    return f"{findings.people.of(op)}'s {REFUSALS[op.verb]}"
 
 
 def _when(op: Operation, before: Operation, at: int) -> str:

@@ -15,7 +15,6 @@ from kvlab.explain.recording.steps import CLOCK, StepKind, StepOrder
 from kvlab.explain.recording.value_snapshots import UNSEEN, is_stored
 from kvlab.explain.rules import faults
 from kvlab.explain.text import times
-from kvlab.explain.text.executions import CUSTOMER
 from kvlab.explain.text.words import short, spelled
 from kvlab.text.script_words import quoted
 
@@ -31,14 +30,9 @@ class Event(NamedTuple):
 def scene_of(findings: Findings, violation: v.Violation) -> list[Event]:
     """Return the events, the most important first. The three kinds take turns."""
     kinds = _requests(findings, violation), _faults(findings), _changed_nodes(findings)
+    if isinstance(violation, v.NoAnswer | v.TooSlow):  # there, a fault is the likely reason
+        kinds = kinds[1], kinds[0], kinds[2]
     return [*filter(None, chain.from_iterable(zip_longest(*kinds)))][:EVENTS_MAX]
-
-
-def client_of(findings: Findings, violation: v.Violation, op: Operation) -> str:
-    """Name a client as the headline does. Only that of a broken promise makes up names."""
-    if isinstance(violation, v.BrokenPromise):
-        return findings.people.of(op)
-    return findings.people.given_name(op).capitalize() or CUSTOMER
 
 
 def _requests(findings: Findings, violation: v.Violation) -> Iterator[Event]:
@@ -58,7 +52,7 @@ def _requests(findings: Findings, violation: v.Violation) -> Iterator[Event]:
             yield Event(
                 op.end_ms,
                 served.order,
-                _request(findings, op, served.order, client_of(findings, violation, op), len(keys) > 1),
+                _request(findings, op, served.order, findings.people.of(op), len(keys) > 1),
             )
 
 

@@ -6,6 +6,7 @@ from typing import NamedTuple, assert_never
 
 from kvlab.errors import listed
 from kvlab.explain import violation as v
+from kvlab.explain.text.client_names import CUSTOMER
 from kvlab.explain.text.words import SIBLINGS_MAX, short
 from kvlab.promises import GUARANTEES
 
@@ -147,7 +148,7 @@ def _wrong_replicas(wrong: v.WrongReplicas) -> Words:
 
 
 def _who(client: str) -> str:
-    return client.capitalize() or "A customer"
+    return client.capitalize() or CUSTOMER
 
 
 def _key(key: str) -> str:
