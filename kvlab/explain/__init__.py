@@ -1,13 +1,14 @@
-"""Explain a counterexample: replay its scenario with tracing, and list the steps that led to the failure.
+"""Explain a failure of a design: replay its scenario with tracing, and find what led to the violation.
 
-The steps are a kind of dynamic backward slice from the wrong response. `explain`, in pipeline.py, runs:
+`counterexample_of`, in pipeline.py, runs:
 
-1. recording/  replay the scenario, and trace what each line of the design reads, writes and sends
-2. analysis/   find the operations that contradict each other, and the steps that they depend on
-3. rules/      turn those findings into statements. To change what is said, start at rules/table.py
-4. text/       fit the statements on a page
+1. recording/  replay the scenario, and trace what each statement of the design reads, writes and sends
+2. analysis/   find the operations that contradict each other, and a dynamic backward slice from there
+3. excerpt.py  choose the lines, events and notes of the report. The result is in counterexample.py
+4. text/       put all that into words, and fit it on a screen
 
-explanation.py has the result, and timeline.py arranges the statements for the game's board.
+The long account (explanation.py) has a sentence for each step. rules/ makes those: start at rules/table.py.
+timeline.py arranges them for the game's board.
 
 Invariant: each sentence is made from the record of the run. None guesses the fix.
 Invariant: a sentence says "no" or "nowhere" only if that is certain.

@@ -104,6 +104,21 @@ def test_a_copy_that_never_arrives_leads_to_the_condition_that_kept_it_back(foun
     assert "self.owed = self.peers[1:]" in shown(found)
 
 
+@pytest.mark.parametrize(("fault", "waits"), [("wait 1ms", True), ("kill n1", False)])
+def test_a_copy_that_never_arrives_leads_to_the_sleep_that_keeps_it_back(found_in, fault, waits):
+    methods = """
+    async def keep(self, key, value):
+        self.store[key] = value
+    async def run(self):
+        while True:
+            await self.sleep(200 * 1000)
+            self.send("n2", self.keep, "k", self.store["k"])
+    """
+    found = found_in(PLAIN + methods, f"put k milk via n1; wait 2s; {fault}; expect k at n2 = milk")
+    on_n1 = [(line.code[0], line.outcome) for call in found.calls for line in call.lines if call.node == "n1"]
+    assert (("await self.sleep(200 * 1000)", "still waits at the end") in on_n1) is waits
+
+
 def test_if_all_copies_agree_with_a_wrong_read_the_write_comes_first(found_in):
     found = found_in(
         PLAIN.replace("= value", "= value.upper()"), "put k milk via n1; expect get k via n1 = milk"

@@ -48,7 +48,7 @@ _OPERATIONS = {
     **dict.fromkeys((ast.Constant, ast.Attribute), 0.5),
 }
 _CHOOSERS = ("min", "max", "sorted", "any", "all")
-_SENDERS = ("send", "call", "each", "majority")
+_NODE_API = ("send", "call", "each", "majority", "sleep", "until")
 
 
 class Pick(NamedTuple):
@@ -196,7 +196,7 @@ def _plainness(statement: SourceStatement) -> float:
             return math.inf
     operations = sum(_OPERATIONS.get(type(part), 0) for part in parts)
     operations += 2 * sum(isinstance(part, ast.Name) and part.id in _CHOOSERS for part in parts)
-    operations += 2 * sum(isinstance(part, ast.Attribute) and part.attr in _SENDERS for part in parts)
+    operations += 2 * sum(isinstance(part, ast.Attribute) and part.attr in _NODE_API for part in parts)
     operations += sum(max(0, len(part.args) - 1) for part in parts if isinstance(part, ast.Call)) / 2
     operations += sum(isinstance(part, ast.Subscript) and type(part.ctx) is not ast.Load for part in parts)
     operations += 2 if statement.kind in (StatementKind.CONDITION, StatementKind.FOR) else 0

@@ -1,6 +1,7 @@
 """Explain what never happened: find the executions that could have written a variable, and didn't.
 
-Such an execution is a condition whose other branch may write it, or a write or a message that had no effect.
+Such an execution is a condition whose other branch may write it, a write or a message that had no effect,
+or an `await` that still waits.
 See "relevant slicing" in Agrawal, Horgan, Krauser and London, "Incremental Regression Testing" (1993).
 Of each statement, we take only the execution that is most about the failure's key and nodes.
 """
@@ -24,6 +25,8 @@ EXECUTIONS_SEARCHED = 400
 OTHER_KEY, OTHER_NODE, LATER_TURN, BEFORE_THE_WRITE = 4, 3, 3, 3
 NO_HOLDER, NO_HOLDER_IN_A_REQUEST, BEFORE_A_RESTART, NOTHING_TO_DO = 4, 1, 3, 1
 """How much each hint adds to the doubt."""
+BLOCKED_MS = 1000
+"""From how long on a wait counts as the reason why a function has done nothing."""
 DOUBT_MAX = 6
 LOOK_BACK = 6
 """How many executions before a statement may say which peer it is about."""
@@ -60,10 +63,24 @@ class PotentialDependence:
         self._executions: dict[SourceStatement, list[Execution]] = defaultdict(list)
         for execution in record.log.executions:
             self._executions[execution.statement].append(execution)
+        end_ms = record.events[-1][1].at_ms if record.events else 0
+        last = (call.executions[-1] for call in record.log.calls if call.executions)
+        self._blocked = [
+            (execution, self._effects.of_block(execution.call.function.tree.body))
+            for execution in last
+            if execution.step.ms <= end_ms - BLOCKED_MS and record.still_waits(execution)
+        ]
+        """Each statement that has long waited at the end, with what its function might do."""
         self._unrealized = {statement: self._by_outcome(statement) for statement in self._executions}
 
     def of_attribute(self, wanted: set[Write], node: str, span: range) -> Iterator[Candidate]:
         """Yield what kept such a write from this node, among the executions with these indexes."""
+        for execution, missed in self._blocked:
+            if execution.node == node and wanted & missed.here:
+                yield Candidate(execution, 0)
+            elif wanted & missed.remote:
+                may_have_it = not self._subject.holders or execution.node in self._subject.holders
+                yield Candidate(execution, 0 if may_have_it else NO_HOLDER)
         for statement, executions in self._executions.items():
             if not any(wanted & (one.here | one.remote) for one in self._unrealized[statement].values()):
                 continue

@@ -25,6 +25,7 @@ from kvlab.explain.recording.steps import (
     CLOCK,
     Assignment,
     Call,
+    CallEnd,
     CallMessage,
     Execution,
     NodeStep,
@@ -57,6 +58,7 @@ DEPTH_MAX = 50
 ENDLESS_LINES = 2000
 """How many lines we follow of a step that is known to be endless."""
 
+_STOPS = (events.NodeKilled, events.NodeDied)
 _KEPT_EVENTS = (
     *(events.OpStarted, events.OpEnded, events.ScriptLine),
     *(events.NodePaused, events.Partitioned),
@@ -185,6 +187,16 @@ class Record:
     def latest(self, node: str) -> Mapping[Variable, Assignment]:
         """Return the last change of each variable of a node."""
         return self._assignments[node]
+
+    def still_waits(self, execution: Execution) -> bool:
+        """Return whether an execution has waited at one `await` from its step to the end of the record."""
+        step = execution.step
+        if execution.end_index is not None or not step.waits or step.later is not None:
+            return False
+        stops = (
+            order for order, event in self.events if event.node == step.node and isinstance(event, _STOPS)
+        )
+        return execution.call.end is CallEnd.RUNNING and all(order.step < step.index for order in stops)
 
     def finish(self) -> None:
         if any(watch.has_missed_a_change() for watch in self.watches.values()):

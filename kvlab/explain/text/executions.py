@@ -90,6 +90,8 @@ class ExecutionWords:
             return str(execution.enters)
         if kind is StatementKind.FOR and execution.enters is False:
             return "no more turns" if execution.is_later_turn else "no turn"
+        if not execution.sent and self._record.still_waits(execution):
+            return "still waits at the end"
         if _has_no_effect(execution):
             return "no change"
         return ", ".join(dict.fromkeys(map(self._receivers, execution.sent[:2])))
