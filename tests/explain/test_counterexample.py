@@ -119,6 +119,14 @@ def test_a_copy_that_never_arrives_leads_to_the_sleep_that_keeps_it_back(found_i
     assert (("await self.sleep(200 * 1000)", "still waits at the end") in on_n1) is waits
 
 
+def test_a_delete_is_told_as_one(found_in):
+    deleting = "    async def delete(self, key):\n        return True"
+    found = found_in(
+        PLAIN + deleting, "put k milk via n1; del k via n1 as ann; wait 1ms; expect get k via n1 = missing"
+    )
+    assert "Ann hears ok from n1 for a delete." in [event.text for event in found.events]
+
+
 def test_if_all_copies_agree_with_a_wrong_read_the_write_comes_first(found_in):
     found = found_in(
         PLAIN.replace("= value", "= value.upper()"), "put k milk via n1; expect get k via n1 = milk"

@@ -2,6 +2,7 @@
 
 import pytest
 
+from kvlab.explain.analysis.dead_stores import dead_stores
 from kvlab.explain.pipeline import replay_of
 from kvlab.explain.recording import execution_log, record
 from kvlab.explain.recording.source_index import index_of
@@ -231,6 +232,47 @@ def test_a_loop_that_is_joined_late_isnt_said_to_have_no_turn(recorded, monkeypa
     found = recorded(methods, "wait 5s; expect k at n1 = milk")
     headers = [one for one in found.log.executions if one.statement.line == 6]
     assert {ExecutionWords(found, {}).outcome(one) for one in headers} == {"no more turns"}
+
+
+def test_a_value_comes_from_its_last_assignment_also_if_that_is_equal(recorded):
+    log = recorded("""
+    async def put(self, key, value):
+        count = 1
+        count = 1
+        return count - 1 or None
+    """).log
+    _, second, using = log.executions[:3]
+    assert using.used["count"].by is second
+
+
+def test_a_change_inside_an_object_names_its_attribute_and_entry(annotated):
+    methods = """
+    def __init__(self):
+        self.table = Table()
+    async def put(self, key, value):
+        self.table.beats["n2"] += 1
+        if self.caller:
+            pass
+    """
+    table = "class Table:\n  def __init__(self):\n    self.beats = {'n1': 0, 'n2': 4}"
+    change, condition = annotated(methods, before=table)
+    assert next(iter(change[2].items())) == ("self.table.beats['n2']", "5")
+    assert condition[1:] == ("False", {})
+
+
+def test_only_a_value_that_no_line_uses_is_a_dead_store(recorded):
+    log = recorded("""
+    async def put(self, key, value):
+        key = key.strip()
+        value = key * 2
+        unused = len(key)
+        self.store[key] = value
+    """).log
+    assert [statement.line for statement in dead_stores(log)] == [5, 6]
+
+
+def test_a_default_in_a_class_is_no_constant():
+    assert [*index_of("N = 3\nclass Member:\n    beat: int = 0\n").constants] == ["N"]
 
 
 def test_a_record_has_a_limited_number_of_executions(recorded, monkeypatch):

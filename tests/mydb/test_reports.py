@@ -53,6 +53,14 @@ def test_the_report_has_the_faulty_line(kind, tmp_path):
     assert max(map(len, rows)) <= 80
 
 
+def test_a_wrong_eviction_shows_the_read_that_should_have_saved_the_cart(tmp_path):
+    forgets = {"        if key in self.store:\n            self.use(key)\n": ""}
+    found = checked(1, "evicts_the_least_recently_used", forgets, tmp_path).failure.counterexample
+    (evicted,) = found.violation.evicted
+    (read,) = (call for call in found.calls if call.method == "get")
+    assert evicted in read.text
+
+
 def test_too_many_messages_lead_to_the_lines_that_send_them(tmp_path):
     check = checked(7, "sends_few_messages", {"self.random.sample(self.peers, 2)": "self.peers"}, tmp_path)
     found = check.failure.counterexample
