@@ -158,7 +158,7 @@ def check_command(
     elif not as_json and (way := way_to_the_board(of, verdict)):
         chosen = [word for name in only for word in ("--only", name)]
         chosen += [] if seed == 1 else ["--seed", str(seed)]
-        click.echo(("" if verdict.passed else "\n") + with_command(way, " ".join([again, *chosen, "--play"])))
+        click.secho(with_command(way, " ".join([again, *chosen, "--play"])), bold=not verdict.passed)
     if unsaved:
         sys.exit(2)
     sys.exit(0 if verdict.passed and is_fit else 1)

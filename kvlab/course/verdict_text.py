@@ -39,8 +39,8 @@ MEASURED = (
     "messages, and {ms:.0f} ms if each message takes {hop_ms:.0f} ms longer."
 )
 
-ROWS = report.ROWS - 2
-"""The most lines of a project's verdict with one failure. The next command takes two more."""
+ROWS = report.ROWS - 1
+"""The most lines of a project's verdict with one failure. The next command takes one more."""
 
 _TOKEN = re.compile(r"""'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|#.*|, |.""")
 """A string, a comment, a comma or another character of a line of Python."""
@@ -123,12 +123,13 @@ def _first_failure_of_a_design(
     number = verdict.checks.index(check) + 1
     verb = "is next" if check.outcome is CheckOutcome.TO_DO else "fails"
     state = f"check {number} of {len(verdict.checks)} {verb}"
-    longer = f"{state} (--all tries the rest)"
-    if verdict.stopped_early and again and len(f"{title}  {longer}") <= columns:
-        state = longer
+    found = check.failure.counterexample
+    hint = " (--all tries the rest)" if verdict.stopped_early and again else ""
+    hint = " (your prints are above)" if found and found.printed.lines else hint
+    if len(f"{title}  {state}{hint}") <= min(columns, report.COLUMNS):
+        state += hint
     gap = min(columns, report.COLUMNS) - len(title) - len(state)
     heading = [(f"{title}{' ' * gap}{state}", "")] if gap > 1 else [(title, ""), (state, "")]
-    found = check.failure.counterexample
     if found is None:
         return [*heading, ("", ""), *failure_lines(check, "", verdict.seed, columns)]
     prints = print_lines(found.printed, columns, again, whole=False)

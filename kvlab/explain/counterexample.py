@@ -29,6 +29,8 @@ class NamedValue(msgspec.Struct, frozen=True):
 
     name: str
     text: str
+    is_operand: bool = False
+    """The line has used this value. Otherwise, it has produced it."""
 
 
 class ShownLine(msgspec.Struct, frozen=True, kw_only=True):
@@ -39,7 +41,7 @@ class ShownLine(msgspec.Struct, frozen=True, kw_only=True):
     """Its lines, without their common indent."""
     function: str = ""
     outcome: str = ""
-    """Such as "True", "no turn" or "raises KeyError". "": the values say it all."""
+    """Such as "True", "runs 0 times" or "raises KeyError". "": the values say it all."""
     values: tuple[NamedValue, ...] = ()
     """The most telling one first."""
     needs: int = 0

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from kvlab.explain import violation as v
@@ -38,12 +38,12 @@ def excerpt_of(
     distances, failure, subject = slice_of(record, violation, findings)
     familiarity = familiarity_of(record.log.source, earlier)
     old = {statement for statement, value in familiarity.items() if value == 1}
-    noted = [*_notes(record, violation, failure, old)][:NOTES_MAX]
+    noted = [*_notes(record, violation, failure, old, distances)][:NOTES_MAX]
     required = [*filter(None, [failure, *(execution for _, execution in noted)])]
     if any(note.kind is NoteKind.MISSING_AWAIT for note, _ in noted) and isinstance(violation, v.Crash):
         distances = {}  # we know the cause, and more lines would only hide it
     picks = ranked(record.log, distances, required, familiarity, subject)
-    about = frozenset({subject.key, subject.node, subject.peer})
+    about = frozenset(filter(None, (subject.key, subject.peer, *subject.written)))
     words = ExecutionWords(record, _clients(record, findings), about)
     scene = scene_of(findings, violation) if findings else []
     return Excerpt(
@@ -57,7 +57,11 @@ def excerpt_of(
 
 
 def _notes(
-    record: Record, violation: v.Violation, failure: Execution | None, old: set[SourceStatement]
+    record: Record,
+    violation: v.Violation,
+    failure: Execution | None,
+    old: set[SourceStatement],
+    distances: Iterable[Execution],
 ) -> Iterator[tuple[Note, Execution | None]]:
     """Yield each note, with the execution that it's about."""
     has_crashed = isinstance(violation, v.Crash)
@@ -69,7 +73,10 @@ def _notes(
         if violation.method:
             yield notes.about_traffic(violation, failure), None
     elif not has_crashed and record.log.calls and record.steps[-1].ms > 0:  # otherwise, nothing had time to
-        yield from ((notes.about_unused(function), None) for function in anomalies.never_ran(record.log, old))
+        yield from (
+            (notes.about_unused(function), None)
+            for function in anomalies.never_ran(record.log, old, distances)
+        )
 
 
 def _clients(record: Record, findings: Findings | None) -> dict[str, str]:

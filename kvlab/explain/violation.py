@@ -100,6 +100,11 @@ class WrongEviction(_Violation, frozen=True, kw_only=True):
     evicted: tuple[str, ...]
 
 
+class WrongKeyCount(_Violation, frozen=True, kw_only=True):
+    found: int
+    expected: int
+
+
 class Leftovers(_Violation, frozen=True, kw_only=True):
     """A disk still has something about keys that were evicted or deleted. `key` is the first of them."""
 
@@ -191,6 +196,7 @@ Violation: TypeAlias = (
     | WrongCopy
     | TooManyCopies
     | WrongEviction
+    | WrongKeyCount
     | Leftovers
     | WrongReplicas
     | WrongMove

@@ -62,7 +62,7 @@ def with_breakpoint(text: str, before: str) -> str:
 
 def test_debugger_shows_the_usual_report_and_stops_in_its_call() -> None:
     text = WRONG.replace("others = ", "await self.get(key)\n        others = ")  # an earlier call
-    report = check(text, SHARES).rpartition("\n\n")[0]
+    report = check(text, SHARES).rpartition("\nStep through")[0]
     start, answer, end = debug(text, "p self.me, key", "q")
     ms, node, key = re.findall(r"(\d+) ms .* asks (n\d): get\('(.*)'\)", report)[-1]
     assert start.startswith(report)

@@ -119,6 +119,37 @@ def test_a_copy_that_never_arrives_leads_to_the_sleep_that_keeps_it_back(found_i
     assert (("await self.sleep(200 * 1000)", "still waits at the end") in on_n1) is waits
 
 
+def test_servers_that_die_together_are_named_together(found_in):
+    found = found_in(COPIES, "kill n2; kill n3; put k milk via n1; expect result = ok")
+    assert found.events[0].text == "n2 is dead. n3 is dead."
+
+
+def test_a_long_dict_keeps_the_entry_with_the_value(found_in):
+    saving = "cart = {'values': [value], 'history': list(range(17))}\n"
+    saving += "        self.store[key] = cart['values'][0][1:]"
+    found = found_in(
+        PLAIN.replace("self.store[key] = value", saving), "put k milk via n1; expect k at n1 = milk"
+    )
+    (making,) = (line for code, line in shown(found).items() if code.startswith("cart ="))
+    assert values(making)[""] == "{..., 'values': ['milk']}"
+
+
+def test_a_helper_that_would_change_what_the_failure_reads_is_named_if_it_never_ran(found_in):
+    methods = (
+        PLAIN.replace("self.store.get(key)", "self.cache.get(key)")
+        + """
+    def __init__(self):
+        self.cache = {}
+    def remember(self, key):
+        self.cache[key] = self.store[key]
+    def count(self):
+        self.total = len(self.store)
+    """
+    )
+    notes = found_in(methods, "wait 1ms; put k milk via n1; expect get k via n1 = milk").notes
+    assert [(note.kind, note.line) for note in notes] == [(NoteKind.NEVER_RAN, 9)]
+
+
 def test_a_delete_is_told_as_one(found_in):
     deleting = "    async def delete(self, key):\n        return True"
     found = found_in(

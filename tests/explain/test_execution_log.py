@@ -94,8 +94,8 @@ def test_a_loop_has_an_execution_for_each_turn_and_one_for_its_end(annotated):
     assert [line[1:] for line in lines if line[0].startswith("for")] == [
         ("", {"number": "4"}),
         ("", {"number": "5"}),
-        ("no more turns", {"number": "4, then 5"}),
-        ("no turn", {}),
+        ("the loop ends", {"number": "4, then 5"}),
+        ("runs 0 times", {}),
     ]
 
 
@@ -231,7 +231,7 @@ def test_a_loop_that_is_joined_late_isnt_said_to_have_no_turn(recorded, monkeypa
     """
     found = recorded(methods, "wait 5s; expect k at n1 = milk")
     headers = [one for one in found.log.executions if one.statement.line == 6]
-    assert {ExecutionWords(found, {}).outcome(one) for one in headers} == {"no more turns"}
+    assert {ExecutionWords(found, {}).outcome(one) for one in headers} == {"the loop ends"}
 
 
 def test_a_value_comes_from_its_last_assignment_also_if_that_is_equal(recorded):

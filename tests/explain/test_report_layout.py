@@ -69,7 +69,7 @@ def test_a_report_fits(found, columns, rows):
 
 
 def test_values_stand_next_to_their_line_if_those_that_it_needs_fit_there():
-    a, long = NamedValue("a", "1"), NamedValue("answers", "x" * 40)
+    a, long = NamedValue("a", "1", is_operand=True), NamedValue("answers", "x" * 40, is_operand=True)
     found = with_lines(
         ShownLine(
             number=7,
@@ -91,13 +91,20 @@ def test_values_stand_next_to_their_line_if_those_that_it_needs_fit_there():
     )
     assert texts(report_rows(found, 70, rule="The rule.")) == [
         "Wrong.",
-        "The rule.",
+        "Rule: The rule.",
         "",
         "58 ms  Ben asks n2: get('k')",
         "    7  b = a + 1  -> 2, with a = 1",
         f"   12  if a < len(answers):{'(in ask)':>43}",
         f"         -> True, with a = 1, answers = {'x' * 27}...",
     ]
+
+
+def test_an_operand_never_looks_like_a_result():
+    line = ShownLine(
+        number=7, code=("a[b] += 1",), function="get", values=(NamedValue("b", "4", True),), needs=1, rank=0
+    )
+    assert report_rows(with_lines(line))[-1].text == "    7  a[b] += 1  -> with b = 4"
 
 
 def test_the_parts_with_the_lowest_rank_stay_and_keep_the_order_of_the_run():

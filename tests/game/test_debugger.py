@@ -219,7 +219,7 @@ def test_looking_runs_no_repr_of_the_reader(debug):
 def test_methods_say_if_calls_were_left_out(debug, monkeypatch):
     monkeypatch.setattr("kvlab.explain.recording.record.EXECUTIONS_MAX", 4)
     entries = debug().do("methods").entries
-    assert "put line 8 1 call, and more that kvlab hasn't recorded" in entries
+    assert "put line 8 1 call, but not all of its work is recorded" in entries
     assert "get line 19 ran, but isn't recorded" in entries
 
 

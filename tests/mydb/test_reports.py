@@ -14,9 +14,10 @@ from tests.mydb.edits import edited
 pytestmark = pytest.mark.long
 
 ROWS = 21
-"""A screen has 24, with the title, an empty line and the next command."""
+"""A screen has 24, with the title, the next command and the prompt."""
 SLIPS = {
     v.WrongEviction: (1, "evicts_the_least_recently_used", "pop(0)", "pop(1)"),
+    v.WrongKeyCount: (1, "keeps_to_the_limit", "> LIMIT", ">= LIMIT"),
     v.Leftovers: (1, "keeps_to_the_limit", "store[key] =", "store[key] = self.disk[key] ="),
     v.Crash: (3, "names_an_owner", "self.ring[start:] + self.ring[:start]", "self.ring[start:][:]"),
     v.OverBudget: (3, "shares_fairly", "TOKENS = 16", "TOKENS = 1"),
@@ -110,7 +111,7 @@ def test_a_client_has_one_name_in_the_headline_the_lines_and_the_steps(tmp_path)
     assert found.headline.startswith("A customer read")
     assert (found.calls[-1].at_ms, found.calls[-1].text) == (
         found.explanation.moments[-1].at_ms,
-        "n2 serves a customer: get('cart:42')",
+        "n2 works for a customer: get('cart:42')",
     )
     assert "answers a customer" in found.explanation.moments[-1].text
 

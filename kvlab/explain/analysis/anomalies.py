@@ -6,17 +6,18 @@ import ast
 import builtins
 import inspect
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from types import CoroutineType
 from typing import Any, NamedTuple, cast
 
+from kvlab.explain.analysis.side_effects import SideEffects, name_in_code
 from kvlab.explain.recording.execution_log import ExecutionLog
 from kvlab.explain.recording.source_index import Function, SourceStatement, StatementKind, walk
 from kvlab.explain.recording.steps import CallEnd, Execution
 from kvlab.explain.recording.value_snapshots import MISSING, Foreign, leaves
 
 _OUR_COROUTINES = ("call", "each", "majority", "sleep", "until", "gather")
-_CALLED_BY_KVLAB = ("put", "get", "delete", "cas")
+_CALLED_BY_KVLAB = ("put", "get", "delete", "cas", "__init__")
 _CATCH_ALL = ("Exception", "BaseException", "RuntimeError")  # the last is how kvlab refuses a module
 
 
@@ -104,18 +105,29 @@ def innermost(execution: Execution) -> Execution:
     return execution
 
 
-def never_ran(log: ExecutionLog, old: set[SourceStatement]) -> Iterator[Function]:
-    """Yield the background loops that never began, and the new coroutines that no line mentions."""
+def never_ran(
+    log: ExecutionLog, old: set[SourceStatement], causes: Iterable[Execution]
+) -> Iterator[Function]:
+    """Yield the background loops that never began, and the new functions that never ran but should matter.
+
+    Those are coroutines that no line mentions, and functions that would change what a cause reads.
+    """
     parts = walk(part for statement in log.source.statements for part in statement.parts)
     mentioned = {getattr(part, "attr", None) or getattr(part, "id", None) for part in parts}
     ran = {function.name for function in log.ran}  # a subclass may have replaced it
-    for function in log.source.functions.values():
-        is_idle = isinstance(function.tree, ast.AsyncFunctionDef) and function.name not in (
-            *ran,
-            *_CALLED_BY_KVLAB,
-        )
-        is_forgotten = function.name not in mentioned and not old.issuperset(function.statements)
-        if is_idle and (is_forgotten or _is_a_background_loop(function)):
+    idle = [one for one in log.source.functions.values() if one.name not in (*ran, *_CALLED_BY_KVLAB)]
+    read = {name_in_code(variable) for one in causes for variable in one.reads if variable.place == "self"}
+    effects = SideEffects(log) if any(function.is_plain for function in idle) else None
+    for function in idle:
+        is_new = not old.issuperset(function.statements)
+        if isinstance(function.tree, ast.AsyncFunctionDef):
+            if _is_a_background_loop(function) or (is_new and function.name not in mentioned):
+                yield function
+        elif (
+            is_new
+            and effects
+            and any(one.variable in read for one in effects.of_block(function.tree.body).here)
+        ):
             yield function
 
 

@@ -7,7 +7,7 @@ from kvlab.explain import violation as v
 from kvlab.explain.analysis.contradiction import node_of
 from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.recording.value_snapshots import is_whole
-from kvlab.script.conditions import GetIs, HeldIs, ResultIs, Sees
+from kvlab.script.conditions import GetIs, HeldIs, KeysAre, ResultIs, Sees
 from kvlab.script.noderef import NodeName
 from kvlab.script.step_result import StepFailure
 from kvlab.trace import events
@@ -48,6 +48,10 @@ def refined(violation: v.Violation, findings: Findings) -> v.Violation:
             if all(type(value) is str for value in found):
                 found = v.texts(value.encode(errors="surrogateescape") for value in found)
                 return v.WrongCopy(key=key, node=node, found=found, expected=v.texts(values))
+        case KeysAre(NodeName(name=node), "=", count) if _runs(findings, node):
+            rows = [one for one in findings.state(findings.end)[node] if one.place == "store"]
+            if len(rows) != count:
+                return v.WrongKeyCount(node=node, found=len(rows), expected=count)
         case Sees(NodeName(name=node), NodeName(name=peer), "=", belief) if _runs(findings, node):
             is_true = (belief == "alive") == _runs(findings, peer)  # the line itself may be wrong
             if is_true and belief != "suspect":

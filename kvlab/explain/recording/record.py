@@ -268,7 +268,10 @@ class Record:
 
     def trace(self, frame: FrameType, *_event: object) -> Any:
         """For `sys.settrace`. Python calls it when a function begins, or goes on after an await."""
-        if frame.f_code.co_filename != self.file or not self._running or self._is_looking or self.gave_up:
+        if frame.f_code.co_filename != self.file or self._is_looking or self.gave_up:
+            return None
+        if not self._running:  # as in the condition of an `until`
+            self.log.skip(frame)
             return None
         step, lines, _ = self._running[-1]
         if len(lines) >= DEPTH_MAX or (_is_inside_one_line(frame, lines) and self.endless is None):

@@ -25,7 +25,7 @@ from kvlab.explain.recording.steps import (
     StepKind,
     Transit,
 )
-from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, Field, changed_part, is_whole
+from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, Field, changed_part, is_whole, leaves
 from kvlab.explain.text.client_names import CUSTOMER
 from kvlab.explain.text.times import spoken
 from kvlab.explain.text.words import name_of, short
@@ -33,6 +33,8 @@ from kvlab.text.cells import without_controls
 
 VALUE_ROOM, ARGUMENT_ROOM, TEXT_ROOM = 60, 40, 28
 """About how many characters a value gets next to a line, as an argument, and if it's a string."""
+PRUNED_ROOM = 3
+"""How many times its room a value may take, once it has only entries that matter. The row then cuts it."""
 LATE_MS = 20
 """From this age on, a heading says how old its message is."""
 _OUR_ERRORS = ("", "PieceError", "PieceFailed", "Endless")
@@ -40,7 +42,7 @@ VALUES_MAX, TURNS_MAX, OPERANDS_NEEDED = 6, 6, 3
 
 
 class ExecutionWords:
-    """`clients` are by operation. `about` has the keys and nodes whose entries to show of a long dict."""
+    """`clients` are by operation. `about` has the texts whose entries to show of a long dict."""
 
     def __init__(
         self,
@@ -70,7 +72,7 @@ class ExecutionWords:
         if step.trigger is None:
             client = self._clients.get(step.op) or CUSTOMER
             if at_its_end:
-                return f"{step.node} serves {CUSTOMER.lower() if client == CUSTOMER else client}: {called}"
+                return f"{step.node} works for {CUSTOMER.lower() if client == CUSTOMER else client}: {called}"
             return f"{client} asks {step.node}: {called}"
         sender = step.trigger.step.node
         again = " (a duplicate)" if step.is_repeat else ""
@@ -89,7 +91,7 @@ class ExecutionWords:
         if kind is StatementKind.CONDITION and execution.enters is not None:
             return str(execution.enters)
         if kind is StatementKind.FOR and execution.enters is False:
-            return "no more turns" if execution.is_later_turn else "no turn"
+            return "the loop ends" if execution.is_later_turn else "runs 0 times"
         if not execution.sent and self._record.still_waits(execution):
             return "still waits at the end"
         if _has_no_effect(execution):
@@ -112,7 +114,15 @@ class ExecutionWords:
             is_needless = self._is_obvious(first, name, value) and bool(values)
             if not repeats and not is_a_silent_call and not is_needless:
                 values.setdefault(without_controls(name), text)
-        return tuple(NamedValue(*pair) for pair in values.items())[:VALUES_MAX]
+        return tuple(NamedValue(name, text, name not in results) for name, text in values.items())[
+            :VALUES_MAX
+        ]
+
+    def is_cut_short(self, execution: Execution) -> bool:
+        """Return whether an execution certainly never ends, although its outcome doesn't say so."""
+        is_followed = execution.call.function not in self._record.log.skipped
+        is_said = not execution.sent and self._record.still_waits(execution)
+        return execution.end_index is None and is_followed and not is_said
 
     def values_needed(self, execution: Execution) -> int:
         """A truth value or an error means little without the operands that led to it."""
@@ -189,10 +199,23 @@ class ExecutionWords:
         text = short(value, TEXT_ROOM if is_in_a_row else room or self._room)
         if type(value) is list and text.startswith("[...") and value[0] is not UNSEEN:
             return _beginning_of(value, room or self._room)
-        if type(value) is dict and text.startswith("{..."):
-            entries = {key: entry for key, entry in value.items() if type(key) is str and key in self._about}
-            return short({UNSEEN: UNSEEN} | entries, room or self._room) if entries else text
+        if "{..." in text and self._is_about(value):
+            return short(self._pruned(value, room or self._room), PRUNED_ROOM * (room or self._room))
         return text
+
+    def _pruned(self, value: Any, room: int) -> Any:
+        """Of each dict that is too long, keep only the entries that the failure is about."""
+        if type(value) is tuple:
+            return tuple(self._pruned(part, room) for part in value)
+        if type(value) is not dict or not short(value, room).startswith("{..."):
+            return value
+        entries = {
+            key: self._pruned(part, room) for key, part in value.items() if self._is_about((key, part))
+        }
+        return entries if len(entries) == len(value) else {UNSEEN: UNSEEN} | entries
+
+    def _is_about(self, value: Any) -> bool:
+        return any(type(leaf) is str and leaf in self._about for leaf in leaves(value))
 
 
 def _beginning_of(entries: list[Any], room: int) -> str:

@@ -14,7 +14,8 @@ from kvlab.text.cells import beginning, columns_of, filled, padded, without_cont
 from kvlab.text.wrapping import with_command
 from kvlab.world.print_capture import Prints
 
-COLUMNS, ROWS = 80, 24
+COLUMNS, ROWS = 80, 23
+"""On a screen with 24 rows, the shell's prompt takes the last one."""
 PRINTS_SHOWN = 20
 HEADLINE_ROWS, SENTENCE_ROWS, CODE_ROWS = 4, 2, 4
 """The most rows for the headline, for any other sentence, and for one statement."""
@@ -46,7 +47,7 @@ BLANK = Row("")
 def report_text(found: Counterexample, columns: int, rows: int | None, command: str, title: str = "") -> str:
     """Return the prints, and then a report of at most so many rows that ends with this command."""
     prints = print_rows(found.printed, columns, None if rows is None else PRINTS_SHOWN, TO_SEE_MORE)
-    end = ["", *with_command(TO_PLAY, command, columns).splitlines()] if command else []
+    end = with_command(TO_PLAY, command, columns).splitlines() if command else []
     wraps = sum((columns_of(line) - 1) // columns for line in end if line)  # the terminal breaks a long path
     top = [Row(line) for line in title.splitlines()]
     report = top + report_rows(found, columns, None if rows is None else rows - len(top) - len(end) - wraps)
@@ -81,7 +82,9 @@ def opening_rows(found: Counterexample, columns: int, rule: str, *, is_whole: bo
         most = None if is_whole else max(rows, rows * COLUMNS // columns)
         return [Row(line, role) for line in _wrapped(text, columns, most)]
 
-    top = sentence(found.headline, HEADLINE_ROWS, Role.HEADLINE) + sentence(found.rule or rule, SENTENCE_ROWS)
+    top = sentence(found.headline, HEADLINE_ROWS, Role.HEADLINE) + sentence(
+        found.rule or (rule and f"Rule: {rule}"), SENTENCE_ROWS
+    )
     for note in found.notes:
         top += sentence(note.text, SENTENCE_ROWS, Role.NOTE)
     return top + sentence(str(found.no_steps or ""), SENTENCE_ROWS)
@@ -176,14 +179,14 @@ def _code_rows(line: ShownLine, columns: int) -> list[str]:
 
 def _annotation(line: ShownLine, room: int, at_least: int) -> str:
     """Return the outcome and the first values, and each further value that fits into the room."""
-    text, separator = line.outcome, ", with " if line.outcome else ""
+    text, has_an_operand = line.outcome, False
     for count, value in enumerate(line.values):
-        if value.name:
-            longer, next_separator = f"{text}{separator}{value.name} = {value.text}", ", "
-        else:
-            longer, next_separator = f"{text}: {value.text}" if text else value.text, ", with "
+        part = f"{value.name} = {value.text}" if value.name else value.text
+        if value.is_operand and not has_an_operand:
+            part = f"with {part}"
+        longer = f"{text}{', ' if value.name else ': '}{part}" if text else part
         if count < at_least or columns_of(longer) <= room:
-            text, separator = longer, next_separator
+            text, has_an_operand = longer, has_an_operand or value.is_operand
     return text
 
 

@@ -78,9 +78,12 @@ def _request(findings: Findings, op: Operation, order: StepOrder, client: str, w
 
 
 def _faults(findings: Findings) -> Iterator[Event]:
-    for statement in faults.lines_of_the_scenario(findings):
-        assert statement.fault is not None
-        yield Event(statement.ms, statement.order, statement.fault.text)
+    """Servers that die together share an event, so that no report names only one of them."""
+    statements = faults.lines_of_the_scenario(findings)
+    for _, group in groupby(statements, lambda one: (one.ms, "" if one.node else id(one))):
+        together = sorted(group, key=lambda one: one.node)
+        text = " ".join(one.fault.text for one in together if one.fault)
+        yield Event(together[0].ms, min(one.order for one in together), text)
 
 
 def _changed_nodes(findings: Findings) -> Iterator[Event]:

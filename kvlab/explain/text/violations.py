@@ -73,6 +73,9 @@ def words_for(violation: v.Violation) -> Words:
         case v.WrongEviction(evicted=evicted):
             got = f"{node} has evicted {listed(map(_key, evicted)) if evicted else 'no cart'}"
             return Words(got, f"{key} is evicted", f", and has kept {key}, which was used longest ago")
+        case v.WrongKeyCount(found=number, expected=wanted):
+            got = f"{node} has {number} {'key' if number == 1 else 'keys'} in `self.store`"
+            return Words(got, f"{wanted} in `self.store` of {node}", f", instead of {wanted}")
         case v.Leftovers(count=count, waited_ms=waited_ms):
             carts = f"{count} carts that are gone, such as {key}" if count > 1 else f"{key}, which is gone"
             got = f"{_after(waited_ms)}{node} still has something on its disk about {carts}"

@@ -132,7 +132,7 @@ class Debugger:
         yield Command.FOLLOW, self._follow()
         yield Command.TO_CALLER, self._to_caller()
         if self._places.suspects:
-            yield Command.SUSPECT, _Action("Next suspect line", self._go_to_next_suspect)
+            yield Command.SUSPECT, _Action("Next line of the report", self._go_to_next_suspect)
         yield Command.METHODS, _Action("Methods", self._open_methods)
         yield Command.VARIABLES, _Action("Variables", self._open_variables)
 

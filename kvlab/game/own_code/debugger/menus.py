@@ -52,7 +52,7 @@ class Menus:
         count = len(self._places.calls.get(function, ()))
         counted = "1 call" if count == 1 else f"{count:,} calls"
         if function in self._log.skipped:
-            return f"{counted}, and more that kvlab hasn't recorded" if count else "ran, but isn't recorded"
+            return f"{counted}, but not all of its work is recorded" if count else "ran, but isn't recorded"
         if not count:
             return "has run no line" if function in self._log.ran else "never ran"
         return counted

@@ -119,7 +119,7 @@ def _code(view: View, debugging: Debugging, line: int, room: Room, top: int | No
     is_wide = room.width >= CODE_COLUMNS + VARIABLES_MIN
     width = max(CODE_COLUMNS, room.width * 2 // 3) if is_wide else room.width
     window = AnnotatedCode(view.code, debugging, line, width).window(max(0, room.height - 1), top)
-    lines = [*_title(debugging.call, width), *window.lines]
+    lines = [*_title(fit(debugging.call, width - 2 if is_wide else width), width), *window.lines]
     if is_wide and debugging.variables is not None:
         right = _variables(debugging.variables, room.sized(room.width - width - 1, room.height), 0, "v")
         lines = beside(lines, right.lines, width + 1)
