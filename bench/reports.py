@@ -73,5 +73,5 @@ def _seconds(code: Path, chapter: int, piece: Path, exit_code: int) -> float:
     before = resource.getrusage(resource.RUSAGE_CHILDREN)
     done = subprocess.run(command, cwd=piece.parent, env=env, capture_output=True, check=False)
     after = resource.getrusage(resource.RUSAGE_CHILDREN)
-    assert done.returncode == exit_code, done
+    assert (done.returncode, done.stderr) == (exit_code, b""), done
     return after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime

@@ -34,6 +34,8 @@ AT_MOST = 12
 """Times the bare program's processor time. It has no clients, timeouts, faults or events."""
 
 ROOT = Path(__file__).resolve().parent.parent
+PARTS = ("kvlab", "chapters", "docs/designs")
+"""What a release needs to run its checks."""
 RELEASE = "bb8ca54e"
 """The commit of the last release."""
 AT_LEAST = 0.95
@@ -64,7 +66,7 @@ def against_release() -> Iterator[Figure]:
 def unpack_release(folder: Path) -> str:
     """Put the release's kvlab and chapters into this folder. Return why that's impossible, or ""."""
     archive = folder / "release.zip"
-    command = ["git", "-C", str(ROOT), "archive", f"--output={archive}", RELEASE, "kvlab", "chapters"]
+    command = ["git", "-C", str(ROOT), "archive", f"--output={archive}", RELEASE, *PARTS]
     try:
         done = subprocess.run(command, capture_output=True, text=True, check=False)
     except FileNotFoundError:
