@@ -24,6 +24,8 @@ from kvlab.explain.recording.value_snapshots import MISSING, ObjectCopy, changed
 
 SLICE_MAX, REPEATS_MAX = 1500, 30
 """The most executions in a slice, and of one statement. So one long loop can't fill it."""
+SEARCHES_MAX = 40
+"""For how many variables, the nearest first, we look for a missing change. A search reads the whole run."""
 HISTORY_MAX = 200
 """How far we look back for a condition in a call, or for the change of one entry of a dict."""
 
@@ -47,6 +49,7 @@ class Slicer:
                 self._followed_calls[call.function].append(call)
         self._changed_entries: dict[Assignment, set[object]] = {}
         self._searched: set[tuple[object, object]] = set()  # the variables whose potential writes we have
+        self._searches_left = SEARCHES_MAX
 
     def slice(self, seeds: Iterable[Dependence]) -> dict[Execution, float]:
         """Return the executions with their distances, the nearest first. This is Dijkstra's algorithm."""
@@ -78,8 +81,9 @@ class Slicer:
 
         `removes`: whether the missing change is a removal. None if we don't know.
         """
-        if (node, variable) not in self._searched:
+        if (node, variable) not in self._searched and self._searches_left:
             self._searched.add((node, variable))
+            self._searches_left -= 1
             name = name_in_code(variable)
             wanted = any_write(name) if removes is None else {Write(name, removes)}
             yield from _potential(self._potential.of_attribute(wanted, node, span))

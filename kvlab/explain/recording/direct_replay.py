@@ -30,7 +30,7 @@ ENDLESS_TICK_S = 4
 """The record itself ends an endless loop. The guard only has to, if the replay goes another way."""
 REQUESTS_MAX = 4
 """How many of the last requests for the key we follow."""
-LAST_MS = 250
+LAST_MS = 100
 """How long before the violation we begin to follow all steps."""
 
 
@@ -52,6 +52,7 @@ def record_directly(
         last_ms=LAST_MS,
         only_node=only_node,
         skipped_ops=len(requests) - REQUESTS_MAX if effort.is_strict else 0,
+        has_restarts=not (isinstance(violation, v.OverBudget) and violation.method),
     )
     until_ms = (
         math.inf if isinstance(violation, v.Crash) else end_ms + MARGIN_MS

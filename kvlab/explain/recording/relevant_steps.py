@@ -40,13 +40,15 @@ class Focus:
         last_ms: float = LAST_MS,
         only_node: str = "",
         skipped_ops: int = 0,
+        has_restarts: bool = True,
     ) -> None:
         """`is_strict`: follow no other steps, even while the record is still small.
 
         `only_node`: no other node matters. `skipped_ops`: nor do the first so many operations on the key.
+        `has_restarts`: whether it matters what a node does when it starts again.
         """
         self._only_node, self._skipped_ops = only_node, skipped_ops
-        self.is_strict = is_strict
+        self.is_strict, self._has_restarts = is_strict, has_restarts
         self._key = key
         self._ops: set[str] = set()
         for event in told:
@@ -69,4 +71,5 @@ class Focus:
         if self._only_node not in ("", step.node):
             return False
         saves_the_key = (step.node, step.ms) in self._saving
-        return self.is_central(step) or saves_the_key or step.is_start or step.ms >= self._last_from_ms
+        is_start = step.is_start and (self._has_restarts or step.kind is not StepKind.RESTART)
+        return self.is_central(step) or saves_the_key or is_start or step.ms >= self._last_from_ms
