@@ -44,7 +44,7 @@ def excerpt_of(
         distances = {}  # we know the cause, and more lines would only hide it
     picks = ranked(record.log, distances, required, familiarity, subject)
     about = frozenset(filter(None, (subject.key, subject.peer, *subject.written)))
-    words = ExecutionWords(record, _clients(record, findings), about)
+    words = ExecutionWords(record, client_names(record, findings), about)
     scene = scene_of(findings, violation) if findings else []
     return Excerpt(
         tuple(
@@ -79,7 +79,7 @@ def _notes(
         )
 
 
-def _clients(record: Record, findings: Findings | None) -> dict[str, str]:
+def client_names(record: Record, findings: Findings | None) -> dict[str, str]:
     """Return the name of the client of each operation that has one."""
     started = (event for _, event in record.events if isinstance(event, events.OpStarted))
     names: dict[str, str] = {

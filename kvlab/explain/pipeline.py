@@ -66,6 +66,12 @@ def counterexample_of(
     return explained(violation, record, findings, earlier)
 
 
+def name_clients(violation: v.Violation, findings: Findings) -> None:
+    """Keep the names that the scenario has for its clients. Only a design's history gets made-up ones."""
+    if not isinstance(violation, v.BrokenPromise):
+        findings.people.make_up_none(findings.wrong, getattr(violation, "client", ""))
+
+
 def explained(
     violation: v.Violation, record: Record, findings: Findings | None, earlier: Earlier = NO_EARLIER_FILE
 ) -> Counterexample:
@@ -74,8 +80,7 @@ def explained(
     try:
         if findings is not None:
             violation = refined(violation, findings)
-            if not isinstance(violation, v.BrokenPromise):
-                findings.people.make_up_none(findings.wrong, getattr(violation, "client", ""))
+            name_clients(violation, findings)
             page = None if record.is_partial else page_of(findings)
             headline = (
                 headline_of(findings) if isinstance(violation, v.BrokenPromise) else headline_for(violation)

@@ -52,7 +52,7 @@ def test_check_leads_to_the_board_and_plays_there(mine):
     assert f"Step through this run: kvlab {check} --play" in said(kvlab(check))
     result = kvlab(f"{check} --play --plain", typed("g"))
     debugger, _, game = result.output.partition("Your choice: g")
-    assert (result.exit_code, "(now, in the report)" in debugger, "Goal:" in game) == (1, True, True)
+    assert (result.exit_code, "(now, marked)" in debugger, "Goal:" in game) == (1, True, True)
     assert "You haven't won" not in result.output
     kvlab("break stale-cache --play --plain", typed(*digits(CACHE.key)))
     mine.piece(CACHE).write_text(REPAIR)

@@ -93,7 +93,7 @@ def test_check_ends_at_the_first_failure_and_saves_a_run_that_fails() -> None:
     (saved,) = Path("failures").iterdir()
     run = f"run {saved} --world sim"
     assert f"first failure: kvlab {run}" in said(kvlab("check too-big --all"))
-    assert "(now, in the report)" in kvlab(f"{play} --plain").output
+    assert "(now, marked)" in kvlab(f"{play} --plain").output
     again = kvlab(run)
     assert again.exit_code == 1, again.output
     assert "fails" in again.output

@@ -104,7 +104,7 @@ def test_an_operand_never_looks_like_a_result():
     line = ShownLine(
         number=7, code=("a[b] += 1",), function="get", values=(NamedValue("b", "4", True),), needs=1, rank=0
     )
-    assert report_rows(with_lines(line))[-1].text == "    7  a[b] += 1  -> with b = 4"
+    assert report_rows(with_lines(line))[-1].text == "    7  a[b] += 1  -> uses b = 4"
 
 
 def test_the_parts_with_the_lowest_rank_stay_and_keep_the_order_of_the_run():

@@ -1,11 +1,13 @@
 """The debugger's rules: where each command leads, and which values it shows there."""
 
+import re
 from functools import partial
 
 import pytest
 
 from kvlab.course.exercise_interface import exercise
 from kvlab.course.projects.run_checks import run_checks
+from kvlab.explain.text.client_names import OUR_NAMES
 from kvlab.game.own_code.check_playback import CheckController, FailureController
 from kvlab.game.own_code.debugger.menus import PAGE
 from kvlab.script.parse import parse
@@ -270,3 +272,16 @@ def test_failed_check_opens_on_the_line_and_the_values_of_its_report(tmp_path, c
     board = CheckController(of, text, check)
     board.choose("last")
     assert board.view().picture.broken == found.headline
+
+
+def test_clients_have_the_names_that_they_have_in_the_report(tmp_path):
+    of, file = exercise("mydb-5"), edited(5, {"N, R, W = 3, 2, 2": "N, R, W = 3, 1, 2"}, tmp_path)
+    check = next(check for check in run_checks(of.project, file) if not check.passed)
+    play = CheckController(of, file.read_text(encoding="utf-8"), check, debugs=True)
+    seen = ""
+    for _ in range(20):
+        seen += repr(play.view())
+        play.choose("previous event")
+    told = repr(check.failure.counterexample)
+    assert "a customer" in told
+    assert {*re.findall(r"\w+", seen)} & {*OUR_NAMES} == {*re.findall(r"\w+", told)} & {*OUR_NAMES}

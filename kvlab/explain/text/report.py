@@ -183,7 +183,7 @@ def _annotation(line: ShownLine, room: int, at_least: int) -> str:
     for count, value in enumerate(line.values):
         part = f"{value.name} = {value.text}" if value.name else value.text
         if value.is_operand and not has_an_operand:
-            part = f"with {part}"
+            part = f"with {part}" if text else f"uses {part}"
         longer = f"{text}{', ' if value.name else ': '}{part}" if text else part
         if count < at_least or columns_of(longer) <= room:
             text, has_an_operand = longer, has_an_operand or value.is_operand

@@ -16,7 +16,7 @@ from kvlab.explain.analysis.classify import crash_of, violation_of
 from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.counterexample import Counterexample
 from kvlab.explain.explanation import ANOTHER_WAY, NONE_FOUND, TOO_COSTLY, NoSteps
-from kvlab.explain.pipeline import Recorded, explained, record_of, replay_of
+from kvlab.explain.pipeline import Recorded, explained, name_clients, record_of, replay_of
 from kvlab.explain.recording.record import FOR_A_REPORT, Effort
 from kvlab.explain.recording.replay import Replay
 from kvlab.explain.violation import Violation
@@ -88,7 +88,9 @@ def run_of_counterexample(
     else:
         raise UserError(f"{CANT_SHOW}: {recorded.reason}")
     is_told = any(isinstance(command, Say) for command in scenario.commands)
-    return RecordedRun(Findings(replay, starter), Result.FAILS, found, "" if is_told else found.story)
+    findings = Findings(replay, starter)
+    name_clients(found.violation, findings)
+    return RecordedRun(findings, Result.FAILS, found, "" if is_told else found.story)
 
 
 def run_of_scenario(scenario: Scenario, file: Path, *, debugs: bool) -> RecordedRun:

@@ -105,7 +105,7 @@ def test_keys_and_clicks_step_choose_and_scroll(tmp_path):
             await pilot.press("right")
             await shows(pilot, app, "n3 at ", "Changed while line 10 ran")
             await pilot.press("escape", "escape", "x")
-            await shows(pilot, app, "does nothing", "Next line of the report")
+            await shows(pilot, app, "does nothing", "Next marked line")
         assert app.failure is None
 
     asyncio.run(run())
@@ -115,7 +115,7 @@ def test_plain_text_follows_a_message_and_lists_variables(tmp_path):
     session, out = Session(tmp_path), io.StringIO()
     play_plain(session.play, io.StringIO("m\n2\n1\nj\ni\n1\nv\nb\nb\n9\nq\n"), out)
     first, *answers = out.getvalue().split("Your choice: ")
-    assert "Line 24 (now, in the report): return found\n    -> 'milk'" in first
+    assert "Line 24 (now, marked): return found\n    -> 'milk'" in first
     assert "store['cart'] = 'milk' (line 17)" in answers[6]
     assert "There is no choice '9'" in answers[9]
     assert (session.at[0], session.view.picture.ran.line) == ("n2", 10)
@@ -192,7 +192,7 @@ def test_replay_has_the_hash_seed_of_the_checks_and_a_fix_ends_with_exit_code_0(
     edits = {"pop(0)": "pop(0 if sys.flags.hash_randomization else 1)", "import kvlab": "import sys, kvlab"}
     file = edited(1, edits, tmp_path)
     terminal.start("mydb-1", "--piece", str(file), "--play", name="check")
-    terminal.shows("Next line of the report")
+    terminal.shows("Next marked line")
     edited(1, {}, tmp_path)
     terminal.shows("checks pass now", "survives this day")
     terminal.press("q")

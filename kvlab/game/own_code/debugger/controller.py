@@ -14,6 +14,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from kvlab.explain.analysis.failure_facts import Findings
+from kvlab.explain.excerpt import client_names
 from kvlab.explain.recording.steps import Call, Execution
 from kvlab.explain.text.executions import ExecutionWords
 from kvlab.facts.message_labels import shown
@@ -132,7 +133,7 @@ class Debugger:
         yield Command.FOLLOW, self._follow()
         yield Command.TO_CALLER, self._to_caller()
         if self._places.suspects:
-            yield Command.SUSPECT, _Action("Next line of the report", self._go_to_next_suspect)
+            yield Command.SUSPECT, _Action("Next marked line", self._go_to_next_suspect)
         yield Command.METHODS, _Action("Methods", self._open_methods)
         yield Command.VARIABLES, _Action("Variables", self._open_variables)
 
@@ -250,6 +251,5 @@ class Debugger:
 def _clients(findings: Findings) -> dict[str, str]:
     """Return the name that the events have for the client of each operation."""
     ops = [op for op in findings.report.history if findings.is_followed(op.key)][-CLIENTS_NAMED:]
-    return {
-        step.op: findings.people.of(op) for op in (*ops, *findings.ops) for step in findings.begun_for(op)[:1]
-    }
+    of_the_key = {step.op: findings.people.of(op) for op in ops for step in findings.begun_for(op)[:1]}
+    return of_the_key | client_names(findings.record, findings)

@@ -46,7 +46,7 @@ class Menus:
 
     def begun_by(self, execution: Execution) -> Choices:
         calls = self._places.begun_by.get(execution, [])
-        return self._calls(f"Line {execution.statement.line} has begun these calls", calls, 0)
+        return self._calls(f"Line {execution.statement.line} makes these calls", calls, 0)
 
     def _count(self, function: Function) -> str:
         count = len(self._places.calls.get(function, ()))

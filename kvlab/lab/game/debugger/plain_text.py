@@ -68,7 +68,7 @@ def _lines(code: Code, debugging: Debugging, current: int, *, only_current: bool
             continue
         lines = code.lines[values.line - 1 : values.last_line]
         text = " ".join("".join(word.text for word in line).strip() for line in lines)
-        marks = {"now": values.line == current, "later": values.is_later, "in the report": values.is_suspect}
+        marks = {"now": values.line == current, "later": values.is_later, "marked": values.is_suspect}
         about = ", ".join(mark for mark, applies in marks.items() if applies)
         yield f"  Line {values.line}{f' ({about})' if about else ''}: {text}"
         if values.parts:
