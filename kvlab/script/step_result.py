@@ -32,6 +32,12 @@ class StepFailure(msgspec.Struct, frozen=True):
     wrong: Operation | None = None  # as in a Judgement
     missed: Operation | None = None
     key: bytes = b""
+    sentence: str = ""  # as in a Judgement
+
+    @property
+    def reason(self) -> str:
+        """What was found, without a check's verdict."""
+        return self.sentence or self.found
 
 
 class Step(msgspec.Struct, frozen=True):
@@ -87,6 +93,6 @@ def checked(command: Check, at_ms: float, judgement: Judgement) -> Step:
     if judgement.verdict is Verdict.OK:
         return Step(command, at_ms, text=f"yes: {judgement.sentence}")
     found = f"{judgement.verdict}: {judgement.sentence}"
-    blamed = judgement.wrong, judgement.missed, judgement.key
+    blamed = judgement.wrong, judgement.missed, judgement.key, judgement.sentence
     failure = StepFailure(command.guarantee, found, 0, judgement.witness, judgement.verdict, "", *blamed)
     return Step(command, at_ms, text=found, failure=failure)

@@ -64,7 +64,7 @@ def test_replay_that_goes_another_way_has_no_steps(explained, line):
     assert explained(f"{COPIES}        {line}", STALE) == ANOTHER_WAY
 
 
-@pytest.mark.parametrize("reported", [Reported(crashed=True), Reported(history=()), Reported(found="eggs")])
+@pytest.mark.parametrize("reported", [Reported(crashed=True), Reported(history=()), Reported(reason="eggs")])
 def test_failure_that_is_not_the_reported_one_has_no_steps(explained, reported):
     assert explained(COPIES, STALE, reported=reported) == ANOTHER_WAY
 

@@ -24,10 +24,12 @@ def crash_of(error: PieceError | events.NodeFault, *, is_endless: bool = False) 
 def violation_of(failure: StepFailure) -> v.BrokenPromise | v.FailedExpectation:
     if failure.verdict is None:
         return v.FailedExpectation(expected=failure.expected, found=shortened(failure.found))
-    reason = shortened(failure.found.removeprefix(f"{failure.verdict}: "))
     operations = tuple(shortened(str(operation)) for operation in failure.witness)
     return v.BrokenPromise(
-        key=v.text(failure.key), promise=failure.expected, reason=reason, operations=operations
+        key=v.text(failure.key),
+        promise=failure.expected,
+        reason=shortened(failure.reason),
+        operations=operations,
     )
 
 

@@ -46,8 +46,8 @@ class Reported(NamedTuple):
 
     crashed: bool = False
     history: Sequence[Operation] | None = None
-    found: str = ""
-    """What the failing line has found, or the end of that text."""
+    reason: str = ""
+    """What the failing line has found."""
 
 
 class Replay(NamedTuple):
@@ -116,7 +116,7 @@ def replayed(
 def _is_as_reported(report: Report, world: SimWorld, reported: Reported) -> bool:
     if reported.crashed or world.bug:
         return reported.crashed and bool(world.crash)
-    if report.failure is None or not report.failure.found.endswith(reported.found):
+    if report.failure is None or reported.reason not in ("", report.failure.reason):
         return False
     return reported.history is None or tuple(reported.history) == report.history
 

@@ -52,7 +52,7 @@ def _deed(op: Operation, *, with_key: bool) -> str:
 
 
 def _verdict(findings: Findings, failure: StepFailure) -> str:
-    found = failure.found.removeprefix(f"{failure.verdict}: ")
+    found = failure.reason
     if failure.expected == SIBLINGS and failure.wrong:  # the times alone don't show what a write replaces
         return f"That breaks {SIBLINGS}: {found}."
     if failure.expected in GUARANTEES and failure.wrong:
