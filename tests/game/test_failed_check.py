@@ -61,8 +61,8 @@ def test_real_check_has_the_names_of_its_text_and_ends_as_a_failure(table):
     names = check.failure.explanation.clients
     assert (last.phase, last.picture.broken) == ("failed", check.failure.counterexample.headline)
     assert wrong_errands(last) == [(names["n2"], "read milk at n2")]
-    errands = {one.name: [errand.text for errand in one.errands] for one in last.picture.customers}
-    assert errands[names["n3"]] == ["heard ok for bread at n3"]
+    errands = [(one.name, [errand.text for errand in one.errands]) for one in last.picture.customers]
+    assert (names["n3"], ["heard ok for bread at n3"]) in errands
 
 
 def test_held_message_waits_on_the_board_until_its_line_stores_the_old_value(table):

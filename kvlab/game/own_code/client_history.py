@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import NamedTuple
 
 from kvlab.check.history import Operation
 from kvlab.explain.analysis.contradiction import node_of
 from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.recording.steps import StepOrder, StepPhase
+from kvlab.explain.text.client_names import CUSTOMER
 from kvlab.explain.timeline import Position
 from kvlab.facts.message_labels import shown, values_shown
 from kvlab.game.view_model import Customer, Errand
@@ -16,6 +18,12 @@ ERRANDS_SHOWN = 2
 """For each customer: the last ones. Those that contradict each other are there besides."""
 CUSTOMERS_SHOWN = 3
 """Likewise: those that were active last."""
+
+
+class _Client(NamedTuple):
+    name: str
+    node: str
+    """Tells apart the clients that have no name."""
 
 
 class Customers:
@@ -27,22 +35,22 @@ class Customers:
         ops = sorted(
             (op for op in ops if op.start_ms <= findings.record.until_ms), key=lambda op: op.start_ms
         )
-        self._ops = [(op, findings.people.of(op), findings.steps_of(op)) for op in ops]
+        self._ops = [(op, _client_of(op, findings), findings.steps_of(op)) for op in ops]
 
     def at(self, position: Position) -> tuple[Customer, ...]:
-        errands: dict[str, list[tuple[Operation, Errand]]] = {}
-        for op, name, steps in self._ops:
+        errands: dict[_Client, list[tuple[Operation, Errand]]] = {}
+        for op, client, steps in self._ops:
             has_begun, has_ended = op.start_ms <= position.ms, op.end_ms <= position.ms
             if steps:  # the time alone can't say it
                 has_begun = steps[0].index <= position.order.step
                 has_ended &= StepOrder(steps[-1].last_index, StepPhase.ANSWER) <= position.order
             if has_begun:
-                errands.setdefault(name, []).append((op, self._errand(op, has_ended)))
+                errands.setdefault(client, []).append((op, self._errand(op, has_ended)))
         proof = self._findings.ops
-        needed = {name for name, own in errands.items() if any(op in proof for op, _ in own)}
-        ranked = sorted(errands, key=lambda name: (name in needed, errands[name][-1][0].start_ms))
-        names = needed | {*ranked[-CUSTOMERS_SHOWN:]}
-        return tuple(Customer(name, _last(own, proof)) for name, own in errands.items() if name in names)
+        needed = {client for client, own in errands.items() if any(op in proof for op, _ in own)}
+        ranked = sorted(errands, key=lambda client: (client in needed, errands[client][-1][0].start_ms))
+        clients = needed | {*ranked[-CUSTOMERS_SHOWN:]}
+        return tuple(Customer(one.name, _last(own, proof)) for one, own in errands.items() if one in clients)
 
     def _errand(self, op: Operation, has_ended: bool) -> Errand:
         where = f"at {node_of(op)}" if op.key == self._findings.key else f"({shown(op.key)})"
@@ -51,6 +59,11 @@ class Customers:
         if op == self._findings.wrong:
             return Errand(f"{_done(op)} {where}", "wrong")
         return Errand(f"{_done(op)} {where}", "ok" if op.outcome == "ok" else "no ok")
+
+
+def _client_of(op: Operation, findings: Findings) -> _Client:
+    name = findings.people.of(op)
+    return _Client(name, node_of(op) if name == CUSTOMER else "")
 
 
 def _last(errands: Sequence[tuple[Operation, Errand]], proof: Sequence[Operation]) -> tuple[Errand, ...]:
