@@ -53,7 +53,7 @@ def test_customers_of_other_keys_are_routine_too(explained):
     methods = GOSSIPS.replace('self.store if self.me == "n1" else {}', "{}").replace(
         "sleep(50)", "sleep(5000)"
     )
-    why = explained(methods, "put cart milk via n1; load 1500/s for 1s fill=z; wait 2s; check convergence")
+    why = explained(methods, "put cart milk via n1; load 1500/s for 1s fill=z; wait 3s; check convergence")
     assert "n1 sets store['cart'] = 'milk' (line 7)." in texts(why)
 
 

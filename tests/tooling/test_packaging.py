@@ -177,7 +177,7 @@ def test_wheel_plays_a_level_checks_a_case_and_runs_a_bad_day_without_the_clone(
     assert "You broke it" in played
     checked = kvlab("check", "all-gone", "--piece", str(case / "all_gone.py"))
     assert "case all-gone: In the wheel" in checked
-    assert "check 2 of 5 is the first that doesn't pass" in checked
+    assert "check 2 of 5 fails" in checked
     kvlab("new", "mine.py", "--from", "dynamo_1")
     assert "everything is as expected" in kvlab("run", "mine-days/1.scenario", "--world", "sim")
 

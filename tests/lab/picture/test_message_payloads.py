@@ -138,7 +138,7 @@ def test_each_label_and_sentence_has_what_the_real_message_carries(stage, settin
             assert any(is_true(told[0], wire[one.msg]) for one in near), line
 
     folded = Model(model.config)
-    shop = ScenarioFilm(validated(f"cluster stage={stage} nodes={count}\nget cart:42"), key="cart:42").shop
+    shop = ScenarioFilm(validated(f"cluster stage={stage} nodes={count}\nget cart:42")).shop
     for event in events:
         folded.apply(event)
         shop.observe(event)
