@@ -25,7 +25,9 @@ def test_old_anchors_are_still_there(tmp_path):
     """Builds only the pages, so you can run it in seconds after you've changed a heading."""
     subprocess.run([sys.executable, "-m", "mkdocs", "build", "-q", "-d", tmp_path], cwd=ROOT, check=True)
     keep_pages(tmp_path)
-    gone = sorted({one for one in promised("addresses") if "#" in one} - set(addresses(tmp_path)))
+    # The anchors of terms come in a later step of `make site`. The test of the built site has them.
+    anchors = {one for one in promised("addresses") if "#" in one and "#term-" not in one}
+    gone = sorted(anchors - set(addresses(tmp_path)))
     assert not gone, "Say in docs/moved.toml where these are now:\n" + "\n".join(gone)
 
 

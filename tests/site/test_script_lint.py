@@ -19,4 +19,4 @@ def test_each_exemption_is_the_path_of_one_script():
 
 
 def test_exemptions_only_get_fewer():
-    assert len(EXEMPT) == 133, "Lower this number if you removed a line. Never raise it."
+    assert len(EXEMPT) == 132, "Lower this number if you removed a line. Never raise it."

@@ -68,6 +68,7 @@ def test_board_marks_the_line_of_its_step(page: Page) -> None:
 
     write(page, "# no line is where it was")
     assert marked_lines(page) == []
+    page.wait_for_function("!document.querySelector('kv-game').autoplay.hasJustEnded")  # it drops a press
     button(page, "Back to your code").click()
     expect(button(page, "Watch it go wrong")).to_be_focused()
     button(page, "Watch it go wrong").click()
