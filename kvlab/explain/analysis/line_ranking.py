@@ -100,10 +100,11 @@ def ranked(
         for execution, cost in costs.items():
             if execution.statement not in taken:
                 yield cost + context.cost(execution), Pick(execution.statement, execution)
-        for _, execution in picks if distances else ():
-            for constant in _constants_in(execution, log.source):
-                if constant not in taken and familiarity[constant] < 1:
-                    yield CONSTANT + DISTANCE * distances.get(execution, 0), Pick(constant, execution)
+        if distances:
+            for _, execution in picks:
+                for constant in _constants_in(execution, log.source):
+                    if constant not in taken and familiarity[constant] < 1:
+                        yield CONSTANT + DISTANCE * distances.get(execution, 0), Pick(constant, execution)
 
     while len(picks) < LINES_MAX:
         cost, pick = min(options(), key=lambda option: option[0], default=(math.inf, None))

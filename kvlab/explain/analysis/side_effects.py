@@ -130,9 +130,10 @@ def _attributes(mentions: Iterable[_Mentions]) -> set[Write]:
 def _variables_behind(target: ast.expr, statement: SourceStatement) -> Iterator[str]:
     """Yield the variable that a change of `target` changes. A local one may be a part of an attribute."""
     yield (name := _base(target))
-    for other in statement.function.statements if statement.function else ():
-        if name in other.binds:
-            yield from (base for part in walk(other.parts) if (base := _base(part)).startswith("self."))
+    if statement.function:
+        for other in statement.function.statements:
+            if name in other.binds:
+                yield from (base for part in walk(other.parts) if (base := _base(part)).startswith("self."))
 
 
 def _base(path: ast.AST) -> str:

@@ -194,7 +194,7 @@ def _of_the_history(record: Record, findings: Findings) -> Iterator[Dependence]:
         yield from (Dependence(execution, MISSED_WRITE) for execution in missed.executions)
     yield from (Dependence(drop.by, LOST_VALUE) for drop in findings.drops if drop.by)
     waiting = {*findings.waiting}
-    for execution in record.log.executions if waiting else ():
+    for execution in record.log.executions:
         if execution.step in waiting and execution.end_index is None:
             yield Dependence(execution, STILL_WAITING)
 
@@ -208,7 +208,7 @@ def _requests_for(record: Record, key: str, violation: v.Violation) -> Iterator[
         started = (event for _, event in record.events if isinstance(event, events.OpStarted))
         last_uses = {v.text(event.key): event.op for event in started}
         distances |= {last_uses[one]: LAST_WRITE for one in (key, *violation.evicted) if one in last_uses}
-    for execution in record.log.executions if distances else ():
+    for execution in record.log.executions:
         if execution.step.op in distances and execution.step.kind is not StepKind.ASKED:
             yield Dependence(execution, distances[execution.step.op])
 

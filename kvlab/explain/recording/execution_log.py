@@ -168,10 +168,11 @@ class ExecutionLog:
                 if after is not None and after is not before:
                     execution.assigned[name] = after.copy.value
         ends_a_loop = statement.kind is StatementKind.FOR and execution.enters is False
-        for name in statement.binds if has_worked and not ends_a_loop else ():
-            call.locals.pop(name, None)
-            if local := self._look(call, name, variables.get(name, MISSING), execution):
-                execution.assigned[name] = local.copy.value
+        if has_worked and not ends_a_loop:
+            for name in statement.binds:
+                call.locals.pop(name, None)
+                if local := self._look(call, name, variables.get(name, MISSING), execution):
+                    execution.assigned[name] = local.copy.value
 
     def _look(self, call: Call, name: str, live: object, by: Execution | None) -> Local | None:
         """Return a variable as it is now. None if it doesn't exist, or is the node itself."""

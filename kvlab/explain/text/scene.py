@@ -103,14 +103,17 @@ def _changed_nodes(findings: Findings) -> Iterator[Event]:
                 yield Event(
                     ms, order, f"{listed(nodes)} {'restart' if len(nodes) > 1 else 'restarts'}{disk}."
                 )
-        for step in together if kind is not StepKind.RESTART else ():
-            for change in step.changes:
-                if change.variable == CLOCK and change.new:
-                    way = "ahead" if change.new > 0 else "behind"
-                    yield Event(
-                        ms, order, f"The clock of {step.node} is now {times.spoken(abs(change.new))} {way}."
-                    )
-                elif change.variable == findings.place:
-                    yield Event(
-                        ms, order, f"A bad disk changes the copy on {step.node} to {short(change.new)}."
-                    )
+        if kind is not StepKind.RESTART:
+            for step in together:
+                for change in step.changes:
+                    if change.variable == CLOCK and change.new:
+                        way = "ahead" if change.new > 0 else "behind"
+                        yield Event(
+                            ms,
+                            order,
+                            f"The clock of {step.node} is now {times.spoken(abs(change.new))} {way}.",
+                        )
+                    elif change.variable == findings.place:
+                        yield Event(
+                            ms, order, f"A bad disk changes the copy on {step.node} to {short(change.new)}."
+                        )

@@ -84,9 +84,10 @@ def events_of(run: RecordedRun) -> Iterator[RunEvent]:
     ends_with_an_answer = findings.wrong is not None
     limit = STEPS_MAX if ends_with_an_answer else STEPS_MAX - 1
     has_begun = bool(findings.event_of_line) or findings.crash is not None
-    for entry in timeline_of(findings, limit) if has_begun and not findings.record.is_partial else ():
-        text, step = without_controls(entry.moment.text), entry.statements[0].step
-        yield RunEvent(entry.position, text, _lines_of(entry), step, entry.follows_a_gap)
+    if has_begun and not findings.record.is_partial:
+        for entry in timeline_of(findings, limit):
+            text, step = without_controls(entry.moment.text), entry.statements[0].step
+            yield RunEvent(entry.position, text, _lines_of(entry), step, entry.follows_a_gap)
     if run.found is not None and isinstance(crash := run.found.violation, Crash):
         step = findings.last_step or next(reversed(findings.steps), None)
         node = crash.node or (step.node if step else "")
