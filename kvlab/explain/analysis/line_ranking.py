@@ -164,9 +164,11 @@ class _Context:
 
 
 def _loss(execution: Execution, subject: Subject) -> float:
-    """Return LOSS if a value that the failure lacks goes into this execution, and another one comes out."""
+    """Return LOSS if a value that the failure lacks goes into this execution, and doesn't come out."""
     if not subject.lacking:
         return 0
+    if _keeps_the_old_value(execution, subject):
+        return LOSS
     outputs = [*execution.assigned.values(), *(change.new for change in execution.changes)]
     if execution.statement.kind is StatementKind.RETURN:
         outputs.append(execution.call.result)
@@ -177,6 +179,16 @@ def _loss(execution: Execution, subject: Subject) -> float:
     inputs = [change.old for change in execution.changes]
     inputs += [local.copy.value for local in execution.used.values()] if is_a_choice else []
     return LOSS if any(contains(inputs, value) for value in subject.lacking if value not in kept) else 0
+
+
+def _keeps_the_old_value(execution: Execution, subject: Subject) -> bool:
+    """Return whether it gets a lacking value, looks at saved data without that value, and does nothing."""
+    has_an_effect = execution.changes or execution.assigned or execution.sent
+    if has_an_effect or execution.statement.kind is not StatementKind.SIMPLE:
+        return False
+    saved = [change.new for variable, change in execution.reads.items() if change and variable.is_saved]
+    given = [local.copy.value for local in execution.used.values()]
+    return bool(saved) and any(contains(given, one) and not contains(saved, one) for one in subject.lacking)
 
 
 def _constants_in(execution: Execution, source: SourceIndex) -> Iterator[SourceStatement]:

@@ -52,7 +52,7 @@ def slice_of(record: Record, violation: v.Violation, findings: Findings | None) 
     ]
     if failure is None:
         seeds += _wrong_copies(record, violation, subject, slicer)
-    elif findings is not None and (writes := _writes_of_the_answer(record, findings)):
+    elif findings is not None and (writes := _writes_of_the_answer(record, findings, slicer)):
         seeds += [Dependence(failure, FAITHFUL_READ), *writes]
         failure = None
     else:
@@ -60,8 +60,11 @@ def slice_of(record: Record, violation: v.Violation, findings: Findings | None) 
     return Slice(slicer.slice(seeds), failure, subject)
 
 
-def _writes_of_the_answer(record: Record, findings: Findings) -> list[Dependence]:
-    """If all copies agree with a wrong read, the error is older. Then return the last write."""
+def _writes_of_the_answer(record: Record, findings: Findings, slicer: Slicer) -> list[Dependence]:
+    """If all copies agree with a wrong read, the error is older. Then return the last write.
+
+    If that write has changed no copy, return the lines that should have, instead of those of the old value.
+    """
     read = findings.wrong
     if read is None or (read.kind, read.outcome) != ("get", "ok"):
         return []
@@ -73,7 +76,14 @@ def _writes_of_the_answer(record: Record, findings: Findings) -> list[Dependence
     write = _call_for(record, findings, next(earlier, None))
     seeds = [Dependence(one, LAST_WRITE) for one in write.executions] if write else []
     last = max(rows, key=lambda row: row.index)
-    return [*seeds, *([Dependence(last.by, 0)] if last.by else [])]
+    if write is None or not write.executions or last.index >= write.executions[0].index:
+        return [*seeds, *([Dependence(last.by, 0)] if last.by else [])]
+    since = range(write.executions[0].index, len(record.log.executions))
+    for node in record.watches:
+        for execution, distance in slicer.unwritten(node, findings.place, since, removes=False):
+            is_of_the_write = execution.step.op == write.step.op  # and not of a later repair
+            seeds.append(Dependence(execution, distance + (-POTENTIAL if is_of_the_write else FAITHFUL_READ)))
+    return seeds
 
 
 def _subject(record: Record, violation: v.Violation, findings: Findings | None) -> Subject:

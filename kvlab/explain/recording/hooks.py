@@ -236,6 +236,10 @@ class _RecordedRows(dict[Any, Any]):
         self._note_reads(key)
         return super().get(key, default)
 
+    def setdefault(self, key: Any, default: Any = None) -> Any:
+        self._note_reads(key)
+        return super().setdefault(key, default)
+
     def __contains__(self, key: Any) -> bool:
         self._note_reads(key)
         return super().__contains__(key)

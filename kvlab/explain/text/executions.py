@@ -234,6 +234,14 @@ def _assigned_row(statement: SourceStatement) -> ast.expr | None:
     return None
 
 
+def _sets_a_default(statement: SourceStatement) -> bool:
+    """Return whether it's `self.store.setdefault(...)` or `self.disk.setdefault(...)`."""
+    match statement.parts:
+        case [ast.Expr(ast.Call(ast.Attribute(ast.Attribute(ast.Name("self"), "store" | "disk"), method)))]:
+            return method == "setdefault"
+    return False
+
+
 def _names_its_row(execution: Execution) -> bool:
     """Return whether the line itself says what it has changed, with a key that its heading shows."""
     if _assigned_row(execution.statement) is None or len(execution.changes) != 1:
@@ -244,7 +252,8 @@ def _names_its_row(execution: Execution) -> bool:
 
 def _has_no_effect(execution: Execution) -> bool:
     """A change can escape us only in a value that is too large to copy."""
-    if _assigned_row(execution.statement) is None or execution.changes or execution.end_index is None:
+    writes_a_row = _assigned_row(execution.statement) is not None or _sets_a_default(execution.statement)
+    if not writes_a_row or execution.changes or execution.end_index is None:
         return False
     if "self" in execution.used:  # then it isn't the node
         return False
