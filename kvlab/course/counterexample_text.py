@@ -28,7 +28,7 @@ def counterexample_lines(check: Check, columns: int, rows: int | None) -> list[t
     assert found is not None
     columns = min(columns, COLUMNS)  # a student and a teacher see the same lines, whatever their windows
     figure = _figure(check, found, columns, rows)
-    lines = report_rows(found, columns, rows, rule=check.rule, figure=figure)
+    lines = report_rows(found, columns, rows, check=check.rule, figure=figure)
     if not found.calls and not figure and check.failure.trail:
         scenario = [
             BLANK,

@@ -88,7 +88,7 @@ class Counterexample(msgspec.Struct, frozen=True, kw_only=True):
     file: str
     scenario: str = ""
     rule: str = ""
-    """The rule that it breaks, if the headline and the name of the check don't say that."""
+    """The rule that it breaks, if a check has found it and can tell."""
     story: str = ""
     """What the check was trying."""
     is_random: bool = False

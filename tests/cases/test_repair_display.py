@@ -127,5 +127,5 @@ def test_a_failed_check_shows_an_added_attribute_that_decides_nothing(tmp_path):
 @pytest.mark.long
 def test_a_refused_write_comes_before_a_rule_about_reads(tmp_path):
     refused = " ".join(failure(tmp_path, "two-owners", [("need=2", "need=3")]))
-    assert refused.index("tried to write") < refused.index("This check needs an ok. Rule: A read finds")
+    assert refused.index("tried to write") < refused.index("This check needs an ok. Check: A read finds")
     assert "needs an ok" not in " ".join(failure(tmp_path, "two-owners", []))

@@ -89,9 +89,9 @@ def test_values_stand_next_to_their_line_if_those_that_it_needs_fit_there():
             rank=1,
         ),
     )
-    assert texts(report_rows(found, 70, rule="The rule.")) == [
+    assert texts(report_rows(found, 70, check="The rule.")) == [
         "Wrong.",
-        "Rule: The rule.",
+        "Check: The rule.",
         "",
         "58 ms  Ben asks n2: get('k')",
         "    7  b = a + 1  -> 2, with a = 1",

@@ -9,7 +9,7 @@ from kvlab.course.verdict import CheckOutcome
 from kvlab.explain import violation as v
 from kvlab.explain.counterexample import NoteKind
 from kvlab.usercode.load_file import ERROR_MAX
-from tests.mydb.edits import edited
+from tests.mydb.edits import FAILED_FOR_UNKNOWN, edited
 
 pytestmark = pytest.mark.long
 
@@ -126,7 +126,63 @@ def test_an_earlier_chapters_check_names_its_own_rule(tmp_path):
     found = checked(
         5, "keeps_earlier_promises", {"TOKENS = 16": "TOKENS = 1"}, tmp_path
     ).failure.counterexample
-    assert found.rule.startswith("From chapter 3: ")
+    assert found.rule == "No server owns more than 30% of the carts. (From chapter 3.)"
+
+
+KEEPS_THE_OLDEST = {"max(self.disk.get(key, NEVER), version)": "min(self.disk.get(key, version), version)"}
+RULES = {
+    "its own": (
+        5,
+        "works_with_a_dead_replica",
+        {", need=need": ", timeout_ms=200"},
+        "Rule: With one replica",
+    ),
+    "a wrong value in a check of speed": (
+        5,
+        "works_with_a_dead_replica",
+        KEEPS_THE_OLDEST,
+        "Rule: A read finds",
+    ),
+    "a crash": (5, "works_with_a_dead_replica", {"self.now()": "1 / 0"}, "Check: With one replica"),
+    "an error in a check of size": (
+        6,
+        "keeps_clocks_small",
+        {"        return context\n": "        raise kvlab.Unknown('why')\n"},
+        "Rule: Enough servers",
+    ),
+    "before the handoff": (
+        8,
+        "repeats_a_lost_handoff",
+        {"servers[:N]": "servers[:2]"},
+        "Rule: A server stores",
+    ),
+    "a promise": (
+        5,
+        "survives_the_fuzzer",
+        {"": FAILED_FOR_UNKNOWN},
+        "Rule: After the faults end",
+    ),
+}
+
+
+@pytest.mark.parametrize("case", RULES)
+def test_the_report_names_only_a_rule_that_the_run_breaks(case, tmp_path):
+    chapter, name, edits, rule = RULES[case]
+    rows = report(checked(chapter, name, edits, tmp_path))
+    (named,) = (row for row in rows if row.startswith(("Rule: ", "Check: ")))
+    assert named.startswith(rule)
+
+
+@pytest.mark.parametrize(
+    "line", ["[key] = min(self.disk.get(key, version), version)", ".setdefault(key, version)"]
+)
+def test_a_write_without_effect_is_shown_in_its_own_call(line, tmp_path):
+    """The same line has also run for the milk, where it did no harm."""
+    edits = {"[key] = max(self.disk.get(key, NEVER), version)": line}
+    rows = report(checked(5, "works_with_a_dead_replica", edits, tmp_path))
+    faulty = next(at for at, row in enumerate(rows) if line in row)
+    assert "'bread'" in next(row for row in reversed(rows[:faulty]) if " ms  " in row)
+    assert "no change" in " ".join(rows[faulty : faulty + 2])
 
 
 def test_chapter_2_neither_advises_replicas_nor_denies_a_lost_message(tmp_path):

@@ -10,8 +10,9 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
+from functools import wraps
 from itertools import permutations
-from typing import NamedTuple
+from typing import NamedTuple, TypeAlias
 
 from msgspec.structs import replace
 
@@ -69,7 +70,8 @@ class Harness:
             with visit.started() as shop:
                 try:
                     run = Run(shop)
-                    run.settle()
+                    with side_condition():
+                        run.settle()
                     yield run
                 except OwnCodeFailed:  # in a marked method
                     shop.judge(None)
@@ -107,6 +109,36 @@ class Harness:
                 ) and sample.smaller.messages:
                     budget = replace(budget, key=sample.smaller.key, at_ms=early.at_ms)
             raise sample.run.wrong(budget)
+
+
+Check: TypeAlias = Callable[[Harness], None]
+
+
+def rule_forbids(*kinds: type[v.Violation]) -> Callable[[Check], Check]:
+    """Say which violations break a check's own rule. For any other, a report names a more basic rule."""
+
+    def decorate(check: Check) -> Check:
+        @wraps(check)
+        def run(harness: Harness) -> None:
+            try:
+                check(harness)
+            except CheckFailed as complaint:
+                complaint.rule_forbids = () if complaint.is_in_a_side_condition else kinds
+                raise
+
+        return run
+
+    return decorate
+
+
+@contextmanager
+def side_condition() -> Iterator[None]:
+    """The check needs this block to pass, but its own rule is about something else."""
+    try:
+        yield
+    except CheckFailed as complaint:
+        complaint.is_in_a_side_condition = True
+        raise
 
 
 def to_do(what: str) -> CheckFailed:

@@ -9,7 +9,9 @@ from msgspec.structs import replace
 
 from kvlab.config import ClusterConfig
 from kvlab.course.mydb.task import Task
+from kvlab.course.projects.broken_rule import broken_rule
 from kvlab.course.projects.harness import AS_WRITTEN, CALM, CheckFailed, Visit
+from kvlab.course.projects.project import CheckSpec
 from kvlab.course.projects.step_budget import METER
 from kvlab.course.verdict import CallLogKind, CheckOutcome, Failure
 from kvlab.design.loader import WARNINGS
@@ -25,18 +27,20 @@ CALL_LOG_MAX, PRINTED_MAX = 14, 8
 """The most lines of a run, and the most prints, in a Failure itself. Its scenario has all."""
 
 
-def failure_of(visit: Visit, complaint: CheckFailed, piece: Path, explains: bool) -> Failure:
+def failure_of(visit: Visit, spec: CheckSpec, complaint: CheckFailed, piece: Path, explains: bool) -> Failure:
     """The outcome is certain before this runs."""
     cluster = cluster_line(complaint.config or visit.config, piece)
     commands = joined(_smallest(visit, complaint))
     lines = [str(line) for line in (cluster, *commands)]
     found = _counterexample(visit, complaint, commands, piece, explains)
+    found = _with_its_rule(found, broken_rule(visit.project, spec, complaint, found.violation))
     found = replace(found, scenario="".join(f"{line}\n" for line in lines))
     violation, words = found.violation, words_for(found.violation)
     line = violation.line if isinstance(violation, v.Crash) else 0
     has_a_run = bool(commands or line) and not isinstance(violation, v.Unchecked)
     scenario = [lines[0], str(Say(f"Watch for this: {' '.join(words.got.split())}")), *lines[1:]]
-    why = f"{complaint.rule} {complaint.story}".strip()
+    earlier = "From chapter {}: {}".format(*complaint.earlier_check) if complaint.earlier_check else ""
+    why = f"{earlier} {complaint.story}".strip()
     operations = violation.operations if isinstance(violation, v.BrokenPromise) else ()
     is_judged = complaint.outcome not in (CheckOutcome.TO_DO, CheckOutcome.OURS)
     return Failure(
@@ -84,19 +88,22 @@ def _counterexample(
         with visit.afterwards():
             found = counterexample_of(complaint.violation, scenario, config, earlier=visit.earlier)
     warnings = [Note(NoteKind.WARNING, 0, str(warning)) for warning in WARNINGS.get(piece.absolute(), ())]
-    if isinstance(found.violation, v.NoAnswer) and found.violation.request != "get":
-        # The rule may speak only of reads.
-        found = replace(found, headline=f"{found.headline} This check needs an ok.")
     is_outdated = complaint.has_other_lines and bool(found.calls or found.events)
     return replace(
         found,
-        rule=complaint.rule,
         story=_story(complaint, has_events=bool(found.events)),
         is_random=complaint.is_random,
         notes=found.notes or tuple(warnings[:1]),
         printed=found.printed if complaint.printed is None or is_outdated else complaint.printed,
         no_steps=visit.no_steps or found.no_steps,
     )
+
+
+def _with_its_rule(found: Counterexample, rule: str) -> Counterexample:
+    if not rule and isinstance(found.violation, v.NoAnswer) and found.violation.request != "get":
+        # The check's sentence may speak only of reads.
+        return replace(found, headline=f"{found.headline} This check needs an ok.")
+    return replace(found, rule=rule)
 
 
 def _story(complaint: CheckFailed, has_events: bool) -> str:

@@ -60,8 +60,11 @@ class CheckFailed(Exception):
         super().__init__(violation)
         self.violation, self.story, self.lines = violation, story, tuple(lines)
         self.outcome = CheckOutcome.FAILED
-        self.rule = ""
-        """If it's not that of the check."""
+        self.rule_forbids: tuple[type[v.Violation], ...] = ()
+        """The kinds of violation that certainly break the check's own rule."""
+        self.is_in_a_side_condition = False
+        self.earlier_check: tuple[int, str] | None = None
+        """The chapter and the rule, if the check has run one of an earlier chapter."""
         self.key: Key | None = None
         """The only key that the failure is about."""
         self.config: ClusterConfig | None = None

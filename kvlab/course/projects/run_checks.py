@@ -177,7 +177,7 @@ def _checked(visit: Visit, spec: CheckSpec, piece: Path, shrinks: bool, run: Cal
         return Check(
             spec.name, spec.rule, CheckOutcome.PASSED, time.perf_counter() - began, printed=visit.printed
         )
-    failure = failure_of(visit, complaint, piece, shrinks)
+    failure = failure_of(visit, spec, complaint, piece, shrinks)
     return Check(spec.name, spec.rule, complaint.outcome, time.perf_counter() - began, failure)
 
 

@@ -59,14 +59,15 @@ def report_rows(
     columns: int = COLUMNS,
     rows: int | None = ROWS,
     *,
-    rule: str = "",
+    check: str = "",
     figure: Sequence[Row] = (),
 ) -> list[Row]:
     """Return what went wrong, the rule, and how it came about.
 
-    `rows` is None if there is no limit. Then the long account follows.
+    `rows` is None if there is no limit. Then the long account follows. `check` says what the check is
+    about, and stands in place of a rule that we don't know.
     """
-    top = opening_rows(found, columns, rule, is_whole=rows is None)
+    top = opening_rows(found, columns, check, is_whole=rows is None)
     top += [BLANK, *figure] if figure else []
     room = None if rows is None else rows - len(top) - 1
     timeline = timeline_rows(found, columns, room)
@@ -77,14 +78,13 @@ def report_rows(
     return report
 
 
-def opening_rows(found: Counterexample, columns: int, rule: str, *, is_whole: bool = False) -> list[Row]:
+def opening_rows(found: Counterexample, columns: int, check: str, *, is_whole: bool = False) -> list[Row]:
     def sentence(text: str, rows: int, role: Role = Role.PLAIN) -> list[Row]:
         most = None if is_whole else max(rows, rows * COLUMNS // columns)
         return [Row(line, role) for line in _wrapped(text, columns, most)]
 
-    top = sentence(found.headline, HEADLINE_ROWS, Role.HEADLINE) + sentence(
-        found.rule or (rule and f"Rule: {rule}"), SENTENCE_ROWS
-    )
+    rule = f"Rule: {found.rule}" if found.rule else check and f"Check: {check}"
+    top = sentence(found.headline, HEADLINE_ROWS, Role.HEADLINE) + sentence(rule, SENTENCE_ROWS)
     for note in found.notes:
         top += sentence(note.text, SENTENCE_ROWS, Role.NOTE)
     return top + sentence(str(found.no_steps or ""), SENTENCE_ROWS)

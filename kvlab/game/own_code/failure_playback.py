@@ -63,9 +63,11 @@ class Pictures:
 def frame_for(check: Check | None, title: str, code: Code, banner: str, way_out: Offer) -> View:
     """Return what stays the same in each step. Without a `check`, the run is a scenario of its own."""
     run = "the run" if check is None else f"the check {check.name}"
+    found = check.failure.counterexample if check and check.failure else None
+    rule = (found and found.rule) or (check and check.rule)
     return View(
         title=title,
-        goal="Follow what your code does." if check is None else check.rule.replace("`", ""),
+        goal=(rule or "Follow what your code does.").replace("`", ""),
         rule=f"These are the main steps of {run}.",
         phase="replay",
         picture=Picture((), (), ""),

@@ -29,7 +29,7 @@ def _run_earlier_checks(harness: Harness) -> None:
         try:
             getattr(CHAPTERS[chapter], check.name)(harness)
         except CheckFailed as complaint:
-            complaint.rule = f"From chapter {chapter}: {check.rule}"
+            complaint.earlier_check = chapter, check.rule
             raise
         harness.measurement = None  # only one that fails is news
 

@@ -6,8 +6,9 @@ from collections.abc import Iterator
 from itertools import cycle
 
 from kvlab.course.mydb.check_thresholds import AGREE_S, CARTS_MAX
-from kvlab.course.mydb.harness import CART, Harness, Run, to_do
+from kvlab.course.mydb.harness import CART, Harness, Run, rule_forbids, side_condition, to_do
 from kvlab.course.projects.project import Promise
+from kvlab.explain import violation as v
 
 BANK: Promise = "linearizable"
 SHOP: Promise = "convergence"
@@ -22,6 +23,7 @@ def chosen_promise(harness: Harness) -> Promise:
     return chosen[0]
 
 
+@rule_forbids(v.WrongCopy)
 def copies_to_all(harness: Harness) -> None:
     carts = [CART, *harness.carts(CARTS_MAX + 1)]
     with harness.cluster() as run:
@@ -39,6 +41,7 @@ def copies_to_all(harness: Harness) -> None:
             run.expect_stored(run.nodes, value)
 
 
+@rule_forbids(v.NoAnswer)
 def keeps_its_promise_in_a_cut(harness: Harness) -> None:
     for alone, other in _sides(harness):
         with harness.cluster() as run:
@@ -58,6 +61,7 @@ def keeps_its_promise_in_a_cut(harness: Harness) -> None:
                 _expect_one_order(run)
 
 
+@rule_forbids(v.WrongCopy, v.NoAnswer)
 def recovers_after_a_cut(harness: Harness) -> None:
     for alone, other in _sides(harness):
         with harness.cluster() as run:
@@ -72,6 +76,7 @@ def recovers_after_a_cut(harness: Harness) -> None:
                 _expect_recovery(harness, run, first)
 
 
+@rule_forbids(v.WrongCopy, v.NoAnswer)
 def recovers_after_a_restart(harness: Harness) -> None:
     for alone, other in _sides(harness):
         with harness.cluster() as run:
@@ -83,6 +88,7 @@ def recovers_after_a_restart(harness: Harness) -> None:
             _expect_recovery(harness, run, other)
 
 
+@rule_forbids(v.BrokenPromise)
 def agrees_on_a_tie(harness: Harness) -> None:
     for one, other in _sides(harness):
         with harness.cluster() as run:
@@ -104,7 +110,8 @@ def _sides(harness: Harness) -> Iterator[tuple[str, str]]:
 
 
 def _stock(run: Run, via: str) -> None:
-    run.put("milk", via)
+    with side_condition():
+        run.put("milk", via)
     run.wait()
 
 

@@ -5,9 +5,10 @@ from __future__ import annotations
 from heapq import nlargest
 
 from kvlab.course.mydb.check_thresholds import COPY_MS, FEW_WRITES, GROWTH, MANY_WRITES
-from kvlab.course.mydb.harness import CART, HOPS_MS, Harness, Run, Sample, to_do
+from kvlab.course.mydb.harness import CART, HOPS_MS, Harness, Run, Sample, rule_forbids, to_do
 from kvlab.course.projects.traffic import Message, recording
 from kvlab.course.verdict import Measurement
+from kvlab.explain import violation as v
 
 
 def require_contexts(harness: Harness) -> None:
@@ -55,6 +56,7 @@ def keeps_concurrent_writes(harness: Harness) -> None:
         run.expect_read(x, "milk", "eggs")
 
 
+@rule_forbids(v.WrongRead)
 def tells_writers_at_one_server_apart(harness: Harness) -> None:
     for place in (0, -1):
         with harness.cluster() as run:
@@ -119,6 +121,7 @@ def counts_on_after_a_restart(harness: Harness) -> None:
             run.expect_read(via, "bread", "eggs")
 
 
+@rule_forbids(v.OverBudget)
 def keeps_clocks_small(harness: Harness) -> None:
     require_contexts(harness)
     with harness.cluster() as run:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from kvlab.course.mydb.check_thresholds import FEW_SERVERS, GROWTH, MANY_SERVERS, NOTICE_S
-from kvlab.course.mydb.harness import CART, Harness, Run, Sample, to_do
+from kvlab.course.mydb.harness import CART, Harness, Run, Sample, rule_forbids, to_do
 from kvlab.course.projects.traffic import recording
 from kvlab.course.verdict import Measurement
 from kvlab.errors import Outcome
@@ -16,6 +16,7 @@ WATCH_MS = 1000 * (NOTICE_S + 1)
 COUNT_S = 4
 
 
+@rule_forbids(v.WrongBelief)
 def knows_the_living(harness: Harness) -> None:
     _require_the_mark(harness)
     with harness.cluster() as run:
@@ -53,6 +54,7 @@ def notices_a_return(harness: Harness) -> None:
     harness.measurement = Measurement("the time until all know of a return", took_s, NOTICE_S, "s")
 
 
+@rule_forbids(v.WrongBelief)
 def hears_around_a_cut_cable(harness: Harness) -> None:
     _require_the_mark(harness)
     with harness.cluster() as run:
@@ -61,6 +63,7 @@ def hears_around_a_cut_cable(harness: Harness) -> None:
         expect_steady(run)
 
 
+@rule_forbids(v.OverBudget)
 def sends_few_messages(harness: Harness) -> None:
     _require_the_mark(harness)
     (few, _), (many, sample) = (_messages_per_second(harness, nodes) for nodes in (FEW_SERVERS, MANY_SERVERS))
@@ -71,6 +74,7 @@ def sends_few_messages(harness: Harness) -> None:
     harness.measured(measurement, "messages", sample)
 
 
+@rule_forbids(v.NoRefusal, v.TooSlow)
 def refuses_at_once(harness: Harness) -> None:
     with harness.cluster() as run:
         a, b, c, x, _y = run.places()

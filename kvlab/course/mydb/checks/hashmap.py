@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from kvlab.course.mydb.check_thresholds import CARTS_MAX
-from kvlab.course.mydb.harness import Harness, Run
+from kvlab.course.mydb.harness import Harness, Run, rule_forbids
 from kvlab.course.projects.budget_checks import on_disk
 from kvlab.course.projects.harness import GROCERIES
 from kvlab.explain import violation as v
@@ -12,6 +12,7 @@ from kvlab.script.noderef import NodeName
 SERVER = "n1"
 
 
+@rule_forbids(v.WrongRead)
 def finds_a_cart(harness: Harness) -> None:
     other, unknown = harness.carts(2)
     with harness.cluster() as run:
@@ -29,6 +30,7 @@ def finds_a_cart(harness: Harness) -> None:
         run.expect_read(SERVER, key=unknown)
 
 
+@rule_forbids(v.WrongCopy)
 def survives_a_restart(harness: Harness) -> None:
     with harness.cluster() as run:
         run.say("Ann puts milk in her cart. Then you restart the server.")
@@ -38,6 +40,7 @@ def survives_a_restart(harness: Harness) -> None:
         run.expect_stored([SERVER], "milk")
 
 
+@rule_forbids(v.WrongKeyCount, v.Leftovers)
 def keeps_to_the_limit(harness: Harness) -> None:
     carts = harness.carts(CARTS_MAX + 3)
     with harness.cluster() as run:
@@ -52,6 +55,7 @@ def keeps_to_the_limit(harness: Harness) -> None:
             raise run.wrong(v.Leftovers(key=left[0], node=SERVER, count=len(left)))
 
 
+@rule_forbids(v.WrongEviction)
 def evicts_the_least_recently_used(harness: Harness) -> None:
     _compare(harness, "A fourth cart comes.", "put b, put a, put c, put d, put e")
     _compare(harness, "A customer reads the oldest cart.", "put a, put b, put c, get a, put d, put e")
@@ -62,6 +66,7 @@ def evicts_the_least_recently_used(harness: Harness) -> None:
     _compare(harness, "An evicted cart comes back.", "put a, put b, put c, put d, get a, put a, put e, put f")
 
 
+@rule_forbids(v.WrongEviction)
 def remembers_the_order(harness: Harness) -> None:
     story = "The server restarts, and then new carts come."
     _compare(harness, story, "put a, put b, put c, get a, restart, put d, put e, put f")

@@ -7,16 +7,18 @@ from itertools import cycle
 
 from kvlab.course.mydb.check_thresholds import FEW_CARTS, GROWTH, MANY_CARTS, NAME_BYTES, REPAIR_KB, REPAIR_S
 from kvlab.course.mydb.checks.quorum import TURNS, in_turn
-from kvlab.course.mydb.harness import CART, Harness, Run, Sample
+from kvlab.course.mydb.harness import CART, Harness, Run, Sample, rule_forbids
 from kvlab.course.projects.harness import CALM
 from kvlab.course.projects.traffic import Message, recording
 from kvlab.course.verdict import Measurement
+from kvlab.explain import violation as v
 
 REPAIR_MS = 1000 * REPAIR_S
 IDLE_MS = 4000
 CARTS = [f"cart:{number}-".ljust(NAME_BYTES, "x") for number in range(1, MANY_CARTS + 1)]
 
 
+@rule_forbids(v.WrongCopy)
 def repairs_a_missing_cart(harness: Harness) -> None:
     with harness.cluster() as run:
         a, b, _c, x, y = run.places()
@@ -31,6 +33,7 @@ def repairs_a_missing_cart(harness: Harness) -> None:
         run.expect_stored([a, b], "bread", within_ms=REPAIR_MS)
 
 
+@rule_forbids(v.WrongCopy)
 def repairs_again_and_again(harness: Harness) -> None:
     with harness.cluster() as run:
         run.put("milk", "n1")
@@ -75,6 +78,7 @@ def _repair_several(run: Run, replica: str, carts: Sequence[str]) -> None:
         run.expect_stored([replica], "bread", key=cart, within_ms=0)
 
 
+@rule_forbids(v.WrongCopy)
 def repairs_after_a_restart(harness: Harness) -> None:
     with harness.cluster() as run:
         a, b, c, x, _y = run.places()
@@ -87,6 +91,7 @@ def repairs_after_a_restart(harness: Harness) -> None:
         run.expect_stored([a, b, c], "bread", within_ms=REPAIR_MS)
 
 
+@rule_forbids(v.OverBudget)
 def is_quiet_when_replicas_agree(harness: Harness) -> None:
     with harness.cluster() as run:
         _fill(run, CARTS[:FEW_CARTS])
@@ -105,6 +110,7 @@ def is_quiet_when_replicas_agree(harness: Harness) -> None:
     harness.measured(measurement, "bytes", Sample(run, CARTS[2 * FEW_CARTS - 1], messages, smaller))
 
 
+@rule_forbids(v.OverBudget)
 def repairs_with_few_bytes(harness: Harness) -> None:
     with harness.cluster() as run:
         _fill(run, CARTS)

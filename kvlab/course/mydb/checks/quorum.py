@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kvlab.course.mydb.check_thresholds import COPY_MS
-from kvlab.course.mydb.harness import CART, HOPS_MS, Harness, Run
+from kvlab.course.mydb.harness import CART, HOPS_MS, Harness, Run, rule_forbids, side_condition
+from kvlab.explain import violation as v
 
 TURNS = range(3)
 
@@ -16,6 +17,7 @@ def in_turn(run: Run, turn: int) -> Iterator[str]:
     yield from (*replicas[turn:], *replicas[:turn], x, y)
 
 
+@rule_forbids(v.TooSlow, v.NoAnswer)
 def works_with_a_dead_replica(harness: Harness) -> None:
     for turn in TURNS:
         with harness.cluster() as run:
@@ -29,6 +31,7 @@ def works_with_a_dead_replica(harness: Harness) -> None:
                 run.expect_quick()
 
 
+@rule_forbids(v.WrongOutcome)
 def confirms_two_copies(harness: Harness) -> None:
     with harness.cluster() as run:
         a, _b, _c, x, _y = run.places()
@@ -39,6 +42,7 @@ def confirms_two_copies(harness: Harness) -> None:
         run.expect_honest_put("bread", x, copies=2)
 
 
+@rule_forbids(v.WrongRead)
 def reads_the_newest(harness: Harness) -> None:
     for turn, (old, new) in enumerate((("milk", "bread"), ("bread", "milk"), ("eggs", "butter"))):
         with harness.cluster() as run:
@@ -57,6 +61,7 @@ def reads_the_newest(harness: Harness) -> None:
             run.expect_read_or_error(a, "milk")
 
 
+@rule_forbids(v.WrongCopy)
 def ignores_late_messages(harness: Harness) -> None:
     for restarts in (False, True):
         with harness.cluster() as run:
@@ -67,7 +72,8 @@ def ignores_late_messages(harness: Harness) -> None:
             run.put("milk", b)
             run.wait()
             run.put("bread", c)
-            run.expect_stored([a], "bread")
+            with side_condition():
+                run.expect_stored([a], "bread")
             if restarts:
                 run.say(f"The replicas restart. Then an old message with milk reaches {a}.")
                 run.restart(a, b, c)
@@ -93,6 +99,7 @@ def ignores_late_messages(harness: Harness) -> None:
         run.expect_stored([a], "milk", within_ms=0)
 
 
+@rule_forbids(v.WrongCopy)
 def repairs_on_a_read(harness: Harness) -> None:
     for turn in TURNS:
         with harness.cluster() as run:
@@ -104,7 +111,7 @@ def repairs_on_a_read(harness: Harness) -> None:
             run.kill(c)
             run.expect_read((x, b, a)[turn], "bread")
             run.expect_stored([a], "bread")
-    with harness.cluster() as run:
+    with side_condition(), harness.cluster() as run:
         a, b, c, x, _y = run.places()
         run.say("A slow read finds milk. Before its repair arrives, Ann writes bread.")
         _miss(run, a, "milk", via=b)
@@ -115,6 +122,7 @@ def repairs_on_a_read(harness: Harness) -> None:
         run.expect_stored([a, b, c], "bread", within_ms=0)
 
 
+@rule_forbids(v.WrongCopy)
 def agrees_on_a_tie(harness: Harness) -> None:
     with harness.cluster() as run:
         a, b, c, _x, _y = run.places()

@@ -5,41 +5,49 @@ from __future__ import annotations
 from itertools import combinations
 
 from kvlab.course.mydb.checks.ring import expect_copies_in_place, expect_same_placement
-from kvlab.course.mydb.harness import CART, Harness
+from kvlab.course.mydb.harness import CART, Harness, rule_forbids, side_condition
+from kvlab.explain import violation as v
 
 REPLICAS = 3
 
 
+@rule_forbids(v.WrongReplicas)
 def names_three_replicas(harness: Harness) -> None:
     expect_same_placement(harness, REPLICAS)
 
 
+@rule_forbids(v.WrongCopy)
 def stores_three_copies(harness: Harness) -> None:
     expect_copies_in_place(harness, REPLICAS)
 
 
+@rule_forbids(v.WrongRead, v.NoAnswer)
 def survives_a_death(harness: Harness) -> None:
     with harness.cluster() as run:
         (replicas,) = run.placement([CART])
         run.say("Ann saves her cart. Then its first server dies, and she opens the cart again.")
-        run.put("milk", "n1")
+        with side_condition():
+            run.put("milk", "n1")
         run.wait()
         run.kill(replicas[0])
         run.expect_read(run.running()[0], "milk", by="ann")
 
 
+@rule_forbids(v.WrongRead, v.NoAnswer)
 def survives_any_two_deaths(harness: Harness) -> None:
     for dead in combinations(harness.nodes, 2):
         with harness.cluster() as run:
             slow = next(node for node in run.places() if node not in dead)
             run.say(f"{slow} is slow. Right after Ann hears ok, {dead[0]} and {dead[1]} die.")
             run.do(f"slow {slow} 30ms")
-            run.put("milk", dead[0])
+            with side_condition():
+                run.put("milk", dead[0])
             run.kill(*dead)
             for node in dict.fromkeys([slow, *run.running()]):
                 run.expect_read(node, "milk")
 
 
+@rule_forbids(v.WrongOutcome, v.WrongRead)
 def gives_no_false_answer(harness: Harness) -> None:
     for place in range(REPLICAS):
         with harness.cluster() as run:

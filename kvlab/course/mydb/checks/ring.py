@@ -7,7 +7,7 @@ from collections import Counter
 import mmh3
 
 from kvlab.course.mydb.check_thresholds import AGREE_S, MOVED_PERCENT, PLACED_CARTS, SHARE_PERCENT
-from kvlab.course.mydb.harness import CART, Harness, Sample
+from kvlab.course.mydb.harness import CART, Harness, Sample, rule_forbids, side_condition
 from kvlab.course.verdict import Measurement, RingKey
 from kvlab.errors import Outcome
 from kvlab.explain import violation as v
@@ -18,6 +18,7 @@ AT_THE_ENDS = ["cart:77539", "cart:92848"]
 """The hashes of these two are next to 0 and to 2**32, where the ring closes."""
 
 
+@rule_forbids(v.WrongReplicas)
 def names_an_owner(harness: Harness) -> None:
     expect_same_placement(harness, replicas=1)
 
@@ -38,6 +39,7 @@ def expect_same_placement(harness: Harness, replicas: int) -> None:
                     )
 
 
+@rule_forbids(v.WrongCopy, v.TooManyCopies, v.NoAnswer)
 def stores_at_the_owner(harness: Harness) -> None:
     with harness.cluster() as run:
         run.say("Ann saves her cart. The disks are nearly full, so only one server may store it.")
@@ -74,6 +76,7 @@ def expect_copies_in_place(harness: Harness, replicas: int) -> None:
         run.expect_read("n2", "butter", key=cart)
 
 
+@rule_forbids(v.WrongOutcome, v.WrongRead)
 def waits_for_the_owner(harness: Harness) -> None:
     with harness.cluster() as run:
         owner, other, *_ = run.places(replicas=1)
@@ -83,7 +86,8 @@ def waits_for_the_owner(harness: Harness) -> None:
         run.expect_read_or_error(other, "milk")
         run.say("The owner comes back.")
         run.restart(owner)
-        run.expect_read(other, "milk")
+        with side_condition():
+            run.expect_read(other, "milk")
         run.say("The owner is dead again, so it can't store Ann's bread.")
         run.kill(owner)
         if run.try_put("bread", other).outcome is Outcome.OK:
@@ -93,6 +97,7 @@ def waits_for_the_owner(harness: Harness) -> None:
             raise run.wrong(wrong, "result != ok")
 
 
+@rule_forbids(v.OverBudget)
 def shares_fairly(harness: Harness) -> None:
     with harness.cluster() as run:
         owners = [servers[0] for servers in run.placement(CARTS)]
@@ -103,6 +108,7 @@ def shares_fairly(harness: Harness) -> None:
     harness.measured(measurement, "placement", Sample(run, CARTS[owners.index(fullest)]))
 
 
+@rule_forbids(v.OverBudget, v.WrongMove)
 def moves_few_carts(harness: Harness) -> None:
     with harness.cluster() as run:
         before = run.placement(CARTS)
@@ -117,7 +123,8 @@ def moves_few_carts(harness: Harness) -> None:
     example = [*(cart for cart, _, _ in needless), *moved, CART][0]
     harness.measured(measurement, "placement", Sample(run, example))
     if not moved:
-        raise run.wrong(v.WrongMove(key=CART, node=newcomer, newcomer=newcomer))
+        with side_condition():
+            raise run.wrong(v.WrongMove(key=CART, node=newcomer, newcomer=newcomer))
     for cart, old, new in needless:
         raise run.wrong(
             v.WrongMove(key=cart, node=run.nodes[0], newcomer=newcomer, before=tuple(old), after=tuple(new))

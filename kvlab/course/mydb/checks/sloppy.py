@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from kvlab.course.mydb.check_thresholds import HANDOFF_S, HINTED_CARTS
 from kvlab.course.mydb.checks.gossip import expect_refusal, expect_steady
-from kvlab.course.mydb.harness import CART, HOPS_MS, Harness, Run
+from kvlab.course.mydb.harness import CART, HOPS_MS, Harness, Run, rule_forbids, side_condition
 from kvlab.course.projects.traffic import recording
 from kvlab.explain import violation as v
 
 HANDOFF_MS = 1000 * HANDOFF_S
 
 
+@rule_forbids(v.NoAnswer, v.WrongCopy)
 def uses_stand_ins(harness: Harness) -> None:
     with harness.cluster() as run:
         a, b, c, x, y = run.places()
@@ -40,6 +41,7 @@ def uses_stand_ins(harness: Harness) -> None:
         expect_refusal(run, y)
 
 
+@rule_forbids(v.WrongCopy)
 def hands_back(harness: Harness) -> None:
     with harness.cluster() as run:
         a, b, _c, x, y = run.places()
@@ -88,6 +90,7 @@ def _hand_back_many(run: Run, dead: list[str], via: str) -> None:
         run.expect_stored(replicas[cart], "milk", key=cart, within_ms=0)
 
 
+@rule_forbids(v.WrongCopy)
 def keeps_hints_through_a_restart(harness: Harness) -> None:
     with harness.cluster() as run:
         a, b, c, x, y = _leave_hints(run)
@@ -97,9 +100,10 @@ def keeps_hints_through_a_restart(harness: Harness) -> None:
         run.expect_stored([a, b], "milk", within_ms=HANDOFF_MS)
 
 
+@rule_forbids(v.WrongCopy)
 def repeats_a_lost_handoff(harness: Harness) -> None:
     """The first run finds out which messages carry the cart. The second loses those, and no gossip."""
-    with harness.cluster() as run:
+    with side_condition(), harness.cluster() as run:
         a, b, c, _x, _y = _leave_hints(run)
         run.say("The third replica dies, and the first two come back.")
         run.kill(c)
@@ -119,6 +123,7 @@ def repeats_a_lost_handoff(harness: Harness) -> None:
         run.expect_stored([a, b], "milk", within_ms=HANDOFF_MS)
 
 
+@rule_forbids(v.WrongCopy)
 def keeps_a_write_during_the_handoff(harness: Harness) -> None:
     """Some designs delete a hint only while all replicas live. In others, a replica hides the loss."""
     _write_during_the_handoff(harness, others_die=False)
@@ -150,6 +155,7 @@ def _write_during_the_handoff(harness: Harness, *, others_die: bool) -> None:
         run.expect_stored([a], "bread", within_ms=HANDOFF_MS)
 
 
+@rule_forbids(v.NoAnswer)
 def goes_around_cut_cables(harness: Harness) -> None:
     with harness.cluster() as run:
         a, b, c, x, _y = run.places()
@@ -174,6 +180,7 @@ def _leave_hints(run: Run) -> list[str]:
     run.say(f"{a} and {b} are dead, so {x} and {y} stand in for them.")
     run.kill(a, b)
     run.settle(dead=[a, b])
-    run.put("milk", x)
-    run.expect_stored([c, x, y], "milk")
+    with side_condition():
+        run.put("milk", x)
+        run.expect_stored([c, x, y], "milk")
     return [a, b, c, x, y]
