@@ -72,4 +72,6 @@ def _explained(small: Judged, make_world: MakeWorld, earlier: Earlier) -> Judged
         reported = Reported(crashed=True) if crashed else Reported(False, small.history, small.sentence)
         scenario, config = small.plan.scenario(), small.plan.config()
         found = counterexample_of(small.violation, scenario, config, reported=reported, earlier=earlier)
+    if found.no_steps:
+        found = replace(found, printed=small.printed)
     return replace(small, counterexample=replace(found, scenario=small.plan.text(), is_random=True))

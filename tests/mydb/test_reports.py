@@ -185,6 +185,13 @@ def test_a_write_without_effect_is_shown_in_its_own_call(line, tmp_path):
     assert "no change" in " ".join(rows[faulty : faulty + 2])
 
 
+def test_prints_of_a_random_run_that_isnt_explained_have_their_line(tmp_path):
+    piece = edited(2, {"while True:": "print('up')\n        while False:"}, tmp_path)
+    (check,) = run_checks(task(2), piece, only=["survives_the_fuzzer"], shrinks=False)
+    line = piece.read_text().splitlines().index("        print('up')") + 1
+    assert {(one.line, one.text) for one in check.failure.counterexample.printed.lines} == {(line, "up")}
+
+
 def test_chapter_2_neither_advises_replicas_nor_denies_a_lost_message(tmp_path):
     edits = {"while True": "while False"}
     failure = checked(2, "survives_the_fuzzer", edits, tmp_path).failure

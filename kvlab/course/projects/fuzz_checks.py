@@ -17,8 +17,6 @@ from kvlab.fuzz.search import search
 from kvlab.fuzz.shrink import WORK
 from kvlab.fuzz.statistics import FuzzStatistics
 from kvlab.promises import DENIED, Promised
-from kvlab.trace import events
-from kvlab.world.print_capture import Print, Prints
 
 OUTCOMES = {Kind.BROKEN: CheckOutcome.RAISED, Kind.OURS: CheckOutcome.OURS}
 
@@ -58,7 +56,6 @@ def _complaint(run: Judged) -> CheckFailed:
     complaint.is_random, complaint.replays = True, False
     if not run.repeats:
         complaint.story += f". {UNREPEATABLE}"
-    said = [event for event in run.events if isinstance(event, events.Said) and event.node]
     if run.counterexample is None:
-        complaint.printed = Prints() + Prints(tuple(Print(one.at_ms, one.node, 0, one.text) for one in said))
+        complaint.printed = run.printed
     return complaint
