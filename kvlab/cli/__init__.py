@@ -79,7 +79,7 @@ class Commands(click.Group):
             close = difflib.get_close_matches(name, COMMANDS, n=1, cutoff=0.5)
             hint = f"Did you mean {close[0]}?" if close else f"The commands are {', '.join(COMMANDS)}"
             ctx.fail(f"there is no command {name!r}. {hint}")
-        if name == "watch" or (name == "check" and "--play" in args):
+        if name in ("lab", "watch") or (name == "check" and "--play" in args):
             _order_sets_as_the_checks_do(args)
         return super().resolve_command(ctx, args)
 
