@@ -305,7 +305,7 @@ def failure_lines(
 
 
 def page_lines(check: Check, columns: int, paste: str = "", rows: int = ROWS) -> list[Line]:
-    """Explain a failure without a design's prints. A page is read from its top, so they go below it."""
+    """Explain a failure without a design's prints. A page has its own place for them."""
     if check.failure is not None and check.failure.counterexample is not None:
         return counterexample_lines(check, columns, rows)
     return list(failure_lines(check, "", 1, columns, paste))

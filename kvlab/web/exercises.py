@@ -142,6 +142,9 @@ class Exercises:
             "said": summary(verdict) if verdict.checks else "no check could run",
             "line": found.line if found else 0,
             "lines": _explained(verdict, columns),
+            "prints": print_lines(prints_of(verdict), columns, f"kvlab check {verdict.chapter}", whole=False)[
+                :-1
+            ],
             "checks": [_in_list(check) for check in verdict.checks],
             "hints": _shown(hints_for(chapter, verdict)),
             **run,
@@ -270,12 +273,10 @@ def _in_list(check: Check) -> dict[str, str]:
 
 
 def _explained(verdict: PieceVerdict, columns: int) -> list[Line]:
-    """Return the first failure and a design's prints, as lines with colors. The page lists the checks."""
+    """Return the first failure, as lines with colors. The page lists the checks."""
     if verdict.problem is not None or verdict.broken:
         return verdict_lines(verdict, "", columns=columns)[2:]
-    why = _why(verdict.first, columns) if verdict.first else []
-    prints = print_lines(prints_of(verdict), columns, f"kvlab check {verdict.chapter}", whole=False)[:-1]
-    return [*why, ("", ""), *prints] if why and prints else why or prints
+    return _why(verdict.first, columns) if verdict.first else []
 
 
 def _why(check: Check, columns: int) -> list[Line]:

@@ -60,9 +60,10 @@ def test_reader_watches_the_bad_day_and_gets_tips_for_the_check_that_fails(page)
     expect(page.locator(".kv-hints h2")).to_have_count(1, timeout=PATIENCE_MS)
     expect(button(page, "Watch it go wrong")).to_be_visible()
     assert f"mydb-1 hint {mydb(1).project.bad_day}=1" in page.evaluate("localStorage['kvlab-progress']")
-    write(page, FORGETFUL.replace("self.carts = {}", "pass").replace("carts", "store"))
+    write(page, FORGETFUL.replace("self.carts = {}", "print('<b>up')").replace("carts", "store"))
     button(page, "Check").click()
     says(page, "Check 3 of")
+    expect(page.locator(".kv-printed:has(+ .kv-explained:not([hidden]))")).to_contain_text(": <b>up")
     expect(page.locator(".kv-hints")).to_be_empty()
 
 

@@ -46,13 +46,15 @@ def test_measurement_comes_with_its_check(exercises, tmp_path):
     assert measured["failed"]["ring"]
 
 
-def test_prints_follow_the_report_and_a_pass_has_them_too(exercises):
+def test_failure_and_pass_have_their_prints_apart_from_the_report(exercises):
     def lines(text):
         printing = text.replace("async def get(self, key):", "async def get(self, key):\n        print('hi')")
-        return [line for line, _ in exercises.check("mydb-1", printing)["lines"]]
+        verdict = exercises.check("mydb-1", printing)
+        assert not any(line.endswith(": hi") for line, _ in verdict["lines"])
+        return [line for line, _ in verdict["prints"]]
 
     failed, passed = lines(FORGETFUL), lines(exercises.solution("mydb-1"))
-    assert not failed[0].startswith("Your code printed")
+    assert failed[0].startswith("Your code printed")
     assert passed[0].startswith("Your code printed")
     assert failed[-1].endswith(": hi")
     assert passed[-1].endswith(": hi")

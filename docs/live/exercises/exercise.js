@@ -14,7 +14,8 @@ import { Tips } from "./tips.js";
 import "./workspace.js";
 
 const WHY = "Why it fails";
-const RESULTS = `<pre class="kv-explained" tabindex="0" aria-label="${WHY}" hidden></pre>
+const RESULTS = `<pre class="kv-printed" tabindex="0" aria-label="What your code printed" hidden></pre>
+  <pre class="kv-explained" tabindex="0" aria-label="${WHY}" hidden></pre>
   <div class="kv-after" tabindex="-1" hidden></div>
   <div class="kv-hints" aria-live="polite"></div>
   <pre class="kv-explained kv-solution" tabindex="0" aria-label="Our solution" hidden></pre>
@@ -258,7 +259,7 @@ export class Exercise extends Layout {
     const { passed, said, line, lines, checks } = verdict;
     this.showSquares(checks);
     this.fitTips(verdict);
-    this.explain(lines, passed ? "What your code printed" : WHY);
+    this.explain(lines, verdict.prints);
     const words = lines.map(([text]) => text).join("\n");
     mark(this.editor, line, words.trim());
     this.say(`${said[0].toUpperCase()}${said.slice(1)}.`, passed ? "passed" : "failed");
@@ -272,8 +273,8 @@ export class Exercise extends Layout {
     this.$(".kv-squares").replaceChildren(...drawSquares(this.about.rules, checks));
   }
 
-  explain(lines, label = WHY) {
-    this.$(".kv-explained").setAttribute("aria-label", label);
+  explain(lines, prints = []) {
+    showLines(this.$(".kv-printed"), prints);
     showLines(this.$(".kv-explained"), lines);
     if (lines.length) this.foldTask();
   }
