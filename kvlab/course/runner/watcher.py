@@ -34,6 +34,8 @@ class PieceWatcher:
         self.workspace, self.chapter = workspace, chapter
         self.piece: Path = workspace.chapter_folder(chapter) / chapter.piece
         self._saves = Saves(self.piece)
+        self.checked_state: object = None
+        """The `file_state` that the last `check` was about."""
         self._lock, self._closed = threading.Lock(), False
         self._ready: GraderProcess | None = None
         self._busy: GraderProcess | None = None
@@ -55,7 +57,7 @@ class PieceWatcher:
         None: it's missing, it was saved again in the meantime, or the watcher was closed. Raises KvlabError
         if the grader has a bug, and OSError if the progress can't be saved.
         """
-        state = self._saves.take()
+        state = self.checked_state = self._saves.take()
         with self._lock:
             if self._closed or state is None:
                 return None

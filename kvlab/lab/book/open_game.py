@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 from typing import TYPE_CHECKING
 
 from kvlab.course.exercise_interface import Exercise
@@ -10,6 +11,8 @@ from kvlab.lab.book.links import BookLink, GoOn, OpenPage
 from kvlab.lab.book.shared_state import BookContext
 
 if TYPE_CHECKING:
+    from kvlab.course.verdict import Check
+    from kvlab.lab.game.debugger.verdict_news import VerdictFollower
     from kvlab.lab.game.level_navigation import Levels
     from kvlab.lab.game.own_code import Begin
 
@@ -21,8 +24,8 @@ class Games:
         self._context, self._follow = context, follow
         self._levels: Levels | None = None  # what you played last
 
-    def open(self, of: Exercise, begin: Begin | None = None) -> None:
-        """Show this level, as you left it."""
+    def open(self, of: Exercise, begin: Begin | None = None, saves: VerdictFollower | None = None) -> None:
+        """Show this level, as you left it. `saves` keeps a debugger up to date."""
         from kvlab.game.own_code.case_controller import (
             RepairController,  # a lesson doesn't wait for the game's imports
         )
@@ -46,8 +49,17 @@ class Games:
                 checkpoints=checkpoints,
             )
         self._levels.begin(begin or RepairController.end_film)
-        screen = GameScreen(self._levels, context.look, in_book=True, animate=context.app.slow_motion)
+        screen = GameScreen(
+            self._levels, context.look, in_book=True, animate=context.app.slow_motion, recheck=saves
+        )
         context.app.push_screen(screen, self._come_back)
+
+    def load_failure(self, check: Check) -> None:
+        """Show another run in the debugger of the open case. Raises KvlabError."""
+        from kvlab.game.own_code.case_controller import RepairController  # as above
+
+        assert self._levels is not None
+        self._levels.begin(partial(RepairController.load_failure, check=check, debugs=True))
 
     def _come_back(self, offer: str | None) -> None:
         from kvlab.lab.game.level_navigation import REPAIR  # as above

@@ -21,6 +21,7 @@ from kvlab.lab.game.autoplay import BACK, PAUSE, Autoplay, has_next_step, is_wat
 from kvlab.lab.game.compose import CODE, LEAVE, Drawn, Focus, compose
 from kvlab.lab.game.debugger import keys as debugger_keys
 from kvlab.lab.game.debugger.recheck import LOOK_S, News, Recheck
+from kvlab.lab.game.debugger.verdict_news import VerdictFollower
 from kvlab.lab.game.draw_context import keys_of
 from kvlab.lab.game.level_navigation import EXITS, SKIP, TOOL_KEYS, Levels
 from kvlab.lab.terminal.base_app import TerminalApp
@@ -39,6 +40,7 @@ SEARCH_AFTER_S = 0.001
 CLOSE_MENU = "close"
 NO_KEY = "That key does nothing here. Press the number of a choice, or a key below."
 NO_DEBUGGER_KEY = "That key does nothing here. The keys are at the bottom."
+LAST_EVENT = "There is no event after this. To go back to the book, press Enter again."
 CHOOSE = (
     "Choose a move: press its number.",
     "To play, press a move's number. To skip this game, press Enter again.",
@@ -68,7 +70,7 @@ class GameScreen(Screen[str]):
         *,
         in_book: bool = False,
         animate: bool = True,
-        recheck: Recheck[Any] | None = None,
+        recheck: Recheck[Any] | VerdictFollower | None = None,
     ) -> None:
         super().__init__()
         self._recheck = recheck
@@ -290,12 +292,20 @@ class GameScreen(Screen[str]):
     def _on_debugger_key(self, key: str, typed: str, debugging: Debugging) -> None:
         if rows := debugger_keys.rows_for(key, debugging):
             self._scroll_code(rows)
+        elif key == "enter" and self._in_book and debugger_keys.is_at_the_end(debugging):
+            self._offer_to_leave()
         elif command := debugger_keys.command_for(key, debugging, self._at):
             self._choose(command)
         elif key == "escape" and self._in_book:
             self._leave()
         else:
             self.say(NOT_LATIN if typed.isalpha() and not typed.isascii() else NO_DEBUGGER_KEY)
+
+    def _offer_to_leave(self) -> None:
+        if self._notice == LAST_EVENT:
+            self._leave()
+        else:
+            self.say(LAST_EVENT)
 
     def _offer_at(self, event: ui.MouseEvent) -> str:
         return self._drawn.offer_at(*event.screen_offset) if self._drawn else ""

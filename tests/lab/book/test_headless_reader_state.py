@@ -500,10 +500,11 @@ def test_w_opens_a_projects_failure_on_the_board(designer: Reader) -> None:
 
 
 @pytest.mark.parametrize("passes", [True, False])
-def test_prints_of_a_design_stand_below_its_result(designer: Reader, passes: bool) -> None:
+def test_prints_of_a_design_stand_above_its_result(designer: Reader, passes: bool) -> None:
     async def look() -> None:
-        assert designer.text.index(result) < designer.text.index("n1, line 3: print 29")
-        assert "print 9 " not in designer.text
+        assert designer.text.index(result) > designer.text.index("n1, line 3: print 29")
+        assert "print 25" not in designer.text
+        assert "The first 16 of them" in designer.text
         assert "add --all to `kvlab check too-big`" in designer.text
 
     printed = Prints(tuple(Print(5, "n1", 3, f"print {number}") for number in range(30)))

@@ -99,8 +99,6 @@ class Student:
             await self.pilot.press("1")
         elif isinstance(self.app.screen, GameScreen) and "moves 0" in screen:
             await self.pilot.press(*digits(context.exercise.key))
-        elif "Enter Go into a call" in screen:
-            await self.pilot.press("escape")  # the debugger
         elif context and context.project and not self.repairs:
             await self.pilot.press("s")
         elif "▶ Attack my database" in screen:

@@ -571,6 +571,33 @@ def test_save_of_your_database_leads_to_its_failure_its_tips_and_a_fresh_start(t
 
 
 @pytest.mark.processes
+def test_debugger_in_the_book_shows_each_save_and_enter_leads_back(tmp_path, monkeypatch):
+    monkeypatch.chdir((mine := workspace.begin(tmp_path / "kv")).folder)
+    right = mydb(1).project.solution_file.read_text()
+
+    async def build(pilot, app):
+        await shows(pilot, app, "Watch the bad day")
+        piece = mine.piece(mydb(1))
+        piece.write_text(right.replace("pop(0)", "pop(1)"))
+        await shows(pilot, app, "Watch it go wrong")
+        await pilot.press("w")
+        await shows(pilot, app, "Next marked line", "pop(1)")
+        piece.write_text(right.replace("pop(0)", "pop(-2)"))
+        await shows(pilot, app, "After your save", "pop(-2)")
+        piece.write_text(right.replace("pop(0)", "pop("))
+        await shows(pilot, app, "Below is still the run", "pop(-2)")
+        piece.write_text(right)
+        await shows(pilot, app, "All 5 checks pass now", "survives this day")
+        for _ in range(20):
+            if "press Enter again" not in text(app):
+                await pilot.press("enter")
+        await pilot.press("enter")
+        await shows(pilot, app, "It works!")
+
+    book(build, 1, "exercise")
+
+
+@pytest.mark.processes
 def test_you_can_watch_your_code_fail_a_check(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     mine, leader = workspace.begin(tmp_path / "kv"), chapter(10)
     monkeypatch.chdir(mine.folder)

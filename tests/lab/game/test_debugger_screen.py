@@ -94,7 +94,7 @@ def test_keys_and_clicks_step_choose_and_scroll(tmp_path):
         async with app.run_test(size=(80, 24)) as pilot:
             await pilot.press("down")
             await shows(pilot, app, "This is the last line")
-            await pilot.press("m", "home", "down", "enter", "home", "enter", "down", "enter", "enter")
+            await pilot.press("m", "home", "down", "enter", "home", "enter", "down", "i", "enter")
             assert session.at[1] == "self.store[key] = value"
             await click_on(pilot, app, "Back to put on n2")
             await pilot.press("v")

@@ -28,6 +28,7 @@ from kvlab.course.verdict_text import (
 )
 from kvlab.course.workspace import Workspace
 from kvlab.errors import KvlabError, UserError
+from kvlab.explain.text.report import PRINTS_SHOWN
 from kvlab.lab.book import markdown, navigation_buttons
 from kvlab.lab.book.base_page import BookPage
 from kvlab.lab.book.blocks import Block, Button, Code, Fold, Group, Heading, Prose, Verbatim, said
@@ -43,6 +44,7 @@ FURTHER = {
     "break": ("Type an attack", "Reach the game's goal with commands."),
 }
 """The pages under "Go further", with their buttons."""
+PRINTS_UNFOLDED = 4
 NEEDS_A_CLUSTER = "Your code needs a fresh cluster."
 SIGNS = {
     CheckOutcome.PASSED: ("✓", "green"),
@@ -89,6 +91,7 @@ class ExercisePage(BookPage):
         self._done: Sequence[Check] = ()  # of a project's checks, while they run
         self._done_shown = 0
         self._verdict: PieceVerdict | None = None
+        self._checked_state: object = None  # of the file that the verdict or the trouble is about
         self._checking, self._missing, self._trouble = False, False, ""
         self._has_run = False  # the servers, with your code
         self.keys = {"e": ("edit", self._edit), "h": ("tip", self._hint), "r": ("run", self._run_mine)}
@@ -123,10 +126,20 @@ class ExercisePage(BookPage):
             self._verdict = await asyncio.to_thread(self._watcher.check, whole=whole, report=report) or before
         except (KvlabError, OSError) as error:
             self._verdict, self._trouble = None, str(error)
+        if self._verdict is not before or self._trouble:
+            self._checked_state = self._watcher.checked_state
         self._checking = False
         if self._verdict is not before:
             self._show_new_verdict()
         self._context.redraw()
+
+    def _verdict_of(self, file_state: object) -> PieceVerdict | None:
+        """Return None until this version of the file is checked. Raises UserError if that has gone wrong."""
+        if self._checking or file_state != self._checked_state:
+            return None
+        if self._trouble:
+            raise UserError(self._trouble)
+        return self._verdict
 
     def _show_new_verdict(self) -> None:
         self.viewport.top, self.viewport.chosen = 0, None
@@ -145,13 +158,12 @@ class ExercisePage(BookPage):
             )
             return
         if verdict is not None and verdict.passed:
-            yield from (self._signs(verdict), *self._passed(path))
+            yield from (self._signs(verdict), *self._prints(verdict), *self._passed(path))
         else:
             yield self._context.edit_button(self._watcher.piece, self._edit)
             yield self._signs(verdict)
             yield from self._failure(verdict, self._context.columns)
         if verdict is not None and verdict.checks:
-            yield from self._prints(verdict)
             signs = [(*sign_of(one), one.rule) for one in verdict.checks]
             rules = [Group([said(rule, color)], f"{sign} ", "  ") for sign, color, rule in signs]
             yield Fold(f"All {len(rules)} checks", Unfold(0), [Group(rules, tight=True)])
@@ -180,6 +192,7 @@ class ExercisePage(BookPage):
             if part := last_part_that_works(verdict):
                 yield said(f"{part.title}: done. To watch it in the servers, press r.", "green")
             yield from self._watch_button()
+            yield from self._prints(verdict)
             yield verbatim(page_lines(verdict.first, columns, paste_line(verdict.chapter)))
             if _calls(verdict):
                 yield Button("Copy these lines", CallPage(self._copy), "They work in python, in any folder.")
@@ -199,9 +212,17 @@ class ExercisePage(BookPage):
         yield Group(buttons, tight=True)
 
     def _prints(self, verdict: PieceVerdict) -> Iterator[Block]:
+        """Fold all but the last ones, so the result below them stays in sight."""
         again = f"kvlab check {self._of.key}"
-        if lines := print_lines(prints_of(verdict), self._context.columns, again, whole=False):
-            yield verbatim(lines[:-1])
+        printed = prints_of(verdict)
+        lines = print_lines(printed, self._context.columns, again, whole=False)[:-1]
+        count = min(len(printed.lines), PRINTS_SHOWN)
+        if count > PRINTS_UNFOLDED + 1:
+            title, earlier = lines[:-count], lines[-count:-PRINTS_UNFOLDED]
+            fold = Fold(f"The first {len(earlier)} of them", Unfold(1), [verbatim(earlier)])
+            yield Group([verbatim(title), fold, verbatim(lines[-PRINTS_UNFOLDED:])], tight=True)
+        elif lines:
+            yield verbatim(lines)
 
     def _ways_to_start_over(self, verdict: PieceVerdict) -> Iterator[Button]:
         if verdict.problem is not None or verdict.older:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from functools import partial
 
 from msgspec.structs import replace
@@ -20,10 +20,11 @@ from kvlab.game.own_code.repair_snapshot import text_in
 from kvlab.lab.book import markdown, navigation_buttons
 from kvlab.lab.book.blocks import Block, Button, Group, said
 from kvlab.lab.book.links import CallPage
+from kvlab.lab.book.open_game import Games
 from kvlab.lab.book.pages.exercise import NEEDS_A_CLUSTER, ExercisePage
 from kvlab.lab.book.shared_state import BookContext
 from kvlab.lab.defaults import default_config
-from kvlab.lab.game.own_code import Begin
+from kvlab.lab.game.debugger.verdict_news import Load, VerdictFollower
 from kvlab.lab.game.screen import GameScreen
 
 
@@ -81,31 +82,34 @@ class ProjectPage(ExercisePage):
     def _play(self, check: Check, text: str) -> None:
         context = self._context
         if not isinstance(context.app.screen, GameScreen):  # a second key may have been on its way
+            player, piece = CheckController(self._exercise, text, check, debugs=True), self._watcher.piece
+            saves = self._follower(check, lambda new: player.load(text_in(piece), new))
             screen = GameScreen(
-                CheckController(self._exercise, text, check, debugs=True),
-                context.look,
-                in_book=True,
-                animate=context.app.slow_motion,
+                player, context.look, in_book=True, animate=context.app.slow_motion, recheck=saves
             )
             context.app.push_screen(screen, lambda _: context.redraw())
 
+    def _follower(self, check: Check, load: Load) -> VerdictFollower:
+        return VerdictFollower(self._watcher.piece, self._verdict_of, load, None if check.passed else check)
+
 
 class CasePage(ProjectPage):
-    """A failed check plays on the board of the case's game, which `open_game` shows. So does your attack."""
+    """A failed check plays on the board of the case's game, which `games` shows. So does your attack."""
 
-    def __init__(
-        self, context: BookContext, mine: Workspace, of: ProjectExercise, open_game: Callable[[Begin], None]
-    ) -> None:
+    def __init__(self, context: BookContext, mine: Workspace, of: ProjectExercise, games: Games) -> None:
         super().__init__(context, mine, of)
-        self._open_game = open_game
+        self._games = games
 
     def _first_when_passed(self) -> Iterator[Block]:
         yield Button(TRY_ATTACK, CallPage(self._try_attack, label="watch"))
 
     def _try_attack(self) -> None:
         self.viewport.go_past(CallPage(self._try_attack, label="watch"))  # so Enter leads on afterward
-        self._open_game(RepairController.try_attack)
+        self._games.open(self._exercise, RepairController.try_attack)
 
     def _watch_failure(self) -> None:
         check = self._check_to_watch(can_be_played)
-        self._open_game(partial(RepairController.watch_failure, check=check, debugs=True))
+        saves = self._follower(check, self._games.load_failure)
+        self._games.open(
+            self._exercise, partial(RepairController.watch_failure, check=check, debugs=True), saves
+        )

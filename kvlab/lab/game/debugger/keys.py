@@ -13,7 +13,8 @@ IN_THE_CODE: dict[str, str] = {
     "j": Command.NEXT_LINE,
     "left": Command.PREVIOUS_EVENT,
     "right": Command.NEXT_EVENT,
-    "enter": Command.FOLLOW,
+    "enter": Command.NEXT_EVENT,  # it leads on, as everywhere in the book
+    "i": Command.FOLLOW,
     "b": Command.TO_CALLER,
     "backspace": Command.TO_CALLER,
     "n": Command.SUSPECT,
@@ -36,6 +37,10 @@ def command_for(key: str, debugging: Debugging, chosen: str) -> str:
     if debugging.menu is not None:
         return chosen if key == "enter" else IN_A_MENU.get(key, "")
     return (IN_THE_VARIABLES if debugging.shows_variables else IN_THE_CODE).get(key, "")
+
+
+def is_at_the_end(debugging: Debugging) -> bool:
+    return any(offer.id == Command.NEXT_EVENT and not offer.enabled for offer in debugging.commands)
 
 
 def rows_for(key: str, debugging: Debugging) -> int:

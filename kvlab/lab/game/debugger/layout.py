@@ -77,7 +77,7 @@ def keys(view: View, debugging: Debugging, chosen: str, theme: Theme) -> list[li
     moves = [
         pair(up_down, "Line", Command.PREVIOUS_LINE, Command.NEXT_LINE),
         pair(left_right, "Event", Command.PREVIOUS_EVENT, Command.NEXT_EVENT),
-        Key("Enter", offers[Command.FOLLOW]),
+        Key("i", offers[Command.FOLLOW]),
         Key("b", offers[Command.TO_CALLER]),
     ]
     others = [Key("m", offers[Command.METHODS]), Key("v", offers[Command.VARIABLES])]

@@ -27,6 +27,18 @@ class News(NamedTuple):
     is_shown: bool = False
     """The debugger now shows the run of that save."""
 
+    @classmethod
+    def of_save(cls, name: str) -> News:
+        return cls(f"You have saved {name}. Checking it again ...")
+
+    @classmethod
+    def of_removal(cls, name: str) -> News:
+        return cls(f"{name} isn't there any more.", "loss")
+
+    @classmethod
+    def of_error(cls, error: KvlabError) -> News:
+        return cls(f"{reason_of(error).splitlines()[0].rstrip('.')}.", "loss")
+
     @property
     def sentence(self) -> str:
         return self.text if self.is_shown or not self.outcome else f"{self.text} {OLD_RUN}"
@@ -59,18 +71,18 @@ class Recheck(Generic[T]):
                 return None
             self._saves.take()
             self._running = self._thread.submit(self._check)
-            return News(f"You have saved {self._name}. Checking it again ...")
+            return News.of_save(self._name)
         if not self._running.done():
             if self._saves.new:
                 self._cancel()
             return None
         done, self._running = self._running, None
         if self._saves.new:  # its result is about a text that is gone
-            return News(f"{self._name} isn't there any more.", "loss") if self._saves.state is None else None
+            return News.of_removal(self._name) if self._saves.state is None else None
         try:
             return self._show(done.result())
         except KvlabError as error:
-            return News(f"{reason_of(error).splitlines()[0].rstrip('.')}.", "loss")
+            return News.of_error(error)
 
     def wait(self) -> None:
         """Return when `poll` has the result of the running check."""

@@ -1,0 +1,79 @@
+"""Show the verdict of a save in the debugger, and say what has become of that save."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from pathlib import Path
+from typing import TypeAlias
+
+from kvlab.course.verdict import Check, PieceVerdict
+from kvlab.errors import KvlabError
+from kvlab.game.own_code.recorded_run import check_to_play
+from kvlab.lab.game.debugger.recheck import News
+from kvlab.usercode.load_file import file_state
+
+Load: TypeAlias = Callable[[Check], None]
+"""Makes the debugger show a check's run. It may raise KvlabError."""
+VerdictOf: TypeAlias = Callable[[object], PieceVerdict | None]
+"""Returns the verdict on the file with this `file_state`, or None so far. It may raise KvlabError."""
+
+
+class VerdictFollower:
+    """For a debugger on top of a page that checks each save itself. It has `poll`, like `Recheck`."""
+
+    def __init__(self, piece: Path, verdict_of: VerdictOf, load: Load, failed: Check | None) -> None:
+        """`failed` is the check that the debugger opens on."""
+        self._piece, self._verdict_of, self._load = piece, verdict_of, load
+        self._shown = self._announced = file_state(piece)
+        self._failed = failed
+
+    def poll(self) -> News | None:
+        state = file_state(self._piece)
+        if state == self._shown:
+            return None
+        try:
+            verdict = self._verdict_of(state)
+        except KvlabError as error:
+            self._shown = state
+            return News.of_error(error)
+        if verdict is not None:
+            failed_before, self._failed, self._shown = self._failed, verdict.first, state
+            return show_verdict(verdict, failed_before, self._load, is_all=True)
+        if state == self._announced:
+            return None
+        self._announced = state
+        return News.of_removal(self._piece.name) if state is None else News.of_save(self._piece.name)
+
+
+def show_verdict(verdict: PieceVerdict, failed_before: Check | None, load: Load, *, is_all: bool) -> News:
+    """Load the verdict's run, if it has one. `is_all`: it's about all checks."""
+    news = News(_result(verdict, failed_before, is_all=is_all), "win" if verdict.passed else "loss")
+    if (check := check_to_play(verdict)) is None:
+        return news
+    try:
+        load(check)
+    except KvlabError as error:
+        return news._replace(text=f"{news.text} {str(error).rstrip('.')}.")
+    return news._replace(is_shown=True)
+
+
+def _result(verdict: PieceVerdict, failed_before: Check | None, *, is_all: bool) -> str:
+    """If the debugger can show a failure, it says what went wrong. Otherwise this has to."""
+    if verdict.passed:
+        return (
+            f"All {len(verdict.checks)} checks pass now." if is_all else "What you have checked passes now."
+        )
+    if verdict.problem is not None:
+        return _sentence(f"{verdict.problem.place}: {verdict.problem.got}")
+    if (check := verdict.first) is None or check.failure is None:
+        return _sentence(verdict.accident or verdict.broken)
+    is_the_same = failed_before is not None and failed_before.name == check.name
+    text = f"After your save, the check {check.name} {'still fails' if is_the_same else 'fails'}."
+    if check.has_a_run:
+        return text
+    found = check.failure.counterexample
+    return f"{text} {found.headline if found else _sentence(check.failure.got)}"
+
+
+def _sentence(text: str) -> str:
+    return text.partition("\n")[0].rstrip(".") + "."
