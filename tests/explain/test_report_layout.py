@@ -89,15 +89,16 @@ def test_values_stand_next_to_their_line_if_those_that_it_needs_fit_there():
             rank=1,
         ),
     )
-    assert texts(report_rows(found, 70, check="The rule.")) == [
+    assert texts(report_rows(found, 72, check="The rule.")) == [
         "Wrong.",
         "Check: The rule.",
         "",
         "58 ms  Ben asks n2: get('k')",
         "    7  b = a + 1  -> 2, with a = 1",
-        f"   12  if a < len(answers):{'(in ask)':>43}",
-        f"         -> True, with a = 1, answers = {'x' * 27}...",
+        f"   12  if a < len(answers):{'(in ask)':>45}",
+        f"         -> True, with a = 1, answers = {'x' * 29}...",
     ]
+    assert "".join(texts(report_rows(found, 40))).count("x") == 37  # as at 80 columns
 
 
 def test_an_operand_never_looks_like_a_result():

@@ -16,6 +16,7 @@ from kvlab.world.print_capture import Prints
 
 COLUMNS, ROWS = 80, 23
 """On a screen with 24 rows, the shell's prompt takes the last one."""
+NARROW = 72
 PRINTS_SHOWN = 20
 HEADLINE_ROWS, SENTENCE_ROWS, CODE_ROWS = 4, 2, 4
 """The most rows for the headline, for any other sentence, and for one statement."""
@@ -133,7 +134,7 @@ def _laid_out(found: Counterexample, taken: set[SceneEvent | ShownLine], columns
             rows += map(Row, _wrapped(entry.text, columns, SENTENCE_ROWS, start))
             continue
         if entry.text:
-            rows.append(Row(_cut(start + entry.text, columns), Role.CALL))
+            rows += (Row(text, Role.CALL) for text in _fitted(start, entry.text, columns))
         function = entry.method
         for line in (line for line in entry.lines if line in taken):
             rows += _line_rows(line, f"(in {line.function})" if line.function != function else "", columns)
@@ -160,7 +161,7 @@ def _line_rows(line: ShownLine, label: str, columns: int) -> list[Row]:
         has_a_place = any(columns_of(text) + label_room <= columns for text in code)
         room = columns - columns_of(below)
         values = _annotation(line, room if has_a_place else room - label_room, line.needs)
-        rows.append(Row(below + _cut(values, room), Role.VALUES))
+        rows += (Row(text, Role.VALUES) for text in _fitted(below, values, columns))
     for at, (text, role) in enumerate(rows):
         if label and columns_of(text) + label_room <= columns:
             rows[at] = Row(padded(text, min(columns, COLUMNS) - columns_of(label) - 2) + f"  {label}", role)
@@ -200,6 +201,14 @@ def _wrapped(text: str, columns: int, most: int | None, start: str = "") -> list
     if most is None or len(lines) <= most:
         return lines
     return [*lines[: most - 1], beginning(lines[most - 1], columns - len(_CUT)) + _CUT]
+
+
+def _fitted(start: str, text: str, columns: int) -> list[str]:
+    """Cut a text to one row. In a narrow window, that would leave too little, so wrap it instead."""
+    if columns >= NARROW or columns_of(start + text) <= columns:
+        return [_cut(start + text, columns)]
+    text = _cut(text, COLUMNS - columns_of(start))
+    return filled(text.split(" "), columns, start, " " * columns_of(start))
 
 
 def _cut(text: str, columns: int) -> str:
