@@ -13,6 +13,7 @@ from types import FunctionType, ModuleType
 from typing import Any, TextIO
 
 import msgspec
+from msgspec.structs import replace
 
 WIDTH_MAX = 160
 """Characters of a line in an event."""
@@ -76,6 +77,12 @@ class Lines(io.TextIOBase):
         self._begun = (self._begun + last[: self._width + 1])[: self._width + 1]
         return len(text)
 
+    def end_line(self) -> None:
+        """Hand over the line that is begun, if there is one."""
+        begun, self._begun = self._begun, ""
+        if begun:
+            self._take(readable(begun, self._width))
+
     def close(self) -> None:
         if self._begun:
             self.write("\n")
@@ -90,6 +97,27 @@ class Lines(io.TextIOBase):
 
     def detach(self) -> Any:
         return self.buffer
+
+
+class NodeLines(Lines):
+    """One stream for all simulated nodes. A line without an end stays with the node that has begun it."""
+
+    def __init__(self, here: Callable[[], Print], take: Callable[[Print], None]) -> None:
+        """`here` returns the time, the node and the line of the code that is printing."""
+        super().__init__(lambda text: take(replace(self._origin, text=text)), width=PRINT_WIDTH_MAX)
+        self._here, self._origin = here, Print(0, "", 0, "")
+
+    def write(self, text: str) -> int:
+        here = self._here()
+        if (here.at_ms, here.node) != (self._origin.at_ms, self._origin.node):
+            self.end_line()
+        if not self._begun:
+            self._origin = here
+        return super().write(text)
+
+    def close(self) -> None:
+        self.end_line()
+        super().close()
 
 
 class _Bytes(io.BufferedIOBase):
