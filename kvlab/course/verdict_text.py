@@ -107,7 +107,7 @@ def verdict_lines(
         lines += [*colored(sentences(note, columns), color), ("", "")]
     printed = prints_of(verdict) if verdict.passed else Prints()
     return [
-        *print_lines(printed, columns, again, whole=whole and not brief),
+        *_above(print_lines(printed, columns, again, whole=whole and not brief)),
         *lines,
         (summary(verdict), "green" if verdict.passed else ""),
     ]
@@ -132,7 +132,7 @@ def _first_failure_of_a_design(
     heading = [(f"{title}{' ' * gap}{state}", "")] if gap > 1 else [(title, ""), (state, "")]
     if found is None:
         return [*heading, ("", ""), *failure_lines(check, "", verdict.seed, columns)]
-    prints = print_lines(found.printed, columns, again, whole=False)
+    prints = _above(print_lines(found.printed, columns, again, whole=False))
     return [*prints, *heading, *counterexample_lines(check, columns, rows - len(heading))]
 
 
@@ -145,10 +145,14 @@ def prints_of(verdict: PieceVerdict) -> Prints:
 
 
 def print_lines(printed: Prints, columns: int, again: str, *, whole: bool) -> list[Line]:
-    """Return what a design has printed, and an empty line after that."""
+    """Return a title, and then one line for each print."""
     to_see_more = again and f"To see more, add --all to `{again}`."
     rows = report.print_rows(printed, columns, None if whole else report.PRINTS_SHOWN, to_see_more)
-    return in_color([*rows, report.BLANK] if rows else [])
+    return in_color(rows)
+
+
+def _above(prints: list[Line]) -> list[Line]:
+    return [*prints, ("", "")] if prints else []
 
 
 def _notes(verdict: PieceVerdict, explained: int, whole: bool, folded: bool, columns: int) -> Iterator[Line]:
@@ -293,7 +297,7 @@ def failure_lines(
     command += f" --seed {seed}" if seed != 1 else ""
     end = [("", ""), *colored(with_command("  again    ", command, columns))] if again else []
     if found.counterexample is not None:
-        yield from print_lines(found.counterexample.printed, columns, again, whole=rows is None)
+        yield from _above(print_lines(found.counterexample.printed, columns, again, whole=rows is None))
         yield from (*counterexample_lines(check, columns, rows), *end)
         return
     yield from colored(wrapped(check.rule, columns=columns), "bold")

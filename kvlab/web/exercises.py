@@ -142,9 +142,7 @@ class Exercises:
             "said": summary(verdict) if verdict.checks else "no check could run",
             "line": found.line if found else 0,
             "lines": _explained(verdict, columns),
-            "prints": print_lines(prints_of(verdict), columns, f"kvlab check {verdict.chapter}", whole=False)[
-                :-1
-            ],
+            "prints": print_lines(prints_of(verdict), columns, f"kvlab check {verdict.chapter}", whole=False),
             "checks": [_in_list(check) for check in verdict.checks],
             "hints": _shown(hints_for(chapter, verdict)),
             **run,

@@ -24,8 +24,8 @@ class Games:
         self._context, self._follow = context, follow
         self._levels: Levels | None = None  # what you played last
 
-    def open(self, of: Exercise, begin: Begin | None = None, saves: VerdictFollower | None = None) -> None:
-        """Show this level, as you left it. `saves` keeps a debugger up to date."""
+    def open(self, of: Exercise, begin: Begin | None = None, follower: VerdictFollower | None = None) -> None:
+        """Show this level, as you left it. `follower` keeps a debugger up to date."""
         from kvlab.game.own_code.case_controller import (
             RepairController,  # a lesson doesn't wait for the game's imports
         )
@@ -50,7 +50,7 @@ class Games:
             )
         self._levels.begin(begin or RepairController.end_film)
         screen = GameScreen(
-            self._levels, context.look, in_book=True, animate=context.app.slow_motion, recheck=saves
+            self._levels, context.look, in_book=True, animate=context.app.slow_motion, recheck=follower
         )
         context.app.push_screen(screen, self._come_back)
 

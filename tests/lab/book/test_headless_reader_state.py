@@ -504,7 +504,7 @@ def test_prints_of_a_design_stand_above_its_result(designer: Reader, passes: boo
     async def look() -> None:
         assert designer.text.index(result) > designer.text.index("n1, line 3: print 29")
         assert "print 25" not in designer.text
-        assert "The first 16 of them" in designer.text
+        assert "Show 16 more" in designer.text
         assert "add --all to `kvlab check too-big`" in designer.text
 
     printed = Prints(tuple(Print(5, "n1", 3, f"print {number}") for number in range(30)))

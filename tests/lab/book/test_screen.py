@@ -585,7 +585,9 @@ def test_debugger_in_the_book_shows_each_save_and_enter_leads_back(tmp_path, mon
         piece.write_text(right.replace("pop(0)", "pop(-2)"))
         await shows(pilot, app, "After your save", "pop(-2)")
         piece.write_text(right.replace("pop(0)", "pop("))
-        await shows(pilot, app, "Below is still the run", "pop(-2)")
+        await shows(pilot, app, "still the old run", "pop(-2)")
+        piece.unlink()
+        await shows(pilot, app, "isn't there any more")
         piece.write_text(right)
         await shows(pilot, app, "All 5 checks pass now", "survives this day")
         for _ in range(20):

@@ -61,7 +61,9 @@ def test_first_screen_tells_the_failure_once_and_has_the_values_and_the_keys(tmp
     rows = screen(view)
     assert " ".join(" ".join(rows).split()).count(view.debugging.verdict) == 1
     assert any(row.endswith("return found  → 'milk'") for row in rows)
-    assert all(words in "".join(rows[-2:]) for words in ("↑↓ Line", "←→ Event", "m Methods", "v Variables"))
+    assert all(
+        words in "".join(rows[-2:]) for words in ("↑↓ Line", "←→ Enter Event", "m Methods", "v Variables")
+    )
     assert ["self.writes = {" in "".join(screen(view, size)) for size in ((115, 24), (116, 30))] == [
         False,
         True,
@@ -163,6 +165,7 @@ def test_error_after_a_save_keeps_the_old_run_and_says_so(tmp_path):
         assert (recheck.poll(), recheck.poll().outcome) == (None, "")
         file.unlink()
         recheck.wait()
+        assert recheck.poll() is None
         assert "isn't there" in recheck.poll().text
 
 

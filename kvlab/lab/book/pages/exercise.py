@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import asyncio
+import math
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from itertools import accumulate
 
 from msgspec.structs import replace
 from rich.text import Text
@@ -37,6 +39,7 @@ from kvlab.lab.book.pages import create_workspace
 from kvlab.lab.book.scenario_runs import simulate
 from kvlab.lab.book.shared_state import BookContext
 from kvlab.script.validate import validated
+from kvlab.text.cells import columns_of
 from kvlab.text.textfile import read_text
 
 FURTHER = {
@@ -44,7 +47,7 @@ FURTHER = {
     "break": ("Type an attack", "Reach the game's goal with commands."),
 }
 """The pages under "Go further", with their buttons."""
-PRINTS_UNFOLDED = 4
+PRINT_ROWS = 4
 NEEDS_A_CLUSTER = "Your code needs a fresh cluster."
 SIGNS = {
     CheckOutcome.PASSED: ("✓", "green"),
@@ -214,15 +217,20 @@ class ExercisePage(BookPage):
     def _prints(self, verdict: PieceVerdict) -> Iterator[Block]:
         """Fold all but the last ones, so the result below them stays in sight."""
         again = f"kvlab check {self._of.key}"
-        printed = prints_of(verdict)
-        lines = print_lines(printed, self._context.columns, again, whole=False)[:-1]
-        count = min(len(printed.lines), PRINTS_SHOWN)
-        if count > PRINTS_UNFOLDED + 1:
-            title, earlier = lines[:-count], lines[-count:-PRINTS_UNFOLDED]
-            fold = Fold(f"The first {len(earlier)} of them", Unfold(1), [verbatim(earlier)])
-            yield Group([verbatim(title), fold, verbatim(lines[-PRINTS_UNFOLDED:])], tight=True)
-        elif lines:
-            yield verbatim(lines)
+        printed, columns = prints_of(verdict), self._context.columns
+        if not printed.lines:
+            return
+        lines, count = (
+            print_lines(printed, columns, again, whole=False),
+            min(len(printed.lines), PRINTS_SHOWN),
+        )
+        title, prints = lines[:-count], lines[-count:]
+        heights = accumulate(math.ceil(columns_of(text) / columns) for text, _ in reversed(prints))
+        folded = count - sum(rows <= PRINT_ROWS for rows in heights)
+        fold = Fold(
+            f"Show {folded} more" if folded < count else "Show them", Unfold(1), [verbatim(prints[:folded])]
+        )
+        yield Group([verbatim(title), *([fold] if folded else []), verbatim(prints[folded:])], tight=True)
 
     def _ways_to_start_over(self, verdict: PieceVerdict) -> Iterator[Button]:
         if verdict.problem is not None or verdict.older:

@@ -82,10 +82,10 @@ class ProjectPage(ExercisePage):
     def _play(self, check: Check, text: str) -> None:
         context = self._context
         if not isinstance(context.app.screen, GameScreen):  # a second key may have been on its way
-            player, piece = CheckController(self._exercise, text, check, debugs=True), self._watcher.piece
-            saves = self._follower(check, lambda new: player.load(text_in(piece), new))
+            follower = self._follower(check, lambda new: player.load(text_in(self._watcher.piece), new))
+            player = CheckController(self._exercise, text, check, debugs=True)
             screen = GameScreen(
-                player, context.look, in_book=True, animate=context.app.slow_motion, recheck=saves
+                player, context.look, in_book=True, animate=context.app.slow_motion, recheck=follower
             )
             context.app.push_screen(screen, lambda _: context.redraw())
 
@@ -109,7 +109,7 @@ class CasePage(ProjectPage):
 
     def _watch_failure(self) -> None:
         check = self._check_to_watch(can_be_played)
-        saves = self._follower(check, self._games.load_failure)
+        follower = self._follower(check, self._games.load_failure)
         self._games.open(
-            self._exercise, partial(RepairController.watch_failure, check=check, debugs=True), saves
+            self._exercise, partial(RepairController.watch_failure, check=check, debugs=True), follower
         )

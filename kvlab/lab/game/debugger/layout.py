@@ -76,7 +76,7 @@ def keys(view: View, debugging: Debugging, chosen: str, theme: Theme) -> list[li
         return [[Key(up_down, Offer("", "Scroll")), server, Key("Esc", offers[Command.CLOSE])]]
     moves = [
         pair(up_down, "Line", Command.PREVIOUS_LINE, Command.NEXT_LINE),
-        pair(left_right, "Event", Command.PREVIOUS_EVENT, Command.NEXT_EVENT),
+        pair(f"{left_right} Enter", "Event", Command.PREVIOUS_EVENT, Command.NEXT_EVENT),
         Key("i", offers[Command.FOLLOW]),
         Key("b", offers[Command.TO_CALLER]),
     ]

@@ -16,7 +16,7 @@ T = TypeVar("T")
 
 LOOK_S = 0.2
 """Seconds between two calls of `poll`."""
-OLD_RUN = "Below is still the run from before that save."
+OLD_RUN = "Below is still the old run."
 
 
 class News(NamedTuple):
@@ -65,11 +65,12 @@ class Recheck(Generic[T]):
 
     def poll(self) -> News | None:
         """Look at the file and at the check. Return what is new, if anything is."""
-        is_saved = self._saves.due() and self._saves.state is not None
+        has_changed = self._saves.due()
         if self._running is None:
-            if not is_saved:
+            if not has_changed:
                 return None
-            self._saves.take()
+            if self._saves.take() is None:
+                return News.of_removal(self._name)
             self._running = self._thread.submit(self._check)
             return News.of_save(self._name)
         if not self._running.done():
@@ -78,7 +79,7 @@ class Recheck(Generic[T]):
             return None
         done, self._running = self._running, None
         if self._saves.new:  # its result is about a text that is gone
-            return News.of_removal(self._name) if self._saves.state is None else None
+            return None
         try:
             return self._show(done.result())
         except KvlabError as error:

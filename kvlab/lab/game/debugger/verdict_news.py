@@ -10,7 +10,7 @@ from kvlab.course.verdict import Check, PieceVerdict
 from kvlab.errors import KvlabError
 from kvlab.game.own_code.recorded_run import check_to_play
 from kvlab.lab.game.debugger.recheck import News
-from kvlab.usercode.load_file import file_state
+from kvlab.usercode.load_file import Saves
 
 Load: TypeAlias = Callable[[Check], None]
 """Makes the debugger show a check's run. It may raise KvlabError."""
@@ -22,27 +22,27 @@ class VerdictFollower:
     """For a debugger on top of a page that checks each save itself. It has `poll`, like `Recheck`."""
 
     def __init__(self, piece: Path, verdict_of: VerdictOf, load: Load, failed: Check | None) -> None:
-        """`failed` is the check that the debugger opens on."""
-        self._piece, self._verdict_of, self._load = piece, verdict_of, load
-        self._shown = self._announced = file_state(piece)
-        self._failed = failed
+        """Make it before you read the file. `failed` is the check that the debugger opens on."""
+        self._name, self._verdict_of, self._load, self._failed = piece.name, verdict_of, load, failed
+        self._saves = Saves(piece)
+        self._saves.take()
+        self._waits = False
 
     def poll(self) -> News | None:
-        state = file_state(self._piece)
-        if state == self._shown:
+        if self._saves.due():
+            self._waits = self._saves.take() is not None
+            return News.of_save(self._name) if self._waits else News.of_removal(self._name)
+        if not self._waits or self._saves.new:
             return None
         try:
-            verdict = self._verdict_of(state)
+            verdict = self._verdict_of(self._saves.state)
         except KvlabError as error:
-            self._shown = state
+            self._waits = False
             return News.of_error(error)
-        if verdict is not None:
-            failed_before, self._failed, self._shown = self._failed, verdict.first, state
-            return show_verdict(verdict, failed_before, self._load, is_all=True)
-        if state == self._announced:
+        if verdict is None:
             return None
-        self._announced = state
-        return News.of_removal(self._piece.name) if state is None else News.of_save(self._piece.name)
+        failed_before, self._failed, self._waits = self._failed, verdict.first, False
+        return show_verdict(verdict, failed_before, self._load, is_all=True)
 
 
 def show_verdict(verdict: PieceVerdict, failed_before: Check | None, load: Load, *, is_all: bool) -> News:
