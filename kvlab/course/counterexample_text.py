@@ -28,7 +28,7 @@ def counterexample_lines(check: Check, columns: int, rows: int | None) -> list[t
     assert found is not None
     columns = min(columns, COLUMNS)  # a student and a teacher see the same lines, whatever their windows
     figure = _figure(check, found, columns, rows)
-    lines = report_rows(found, columns, rows, check=check.rule, figure=figure)
+    lines = report_rows(found, columns, rows, figure=figure)
     if not found.calls and not figure and check.failure.trail:
         scenario = [
             BLANK,
@@ -59,7 +59,7 @@ def _figure(check: Check, found: Counterexample, columns: int, rows: int | None)
     if rows is None:
         return figures[0]
     for_code = min(CODE_ROWS_MIN, len(timeline_rows(found, columns, None)))
-    room = rows - len(opening_rows(found, columns, check.rule)) - for_code - len([BLANK, BLANK])
+    room = rows - len(opening_rows(found, columns)) - for_code - len([BLANK, BLANK])
     return next((figure for figure in figures if len(figure) <= room), [])
 
 

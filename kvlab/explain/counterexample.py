@@ -54,7 +54,10 @@ class ShownLine(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class ShownCall(msgspec.Struct, frozen=True):
-    """What a client, a message or a timer has begun on one node. Its lines are in the order of the run."""
+    """What a client, a message or a timer has begun on one node, up to its next wait.
+
+    Its lines are in the order of the run.
+    """
 
     at_ms: float
     step: int
@@ -63,6 +66,8 @@ class ShownCall(msgspec.Struct, frozen=True):
     text: str
     """Such as "n1 calls n2: keep('cart:42', 'milk')"."""
     lines: tuple[ShownLine, ...]
+    first_step: int = 0
+    """The same for all parts of one call."""
 
 
 class NoteKind(StrEnum):
@@ -89,6 +94,8 @@ class Counterexample(msgspec.Struct, frozen=True, kw_only=True):
     scenario: str = ""
     rule: str = ""
     """The rule that it breaks, if a check has found it and can tell."""
+    check: str = ""
+    """What that check is about."""
     story: str = ""
     """What the check was trying."""
     is_random: bool = False
@@ -110,6 +117,17 @@ class Counterexample(msgspec.Struct, frozen=True, kw_only=True):
 
     def as_json(self) -> dict[str, object]:
         """Return the fields for `--json`. The explanation and the scenario have their own keys there."""
-        names = ("violation", "headline", "file", "rule", "story", "is_random", "events", "calls", "notes")
+        names = (
+            "violation",
+            "headline",
+            "file",
+            "rule",
+            "check",
+            "story",
+            "is_random",
+            "events",
+            "calls",
+            "notes",
+        )
         fields = {name: msgspec.to_builtins(getattr(self, name)) for name in (*names, "printed")}
         return fields | {"no_steps": self.no_steps.reason if self.no_steps else ""}

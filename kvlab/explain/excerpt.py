@@ -14,7 +14,7 @@ from kvlab.explain.analysis.slicing_criterion import slice_of
 from kvlab.explain.counterexample import Note, NoteKind, SceneEvent, ShownCall, ShownLine
 from kvlab.explain.recording.record import Record
 from kvlab.explain.recording.source_index import SourceStatement
-from kvlab.explain.recording.steps import Execution, NodeStep, StepKind
+from kvlab.explain.recording.steps import Execution, NodeStep
 from kvlab.explain.text import notes
 from kvlab.explain.text.client_names import OF_AN_OPERATION
 from kvlab.explain.text.executions import ExecutionWords
@@ -44,14 +44,14 @@ def excerpt_of(
         distances = {}  # we know the cause, and more lines would only hide it
     picks = ranked(record.log, distances, required, familiarity, subject)
     about = frozenset(filter(None, (subject.key, subject.peer, *subject.written)))
-    words = ExecutionWords(record, client_names(record, findings), about)
+    words = ExecutionWords(record, client_names(record, findings), about, (pick.execution for pick in picks))
     scene = scene_of(findings, violation) if findings else []
     return Excerpt(
         tuple(
             SceneEvent(event.at_ms, event.order.step + 1, event.text, LINES_FOR_AN_EVENT * (rank + 1))
             for rank, event in enumerate(scene)
         ),
-        tuple(sorted(_calls(picks, failure, words), key=lambda call: call.step)),
+        tuple(sorted(_calls(picks, words), key=lambda call: call.step)),
         tuple(note for note, _ in noted),
     )
 
@@ -93,28 +93,29 @@ def client_names(record: Record, findings: Findings | None) -> dict[str, str]:
     return names
 
 
-def _calls(picks: Sequence[Pick], failure: Execution | None, words: ExecutionWords) -> Iterator[ShownCall]:
-    blocks: dict[NodeStep, list[tuple[int, Execution]]] = defaultdict(list)
+def _calls(picks: Sequence[Pick], words: ExecutionWords) -> Iterator[ShownCall]:
+    """Divide each call at its waits, because the lines of other calls may have run there."""
+    parts: dict[tuple[NodeStep, NodeStep], list[tuple[int, Execution]]] = defaultdict(list)
     constants = []
     for rank, (statement, execution) in enumerate(picks):
         if statement.function is None:
             constants.append(ShownLine(number=statement.line, code=words.code(statement), rank=rank))
         else:
-            blocks[block_of(execution)].append((rank, execution))
+            parts[block_of(execution), _step_of(execution)].append((rank, execution))
     if constants:
-        yield ShownCall(0, -1, "", "", "", tuple(sorted(constants, key=lambda line: line.number)))
-    for block in blocks.values():
-        block.sort(key=lambda ranked_execution: ranked_execution[1].index)
-        first = block[0][1]
-        root = first.call.root
-        step = first.step if root.step.kind is StepKind.BACKGROUND else root.step
-        ends_the_run = root.serves_a_client and any(execution is failure for _, execution in block)
-        if failure is not None and ends_the_run:
-            step = failure.end_step or failure.step  # so all that it has waited for stands above it
-        heading = words.heading(root, at_its_end=round(step.ms) != round(root.step.ms))
+        yield ShownCall(0, -1, "", "", "", tuple(sorted(constants, key=lambda line: line.number)), -1)
+    for (block, step), part in parts.items():
+        part.sort(key=lambda ranked_execution: ranked_execution[1].index)
+        root = part[0][1].call.root
+        heading = words.heading(root, has_waited=step is not root.step)
         method = root.function.name if root.has_its_start else root.step.method
-        lines = tuple(_line(execution, rank, words) for rank, execution in block)
-        yield ShownCall(step.ms, step.index, step.node, method, heading, lines)
+        lines = tuple(_line(execution, rank, words) for rank, execution in part)
+        yield ShownCall(step.ms, step.index, step.node, method, heading, lines, block.index)
+
+
+def _step_of(execution: Execution) -> NodeStep:
+    """`self.cache[key] = await ...` has its effect only after the wait."""
+    return execution.changes[-1].step if execution.changes else execution.step
 
 
 def _line(execution: Execution, rank: int, words: ExecutionWords) -> ShownLine:

@@ -2,6 +2,7 @@
 
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from msgspec.structs import replace
 
 from kvlab.explain import violation as v
 from kvlab.explain.counterexample import (
@@ -89,7 +90,7 @@ def test_values_stand_next_to_their_line_if_those_that_it_needs_fit_there():
             rank=1,
         ),
     )
-    assert texts(report_rows(found, 72, check="The rule.")) == [
+    assert texts(report_rows(replace(found, check="The rule."), 72)) == [
         "Wrong.",
         "Check: The rule.",
         "",
@@ -98,7 +99,7 @@ def test_values_stand_next_to_their_line_if_those_that_it_needs_fit_there():
         f"   12  if a < len(answers):{'(in ask)':>45}",
         f"         -> True, with a = 1, answers = {'x' * 29}...",
     ]
-    assert "".join(texts(report_rows(found, 40))).count("x") == 37  # as at 80 columns
+    assert "".join(texts(report_rows(found, 40))).count("x") == 40
 
 
 def test_an_operand_never_looks_like_a_result():

@@ -111,7 +111,7 @@ def test_a_client_has_one_name_in_the_headline_the_lines_and_the_steps(tmp_path)
     assert found.headline.startswith("A customer read")
     assert (found.calls[-1].at_ms, found.calls[-1].text) == (
         found.explanation.moments[-1].at_ms,
-        "n2 works for a customer: get('cart:42')",
+        "n2 goes on for a customer: get('cart:42')",
     )
     assert "answers a customer" in found.explanation.moments[-1].text
 
@@ -126,7 +126,7 @@ def test_an_earlier_chapters_check_names_its_own_rule(tmp_path):
     found = checked(
         5, "keeps_earlier_promises", {"TOKENS = 16": "TOKENS = 1"}, tmp_path
     ).failure.counterexample
-    assert found.rule == "No server owns more than 30% of the carts. (From chapter 3.)"
+    assert found.rule == "No server owns more than 30% of the carts. (In a check of chapter 3.)"
 
 
 KEEPS_THE_OLDEST = {"max(self.disk.get(key, NEVER), version)": "min(self.disk.get(key, version), version)"}
@@ -148,7 +148,7 @@ RULES = {
         6,
         "keeps_clocks_small",
         {"        return context\n": "        raise kvlab.Unknown('why')\n"},
-        "Rule: Enough servers",
+        "Rule: A request gets an ok",
     ),
     "before the handoff": (
         8,
@@ -190,6 +190,72 @@ def test_prints_of_a_random_run_that_isnt_explained_have_their_line(tmp_path):
     (check,) = run_checks(task(2), piece, only=["survives_the_fuzzer"], shrinks=False)
     line = piece.read_text().splitlines().index("        print('up')") + 1
     assert {(one.line, one.text) for one in check.failure.counterexample.printed.lines} == {(line, "up")}
+
+
+def test_a_crash_says_which_earlier_check_it_ends(tmp_path):
+    edits = {"start = bisect(": "assert len(self.nodes) == 5; start = bisect("}
+    assert "(In a check of chapter 3.)" in " ".join(
+        report(checked(5, "keeps_earlier_promises", edits, tmp_path))
+    )
+
+
+def test_two_numbers_that_a_line_compares_dont_look_equal(tmp_path):
+    edits = {"self.now()": "1000.4 - self.uptime() / 1000"}
+    found = checked(5, "works_with_a_dead_replica", edits, tmp_path).failure.counterexample
+    (keep,) = (call for call in found.calls if call.method == "keep")
+    assert "(1000.38" in keep.text
+    assert "(1000.39" in keep.lines[0].values[0].text
+
+
+def test_an_error_that_you_raise_and_catch_by_its_name_isnt_hidden(tmp_path):
+    def notes(line):
+        catch = f"try:\n            {line}\n        except RuntimeError:\n            return"
+        edits = {"self.store[key] = value": catch, "import kvlab": "import time, kvlab"}
+        found = checked(1, "finds_a_cart", edits, tmp_path).failure.counterexample
+        return [note.kind for note in found.notes if note.kind is NoteKind.CAUGHT_ERROR]
+
+    assert (notes("raise RuntimeError"), notes("time.sleep(1)")) == ([], [NoteKind.CAUGHT_ERROR])
+
+
+def test_too_many_carts_lead_to_the_condition_before_the_write(tmp_path):
+    evicts = "if len(self.store) > LIMIT:\n            self.store.popitem()\n        self.store[key] = value"
+    edits = {"self.store[key] = value": evicts, "len(order) > LIMIT": "False"}
+    assert "if len(self.store) > LIMIT:" in "".join(report(checked(1, "keeps_to_the_limit", edits, tmp_path)))
+
+
+def test_a_print_without_a_line_end_stays_with_its_server(tmp_path):
+    edits = {"_, self.store[key] =": "print(self.me, end=''); _, self.store[key] ="}
+    printed = checked(5, "works_with_a_dead_replica", edits, tmp_path).printed.lines
+    assert len({one.node for one in printed}) > 1
+    assert all(one.text == one.node for one in printed)
+
+
+RING = """
+class Ring:
+    def __init__(self, nodes, hasher):
+        self.hasher = hasher
+        self.nodes = nodes
+
+    def first(self):
+        return self.nodes[0]
+"""
+
+
+def test_a_helper_object_shows_the_field_that_a_line_sets(tmp_path):
+    edits = {"": RING, "self.walk(key)[:1]": "[Ring(self.peers, self.hash).first()]"}
+    rows = report(checked(3, "names_an_owner", edits, tmp_path))
+    assert any("-> self.nodes = ['n1', 'n3'" in row for row in rows), "\n".join(rows)
+
+
+def test_a_restart_doesnt_change_an_object_that_has_the_same_data_again(tmp_path):
+    edits = {
+        "": RING,
+        "def __init__(self):\n": "def __init__(self):\n        self.helper = Ring([self.me], self.hash)\n",
+        "self.now()": "self.helper.first() and self.uptime()",
+    }
+    steps = checked(5, "ignores_late_messages", edits, tmp_path).failure.counterexample.explanation.moments
+    (restart,) = (one.text for one in steps if "restarts" in one.text)
+    assert "self.helper" not in restart
 
 
 def test_chapter_2_neither_advises_replicas_nor_denies_a_lost_message(tmp_path):

@@ -111,13 +111,13 @@ class Harness:
             raise sample.run.wrong(budget)
 
 
-Check: TypeAlias = Callable[[Harness], None]
+CheckFunction: TypeAlias = Callable[[Harness], None]
 
 
-def rule_forbids(*kinds: type[v.Violation]) -> Callable[[Check], Check]:
+def rule_forbids(*kinds: type[v.Violation]) -> Callable[[CheckFunction], CheckFunction]:
     """Say which violations break a check's own rule. For any other, a report names a more basic rule."""
 
-    def decorate(check: Check) -> Check:
+    def decorate(check: CheckFunction) -> CheckFunction:
         @wraps(check)
         def run(harness: Harness) -> None:
             try:

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from kvlab.config import ClusterConfig
 from kvlab.course.mydb.task import Task
-from kvlab.course.projects.broken_rule import broken_rule
+from kvlab.course.projects.broken_rule import with_its_rule
 from kvlab.course.projects.harness import AS_WRITTEN, CALM, CheckFailed, Visit
 from kvlab.course.projects.project import CheckSpec
 from kvlab.course.projects.step_budget import METER
@@ -33,7 +33,7 @@ def failure_of(visit: Visit, spec: CheckSpec, complaint: CheckFailed, piece: Pat
     commands = joined(_smallest(visit, complaint))
     lines = [str(line) for line in (cluster, *commands)]
     found = _counterexample(visit, complaint, commands, piece, explains)
-    found = _with_its_rule(found, broken_rule(visit.project, spec, complaint, found.violation))
+    found = with_its_rule(found, visit.project, spec, complaint)
     found = replace(found, scenario="".join(f"{line}\n" for line in lines))
     violation, words = found.violation, words_for(found.violation)
     line = violation.line if isinstance(violation, v.Crash) else 0
@@ -97,13 +97,6 @@ def _counterexample(
         printed=found.printed if complaint.printed is None or is_outdated else complaint.printed,
         no_steps=visit.no_steps or found.no_steps,
     )
-
-
-def _with_its_rule(found: Counterexample, rule: str) -> Counterexample:
-    if not rule and isinstance(found.violation, v.NoAnswer) and found.violation.request != "get":
-        # The check's sentence may speak only of reads.
-        return replace(found, headline=f"{found.headline} This check needs an ok.")
-    return replace(found, rule=rule)
 
 
 def _story(complaint: CheckFailed, has_events: bool) -> str:

@@ -18,7 +18,7 @@ from kvlab.explain.recording.value_snapshots import MISSING, Foreign, leaves
 
 _OUR_COROUTINES = ("call", "each", "majority", "sleep", "until", "gather")
 _CALLED_BY_KVLAB = ("put", "get", "delete", "cas", "__init__")
-_CATCH_ALL = ("Exception", "BaseException", "RuntimeError")  # the last is how kvlab refuses a module
+_CATCH_ALL = ("Exception", "BaseException")
 
 
 class MissingAwait(NamedTuple):
@@ -34,7 +34,10 @@ class CaughtError(NamedTuple):
 
 
 def missing_awaits(log: ExecutionLog, crash: Execution | None) -> list[MissingAwait]:
-    """Return the last execution of each statement that makes a coroutine which is never started."""
+    """Return the last execution of each statement that makes a coroutine which is never started.
+
+    This closes those coroutines, so a second call doesn't find them.
+    """
     functions = log.source.functions.values()
     names = {function.name for function in functions if isinstance(function.tree, ast.AsyncFunctionDef)}
     suspects = {one for one in log.source.statements if _calls_any(one, {*names, *_OUR_COROUTINES})}
@@ -73,9 +76,8 @@ def caught_errors(log: ExecutionLog) -> list[CaughtError]:
     counts: Counter[SourceStatement] = Counter()
     for execution in log.executions:
         if execution.raised is not MISSING and hasattr(builtins, getattr(execution.raised, "kind", "")):
-            handler = handler_of(execution)
-            if handler is not None and _catches_all(handler):
-                source = innermost(execution)
+            handler, source = handler_of(execution), innermost(execution)
+            if handler is not None and (_catches_all(handler) or _catches_a_refusal(handler, source)):
                 last[source.statement] = source, handler
                 counts[source.statement] += 1
     return [CaughtError(*found, counts[statement]) for statement, found in last.items()]
@@ -151,6 +153,11 @@ def _is_unstarted(value: object) -> bool:
 def _catches_all(handler: SourceStatement) -> bool:
     is_bare = handler.kind is StatementKind.HANDLER and not handler.reads
     return is_bare or any(name in _CATCH_ALL for name in handler.reads)
+
+
+def _catches_a_refusal(handler: SourceStatement, source: Execution) -> bool:
+    """kvlab refuses a function such as `time.sleep` with a RuntimeError."""
+    return "RuntimeError" in handler.reads and source.statement.kind is not StatementKind.RAISE
 
 
 def _raises_again(statement: SourceStatement) -> bool:

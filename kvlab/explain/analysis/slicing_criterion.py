@@ -63,7 +63,7 @@ def slice_of(record: Record, violation: v.Violation, findings: Findings | None) 
 def _writes_of_the_answer(record: Record, findings: Findings, slicer: Slicer) -> list[Dependence]:
     """If all copies agree with a wrong read, the error is older. Then return the last write.
 
-    If that write has changed no copy, return the lines that should have, instead of those of the old value.
+    If the read has missed that write because it changed no copy, return the lines that should have.
     """
     read = findings.wrong
     if read is None or (read.kind, read.outcome) != ("get", "ok"):
@@ -72,11 +72,13 @@ def _writes_of_the_answer(record: Record, findings: Findings, slicer: Slicer) ->
     found = {*map(text_of, read.found)}
     if not rows or any({*leaves(row.new)} != found for row in rows):
         return []
-    earlier = (op for op in reversed(findings.report.history) if op.key == read.key and op.is_write)
-    write = _call_for(record, findings, next(earlier, None))
+    earlier = (one for one in reversed(findings.report.history) if one.key == read.key and one.is_write)
+    op = next(earlier, None)
+    write = _call_for(record, findings, op)
     seeds = [Dependence(one, LAST_WRITE) for one in write.executions] if write else []
     last = max(rows, key=lambda row: row.index)
-    if write is None or not write.executions or last.index >= write.executions[0].index:
+    is_missed = op is not None and op is findings.missed and op.value is not None
+    if not (is_missed and write and write.executions) or last.index >= write.executions[0].index:
         return [*seeds, *([Dependence(last.by, 0)] if last.by else [])]
     since = range(write.executions[0].index, len(record.log.executions))
     for node in record.watches:
@@ -174,7 +176,10 @@ def _wrong_copies(
             if change is not None and change.by is not None:
                 yield Dependence(change.by, 0 if has_lost_a_value else OLD_COPY)
             missing_change = OLD_COPY + MISSING_CHANGE if has_lost_a_value else MISSING_CHANGE
-            span = range(change.index if change else 0, len(record.log.executions))
+            since = change.index if change else 0
+            if isinstance(violation, v.WrongKeyCount) and change and change.by:
+                since = change.by.call.root.executions[0].index  # a request may evict before it stores
+            span = range(since, len(record.log.executions))
             for execution, distance in slicer.unwritten(node, row, span, removes):
                 yield Dependence(execution, distance - POTENTIAL + missing_change)
 
@@ -183,6 +188,8 @@ def _lacks_a_removal(violation: v.Violation) -> bool | None:
     """Return whether the wrong row should be gone, or should have another value. None if we don't know."""
     if isinstance(violation, v.WrongCopy):
         return not violation.expected
+    if isinstance(violation, v.WrongKeyCount):
+        return violation.found > violation.expected
     return True if isinstance(violation, v.WrongEviction | v.Leftovers) else None
 
 

@@ -24,7 +24,7 @@ from kvlab.explain.recording.steps import (
 from kvlab.explain.recording.value_snapshots import MISSING, contains
 from kvlab.explain.statement import Statement, about_cause, about_step
 from kvlab.explain.text import times
-from kvlab.explain.text.words import is_late, name_of, occasion, short, was_and_is, where
+from kvlab.explain.text.words import is_late, look_the_same, name_of, occasion, short, was_and_is, where
 from kvlab.script.commands import Restart
 from kvlab.trace import events
 
@@ -127,7 +127,8 @@ def _weight(findings: Findings, restart: Statement) -> tuple[bool, float, bool, 
 
 def _forgotten(findings: Findings, start: NodeStep) -> list[Assignment]:
     """Return first what `__init__` does to the disk, then what had the value, and then the nearest causes."""
-    changes = findings.changes_of[start]
+    # An object with a new bound method in it is unequal to the old one, although its data is the same.
+    changes = [one for one in findings.changes_of[start] if not look_the_same(one.old, one.new)]
     by_a_line = [change for change in changes if change.variable.is_saved and change.stack]
     lost = [
         change

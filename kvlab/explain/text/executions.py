@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ast
 import textwrap
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from functools import cached_property
 from typing import Any
 
@@ -25,41 +25,59 @@ from kvlab.explain.recording.steps import (
     StepKind,
     Transit,
 )
-from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, Field, changed_part, is_whole, leaves
+from kvlab.explain.recording.value_snapshots import (
+    MISSING,
+    UNSEEN,
+    Field,
+    ObjectCopy,
+    changed_part,
+    is_whole,
+    leaves,
+)
 from kvlab.explain.text.client_names import CUSTOMER
 from kvlab.explain.text.times import spoken
-from kvlab.explain.text.words import name_of, short
+from kvlab.explain.text.words import fits, hides_a_difference, name_of, short
 from kvlab.text.cells import without_controls
 
 VALUE_ROOM, ARGUMENT_ROOM, TEXT_ROOM = 60, 40, 28
 """About how many characters a value gets next to a line, as an argument, and if it's a string."""
 PRUNED_ROOM = 3
 """How many times its room a value may take, once it has only entries that matter. The row then cuts it."""
-LATE_MS = 20
-"""From this age on, a heading says how old its message is."""
+AGE_SHOWN_FROM_MS = 20
+"""A heading says how old its message is."""
 _OUR_ERRORS = ("", "PieceError", "PieceFailed", "Endless")
 VALUES_MAX, TURNS_MAX, OPERANDS_NEEDED = 6, 6, 3
 
 
 class ExecutionWords:
-    """`clients` are by operation. `about` has the texts whose entries to show of a long dict."""
+    """`clients` are by operation. `about` has the texts whose entries to show of a long dict.
+
+    Numbers are rounded, unless that hides a difference in one of the `shown` executions.
+    """
 
     def __init__(
         self,
         record: Record,
         clients: Mapping[str, str],
         about: frozenset[str] = frozenset(),
+        shown: Iterable[Execution] = (),
         room: int = VALUE_ROOM,
+        text_room: int = TEXT_ROOM,
     ) -> None:
-        self._record, self._clients, self._about, self._room = record, clients, about, room
+        self._record, self._clients, self._about = record, clients, about
+        self._room, self._text_room = room, text_room
+        self._is_exact = any(hides_a_difference(operands(execution).values()) for execution in shown)
 
     def code(self, statement: SourceStatement) -> tuple[str, ...]:
         lines = self._record.log.source.lines[statement.line - 1 : statement.last_line]
         text = textwrap.dedent("\n".join(lines).expandtabs(4))
         return tuple(without_controls(text).split("\n"))
 
-    def heading(self, call: Call, *, at_its_end: bool = False) -> str:
-        """Say who has begun the outermost call: "n1 calls n2: keep('cart:42', 'milk')"."""
+    def heading(self, call: Call, *, has_waited: bool = False) -> str:
+        """Say who has begun the outermost call: "n1 calls n2: keep('cart:42', 'milk')".
+
+        If it `has_waited`, say that it goes on.
+        """
         step = call.step
         if step.is_start:
             return f"{step.node} {'restarts' if step.kind is StepKind.RESTART else 'starts'}"
@@ -71,12 +89,19 @@ class ExecutionWords:
             return f"{step.node}, in the background: {called}"
         if step.trigger is None:
             client = self._clients.get(step.op) or CUSTOMER
-            if at_its_end:
-                return f"{step.node} works for {CUSTOMER.lower() if client == CUSTOMER else client}: {called}"
+            if has_waited:
+                name = CUSTOMER.lower() if client == CUSTOMER else client
+                return f"{step.node} goes on for {name}: {called}"
             return f"{client} asks {step.node}: {called}"
         sender = step.trigger.step.node
+        if has_waited:
+            return f"{step.node} goes on for {sender}: {called}"
         again = " (a duplicate)" if step.is_repeat else ""
-        if (late_ms := step.ms - step.trigger.step.ms) >= LATE_MS and call.has_its_start and not step.earlier:
+        if (
+            (late_ms := step.ms - step.trigger.step.ms) >= AGE_SHOWN_FROM_MS
+            and call.has_its_start
+            and not step.earlier
+        ):
             return f"{step.node} gets a call that {sender} sent {spoken(late_ms)} ago{again}: {called}"
         return f"{sender} calls {'itself' if sender == step.node else step.node}{again}: {called}"
 
@@ -147,7 +172,10 @@ class ExecutionWords:
                 name, text = self._changed(change)
                 yield "" if _names_its_row(execution) else name, text
         for name, value in execution.assigned.items():
-            if name != "_":
+            field = _assigned_field(statement, name)
+            if type(value) is ObjectCopy and field in value.fields:
+                yield f"{name}.{field}", self._short(value.fields[field])
+            elif name != "_":
                 yield "" if _assigns_only(statement, name) else name, self._short(value)
 
     def _turns(self, first: Execution, last: Execution) -> Iterator[tuple[str, str]]:
@@ -195,19 +223,18 @@ class ExecutionWords:
         return transits
 
     def _short(self, value: Any, room: int = 0) -> str:
-        is_in_a_row = self._room == VALUE_ROOM and type(value) is str
-        text = short(value, TEXT_ROOM if is_in_a_row else room or self._room)
-        if type(value) is list and text.startswith("[...") and value[0] is not UNSEEN:
-            return _beginning_of(value, room or self._room)
-        if "{..." in text and self._is_about(value):
-            return short(self._pruned(value, room or self._room), PRUNED_ROOM * (room or self._room))
-        return text
+        room = self._text_room if type(value) is str else room or self._room
+        if type(value) is list and len(value) > 1 and value[0] is not UNSEEN and not fits(value, room):
+            return _beginning_of(value, room, self._is_exact)
+        if _has_a_long_dict(value, room) and self._is_about(value):
+            value, room = self._pruned(value, room), PRUNED_ROOM * room
+        return short(value, room, is_exact=self._is_exact)
 
     def _pruned(self, value: Any, room: int) -> Any:
         """Of each dict that is too long, keep only the entries that the failure is about."""
         if type(value) is tuple:
             return tuple(self._pruned(part, room) for part in value)
-        if type(value) is not dict or not short(value, room).startswith("{..."):
+        if type(value) is not dict or fits(value, room):
             return value
         entries = {
             key: self._pruned(part, room) for key, part in value.items() if self._is_about((key, part))
@@ -218,12 +245,18 @@ class ExecutionWords:
         return any(type(leaf) is str and leaf in self._about for leaf in leaves(value))
 
 
-def _beginning_of(entries: list[Any], room: int) -> str:
+def _has_a_long_dict(value: Any, room: int) -> bool:
+    if type(value) is tuple:
+        return any(_has_a_long_dict(part, room) for part in value)
+    return type(value) is dict and not fits(value, room)
+
+
+def _beginning_of(entries: list[Any], room: int, is_exact: bool) -> str:
     """Of a long list in a variable, the first entries say more than the last ones."""
-    texts = [short(entry, room) for entry in entries[:room]]
+    texts = [short(entry, room, is_exact=is_exact) for entry in entries[:room]]
     while len(texts) > 1 and len(", ".join(texts)) > room - len(", ..."):
         texts.pop()
-    return f"[{', '.join(texts)}, ...]"
+    return f"[{', '.join(texts)}{', ...' if len(texts) < len(entries) else ''}]"
 
 
 def _assigned_row(statement: SourceStatement) -> ast.expr | None:
@@ -263,6 +296,14 @@ def _has_no_effect(execution: Execution) -> bool:
 
 def _has_one_result(statement: SourceStatement) -> bool:
     return any(isinstance(part, ast.Return) and part.value is not None for part in statement.parts)
+
+
+def _assigned_field(statement: SourceStatement, name: str) -> str:
+    """Return FIELD, if this statement is `name.FIELD = ...`."""
+    match statement.parts:
+        case [ast.Assign(targets=[ast.Attribute(ast.Name(id=owner), field)])] if owner == name:
+            return field
+    return ""
 
 
 def _assigns_only(statement: SourceStatement, name: str) -> bool:

@@ -60,15 +60,13 @@ def report_rows(
     columns: int = COLUMNS,
     rows: int | None = ROWS,
     *,
-    check: str = "",
     figure: Sequence[Row] = (),
 ) -> list[Row]:
     """Return what went wrong, the rule, and how it came about.
 
-    `rows` is None if there is no limit. Then the long account follows. `check` says what the check is
-    about, and stands in place of a rule that we don't know.
+    `rows` is None if there is no limit. Then the long account follows.
     """
-    top = opening_rows(found, columns, check, is_whole=rows is None)
+    top = opening_rows(found, columns, is_whole=rows is None)
     top += [BLANK, *figure] if figure else []
     room = None if rows is None else rows - len(top) - 1
     timeline = timeline_rows(found, columns, room)
@@ -79,12 +77,12 @@ def report_rows(
     return report
 
 
-def opening_rows(found: Counterexample, columns: int, check: str, *, is_whole: bool = False) -> list[Row]:
+def opening_rows(found: Counterexample, columns: int, *, is_whole: bool = False) -> list[Row]:
     def sentence(text: str, rows: int, role: Role = Role.PLAIN) -> list[Row]:
         most = None if is_whole else max(rows, rows * COLUMNS // columns)
         return [Row(line, role) for line in _wrapped(text, columns, most)]
 
-    rule = f"Rule: {found.rule}" if found.rule else check and f"Check: {check}"
+    rule = f"Rule: {found.rule}" if found.rule else found.check and f"Check: {found.check}"
     top = sentence(found.headline, HEADLINE_ROWS, Role.HEADLINE) + sentence(rule, SENTENCE_ROWS)
     for note in found.notes:
         top += sentence(note.text, SENTENCE_ROWS, Role.NOTE)
@@ -128,18 +126,25 @@ def _laid_out(found: Counterexample, taken: set[SceneEvent | ShownLine], columns
     entries.sort(key=lambda entry: (entry.step, isinstance(entry, ShownCall), entry.at_ms))
     margin = max((len(_time(entry.at_ms)) for entry in entries), default=0)
     rows: list[Row] = []
+    above: SceneEvent | ShownCall | None = None
+    function = ""
     for entry in entries:
+        goes_on, above = _is_the_same_call(above, entry), entry
         start = f"{_time(entry.at_ms):>{margin}}  "
         if isinstance(entry, SceneEvent):
             rows += map(Row, _wrapped(entry.text, columns, SENTENCE_ROWS, start))
             continue
-        if entry.text:
+        if entry.text and not goes_on:
             rows += (Row(text, Role.CALL) for text in _fitted(start, entry.text, columns))
-        function = entry.method
+        function = function if goes_on else entry.method
         for line in (line for line in entry.lines if line in taken):
             rows += _line_rows(line, f"(in {line.function})" if line.function != function else "", columns)
             function = line.function
     return rows
+
+
+def _is_the_same_call(one: SceneEvent | ShownCall | None, other: SceneEvent | ShownCall) -> bool:
+    return isinstance(one, ShownCall) and isinstance(other, ShownCall) and one.first_step == other.first_step
 
 
 def _line_rows(line: ShownLine, label: str, columns: int) -> list[Row]:

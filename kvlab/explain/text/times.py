@@ -65,7 +65,7 @@ def _with_unit(count: str, name: str) -> str:
     return f"{count} {name}"
 
 
-def time_of_day(number: float) -> str:
+def time_of_day(number: float, *, is_exact: bool = False) -> str:
     """Write what a clock shows as ms from T, the start of the run: T+80, or T+1d+80. "" if it's no time.
 
     This doesn't round to a unit, because the reader has to see which of two timestamps is larger.
@@ -73,8 +73,9 @@ def time_of_day(number: float) -> str:
     since_ms = number - START_MS
     if not abs(since_ms) < TIME_OF_DAY_WITHIN_MS:  # also for nan
         return ""
+    digits = 3 if is_exact else 0
     if abs(since_ms) < NEAR_MS:
-        return f"T{since_ms:+.0f}"
+        return f"T{since_ms:+.{digits}f}"
     splits = ((round(since_ms / unit_ms), unit_ms, name) for unit_ms, _, _, name in _UNITS)
     count, unit_ms, name = next(split for split in splits if abs(since_ms - split[0] * split[1]) < NEAR_MS)
-    return f"T{count:+}{name}{since_ms - count * unit_ms:+.0f}"
+    return f"T{count:+}{name}{since_ms - count * unit_ms:+.{digits}f}"

@@ -5,13 +5,22 @@ from __future__ import annotations
 import sys
 from collections import defaultdict, deque
 from collections.abc import Iterable, Sequence
+from functools import partial
 from itertools import groupby
 from typing import Any
 
 from kvlab.design.disk.serialize import text_of
 from kvlab.errors import listed
 from kvlab.explain.recording.steps import LABEL, LOG, Assignment, CallMessage, NodeStep, Stack, Variable
-from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, Foreign, ObjectCopy, contains, smaller
+from kvlab.explain.recording.value_snapshots import (
+    MISSING,
+    UNSEEN,
+    Foreign,
+    ObjectCopy,
+    contains,
+    leaves,
+    smaller,
+)
 from kvlab.explain.text.times import spoken, time_of_day
 
 LATE_MS = 50
@@ -35,8 +44,11 @@ WHOLE_FROM = 100
 # -- values --------------------------------------------------------------------------------------
 
 
-def short(value: Any, room: int = ROOM, levels: int = LEVELS_MAX) -> str:
-    """Write a copy (explain/recording/value_snapshots.py) as Python would. Of a long list, keep the end."""
+def short(value: Any, room: int = ROOM, levels: int = LEVELS_MAX, *, is_exact: bool = False) -> str:
+    """Write a copy (explain/recording/value_snapshots.py) as Python would. Of a long list, keep the end.
+
+    It rounds floats, unless it `is_exact`.
+    """
     if value is MISSING:
         return "nothing"
     if value is UNSEEN:
@@ -44,7 +56,7 @@ def short(value: Any, room: int = ROOM, levels: int = LEVELS_MAX) -> str:
     if isinstance(value, Foreign):
         return f"<{type(value.original).__name__}>"
     if type(value) in (int, float):
-        return _number(value)
+        return _number(value, is_exact)
     if isinstance(value, str | bytes):
         text = repr(value[:room])
         return text if len(text) <= room else f"{text[: room - len('...')]}..."
@@ -53,12 +65,31 @@ def short(value: Any, room: int = ROOM, levels: int = LEVELS_MAX) -> str:
     if levels == 0:
         return "..."
     if isinstance(value, ObjectCopy):
-        return value.kind + (arguments(tuple(value.fields.values()), room, levels) if value.fields else "")
-    return _container(value, room, levels - 1)
+        fields = tuple(value.fields.values())
+        return value.kind + (arguments(fields, room, levels, is_exact=is_exact) if fields else "")
+    return _container(value, room, levels - 1, is_exact)
 
 
-def arguments(values: tuple[Any, ...], room: int, levels: int = LEVELS_MAX) -> str:
-    return f"({short(values[0], room, levels - 1)})" if len(values) == 1 else short(values, room, levels)
+def arguments(values: tuple[Any, ...], room: int, levels: int = LEVELS_MAX, *, is_exact: bool = False) -> str:
+    if len(values) == 1:
+        return f"({short(values[0], room, levels - 1, is_exact=is_exact)})"
+    return short(values, room, levels, is_exact=is_exact)
+
+
+def fits(value: Any, room: int) -> bool:
+    """Return whether `short` leaves nothing out for lack of room."""
+    return short(value, room) == short(value, sys.maxsize)
+
+
+def look_the_same(one: Any, other: Any) -> bool:
+    """Return whether no text of ours could show a difference between two copies."""
+    return short(one, sys.maxsize, is_exact=True) == short(other, sys.maxsize, is_exact=True)
+
+
+def hides_a_difference(values: Iterable[Any]) -> bool:
+    """Return whether rounding makes two different numbers in these values look the same."""
+    numbers = {leaf for leaf in leaves([*values]) if type(leaf) in (int, float)}
+    return len({*map(short, numbers)}) < len(numbers)
 
 
 def spelled(values: Sequence[bytes]) -> str:
@@ -78,14 +109,15 @@ def name_of(variable: Variable) -> str:
     return {"self": f"self.{key}", "log": "disk.log", "label": "shows"}.get(place, place)
 
 
-def _container(value: Any, room: int, levels: int) -> str:
+def _container(value: Any, room: int, levels: int, is_exact: bool) -> str:
+    written = partial(short, levels=levels, is_exact=is_exact)
     if isinstance(value, dict):
         parts = [
-            "..." if key is UNSEEN else f"{short(key, ROOM, levels)}: {short(part, room, levels)}"
+            "..." if key is UNSEEN else f"{written(key, ROOM)}: {written(part, room)}"
             for key, part in value.items()
         ]
     else:
-        parts = [short(part, room, levels) for part in value]
+        parts = [written(part, room) for part in value]
     if isinstance(value, set | frozenset):
         if not parts:
             return f"{type(value).__name__}()"
@@ -103,14 +135,16 @@ def _container(value: Any, room: int, levels: int) -> str:
     return f"[{text}]" if isinstance(value, list | deque) else f"{{{text}}}"
 
 
-def _number(number: float) -> str:
+def _number(number: float, is_exact: bool) -> str:
     """Write a time of day as ms from T, the start of the run. Shorten other long numbers."""
     if isinstance(number, int) and number.bit_length() > NUMBER_BITS_MAX:
         return "<int>"
-    if time := time_of_day(number):
+    if time := time_of_day(number, is_exact=is_exact):
         return time
     if isinstance(number, int):
         return str(number) if abs(number) < 10**DIGITS_MAX else f"{str(number)[: DIGITS_MAX // 2]}..."
+    if is_exact:
+        return f"{number:.12g}"
     return f"{number:.0f}" if WHOLE_FROM <= abs(number) < 10**DIGITS_MAX else f"{number:.3g}"
 
 
@@ -200,7 +234,7 @@ def _differing(value: object, other: object, room: int = ROOM) -> str:
     """Write a value. Of a dict that has no room, keep the entries in which it differs from the other one."""
     if isinstance(value, dict) and isinstance(other, dict):
         entries = {key: part for key, part in value.items() if other.get(key, MISSING) != part}
-        if 0 < len(entries) < len(value) and short(value, room) != short(value, sys.maxsize):
+        if 0 < len(entries) < len(value) and not fits(value, room):
             return short({UNSEEN: UNSEEN} | entries, room)
     return short(value, room)
 

@@ -137,7 +137,8 @@ def _expect_recovery(harness: Harness, run: Run, first: str) -> None:
             run.get(node)
         run.do(f"check {BANK}")
     run.put("milk", first)
-    run.expect_stored(run.nodes, "milk")
+    with side_condition():
+        run.expect_stored(run.nodes, "milk")
 
 
 def _expect_one_order(run: Run) -> None:

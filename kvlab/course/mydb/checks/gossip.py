@@ -82,7 +82,7 @@ def refuses_at_once(harness: Harness) -> None:
         run.kill(a, b)
         run.settle(dead=[a, b])
         expect_refusal(run, x)
-        run.say("One of them comes back, and two replicas are enough.")
+        run.say("One of two dead replicas comes back. Two replicas are enough.")
         run.restart(a)
         run.settle(dead=[b])
         run.put("milk", c)

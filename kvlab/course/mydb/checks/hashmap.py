@@ -66,7 +66,6 @@ def evicts_the_least_recently_used(harness: Harness) -> None:
     _compare(harness, "An evicted cart comes back.", "put a, put b, put c, put d, get a, put a, put e, put f")
 
 
-@rule_forbids(v.WrongEviction)
 def remembers_the_order(harness: Harness) -> None:
     story = "The server restarts, and then new carts come."
     _compare(harness, story, "put a, put b, put c, get a, restart, put d, put e, put f")

@@ -82,7 +82,9 @@ def ignores_late_messages(harness: Harness) -> None:
             run.wait()
             run.expect_stored([a], "bread", within_ms=0)
             run.expect_read(a, "bread")
-            run.say("Ann writes again. That is the newest write now.")
+            run.say(
+                f"Ann writes again{' after the restart' if restarts else ''}. That is the newest write now."
+            )
             run.put("eggs", b)
             run.expect_read(c, "eggs")
     with harness.cluster() as run:

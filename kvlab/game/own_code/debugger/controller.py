@@ -63,7 +63,7 @@ class Debugger:
         self._places = places = Places(run, self._pictures.state)
         violation = run.found.violation if run.found else None
         about = frozenset({findings.place.key, getattr(violation, "peer", "")})
-        self._words = ExecutionWords(findings.record, _clients(findings), about, ROOM)
+        self._words = ExecutionWords(findings.record, _clients(findings), about, places.suspects, ROOM, ROOM)
         self._values = CallValues(self._words, places.suspects)
         self._variables = VariableLists(findings, self._pictures.state)
         self._menus = Menus(findings, places)
@@ -128,8 +128,8 @@ class Debugger:
             return
         yield Command.PREVIOUS_LINE, self._line("Previous line", -1)
         yield Command.NEXT_LINE, self._line("Next line", 1)
-        yield Command.PREVIOUS_EVENT, self._event("Previous event", self._events_before() - 1, "first")
-        yield Command.NEXT_EVENT, self._event("Next event", self._events_so_far(), "last")
+        yield Command.PREVIOUS_EVENT, self._event("Previous event", self._events_before() - 1, "before")
+        yield Command.NEXT_EVENT, self._event("Next event", self._events_so_far(), "after")
         yield Command.FOLLOW, self._follow()
         yield Command.TO_CALLER, self._to_caller()
         if self._places.suspects:
@@ -148,9 +148,8 @@ class Debugger:
             return _Action(label, None, f"This is the {end} line of this call of {call.function.name}.")
         return _Action(label, partial(self._go_to_line, target))
 
-    def _event(self, label: str, index: int, end: str) -> _Action:
+    def _event(self, label: str, index: int, side: str) -> _Action:
         if not 0 <= index < len(self._places.events):
-            side = "before" if end == "first" else "after"
             return _Action(label, None, f"There is no event {side} this.")
         return _Action(label, partial(self._go, self._places.events[index]))
 
