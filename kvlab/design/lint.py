@@ -26,6 +26,7 @@ def lint_findings(tree: ast.Module, node: type) -> Iterator[LintFinding]:
     parents = {child: parent for parent in ast.walk(tree) for child in ast.iter_child_nodes(parent)}
     plain = {one.name for one in parents if isinstance(one, ast.FunctionDef)}
     plain |= {one.attr for one in parents if isinstance(one, ast.Attribute) and type(one.ctx) is ast.Store}
+    endless = {one.name for one in parents if isinstance(one, ast.AsyncFunctionDef) and _never_returns(one)}
     ours = {base.__name__ for base in node.__mro__}
     for found in ast.walk(tree):
         around = list(_around(found, parents))
@@ -35,9 +36,10 @@ def lint_findings(tree: ast.Module, node: type) -> Iterator[LintFinding]:
                 mine = in_node and ast.unparse(called.value) == "self"
                 if _is_async(called, node if mine else None) and _is_dropped(around):
                     certain = mine and isinstance(around[0], ast.Expr)
-                    yield LintFinding(
-                        found.lineno, f"this does nothing yet. Write `await {ast.unparse(found)}`", certain
-                    )
+                    fix = f"await {ast.unparse(found)}"
+                    if mine and name in endless:
+                        fix = f"self.spawn({', '.join(map(ast.unparse, [called, *found.args]))})"
+                    yield LintFinding(found.lineno, f"this does nothing yet. Write `{fix}`", certain)
                 match found.args:
                     case [ast.Constant(float(ms))] if mine and name == "sleep" and 0 < ms < 1:
                         said = f"`sleep` takes milliseconds. For {ms} s, write self.sleep({ms * 1000:g})"
@@ -59,6 +61,14 @@ def _is_async(called: ast.Attribute, node: type | None) -> bool:
         case "asyncio":
             return called.attr in ("sleep", "gather")
     return called.attr in _MESSAGES
+
+
+def _never_returns(function: ast.AsyncFunctionDef) -> bool:
+    """Return whether it ends with a `while True` that nothing leaves. An `await` of it would wait forever."""
+    match function.body[-1]:
+        case ast.While(test=ast.Constant(True)):
+            return not any(isinstance(part, ast.Return | ast.Break) for part in ast.walk(function))
+    return False
 
 
 def _around(part: ast.AST, parents: dict[ast.AST, ast.AST]) -> Iterator[ast.AST]:

@@ -59,6 +59,7 @@ def said_about(path):
         (f"{PUT}self.keep(key)  # <{KEEP}", "Write `await self.keep(key)`"),
         (f"{PUT}await self.until(lambda: self.keep(key))  # <{KEEP}", "a condition can't call"),
         (f"{PUT}try: self.send('n2', self.keep)  # <\n    except Exception: pass{KEEP}", "don't fit `keep`"),
+        (f"{PUT}self.beat(1)  # <\n\nasync def beat(self, n):\n    while True: pass", "spawn(self.beat, 1)"),
         (f"{PUT}self.sleep(5)  # <", "Write `await self.sleep(5)`"),
         (f"{PUT}await self.until(key == value)  # <", "lambda:"),
         (f"{PUT}await self.call('n2', self.keep(key))  # <{KEEP}", "not `self.keep(key)`"),
