@@ -69,6 +69,11 @@ class FailureController:
         self._player = player_of(run, frame, debugs=debugs)
         self.has_failed = run.found is not None
 
+    def rewind(self) -> None:
+        """Let a debugger begin at the first event, and not at the failure."""
+        if isinstance(self._player, Debugger):
+            self._player.rewind()
+
     def view(self) -> View:
         return self._player.view()
 

@@ -40,6 +40,7 @@ SEARCH_AFTER_S = 0.001
 CLOSE_MENU = "close"
 NO_KEY = "That key does nothing here. Press the number of a choice, or a key below."
 NO_DEBUGGER_KEY = "That key does nothing here. The keys are at the bottom."
+LEGEND = "▶ has just run. ◆ led to the failure. T+6: a timestamp, 6 ms after the start."
 LAST_EVENT = "There is no event after this. To go back to the book, press Enter again."
 CHOOSE = (
     "Choose a move: press its number.",
@@ -75,6 +76,7 @@ class GameScreen(Screen[str]):
         super().__init__()
         self._recheck = recheck
         self._news: News | None = None
+        self._opened_at = ui.Key("", None).time  # on the clock of the keys
         self.levels, self._look, self._in_book = levels, theme, in_book
         self._view = levels.view()
         self._at = cursor.start(self._view)  # the id that Enter would choose
@@ -264,7 +266,8 @@ class GameScreen(Screen[str]):
         if key == "q":
             self.app.exit()
         elif self._view.debugging is not None:
-            self._on_debugger_key("enter" if key in ENTER else key, typed, self._view.debugging)
+            if event.time >= self._opened_at:  # otherwise, you have pressed it while the run was recorded
+                self._on_debugger_key("enter" if key in ENTER else key, typed, self._view.debugging)
         elif key in SCROLLS and self._view.code is not None:
             self._scroll_code(SCROLLS[key])
         elif self._only_code and key in cursor.ARROWS:
@@ -298,6 +301,8 @@ class GameScreen(Screen[str]):
             self._choose(command)
         elif key == "escape" and self._in_book:
             self._leave()
+        elif key == "question_mark":
+            self.say(LEGEND)
         else:
             self.say(NOT_LATIN if typed.isalpha() and not typed.isascii() else NO_DEBUGGER_KEY)
 

@@ -492,6 +492,9 @@ def test_r_runs_a_design_on_the_nodes_of_its_project(designer: Reader, begun: bo
 def test_w_opens_a_projects_failure_on_the_board(designer: Reader) -> None:
     async def watch() -> None:
         designer.presses("w")
+        assert designer.context.notice.startswith("Recording")
+        (record,) = designer.app.call_after_refresh.call_args.args
+        record()
         screen, _ = designer.app.push_screen.call_args.args
         assert isinstance(screen, GameScreen)
         assert not designer.context.notice

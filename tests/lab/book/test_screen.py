@@ -10,6 +10,7 @@ from functools import partial
 from pathlib import Path
 
 import pytest
+from textual import events
 from textual import events as ui
 from textual.pilot import Pilot
 
@@ -577,6 +578,13 @@ def test_debugger_in_the_book_shows_each_save_and_enter_leads_back(tmp_path, mon
 
     async def build(pilot, app):
         await shows(pilot, app, "Watch the bad day")
+        early = events.Key("right", None)  # pressed while the run is recorded
+        await pilot.press("d")
+        await shows(pilot, app, "event 1 of")
+        app.screen.post_message(early)
+        await pilot.press("question_mark")
+        await shows(pilot, app, "The run begins", "has just run")
+        await pilot.press("escape")
         piece = mine.piece(mydb(1))
         piece.write_text(right.replace("pop(0)", "pop(1)"))
         await shows(pilot, app, "Watch it go wrong")

@@ -80,6 +80,9 @@ class Debugger:
         if places.suspects:
             self._go_to_line(places.suspects[0])
 
+    def rewind(self) -> None:
+        self._go(self._places.events[0])
+
     def view(self) -> View:
         place, execution = self._place, self._place.execution
         node = self._server or (execution.node if execution else "")

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from functools import partial
 
 from msgspec.structs import replace
@@ -27,6 +27,8 @@ from kvlab.lab.defaults import default_config
 from kvlab.lab.game.debugger.verdict_news import Load, VerdictFollower
 from kvlab.lab.game.screen import GameScreen
 
+RECORDING = "Recording the run for the debugger. That takes about as long as its check ..."
+
 
 class ProjectPage(ExercisePage):
     """The checks end at the first failure, unless you ask for all."""
@@ -44,7 +46,7 @@ class ProjectPage(ExercisePage):
     def _watch_button(self) -> Iterator[Block]:
         if self._verdict is not None and can_be_played(self._verdict.first):
             watch = CallPage(self._watch_failure, label="watch")
-            yield Button("Watch it go wrong", watch, "On the board, step by step.")
+            yield Button("Watch it go wrong", watch, "In a debugger, line by line.")
 
     def _passed(self, path: str) -> Iterator[Block]:
         yield said(f"It works! Is it homework? Then hand in {path}")
@@ -79,15 +81,33 @@ class ProjectPage(ExercisePage):
     def _watch_failure(self) -> None:
         self._play(self._check_to_watch(can_be_played), text_in(self._watcher.piece))
 
-    def _play(self, check: Check, text: str) -> None:
+    def _play(self, check: Check, text: str, *, from_the_start: bool = False) -> None:
         context = self._context
-        if not isinstance(context.app.screen, GameScreen):  # a second key may have been on its way
+
+        def open_it() -> None:
             follower = self._follower(check, lambda new: player.load(text_in(self._watcher.piece), new))
             player = CheckController(self._exercise, text, check, debugs=True)
+            if from_the_start:
+                player.rewind()
             screen = GameScreen(
                 player, context.look, in_book=True, animate=context.app.slow_motion, recheck=follower
             )
             context.app.push_screen(screen, lambda _: context.redraw())
+
+        self._after_a_notice(open_it)
+
+    def _after_a_notice(self, open_it: Callable[[], None]) -> None:
+        """Recording takes as long as the check, and meanwhile the lab draws nothing. So say that first."""
+        context = self._context
+
+        def record() -> None:
+            if not isinstance(context.app.screen, GameScreen):  # a second key may have been on its way
+                context.say("")
+                with context.explained():
+                    open_it()
+
+        context.say(RECORDING)
+        context.app.call_after_refresh(record)
 
     def _follower(self, check: Check, load: Load) -> VerdictFollower:
         return VerdictFollower(self._watcher.piece, self._verdict_of, load, None if check.passed else check)
@@ -109,7 +129,6 @@ class CasePage(ProjectPage):
 
     def _watch_failure(self) -> None:
         check = self._check_to_watch(can_be_played)
+        begin = partial(RepairController.watch_failure, check=check, debugs=True)
         follower = self._follower(check, self._games.load_failure)
-        self._games.open(
-            self._exercise, partial(RepairController.watch_failure, check=check, debugs=True), follower
-        )
+        self._after_a_notice(partial(self._games.open, self._exercise, begin, follower))

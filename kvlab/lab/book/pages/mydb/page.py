@@ -164,8 +164,7 @@ class MydbPage(ProjectPage):
         if text_in(piece) != text:
             raise UserError("You have saved your file in the meantime. Press d again")
         if verdict.checks and can_be_played(verdict.checks[0]):
-            self._context.say("")
-            self._play(verdict.checks[0], text)
+            self._play(verdict.checks[0], text, from_the_start=True)
             return
         failure = verdict.problem or (verdict.first.failure if verdict.first else None)
         if failure is None:
