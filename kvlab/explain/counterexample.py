@@ -68,6 +68,7 @@ class ShownCall(msgspec.Struct, frozen=True):
     lines: tuple[ShownLine, ...]
     first_step: int = 0
     """The same for all parts of one call."""
+    is_background: bool = False
 
 
 class NoteKind(StrEnum):

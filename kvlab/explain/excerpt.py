@@ -14,7 +14,7 @@ from kvlab.explain.analysis.slicing_criterion import slice_of
 from kvlab.explain.counterexample import Note, NoteKind, SceneEvent, ShownCall, ShownLine
 from kvlab.explain.recording.record import Record
 from kvlab.explain.recording.source_index import SourceStatement
-from kvlab.explain.recording.steps import Execution, NodeStep
+from kvlab.explain.recording.steps import Execution, NodeStep, StepKind
 from kvlab.explain.text import notes
 from kvlab.explain.text.client_names import OF_AN_OPERATION
 from kvlab.explain.text.executions import ExecutionWords
@@ -110,7 +110,8 @@ def _calls(picks: Sequence[Pick], words: ExecutionWords) -> Iterator[ShownCall]:
         heading = words.heading(root, has_waited=step is not root.step)
         method = root.function.name if root.has_its_start else root.step.method
         lines = tuple(_line(execution, rank, words) for rank, execution in part)
-        yield ShownCall(step.ms, step.index, step.node, method, heading, lines, block.index)
+        is_background = root.step.kind is StepKind.BACKGROUND
+        yield ShownCall(step.ms, step.index, step.node, method, heading, lines, block.index, is_background)
 
 
 def _step_of(execution: Execution) -> NodeStep:

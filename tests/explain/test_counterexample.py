@@ -363,3 +363,68 @@ def test_a_counterexample_survives_json(found_in):
     found = found_in(COPIES, STALE)
     assert isinstance(found.violation, v.BrokenPromise)
     assert msgspec.json.decode(msgspec.json.encode(found), type=Counterexample) == found
+
+
+def test_a_line_after_a_wait_stands_below_what_ran_during_the_wait(found_in):
+    found = found_in(
+        """
+    async def put(self, key, value):
+        self.store[key] = await self.later(value, 50 if value == "milk" else 1)
+    async def later(self, value, ms):
+        await self.sleep(ms)
+        return value
+    async def get(self, key):
+        return self.store.get(key)
+    """,
+        "begin put k milk via n1 as ann; wait 9ms; put k eggs via n1 as ben; wait 90ms; "
+        "expect get k via n1 = eggs",
+    )
+    text = "\n".join(row.text for row in report_rows(found))
+    assert text.index("hears ok") < text.index("50 ms  n1 goes on for Ann: put") < text.index("(was 'eggs')")
+
+
+def test_a_return_in_the_line_of_its_if_says_whether_it_ran(found_in):
+    found = found_in(
+        """
+    async def put(self, key, value):
+        if value == "": return
+        if key in self.store: return
+        self.store[key] = value
+    async def get(self, key):
+        return self.store.get(key)
+    """,
+        "put k milk via n1; wait 1ms; put k eggs via n1; expect get k via n1 = eggs",
+    )
+    lines = shown(found)
+    assert lines["if key in self.store: return"].outcome == "True"
+    assert lines['if value == "": return'].outcome == "False"
+
+
+def test_a_change_in_a_long_list_names_its_index(found_in):
+    found = found_in(
+        """
+    def __init__(self):
+        self.slots = [None] * 200
+    async def put(self, key, value):
+        self.slots[len(value) * 30] = value.upper()
+    async def get(self, key):
+        return self.slots[120]
+    """,
+        "put k milk via n1; expect get k via n1 = milk",
+    )
+    assert values(shown(found)["self.slots[len(value) * 30] = value.upper()"])["self.slots[120]"] == "'MILK'"
+
+
+def test_a_deletion_names_the_value_that_it_deletes(found_in):
+    found = found_in(
+        """
+    async def put(self, key, value):
+        self.store[key] = value
+        if value == "eggs":
+            del self.store[key]
+    async def get(self, key):
+        return self.store.get(key)
+    """,
+        "put k milk via n1; wait 1ms; put k eggs via n1; expect get k via n1 = eggs",
+    )
+    assert any("deletes store['k'], which was 'eggs'" in one.text for one in found.explanation.moments)

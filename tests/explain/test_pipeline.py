@@ -265,7 +265,7 @@ def test_changes_of_one_step_are_told_in_the_order_of_their_lines(explained):
         del self.store["k"]
 """
     told = texts(explained(AT_N1 + keep, "put k milk via n2; get k; check linearizable"))
-    first, second = "disk['last'], which was 'milk' (line 16)", "store['k'], which was 'milk' (line 17)"
+    first, second = "disk['last'], which was 'milk' (line 16)", "store['k'], which was 'old' (line 17)"
     assert f"n1 deletes {first}, then deletes {second}." in told
 
 

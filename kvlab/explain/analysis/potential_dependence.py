@@ -16,7 +16,7 @@ from typing import NamedTuple
 
 from kvlab.explain.analysis.side_effects import SideEffects, Write, Writes
 from kvlab.explain.recording.record import Record
-from kvlab.explain.recording.source_index import SourceStatement
+from kvlab.explain.recording.source_index import SourceStatement, StatementKind
 from kvlab.explain.recording.steps import Execution
 from kvlab.explain.recording.value_snapshots import MISSING
 
@@ -153,6 +153,8 @@ class PotentialDependence:
 
 def _texts_in(execution: Execution) -> set[str]:
     values = [*(local.copy.value for local in execution.used.values()), *execution.call.arguments.values()]
+    if execution.statement.kind is StatementKind.CONDITION:
+        values += execution.assigned.values()  # by `:=`
     return {value for value in values if type(value) is str}
 
 

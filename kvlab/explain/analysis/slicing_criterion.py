@@ -78,7 +78,7 @@ def _writes_of_the_answer(record: Record, findings: Findings, slicer: Slicer) ->
     seeds = [Dependence(one, LAST_WRITE) for one in write.executions] if write else []
     last = max(rows, key=lambda row: row.index)
     is_missed = op is not None and op is findings.missed and op.value is not None
-    if not (is_missed and write and write.executions) or last.index >= write.executions[0].index:
+    if not (is_missed and write and write.executions) or last.index > write.executions[0].index:
         return [*seeds, *([Dependence(last.by, 0)] if last.by else [])]
     since = range(write.executions[0].index, len(record.log.executions))
     for node in record.watches:

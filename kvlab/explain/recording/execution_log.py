@@ -162,6 +162,8 @@ class ExecutionLog:
         has_worked = execution.raised is MISSING
         if statement.kind in _HEADERS and statement.body and has_worked:
             execution.enters = next_line in statement.body
+        elif statement.onward and has_worked:
+            execution.enters = next_line not in statement.onward
         for name, before in execution.used.items():
             if before.copy.can_change and name in variables:
                 after = self._look(call, name, variables[name], execution)

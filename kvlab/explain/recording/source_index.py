@@ -58,6 +58,8 @@ class SourceStatement:
     """The headers that decide whether this runs, the nearest last. A guard clause before it is one too."""
     body: range = range(0)
     """The lines that run if a condition is true. It's empty if they share the header's line."""
+    onward: range = range(0)
+    """For `if ...: return` in one line: the lines that run next if it's false."""
     skipped: dict[bool, Sequence[ast.stmt]] = field(default_factory=dict)
     """What doesn't run if a condition is true, and if it's false."""
     rest: Sequence[ast.stmt] = ()
@@ -131,6 +133,8 @@ class SourceIndex:
         def add_branches(header: SourceStatement, body: list[ast.stmt], otherwise: list[ast.stmt]) -> None:
             if body[0].lineno > header.last_line:
                 header.body = range(body[0].lineno, (body[-1].end_lineno or 0) + 1)
+            elif isinstance(tree, ast.If) and _exits(body) and not otherwise and rest:
+                header.onward = range(rest[0].lineno, (rest[-1].end_lineno or 0) + 1)
             header.is_guard_clause = _exits(body) or _exits(otherwise)
             header.skipped = {
                 True: [*otherwise, *_left_behind(body, rest, function)],

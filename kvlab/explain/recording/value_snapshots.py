@@ -160,12 +160,14 @@ def leaves(value: object) -> Iterator[object]:
 def changed_part(old: Any, new: Any) -> tuple[list[object], Any, Any]:
     """Go into two copies as long as only one part differs. Return the way there, and that part of each.
 
-    The way has the keys of dicts, and a Field for each attribute of an object.
+    The way has the keys of dicts, the indexes of long lists, and a Field for each attribute of an object.
     """
     path: list[object] = []
     while True:
         is_object = type(old) is type(new) is ObjectCopy and old.kind == new.kind
         before, after = (old.fields, new.fields) if is_object else (old, new)
+        if type(old) is type(new) is list and len(old) == len(new) > LAST_ENTRIES and old[0] is not UNSEEN:
+            before, after = dict(enumerate(old)), dict(enumerate(new))
         if type(before) is not dict or type(after) is not dict or UNSEEN in before or UNSEEN in after:
             return path, old, new
         keys = [key for key in before | after if before.get(key, MISSING) != after.get(key, MISSING)]

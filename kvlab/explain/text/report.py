@@ -17,6 +17,7 @@ from kvlab.world.print_capture import Prints
 COLUMNS, ROWS = 80, 23
 """On a screen with 24 rows, the shell's prompt takes the last one."""
 NARROW = 72
+TURN_MS = 20
 PRINTS_SHOWN = 20
 HEADLINE_ROWS, SENTENCE_ROWS, CODE_ROWS = 4, 2, 4
 """The most rows for the headline, for any other sentence, and for one statement."""
@@ -144,7 +145,11 @@ def _laid_out(found: Counterexample, taken: set[SceneEvent | ShownLine], columns
 
 
 def _is_the_same_call(one: SceneEvent | ShownCall | None, other: SceneEvent | ShownCall) -> bool:
-    return isinstance(one, ShownCall) and isinstance(other, ShownCall) and one.first_step == other.first_step
+    """The tasks that one turn of a background loop starts count as a part of it."""
+    if not (isinstance(one, ShownCall) and isinstance(other, ShownCall)):
+        return False
+    is_the_same_turn = one.is_background and one.text == other.text and other.at_ms - one.at_ms < TURN_MS
+    return is_the_same_turn or one.first_step == other.first_step
 
 
 def _line_rows(line: ShownLine, label: str, columns: int) -> list[Row]:

@@ -222,7 +222,8 @@ def _deed(change: Assignment, value: str | None) -> str:
             instead = f" for {_entries(added, value)}" if added else ""
             return f"drops {_entries(dropped, value)} from {name}{instead}"
     if new is MISSING:
-        return f"deletes {name}, which was {short(old)}"
+        last = change.before.new if change.before else old  # `old` is from before the whole step
+        return f"deletes {name}, which was {short(last)}"
     old_matters = smaller(new, old) or new is None or change.variable.place == "store"
     old_matters |= change.variable.place == "self" and contains(old, value) and not contains(new, value)
     if old is not MISSING and old_matters and short(old) != short(new):

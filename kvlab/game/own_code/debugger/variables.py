@@ -11,7 +11,7 @@ from typing import Any
 from kvlab.explain.analysis.failure_facts import Findings, Variables
 from kvlab.explain.recording import value_snapshots
 from kvlab.explain.recording.steps import LOG, Assignment, Variable
-from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, leaves
+from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, Field, changed_part, leaves
 from kvlab.explain.text.words import name_of, short
 from kvlab.game.own_code.debugger.full_text import full_text
 from kvlab.game.own_code.debugger.line_values import locals_after
@@ -107,6 +107,11 @@ class VariableLists:
         """Of a dict, name only the entries that differ."""
         name, new = _name(change.variable, in_full), change.new
         line = f" (line {change.by.statement.line})" if change.by else ""
+        if not change.variable.is_saved:
+            path, old, new = changed_part(old, new)
+            name += "".join(
+                f".{one.name}" if type(one) is Field else f"[{self._text(one, in_full)}]" for one in path
+            )
         entries = [(name, old, new)]
         if type(old) is dict and type(new) is dict and UNSEEN not in old and UNSEEN not in new:
             keys = [key for key in old | new if old.get(key, MISSING) != new.get(key, MISSING)]
