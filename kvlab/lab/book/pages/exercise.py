@@ -220,16 +220,13 @@ class ExercisePage(BookPage):
         printed, columns = prints_of(verdict), self._context.columns
         if not printed.lines:
             return
-        lines, count = (
-            print_lines(printed, columns, again, whole=False),
-            min(len(printed.lines), PRINTS_SHOWN),
-        )
+        lines = print_lines(printed, columns, again, whole=False)
+        count = min(len(printed.lines), PRINTS_SHOWN)
         title, prints = lines[:-count], lines[-count:]
         heights = accumulate(math.ceil(columns_of(text) / columns) for text, _ in reversed(prints))
         folded = count - sum(rows <= PRINT_ROWS for rows in heights)
-        fold = Fold(
-            f"Show {folded} more" if folded < count else "Show them", Unfold(1), [verbatim(prints[:folded])]
-        )
+        label = f"Show {folded} more" if folded < count else "Show them"
+        fold = Fold(label, Unfold(1), [verbatim(prints[:folded])])
         yield Group([verbatim(title), *([fold] if folded else []), verbatim(prints[folded:])], tight=True)
 
     def _ways_to_start_over(self, verdict: PieceVerdict) -> Iterator[Button]:
