@@ -68,6 +68,9 @@ def test_too_many_messages_lead_to_the_lines_that_send_them(tmp_path):
     assert (found.violation.method, found.violation.share) == ("hear", 1)
     assert found.first_line.code == ("self.send(peer, self.hear, self.beats)",)
     assert [note.kind for note in found.notes] == [NoteKind.TRAFFIC]
+    assert all(call.is_background for call in found.calls if call.method == "gossip")
+    assert not any(call.is_background for call in found.calls if call.method == "hear")
+    assert any(call.is_background for call in found.calls)
     assert any("for peer in self.peers:" in row for row in report(check))
     assert any("|###" in row for row in report(check))
 

@@ -5,6 +5,7 @@ import io
 import threading
 from contextlib import closing
 from random import Random
+from unittest.mock import Mock
 
 import pytest
 
@@ -19,6 +20,7 @@ from kvlab.lab.game.compose import Focus, compose
 from kvlab.lab.game.debugger import keys, plain_text
 from kvlab.lab.game.debugger.piece_checker import PieceChecker
 from kvlab.lab.game.debugger.recheck import OLD_RUN, News, Recheck
+from kvlab.lab.game.debugger.verdict_news import VerdictFollower
 from kvlab.lab.game.plain_text import play_plain
 from kvlab.lab.game.screen import GameApp
 from tests.cases.fixtures import kvlab
@@ -167,6 +169,16 @@ def test_error_after_a_save_keeps_the_old_run_and_says_so(tmp_path):
         recheck.wait()
         assert recheck.poll() is None
         assert "isn't there" in recheck.poll().text
+
+
+def test_follower_waits_for_the_pages_verdict_and_says_when_its_check_goes_wrong(tmp_path):
+    (file := tmp_path / "mine.py").write_text("")
+    verdict_of = Mock(side_effect=[None, UserError("the disk is full")])
+    follower = VerdictFollower(file, verdict_of, Mock(), None)
+    assert follower.poll() is None
+    file.write_text("a")
+    assert (follower.poll(), follower.poll(), follower.poll()) == (None, News.of_save("mine.py"), None)
+    assert (follower.poll(), follower.poll()) == (News("the disk is full.", "loss"), None)
 
 
 @pytest.mark.processes
