@@ -44,6 +44,8 @@ class BookContext:
         self.room = 80, 24  # of the pane
         self.notice = ""  # it stands above the footer until the next key
         self.confirmed: Callable[[], object] | None = None  # what y does, if the notice is a question
+        self.is_recording = False
+        """A debugger is about to open."""
         self.changed: Callable[[], None] = lambda: None
         self._run: asyncio.Task[None] | None = None
 

@@ -492,6 +492,7 @@ def test_r_runs_a_design_on_the_nodes_of_its_project(designer: Reader, begun: bo
 def test_w_opens_a_projects_failure_on_the_board(designer: Reader) -> None:
     async def watch() -> None:
         designer.presses("w")
+        designer.presses("h")  # too early
         assert designer.context.notice.startswith("Recording")
         (record,) = designer.app.call_after_refresh.call_args.args
         record()

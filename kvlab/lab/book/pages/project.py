@@ -101,11 +101,13 @@ class ProjectPage(ExercisePage):
         context = self._context
 
         def record() -> None:
-            if not isinstance(context.app.screen, GameScreen):  # a second key may have been on its way
+            context.is_recording = False
+            if not isinstance(context.app.screen, GameScreen):  # a second click may have been on its way
                 context.say("")
                 with context.explained():
                     open_it()
 
+        context.is_recording = True
         context.say(RECORDING)
         context.app.call_after_refresh(record)
 
