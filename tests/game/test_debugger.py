@@ -221,7 +221,7 @@ def test_looking_runs_no_repr_of_the_reader(debug):
 def test_methods_say_if_calls_were_left_out(debug, monkeypatch):
     monkeypatch.setattr("kvlab.explain.recording.record.EXECUTIONS_MAX", 4)
     entries = debug().do("methods").entries
-    assert "put line 8 1 call, but not all of its work is recorded" in entries
+    assert "put line 8 at least 1 call, but only a part is recorded" in entries
     assert "get line 19 ran, but isn't recorded" in entries
 
 
@@ -285,3 +285,18 @@ def test_clients_have_the_names_that_they_have_in_the_report(tmp_path):
     told = repr(check.failure.counterexample)
     assert "a customer" in told
     assert {*re.findall(r"\w+", seen)} & {*OUR_NAMES} == {*re.findall(r"\w+", told)} & {*OUR_NAMES}
+
+
+@pytest.mark.long
+def test_loop_that_is_recorded_again_later_isnt_another_call(debug):
+    loop = """async def run(self):
+        while True:
+            await self.sleep(20)
+            for key, value in list(self.store.items()):
+                self.send("n1", self.keep, key, "old")"""
+    session = debug(
+        {"async def unused(self):\n        pass": loop},
+        "wait 5m\nput cart milk via n2\nwait 50ms\nexpect get cart via n1 = milk\n",
+    )
+    assert "run line 26 at least 3 calls, but only a part is recorded" in session.do("methods").entries
+    assert sum("run goes on" in entry for entry in session.pick("run ").entries) > 0

@@ -40,7 +40,7 @@ SEARCH_AFTER_S = 0.001
 CLOSE_MENU = "close"
 NO_KEY = "That key does nothing here. Press the number of a choice, or a key below."
 NO_DEBUGGER_KEY = "That key does nothing here. The keys are at the bottom."
-LEGEND = "▶ has just run. ◆ led to the failure. T+6: a timestamp, 6 ms after the start."
+LEGEND = "▶ has just run. ◆ is a suspect, and there may be others. T+6: a timestamp."
 LAST_EVENT = "There is no event after this. To go back to the book, press Enter again."
 CHOOSE = (
     "Choose a move: press its number.",

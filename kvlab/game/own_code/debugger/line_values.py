@@ -39,8 +39,9 @@ class CallValues:
             result = next((value.text for value in values if not value.name), None)
             values = tuple(value for value in values if not value.name or value.text != result)
             named = [f"{value.name} = {value.text}" if value.name else value.text for value in values]
-            if values and values[0].is_operand and not self._words.outcome(execution):
-                named[0] = f"uses {named[0]}"  # or it would look like what the line has set
+            first = next((at for at, value in enumerate(values) if value.is_operand), None)
+            if first or (first == 0 and not self._words.outcome(execution)):
+                named[first] = f"uses {named[first]}"  # or it would look like what the line has set
             waits = NEVER_ENDS if self._words.is_cut_short(execution) else ""
             self._parts[execution] = tuple(filter(None, (self._words.outcome(execution), waits, *named)))
         return self._parts[execution]

@@ -49,10 +49,13 @@ class Menus:
         return self._calls(f"Line {execution.statement.line} makes these calls", calls, 0)
 
     def _count(self, function: Function) -> str:
-        count = len(self._places.calls.get(function, ()))
+        calls = self._places.calls.get(function, ())
+        count = sum(call.has_its_start for call in calls)
         counted = "1 call" if count == 1 else f"{count:,} calls"
         if function in self._log.skipped:
-            return f"{counted}, but not all of its work is recorded" if count else "ran, but isn't recorded"
+            if not calls:
+                return "ran, but isn't recorded"
+            return f"{f'at least {counted}' if count else 'ran'}, but only a part is recorded"
         if not count:
             return "has run no line" if function in self._log.ran else "never ran"
         return counted
@@ -111,9 +114,8 @@ def _label(call: Call) -> str:
     origin, node = origin_of(call.root), call.step.node
     sender = f", for {origin.node}" if origin is not None and origin.node != node else ""
     arguments = ", ".join(short(value, ROOM) for value in call.arguments.values())
-    return " ".join(
-        [f"{call.step.ms:5.0f} ms  {node}{sender}: {call.function.name}({arguments})", *_end(call)]
-    )
+    called = f"{call.function.name}({arguments})" if call.has_its_start else f"{call.function.name} goes on"
+    return " ".join([f"{call.step.ms:5.0f} ms  {node}{sender}: {called}", *_end(call)])
 
 
 def _end(call: Call) -> Iterator[str]:
