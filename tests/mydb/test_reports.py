@@ -62,6 +62,13 @@ def test_a_wrong_eviction_shows_the_read_that_should_have_saved_the_cart(tmp_pat
     assert evicted in read.text
 
 
+def test_a_wrong_eviction_begins_at_the_line_that_has_evicted(tmp_path):
+    found = checked(
+        1, "evicts_the_least_recently_used", {"pop(0)": "pop(1)"}, tmp_path
+    ).failure.counterexample
+    assert found.first_line.code == ("del self.store[order.pop(1)]",)
+
+
 def test_too_many_messages_lead_to_the_lines_that_send_them(tmp_path):
     check = checked(7, "sends_few_messages", {"self.random.sample(self.peers, 2)": "self.peers"}, tmp_path)
     found = check.failure.counterexample

@@ -166,6 +166,7 @@ def _wrong_copies(
 ) -> Iterator[Dependence]:
     """Yield how the nodes got their rows for the key, and what could have changed those since."""
     removes = _lacks_a_removal(violation)
+    evicted = violation.evicted if isinstance(violation, v.WrongEviction) else ()
     for node in [subject.node] if subject.node else record.watches:
         latest = record.latest(node)
         for row in _rows_in_question(latest, violation, subject.key):
@@ -174,8 +175,9 @@ def _wrong_copies(
                 contains(change.old, one) for one in subject.lacking
             )
             if change is not None and change.by is not None:
-                yield Dependence(change.by, 0 if has_lost_a_value else OLD_COPY)
-            missing_change = OLD_COPY + MISSING_CHANGE if has_lost_a_value else MISSING_CHANGE
+                is_the_harm = has_lost_a_value or row.key in evicted
+                yield Dependence(change.by, 0 if is_the_harm else OLD_COPY)
+            missing_change = OLD_COPY + MISSING_CHANGE if has_lost_a_value or evicted else MISSING_CHANGE
             since = change.index if change else 0
             if isinstance(violation, v.WrongKeyCount) and change and change.by:
                 since = change.by.call.root.executions[0].index  # a request may evict before it stores
