@@ -119,6 +119,14 @@ def test_cut_lasts_long_enough_to_lose_messages() -> None:
 
 
 @pytest.mark.long
+def test_a_slow_payment_is_shown_at_the_server_that_the_headline_names() -> None:
+    (check,) = run_checks(CARD, CASPAXOS, only=["pays_in_one_round"])
+    found = check.failure.counterexample
+    (call,) = (call for call in found.calls if found.first_line in call.lines)
+    assert (call.node, call.method) == (found.violation.node, "cas")
+
+
+@pytest.mark.long
 def test_two_rounds_miss_the_last_points() -> None:
     assert checked(CARD, CASPAXOS, "pays_once").passed
     too_many = like(v.OverBudget, cost="messages", value=16)

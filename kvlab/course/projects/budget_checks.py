@@ -137,11 +137,17 @@ def time(visit: Visit, _: CheckSpec) -> None:
                     v.text(shop.last_key),
                 )
                 ms = math.ceil(took[node])
-                raise shop.complaint(
+                complaint = shop.complaint(
                     v.OverBudget(
                         cost="time", what=what, value=ms, limit=limit_ms, unit="ms", node=node.name, key=key
                     )
                 )
+                # A report shows the last requests of a run. So end it with a change at that server.
+                last = max(
+                    at for at, one in enumerate(shop.lines) if isinstance(one, Put) and one.via == node
+                )
+                complaint.lines, complaint.has_other_lines = complaint.lines[: last + 1], True
+                raise complaint
 
 
 # -- measuring -------------------------------------------------------------------------------------
