@@ -113,6 +113,8 @@ def check_command(
         lines_of = partial(verdict_lines, again=again, whole=whole, columns=width(), piece=str(piece or ""))
         if debugged and reported:
             raise UserError("a run with --pdb is never a grade. Leave out --json, --junit and --gradescope")
+        if debugged and play:
+            raise UserError("--pdb and --play are two debuggers. Leave out one of them")
         if debugged:
             sys.exit(0 if _debug(of, path, seed, only, whole, earlier_text(mine, of), lines_of) else 1)
         with showing_progress(of, only) as report:

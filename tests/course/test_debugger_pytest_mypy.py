@@ -92,6 +92,7 @@ def test_debugger_stops_in_a_right_piece_too_and_notes_no_progress(stop, mine):
     assert code == 0
     assert mine.done() == {}
     assert "never a grade" in CliRunner().invoke(main, ["check", "1", "--pdb", "--json"]).output
+    assert "two debuggers" in CliRunner().invoke(main, ["check", "stale-cache", "--pdb", "--play"]).output
 
 
 @pytest.mark.processes
