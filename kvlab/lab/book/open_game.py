@@ -12,7 +12,7 @@ from kvlab.lab.book.shared_state import BookContext
 
 if TYPE_CHECKING:
     from kvlab.course.verdict import Check
-    from kvlab.lab.game.debugger.verdict_news import VerdictFollower
+    from kvlab.lab.game.debugger.recheck_result import VerdictFollower
     from kvlab.lab.game.level_navigation import Levels
     from kvlab.lab.game.own_code import Begin
 

@@ -21,7 +21,7 @@ from kvlab.lab.game.autoplay import BACK, PAUSE, Autoplay, has_next_step, is_wat
 from kvlab.lab.game.compose import CODE, LEAVE, Drawn, Focus, compose
 from kvlab.lab.game.debugger import keys as debugger_keys
 from kvlab.lab.game.debugger.recheck import LOOK_S, News, Recheck
-from kvlab.lab.game.debugger.verdict_news import VerdictFollower
+from kvlab.lab.game.debugger.recheck_result import VerdictFollower
 from kvlab.lab.game.draw_context import keys_of
 from kvlab.lab.game.level_navigation import EXITS, SKIP, TOOL_KEYS, Levels
 from kvlab.lab.terminal.base_app import TerminalApp

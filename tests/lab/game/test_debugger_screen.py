@@ -20,7 +20,7 @@ from kvlab.lab.game.compose import Focus, compose
 from kvlab.lab.game.debugger import keys, plain_text
 from kvlab.lab.game.debugger.piece_checker import PieceChecker
 from kvlab.lab.game.debugger.recheck import OLD_RUN, News, Recheck
-from kvlab.lab.game.debugger.verdict_news import VerdictFollower
+from kvlab.lab.game.debugger.recheck_result import VerdictFollower
 from kvlab.lab.game.plain_text import play_plain
 from kvlab.lab.game.screen import GameApp
 from tests.cases.fixtures import kvlab

@@ -21,7 +21,7 @@ from kvlab.facts.message_labels import shown
 from kvlab.game.level import Level
 from kvlab.game.own_code.debugger.line_values import ROOM, CallValues
 from kvlab.game.own_code.debugger.menus import Choices, Menus
-from kvlab.game.own_code.debugger.places import Place, Places, origin_of
+from kvlab.game.own_code.debugger.run_index import Place, Places, origin_of
 from kvlab.game.own_code.debugger.variables import VariableLists
 from kvlab.game.own_code.failure_playback import ANOTHER_WAY, Pictures, ending_of
 from kvlab.game.own_code.recorded_run import RecordedRun, Result

@@ -12,7 +12,7 @@ from kvlab.explain.recording.source_index import Function
 from kvlab.explain.recording.steps import Call, CallEnd, Execution
 from kvlab.explain.recording.value_snapshots import contains
 from kvlab.explain.text.words import ROOM, short
-from kvlab.game.own_code.debugger.places import Place, Places, origin_of
+from kvlab.game.own_code.debugger.run_index import Place, Places, origin_of
 from kvlab.game.view_model import Menu, Offer
 from kvlab.text.cells import without_controls
 

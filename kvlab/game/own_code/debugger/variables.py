@@ -13,9 +13,9 @@ from kvlab.explain.recording import value_snapshots
 from kvlab.explain.recording.steps import LOG, Assignment, Variable
 from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, Field, changed_part, leaves
 from kvlab.explain.text.words import name_of, short
-from kvlab.game.own_code.debugger.full_text import full_text
 from kvlab.game.own_code.debugger.line_values import locals_after
-from kvlab.game.own_code.debugger.places import Place
+from kvlab.game.own_code.debugger.run_index import Place
+from kvlab.game.own_code.debugger.value_repr import full_text
 from kvlab.game.own_code.node_state import NodeState
 from kvlab.game.view_model import ServerVariables, VariableGroup
 from kvlab.text.cells import without_controls

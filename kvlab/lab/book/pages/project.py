@@ -24,7 +24,7 @@ from kvlab.lab.book.open_game import Games
 from kvlab.lab.book.pages.exercise import NEEDS_A_CLUSTER, ExercisePage
 from kvlab.lab.book.shared_state import BookContext
 from kvlab.lab.defaults import default_config
-from kvlab.lab.game.debugger.verdict_news import Load, VerdictFollower
+from kvlab.lab.game.debugger.recheck_result import Load, VerdictFollower
 from kvlab.lab.game.screen import GameScreen
 
 RECORDING = "Recording the run for the debugger. That takes about as long as its check ..."

@@ -1,8 +1,8 @@
 """The board's debugger in a terminal. Its rules are in kvlab/game/own_code/debugger/.
 
-keys.py        says what each key does
-layout.py      draws a screen, with annotated_code.py
-plain_text.py  is the text-only alternative
-recheck.py     checks the file again after each save, for an exercise with piece_checker.py
-verdict_news.py shows the result of that check, or of the one that the book has made
+keys.py            says what each key does
+layout.py          draws a screen, with annotated_code.py
+plain_text.py      is the text-only alternative
+recheck.py         checks the file again after each save, for an exercise with piece_checker.py
+recheck_result.py  shows the result of that check, or of the one that the book has made
 """

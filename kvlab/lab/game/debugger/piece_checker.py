@@ -12,7 +12,7 @@ from kvlab.course.verdict import PieceVerdict
 from kvlab.course.workspace import Workspace
 from kvlab.errors import KvlabError, UserError
 from kvlab.lab.game.debugger.recheck import News, Recheck
-from kvlab.lab.game.debugger.verdict_news import Load, show_verdict
+from kvlab.lab.game.debugger.recheck_result import Load, show_verdict
 
 
 class PieceChecker:
