@@ -5,15 +5,6 @@ import { loadLevels } from "../game/game.js";
 import { mark } from "./editor.js";
 import { button, SIDE_BY_SIDE } from "./layout.js";
 
-/** Return the checks' Python as a game's engine. It runs already, and there a loop over a set goes as in the check. */
-const engineOf = (checker) => ({
-  loading: { state: "ready", loaded: 0, total: 0 },
-  watch: () => () => {},
-  ask: async (_, asked, details = {}) =>
-    JSON.parse(await checker.ask("game", { asked, details: JSON.stringify(details) })),
-  end: () => checker.stop("You stopped it."),
-});
-
 /** Return whether the editor has the code of this view, line by line. */
 function isInEditor(code, editor) {
   const lines = code.lines.map((words) => words.map(([word]) => word).join(""));
@@ -22,7 +13,7 @@ function isInEditor(code, editor) {
 
 export class Board {
   /** `page` is the <kv-exercise> or <kv-workbench> in whose pane it stands. The `engine` runs the reader's code. */
-  constructor(page, engine = engineOf(page.checker)) {
+  constructor(page, engine = page.checker.engine) {
     this.page = page;
     this.engine = engine;
     this.game = Object.assign(element("kv-game"), { isAtEditor: true });

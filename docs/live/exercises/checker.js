@@ -62,6 +62,14 @@ export class Checker {
     });
   }
 
+  /** This Python with the methods of an Engine. It runs already, and there a loop over a set goes as in the check. */
+  engine = {
+    loading: { state: "ready", loaded: 0, total: 0 },
+    watch: () => () => {},
+    ask: async (name, asked, details = {}) => JSON.parse(await this.ask("figure", { name, asked, details: JSON.stringify(details) })),
+    end: () => this.stop("You stopped it."),
+  };
+
   fail(error) {
     const why = `Python didn't start: ${error}. Your code is saved. Press a button to try again.`;
     this.end(why);

@@ -15,7 +15,7 @@ try {
     measure: { tell: (told) => self.postMessage({ told }) },
   };
   const call = (method, { chapter, name, data, ...details }) => {
-    if (method === "game") return python.pyimport("kvlab.web.json_api").ask("game", details.asked, details.details); // see board.js
+    if (method === "figure") return python.pyimport("kvlab.web.json_api").ask(name, details.asked, details.details);
     if (!data) return exercises[method].callKwargs(chapter, { ...details, ...callbacks[method] });
     python.FS.writeFile(`/tmp/${name}`, data); // a file that the reader has chosen
     return exercises[method](`/tmp/${name}`);
