@@ -116,8 +116,7 @@ export class Exercise extends Layout {
   openCode() {
     this.openEditor();
     fitFont(this.editor, this.about.starter);
-    this.write(this.storedText());
-    this.editor.session.getUndoManager().reset();
+    this.load(this.storedText());
     watch(this.chapter, () => this.followStorage());
     this.$("kv-earlier").open({
       chapter: this.chapter,
@@ -145,7 +144,7 @@ export class Exercise extends Layout {
   followStorage() {
     const text = this.storedText();
     if (text !== this.editor.getValue()) this.forgetResults();
-    this.write(text);
+    this.load(text);
   }
 
   keepText() {

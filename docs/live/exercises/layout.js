@@ -110,6 +110,13 @@ export class Layout extends HTMLElement {
     this.isWriting = false;
   }
 
+  /** Show a text that the reader didn't ask for here. Ctrl-Z must not replace it, because that would be saved. */
+  load(text) {
+    if (text === this.editor.getValue()) return;
+    this.write(text);
+    this.editor.session.getUndoManager().reset();
+  }
+
   showSaved(isSaved) {
     this.$(".kv-kept").textContent = isSaved ? "✓ Saved in this browser" : NOT_SAVED;
   }

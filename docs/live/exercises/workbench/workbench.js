@@ -51,7 +51,7 @@ class Workbench extends Layout {
     for (const entry of EXAMPLES.map(designKey)) {
       watch(entry, ({ text }) => {
         if (this.entry !== entry || text === undefined || text === this.editor.getValue()) return;
-        this.write(text);
+        this.load(text);
         this.runner.clear();
         this.say("Another window has changed this code.");
       });
