@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import Locator, Page, expect
 
-from kvlab.course.chapters import chapters
 from kvlab.design.examples import example
 from tests.projects.alone import ALONE
 from tests.site.exercise_page import PATIENCE_MS, button, write, written
@@ -138,11 +137,10 @@ def test_board_stands_next_to_the_code_and_marks_its_lines_until_they_change(pag
 
 
 @pytest.mark.usefixtures("without_python")
-def test_editor_of_a_laptop_wraps_no_line_of_a_starter(page: Page) -> None:
-    page.set_viewport_size({"width": 1280, "height": 768})
-    for number, chapter in chapters().items():
-        page.goto(f"exercises/?chapter={number}")
-        expect(page.locator(".ace_line").first).to_be_visible()
-        longest = max(map(len, chapter.starter_text.splitlines()))
-        fits = "longest => document.querySelector('kv-exercise').editor.session.getWrapLimit() >= longest"
-        page.wait_for_function(fits, arg=longest, timeout=5000)
+def test_code_with_long_lines_is_14px_high_on_the_smallest_desktop(page: Page) -> None:
+    page.set_viewport_size({"width": 390, "height": 768})
+    page.goto("exercises/?chapter=3")
+    line = page.locator(".ace_line").first
+    expect(line).to_have_css("font-size", "12px")
+    page.set_viewport_size({"width": 1000, "height": 768})
+    expect(line).to_have_css("font-size", "14px")

@@ -1,9 +1,7 @@
 // The editor for a reader's Python: Ace, in the book's colors.
 const NEED_MORE_FILES = ["find", "replace", "showSettingsMenu", "openCommandPalette", "openCommandPallete"];
-const FONT_SIZES = [14, 13, 12];
-const COLUMNS_MIN = 78;
-const GUTTER_LETTERS = 3;
-const MARGINS_PX = 60; // the room around the line numbers, and a scroll bar
+const PHONE = matchMedia("(max-width: 599px)");
+const fontSize = () => (PHONE.matches ? 12 : 14);
 
 /** Load the editor. It's a classic script, which leaves its name in the page. */
 export function loadEditor() {
@@ -26,12 +24,13 @@ export function editorIn(place, run) {
     enableKeyboardAccessibility: true, // Tab passes by, unless the reader has pressed Enter
     textInputAriaLabel: "Your code",
     fontFamily: "var(--md-code-font-family, monospace)",
-    fontSize: innerWidth < 600 ? 12 : 14,
+    fontSize: fontSize(),
     showPrintMargin: false,
     wrap: true, // a tablet is narrower than our lines
     useWorker: false,
   });
   editor.renderer.setTheme({ cssClass: "kv-ace", cssText: "" }); // its colors are in editor.css
+  PHONE.addEventListener("change", () => editor.setFontSize(fontSize()));
   editor.commands.removeCommands(NEED_MORE_FILES);
   editor.commands.addCommand({
     name: "run",
@@ -40,21 +39,6 @@ export function editorIn(place, run) {
   });
   editor.on("change", ({ start, end }) => start.row !== end.row && mark(editor, 0)); // the lines have moved
   return editor;
-}
-
-/** Use the largest font in which no line of this text wraps, whenever the editor's width changes. Or else the smallest. */
-export function fitFont(editor, text = "") {
-  const longest = Math.max(COLUMNS_MIN, ...text.split("\n").map((line) => line.length));
-  const { renderer, container } = editor;
-  function fit() {
-    const letter = renderer.characterWidth / Number.parseFloat(editor.getFontSize()); // its width in a font of 1px
-    if (!letter || !container.clientWidth) return; // it's hidden
-    const fits = (size) => (longest + GUTTER_LETTERS) * letter * size + MARGINS_PX <= container.clientWidth;
-    editor.setFontSize(FONT_SIZES.find(fits) ?? FONT_SIZES.at(-1));
-  }
-  renderer.updateFontSize();
-  fit();
-  new ResizeObserver(() => requestAnimationFrame(fit)).observe(container);
 }
 
 /** Fold the docstring at the top of the file. */

@@ -7,7 +7,7 @@ import { afterStep, nextLink, skipLink, whenever } from "../ways.js";
 import { isDone, keep, kept, note, noteOf, watch } from "../work.js";
 import { backupOffer } from "./backup.js";
 import { Checker } from "./checker.js";
-import { fitFont, loadEditor, mark } from "./editor.js";
+import { loadEditor, mark } from "./editor.js";
 import { button, CHANGED, Layout, setMain } from "./layout.js";
 import { columnsOf, drawSquares, showLines, showSolution } from "./report.js";
 import { Tips } from "./tips.js";
@@ -115,7 +115,6 @@ export class Exercise extends Layout {
 
   openCode() {
     this.openEditor();
-    fitFont(this.editor, this.about.starter);
     this.load(this.storedText());
     watch(this.chapter, () => this.followStorage());
     this.$("kv-earlier").open({

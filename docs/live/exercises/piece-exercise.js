@@ -37,7 +37,6 @@ export class PieceExercise extends Exercise {
     this.isFurther = buildKey(this.chapter) !== this.chapter && Boolean(chosenTrack() || !opensEditor());
     this.lesson = stopsOf(this.chapter)[0].address;
     this.experiments = Object.keys(EXPERIMENTS).map((part) => element(`kv-${part}`, "kv-experiment"));
-    this.classList.add("kv-has-long-lines");
     this.$(".kv-split").after(...this.experiments);
     for (const one of this.experiments)
       one.append(link(this.lesson, "kv-quiet kv-to-lesson", "Back to the lesson"));

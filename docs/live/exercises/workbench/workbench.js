@@ -5,7 +5,7 @@ import { element } from "../../game/elements.js";
 import { ROOT } from "../../path.js";
 import { designKey, keep, kept, watch } from "../../work.js";
 import { backupOffer } from "../backup.js";
-import { fitFont, loadEditor, mark } from "../editor.js";
+import { loadEditor, mark } from "../editor.js";
 import { button, CHANGED, Layout, setMain } from "../layout.js";
 import { DAYS, taskOfDay } from "./days.js";
 import { Runner } from "./runner.js";
@@ -45,7 +45,6 @@ class Workbench extends Layout {
       return this.say(error.message);
     }
     this.openEditor();
-    fitFont(this.editor);
     this.editor.setReadOnly(true); // until a design is open, there's no place to keep what is typed
     this.runner = new Runner(this);
     for (const entry of EXAMPLES.map(designKey)) {
