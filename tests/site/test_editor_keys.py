@@ -2,10 +2,26 @@
 
 from __future__ import annotations
 
-import pytest
-from playwright.sync_api import BrowserContext, expect
+from pathlib import Path
 
-from tests.site.exercise_page import open_page, write, written
+import pytest
+from playwright.sync_api import BrowserContext, Page, expect
+
+from tests.site.exercise_page import button, open_page, write, written
+from tests.site.pages import CHECK
+
+EDITOR = "document.querySelector('kv-exercise, kv-workbench').editor"
+
+
+def open_editor(page: Page, path: str = "exercises/?chapter=mydb-1") -> None:
+    """Wait for the editor and its extensions."""
+    open_page(page, path)
+    page.wait_for_function(f"Boolean({EDITOR}.commands.byName.find)")  # it's the last one
+
+
+def expect_no_violations(page: Page, axe: Path) -> None:
+    page.add_script_tag(path=axe)
+    assert page.evaluate(CHECK)["violations"] == []
 
 
 @pytest.mark.usefixtures("without_python")
@@ -27,3 +43,40 @@ def test_undo_keeps_what_another_tab_has_written(
     expect(second.locator(".ace_content")).to_contain_text("finished = True")
     second.get_by_role("textbox", name="Your code").press("ControlOrMeta+z")
     assert "finished = True" in written(second)
+
+
+@pytest.mark.usefixtures("without_python")
+def test_keyboard_alone_finds_and_replaces(page: Page, axe: Path) -> None:
+    open_editor(page)
+    write(page, "milk = 1\nMilk = milk\n")
+    page.keyboard.press("Escape")
+    page.keyboard.press("ControlOrMeta+f")
+    page.keyboard.type("milk")
+    box = page.get_by_role("search", name="Find and replace")
+    expect(box).to_contain_text("1 of 3")
+    page.keyboard.press("Enter")
+    expect(box).to_contain_text("2 of 3")
+    button(page, "Match case").press("Space")
+    expect(button(page, "Match case")).to_have_attribute("aria-pressed", "true")
+    page.keyboard.press("Control+h")
+    page.keyboard.type("eggs")
+    expect_no_violations(page, axe)
+    for key in ("Tab", "Tab", "Enter", "Escape"):
+        page.keyboard.press(key)
+    assert written(page) == "eggs = 1\nMilk = eggs\n"
+    expect(box).to_be_hidden()
+    expect(page.get_by_role("textbox", name="Your code")).to_be_focused()
+
+
+RUN_ALL_COMMANDS = f"""() => {{
+    const editor = {EDITOR};
+    for (const name of Object.keys(editor.commands.byName)) editor.execCommand(name, "milk");
+}}"""
+
+
+@pytest.mark.usefixtures("without_python")
+def test_no_command_asks_for_a_file(page: Page) -> None:
+    open_editor(page)
+    scripts = page.locator("script").count()
+    page.evaluate(RUN_ALL_COMMANDS)
+    assert page.locator("script").count() == scripts

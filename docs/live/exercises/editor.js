@@ -1,20 +1,31 @@
 // The editor for a reader's Python: Ace, in the book's colors.
-const NEED_MORE_FILES = ["find", "replace", "showSettingsMenu", "openCommandPalette", "openCommandPallete"];
+import { loadAce } from "./editor/load.js";
+
+/** Ace's commands that load a file. Their keys go to the browser, until editor/search.js binds the first two. */
+const NEED_MORE_FILES = [
+  "find",
+  "replace",
+  "gotoline",
+  "modeSelect",
+  "showSettingsMenu",
+  "openCommandPalette",
+  "openCommandPallete",
+];
+const IDLE_MS = 1000; // the longest wait for an idle moment
 const PHONE = matchMedia("(max-width: 599px)");
 const fontSize = () => (PHONE.matches ? 12 : 14);
 
-/** Load the editor. It's a classic script, which leaves its name in the page. */
-export function loadEditor() {
-  const load = (name) =>
-    new Promise((resolve, reject) => {
-      const script = document.createElement("script");
-      Object.assign(script, { src: new URL(`../vendor/${name}`, import.meta.url).href, onload: resolve });
-      script.onerror = () => reject(new Error("The editor didn't load. Reload the page to try again."));
-      document.head.append(script);
-    });
-  return load("ace.js")
-    .then(() => load("mode-python.js"))
-    .then(() => load("ext-searchbox.js"));
+export async function loadEditor() {
+  await loadAce("ace");
+  await loadAce("mode-python");
+}
+
+/** Load the extensions once the page is idle. */
+export function extendEditor(editor) {
+  const load = () =>
+    import("./editor/extensions.js").then(({ addExtensions }) => addExtensions(editor)).catch(console.info); // the editor works without them
+  if (window.requestIdleCallback) requestIdleCallback(load, { timeout: IDLE_MS });
+  else setTimeout(load); // Safari
 }
 
 /** Return an editor in this element. Ctrl-Enter calls `run`. */

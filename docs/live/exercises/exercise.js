@@ -7,7 +7,7 @@ import { afterStep, nextLink, skipLink, whenever } from "../ways.js";
 import { isDone, keep, kept, note, noteOf, watch } from "../work.js";
 import { backupOffer } from "./backup.js";
 import { Checker } from "./checker.js";
-import { loadEditor, mark } from "./editor.js";
+import { extendEditor, loadEditor, mark } from "./editor.js";
 import { button, CHANGED, Layout, setMain } from "./layout.js";
 import { columnsOf, drawSquares, showLines, showSolution } from "./report.js";
 import { Tips } from "./tips.js";
@@ -49,6 +49,7 @@ export class Exercise extends Layout {
     this.open();
     this.say("Loading Python …");
     this.checker = new Checker((news) => this.hear(news)); // takes seconds. The reader is reading
+    extendEditor(this.editor);
   }
 
   layOut() {

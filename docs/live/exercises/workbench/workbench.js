@@ -5,7 +5,7 @@ import { element } from "../../game/elements.js";
 import { ROOT } from "../../path.js";
 import { designKey, keep, kept, watch } from "../../work.js";
 import { backupOffer } from "../backup.js";
-import { loadEditor, mark } from "../editor.js";
+import { extendEditor, loadEditor, mark } from "../editor.js";
 import { button, CHANGED, Layout, setMain } from "../layout.js";
 import { DAYS, taskOfDay } from "./days.js";
 import { Runner } from "./runner.js";
@@ -47,6 +47,7 @@ class Workbench extends Layout {
     this.openEditor();
     this.editor.setReadOnly(true); // until a design is open, there's no place to keep what is typed
     this.runner = new Runner(this);
+    extendEditor(this.editor);
     for (const entry of EXAMPLES.map(designKey)) {
       watch(entry, ({ text }) => {
         if (this.entry !== entry || text === undefined || text === this.editor.getValue()) return;

@@ -1,0 +1,8 @@
+// What the editor gets after its first paint. A reader can type and check without any of it.
+import { loadStyles } from "./load.js";
+import { addSearch } from "./search.js";
+
+export async function addExtensions(editor) {
+  await loadStyles("extensions.css");
+  await addSearch(editor);
+}
