@@ -19,6 +19,11 @@ def open_editor(page: Page, path: str = "exercises/?chapter=mydb-1") -> None:
     page.wait_for_function(f"Boolean({EDITOR}.commands.byName.find)")  # it's the last one
 
 
+def type_at_the_end(page: Page, text: str, keys: str) -> None:
+    write(page, text)
+    page.keyboard.type(keys)
+
+
 def expect_no_violations(page: Page, axe: Path) -> None:
     page.add_script_tag(path=axe)
     assert page.evaluate(CHECK)["violations"] == []
@@ -80,3 +85,35 @@ def test_no_command_asks_for_a_file(page: Page) -> None:
     scripts = page.locator("script").count()
     page.evaluate(RUN_ALL_COMMANDS)
     assert page.locator("script").count() == scripts
+
+
+DEDENTS = {
+    "if a:\n    b\n    else": 0,
+    "if a:\n    b\n    # why\n\n    elif c[1:]": 0,
+    "if (a and\nb):\n    if c:\n        d\n    else:\n        e\n        else": 0,
+    "try:\n    if a:\n        b\n        except (A, B) as error": 0,
+    "try:\n    a\nexcept A:\n    b\nelse:\n    c\n    finally": 0,
+    "if a:\n    for b in c:\n        d\n        else": 0,
+    "for a in b:\n    c\n    else": 0,
+    "if a:\n    if b:\n        c\n        else": 4,
+    "if a:\n    if b:\n        c\n    else": 4,
+    "if a:\n    def b():\n        c\n        else": 8,
+    "if a:\n    b\n    elif c[1": 4,
+    "if a:\n    b\n    finally": 4,
+    "if a:\n    b\n    elsewhere": 4,
+    'if a:\n    """b\n    else': 4,
+}
+"""A text, and the indentation of its last line after a colon."""
+
+
+@pytest.mark.usefixtures("without_python")
+def test_colon_moves_a_clause_under_its_header_and_undo_moves_it_back(page: Page) -> None:
+    open_editor(page)
+    for text, indent in DEDENTS.items():
+        type_at_the_end(page, text, ":")
+        above, last = text.rsplit("\n", 1)
+        assert written(page) == f"{above}\n{' ' * indent}{last.lstrip()}:"
+    type_at_the_end(page, "if a:\n    b", "\nelse:")
+    page.keyboard.press("ControlOrMeta+z")
+    page.keyboard.type(" c")
+    assert written(page) == "if a:\n    b\n    else: c"
