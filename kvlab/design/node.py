@@ -81,7 +81,7 @@ class Node:
     nodes: list[str]
     """All names, in the same order on every node."""
     peers: list[str]
-    """The same without mine."""
+    """The names of the other nodes."""
     store: dict[str, str]
     """My copies of the clients' values. The picture shows them, and checks judge them."""
     disk: NodeDisk

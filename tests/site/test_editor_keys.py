@@ -16,7 +16,7 @@ EDITOR = "document.querySelector('kv-exercise, kv-workbench').editor"
 def open_editor(page: Page, path: str = "exercises/?chapter=mydb-1") -> None:
     """Wait for the editor and its extensions."""
     open_page(page, path)
-    page.wait_for_function(f"Boolean({EDITOR}.commands.byName.find)")  # it's the last one
+    page.wait_for_function(f"Boolean({EDITOR}.completer)")  # it's the last one
 
 
 def type_at_the_end(page: Page, text: str, keys: str) -> None:
@@ -117,3 +117,46 @@ def test_colon_moves_a_clause_under_its_header_and_undo_moves_it_back(page: Page
     page.keyboard.press("ControlOrMeta+z")
     page.keyboard.type(" c")
     assert written(page) == "if a:\n    b\n    else: c"
+
+
+DESIGN = '''import kvlab
+
+class Other:
+    def unrelated(self): ...
+
+class Mine(kvlab.Node):
+    def __init__(self):
+        self.merged, self.unsent = {}, []
+
+    async def unpack(self, key):
+        """Open the bag."""
+        '''
+
+
+@pytest.mark.usefixtures("without_python")
+def test_completion_offers_names_of_kvlab_and_of_the_readers_class(page: Page, axe: Path) -> None:
+    open_editor(page)
+    options = page.locator(".ace_autocomplete .ace_line:visible")
+    type_at_the_end(page, DESIGN, "self.un")
+    expect(options).to_have_text(
+        ["unpack Open the bag.", "unsent Your attribute, line 8", "until Wait until condition() is true."]
+    )
+    expect(page.get_by_role("tooltip")).to_contain_text("await self.unpack(key)")
+    expect_no_violations(page, axe)
+    page.keyboard.press("Escape")
+    expect(options).to_have_count(0)
+    expect(page.get_by_role("textbox", name="Your code")).to_be_focused()
+
+    for keys, result in {"kvlab.Fa\n": "kvlab.Failed", "self.me\nx": "self.me\n        x"}.items():
+        type_at_the_end(page, DESIGN, keys)
+        assert written(page) == DESIGN + result
+    type_at_the_end(page, DESIGN, "self.sl")
+    page.keyboard.press("Tab")
+    assert written(page) == DESIGN + "self.sleep"
+
+    for keys in ("un", "myself.", "self.me\n# self.", '"self.', "self.slp"):
+        type_at_the_end(page, DESIGN, keys)
+        expect(options).to_have_count(0)
+    type_at_the_end(page, DESIGN.replace("(kvlab.Node)", "(Other)"), "self.un")
+    expect(options).to_contain_text(["unpack", "unrelated", "unsent"])
+    expect(options).to_have_count(3)

@@ -7,6 +7,7 @@ from pathlib import Path
 import click
 
 from kvlab.web.publish.bundle.pack import pack
+from kvlab.web.publish.completions import write_completions
 from kvlab.web.publish.lazy_search import defer_search
 from kvlab.web.publish.licenses import write_page
 from kvlab.web.publish.offline import list_files, size_of_copy
@@ -27,6 +28,7 @@ def main(site: Path) -> None:
     keep_pages(site)
     keep_pictures(site)
     keep_wheels(site)
+    write_completions(site)
     click.echo(f"The database for the site's pages: {pack(site) / 1e6:.1f} MB to download.")
     click.echo(f"Licenses: {len(write_page(site))} packages.")
     files = list_files(site)  # at the end, because it lists all others

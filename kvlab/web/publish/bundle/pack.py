@@ -99,7 +99,10 @@ LIBRARIES = {
     "@xterm/addon-fit": ("0.11.0", ("lib/addon-fit.mjs",)),
     "ace-builds": (
         "1.45.2",
-        tuple(f"src-min-noconflict/{name}.js" for name in ("ace", "mode-python", "ext-searchbox")),
+        tuple(
+            f"src-min-noconflict/{name}.js"
+            for name in ("ace", "mode-python", "ext-searchbox", "ext-language_tools")
+        ),
     ),
 }
 """The typefaces, the lab's terminal and the exercises' editor, from npm: each package's version and files."""

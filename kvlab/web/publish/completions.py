@@ -1,0 +1,64 @@
+"""List what the site's editor offers after `self.` and `kvlab.`, with help from the docstrings."""
+
+from __future__ import annotations
+
+import ast
+import inspect
+import json
+import re
+from itertools import pairwise
+from pathlib import Path
+
+import kvlab
+from kvlab.design.node import Node
+
+
+def first_sentence(docstring: str) -> str:
+    paragraph = " ".join(docstring.split("\n\n")[0].split())
+    return re.split(r"(?<=\.) (?=[A-Z`])", paragraph)[0].replace("`", "")
+
+
+def attribute_docstrings(of: type) -> dict[str, str]:
+    """Return the string below each attribute of a class. Python drops those, so read the source."""
+    [definition] = ast.parse(inspect.getsource(of)).body
+    found = {}
+    for statement, following in pairwise(ast.iter_child_nodes(definition)):
+        match statement, following:
+            case (
+                ast.AnnAssign(target=ast.Name(name)) | ast.Assign(targets=[ast.Name(name)]),
+                ast.Expr(ast.Constant(str(docstring))),
+            ):
+                found[name] = docstring
+    return found
+
+
+def usage(name: str) -> str:
+    """Return a call of this method of Node, such as `await self.sleep(ms)`."""
+    method = getattr(Node, name)
+    _, *parameters = inspect.signature(method).parameters.values()
+    untyped = inspect.Signature([one.replace(annotation=one.empty) for one in parameters])
+    call = f"self.{name}{untyped}"
+    return f"await {call}" if inspect.iscoroutinefunction(method) else call
+
+
+def entry(name: str, docstring: str | None, used_as: str) -> dict[str, str]:
+    if not docstring:
+        raise ValueError(f"{used_as} needs a docstring, because the site's editor shows it")
+    return {"name": name, "help": first_sentence(docstring), "usage": used_as}
+
+
+def completions() -> dict[str, list[dict[str, str]]]:
+    """Return the public names of `kvlab.Node` and of `kvlab`."""
+    attributes = [entry(name, text, f"self.{name}") for name, text in attribute_docstrings(Node).items()]
+    methods = [
+        entry(name, method.__doc__, usage(name))
+        for name, method in inspect.getmembers(Node, inspect.isfunction)
+        if not name.startswith("_")
+    ]
+    package = [entry(name, getattr(kvlab, name).__doc__, f"kvlab.{name}") for name in kvlab.__all__]
+    return {"node": attributes + methods, "kvlab": package}
+
+
+def write_completions(site: Path) -> None:
+    file = site / "live" / "exercises" / "editor" / "completions.json"
+    file.write_text(json.dumps(completions()), encoding="utf-8")
