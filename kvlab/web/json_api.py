@@ -40,6 +40,10 @@ def _made(name: str) -> Any:
         from kvlab.web.finale import Finale
 
         return Finale()
+    if name == "syntax":
+        from kvlab.web.syntax import Syntax
+
+        return Syntax()
     if name == "game":
         from kvlab.web.game import Game  # only now: a figure shouldn't wait for its imports
 

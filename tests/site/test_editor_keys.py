@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import BrowserContext, Page, expect
 
-from tests.site.exercise_page import button, open_page, write, written
+from tests.site.exercise_page import PATIENCE_MS, button, open_page, says, write, written
 from tests.site.pages import CHECK
 
 EDITOR = "document.querySelector('kv-exercise, kv-workbench').editor"
@@ -160,3 +160,61 @@ def test_completion_offers_names_of_kvlab_and_of_the_readers_class(page: Page, a
     type_at_the_end(page, DESIGN.replace("(kvlab.Node)", "(Other)"), "self.un")
     expect(options).to_contain_text(["unpack", "unrelated", "unsent"])
     expect(options).to_have_count(3)
+
+
+HOLD_ANSWERS = """() => {
+    const { engine } = document.querySelector("kv-exercise").checker, { ask } = engine;
+    engine.ask = async (...request) => {
+        engine.ask = ask;
+        const answer = await ask(...request);
+        return new Promise((resolve) => (window.release = () => resolve(answer)));
+    };
+}"""
+"""Delays Python's next answer until `release()`."""
+
+
+def test_syntax_error_is_marked_before_check_and_only_in_its_own_text(page: Page, axe: Path) -> None:
+    open_editor(page)
+    says(page, "Ready")
+    notice, underline = page.locator(".kv-syntax"), page.locator(".kv-syntax-underline")
+    write(page, "if milk\n    pass\n")
+    expect(notice).to_have_text("Syntax error in line 1: expected ':'", timeout=PATIENCE_MS)
+    expect_no_violations(page, axe)
+    button(page, "Check").click()
+    expect(page.locator(".kv-wrong-line")).to_be_visible(timeout=PATIENCE_MS)
+    expect(underline).to_be_visible()
+    notice.get_by_role("button").press("Enter")
+    page.evaluate(HOLD_ANSWERS)
+    page.keyboard.type("s")
+    expect(underline).to_have_count(0)
+    expect(page.locator(".ace_error")).to_be_visible()
+
+    page.wait_for_function("Boolean(window.release)")
+    page.keyboard.press("End")
+    page.keyboard.type(":")
+    page.keyboard.press("Escape")
+    page.evaluate("release()")
+    assert notice.text_content() == ""
+
+
+def test_workbench_waits_for_its_python_and_for_the_line_being_typed(page: Page) -> None:
+    open_editor(page, "workbench/")
+    write(page, "milk = 1\n")
+    page.clock.install()
+    page.reload()  # the reader's own code doesn't run by itself
+    page.wait_for_function(f"Boolean({EDITOR}?.completer)")
+    page.clock.run_for(10_000)
+    assert [worker.url for worker in page.workers if "/live/" in worker.url] == []
+
+    button(page, "Run").click()
+    expect(page.locator(".kv-verdict-bar")).to_have_attribute("data-outcome", "failed", timeout=PATIENCE_MS)
+    page.clock.pause_at(page.evaluate("Date.now()") / 1000 + 60)
+    type_at_the_end(page, "milk = 1\n", "if milk")
+    page.clock.run_for(1000)
+    page.evaluate(
+        "document.querySelector('kv-workbench').runner.engine.ask('syntax', 'first_error', {text: ''})"
+    )
+    notice = page.locator(".kv-syntax")
+    assert notice.text_content() == ""
+    page.keyboard.press("ArrowUp")
+    expect(notice).to_contain_text("line 2")

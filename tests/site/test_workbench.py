@@ -104,9 +104,12 @@ def test_endless_loop_does_not_hang_the_page(page: Page) -> None:
     run(page, "self.store[key] = value", "while True: pass")
     says(page, "line 14: this never returns")
     expect(page.locator(".kv-wrong-line")).to_have_count(1)
+    page.evaluate("""() => {
+        const { engine } = document.querySelector("kv-workbench").runner, ask = engine.ask.bind(engine);
+        engine.ask = (name, method, details) => ask(name, (window.asked = method), details);
+    }""")
     run(page, "self.store[key] = value", "sum(iter(int, 1))")  # it has no line to stop at
-    requests = "document.querySelector('kv-workbench').runner.engine.count"
-    page.wait_for_function(f"{requests} === 6")  # save, begin: thrice
+    page.wait_for_function("window.asked === 'begin'")
     button(page, "Stop").click()
     run(page, '"n1"', '"n3"')
     says(page, "n3 stores it")

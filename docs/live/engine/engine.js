@@ -36,6 +36,11 @@ export class Engine {
     this.worker.postMessage({ code: this.code });
   }
 
+  /** Return whether Python runs, and has no request to work on. */
+  isIdle() {
+    return Boolean(this.worker) && this.loading.state === "ready" && !this.requests.size;
+  }
+
   /** Run other code from now on. If the old code still works on an answer, it may never end, so its worker does. */
   run(code) {
     this.code = code;

@@ -66,6 +66,7 @@ export class Checker {
   engine = {
     loading: { state: "ready", loaded: 0, total: 0 },
     watch: () => () => {},
+    isIdle: () => Boolean(this.worker) && this.ready && !this.requests.size,
     ask: async (name, asked, details = {}) => JSON.parse(await this.ask("figure", { name, asked, details: JSON.stringify(details) })),
     end: () => this.stop("You stopped it."),
   };

@@ -11,6 +11,8 @@ const NEED_MORE_FILES = [
   "openCommandPalette",
   "openCommandPallete",
 ];
+/** These know only the failure that `mark` shows. Next to a syntax error, they would say "Looks good!". */
+const ERROR_COMMANDS = ["goToNextError", "goToPreviousError"];
 const IDLE_MS = 1000; // the longest wait for an idle moment
 const PHONE = matchMedia("(max-width: 599px)");
 const fontSize = () => (PHONE.matches ? 12 : 14);
@@ -20,10 +22,12 @@ export async function loadEditor() {
   await loadAce("mode-python");
 }
 
-/** Load the extensions once the page is idle. */
-export function extendEditor(editor) {
+/** Load the extensions once the page is idle. `engine` is the page's Python. */
+export function extendEditor(editor, engine) {
   const load = () =>
-    import("./editor/extensions.js").then(({ addExtensions }) => addExtensions(editor)).catch(console.info); // the editor works without them
+    import("./editor/extensions.js")
+      .then(({ addExtensions }) => addExtensions(editor, engine))
+      .catch(console.info); // the editor works without them
   if (window.requestIdleCallback) requestIdleCallback(load, { timeout: IDLE_MS });
   else setTimeout(load); // Safari
 }
@@ -42,7 +46,7 @@ export function editorIn(place, run) {
   });
   editor.renderer.setTheme({ cssClass: "kv-ace", cssText: "" }); // its colors are in editor.css
   PHONE.addEventListener("change", () => editor.setFontSize(fontSize()));
-  editor.commands.removeCommands(NEED_MORE_FILES);
+  editor.commands.removeCommands([...NEED_MORE_FILES, ...ERROR_COMMANDS]);
   editor.commands.addCommand({
     name: "run",
     bindKey: { win: "Ctrl-Enter", mac: "Command-Enter|Ctrl-Enter" },

@@ -49,7 +49,7 @@ export class Exercise extends Layout {
     this.open();
     this.say("Loading Python …");
     this.checker = new Checker((news) => this.hear(news)); // takes seconds. The reader is reading
-    extendEditor(this.editor);
+    extendEditor(this.editor, this.checker.engine);
   }
 
   layOut() {

@@ -3,10 +3,12 @@ import { addCompletion } from "./completion.js";
 import { addDedent } from "./dedent.js";
 import { loadStyles } from "./load.js";
 import { addSearch } from "./search.js";
+import { addSyntaxCheck } from "./syntax-check.js";
 
-export async function addExtensions(editor) {
+export async function addExtensions(editor, engine) {
   addDedent(editor);
   await loadStyles("extensions.css");
+  addSyntaxCheck(editor, engine);
   await addSearch(editor);
   await addCompletion(editor);
 }

@@ -47,7 +47,7 @@ class Workbench extends Layout {
     this.openEditor();
     this.editor.setReadOnly(true); // until a design is open, there's no place to keep what is typed
     this.runner = new Runner(this);
-    extendEditor(this.editor);
+    extendEditor(this.editor, this.runner.engine);
     for (const entry of EXAMPLES.map(designKey)) {
       watch(entry, ({ text }) => {
         if (this.entry !== entry || text === undefined || text === this.editor.getValue()) return;

@@ -68,6 +68,7 @@ ONLY_TO_WORK = (
     *(
         "web/exercises.py",
         "web/own_code.py",
+        "web/syntax.py",
         "web/terminal.py",
         "web/workbench.py",
     ),
