@@ -22,6 +22,8 @@ from kvlab.explain.text.scene import scene_of
 from kvlab.trace import events
 
 NOTES_MAX = 2
+CLIENTS_NAMED = 40
+"""For how many of the key's last requests a debugger looks up the client."""
 LINES_FOR_AN_EVENT = 2
 """How many lines rank between one event and the next."""
 
@@ -91,6 +93,13 @@ def client_names(record: Record, findings: Findings | None) -> dict[str, str]:
         for op in findings.ops:
             names |= {step.op: findings.people.of(op) for step in findings.begun_for(op)[:1]}
     return names
+
+
+def all_client_names(findings: Findings) -> dict[str, str]:
+    """Do the same, also for the key's requests that are no part of the failure."""
+    ops = [op for op in findings.report.history if findings.is_followed(op.key)][-CLIENTS_NAMED:]
+    of_the_key = {step.op: findings.people.of(op) for op in ops for step in findings.begun_for(op)[:1]}
+    return of_the_key | client_names(findings.record, findings)
 
 
 def _calls(picks: Sequence[Pick], words: ExecutionWords) -> Iterator[ShownCall]:

@@ -6,6 +6,8 @@ Invariant: `counterexample_of` and `explain` raise nothing but a Ctrl-C. The fai
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import NamedTuple
 
@@ -41,6 +43,29 @@ class Recorded(NamedTuple):
     """None if no line of the scenario shows the violation."""
 
 
+class Recording(NamedTuple):
+    """All that a debugger needs of a run."""
+
+    record: Record
+    findings: Findings | None = None
+    """None if no line of the scenario shows the violation."""
+    found: Counterexample | None = None
+    """None unless it fails."""
+
+
+_collections: list[list[Recording]] = []
+
+
+@contextmanager
+def collecting_recordings() -> Iterator[list[Recording]]:
+    """Keep the record of each failure that is explained in this block. A debugger then needs no replay."""
+    _collections.append([])
+    try:
+        yield _collections[-1]
+    finally:
+        _collections.pop()
+
+
 @without_await_warnings()
 def counterexample_of(
     violation: v.Violation,
@@ -63,7 +88,10 @@ def counterexample_of(
         findings = replay and Findings(replay, earlier.starter)
     except Exception as error:
         return replace(found, no_steps=NoSteps.after(error))
-    return explained(violation, record, findings, earlier)
+    found = explained(violation, record, findings, earlier)
+    for recordings in _collections:
+        recordings.append(Recording(record, findings, found))
+    return found
 
 
 def name_clients(violation: v.Violation, findings: Findings) -> None:

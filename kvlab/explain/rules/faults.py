@@ -26,6 +26,7 @@ from kvlab.explain.statement import Statement, about_cause, about_step
 from kvlab.explain.text import times
 from kvlab.explain.text.words import is_late, look_the_same, name_of, occasion, short, was_and_is, where
 from kvlab.script.commands import Restart
+from kvlab.script.run import Report
 from kvlab.trace import events
 
 FORGOTTEN_MAX = 3
@@ -90,14 +91,14 @@ def _restarts_by_moment(findings: Findings) -> list[list[NodeStep]]:
     steps = (step for step in findings.steps if step.kind is StepKind.RESTART or step.op)
 
     def moment(step: NodeStep) -> tuple[float, str] | None:
-        return (step.ms, with_which_disk(findings, step)) if step.is_start else None
+        return (step.ms, with_which_disk(findings.report, step)) if step.is_start else None
 
     return [[*starts] for shared, starts in groupby(steps, moment) if shared]
 
 
 def _about_restart(findings: Findings, start: NodeStep) -> Statement:
     changes = _forgotten(findings, start)
-    words = f"restarts{with_which_disk(findings, start)}."
+    words = f"restarts{with_which_disk(findings.report, start)}."
     for change in changes:
         words += f" {name_of(change.variable)} {was_and_is(change)}{where(change.stack)}."
     return about_step(start, words, *(change.stack for change in changes), changes=changes)
@@ -144,8 +145,8 @@ def _forgotten(findings: Findings, start: NodeStep) -> list[Assignment]:
     return [*dict.fromkeys([*by_a_line[:1], *(lost or added[:1])])][:FORGOTTEN_MAX]
 
 
-def with_which_disk(findings: Findings, start: NodeStep) -> str:
-    for line in findings.report.steps:
+def with_which_disk(report: Report, start: NodeStep) -> str:
+    for line in report.steps:
         command = line.command
         if not isinstance(command, Restart) or line.at_ms != start.ms:
             continue

@@ -96,7 +96,7 @@ def _changed_nodes(findings: Findings) -> Iterator[Event]:
         if kind is StepKind.RESTART:
             disks = groupby(
                 sorted(together, key=lambda step: step.node),
-                lambda step: faults.with_which_disk(findings, step),
+                lambda step: faults.with_which_disk(findings.report, step),
             )
             for disk, starts in disks:
                 nodes = [*dict.fromkeys(step.node for step in starts)]

@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from kvlab.explain.analysis.failure_facts import Stop, Variables
 from kvlab.explain.recording.record import Record
-from kvlab.explain.recording.steps import CLOCK, Execution, StepOrder
+from kvlab.explain.recording.steps import CLOCK, Execution, NodeStep, StepOrder
 from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN
 from kvlab.explain.timeline import Position
 from kvlab.trace import events
@@ -47,8 +47,11 @@ class NodeState:
             if change.step.index > step.last_index or change.by in callers:
                 break
             count += 1
+        return Moment(self.position_of(step), count)
+
+    def position_of(self, step: NodeStep) -> Position:
         past = bisect_left(self._record.events, step.index, key=lambda event: event[0].step)
-        return Moment(Position(step.ms, StepOrder(step.index), past), count)
+        return Position(step.ms, StepOrder(step.index), past)
 
     def changes_before(self, execution: Execution) -> int:
         """Return how many changes had happened when a statement began."""

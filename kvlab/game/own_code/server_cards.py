@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from kvlab.explain.analysis.describe_faults import Harm
 from kvlab.explain.analysis.failure_facts import Findings, Variables
+from kvlab.explain.recording.record import Record
 from kvlab.explain.recording.steps import LABEL, Transit, Variable
 from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, contains, entry_for
 from kvlab.explain.text.words import ROOM, arguments, name_of, short
@@ -40,9 +41,9 @@ class Cards:
         ]
 
     def at(self, position: Position, state: Mapping[str, Variables]) -> tuple[Card, ...]:
-        troubles, cards = self._troubles(position), []
+        troubles, cards = troubles_at(self._findings.record, position), []
         for node, variables in state.items():
-            values = _values(variables.get(self._findings.place, MISSING))
+            values = siblings_in(variables.get(self._findings.place, MISSING))
             if self._findings.record.is_partial:
                 cards.append(Card(node, troubles.get(node) != "dead", "", (), hidden=True))
             elif troubles.get(node) == "dead":
@@ -54,22 +55,6 @@ class Cards:
                     replace(self._with_variables(card, variables), inbox=self._inbox(node, position))
                 )
         return tuple(cards)
-
-    def _troubles(self, position: Position) -> dict[str, str]:
-        stopped: dict[str, str] = {}
-        cut_off: dict[str, str] = {}
-        for _, event in self._findings.record.events[: position.events]:
-            match event:
-                case events.NodeKilled() | events.NodeDied():
-                    stopped[event.node] = "dead"
-                case events.NodePaused():
-                    stopped[event.node] = "paused"
-                case events.NodeStarting() | events.NodeResumed():
-                    stopped.pop(event.node, None)
-                case events.Partitioned(groups=groups):
-                    smaller = sorted(groups, key=len)[:-1]
-                    cut_off = {node: "cut off" for side in smaller for node in side}
-        return cut_off | stopped
 
     def _role(self, node: str) -> str:
         if self._level is not None:
@@ -88,7 +73,8 @@ class Cards:
             card = replace(card, values=(_counted(keys),) if keys else ())
         if len(self._findings.nodes) == 1 and keys and keys != [self._key]:
             notes.insert(
-                0, f"store: {' '.join(_values(tuple(keys))) if len(keys) <= KEYS_NAMED else _counted(keys)}"
+                0,
+                f"store: {' '.join(siblings_in(tuple(keys))) if len(keys) <= KEYS_NAMED else _counted(keys)}",
             )
         return replace(card, notes=tuple(notes), empty="no copy" if keys else "empty store")
 
@@ -119,6 +105,24 @@ class Cards:
         return tuple(Message(sender, words, count) for (sender, words), count in counts.items())
 
 
+def troubles_at(record: Record, position: Position) -> dict[str, str]:
+    """Return which nodes are "dead", "paused" or "cut off"."""
+    stopped: dict[str, str] = {}
+    cut_off: dict[str, str] = {}
+    for _, event in record.events[: position.events]:
+        match event:
+            case events.NodeKilled() | events.NodeDied():
+                stopped[event.node] = "dead"
+            case events.NodePaused():
+                stopped[event.node] = "paused"
+            case events.NodeStarting() | events.NodeResumed():
+                stopped.pop(event.node, None)
+            case events.Partitioned(groups=groups):
+                smaller = sorted(groups, key=len)[:-1]
+                cut_off = {node: "cut off" for side in smaller for node in side}
+    return cut_off | stopped
+
+
 def _label(variable: Variable) -> str:
     return name_of(variable).removeprefix("self.")
 
@@ -127,7 +131,7 @@ def _counted(keys: list[str]) -> str:
     return "1 key" if len(keys) == 1 else f"{len(keys)} keys"
 
 
-def _values(row: object) -> tuple[str, ...]:
+def siblings_in(row: object) -> tuple[str, ...]:
     """Return the siblings in a row of a store."""
     if row is MISSING or row is UNSEEN:
         return () if row is MISSING else ("?",)

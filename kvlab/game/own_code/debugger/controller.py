@@ -13,23 +13,21 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from kvlab.explain.analysis.failure_facts import Findings
-from kvlab.explain.excerpt import client_names
+from kvlab.explain.excerpt import all_client_names
 from kvlab.explain.recording.steps import Call, Execution
 from kvlab.explain.text.executions import ExecutionWords
 from kvlab.facts.message_labels import shown
 from kvlab.game.level import Level
 from kvlab.game.own_code.debugger.line_values import ROOM, CallValues
+from kvlab.game.own_code.debugger.main_events import main_events
 from kvlab.game.own_code.debugger.menus import Choices, Menus
-from kvlab.game.own_code.debugger.run_index import Place, Places, origin_of
+from kvlab.game.own_code.debugger.run_index import Place, RunIndex, origin_of
 from kvlab.game.own_code.debugger.variables import VariableLists
 from kvlab.game.own_code.failure_playback import ANOTHER_WAY, Pictures, ending_of
 from kvlab.game.own_code.recorded_run import RecordedRun, Result
 from kvlab.game.view_model import Debugging, Offer, Ran, View
 from kvlab.text.cells import without_controls
 
-CLIENTS_NAMED = 40
-"""For how many of the key's last requests we look up the client."""
 NO_LINE = "None of your lines runs in this event."
 
 
@@ -60,13 +58,16 @@ class Debugger:
     def __init__(self, run: RecordedRun, frame: View, level: Level | None) -> None:
         findings = self._findings = run.findings
         self._pictures = Pictures(findings, level)
-        self._places = places = Places(run, self._pictures.state)
+        self._index = index = RunIndex(findings.record, run.found, self._pictures.state)
+        self._events = main_events(run, index)
         violation = run.found.violation if run.found else None
         about = frozenset({findings.place.key, getattr(violation, "peer", "")})
-        self._words = ExecutionWords(findings.record, _clients(findings), about, places.suspects, ROOM, ROOM)
-        self._values = CallValues(self._words, places.suspects)
-        self._variables = VariableLists(findings, self._pictures.state)
-        self._menus = Menus(findings, places)
+        self._words = ExecutionWords(
+            findings.record, all_client_names(findings), about, index.suspects, ROOM, ROOM
+        )
+        self._values = CallValues(self._words, index.suspects)
+        self._variables = VariableLists(findings.record, findings.place.key, self._pictures.state)
+        self._menus = Menus(findings.record.log, findings.place.key, index)
         if run.found is not None:
             self._frame, self._verdict = replace(frame, outcome="loss"), without_controls(run.found.headline)
         elif run.result is Result.PASSES:
@@ -76,12 +77,12 @@ class Debugger:
         self._open_menus: list[Choices] = []
         self._server = ""  # whose variables are open
         self._notice = ""
-        self._place = places.events[-1 if run.found else 0]
-        if places.suspects:
-            self._go_to_line(places.suspects[0])
+        self._place = self._events[-1 if run.found else 0]
+        if index.suspects:
+            self._go_to_line(index.suspects[0])
 
     def rewind(self) -> None:
-        self._go(self._places.events[0])
+        self._go(self._events[0])
 
     def view(self) -> View:
         place, execution = self._place, self._place.execution
@@ -99,8 +100,8 @@ class Debugger:
         if execution is not None:
             function = execution.call.function
             lines = function.line, function.tree.end_lineno or function.line
-            values = tuple(self._values.around(execution))
-            debugging = replace(debugging, call=self._call(execution), function=lines, values=values)
+            call, values = self._values.call_stack(execution), tuple(self._values.around(execution))
+            debugging = replace(debugging, call=call, function=lines, values=values)
             ran = Ran((), execution.node, execution.statement.line)
         picture = self._pictures.at(place.moment, place.text, ran)
         return replace(self._frame, picture=picture, debugging=debugging, notice=self._notice)
@@ -135,7 +136,7 @@ class Debugger:
         yield Command.NEXT_EVENT, self._event("Next event", self._events_so_far(), "after")
         yield Command.FOLLOW, self._follow()
         yield Command.TO_CALLER, self._to_caller()
-        if self._places.suspects:
+        if self._index.suspects:
             yield Command.SUSPECT, _Action("Next marked line", self._go_to_next_suspect)
         yield Command.METHODS, _Action("Methods", self._open_methods)
         yield Command.VARIABLES, _Action("Variables", self._open_variables)
@@ -152,15 +153,15 @@ class Debugger:
         return _Action(label, partial(self._go_to_line, target))
 
     def _event(self, label: str, index: int, side: str) -> _Action:
-        if not 0 <= index < len(self._places.events):
+        if not 0 <= index < len(self._events):
             return _Action(label, None, f"There is no event {side} this.")
-        return _Action(label, partial(self._go, self._places.events[index]))
+        return _Action(label, partial(self._go, self._events[index]))
 
     def _follow(self) -> _Action:
         execution = self._place.execution
         if execution is None:
             return _Action("Go into a call", None, NO_LINE)
-        if not (calls := self._places.begun_by.get(execution)):
+        if not (calls := self._index.begun_by.get(execution)):
             return _Action("Go into a call", None, self._why_no_call(execution))
         if len(calls) > 1:
             names = {call.function.name for call in calls}
@@ -195,14 +196,14 @@ class Debugger:
         self._place, self._server, self._open_menus = place, "", []
 
     def _go_to_line(self, execution: Execution) -> None:
-        events = (event for event in reversed(self._places.events) if event.execution is execution)
-        self._go(next(events, None) or self._places.after(execution))
+        events = (event for event in reversed(self._events) if event.execution is execution)
+        self._go(next(events, None) or self._index.after(execution))
 
     def _enter(self, call: Call) -> None:
         self._go_to_line(call.executions[0])
 
     def _go_to_next_suspect(self) -> None:
-        suspects, execution = self._places.suspects, self._place.execution
+        suspects, execution = self._index.suspects, self._place.execution
         at = (suspects.index(execution) + 1) % len(suspects) if execution in suspects else 0
         self._go_to_line(suspects[at])
 
@@ -224,34 +225,19 @@ class Debugger:
 
     def _events_before(self) -> int:
         """Two events can be at the same line."""
-        events = self._places.events
+        events = self._events
         here = (at for at, event in enumerate(events) if event is self._place)
         return next(here, bisect_left(events, self._place.order, key=lambda event: event.order))
 
     def _events_so_far(self) -> int:
-        events = self._places.events
+        events = self._events
         here = (at + 1 for at, event in enumerate(events) if event is self._place)
         return next(here, bisect_right(events, self._place.order, key=lambda event: event.order))
 
     def _where(self) -> str:
-        so_far, count = self._events_so_far(), len(self._places.events)
+        so_far, count = self._events_so_far(), len(self._events)
         event = f"event {so_far}" if self._events_before() < so_far else f"before event {so_far + 1}"
         ms = f"{self._place.moment.position.ms:.0f} ms"
         return (
             f"{ms}, after the last event" if self._events_before() == count else f"{ms}, {event} of {count}"
         )
-
-    def _call(self, execution: Execution) -> str:
-        """Return such as "Ben asks n2: get('cart:42') > ask > replicas"."""
-        call, helpers = execution.call, list[str]()
-        while call.caller is not None:
-            helpers.insert(0, call.function.name)
-            call = call.caller.call
-        return without_controls(" > ".join([self._words.heading(call), *helpers]))
-
-
-def _clients(findings: Findings) -> dict[str, str]:
-    """Return the name that the events have for the client of each operation."""
-    ops = [op for op in findings.report.history if findings.is_followed(op.key)][-CLIENTS_NAMED:]
-    of_the_key = {step.op: findings.people.of(op) for op in ops for step in findings.begun_for(op)[:1]}
-    return of_the_key | client_names(findings.record, findings)

@@ -9,6 +9,7 @@ from kvlab.explain.recording.steps import Call, Execution
 from kvlab.explain.text.executions import ExecutionWords
 from kvlab.explain.text.words import short
 from kvlab.game.view_model import LineValues
+from kvlab.text.cells import without_controls
 
 ROOM = 64
 """About how many characters a value gets."""
@@ -28,12 +29,20 @@ class CallValues:
             yield LineValues(
                 statement.line,
                 statement.last_line,
-                self._parts_of(execution),
+                self.parts_of(execution),
                 is_later=execution.index > current.index,
                 is_suspect=execution in self._suspects,
             )
 
-    def _parts_of(self, execution: Execution) -> tuple[str, ...]:
+    def call_stack(self, execution: Execution) -> str:
+        """Return such as "Ben asks n2: get('cart:42') > ask > replicas"."""
+        call, helpers = execution.call, list[str]()
+        while call.caller is not None:
+            helpers.insert(0, call.function.name)
+            call = call.caller.call
+        return without_controls(" > ".join([self._words.heading(call), *helpers]))
+
+    def parts_of(self, execution: Execution) -> tuple[str, ...]:
         if execution not in self._parts:
             values = self._words.values(execution)
             result = next((value.text for value in values if not value.name), None)

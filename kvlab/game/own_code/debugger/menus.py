@@ -7,12 +7,12 @@ from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from typing import NamedTuple, TypeAlias
 
-from kvlab.explain.analysis.failure_facts import Findings
+from kvlab.explain.recording.execution_log import ExecutionLog
 from kvlab.explain.recording.source_index import Function
 from kvlab.explain.recording.steps import Call, CallEnd, Execution
 from kvlab.explain.recording.value_snapshots import contains
 from kvlab.explain.text.words import ROOM, short
-from kvlab.game.own_code.debugger.run_index import Place, Places, origin_of
+from kvlab.game.own_code.debugger.run_index import Place, RunIndex, origin_of
 from kvlab.game.view_model import Menu, Offer
 from kvlab.text.cells import without_controls
 
@@ -30,26 +30,26 @@ class Choices(NamedTuple):
 
 
 class Menus:
-    def __init__(self, findings: Findings, places: Places) -> None:
-        self._log, self._key, self._places = findings.record.log, findings.place.key, places
+    def __init__(self, log: ExecutionLog, key: str, index: RunIndex) -> None:
+        self._log, self._key, self._index = log, key, index
 
     def methods(self, place: Place) -> Choices:
         functions = sorted(self._log.source.functions.values(), key=lambda function: function.line)
         width = max((len(function.name) for function in functions), default=0)
         entries: list[tuple[str, Target]] = []
         for function in functions:
-            calls = self._places.calls.get(function)
-            label = f"{function.name:<{width}}  line {function.tree.lineno:<4} {self._count(function)}"
-            entries.append((label, partial(self._of_a_method, function, place) if calls else None))
+            calls = self._index.calls.get(function)
+            label = f"{function.name:<{width}}  line {function.tree.lineno:<4} {self.count(function)}"
+            entries.append((label, partial(self.of_a_method, function, place) if calls else None))
         main = functions.index(place.execution.call.function) if place.execution else 0
         return _choices("Your methods. Choose one to see its calls", entries, main)
 
     def begun_by(self, execution: Execution) -> Choices:
-        calls = self._places.begun_by.get(execution, [])
+        calls = self._index.begun_by.get(execution, [])
         return self._calls(f"Line {execution.statement.line} makes these calls", calls, 0)
 
-    def _count(self, function: Function) -> str:
-        calls = self._places.calls.get(function, ())
+    def count(self, function: Function) -> str:
+        calls = self._index.calls.get(function, ())
         count = sum(call.has_its_start for call in calls)
         counted = "1 call" if count == 1 else f"{count:,} calls"
         if function in self._log.skipped:
@@ -60,9 +60,9 @@ class Menus:
             return "has run no line" if function in self._log.ran else "never ran"
         return counted
 
-    def _of_a_method(self, function: Function, place: Place) -> Choices:
-        calls = self._places.calls[function]
-        return self._calls(f"{function.name}: {self._count(function)}", calls, _nearest(calls, place), place)
+    def of_a_method(self, function: Function, place: Place) -> Choices:
+        calls = self._index.calls.get(function, [])
+        return self._calls(f"{function.name}: {self.count(function)}", calls, _nearest(calls, place), place)
 
     def _calls(self, title: str, calls: Sequence[Call], main: int, place: Place | None = None) -> Choices:
         """Return the page that has the call with the index `main`. With a `place`, offer the key's calls."""

@@ -1,21 +1,20 @@
-"""Index a recorded run for the debugger: its events, the report's lines, and the ways between calls."""
+"""Index a recorded run for a debugger: the report's lines, the ways between calls, and its places."""
 
 from __future__ import annotations
 
-from bisect import bisect_right
+from bisect import bisect_left, bisect_right
 from collections import defaultdict
 from itertools import accumulate
 from typing import NamedTuple
 
-from kvlab.explain.counterexample import ShownCall, ShownLine
+from kvlab.explain.counterexample import Counterexample, ShownCall, ShownLine
+from kvlab.explain.recording.record import Record
 from kvlab.explain.recording.source_index import Function
-from kvlab.explain.recording.steps import Call, Execution, StepPhase
+from kvlab.explain.recording.steps import Call, Execution, NodeStep, StepOrder
 from kvlab.explain.text.executions import ExecutionWords
-from kvlab.game.own_code.failure_playback import RunEvent, events_of, start_event
+from kvlab.explain.timeline import Position
 from kvlab.game.own_code.node_state import Moment, NodeState
-from kvlab.game.own_code.recorded_run import RecordedRun
 
-BEGINS = "The run begins."
 TURNS_COMPARED = 200
 """Among how many turns of a loop, the last ones, we look for the one that the report shows."""
 
@@ -38,9 +37,9 @@ class Place(NamedTuple):
     """The sentence of an event."""
 
 
-class Places:
-    def __init__(self, run: RecordedRun, state: NodeState) -> None:
-        self._state, record = state, run.findings.record
+class RunIndex:
+    def __init__(self, record: Record, found: Counterexample | None, state: NodeState) -> None:
+        self._state = state
         self.calls: dict[Function, list[Call]] = defaultdict(list)
         """In the order of the run."""
         self.begun_by: dict[Execution, list[Call]] = defaultdict(list)
@@ -52,50 +51,43 @@ class Places:
                     self.begun_by[origin].append(call)
         self._executions = record.log.executions
         self._latest_step = [*accumulate((one.step.index for one in self._executions), max)]
-        self._by_step: dict[int, list[Execution]] = defaultdict(list)
+        self.by_step: dict[int, list[Execution]] = defaultdict(list)
+        """The statements that begin or end in the step with each index."""
         for one in self._executions:
             for step in {one.step, one.end_step or one.step}:
-                self._by_step[step.index].append(one)
+                self.by_step[step.index].append(one)
         self._words = ExecutionWords(record, {})
-        shown = [(line, call) for call in (run.found.calls if run.found else ()) for line in call.lines]
+        shown = [(line, call) for call in (found.calls if found else ()) for line in call.lines]
         shown.sort(key=lambda pair: pair[0].rank)
         self.suspects = [*dict.fromkeys(filter(None, (self._find(*pair) for pair in shown)))]
         """The report's lines, the most telling one first."""
-        self.events = self._events(run)
 
     def after(self, execution: Execution, text: str = "") -> Place:
         moment = self._state.moment_after(execution)
         begun = execution.index + 1 if execution.end_index is None else execution.end_index
         return Place(Order(begun, moment.position.order.step, 0, -execution.index), moment, execution, text)
 
-    def _events(self, run: RecordedRun) -> list[Place]:
-        """Return those of the board, and one for each call of the report that they lack."""
-        start = start_event(run)
-        places = [*map(self._place_of, (start._replace(text=start.text or BEGINS), *events_of(run)))]
-        told = {place.execution.call.root for place in places if place.execution}
-        for execution in self.suspects:
-            if execution.call.root not in told:
-                told.add(execution.call.root)
-                places.append(self.after(execution))
-        return sorted(places, key=lambda place: place.order)
+    def before(self, execution: Execution) -> Place:
+        """Return the place at which a statement has begun, and has had no effect yet."""
+        step = execution.step
+        moment = Moment(self._state.position_of(step), self._state.changes_before(execution))
+        return Place(Order(execution.index + 1, step.index, -1, 0), moment, execution)
 
-    def _place_of(self, event: RunEvent) -> Place:
-        executions = self._by_step.get(event.step.index, []) if event.step else []
-        line = event.ran.line if event.ran else 0
-        cited = [one for one in executions if one.statement.line <= line <= one.statement.last_line]
-        if event.position.order.phase is StepPhase.ANSWER and not (event.ran and event.ran.node):
-            cited = []  # an answer comes with the last line, whichever one its sentence cites
-        if executions:
-            return max(
-                (self.after(one, event.text) for one in cited or executions), key=lambda one: one.order
-            )
-        step = event.position.order.step
-        order = Order(bisect_right(self._latest_step, step), step, event.position.events + 1, 0)
-        return Place(order, self._state.moment_at(event.position), None, event.text)
+    def before_step(self, step: NodeStep) -> Place:
+        position = self._state.position_of(step)
+        moment = self._state.moment_at(position._replace(order=StepOrder(step.index - 1)))
+        order = Order(bisect_left(self._latest_step, step.index), step.index, -1, 0)
+        return Place(order, moment._replace(position=position), None)
+
+    def at(self, position: Position, text: str = "") -> Place:
+        """Return a place between two steps."""
+        step = position.order.step
+        order = Order(bisect_right(self._latest_step, step), step, position.events + 1, 0)
+        return Place(order, self._state.moment_at(position), None, text)
 
     def _find(self, line: ShownLine, call: ShownCall) -> Execution | None:
         """The report's record has followed fewer steps, so the same execution has another index there."""
-        roots = {one.call.root for one in self._by_step.get(call.step, ())}
+        roots = {one.call.root for one in self.by_step.get(call.step, ())}
         same = [
             one
             for one in self._executions

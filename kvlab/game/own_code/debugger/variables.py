@@ -8,8 +8,9 @@ from collections.abc import Iterator, Mapping
 from itertools import islice
 from typing import Any
 
-from kvlab.explain.analysis.failure_facts import Findings, Variables
+from kvlab.explain.analysis.failure_facts import Variables
 from kvlab.explain.recording import value_snapshots
+from kvlab.explain.recording.record import Record
 from kvlab.explain.recording.steps import LOG, Assignment, Variable
 from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, Field, changed_part, leaves
 from kvlab.explain.text.words import name_of, short
@@ -29,8 +30,8 @@ PARTIAL = "This run is too long to record in full, so these values may be out of
 
 
 class VariableLists:
-    def __init__(self, findings: Findings, state: NodeState) -> None:
-        self._record, self._key, self._state = findings.record, findings.place.key, state
+    def __init__(self, record: Record, key: str, state: NodeState) -> None:
+        self._record, self._key, self._state = record, key, state
         self._changes_of: dict[str, list[int]] = defaultdict(list)  # indexes into those of the record
         for index, change in enumerate(self._record.changes):
             if change.variable.place in TITLES:
