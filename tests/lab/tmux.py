@@ -16,10 +16,10 @@ COMMAND = "from kvlab.cli import main; main()"
 
 
 class Terminal:
-    """A window of 80x24 in its own tmux server."""
+    """A window of 80x24 in its own tmux server. It runs in `folder`, so what it saves stays there."""
 
     def __init__(self, folder: Path) -> None:
-        self.socket, self.state = folder / "tmux", folder / "state"
+        self.folder, self.socket, self.state = folder, folder / "tmux", folder / "state"
 
     def tmux(self, *words: str) -> str:
         done = subprocess.run(
@@ -41,7 +41,7 @@ class Terminal:
         }
         settings = " ".join(f"{name}={shlex.quote(value)}" for name, value in environment.items())
         line = f"env -u COLUMNS -u LINES {settings} {command}; echo ended=$?"
-        window = ("new-session", "-d", "-x", "80", "-y", "24")
+        window = ("new-session", "-d", "-x", "80", "-y", "24", "-c", str(self.folder))
         if shell:
             self.tmux(*window, "env PS1='ready> ' sh -i")
             self.shows("ready>")
