@@ -229,13 +229,13 @@ async function fetchWhole(request) {
   return new Response(body, { headers });
 }
 
-/** Ask the server. Take the stored copy if the server can't be reached, has an error, or doesn't answer. */
+/** Ask the server. Take the stored copy if the server can't be reached, refuses, has an error, or doesn't answer. */
 async function networkFirst(request) {
   const stored = await findStored(request).catch(() => null); // a broken cache must not hide the server
   if (!stored) return fetch(request, { cache: "no-cache" });
   const late = new Promise((resolve) => setTimeout(resolve, serverHangs ? 0 : PATIENCE_MS, "late"));
   const first = await Promise.race([fetchWhole(request), late]).catch(() => "failed");
-  if (first instanceof Response && first.status < 500 && first.status !== 404) return first;
+  if (first instanceof Response && first.status < 400) return first;
   serverHangs = first === "late";
   return stored;
 }

@@ -165,10 +165,10 @@ def test_a_copy_that_lost_a_file_is_not_ready_until_the_next_press(page: Page) -
 def test_a_server_that_fails_does_not_hide_the_copy(page: Page, host: Host, course: Path) -> None:
     change_worker(course, "PATIENCE_MS = 5000", "PATIENCE_MS = 500")
     keep(page)
-    faults: list[Fault] = [500, "gone", "hangs halfway", "hangs"]
+    faults: list[Fault] = [401, 403, 408, 410, 429, 500, "gone", "hangs halfway", "hangs"]
     for fault in faults:
         host.faults = {"*": fault}
-        assert lesson(page) == "first"
+        assert lesson(page) == "first", fault
     assert lesson(page, "course/lesson") == "first"
 
 
