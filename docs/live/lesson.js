@@ -3,7 +3,6 @@ import { ABOUT, MYDB } from "./chapters.js";
 import { backupOffer } from "./exercises/backup.js";
 import { followSteps } from "./header.js";
 import { buildOf, FINALE, goTo, isStopDone, stopOf, stopsOf, way } from "./path.js";
-import { keepPlace } from "./place.js";
 import { buildKey, keepDefaultTrack, track, trackQuestion } from "./track.js";
 import { link, linkTo, nextLink, skipLink, whenever } from "./ways.js";
 import { notePlace } from "./work.js";
@@ -166,7 +165,6 @@ function prepareForPrint() {
 
 export function leadThroughLesson(chapter) {
   prepareForPrint();
-  keepPlace(article);
   const stops = stopsOf(chapter);
   const [learn, breakIt, build, repair] = stops;
   for (const stop of stops.slice(1)) numberStep(stop);

@@ -2,6 +2,7 @@
 // <figure data-figure="NAME">. This replaces it with the element that plays the recording of that name, and
 // later the real database.
 import { addButtons } from "./figures/run.js";
+import { keepPlace } from "./place.js";
 import { takeTrackFromAddress } from "./track.js";
 
 const here = new URL("./", import.meta.url);
@@ -25,6 +26,7 @@ async function enliven(figure) {
 }
 
 takeTrackFromAddress();
+keepPlace(document.querySelector("article"));
 Promise.allSettled([...document.querySelectorAll("[data-figure]")].map(enliven));
 const guess = document.querySelector("[data-guess]");
 if (guess) import("./figures/guess.js").then(({ askIn }) => askIn(guess));

@@ -1,7 +1,8 @@
-// Keeps the reader's place in a lesson. Its figures and its game grow while they load, so the browser's own attempt ends in
-// another step.
+// Keeps the reader's place in a page. Figures, games and editors grow while they load, so the browser's own attempt ends in
+// another section.
 
-const PLACE = `kvlab-place ${location.pathname}`;
+/** Return the key of this page's place. The query is part of it, because it chooses a level or an exercise. */
+const placeKey = () => `kvlab-place ${location.pathname}${location.search}`;
 
 /** Return what the address names. On a phone, that's the game itself, because its heading would push the moves out of sight. */
 function named() {
@@ -19,7 +20,7 @@ function placeIn(article) {
 function earlierPlace() {
   if (performance.getEntriesByType("navigation")[0]?.type === "navigate") return null;
   try {
-    return JSON.parse(sessionStorage.getItem(PLACE));
+    return JSON.parse(sessionStorage.getItem(placeKey()));
   } catch {
     return null; // the browser allows no storage
   }
@@ -37,7 +38,7 @@ export function keepPlace(article) {
   });
   addEventListener("pagehide", () => {
     try {
-      sessionStorage.setItem(PLACE, JSON.stringify(placeIn(article) ?? null));
+      sessionStorage.setItem(placeKey(), JSON.stringify(placeIn(article) ?? null));
     } catch (error) {
       console.info(`your place was not kept: ${error.message}`);
     }

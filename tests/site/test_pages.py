@@ -17,6 +17,10 @@ from tests.site.visit import SAVE_DATA, visit
 CHECK_COLORS = "axe.run({ resultTypes: ['violations'], runOnly: ['color-contrast', 'link-in-text-block'] })"
 """The rules that the other theme can break."""
 DRAWN_AGAIN = "new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))"
+NO_SCROLL_ANCHORING = """addEventListener("DOMContentLoaded", () => {
+    document.body.style.overflowAnchor = "none";
+})"""
+"""Chromium sometimes makes up for what grows above the window, and would hide the mistake."""
 
 
 def test_there_are_pages() -> None:
@@ -80,6 +84,18 @@ def test_page_that_opens_in_a_narrow_window_fits_too(path: str, quiet_page: Page
     quiet_page.set_viewport_size({"width": 320, "height": 512})
     load(quiet_page, path)
     assert_fits(quiet_page, 320)
+
+
+@pytest.mark.usefixtures("without_python")
+@pytest.mark.parametrize(
+    ("path", "late_part"),
+    [("game/#defend-it", ".kv-levels a"), ("exercises/#your-file-grows", ".ace_line")],
+)
+def test_link_to_a_section_shows_it_after_the_page_has_grown(path: str, late_part: str, page: Page) -> None:
+    page.add_init_script(NO_SCROLL_ANCHORING)
+    page.goto(path)
+    expect(page.locator(late_part).first).to_be_attached()
+    expect(page.locator(":target")).to_be_in_viewport()
 
 
 def test_licenses_of_what_the_site_ships_are_on_a_page_and_in_the_offline_copy(site: Path) -> None:
