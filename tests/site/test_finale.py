@@ -67,5 +67,6 @@ def test_only_a_file_that_survives_gets_a_card_and_the_shop_runs_on_it(quiet_pag
 
     button(page, "Open the shop").click()
     expect(shop.locator("[data-node]")).to_have_count(5, timeout=PATIENCE_MS)
+    expect(shop.locator(".kv-figure")).to_have_css("padding-left", "16px")
     shop.locator("[data-node=n2]").press("Enter")
     expect(shop).to_contain_text("n2 is dead", timeout=PATIENCE_MS)
