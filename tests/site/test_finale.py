@@ -6,6 +6,7 @@ from urllib.parse import unquote
 import pytest
 from playwright.sync_api import expect
 
+from kvlab.course.finale.result_image import WIDTH
 from kvlab.design.examples import example
 from kvlab.web import finale
 from tests.site.exercise_page import PATIENCE_MS, button
@@ -25,6 +26,24 @@ finale.search = lambda *arguments, **options: (run for run in islice(search(*arg
 """
 """Leaves three runs of the attack. The third one depends on the numbers in the file."""
 
+NOTE_DRAWING = """const { drawImage, fillText } = CanvasRenderingContext2D.prototype;
+window.drawn = { lines: [], right: 0 };
+Object.assign(CanvasRenderingContext2D.prototype, {
+    drawImage(picture, ...box) {
+        drawn.picture = picture.src;
+        drawImage.call(this, picture, ...box);
+    },
+    fillText(text, x, y) {
+        drawn.lines.push(text);
+        drawn.right = Math.max(drawn.right, x + this.measureText(text).width);
+        fillText.call(this, text, x, y);
+    },
+});"""
+"""Notes what goes into the PNG: the picture, the lines of text, and how far they reach."""
+
+RENAME = """(name) => { document.querySelector("meta[property='og:site_name']").content = name }"""
+NAME = f"""<b>Базы & "données"</b> {"for Ann's class " * 8}{"数据库" * 30}"""
+
 
 def shorten(route):
     script, last_line = route.fetch().text(), "return python;"
@@ -43,10 +62,11 @@ def native_card(tmp_path, monkeypatch):
         return native.card()["svg"]
 
 
-def test_only_a_file_that_survives_gets_a_card_and_the_shop_runs_on_it(quiet_page, native_card):
+def test_only_a_file_that_survives_gets_a_card_and_the_shop_runs_on_it(quiet_page, native_card, address):
     page = quiet_page
     attack, shop, card = (page.locator(f"[data-finale={name}]") for name in ("attack", "shop", "card"))
     page.context.route("**/engine/python.js", shorten)
+    page.add_init_script(NOTE_DRAWING)
     page.emulate_media(reduced_motion="reduce")
     page.goto("your-database/")
     expect(attack).to_contain_text("no file of yours")
@@ -60,10 +80,18 @@ def test_only_a_file_that_survives_gets_a_card_and_the_shop_runs_on_it(quiet_pag
     assert not page.evaluate(IS_DONE)
 
     page.evaluate(KEEP, OURS)
+    page.evaluate(RENAME, NAME)
     button(page, "Attack my database").click()
     expect(card.get_by_role("img", name="My database survived")).to_be_visible(timeout=PATIENCE_MS)
     assert page.evaluate(IS_DONE)
-    assert unquote(card.locator("img").get_attribute("src").partition(",")[2]) == native_card
+    drawn = page.evaluate("drawn")
+    assert unquote(drawn["picture"].partition(",")[2]) == native_card
+    assert "".join(drawn["lines"]) == NAME + address
+    assert drawn["right"] < WIDTH
+    with page.expect_download() as download:
+        card.get_by_role("link", name="Download your card").click()
+    assert download.value.suggested_filename == "my-store.png"
+    assert download.value.path().read_bytes().startswith(b"\x89PNG")
 
     button(page, "Open the shop").click()
     expect(shop.locator("[data-node]")).to_have_count(5, timeout=PATIENCE_MS)

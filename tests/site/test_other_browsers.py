@@ -7,6 +7,7 @@ from collections.abc import Iterator
 
 import pytest
 
+from kvlab.course.finale.result_image import Card, drawn
 from kvlab.course.pieces import loader
 from tests.site.browsers import FIREFOX, Browser, firefox, webkit
 from tests.web.playing import way_to_win
@@ -19,6 +20,15 @@ STORED = "return JSON.parse(localStorage.getItem('kvlab-exercise-1')).text"
 
 HIDDEN = "return document.querySelector('.kv-terminal').getBoundingClientRect().bottom - innerHeight"
 """How much of the lab is below the window, in pixels."""
+
+INK_OF_NUMBER = """document.querySelector("article").dataset.finale = "card";
+await (await import("../live/exercises/card.js")).showCard({ svg: args[0], days: 88 });
+const card = document.querySelector("[data-finale=card] img");
+await card.decode();
+const pen = Object.assign(document.createElement("canvas"), { width: 400, height: 200 }).getContext("2d");
+pen.drawImage(card, -100, -230);
+return pen.getImageData(0, 0, 400, 200).data.filter((value) => value < 100).length;"""
+"""How much of the PNG is dark where its large number stands. Text is missing if its font came too late."""
 
 
 @pytest.fixture(scope="module", params=BROWSERS)
@@ -72,3 +82,8 @@ def test_a_level_can_be_won(browser: Browser, address: str) -> None:
         browser.click(f'[data-offer="{offer}"]')
         browser.says(".kv-score", f"{moves} move")
     browser.says(".kv-tally", "won 1 of")
+
+
+def test_the_card_becomes_a_png_with_its_text(browser: Browser, address: str) -> None:
+    browser.open(f"{address}glossary/")  # the finale's page has a sample card, which loads the same font
+    assert browser.run(INK_OF_NUMBER, drawn(Card(88, {}, {"ring": "mine"}, "kvlab fuzz"))) > 10_000

@@ -1,6 +1,7 @@
 // The finale (kvlab/web/finale.py): the fuzzer attacks the reader's database, a shop runs on it, and it gets a card.
 // The reader's code may hang Python. So it runs only when they press a button, and in a worker that the page can end.
 import "./own-cluster.js";
+import { showCard } from "./card.js";
 import { Engine } from "../engine/engine.js";
 import { ownFile } from "../mydb.js";
 import { megabytes } from "../text.js";
@@ -64,8 +65,9 @@ async function attack({ ask, say, room, engine }) {
     }
     survived = days;
   }
-  showCard(await ask("card"));
+  const card = await ask("card");
   note(CHAPTER, "finale");
+  await showCard(card);
   say(`✓ Your database has survived ${survived} bad days. That's no proof, because other days exist. Its card is below.`);
 }
 
@@ -84,12 +86,6 @@ async function showFailure(room, { run, diagram }, { engine, text, editor }) {
 
 function showNoCard() {
   place("card").innerHTML = "<p>Your card appears here when your database has survived the attack.</p>";
-}
-
-function showCard({ svg, days }) {
-  const address = `data:image/svg+xml;charset=utf-8,${encodeURIComponent(svg)}`;
-  place("card").innerHTML = `<p><img src="${address}" alt="My database survived ${days} bad days"></p>
-    <p><a href="${address}" download="my-store.svg">Download your card</a></p>`;
 }
 
 async function openShop({ ask, say, room, engine }) {
