@@ -8,12 +8,11 @@ from __future__ import annotations
 
 import ast
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Any
 
 import msgspec
-from msgspec.structs import replace
 
 from kvlab.course import breaking, measuring, predict, workspace_zip
 from kvlab.course.chapters import ExerciseHint, rule_and_likely
@@ -29,13 +28,15 @@ from kvlab.course.runner import piece_checker
 from kvlab.course.runner.choose_hint import hints_for
 from kvlab.course.runner.project_checker import grade_project
 from kvlab.course.verdict import Check, CheckOutcome, Key, PieceVerdict
-from kvlab.course.verdict_text import ROWS, Line, page_lines, print_lines, prints_of, summary, verdict_lines
+from kvlab.course.verdict_text import Line, failure_lines, prints_of, summary, verdict_lines
 from kvlab.design.examples import EXAMPLES, UNFINISHED
 from kvlab.errors import KvlabError, UserError
+from kvlab.explain.pipeline import Recording, collecting_recordings
 from kvlab.script.parse import ScriptError
 from kvlab.script.validate import read_scenario
 from kvlab.text.textfile import text_of
 from kvlab.text.wrapping import UNBROKEN, rewrapped, sentences
+from kvlab.world.print_capture import Prints
 
 FOLDER = Path("/exercises")
 """Where the reader's code is checked. These files are gone when the page closes."""
@@ -95,18 +96,27 @@ class Exercises:
         path.write_text(text, encoding="utf-8")
         return path
 
-    def bad_day(self, name: str, text: str) -> dict[str, str]:
-        """Run only the bad day of this step of mydb. Return how it ends, and its check for the board."""
+    def bad_day(self, name: str, text: str) -> dict[str, Any]:
+        """Run only this step's bad day. Say how it ends, with its `run`, or that it has `survived`."""
         of = our_mydb()[name]
-        verdict = grade_project(of, self._saved(of, text), only=[_task(name).bad_day])
+        path = self._saved(of, text)
+        with collecting_recordings() as recordings:
+            verdict = grade_project(of, path, only=[_task(name).bad_day])
         if not verdict.checks or verdict.checks[0].outcome is CheckOutcome.TO_DO:
             return {"said": "The bad day can't run on the file that you opened. Press Check to see why."}
         [check] = verdict.checks
         if check.passed:
             said = "The file that you opened survives the bad day. Press Check for the other checks."
-        else:
-            said = f"The file that you opened doesn't survive the bad day. The goal: {check.rule}"
-        return {"said": said} | _for_the_board(check, "playable")
+            return {"said": said} | _survived(check)
+        said = f"The file that you opened doesn't survive the bad day. The goal: {check.rule}"
+        return {"said": said} | _drawn_failure(check, path, recordings)
+
+    def survival(self, name: str, text: str, survived: str) -> dict[str, Any]:
+        """Return the `run` of a bad day that this text has `survived`."""
+        from kvlab.web.debugger import check_views
+
+        check = msgspec.json.decode(survived, type=Check)
+        return {"run": _as_json(check_views.view_of_pass(check, self._saved(our_mydb()[name], text)))}
 
     def check(
         self,
@@ -117,7 +127,7 @@ class Exercises:
         pulse: Callable[[], object] = lambda: None,
         earlier: str = "",
     ) -> dict[str, Any]:
-        """Run the chapter's checks on this text, and explain the first failure as `kvlab check` does.
+        """Check this text, and explain the first failure: as a design's `run`, or in `lines`.
 
         `report` gets each check as soon as it's done, with the lines that explain its failure. One of a
         project's checks can take a slow phone minutes, so `pulse` is called while it makes progress.
@@ -127,33 +137,30 @@ class Exercises:
         path = self._saved(chapter, text)
 
         def hear(check: Check) -> None:
-            measured = {"measurement": msgspec.to_builtins(check.measurement)} if check.measurement else {}
-            report(_in_list(check) | {"lines": _why(check, columns)} | measured)
+            is_drawn = isinstance(chapter, ProjectExercise)
+            details: dict[str, Any] = {"lines": [] if is_drawn else _why(check, columns)}
+            if check.passed and check.measurement:
+                details["measurement"] = msgspec.to_builtins(check.measurement)
+            report(_in_list(check) | details)
 
+        run: dict[str, Any] = {}
         if isinstance(chapter, ProjectExercise):
-            with METER.pulsing(pulse):
+            with METER.pulsing(pulse), collecting_recordings() as recordings:
                 verdict = grade_project(chapter, path, whole=False, report=hear, earlier=earlier)
+            run = _to_watch(chapter, verdict, path, recordings)
         else:
             verdict = piece_checker.PieceRun(chapter, path, whole=False, report=hear).grade()
         found = verdict.problem or (verdict.first and verdict.first.failure)
-        run = self._to_watch(chapter, verdict) if isinstance(chapter, ProjectExercise) else {}
         return {
             "passed": verdict.passed,
             "said": summary(verdict) if verdict.checks else "no check could run",
             "line": found.line if found else 0,
-            "lines": _explained(verdict, columns),
-            "prints": print_lines(prints_of(verdict), columns, f"kvlab check {verdict.chapter}", whole=False),
+            "lines": [] if "run" in run else _explained(verdict, columns),
+            "printed": msgspec.to_builtins(prints_of(verdict) if verdict.passed else Prints()),
             "checks": [_in_list(check) for check in verdict.checks],
             "hints": _shown(hints_for(chapter, verdict)),
             **run,
         }
-
-    def _to_watch(self, of: ProjectExercise, verdict: PieceVerdict) -> dict[str, str]:
-        """Return the run of the first failure, or the bad day that the reader's database has survived."""
-        project = of.project
-        if isinstance(project, Task) and verdict.passed:
-            return _for_the_board(verdict.checks[project.check_names.index(project.bad_day)], "survived")
-        return _for_the_board(verdict.first, "failure")
 
     def predict(self, number: int) -> list[dict[str, Any]]:
         """Return the chapter's questions, with the answer to each choice. `told` explains what happened."""
@@ -257,13 +264,34 @@ def _task(name: str) -> Task:
     return task(MYDB.index(name) + 1)
 
 
-def _for_the_board(check: Check | None, key: str) -> dict[str, str]:
-    """Return a check for the game's board under this key, if it has a run to watch."""
-    from kvlab.game.own_code.recorded_run import (
-        can_be_played,  # checking a piece doesn't wait for the game's imports
-    )
+def _to_watch(
+    of: ProjectExercise, verdict: PieceVerdict, path: Path, recordings: Sequence[Recording]
+) -> dict[str, str]:
+    """Return the `run` of the first failure, or the bad day that the reader's database has `survived`."""
+    project = of.project
+    if isinstance(project, Task) and verdict.passed:
+        return _survived(verdict.checks[project.check_names.index(project.bad_day)])
+    if verdict.problem is not None:
+        from kvlab.web.debugger import check_views
 
-    return {key: msgspec.json.encode(check).decode()} if can_be_played(check) else {}
+        return {"run": _as_json(check_views.view_of_problem(verdict.problem))}
+    return _drawn_failure(verdict.first, path, recordings) if verdict.first else {}
+
+
+def _survived(check: Check) -> dict[str, str]:
+    return {"survived": _as_json(check)} if check.scenario else {}
+
+
+def _drawn_failure(check: Check, path: Path, recordings: Sequence[Recording]) -> dict[str, str]:
+    from kvlab.web.debugger import check_views  # checking a piece doesn't wait for these imports
+
+    view = check_views.view_of_check(check, path, recordings)
+    return {"run": _as_json(view)} if view else {}
+
+
+def _as_json(value: object) -> str:
+    """The page parses this much faster than it converts Python's objects."""
+    return msgspec.json.encode(value).decode()
 
 
 def _in_list(check: Check) -> dict[str, str]:
@@ -278,6 +306,4 @@ def _explained(verdict: PieceVerdict, columns: int) -> list[Line]:
 
 
 def _why(check: Check, columns: int) -> list[Line]:
-    """A page scrolls, so narrow lines leave out no step. It draws a measurement itself."""
-    check = replace(check, measurement=None)
-    return page_lines(check, columns, rows=ROWS * COLUMNS // columns) if check.failure else []
+    return list(failure_lines(check, "", 1, columns)) if check.failure else []

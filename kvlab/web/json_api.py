@@ -44,6 +44,10 @@ def _made(name: str) -> Any:
         from kvlab.web.syntax import Syntax
 
         return Syntax()
+    if name == "debugger":
+        from kvlab.web.debugger.api import Debugger
+
+        return Debugger()
     if name == "game":
         from kvlab.web.game import Game  # only now: a figure shouldn't wait for its imports
 

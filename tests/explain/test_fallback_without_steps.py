@@ -214,10 +214,10 @@ def test_lab_reports_the_failure(trouble, design):
 def test_workbench_reports_the_failure(trouble, design):
     workbench = Workbench()
     workbench.save(design(COPIES).read_text(encoding="utf-8"))
-    found = workbench.fuzz(1)
-    assert "breaks linearizable" in found["headline"]
-    assert found["headline"].endswith(trouble)
-    assert "<- wrong" in found["diagram"]
+    found = workbench.fuzz(1)["run"]
+    assert "linearizable" in found.headline
+    assert found.notes[-1].endswith(trouble)
+    assert found.diagram.rows if "has a bug" in trouble else any("get" in line for line in found.listing)
 
 
 @pytest.mark.long
@@ -226,7 +226,7 @@ def test_error_before_the_explanation_does_not_hide_the_failure(design, monkeypa
     monkeypatch.setattr("kvlab.fuzz.pipeline.with_readable_names", lambda *_: 1 / 0)
     workbench = Workbench()
     workbench.save(design(COPIES).read_text(encoding="utf-8"))
-    found = workbench.fuzz(1)
-    assert "linearizable" in found["headline"]
-    assert "ZeroDivisionError" in found["headline"]
-    assert "run" not in found
+    found = workbench.fuzz(1)["run"]
+    assert "linearizable" in found.headline
+    assert "ZeroDivisionError" in found.notes[-1]
+    assert found.diagram is None

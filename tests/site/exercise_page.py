@@ -37,6 +37,19 @@ def button(page: Page, name: str) -> Locator:
     return page.get_by_role("button", name=name, exact=True)
 
 
+def headline(page: Page) -> Locator:
+    return page.locator(".kv-run-headline")
+
+
+def marked_lines(page: Page) -> list[int]:
+    """Return the lines that the editor marks as having led to a failure."""
+    editor = "document.querySelector('kv-exercise, kv-workbench').editor"
+    markers = page.evaluate(
+        f"Object.values({editor}.session.getMarkers()).map((one) => [one.clazz, one.range?.start.row])"
+    )
+    return sorted(row + 1 for kind, row in markers if kind in ("kv-marked-line", "kv-wrong-line"))
+
+
 def downloaded(page: Page) -> Download:
     with page.expect_download() as download:
         button(page, "Download my work").click()

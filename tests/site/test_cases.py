@@ -25,6 +25,7 @@ def watch_to_the_end(page, film, ending):
     expect(page.locator(".kv-banner")).to_contain_text("step 0 of", timeout=PATIENCE_MS)
     page.keyboard.press("2")
     expect(page.locator(".kv-banner")).to_contain_text(ending)
+    expect(page.locator(".kv-game-code")).to_be_hidden()  # the editor marks the lines
     page.keyboard.press("Escape")
     expect(page.locator("kv-game")).to_be_hidden()
 
@@ -75,7 +76,7 @@ def test_reader_goes_from_the_lesson_to_a_repair_and_downloads_it(page, tmp_path
     button(page, "Check").click()
     says(page, "Check 2 of")
     expect(page.locator(".kv-after")).to_be_hidden()
-    watch_to_the_end(page, "Watch it go wrong", "Your code fails this check")
+    expect(button(page, "n2 now has: cache: milk")).to_be_visible()
     write(page, repair)
     button(page, "Check").click()
     says(page, "All 5 checks pass")

@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import Locator, Page, expect
 
-from kvlab.design.examples import example
 from tests.projects.alone import ALONE
 from tests.site.exercise_page import PATIENCE_MS, button, write, written
 from tests.site.pages import CHECK
@@ -64,13 +63,13 @@ def test_failed_check_leaves_the_code_in_view(path, headline, action, text, page
     expect(page).to_have_title(f"{headline} - kvlab")
     expect(page.locator(".kv-toolbar .kv-main:visible")).to_have_text([action])
     expect_on_the_first_screen(page, code, task.locator("p").first)
-    before = code.bounding_box()
+    before = [edge(code, side) for side in ("left", "right", "bottom")]
     fail(page, action)
     expect_on_the_first_screen(page, code, verdict, button(page, action))
-    expect(report.or_(page.locator(".kv-goal")).first).to_be_in_viewport()
-    assert code.bounding_box() == before
-    assert edge(code, "height") > 480
-    assert edge(code, "right") < edge(task, "left") == edge(verdict, "left")
+    expect(report.or_(page.locator(".kv-run-headline")).first).to_be_in_viewport()
+    assert [edge(code, side) for side in ("left", "right", "bottom")] == before
+    assert edge(code, "height") > 440
+    assert edge(code, "right") < edge(task, "left") == edge(page.locator(".kv-verdict-bar"), "left")
     assert report.evaluate_all(WRAPPED_AGAIN) == []
     page.add_script_tag(path=axe)
     assert page.evaluate(CHECK)["violations"] == []
@@ -78,38 +77,30 @@ def test_failed_check_leaves_the_code_in_view(path, headline, action, text, page
     expect_to_fit_a_phone(page)
     page.locator(".kv-split > .kv-brief > summary").click()
     fail(page, action)
-    for part in (code, verdict, button(page, action)):
+    is_drawn = not report.count()  # then the run has its own lines
+    for part in (
+        (verdict, page.locator(".kv-line-number").first)
+        if is_drawn
+        else (code, verdict, button(page, action))
+    ):
         expect(part).to_be_in_viewport(ratio=0.99)
     assert edge(task, "top") < edge(code, "top") < edge(verdict, "top")
     assert report.evaluate_all(WRAPPED_AGAIN) == []
     assert not too_small(page, "article")
 
 
-def test_workbench_shows_code_and_picture_or_board_together(page: Page) -> None:
+def test_workbench_shows_code_controls_and_picture_together(page: Page) -> None:
     on_a_laptop(page, "workbench/")
-    always = page.locator(".kv-editor"), button(page, "Run"), button(page, "Fuzz"), page.locator(".kv-stage")
+    always = (
+        page.locator(".kv-editor"),
+        button(page, "Run"),
+        button(page, "Fuzz"),
+        page.locator(".kv-sequence"),
+    )
     expect_on_the_first_screen(page, *always)
     button(page, "Run").click()
-    expect_on_the_first_screen(page, *always, button(page, "Start over"))
-    local = example("one_server").read_text(encoding="utf-8").replace('call("n1", self.read, ', "read(")
-    write(page, local)
-    button(page, "Fuzz").click()
-    expect_on_the_first_screen(page, button(page, "End"), *always[:-1], page.locator(".kv-scene"))
+    expect_on_the_first_screen(page, *always, button(page, "Write"), page.get_by_role("slider"))
     expect_to_fit_a_phone(page)
-
-
-def test_click_hits_the_cable_of_a_picture_that_has_shrunk(page: Page) -> None:
-    on_a_laptop(page, "workbench/")
-    page.set_viewport_size({"width": 1366, "height": 560})
-    cable = page.locator("[data-cable='n1,n2']")
-    box = cable.bounding_box(timeout=PATIENCE_MS)
-    assert box is not None
-    x, y = box["x"] + box["width"] / 2, box["y"] + box["height"] / 2
-    page.mouse.move(x - 12, y + 4)
-    page.mouse.down()
-    page.mouse.move(x + 12, y - 4)
-    page.mouse.up()
-    expect(cable.locator(".kv-cut")).to_have_count(1, timeout=PATIENCE_MS)
 
 
 @pytest.mark.usefixtures("without_python")
@@ -117,23 +108,6 @@ def test_project_has_its_letter_without_the_link_to_the_editor(page: Page) -> No
     page.goto("exercises/?chapter=too-big")
     expect(page.locator(".kv-brief")).to_contain_text("The fine print")
     expect(page.locator(".kv-brief")).not_to_contain_text("Write it in your browser")
-
-
-def test_board_stands_next_to_the_code_and_marks_its_lines_until_they_change(page: Page) -> None:
-    on_a_laptop(page, "exercises/?chapter=stale-cache")
-    fail(page, "Check")
-    button(page, "Watch it go wrong").click()
-    expect(page.locator(".kv-banner")).to_contain_text("step 0 of", timeout=PATIENCE_MS)
-    page.keyboard.press("2")  # to its end
-    board, listing, marked = map(page.locator, (".kv-game", ".kv-game-code", ".kv-cited-line"))
-    expect_on_the_first_screen(page, board, page.locator(".kv-editor"), button(page, "Check"))
-    expect(marked).to_be_in_viewport()
-    expect(listing).to_be_hidden()
-    write(page, "other = 1\n" * 50)
-    expect(listing).to_be_visible()
-    expect(marked).to_have_count(0)
-    fail(page, "Check")
-    expect(board).to_be_hidden()
 
 
 @pytest.mark.usefixtures("without_python")

@@ -9,7 +9,7 @@ from playwright.sync_api import expect
 from kvlab.course.finale.result_image import WIDTH
 from kvlab.design.examples import example
 from kvlab.web import finale
-from tests.site.exercise_page import PATIENCE_MS, button
+from tests.site.exercise_page import PATIENCE_MS, button, headline, marked_lines, write
 
 OURS = example("dynamo").read_text(encoding="utf-8")
 FORGETFUL = f"{OURS}\n    async def put(self, key, value, context): ...\n"
@@ -74,12 +74,18 @@ def test_only_a_file_that_survives_gets_a_card_and_the_shop_runs_on_it(quiet_pag
     page.reload()
     button(page, "Attack my database").click()
     expect(attack).to_contain_text("Fix it in your file", timeout=PATIENCE_MS)
-    button(page, "End").click(timeout=PATIENCE_MS)
-    expect(attack.locator(".kv-game")).to_have_attribute("data-outcome", "loss")
+    expect(attack.locator(".kv-excerpt .kv-is-marked").first).to_be_visible()
     expect(card.locator("img")).to_have_count(0)
     assert not page.evaluate(IS_DONE)
+    failure = headline(page).inner_text()
+    attack.get_by_role("link", name="Fix it in your file").click()
+    expect(headline(page)).to_have_text(failure, timeout=PATIENCE_MS)
+    assert marked_lines(page)
+    write(page, OURS)
+    button(page, "The finale's day").click()
+    expect(headline(page)).to_have_text("Your code passes this run.", timeout=PATIENCE_MS)
+    page.goto("your-database/")
 
-    page.evaluate(KEEP, OURS)
     page.evaluate(RENAME, NAME)
     button(page, "Attack my database").click()
     expect(card.get_by_role("img", name="My database survived")).to_be_visible(timeout=PATIENCE_MS)

@@ -7,7 +7,16 @@ from playwright.sync_api import expect
 
 from kvlab.course import workspace_zip
 from kvlab.course.exercise_interface import mydb
-from tests.site.exercise_page import PATIENCE_MS, button, downloaded, open_page, says, write, written
+from tests.site.exercise_page import (
+    PATIENCE_MS,
+    button,
+    downloaded,
+    headline,
+    open_page,
+    says,
+    write,
+    written,
+)
 from tests.web.forgetful import FORGETFUL
 
 
@@ -54,16 +63,15 @@ def test_reader_watches_the_bad_day_and_gets_tips_for_the_check_that_fails(page)
     write(page, FORGETFUL)
     page.reload()
     button(page, "Watch the bad day").click(timeout=PATIENCE_MS)
-    expect(page.locator("kv-game")).to_contain_text("self.carts", timeout=PATIENCE_MS)
-    button(page, "Close the board").click()
+    expect(headline(page)).to_be_focused()
+    expect(button(page, "n1 now has: carts: gone")).to_be_visible()
     button(page, "Tip").click()
     expect(page.locator(".kv-hints h2")).to_have_count(1, timeout=PATIENCE_MS)
-    expect(button(page, "Watch it go wrong")).to_be_visible()
     assert f"mydb-1 hint {mydb(1).project.bad_day}=1" in page.evaluate("localStorage['kvlab-progress']")
     write(page, FORGETFUL.replace("self.carts = {}", "print('<b>up')").replace("carts", "store"))
     button(page, "Check").click()
     says(page, "Check 3 of")
-    expect(page.locator(".kv-printed:has(+ .kv-explained:not([hidden]))")).to_contain_text(": <b>up")
+    expect(page.get_by_role("group", name="Your code printed")).to_contain_text(": <b>up")
     expect(page.locator(".kv-hints")).to_be_empty()
 
 

@@ -10,6 +10,7 @@ import pytest
 from kvlab.course.finale.result_image import Card, drawn
 from kvlab.course.pieces import loader
 from tests.site.browsers import FIREFOX, Browser, firefox, webkit
+from tests.web.forgetful import FORGETFUL
 from tests.web.playing import way_to_win
 
 BROWSERS = {firefox: [FIREFOX], webkit: ["WebKitWebDriver", "Xvfb"]}
@@ -65,6 +66,17 @@ def test_code_passes_and_the_back_button_never_brings_back_old_code(browser: Bro
     browser.click(".ace_content")
     browser.type("#")
     assert "newer = 1" in browser.run(STORED)
+
+
+def test_a_failure_is_drawn_into_the_editor_and_its_slider_moves(browser: Browser, address: str) -> None:
+    browser.open(f"{address}exercises/?chapter=mydb-1")
+    browser.says(".kv-said", "Ready")
+    browser.run(WRITE, FORGETFUL)
+    browser.click(".kv-toolbar .kv-main")
+    browser.says(".kv-sequence", "carts: gone")
+    browser.says(".kv-editor", "uses self.carts = {}")
+    browser.click(".kv-is-request .kv-sequence-event")
+    browser.says(".kv-editor", "value = 'milk'")
 
 
 def test_the_lab_can_be_seen_as_a_whole_and_takes_keys(browser: Browser, address: str) -> None:

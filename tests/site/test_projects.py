@@ -1,4 +1,4 @@
-"""A project in a browser: from its letter to a failure that plays, and to the zip."""
+"""A project in a browser: from its letter to a failure that is drawn, and to the zip."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from playwright.sync_api import Page, expect
 from kvlab.course import workspace_zip
 from kvlab.course.exercise_interface import exercise
 from tests.projects.alone import ALONE
-from tests.site.exercise_page import PATIENCE_MS, button, says, write
+from tests.site.exercise_page import button, marked_lines, says, write
 
 
 def test_reader_goes_from_the_letter_to_a_failure_and_downloads_the_design(
@@ -22,10 +22,7 @@ def test_reader_goes_from_the_letter_to_a_failure_and_downloads_the_design(
     write(page, ALONE)
     button(page, "Check").click()
     says(page, "Check 2 of")
-    expect(page.get_by_label("Why it fails")).to_contain_text("self.store.get(key)")  # a line of the design
-    button(page, "Watch it go wrong").click()
-    button(page, "End").click(timeout=PATIENCE_MS)
-    expect(page.locator(".kv-game")).to_have_attribute("data-outcome", "loss")
+    assert any("self.store.get(key)" in ALONE.splitlines()[line - 1] for line in marked_lines(page))
     button(page, "Tip").click()
     with page.expect_download() as download:
         button(page, "Download my work").click()

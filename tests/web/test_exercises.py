@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import shutil
 import sys
 from pathlib import Path
@@ -15,7 +16,6 @@ from kvlab.course import predict, workspace
 from kvlab.course.pieces import loader
 from kvlab.errors import UserError
 from kvlab.web.exercises import Exercises, about
-from kvlab.web.game import Game
 from tests.cases.repairs import WRONG, repaired
 from tests.projects.alone import ALONE
 
@@ -132,10 +132,10 @@ def test_zip_of_a_workspace_has_your_work_and_no_starters(exercises: Exercises, 
 
 
 @pytest.mark.long
-def test_failed_check_of_a_project_plays_on_the_board(exercises: Exercises) -> None:
+def test_failed_check_of_a_project_is_drawn_and_not_told(exercises: Exercises) -> None:
     found = exercises.check("too-big", ALONE)
-    end = Game().open("too-big", repair=ALONE, failure=found["failure"], choices=["last"]).view
-    assert (end.outcome, end.picture.ran.line) == ("loss", 9)
+    run = json.loads(found["run"])
+    assert (run["has_failed"], run["frame"]["line"], found["lines"]) == (True, 9, [])
 
 
 @pytest.mark.long

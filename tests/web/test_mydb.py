@@ -22,51 +22,71 @@ def exercises(tmp_path):
     return Exercises(tmp_path / "exercises")
 
 
+def run_of(answer):
+    return json.loads(answer["run"])
+
+
 def test_bad_day_says_how_it_ends_on_this_file(exercises):
-    for text, said in (FORGETFUL, "doesn't survive"), (exercises.solution("mydb-1"), "survives"):
-        found = exercises.bad_day("mydb-1", text)
-        assert said in found["said"]
-        assert json.loads(found["playable"])["name"] == task(1).bad_day
+    failed, passed = (exercises.bad_day("mydb-1", text) for text in (FORGETFUL, exercises.solution("mydb-1")))
+    assert ("doesn't survive" in failed["said"], run_of(failed)["has_failed"]) == (True, True)
+    assert ("survives" in passed["said"], json.loads(passed["survived"])["name"]) == (True, task(1).bad_day)
     assert "can't run" in exercises.bad_day("mydb-1", "def (")["said"]
 
 
-def test_board_gets_the_first_failure_or_else_the_survived_day(exercises):
-    failed, passed = (exercises.check("mydb-1", text) for text in (FORGETFUL, exercises.solution("mydb-1")))
-    assert json.loads(failed["failure"])["outcome"] == "failed"
-    assert json.loads(passed["survived"])["name"] == task(1).bad_day
-    assert "survived" not in failed
-    assert "failure" not in passed
+def test_page_gets_the_first_failure_or_else_the_survived_day(exercises):
+    ours = exercises.solution("mydb-1")
+    failed, passed = (exercises.check("mydb-1", text) for text in (FORGETFUL, ours))
+    assert (run_of(failed)["has_failed"], "survived" in failed, "run" in passed) == (True, False, False)
+    day = run_of(exercises.survival("mydb-1", ours, passed["survived"]))
+    assert (day["has_failed"], day["marked"]) == (False, [])
+    assert any("restarts" in row["label"] for row in day["diagram"]["rows"])
 
 
-def test_measurement_comes_with_its_check(exercises, tmp_path):
+def test_failure_is_drawn_from_the_record_of_its_check(exercises, monkeypatch):
+    monkeypatch.setattr("kvlab.web.debugger.check_views.run_of_check", lambda *_, **__: 1 / 0)
+    assert run_of(exercises.check("mydb-1", FORGETFUL))["diagram"]["rows"]
+
+
+def test_cart_that_is_only_in_an_attribute_is_drawn_until_the_restart(exercises):
+    rows = run_of(exercises.check("mydb-1", FORGETFUL))["diagram"]["rows"]
+    assert [cell["text"] for row in rows for cell in row["cells"]][-2:] == ["carts: milk", "carts: gone"]
+
+
+def test_measurement_is_the_picture_of_its_failure_and_comes_with_a_check_that_passes(exercises, tmp_path):
     reported = []
-    exercises.check("mydb-3", edited(3, {"": MODULO}, tmp_path).read_text(), report=reported.append)
-    measured = {check["outcome"]: check["measurement"] for check in reported if "measurement" in check}
-    assert measured["passed"]["bars"]
-    assert measured["failed"]["ring"]
+    found = exercises.check("mydb-3", edited(3, {"": MODULO}, tmp_path).read_text(), report=reported.append)
+    assert [check["outcome"] for check in reported if "measurement" in check] == ["passed"]
+    assert run_of(found)["measurement"]["ring"]
 
 
-def test_failure_and_pass_have_their_prints_apart_from_the_report(exercises):
-    def lines(text):
-        printing = text.replace("async def get(self, key):", "async def get(self, key):\n        print('hi')")
-        verdict = exercises.check("mydb-1", printing)
-        assert not any(line.endswith(": hi") for line, _ in verdict["lines"])
-        return [line for line, _ in verdict["prints"]]
+def test_failure_and_pass_have_their_prints(exercises):
+    def check(text):
+        head = "async def get(self, key):"
+        return exercises.check("mydb-1", text.replace(head, f"{head}\n        print('hi')"))
 
-    failed, passed = lines(FORGETFUL), lines(exercises.solution("mydb-1"))
-    assert failed[0].startswith("Your code printed")
-    assert passed[0].startswith("Your code printed")
-    assert failed[-1].endswith(": hi")
-    assert passed[-1].endswith(": hi")
+    for printed in run_of(check(FORGETFUL))["printed"], check(exercises.solution("mydb-1"))["printed"]:
+        assert {line["text"] for line in printed["lines"]} == {"hi"}
 
 
-def test_report_leaves_out_lines_of_the_earlier_file(exercises, tmp_path):
-    def rows_of_the_ring(**more):
-        lines = exercises.check("mydb-5", text, **more)["lines"]
-        return sum("clockwise" in line or "self.walk" in line for line, _ in lines)
+@pytest.mark.parametrize(
+    ("name", "text", "headline", "line"),
+    [("mydb-1", "\ndef (", "Line 2: Python", 2), ("mydb-3", FORGETFUL, "Write a method", 0)],
+)
+def test_file_that_no_check_can_judge_gets_a_headline_without_a_picture(
+    exercises, name, text, headline, line
+):
+    run = run_of(exercises.check(name, text))
+    assert (run["headline"].startswith(headline), run["error_line"], run["frame"]) == (True, line, None)
+
+
+def test_editor_marks_fewer_lines_of_the_earlier_file(exercises, tmp_path):
+    def lines_of_the_ring(**more):
+        marked = run_of(exercises.check("mydb-5", text, **more))["marked"]
+        lines = [text.splitlines()[one["line"] - 1] for one in marked]
+        return sum(line in mydb(5).starter_text for line in lines)
 
     text = edited(5, {"max(answers.values())": "min(answers.values())"}, tmp_path).read_text()
-    assert rows_of_the_ring(earlier=mydb(5).starter_text) < rows_of_the_ring()
+    assert lines_of_the_ring(earlier=mydb(5).starter_text) < lines_of_the_ring()
 
 
 def test_page_gets_each_check_with_its_own_tips():

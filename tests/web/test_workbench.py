@@ -1,7 +1,6 @@
-"""Designs in a page: the figures of Dynamo on one page, and the workbench for the reader's own."""
+"""Designs in a page: the figures of Dynamo on one page, the finale's shop, and the workbench's fuzzer."""
 
 import json
-from pathlib import Path
 
 import pytest
 
@@ -55,12 +54,17 @@ def test_only_the_majority_says_ok():
     assert read.endswith("Ann sees milk and eggs.")
 
 
-def test_workbench_runs_the_last_text():
+def shop(text):
+    """Return the finale's shop for this file."""
+    return ask("finale", "save", text=text) or ask("finale", "begin")
+
+
+def test_shop_runs_the_last_text():
     for node in ("n1", "n2"):
-        assert ask("workbench", "save", text=ONE_SERVER.replace('"n1"', f'"{node}"')) == {}
-        assert said(ask("workbench", "begin")["scenes"][0]) == f"Ann has saved milk. {node} stores it."
-    assert said(act("workbench", do="kill", node="n2")) == "n2 is dead."
-    assert said(act("workbench", do="restart", node="n2")) == "n2 is back, with what it had saved."
+        opening = shop(ONE_SERVER.replace('"n1"', f'"{node}"'))["scenes"][0]
+        assert said(opening) == f"Ann has saved milk. {node} stores it."
+    assert said(act("finale", do="kill", node="n2")) == "n2 is dead."
+    assert said(act("finale", do="restart", node="n2")) == "n2 is back, with what it had saved."
 
 
 @pytest.mark.parametrize(
@@ -68,8 +72,7 @@ def test_workbench_runs_the_last_text():
 )
 def test_first_write_waits_for_a_design_that_starts_slowly(wait_ms, opening):
     refusing = f"if self.uptime() < {wait_ms}: raise kvlab.Failed('not yet')\n        await self.call"
-    ask("workbench", "save", text=ONE_SERVER.replace("await self.call", refusing, 1))
-    assert said(ask("workbench", "begin")["scenes"][0]).startswith(opening)
+    assert said(shop(ONE_SERVER.replace("await self.call", refusing, 1))["scenes"][0]).startswith(opening)
 
 
 @pytest.mark.parametrize(
@@ -81,79 +84,37 @@ def test_first_write_waits_for_a_design_that_starts_slowly(wait_ms, opening):
     ],
 )
 def test_mistake_names_its_line(old, new, line, problem):
-    found = ask("workbench", "save", text=ONE_SERVER.replace(old, new)) or ask("workbench", "begin")
+    found = shop(ONE_SERVER.replace(old, new))
     assert (found["line"], problem in found["problem"]) == (line, True)
-
-
-def printed(answer):
-    return [line.partition(" ms  ")[2] for line in answer["printed"]]
-
-
-def test_first_write_is_not_retried_after_a_crash():
-    ask("workbench", "save", text=ONE_SERVER.replace("[key] = value", "[key] = print(value) or 1 / 0"))
-    began = ask("workbench", "begin")
-    assert "ZeroDivisionError" in began["problem"]
-    assert printed(began) == ["n1  milk"]
 
 
 def test_a_design_that_stops_in_its_init_gets_its_own_error():
     init = "\n    def __init__(self): self.disk.setdefault('x', []).append(len)\n"
-    ask("workbench", "save", text=ONE_SERVER + init)
-    assert "`disk['x']` was changed" in ask("workbench", "begin")["problem"]
-
-
-def test_run_shows_each_print_once_also_after_going_back_in_time():
-    ask("workbench", "save", text=ONE_SERVER.replace("[key] = value", "[key] = value; print(value)"))
-    began = ask("workbench", "begin")
-    assert printed(began) == ["n1  milk"]
-    add = {"do": "press", "button": "add"}
-    assert printed(ask("workbench", "act", action=add | {"phone": "Ann"})) == ["n1  milk", "n1  milk bread"]
-    again = ask("workbench", "act", action=add | {"phone": "Ben"}, at_ms=began["scenes"][0]["to_ms"])
-    assert printed(again) == ["n1  milk", "n1  milk eggs"]
-
-
-@pytest.mark.parametrize(
-    ("old", "new"),
-    [
-        ("self.store[key] = value", "print('so far'); 1 / 0"),
-        ("async def keep", "def __init__(self): print('so far'); 1 / 0\n    async def keep"),
-    ],
-)
-def test_run_shows_what_a_node_printed_before_its_error(old, new):
-    ask("workbench", "save", text=ONE_SERVER.replace(old, new))
-    found = ask("workbench", "begin")
-    assert "ZeroDivisionError" in found["problem"]
-    assert "n1  so far" in printed(found)
+    assert "`disk['x']` was changed" in shop(ONE_SERVER + init)["problem"]
 
 
 def fuzzed(old, new):
     ask("workbench", "save", text=ONE_SERVER.replace(old, new))
-    return ask("workbench", "fuzz", seed=1)
+    return ask("workbench", "fuzz", seed=1)["run"]
 
 
-def end_on_the_board(found):
-    text = Path(found["run"]["file"]).read_text(encoding="utf-8")
-    return ask("game", "open", number="workbench", repair=text, run=found["run"], choices=["last"])["view"]
+def test_failure_that_the_fuzzer_finds_is_drawn_with_its_line():
+    run = fuzzed('self.call("n1", self.read, key)', "self.read(key)")
+    assert "linearizable" in run["headline"]
+    assert 17 in [line["line"] for line in run["marked"]]
+    assert (run["error_line"], run["diagram"]["rows"][-1]["is_wrong"]) == (0, True)
 
 
-def test_board_plays_the_failure_that_the_fuzzer_has_found():
-    found = fuzzed('self.call("n1", self.read, key)', "self.read(key)")
-    assert "linearizable" in found["headline"]
-    assert "client" in found["diagram"]
-    assert found["line"] == 0
-    end = end_on_the_board(found)["picture"]
-    assert (end["broken"], end["ran"]["line"]) == (found["headline"] + ".", 17)
-    assert end["servers"][0]["values"]
-
-
-def test_crash_that_the_fuzzer_finds_names_its_line():
-    found = fuzzed("self.store.get(key)", "self.stor.get(key)")
-    assert found["line"] == end_on_the_board(found)["picture"]["ran"]["line"] == 17
-
-
-def test_fuzzer_names_the_line_of_a_node_that_cannot_start():
-    found = fuzzed("async def keep", "def __init__(self): 1 / 0\n    async def keep")
-    assert (found["line"], "run" in found) == (13, False)
+@pytest.mark.parametrize(
+    ("old", "new", "line"),
+    [
+        ("self.store.get(key)", "self.stor.get(key)", 17),
+        ("async def keep", "def __init__(self): 1 / 0\n    async def keep", 13),
+    ],
+)
+def test_crash_that_the_fuzzer_finds_names_its_line(old, new, line):
+    run = fuzzed(old, new)
+    assert run["error_line"] == run["frame"]["line"] == line
 
 
 @pytest.mark.long
@@ -182,12 +143,6 @@ def test_one_page_keeps_two_carts_until_a_customer_puts_them_together():
     assert [len(one.get("has", [])) for one in servers.values()] == [0, 1, 0, 1, 1]
 
 
-@pytest.mark.parametrize(("name", "servers"), [("dynamo_0", 3), ("dynamo_2", 5)])
-def test_design_that_names_its_replicas_gets_five_servers(name, servers):
-    ask("workbench", "save", text=example(name).read_text(encoding="utf-8"))
-    assert len(ask("workbench", "begin")["scenes"][0]["frames"][-1]["servers"]) == servers
-
-
 def day(number, name, old="", new=""):
     ask("workbench", "save", text=example(name).read_text(encoding="utf-8").replace(old, new))
     return ask("workbench", "day", number=number)
@@ -195,36 +150,40 @@ def day(number, name, old="", new=""):
 
 @pytest.mark.long
 @pytest.mark.parametrize("number", DAYS)
-def test_bad_day_fails_on_the_board_before_its_idea_and_passes_with_it(number):
+def test_bad_day_is_drawn_as_a_failure_before_its_idea_and_passes_with_it(number):
     failed = day(number, STEPS[number - 1])
-    assert end_on_the_board(failed)["picture"]["broken"] == failed["headline"]
+    assert failed["run"]["diagram"]["rows"][-1]["is_wrong"]
     passed = day(number, STEPS[number])
-    assert "headline" not in passed
+    assert "run" not in passed
     assert passed["lines"].startswith("cluster stage=mine.py nodes=5")
 
 
 def test_bad_day_marks_the_line_of_a_crash_and_shows_prints():
-    found = day(1, "dynamo_0", "self.store[key] = value", "print(key); 1 / 0")
-    assert (found["line"], "ZeroDivisionError" in found["headline"]) == (11, True)
-    assert found["printed"][0].endswith("n1  cart:42")
+    found = day(1, "dynamo_0", "self.store[key] = value", "print(key); 1 / 0")["run"]
+    assert (found["error_line"], "ZeroDivisionError" in found["headline"]) == (11, True)
+    assert [line["text"] for line in found["printed"]["lines"]] == ["cart:42"]
+
+
+def test_bad_day_that_passes_shows_prints():
+    found = day(1, "dynamo_1", "self.store[key] = value", "print('kept'); self.store[key] = value")
+    assert {line["text"] for line in found["printed"]["lines"]} == {"kept"}
 
 
 def test_bad_day_says_what_it_needs_of_the_design():
-    assert "@kvlab.replicas" in day(2, "dynamo_0")["headline"]
+    assert "@kvlab.replicas" in day(2, "dynamo_0")["run"]["headline"]
 
 
 @pytest.mark.parametrize(
     ("design", "items", "status"), [("dynamo_0", "", "✕ empty"), ("one_server", "milk", "✓ just read")]
 )
 def test_bens_phone_begins_with_what_his_own_server_has_answered(design, items, status):
-    ask("workbench", "save", text=example(design).read_text(encoding="utf-8"))
-    ann, ben = ask("workbench", "begin")["scenes"][0]["frames"][-1]["phones"].values()
+    ann, ben = shop(example(design).read_text(encoding="utf-8"))["scenes"][0]["frames"][-1]["phones"].values()
     assert (ann["items"], ann["status"]) == ("milk", "✓ saved")
     assert (ben["items"], ben["status"]) == (items, status)
 
 
 def test_no_phone_says_saved_if_the_first_write_gets_no_ok():
     refusing = "raise kvlab.Failed('never')\n        await self.call"
-    ask("workbench", "save", text=ONE_SERVER.replace("await self.call", refusing, 1))
-    phones = ask("workbench", "begin")["scenes"][0]["frames"][-1]["phones"].values()
+    opening = shop(ONE_SERVER.replace("await self.call", refusing, 1))["scenes"][0]
+    phones = opening["frames"][-1]["phones"].values()
     assert [(one["items"], one["status"]) for one in phones] == [("", ""), ("", "")]

@@ -1,9 +1,8 @@
-// The game's board next to the editor: for a run that fails, or for an attack on a case's repair.
-import { CASES } from "../chapters.js";
+// The game's board next to the editor: for an attack on a case's repair.
 import { element } from "../game/elements.js";
 import { loadLevels } from "../game/game.js";
 import { mark } from "./editor.js";
-import { button, SIDE_BY_SIDE } from "./layout.js";
+import { button } from "./layout.js";
 
 /** Return whether the editor has the code of this view, line by line. */
 function isInEditor(code, editor) {
@@ -12,10 +11,9 @@ function isInEditor(code, editor) {
 }
 
 export class Board {
-  /** `page` is the <kv-exercise> or <kv-workbench> in whose pane it stands. The `engine` runs the reader's code. */
-  constructor(page, engine = page.checker.engine) {
+  /** `page` is the <kv-exercise> in whose pane it stands. */
+  constructor(page) {
     this.page = page;
-    this.engine = engine;
     this.game = Object.assign(element("kv-game"), { isAtEditor: true });
     const close = button("kv-quiet", "Close the board", () => this.leave());
     this.place = Object.assign(element("div", "kv-editor-board", close, this.game), { hidden: true });
@@ -28,29 +26,18 @@ export class Board {
     });
   }
 
-  /**
-   * Run this text, and return whether it has begun. `begins` is {attack: true}, {failure} as a check returned it, or
-   * {run} as the workbench did.
-   */
-  async show(text, begins) {
+  /** Play the attack on the editor's code. When the reader leaves the board, the focus goes back to the `opener`. */
+  async open(opener) {
     const { page, game } = this;
-    const repair = { engine: this.engine, text: () => text, begins };
-    const isCase = CASES.includes(page.chapter);
-    const levels = isCase ? await loadLevels(page.$(".kv-room"), "cases") : [];
+    const text = page.editor.getValue();
+    const levels = await loadLevels(page.$(".kv-room"), "cases");
     const level = levels.find(({ name }) => name === page.chapter);
-    if ((isCase && !level) || page.checking) return false;
-    this.place.hidden = false;
-    if (isCase) game.open(level, levels, repair);
-    else game.openFilm(page.chapter ?? "workbench", repair);
-    if (SIDE_BY_SIDE.matches) page.reveal(this.place);
-    return true;
-  }
-
-  /** Lead the reader to the board. When they leave it, the focus goes back to the `opener`. */
-  takeFocus(opener) {
+    if (!level || page.checking) return;
     this.opener = opener;
-    this.game.$(".kv-goal").focus({ preventScroll: true });
-    this.page.reveal(this.place);
+    this.place.hidden = false;
+    game.open(level, levels, { engine: page.engine, text: () => text, begins: { attack: true } });
+    game.$(".kv-goal").focus({ preventScroll: true });
+    page.reveal(this.place);
   }
 
   /** Mark the line that has just run in the editor. If that has other code by now, the board lists its own. */

@@ -2,13 +2,14 @@
 import { link } from "../ways.js";
 import { element } from "../game/elements.js";
 import { note } from "../work.js";
-import { BoardExercise } from "./board-exercise.js";
+import { DesignExercise } from "./design-exercise.js";
+import { button } from "./layout.js";
 import { taskFrom } from "./project-exercise.js";
 
 /** What follows the game in a story, but for the links to this page and to the chapter. */
 const TASK = "article > #repair-it ~ :not(#repair-it + p + p, p:last-of-type)";
 
-export class CaseExercise extends BoardExercise {
+export class CaseExercise extends DesignExercise {
   async showTask() {
     const story = `chapters/cases/${this.about.folder}/story/`;
     this.task.append(
@@ -21,10 +22,27 @@ export class CaseExercise extends BoardExercise {
     super.passed();
     this.giveUpButton.hidden = true;
     this.showAfterword();
-    const text = () => this.editor.getValue();
-    this.$(".kv-room").replaceChildren(
-      this.boardButton("Try your attack on your repair", text, { attack: true }),
-    );
+    const opener = button("kv-reset kv-to-run", "Try your attack on your repair", () => this.attack(opener));
+    this.$(".kv-room").replaceChildren(opener);
+  }
+
+  /** Open the game's board. It can't while the checks need Python. */
+  async attack(opener) {
+    const { Board } = await import("./board.js");
+    if (this.checking) return;
+    this.board ??= new Board(this);
+    this.makeRoomForRun();
+    await this.board.open(opener);
+  }
+
+  makeRoomForRun() {
+    this.board?.close();
+    super.makeRoomForRun();
+  }
+
+  clearResults() {
+    this.board?.close();
+    super.clearResults();
   }
 
   async giveUp() {

@@ -22,6 +22,7 @@ export class Checker {
 
   start() {
     this.ready = false;
+    this.engine.loading.state = "loading";
     const restart = () => this.stop("Python stopped when you left this page.");
     this.worker = startWorker("../exercises/exercise-worker.js", (data) => this.receive(data), (error) => this.fail(error), restart);
   }
@@ -34,6 +35,7 @@ export class Checker {
       else reject(new Error(error));
     } else {
       this.ready ||= news.state === "ready";
+      if (this.ready) this.engine.loading.state = "ready";
       this.hear(news);
     }
     this.watch();
@@ -64,7 +66,7 @@ export class Checker {
 
   /** This Python with the methods of an Engine. It runs already, and there a loop over a set goes as in the check. */
   engine = {
-    loading: { state: "ready", loaded: 0, total: 0 },
+    loading: { state: "loading", loaded: 0, total: 0 },
     watch: () => () => {},
     isIdle: () => Boolean(this.worker) && this.ready && !this.requests.size,
     ask: async (name, asked, details = {}) => JSON.parse(await this.ask("figure", { name, asked, details: JSON.stringify(details) })),

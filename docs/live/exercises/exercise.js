@@ -14,8 +14,7 @@ import { Tips } from "./tips.js";
 import "./workspace.js";
 
 const WHY = "Why it fails";
-const RESULTS = `<pre class="kv-printed" tabindex="0" aria-label="What your code printed" hidden></pre>
-  <pre class="kv-explained" tabindex="0" aria-label="${WHY}" hidden></pre>
+const RESULTS = `<pre class="kv-explained" tabindex="0" aria-label="${WHY}" hidden></pre>
   <div class="kv-after" tabindex="-1" hidden></div>
   <div class="kv-hints" aria-live="polite"></div>
   <pre class="kv-explained kv-solution" tabindex="0" aria-label="Our solution" hidden></pre>
@@ -66,6 +65,10 @@ export class Exercise extends Layout {
     const tipButton = this.addButton("kv-reset", "Tip", () => this.nextTip());
     this.tips = new Tips(this.$(".kv-hints"), tipButton);
     this.giveUpButton = this.addButton("kv-quiet", "Give up", () => this.giveUp());
+  }
+
+  get engine() {
+    return this.checker.engine;
   }
 
   /** The line above the headline, and the headline's first word. */
@@ -208,7 +211,7 @@ export class Exercise extends Layout {
       const columns = columnsOf(this.$(".kv-explained"));
       const asked = { chapter: this.chapter, text, columns, earlier: this.beganAs };
       const verdict = await this.checker.ask("check", asked, (news) => this.say(news));
-      this.checking = false; // the board needs Python
+      this.checking = false; // a run's steps need Python
       this.showVerdict(verdict, text);
       if (text !== this.editor.getValue()) this.withdrawPass();
     } catch (error) {
@@ -258,7 +261,7 @@ export class Exercise extends Layout {
     const { passed, said, line, lines, checks } = verdict;
     this.showSquares(checks);
     this.fitTips(verdict);
-    this.explain(lines, verdict.prints);
+    this.explain(lines);
     const words = lines.map(([text]) => text).join("\n");
     mark(this.editor, line, words.trim());
     this.say(`${said[0].toUpperCase()}${said.slice(1)}.`, passed ? "passed" : "failed");
@@ -272,8 +275,7 @@ export class Exercise extends Layout {
     this.$(".kv-squares").replaceChildren(...drawSquares(this.about.rules, checks));
   }
 
-  explain(lines, prints = []) {
-    showLines(this.$(".kv-printed"), prints);
+  explain(lines) {
     showLines(this.$(".kv-explained"), lines);
     if (lines.length) this.foldTask();
   }

@@ -1,5 +1,7 @@
 // The finale (kvlab/web/finale.py): the fuzzer attacks the reader's database, a shop runs on it, and it gets a card.
 // The reader's code may hang Python. So it runs only when they press a button, and in a worker that the page can end.
+import { Debugger } from "./debugger/debugger.js";
+import { handOver } from "./debugger/handover.js";
 import "./own-cluster.js";
 import { showCard } from "./card.js";
 import { Engine } from "../engine/engine.js";
@@ -10,7 +12,6 @@ import { note, ownCode } from "../work.js";
 
 const CHAPTER = 9, EDITOR = `../exercises/?chapter=${buildKey(CHAPTER)}`;
 const place = (name) => document.querySelector(`[data-finale=${name}]`);
-let board = null; // with the failure of the last attack
 
 /** Return what the reader has built: the `text` of their last file, their `pieces`, or nothing. Of both, their track decides. */
 function built() {
@@ -49,7 +50,6 @@ function offer(where, label, work) {
 }
 
 async function attack({ ask, say, room, engine }) {
-  board?.leave();
   showNoCard();
   const mine = built(), { seeds } = await ask("start", mine);
   let survived = 0;
@@ -57,10 +57,8 @@ async function attack({ ask, say, room, engine }) {
     say(`The fuzzer tries seed ${seed} of ${seeds.length}. Bad days survived so far: ${survived}.`);
     const { days, headline, ...failure } = await ask("attack", { seed });
     if (headline) {
-      say(headline);
-      const editor = mine.pieces ? "" : `../exercises/?chapter=${ownFile(CHAPTER).key}`;
-      if (editor) room.innerHTML = `<p><a href="${editor}">Fix it in your file</a>, and attack again.</p>`;
-      await showFailure(room, failure, { engine, text: mine.text, editor });
+      say(failure.run ? "The fuzzer has found a bad day that your database doesn't survive." : headline);
+      showFailure(room, failure, { engine, text: mine.text });
       return;
     }
     survived = days;
@@ -71,14 +69,13 @@ async function attack({ ask, say, room, engine }) {
   say(`✓ Your database has survived ${survived} bad days. That's no proof, because other days exist. Its card is below.`);
 }
 
-/** Play the `run` on the game's board, whose way out leads to the `editor`. Pieces only have a `diagram`. */
-async function showFailure(room, { run, diagram }, { engine, text, editor }) {
+/** Draw the `run`, with a link that opens it in the editor. Pieces only have a `diagram`. */
+function showFailure(room, { run, scenario, diagram }, { engine, text }) {
   if (run) {
-    await import("../game/game.js");
-    board = Object.assign(document.createElement("kv-game"), { isAtEditor: true });
-    board.addEventListener("done", () => location.assign(editor));
-    room.prepend(board);
-    board.openFilm("finale", { engine, text: () => text, begins: { run } });
+    const { key } = ownFile(CHAPTER);
+    room.innerHTML = `<p><a href="../exercises/?chapter=${key}">Fix it in your file</a>, and attack again.</p>`;
+    room.querySelector("a").addEventListener("click", () => handOver(key, scenario));
+    new Debugger({ engine }).open(room, run, text);
   } else if (diagram) {
     room.append(Object.assign(document.createElement("pre"), { className: "kv-explained", tabIndex: 0, textContent: diagram }));
   }

@@ -2,8 +2,9 @@
 // The code is on the left. Verdict, task and picture are on the right. A phone has task, code and verdict in one column.
 import { element } from "../game/elements.js";
 import { NOT_SAVED } from "../work.js";
+import { Debugger } from "./debugger/debugger.js";
 import "./earlier.js";
-import { editorIn } from "./editor.js";
+import { editorIn, mark } from "./editor.js";
 
 export const SIDE_BY_SIDE = matchMedia("(min-width: 1000px)"); // as in editor.css
 
@@ -51,6 +52,7 @@ export function setMain(target, isMain) {
  *   run()         what Ctrl-Enter does
  *   edited()      the reader has changed the code
  *   startOver()   what "Reset my code" does
+ *   engine        the Python that runs the code
  */
 export class Layout extends HTMLElement {
   $(selector) {
@@ -143,6 +145,30 @@ export class Layout extends HTMLElement {
   say(text, outcome = "") {
     this.$(".kv-verdict").textContent = text;
     this.$(".kv-verdict-bar").dataset.outcome = outcome;
+  }
+
+  /** Draw a run of this text in the pane, and into the editor. */
+  showRun(view, text) {
+    const { engine, editor } = this;
+    this.debugger ??= new Debugger({ engine, editor, isEditorInView: () => SIDE_BY_SIDE.matches });
+    this.debugger.open(this.$(".kv-room"), view, text);
+  }
+
+  /** Say why this text can't run. */
+  showProblem(problem, line, text) {
+    this.closeRun();
+    this.say(problem, "failed");
+    if (text === this.editor.getValue()) mark(this.editor, line, problem);
+  }
+
+  closeRun() {
+    this.debugger?.close();
+  }
+
+  /** Bring a new run into view. On a phone, the editor gives way: the run has its own lines. */
+  revealRun() {
+    this.foldTask();
+    if (!SIDE_BY_SIDE.matches && !this.editor.isFocused()) this.$(".kv-result-side").scrollIntoView();
   }
 
   /** Scroll the page so that the code and the verdict are both in view. */

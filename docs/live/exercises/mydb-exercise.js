@@ -7,21 +7,43 @@ import { marked } from "../text.js";
 import { keepDefaultTrack } from "../track.js";
 import { link } from "../ways.js";
 import { isDone, kept, noteTips, tipsSeen, watch } from "../work.js";
-import { BoardExercise } from "./board-exercise.js";
+import { handedOver } from "./debugger/handover.js";
+import { DesignExercise } from "./design-exercise.js";
 import { goFurther } from "./exercise.js";
 import { button } from "./layout.js";
 import { linksToParts } from "./piece-exercise.js";
 
 const sentence = (text) => Object.assign(element("p"), { innerHTML: marked(text) });
 
-export class MydbExercise extends BoardExercise {
+export class MydbExercise extends DesignExercise {
   get number() {
     return MYDB.indexOf(this.chapter) + 1;
   }
 
   async connectedCallback() {
     await super.connectedCallback();
-    if (this.checker) this.runBadDay();
+    if (!this.checker) return;
+    const scenario = handedOver(this.chapter);
+    if (scenario) this.replay(scenario);
+    else this.runBadDay();
+  }
+
+  /** Run the finale's failure on the editor's code. A button does that again, after a fix. */
+  async replay(scenario) {
+    if (this.checking) return;
+    this.clearResults();
+    this.replayButton ??= this.addButton("kv-reset", "The finale's day", () => this.replay(scenario));
+    this.replayButton.disabled = false;
+    const [text, showing] = [this.editor.getValue(), Symbol("run")];
+    this.dayShown = showing;
+    this.say("The finale's bad day runs on your code …");
+    const asking = this.engine.ask("debugger", "replay", { file: this.about.file, text, scenario });
+    const { run, problem, line } = await asking.catch(({ message }) => ({ problem: message }));
+    if (this.dayShown !== showing) return;
+    if (problem) return this.showProblem(problem, line, text);
+    this.say("This is the bad day that the finale's fuzzer has found.", run.has_failed ? "failed" : "");
+    this.showRun(run, text);
+    this.revealRun();
   }
 
   layOut() {
@@ -135,19 +157,47 @@ export class MydbExercise extends BoardExercise {
     const place = this.$(".kv-bad-day");
     const run = Symbol("bad day");
     this.badDayRun = run;
-    const { said, playable } = await this.checker
+    const { said, ...day } = await this.checker
       .ask("bad_day", { chapter: this.chapter, text })
       .catch((error) => ({ said: error.message }));
     if (this.badDayRun !== run) return;
     place.replaceChildren(
       sentence(said),
-      playable ? this.boardButton("Watch the bad day", () => text, { failure: playable }) : "",
+      day.run || day.survived ? this.dayButton("Watch the bad day", text, day) : "",
     );
+  }
+
+  dayButton(label, text, day) {
+    return button("kv-reset kv-to-run", label, async () => {
+      if (!(await this.showDay(text, day))) return;
+      this.revealRun();
+      this.debugger.takeFocus();
+    });
+  }
+
+  /** Show the `run` of a bad day, or first record one that the text has `survived`. Return whether it's shown. */
+  async showDay(text, { run, survived }) {
+    if (this.checking) return false;
+    const showing = Symbol("run");
+    this.dayShown = showing;
+    const recording = run ? { run } : this.checker.ask("survival", { chapter: this.chapter, text, survived });
+    const found = await Promise.resolve(recording).catch(
+      ({ message }) => this.dayShown === showing && this.say(message),
+    );
+    if (!found || this.dayShown !== showing) return false;
+    this.live?.close();
+    this.showRun(JSON.parse(found.run), text);
+    return true;
+  }
+
+  makeRoomForRun() {
+    this.dayShown = null;
+    super.makeRoomForRun();
   }
 
   clearResults() {
     super.clearResults();
-    this.badDayRun = null;
+    this.badDayRun = this.dayShown = null;
     for (const part of [".kv-bad-day", ".kv-measured"]) this.$(part).replaceChildren();
   }
 
@@ -160,8 +210,7 @@ export class MydbExercise extends BoardExercise {
     super.showCheck(check);
     const hasPassed = check.outcome === "passed";
     const count = this.checks.length;
-    if (check.measurement)
-      this.$(hasPassed ? ".kv-measured" : ".kv-room").prepend(drawMeasurement(check.measurement));
+    if (check.measurement) this.$(".kv-measured").prepend(drawMeasurement(check.measurement));
     if (!hasPassed || !this.about.checks[count]?.isFuzzer) return;
     const soFar = `${count} of ${this.about.rules.length} checks pass so far.`;
     this.say(`${soFar} Now the fuzzer attacks your file, which takes longer …`);
@@ -175,9 +224,8 @@ export class MydbExercise extends BoardExercise {
     this.tips.button.disabled = true;
     this.showAfterword();
     if (!verdict.survived) return;
-    const begins = { failure: verdict.survived };
-    this.$(".kv-room").prepend(this.boardButton("Watch it survive the bad day", () => text, begins));
-    if (isFirstPass && text === this.editor.getValue()) this.openBoard(text, begins);
+    this.$(".kv-room").prepend(this.dayButton("Watch it survive the bad day", text, verdict));
+    if (isFirstPass && text === this.editor.getValue()) this.showDay(text, verdict);
   }
 
   passed() {

@@ -4,12 +4,6 @@ import "../figures/cluster.js";
 class OwnCluster extends customElements.get("kv-cluster") {
   progress() {}
 
-  async ask(method, details) {
-    const answer = await super.ask(method, details);
-    this.closest("kv-workbench")?.showPrints(answer.printed);
-    return answer;
-  }
-
   disconnectedCallback() {
     this.pause();
   }

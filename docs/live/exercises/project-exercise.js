@@ -3,7 +3,7 @@ import { element } from "../game/elements.js";
 import { ROOT } from "../path.js";
 import { link } from "../ways.js";
 import { downloadWork, storageWarning } from "./backup.js";
-import { BoardExercise } from "./board-exercise.js";
+import { DesignExercise } from "./design-exercise.js";
 import { goToUnwritten } from "./editor.js";
 import { button, setMain } from "./layout.js";
 
@@ -17,7 +17,7 @@ export async function taskFrom(address, selector) {
   return page.querySelectorAll(selector);
 }
 
-export class ProjectExercise extends BoardExercise {
+export class ProjectExercise extends DesignExercise {
   get heading() {
     return [link("projects/", "", "All projects"), "Project"];
   }

@@ -1,9 +1,8 @@
-// Runs the workbench's code (kvlab/web/workbench.py): in the picture, under the fuzzer, or through a bad day.
+// Runs the workbench's code (kvlab/web/workbench.py): on live servers, under the fuzzer, or through a bad day.
 import { Engine } from "../../engine/engine.js";
 import { megabytes } from "../../text.js";
+import { LiveRun } from "../debugger/live-run.js";
 import { mark } from "../editor.js";
-import { button } from "../layout.js";
-import "../own-cluster.js";
 import { DAYS } from "./days.js";
 
 const SEEDS = 30;
@@ -18,6 +17,7 @@ export class Runner {
   /** `page` is the <kv-workbench> that has the code, and shows the results. */
   constructor(page) {
     this.page = page;
+    this.live = new LiveRun(page, this.engine, { file: "mine.py" });
     this.engine.watch(({ state, loaded, total }) => {
       if (state === "loading" && total)
         page.say(`Loading Python: ${megabytes(loaded)} of ${megabytes(total)} MB`);
@@ -27,7 +27,7 @@ export class Runner {
 
   /** Forget what was running. */
   clear() {
-    this.board?.close();
+    this.live.close();
     this.page.clearResults();
     this.turn++;
   }
@@ -53,12 +53,19 @@ export class Runner {
   async ask(turn, method, details) {
     const answer = turn === this.turn && (await this.engine.ask("workbench", method, details));
     if (turn !== this.turn) throw new Error("the reader has begun something else");
-    this.page.showPrints(answer.printed);
     if (answer.problem) throw Object.assign(new Error(answer.problem), { line: answer.line });
     return answer;
   }
 
-  /** Give Python the code, and call `work`: "watch", "fuzz" or "tryDay". */
+  /** Start live servers, and return whether they run. */
+  async runLive() {
+    this.clear();
+    const { turn } = this;
+    await this.free();
+    return turn === this.turn && this.live.start();
+  }
+
+  /** Give Python the code, and call `work`: "fuzz" or "tryDay". */
   async begin(work) {
     this.clear();
     const { page, turn } = this;
@@ -80,14 +87,6 @@ export class Runner {
     page.stopButton.hidden = true;
   }
 
-  async watch(turn) {
-    const first = await this.ask(turn, "begin");
-    const picture = document.createElement("kv-own-cluster");
-    Object.assign(picture, { name: "workbench", first, engine: this.engine });
-    this.page.say(first.task);
-    this.page.$(".kv-room").append(picture);
-  }
-
   async fuzz(turn) {
     const { page } = this;
     const undecided = [];
@@ -97,9 +96,7 @@ export class Runner {
       const found = await this.ask(turn, "fuzz", { seed });
       passed += found.runs;
       if (found.inconclusive) undecided.push(found.inconclusive);
-      if (!found.headline) continue;
-      page.showListing(".kv-diagram", found.diagram, !found.run);
-      return this.showFailure(found);
+      if (found.run) return this.showFailure(`The fuzzer has found a failure, with seed ${seed}.`, found.run);
     }
     if (undecided.length === SEEDS) return page.say(`This isn't a pass. ${undecided[0]}.`);
     const tried = `${passed} runs with three and five nodes have passed`;
@@ -111,33 +108,17 @@ export class Runner {
     const number = page.day;
     page.say(`Five servers try day ${number} …`);
     const found = await this.ask(turn, "day", { number });
-    page.showListing(".kv-day-lines", found.lines, !found.run);
-    if (found.headline)
-      return this.showFailure({ ...found, headline: `Day ${number} fails. ${found.headline}` });
+    page.showDay(found);
+    if (found.run) return this.showFailure(`Day ${number} fails.`, found.run);
     const onward =
       number === DAYS.at(-1) ? "That was the last one. Now press Fuzz." : `Go on with day ${number + 1}.`;
     page.say(`✓ Day ${number} passes. ${onward}`, "passed");
   }
 
-  /** Open the board at once, unless that would remove the mark of an error from the editor. */
-  async showFailure({ headline, run, line }) {
-    const { page, text } = this;
-    page.say(headline, "failed");
-    mark(page.editor, line, headline);
-    if (!run) return;
-    const opener = button("kv-reset kv-to-board", "Watch it go wrong", async () => {
-      if (await this.openBoard(text, run, opener)) this.board.takeFocus(opener);
-    });
-    page.$(".kv-room").append(opener);
-    if (!line) await this.openBoard(text, run, opener);
-  }
-
-  /** Return whether the board has opened. It doesn't if the reader has begun something else meanwhile. */
-  async openBoard(text, run, opener) {
-    const { Board } = await import("../board.js");
-    if (!opener.isConnected) return false;
-    this.board ??= new Board(this.page, this.engine);
-    this.board.opener = opener;
-    return this.board.show(text, { run });
+  showFailure(said, run) {
+    const { page } = this;
+    page.say(said, "failed");
+    page.showRun(run, this.text);
+    page.revealRun();
   }
 }

@@ -5,6 +5,7 @@ import { element } from "../../game/elements.js";
 import { ROOT } from "../../path.js";
 import { designKey, keep, kept, watch } from "../../work.js";
 import { backupOffer } from "../backup.js";
+import { drawPrints } from "../debugger/prints.js";
 import { extendEditor, loadEditor, mark } from "../editor.js";
 import { button, CHANGED, Layout, setMain } from "../layout.js";
 import { DAYS, taskOfDay } from "./days.js";
@@ -12,14 +13,9 @@ import { Runner } from "./runner.js";
 
 const EXAMPLES = [...FINISHED, ...UNFINISHED];
 
-const listing = (kind, title) => `<details class="${kind}" hidden><summary>${title}</summary>
-  <pre class="kv-explained" tabindex="0" aria-label="${title}"></pre></details>`;
-
-const LISTINGS = [
-  listing("kv-diagram", "The messages of this run"),
-  listing("kv-day-lines", "The lines of this day"),
-  listing("kv-prints", "What your nodes have printed"),
-];
+const DAY_RESULTS = `<div class="kv-printed"></div>
+  <details class="kv-day-lines" hidden><summary>The lines of this day</summary>
+  <pre class="kv-explained" tabindex="0" aria-label="The lines of this day"></pre></details>`;
 
 const hasWork = (name) => kept(designKey(name)).text !== undefined;
 
@@ -73,7 +69,7 @@ class Workbench extends Layout {
     this.$(".kv-editor-foot").append(Object.assign(download, { disabled: true }));
     this.addButtons();
     this.$(".kv-room").before(element("p", "kv-code-warning"));
-    this.$(".kv-pane").insertAdjacentHTML("beforeend", LISTINGS.join(""));
+    this.$(".kv-pane").insertAdjacentHTML("beforeend", DAY_RESULTS);
     this.$(".kv-editor-foot").append(backupOffer("Download my work"));
   }
 
@@ -120,8 +116,9 @@ class Workbench extends Layout {
     this.showTask();
     const { text = example } = kept(this.entry);
     this.openCode(text);
+    this.runner.live.forgetActions();
     this.enableButtons();
-    if (text === example) return this.runner.begin("watch");
+    if (text === example) return this.runner.runLive();
     this.runner.clear();
     this.say(`This is your code from last time. Press ${this.day ? "Try this day" : "Run"}.`);
   }
@@ -179,29 +176,31 @@ class Workbench extends Layout {
 
   // -- the results -------------------------------------------------------------------------------
 
-  run(work = "watch") {
-    this.runner.begin(work);
+  get engine() {
+    return this.runner.engine;
+  }
+
+  /** `work` is as in `Runner.begin`. Without it, the code runs on live servers. */
+  async run(work) {
     this.foldTask();
     this.showCodeAndVerdict();
+    if (work) this.runner.begin(work);
+    else if (await this.runner.runLive()) this.revealRun();
   }
 
   clearResults() {
-    for (const part of [".kv-room", ".kv-code-warning"]) this.$(part).replaceChildren();
-    for (const part of [".kv-diagram", ".kv-day-lines", ".kv-prints"]) this.$(part).hidden = true;
+    this.closeRun();
+    for (const part of [".kv-room", ".kv-code-warning", ".kv-printed"]) this.$(part).replaceChildren();
+    this.$(".kv-day-lines").hidden = true;
     this.stopButton.hidden = true;
     mark(this.editor, 0);
   }
 
-  /** Fill one of the LISTINGS. Without a text, it's hidden. */
-  showListing(selector, text, isOpen) {
-    Object.assign(this.$(selector), { hidden: !text, open: isOpen });
-    this.$(`${selector} pre`).textContent = text;
-  }
-
-  showPrints(lines = []) {
-    this.showListing(".kv-prints", lines.join("\n"), true);
-    const box = this.$(".kv-prints pre");
-    box.scrollTop = box.scrollHeight;
+  /** Show the scenario of a bad day. It's open unless a picture shows its run. */
+  showDay({ lines, printed, run }) {
+    Object.assign(this.$(".kv-day-lines"), { hidden: false, open: !run?.diagram });
+    this.$(".kv-day-lines pre").textContent = lines;
+    this.$(".kv-printed").replaceChildren(drawPrints(printed));
   }
 }
 customElements.define("kv-workbench", Workbench);

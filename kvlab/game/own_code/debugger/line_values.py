@@ -24,7 +24,7 @@ class CallValues:
     def around(self, current: Execution) -> Iterator[LineValues]:
         """Yield the arguments, the lines that have led to this one, itself, and those that follow."""
         yield _arguments(current.call)
-        for execution in (*_earlier(current), current, *_later(current)):
+        for execution in one_pass(current):
             statement = execution.statement
             yield LineValues(
                 statement.line,
@@ -54,6 +54,11 @@ class CallValues:
             waits = NEVER_ENDS if self._words.is_cut_short(execution) else ""
             self._parts[execution] = tuple(filter(None, (self._words.outcome(execution), waits, *named)))
         return self._parts[execution]
+
+
+def one_pass(current: Execution) -> list[Execution]:
+    """Return an execution for each line of a call, with the current one among them."""
+    return [*_earlier(current), current, *_later(current)]
 
 
 def _arguments(call: Call) -> LineValues:

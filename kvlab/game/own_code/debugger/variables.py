@@ -26,7 +26,7 @@ BRIEF_ROOM, BRIEF_ROWS = 70, 8
 LONG_ROW = 400
 """Characters from which on a value comes last in its group, so it hides no others."""
 TITLES = {"self": "Attributes", "store": "self.store", "disk": "self.disk", "log": "self.disk.log"}
-PARTIAL = "This run is too long to record in full, so these values may be out of date."
+PARTIAL = "kvlab has recorded only a part of this run, so these values may be out of date."
 
 
 class VariableLists:

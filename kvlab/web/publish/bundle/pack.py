@@ -72,7 +72,7 @@ ONLY_TO_WORK = (
         "web/terminal.py",
         "web/workbench.py",
     ),
-    *("course/finale/", "web/finale.py"),
+    *("course/finale/", "web/finale.py", "web/debugger/"),
     *("course/as_test.py", "course/compare.py", "course/measuring.py", "course/predict.py"),
     *("course/progress/", "course/verdict_json.py", "course/workspace.py", "world/blocking.py"),
     *("web/stdin_stub.py", "game/validate_case.py", "game/defense/author_report.py"),

@@ -1,0 +1,32 @@
+// What stands next to the reader's lines at one step. The editor and the excerpt both draw this.
+import { element } from "../../game/elements.js";
+
+/**
+ * Return an annotation for each marked statement, and each that the frame's call has run, in the order of the file.
+ * If a marked line's values aren't those of that call, it says `when` it had them.
+ */
+export function annotationsOf(view, frame) {
+  const byLine = new Map(view.marked.map((mark) => [mark.line, { ...mark, isMarked: true }]));
+  const isFirstFrame = frame.step === view.frame.step;
+  for (const { line, last_line, parts, is_later } of frame.values) {
+    const [mark, step, isCurrent] = [byLine.get(line), frame.steps_of_lines[line], line === frame.line];
+    // In a loop, the marked turn says more than the last one.
+    const isOtherTurn = isFirstFrame && mark && mark.step !== step;
+    if (!isCurrent && (is_later || isOtherTurn)) continue;
+    const own = mark && mark.step === step ? mark.parts : parts; // a mark may know more
+    const values = { parts: is_later ? [] : own, step: step ?? frame.step };
+    byLine.set(line, { line, last_line, ...values, isMarked: Boolean(mark), isCurrent, isInCall: true });
+  }
+  return [...byLine.values()].sort((a, b) => a.line - b.line);
+}
+
+/** Return the innermost method that has this line, if there is one. */
+export const methodAt = (view, line) =>
+  view.methods.findLast((method) => method.line <= line && line <= method.last_line);
+
+/** Make the values of a line. The first part of a marked or current line stands out. */
+export function drawValues({ parts, when, isMarked, isCurrent }) {
+  const kind = `kv-inline-values${isMarked || isCurrent ? " kv-stands-out" : ""}`;
+  const values = parts.flatMap((part) => [element("span", "kv-inline-value", part), " "]);
+  return element("div", kind, ...values, when && element("span", "kv-when", when));
+}

@@ -1,0 +1,259 @@
+// Shows one run of the reader's code: a RunView of kvlab/web/debugger/schema.py. Its styles are in debugger.css.
+// Python has the record. Each step of the slider asks it for a frame, and all parts show that frame.
+import { drawMeasurement } from "../../figures/measurement.js";
+import { element, update } from "../../game/elements.js";
+import { escapeHtml } from "../../text.js";
+import { annotationsOf } from "./annotations.js";
+import { CallList } from "./call-list.js";
+import { EditorBinding } from "./editor-binding.js";
+import { drawExcerpt } from "./excerpt.js";
+import { drawPrints } from "./prints.js";
+import { SequenceDiagram } from "./sequence-diagram.js";
+
+const STALE =
+  "You've changed the code since this run. These lines and values are those of the code that ran.";
+
+const NAME_OR_VALUE = /`([^`]+)`| '[^']*'/g;
+
+const WORDS_MAX = 45; // above the picture. After a longer headline, the rule moves down
+
+const MARKUP = `<div class="kv-run-top"><h2 class="kv-run-headline" tabindex="-1"></h2>
+  <div class="kv-run-notes"></div>
+  <div class="kv-run-picture"></div>
+  <div class="kv-recorded">
+    <div class="kv-stepper">
+      <button type="button" class="kv-reset kv-step-back" aria-label="Previous step"></button>
+      <input type="range" min="0" aria-label="Step of the run">
+      <button type="button" class="kv-reset kv-step-on" aria-label="Next step"></button>
+      <span class="kv-run-time"></span>
+    </div>
+    <p class="kv-run-said"></p>
+    <p class="kv-run-trouble" role="status"></p>
+  </div></div>
+  <div class="kv-run-details">
+    <details class="kv-excerpt kv-recorded"><summary>Your lines, with their values</summary><div></div></details>
+    <div class="kv-run-prints"></div>
+    <details class="kv-variables kv-recorded" open><summary></summary>
+      <label><input type="checkbox"> Show all variables, and cut no value</label>
+      <div class="kv-listing" role="group" aria-label="Variables" tabindex="0"></div></details>
+  </div>
+  <div class="kv-run-story"></div>
+  <p class="kv-spoken" aria-live="polite"></p>`;
+
+/** Python puts names from the code into backticks. Within a quoted value, they are only letters. */
+function sentence(tag, kind, text) {
+  const innerHTML = escapeHtml(text).replace(NAME_OR_VALUE, (all, name) =>
+    name ? `<code>${name}</code>` : all,
+  );
+  return Object.assign(element(tag, kind), { innerHTML });
+}
+
+function drawListing(lines) {
+  const listing = element("div", "kv-listing", lines.join("\n"));
+  return lines.length ? Object.assign(listing, { tabIndex: 0, role: "group", ariaLabel: "Details" }) : "";
+}
+
+export class Debugger {
+  element = Object.assign(element("section", "kv-debugger"), { innerHTML: MARKUP, ariaLabel: "This run" });
+  view = null;
+
+  /** The `engine` has the run. Without an `editor`, or unless it `isEditorInView`, the excerpt is open. */
+  constructor({ engine, editor, isEditorInView = () => false }) {
+    Object.assign(this, { engine, isEditorInView });
+    this.slider = this.$("[type=range]");
+    this.inFull = this.$("[type=checkbox]");
+    this.calls = new CallList(this);
+    this.$(".kv-run-details").append(this.calls.element);
+    this.slider.addEventListener("input", () => this.goTo(this.slider.valueAsNumber));
+    this.$(".kv-step-back").addEventListener("click", () => this.goTo(this.wanted.step - 1));
+    this.$(".kv-step-on").addEventListener("click", () => this.goTo(this.wanted.step + 1));
+    this.inFull.addEventListener("change", () => this.goTo(this.wanted.step, this.wanted.node));
+    this.$(".kv-excerpt").addEventListener("toggle", () => this.view?.frame && this.showExcerpt());
+    this.binding = editor && new EditorBinding(editor, this.actions, () => this.followStaleness());
+  }
+
+  $(selector) {
+    return this.element.querySelector(selector);
+  }
+
+  actions = {
+    goTo: (step) => this.goTo(step),
+    inspect: (node) => this.openVariables(this.wanted.step, node),
+    openMethod: (method) => this.calls.open(method),
+    openValues: (annotation) => this.openValues(annotation),
+    openLine: (annotation) => this.openLine(annotation),
+  };
+
+  // -- a run -------------------------------------------------------------------------------------
+
+  /** Show a run of this `text` in this `place`. */
+  open(place, view, text) {
+    this.close();
+    Object.assign(this, { text, annotations: [] });
+    this.inFull.checked = false;
+    place.append(this.element);
+    this.showWords(view);
+    this.$(".kv-run-prints").replaceChildren(drawPrints(view.printed));
+    this.$(".kv-excerpt").open = !this.isEditorInView();
+    this.show(view);
+    requestAnimationFrame(() => this.announce(view.headline));
+  }
+
+  showWords({ headline, rule, notes, story }) {
+    const isLong = [headline, rule, ...notes].join(" ").split(" ").length > WORDS_MAX;
+    const quiet = (text) => text && sentence("p", "kv-run-rule", text);
+    this.$(".kv-run-headline").replaceChildren(...sentence("p", "", headline).childNodes);
+    this.$(".kv-run-headline").classList.toggle("kv-is-long", isLong);
+    const drawn = notes.map((note) => sentence("p", "kv-run-note", note));
+    this.$(".kv-run-notes").replaceChildren(isLong ? "" : quiet(rule), ...drawn);
+    this.$(".kv-run-story").replaceChildren(
+      isLong ? quiet(rule) : "",
+      quiet(story && `In this check: ${story}`),
+    );
+  }
+
+  /** Show the picture and the steps of a view. They change if the reader goes into another call. */
+  show(view) {
+    this.view = view;
+    for (const part of this.element.querySelectorAll(".kv-recorded")) part.hidden = !view.frame;
+    this.diagram = view.diagram && !view.measurement && new SequenceDiagram(view.diagram, this.actions);
+    const picture = view.measurement ? drawMeasurement(view.measurement) : this.diagram?.element;
+    this.$(".kv-run-picture").replaceChildren(picture || drawListing(view.listing));
+    this.calls.offer(view);
+    this.slider.max = view.steps - 1;
+    if (view.frame) {
+      this.wanted = { step: view.frame.step, node: "" };
+      this.showFrame(view.frame);
+      if (this.diagram) this.diagram.reveal({ withTheEnd: true });
+    }
+    this.binding?.open(view, this.text, this.annotations);
+    if (this.binding?.isStale) this.followStaleness();
+  }
+
+  close() {
+    this.binding?.close();
+    this.view = null;
+    this.element.remove();
+  }
+
+  reveal(part) {
+    part.scrollIntoView({ block: "nearest" });
+  }
+
+  takeFocus() {
+    this.$(".kv-run-headline").focus({ preventScroll: true });
+  }
+
+  ask(method, details) {
+    return this.engine.ask("debugger", method, { run: this.view.id, ...details });
+  }
+
+  showTrouble(error) {
+    this.$(".kv-run-trouble").textContent = error ? `That didn't work: ${error.message}` : "";
+  }
+
+  announce(text) {
+    this.$(":scope > .kv-spoken").textContent = text;
+  }
+
+  // -- the slider --------------------------------------------------------------------------------
+
+  /** Go to a step, with the variables of this `node`. While Python answers, only the last wish counts. */
+  goTo(step, node = "") {
+    this.wanted = {
+      step: Math.max(0, Math.min(this.view.steps - 1, step)),
+      node,
+      in_full: this.inFull.checked,
+    };
+    this.slider.value = this.wanted.step;
+    this.moving ??= this.catchUp().finally(() => {
+      this.moving = null;
+    });
+    return this.moving;
+  }
+
+  async catchUp() {
+    for (let asked; this.view?.frame && asked !== this.wanted; ) {
+      const { view } = this;
+      asked = this.wanted;
+      try {
+        const frame = await this.ask("frame", asked);
+        if (view === this.view) this.moveTo(frame);
+      } catch (error) {
+        if (view === this.view) this.showTrouble(error);
+      }
+    }
+  }
+
+  moveTo(frame) {
+    this.showFrame(frame);
+    if (this.diagram) this.diagram.reveal();
+    if (document.activeElement !== this.slider) this.announce(this.slider.ariaValueText);
+    this.binding?.show(this.annotations);
+  }
+
+  showFrame(frame) {
+    this.frame = frame;
+    this.annotations = annotationsOf(this.view, frame);
+    this.showTrouble(null);
+    this.slider.value = this.wanted.step;
+    const current = this.annotations.find(({ isCurrent }) => isCurrent);
+    const code = current && this.text.split("\n")[frame.line - 1].trim();
+    const line = current ? ` Line ${frame.line}: ${code}. ${current.parts.join(", ")}` : "";
+    this.slider.ariaValueText = `${frame.time}. ${frame.said}${line}`;
+    update(this.$(".kv-run-time"), frame.time);
+    update(this.$(".kv-run-said"), element("b", "", frame.line ? `Line ${frame.line}. ` : ""), frame.said);
+    if (this.diagram) this.diagram.show(frame);
+    this.showVariables(frame.variables);
+    this.showExcerpt();
+  }
+
+  // -- variables, and the excerpt ----------------------------------------------------------------
+
+  showVariables({ title, groups }) {
+    update(this.$(".kv-variables summary"), `Variables of ${title}`);
+    const drawGroup = ({ title, rows, is_change }) => {
+      const head = element("div", "kv-listing-title", title);
+      return element(
+        "div",
+        is_change ? "kv-is-change" : "",
+        head,
+        ...rows.map((row) => element("div", "", row)),
+      );
+    };
+    update(this.$(".kv-variables .kv-listing"), ...groups.map(drawGroup));
+  }
+
+  async openVariables(step, node) {
+    this.$(".kv-variables").open = true;
+    await this.goTo(step, node);
+    this.reveal(this.$(".kv-variables"));
+  }
+
+  openValues({ step }) {
+    this.inFull.checked = true;
+    this.openVariables(step);
+  }
+
+  /** Go to a line of the excerpt. A constant has no step. */
+  async openLine({ step, line }) {
+    if (step !== null) await this.goTo(step);
+    if (this.binding && !this.binding.isStale) this.binding.edit(line);
+    else this.$(`.kv-line-number[aria-label="Line ${line}"]`)?.focus(); // the excerpt is drawn again
+  }
+
+  /** Old values have left the editor, so they stand here. */
+  followStaleness() {
+    if (!this.view.frame) return;
+    this.$(".kv-excerpt").open = this.binding.isStale || !this.isEditorInView();
+    this.showExcerpt();
+  }
+
+  showExcerpt() {
+    const [excerpt, isStale] = [this.$(".kv-excerpt"), Boolean(this.binding?.isStale)];
+    excerpt.classList.toggle("kv-is-stale", isStale);
+    const note = isStale ? [element("p", "kv-run-note", STALE)] : [];
+    const blocks = excerpt.open ? drawExcerpt(this.view, this.annotations, this.text, this.actions) : [];
+    excerpt.lastChild.replaceChildren(...note, ...blocks);
+  }
+}

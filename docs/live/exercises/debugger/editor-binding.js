@@ -1,0 +1,120 @@
+// Keeps a run and the editor together: it shows the overlay only while the editor has the text that has run.
+// Above the editor, a row of buttons leads to the marked lines.
+import { element } from "../../game/elements.js";
+import { mark } from "../editor.js";
+import { EditorOverlay } from "./editor-overlay.js";
+
+const GONE = "You've changed the code, so its marks and values are gone.";
+
+export class EditorBinding {
+  jumps = Object.assign(element("div", "kv-jumps"), {
+    hidden: true,
+    role: "group",
+    ariaLabel: "Marked lines",
+  });
+  view = null;
+  isStale = false;
+
+  /** `actions` are those of the Debugger. `staleChanged` hears when the text leaves the run's, or comes back. */
+  constructor(editor, actions, staleChanged) {
+    Object.assign(this, { editor, actions, staleChanged, overlay: new EditorOverlay(editor, actions) });
+    editor.container.before(this.jumps);
+    // Both events come before the editor has done its own part.
+    editor.on("change", () => queueMicrotask(() => this.followEdit()));
+    editor.session.on("changeFold", () => queueMicrotask(() => this.showWhetherFolded()));
+  }
+
+  open(view, text, annotations) {
+    const { editor } = this;
+    Object.assign(this, { view, text, annotations, isStale: editor.getValue() !== text });
+    if (this.isStale) return this.withdraw();
+    this.showJumps();
+    editor.resize(true); // the row of buttons has taken some of its room
+    mark(editor, view.error_line, view.headline);
+    if (view.frame) this.overlay.open(view, annotations);
+  }
+
+  close() {
+    if (!this.view) return;
+    Object.assign(this, { view: null, isStale: false });
+    this.jumps.hidden = true;
+    this.editor.resize(true);
+    this.withdraw();
+  }
+
+  /** Show another step of the same run. */
+  show(annotations) {
+    this.annotations = annotations;
+    if (this.isStale) return;
+    this.overlay.draw(annotations);
+    this.pressCurrentJump();
+    const current = annotations.find(({ isCurrent }) => isCurrent);
+    if (current) this.overlay.reveal(current);
+  }
+
+  /** Put the cursor at the start of a line. */
+  edit(line) {
+    const { editor } = this;
+    editor.gotoLine(line, editor.session.getLine(line - 1).search(/\S|$/), false);
+    editor.container.scrollIntoView({ block: "nearest" });
+    editor.focus();
+  }
+
+  /** Undo can bring the text back, and then its values return. */
+  followEdit() {
+    if (!this.view || this.isStale === (this.editor.getValue() !== this.text)) return;
+    this.isStale = !this.isStale;
+    if (this.isStale) this.withdraw();
+    else this.restore();
+    this.staleChanged();
+  }
+
+  /** The row of buttons stays, so the line in which the reader types doesn't move. */
+  withdraw() {
+    this.overlay.clear();
+    mark(this.editor, 0);
+    this.jumps.replaceChildren(element("span", "", GONE));
+  }
+
+  restore() {
+    this.showJumps();
+    mark(this.editor, this.view.error_line, this.view.headline);
+    if (this.view.frame) this.overlay.reopen(this.view, this.annotations);
+  }
+
+  // -- the buttons -------------------------------------------------------------------------------
+
+  showJumps() {
+    const marked = this.view.marked.toSorted((a, b) => a.line - b.line);
+    const unfold = Object.assign(element("button", "kv-quiet", "Show all lines"), { type: "button" });
+    unfold.onclick = () => {
+      this.jumps.querySelector("button").focus(); // this one goes away
+      this.overlay.unfold();
+      this.overlay.scrollToMostMarks(this.annotations);
+    };
+    const jumps = marked.map((one) => this.drawJump(one));
+    this.jumps.replaceChildren(element("span", "", "These lines led there:"), ...jumps, unfold);
+    this.jumps.hidden = !marked.length;
+    this.pressCurrentJump();
+  }
+
+  /** A constant has no step. */
+  drawJump(marked) {
+    const { line, step } = marked;
+    const onclick = () => (step === null ? this.overlay.reveal(marked) : this.actions.goTo(step));
+    const jump = Object.assign(element("button", "", String(line)), { type: "button", onclick });
+    jump.ariaLabel = `Line ${line}`;
+    jump.dataset.line = line;
+    return jump;
+  }
+
+  pressCurrentJump() {
+    const current = this.annotations.find(({ isCurrent }) => isCurrent);
+    for (const jump of this.jumps.querySelectorAll("[data-line]"))
+      jump.ariaPressed = String(Number(jump.dataset.line) === current?.line);
+  }
+
+  showWhetherFolded() {
+    this.jumps.classList.toggle("kv-has-folds", this.overlay.hasFolds);
+  }
+}

@@ -1,0 +1,177 @@
+// The button Run: the reader's file on live servers, with controls to write, read, kill and cut.
+// Python carries out each action (kvlab/web/debugger/actions.py), and the debugger shows the run so far.
+import { element } from "../../game/elements.js";
+
+const FIRST_ACTION = { do: "put", client: "Ann", key: "cart:42", value: "milk", node: "n1" };
+const STOP_AFTER_MS = 1000; // a quick action needs no button to stop it
+
+const MARKUP = `<form class="kv-live-request">
+    <select name="client" aria-label="Customer"><option>Ann</option><option>Ben</option></select>
+    <label>Key <input name="key" value="cart:42" autocomplete="off" autocapitalize="off" spellcheck="false"></label>
+    <label>Value <input name="value" value="bread" autocomplete="off" autocapitalize="off" spellcheck="false"></label>
+    <label>at <select name="node" aria-label="at the server"></select></label>
+    <button class="kv-reset" value="put">Write</button><button class="kv-reset" value="get">Read</button>
+  </form>
+  <div class="kv-live-servers" role="group" aria-label="Faults"></div>
+  <div class="kv-live-tools">
+    <button type="button" class="kv-quiet kv-wait">Wait 2 seconds</button>
+    <button type="button" class="kv-quiet kv-undo">Undo</button>
+    <button type="button" class="kv-quiet kv-start-again">Start again</button>
+    <button type="button" class="kv-quiet kv-stop" hidden>Stop</button>
+  </div>
+  <p class="kv-run-trouble" role="status"></p>`;
+
+export class LiveRun {
+  element = Object.assign(element("section", "kv-live"), { innerHTML: MARKUP, ariaLabel: "Your servers" });
+  actions = [FIRST_ACTION]; // they run again on the next version of the code
+  text = null; // the code that the servers run
+  turn = 0; // counts the starts. An answer for an earlier one is dropped
+  queue = Promise.resolve();
+
+  /** `page` is a Layout. `file` is the name of the reader's file, and `chapter` that of its exercise, if any. */
+  constructor(page, engine, { file, chapter }) {
+    Object.assign(this, { page, engine, file, chapter });
+    const form = this.$("form");
+    form.addEventListener("submit", (event) => {
+      event.preventDefault();
+      this.act({ ...Object.fromEntries(new FormData(form)), do: event.submitter.value });
+    });
+    this.$(".kv-wait").addEventListener("click", () => this.act({ do: "wait" }));
+    this.$(".kv-undo").addEventListener("click", () =>
+      this.inTurn(() => this.restart(this.actions.slice(0, -1))),
+    );
+    this.$(".kv-start-again").addEventListener("click", () => this.inTurn(() => this.restart([])));
+    this.$(".kv-stop").addEventListener("click", () => engine.end("You stopped it."));
+  }
+
+  $(selector) {
+    return this.element.querySelector(selector);
+  }
+
+  /** Start the servers on the editor's code, and repeat the reader's actions. */
+  start() {
+    this.close();
+    this.page.say("Your servers are starting …");
+    this.queue = Promise.resolve();
+    return this.inTurn(() => this.restart(this.actions));
+  }
+
+  close() {
+    this.turn++;
+    this.text = null;
+    this.element.classList.add("kv-has-no-servers");
+    this.element.remove();
+  }
+
+  /** Another design has opened. */
+  forgetActions() {
+    this.actions = [FIRST_ACTION];
+  }
+
+  /** Offer this button next to the others, or none. */
+  setWayBack(wayBack) {
+    this.wayBack?.remove();
+    this.wayBack = wayBack;
+    if (wayBack) this.$(".kv-stop").before(wayBack);
+  }
+
+  /** Each press counts, also if the one before it still runs. */
+  inTurn(work) {
+    const { turn } = this;
+    this.queue = this.queue.then(() => turn === this.turn && work());
+    return this.queue;
+  }
+
+  async restart(actions) {
+    const text = this.page.editor.getValue();
+    const answer = await this.ask("start", { file: this.file, chapter: this.chapter, text, actions });
+    if (!answer) return false;
+    Object.assign(this, { actions, text });
+    this.show(answer);
+    return true;
+  }
+
+  act(action) {
+    return this.inTurn(async () => {
+      const isCurrent = this.text === this.page.editor.getValue();
+      if (!isCurrent && !(await this.restart(this.actions))) return;
+      const answer = await this.ask("act", { action });
+      if (answer?.refusal) this.$(".kv-run-trouble").textContent = answer.refusal;
+      if (!answer?.run) return;
+      this.actions = [...this.actions, action];
+      this.show(answer);
+    });
+  }
+
+  /** Return Python's answer. Return nothing if it's too late, or if the code can't run: then the page says why. */
+  async ask(method, details) {
+    const { turn, page } = this;
+    const stop = this.$(".kv-stop");
+    const timer = setInterval(() => turn === this.turn && this.showWaiting(), STOP_AFTER_MS);
+    const answer = await this.engine
+      .ask("debugger", method, details)
+      .catch(({ message }) => ({ problem: message }));
+    clearInterval(timer);
+    stop.hidden = true;
+    if (turn !== this.turn) return undefined;
+    this.$(".kv-run-trouble").textContent = "";
+    if (!answer.problem) return answer;
+    this.text = null;
+    if (this.element.matches(".kv-has-no-servers")) this.element.remove();
+    page.showProblem(answer.problem, answer.line, details.text);
+    return undefined;
+  }
+
+  showWaiting() {
+    if (this.engine.loading.state !== "ready") return; // the page says how far Python has loaded
+    if (!this.element.isConnected) this.place();
+    this.$(".kv-stop").hidden = false;
+    this.$(".kv-run-trouble").textContent = "Your code is still running …";
+  }
+
+  place() {
+    this.page.$(".kv-room").prepend(this.element);
+  }
+
+  show({ run, servers, has_crashed }) {
+    const { page } = this;
+    if (!this.element.isConnected) this.place();
+    const count = servers.length === 1 ? "one server" : `${servers.length} servers`;
+    if (has_crashed) page.say("This run has ended with a crash.", "failed");
+    else page.say(`Your code runs on ${count}. Try your own idea.`);
+    this.element.classList.remove("kv-has-no-servers");
+    this.showServers(servers);
+    page.showRun(run, this.text);
+  }
+
+  /** The buttons stay, and only their words change. So the focus stays too. */
+  showServers(servers) {
+    const [select, place] = [this.$("[name=node]"), this.$(".kv-live-servers")];
+    if (select.length !== servers.length) {
+      select.replaceChildren(...servers.map(({ node }) => new Option(node)));
+      const pair = () => element("div", "", element("button"), servers.length > 1 && element("button"));
+      place.replaceChildren(...servers.map(pair));
+    }
+    for (const [at, { node, is_dead, is_cut_off }] of servers.entries()) {
+      const [life, cable] = place.children[at].children;
+      this.offer(life, is_dead ? `Restart ${node}` : `Kill ${node}`, {
+        do: is_dead ? "restart" : "kill",
+        node,
+      });
+      if (cable)
+        this.offer(cable, is_cut_off ? `Rejoin ${node}` : `Cut ${node} off`, {
+          do: is_cut_off ? "join" : "cut",
+          node,
+        });
+    }
+  }
+
+  offer(button, textContent, action) {
+    // The second click of a double click would undo the first.
+    Object.assign(button, {
+      type: "button",
+      textContent,
+      onclick: ({ detail }) => detail > 1 || this.act(action),
+    });
+  }
+}

@@ -1,0 +1,56 @@
+"""Turn the result of a design's check into the view of its run."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from kvlab.course.verdict import Check, CheckOutcome, Failure
+from kvlab.errors import KvlabError
+from kvlab.explain.pipeline import Recording
+from kvlab.game.own_code.recorded_run import Result, can_be_played, run_of_check
+from kvlab.web.debugger.api import opened, view_of_failure, view_of_replay
+from kvlab.web.debugger.schema import RunView
+from kvlab.web.debugger.session import view_without_a_run
+
+
+def view_of_check(check: Check, file: Path, recordings: Sequence[Recording]) -> RunView | None:
+    """Return None if the check has a bug. The `recordings` were made while it ran."""
+    failure = check.failure
+    assert failure is not None
+    if check.outcome is CheckOutcome.TO_DO:
+        headline = f"{failure.got}{f' (line {failure.line})' if failure.line else ''}. Start here."
+        return RunView(
+            headline=headline, has_failed=False, error_line=failure.line, rule=f"Check: {check.rule}"
+        )
+    if (found := failure.counterexample) is None:
+        return None
+    summary, measurement = view_without_a_run(found), check.measurement
+    if measurement is not None and measurement.value > measurement.goal:
+        summary = replace(summary, measurement=measurement)
+    view = view_of_failure(found, recordings, replace(summary, listing=summary.listing or failure.trail))
+    if view.diagram is not None or not can_be_played(check):
+        return view
+    try:  # the check has judged what no line of its scenario states, so its report needed no record
+        run = run_of_check(check, file, "", debugs=False)
+    except KvlabError as error:
+        return replace(view, notes=(*view.notes, str(error)))
+    if run.result is not Result.FAILS:
+        return view
+    notes = view_without_a_run(replace(found, no_steps=None)).notes
+    return opened(Recording(run.findings.record, run.findings, found), replace(summary, notes=notes))
+
+
+def view_of_problem(problem: Failure) -> RunView:
+    """Return why no check could run."""
+    first, *others = problem.got.splitlines()
+    headline = f"Line {problem.line}: {first}" if problem.line else first[0].upper() + first[1:]
+    return RunView(headline=headline, has_failed=True, error_line=problem.line, listing=tuple(others))
+
+
+def view_of_pass(check: Check, file: Path) -> RunView:
+    """Raises KvlabError."""
+    run = run_of_check(check, file, "", debugs=False)
+    return view_of_replay(run, "Your code survives the bad day.", f"Rule: {check.rule}")

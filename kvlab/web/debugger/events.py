@@ -1,0 +1,314 @@
+"""Turn a selection into the events of a diagram, each with its words and its stop of the slider."""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections import defaultdict
+from collections.abc import Hashable, Iterator, Mapping
+from dataclasses import dataclass, field
+from itertools import groupby
+from typing import NamedTuple
+
+from kvlab.errors import listed
+from kvlab.explain.recording.steps import (
+    LABEL,
+    Assignment,
+    CallMessage,
+    Execution,
+    NodeStep,
+    StepKind,
+    Transit,
+)
+from kvlab.explain.recording.value_snapshots import MISSING
+from kvlab.explain.text import times
+from kvlab.explain.text.client_names import CUSTOMER
+from kvlab.explain.text.executions import AGE_SHOWN_FROM_MS
+from kvlab.explain.text.words import ROOM, arguments, short, spelled
+from kvlab.game.own_code.debugger.run_index import RunIndex
+from kvlab.game.own_code.node_state import NodeState
+from kvlab.game.own_code.server_cards import siblings_in
+from kvlab.text.cells import without_controls
+from kvlab.trace.events import OpEnded
+from kvlab.web.debugger.schema import End, Fate, RowKind
+from kvlab.web.debugger.selection import Request, Selection
+from kvlab.web.debugger.stepping import Phase, Stop
+
+TOLD_MAX = 2
+"""Of more requests in a row that the diagram leaves out, it only gives the number."""
+NO_COPY = "no copy"
+VERBS = {"get": "reads", "put": "writes", "delete": "deletes"}
+
+
+class Copy(NamedTuple):
+    """What a node has at one stop. The `key` is one of `store`, or else the name of an attribute."""
+
+    node: str
+    key: str
+    text: str
+    is_change: bool
+    stop: Stop
+
+
+@dataclass(eq=False)
+class Event:
+    kind: RowKind
+    stop: Stop
+    label: str
+    node: str = ""
+    ends: list[End] = field(default_factory=list)
+    copies: list[Copy] = field(default_factory=list)
+    key: str = ""
+    """The key that it's about. A copy of another one needs its name."""
+    group: Hashable = None
+    """Events of one group share a row, if no other event comes between them."""
+    is_wrong: bool = False
+    is_optional: bool = False
+    """It gets no row of its own."""
+
+
+def copy_text(row: object) -> str:
+    """Write a row of `store`. Each sibling gets a line."""
+    return "\n".join(siblings_in(row)) or (NO_COPY if row is MISSING else short(row))
+
+
+class RunEvents:
+    """`clients` are by operation."""
+
+    def __init__(
+        self, selection: Selection, index: RunIndex, state: NodeState, clients: Mapping[str, str]
+    ) -> None:
+        self._shown, self._index, self._state, self._clients = selection, index, state, clients
+        self._names_keys = len({selection.key, *(request.key for request in selection.requests)}) > 1
+        self._history: dict[tuple[str, str], list[Assignment]] = defaultdict(list)
+        for change in selection.record.changes:
+            if change.variable.place == "store" and change.variable.key in selection.keys:
+                self._history[change.step.node, change.variable.key].append(change)
+        self.steps: set[NodeStep] = set()
+        """Those in which the events so far have happened."""
+
+    def __iter__(self) -> Iterator[Event]:
+        for request in self._shown.requests:
+            yield from self._of_a_request(request)
+        yield from self._other_requests()
+        for message in self._shown.messages:
+            yield self._sending(message)
+            yield from self._arrivals(message)
+        yield from self._troubled_answers()
+        yield from map(self._change, self._shown.changes)
+        for execution in self._shown.marked:
+            if not self.steps.intersection(execution.call.root.step.with_later()) or _is_a_loop(execution):
+                yield self._work(execution.step, Stop(self._index.after(execution)))
+
+    # -- clients -----------------------------------------------------------------------------------
+
+    def _asking(self, request: Request, *, with_key: bool) -> str:
+        started = request.started
+        words = [self._clients.get(started.op) or CUSTOMER, VERBS.get(started.kind, "writes")]
+        if started.value is not None:
+            words += [spelled([started.value]), "to" if with_key else ""]
+        return " ".join(filter(None, [*words, request.key if with_key else ""]))
+
+    def _other_requests(self) -> Iterator[Event]:
+        """Say in words what the diagram leaves out."""
+        shown = {*self._shown.requests}
+        for is_shown, group in groupby(self._shown.all_requests, lambda request: request in shown):
+            requests = [] if is_shown else [*group]
+            if len(requests) > TOLD_MAX:
+                yield Event(
+                    RowKind.GAP, Stop(self._index.at(requests[0].start)), f"{len(requests):,} other requests"
+                )
+                continue
+            for request in requests:
+                asking = self._asking(request, with_key=self._names_keys or request.key != self._shown.key)
+                outcome = f", and {_result(request.ended)}" if request.ended else ""
+                label = f"{asking} at {request.started.node}{outcome}"
+                yield Event(RowKind.GAP, Stop(self._index.at(request.start)), label)
+
+    def _of_a_request(self, request: Request) -> Iterator[Event]:
+        started, ended, steps = request.started, request.ended, request.steps
+        client = self._clients.get(started.op) or CUSTOMER
+        label = self._asking(request, with_key=self._names_keys)
+        first = self._first_line(steps[0]) if steps else None
+        stop = Stop(self._index.at(request.start)._replace(execution=first), Phase.ENTRY)
+        found = self._looked_at(steps[0], request.key, stop) if steps and request.is_a_read else []
+        self.steps.update(step for step in steps if step.index <= self._shown.last_step)
+        yield Event(RowKind.REQUEST, stop, label, started.node, copies=found, key=request.key, group=request)
+        if ended is None or request.end is None or request.end.order.step > self._shown.last_step:
+            return
+        label = f"{client} {_result(ended)}"
+        last = first.call.executions[-1] if first else None
+        last = last if last and last.end_step is steps[-1] and last.raised is MISSING else None
+        stop = Stop(self._index.at(request.end)._replace(execution=last))
+        yield Event(RowKind.REPLY, stop, label, ended.node, is_wrong=request is self._shown.wrong)
+
+    # -- messages ----------------------------------------------------------------------------------
+
+    def _sending(self, message: CallMessage) -> Event:
+        step, transits = message.step, self._shown.transits.get(message, [])
+        ends = [End(transit.sent.to, self._fate(transit)) for transit in transits]
+        ends += [End(step.node) for handler in message.handled_by if handler.node == step.node]
+        if message.by is not None:
+            stop = Stop(self._index.before(message.by), Phase.START)
+        else:
+            stop = Stop(self._index.at(self._state.position_of(step)))
+        self.steps.add(step)
+        label = (
+            message.method + arguments(message.data, ROOM) if type(message.data) is tuple else message.method
+        )
+        key = self._key_of(step)
+        return Event(RowKind.MESSAGE, stop, label, step.node, ends, key=key, group=_group_of(message))
+
+    def _fate(self, transit: Transit) -> Fate:
+        end_ms = self._shown.record.until_ms
+        if transit.arrivals_ms and transit.arrivals_ms[0] <= end_ms:
+            return (
+                Fate.LATE
+                if transit.arrivals_ms[0] - transit.sent.at_ms >= AGE_SHOWN_FROM_MS
+                else Fate.ARRIVES
+            )
+        return Fate.LOST if transit.lost and transit.lost.at_ms <= end_ms else Fate.IN_FLIGHT
+
+    def _arrivals(self, message: CallMessage) -> Iterator[Event]:
+        key = self._key_of(message.step)
+        for step in message.handled_by:
+            if step.index > self._shown.last_step:
+                continue
+            self.steps.update(one for one in step.with_later() if one.index <= self._shown.last_step)
+            stop = Stop(self._index.before_step(step)._replace(execution=self._first_line(step)), Phase.ENTRY)
+            event = self._arrival(step, message, stop)
+            event.copies = self._looked_at(step, key, stop)
+            is_marked = any(execution.call.root.step is step for execution in self._shown.marked)
+            event.is_optional = not (step.is_repeat or is_marked or _age_ms(step) >= AGE_SHOWN_FROM_MS)
+            yield event
+
+    def _arrival(self, step: NodeStep, message: CallMessage, stop: Stop) -> Event:
+        label = f"{message.method} arrives{' again' if step.is_repeat else ''}"
+        if (age_ms := _age_ms(step)) >= AGE_SHOWN_FROM_MS:
+            label += f", after {times.spoken(age_ms)}"
+        key, ends = self._key_of(step), [End(step.node)]
+        group = step if step.is_repeat else _group_of(message)
+        return Event(RowKind.MESSAGE, stop, label, message.step.node, ends, key=key, group=group)
+
+    def _troubled_answers(self) -> Iterator[Event]:
+        """An answer that arrives in time needs no row: the caller's line shows it."""
+        shown = {*self._shown.messages}
+        for answer in self._shown.record.messages:
+            question = answer.question
+            if question is None or question not in shown or answer.step.index > self._shown.last_step:
+                continue
+            transit = next(iter(self._shown.transits.get(answer, ())), None)
+            fate = self._fate(transit) if transit else Fate.ARRIVES
+            if answer.is_error or fate is Fate.LOST or (transit and self._is_overtaken(transit)):
+                verb = "raises" if answer.is_error else "returns"
+                place = self._index.at(self._state.position_of(answer.step))
+                stop, ends = Stop(place._replace(execution=answer.by)), [End(question.step.node, fate)]
+                label = f"{answer.method} {verb} {short(answer.data)}"
+                yield Event(RowKind.ANSWER, stop, label, answer.step.node, ends)
+                yield from self._late_arrival(answer, question) if fate is Fate.LATE else ()
+
+    def _late_arrival(self, answer: CallMessage, question: CallMessage) -> Iterator[Event]:
+        caller = question.by
+        step = caller.end_step if caller and answer in caller.heard else None
+        if caller is not None and step is not None and step.index <= self._shown.last_step:
+            stop = Stop(self._index.before_step(step)._replace(execution=caller), Phase.START)
+            label = f"the answer of {answer.method} arrives"
+            yield Event(
+                RowKind.ANSWER, stop, label, answer.step.node, [End(step.node)], key=self._key_of(step)
+            )
+
+    def _is_overtaken(self, transit: Transit) -> bool:
+        """Return whether a message is late, and a client or a copy has moved on meanwhile."""
+        sent_ms, end_ms = transit.sent.at_ms, self._shown.record.until_ms
+        arrival_ms = min([*transit.arrivals_ms, end_ms])
+        ends = [request.end.ms for request in self._shown.requests if request.end]
+        moments = [*ends, *(change.step.ms for change in self._shown.changes)]
+        return arrival_ms - sent_ms >= AGE_SHOWN_FROM_MS and any(sent_ms < ms < arrival_ms for ms in moments)
+
+    # -- what a node does by itself ----------------------------------------------------------------
+
+    def _change(self, change: Assignment) -> Event:
+        step, by = change.step, change.by
+        if by is not None and by.end_step is step:
+            stop = Stop(self._index.after(by))
+        else:
+            stop = Stop(self._index.at(self._state.position_of(step)))
+        if step.trigger is not None and step.earlier is None:
+            event = self._arrival(step, step.trigger, stop)
+        else:
+            event = self._work(step, stop)
+        if change.variable == LABEL:
+            name, text = "shows", without_controls(change.new)
+        elif change.variable.place == "store":
+            name, text = change.variable.key, copy_text(change.new)
+        else:
+            name, text = change.variable.key, self._shown.carts_in(change.new) or NO_COPY
+        event.copies = [Copy(step.node, name, text, True, stop)]
+        return event
+
+    def _work(self, step: NodeStep, stop: Stop) -> Event:
+        self.steps.add(step)
+        execution = stop.place.execution
+        method = execution.call.function.name if execution else step.method
+        if step.is_start:
+            label = f"{step.node} starts"
+        elif step.kind is StepKind.ROT:
+            label = f"{step.node} has a bad disk"
+        elif step.kind is StepKind.ASKED:
+            label = f"kvlab asks {step.node}: {method}"
+        elif step.kind is StepKind.BACKGROUND:
+            label = f"{step.node}, in the background: {method}"
+        else:
+            label = f"{step.node} goes on with {method}"
+        return Event(RowKind.WORK, stop, label, step.node, key=self._key_of(step), group=step)
+
+    def _looked_at(self, step: NodeStep, key: str, stop: Stop) -> list[Copy]:
+        """Return the copy that a node has when this step begins, if the step uses what the node has saved."""
+        if not key or not (step.assigns_a_row or any(variable.is_saved for variable in step.reads)):
+            return []
+        history = self._history[step.node, key]
+        count = bisect_left(history, step.index, key=lambda change: change.step.index)
+        while count < len(history) and history[count].step is step and history[count].by is None:
+            count += 1  # a partial record has noticed these only now
+        return [Copy(step.node, key, copy_text(history[count - 1].new if count else MISSING), False, stop)]
+
+    def _key_of(self, step: NodeStep) -> str:
+        request = self._shown.request_of(step)
+        return request.key if request else self._shown.key
+
+    def _first_line(self, step: NodeStep) -> Execution | None:
+        executions = self._index.by_step.get(step.index, ())
+        return next((one for one in executions if one.call.step is step and one.call.has_its_start), None)
+
+
+def _result(ended: OpEnded) -> str:
+    has_read = ended.kind == "get" and ended.outcome == "ok"
+    return f"gets {spelled(ended.values)}" if has_read else f"hears {ended.outcome}"
+
+
+def _group_of(message: CallMessage) -> Hashable:
+    """A loop that sends the same to each peer is drawn like one `each`."""
+    return message.step, message.method, short(message.data)
+
+
+def _age_ms(step: NodeStep) -> float:
+    return step.ms - step.trigger.step.ms if step.trigger else 0
+
+
+def _is_a_loop(execution: Execution) -> bool:
+    """A background loop is one call, with many turns. That one of them is shown says nothing of another."""
+    return execution.step.kind is StepKind.BACKGROUND and not execution.step.sent
+
+
+def sentence_of(event: Event) -> str:
+    """Say all that the row of this event shows."""
+    fates = {Fate.ARRIVES: "", Fate.IN_FLIGHT: " (still on its way at the end)"}
+    ends = (
+        listed(end.node + fates.get(end.fate, f" ({end.fate})") for end in event.ends) if event.ends else ""
+    )
+    sentence = {
+        RowKind.REQUEST: f"{event.label} at {event.node}",
+        RowKind.REPLY: f"{event.label} from {event.node}",
+        RowKind.MESSAGE: f"{event.node} to {ends or 'no server'}: {event.label}",
+        RowKind.ANSWER: f"{event.node} to {ends}: {event.label}",
+    }.get(event.kind, event.label)
+    return sentence.removesuffix(".") + "."

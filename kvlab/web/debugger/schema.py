@@ -1,0 +1,140 @@
+"""What the page gets of a run. Each `step` is a position of its slider."""
+
+from __future__ import annotations
+
+from enum import StrEnum
+
+import msgspec
+
+from kvlab.course.verdict import Measurement
+from kvlab.game.view_model import LineValues, ServerVariables
+from kvlab.world.print_capture import Prints
+
+
+class RowKind(StrEnum):
+    REQUEST = "request"  # from a client to `node`
+    REPLY = "reply"  # from `node` to a client
+    MESSAGE = "message"  # from `node` to the `ends`
+    ANSWER = "answer"  # the same, for an answer that is lost, late or an error
+    WORK = "work"  # of `node`, without a message
+    FAULT = "fault"
+    GAP = "gap"  # what the diagram leaves out
+    VERDICT = "verdict"  # a crash, or the check's look at the servers
+
+
+class Fate(StrEnum):
+    ARRIVES = "arrives"
+    LATE = "late"
+    LOST = "lost"
+    IN_FLIGHT = "in flight"  # when the run ends
+
+
+class End(msgspec.Struct, frozen=True):
+    node: str
+    fate: Fate = Fate.ARRIVES
+
+
+class Cell(msgspec.Struct, frozen=True):
+    """What a node has in this row: in `store`, unless the text names another place."""
+
+    node: str
+    text: str
+    is_change: bool
+    step: int
+
+
+class Row(msgspec.Struct, frozen=True, kw_only=True):
+    kind: RowKind
+    label: str
+    sentence: str
+    """All that the row shows, in words."""
+    time: str
+    step: int
+    node: str = ""
+    ends: tuple[End, ...] = ()
+    cells: tuple[Cell, ...] = ()
+    troubles: dict[str, str] = {}
+    """The nodes that are "dead", "paused" or "cut off"."""
+    is_wrong: bool = False
+
+
+class Diagram(msgspec.Struct, frozen=True):
+    key: str
+    nodes: tuple[str, ...]
+    rows: tuple[Row, ...]
+
+
+class MarkedLine(msgspec.Struct, frozen=True, kw_only=True):
+    """A statement that led to the failure, with the values that it had then."""
+
+    line: int
+    last_line: int
+    parts: tuple[str, ...] = ()
+    when: str = ""
+    """Such as "n2 at 7 ms"."""
+    step: int | None = None
+    """None for a constant at the top of the file."""
+
+
+class Method(msgspec.Struct, frozen=True):
+    name: str
+    line: int
+    """The one with `def`."""
+    last_line: int
+    calls: str
+    """Such as "3 calls" or "never ran"."""
+
+
+class RunView(msgspec.Struct, frozen=True, kw_only=True):
+    """What stays the same while the slider moves."""
+
+    id: str = ""
+    """Random, so a new Python takes no earlier run for its own."""
+    headline: str
+    has_failed: bool
+    error_line: int = 0
+    """Where the code has crashed, or is stuck."""
+    rule: str = ""
+    story: str = ""
+    notes: tuple[str, ...] = ()
+    measurement: Measurement | None = None
+    """If the check has failed by this number, it's the picture."""
+    printed: Prints = Prints()
+    diagram: Diagram | None = None
+    """None if the run isn't recorded. Then there are no steps."""
+    listing: tuple[str, ...] = ()
+    """What stands in for the diagram then, such as the operations that contradict each other."""
+    marked: tuple[MarkedLine, ...] = ()
+    """The most telling one first."""
+    methods: tuple[Method, ...] = ()
+    steps: int = 0
+    frame: Frame | None = None
+    """Where the slider begins."""
+
+
+class Server(msgspec.Struct, frozen=True):
+    node: str
+    trouble: str
+    copy: str
+    """What it stores under the diagram's key. "" if we don't know."""
+    label: str = ""
+    """What it has passed to `self.show`."""
+
+
+class Frame(msgspec.Struct, frozen=True, kw_only=True):
+    """The run at one step."""
+
+    step: int
+    time: str
+    row: int
+    """The last row of the diagram that has begun."""
+    said: str
+    node: str = ""
+    line: int = 0
+    """The statement that runs. 0: there is none, as in a kill."""
+    values: tuple[LineValues, ...] = ()
+    """Those of that statement's call."""
+    steps_of_lines: dict[int, int] = {}
+    """For each of those lines: the step at which it has these values, if the slider stops there."""
+    servers: tuple[Server, ...] = ()
+    variables: ServerVariables | None = None

@@ -1,0 +1,195 @@
+"""Choose the requests, messages and changes that a diagram shows. A run can have thousands of each."""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections import Counter, defaultdict
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import dataclass, field
+
+from kvlab.design.disk.serialize import text_of
+from kvlab.explain import violation as v
+from kvlab.explain.pipeline import Recording
+from kvlab.explain.recording.record import Record
+from kvlab.explain.recording.steps import (
+    LABEL,
+    Assignment,
+    CallMessage,
+    Execution,
+    NodeStep,
+    StepKind,
+    Transit,
+)
+from kvlab.explain.recording.value_snapshots import contains
+from kvlab.explain.timeline import Position
+from kvlab.facts import message_labels
+from kvlab.trace import events
+
+REQUESTS_MAX = 6
+"""Of a failure: among how many of the last ones we show the writes, besides those that it needs."""
+MESSAGES_MAX = 5
+"""For each request: the first ones, besides those that change a copy or run a marked line."""
+BACKGROUND_CHANGES_MAX, BACKGROUND_LOSSES_MAX = 12, 2
+"""The last changes of a copy, and the last lost messages with the key, that belong to no shown request."""
+
+
+@dataclass(eq=False)
+class Request:
+    started: events.OpStarted
+    start: Position
+    steps: list[NodeStep] = field(default_factory=list)
+    """Those of its `put` or `get`. There are none if kvlab has answered in place of the method."""
+    ended: events.OpEnded | None = None
+    end: Position | None = None
+
+    @property
+    def key(self) -> str:
+        return text_of(self.started.key)
+
+    @property
+    def is_a_read(self) -> bool:
+        return self.started.kind == "get"
+
+
+class Selection:
+    """`key` is the one in question. With `shows_all`, each request is shown, whatever its key."""
+
+    def __init__(
+        self, recording: Recording, key: str, marked: Sequence[Execution], *, shows_all: bool = False
+    ) -> None:
+        self.record, findings, found = recording
+        self.key, self.marked, self.shows_all = key, marked, shows_all
+        self.last_step = findings.end.step if findings else len(self.record.steps) - 1
+        self.transits: dict[CallMessage, list[Transit]] = defaultdict(list)
+        for transit in self.record.transits.values():
+            self.transits[transit.message].append(transit)
+        self.all_requests = [
+            one for one in requests_in(self.record) if one.start.order.step <= self.last_step
+        ]
+        self._by_op: dict[str, list[Request]] = defaultdict(list)
+        for request in self.all_requests:
+            self._by_op[request.started.op].append(request)
+
+        writes = (one.started.value for one in self.all_requests if one.key == key)
+        self._written = [*dict.fromkeys(filter(None, writes))]
+
+        violation = found.violation if found else None
+        self.keys = {key, *(violation.evicted if isinstance(violation, v.WrongEviction) else ())}
+        served = [findings.served(op) for op in (findings.wrong, *findings.ops) if op] if findings else []
+        in_the_proof = [one for one in self.all_requests if any(s and s.ended is one.ended for s in served)]
+        wrong = findings.served(findings.wrong) if findings and findings.wrong else None
+        self.wrong = next((one for one in in_the_proof if wrong and one.ended is wrong.ended), None)
+        self.requests = self.all_requests if shows_all else self._requests(in_the_proof)
+        self.keys |= {request.key for request in self.requests}
+        self.changes = self._changes()
+        self.messages = self._messages()
+
+    def request_of(self, step: NodeStep) -> Request | None:
+        """A scenario can use the name of an operation twice."""
+        named = self._by_op.get(step.op, [])
+        at = bisect_right(named, step.index, key=lambda request: request.start.order.step)
+        return named[at - 1] if at else None
+
+    def _requests(self, in_the_proof: Collection[Request]) -> list[Request]:
+        of_the_keys = [one for one in self.all_requests if one.key in self.keys]
+        needed = {*in_the_proof, *(self.request_of(execution.step) for execution in self.marked)}
+        needed |= {*{one.key: one for one in of_the_keys}.values()}
+        if len(self.record.watches) == 1:  # there, a request for another key may push this one out
+            needed |= {self.request_of(change.step) for change in self._changes_of(self.keys)[-REQUESTS_MAX:]}
+        changing = {self.request_of(change.step) for change in self._changes_of(self.keys)}
+        shown = needed | {one for one in of_the_keys[-REQUESTS_MAX:] if one in changing or not one.is_a_read}
+        return [request for request in self.all_requests if request in shown]
+
+    def _changes_of(self, keys: Collection[str]) -> list[Assignment]:
+        """A partial record notices the changes of other steps late, so it can't say when they happened."""
+        return [
+            change
+            for change in self.record.changes
+            if change.variable.place == "store"
+            and change.variable.key in keys
+            and change.step.index <= self.last_step
+            and (change.by is not None or not self.record.is_partial)
+        ]
+
+    def _changes(self) -> list[Assignment]:
+        shown, changes = {*self.requests}, self._changes_of(self.keys)
+        changes = sorted([*changes, *self._changes_of_attributes(changes)], key=lambda one: one.step.index)
+        others = [one for one in changes if not self.request_of(one.step)]
+        others = [
+            one
+            for one in others
+            if one.variable.place != "store" or one.variable.key == self.key or self.shows_all
+        ]
+        last = {*others[-BACKGROUND_CHANGES_MAX:]}
+        return [one for one in changes if one in last or self.request_of(one.step) in shown]
+
+    def _changes_of_attributes(self, of_the_store: Sequence[Assignment]) -> Iterator[Assignment]:
+        """Yield each new label, and where a marked line's attribute, such as a cache, gets another cart."""
+        used = {change.variable for one in self.marked for change in one.changes}
+        used |= {variable for one in self.marked for variable in one.reads}
+        storing = {change.step for change in of_the_store}
+        for change in () if self.record.is_partial else self.record.changes:
+            is_used = change.variable.place == "self" and change.variable in used
+            is_news = change.step not in storing and change.step.index <= self.last_step
+            has_other_carts = is_used and self.carts_in(change.old) != self.carts_in(change.new)
+            if is_news and (has_other_carts or (change.variable == LABEL and change.new)):
+                yield change
+
+    def carts_in(self, attribute: object) -> str:
+        """Return the values of the key's writes that a dict has under that key, each in a line."""
+        entry = attribute.get(self.key) if type(attribute) is dict else None
+        return "\n".join(
+            message_labels.shown(value) for value in self._written if contains(entry, text_of(value))
+        )
+
+    def _messages(self) -> list[CallMessage]:
+        """Return calls, in the order in which they were sent."""
+        calls = [one for one in self.record.messages if not one.question and one.step.index <= self.last_step]
+        needed = {change.step.trigger for change in self.changes} | {one.step.trigger for one in self.marked}
+        needed |= {message for execution in self.marked for message in execution.sent}
+        lost = [
+            one
+            for one in calls
+            if not one.step.op and any(transit.lost for transit in self.transits.get(one, ()))
+        ]
+        needed |= {
+            *[one for one in lost if self.key and contains(one.data, self.key)][-BACKGROUND_LOSSES_MAX:]
+        }
+        shown, counts = {*self.requests}, Counter[Request]()
+        for message in calls:
+            if (request := self.request_of(message.step)) is not None and request in shown:
+                counts[request] += 1
+                needed |= {message} if counts[request] <= MESSAGES_MAX else set()
+        return [message for message in calls if message in needed]
+
+
+def key_of(recording: Recording) -> str:
+    """Return the key that a run is about, or "". For a crash, that's the one of its request."""
+    record, findings, found = recording
+    if key := (findings and findings.place.key) or (found and found.violation.key):
+        return key
+    op = findings.last_step.op if findings and findings.last_step else ""
+    return next((one.key for one in reversed(requests_in(record)) if one.started.op == op), "")
+
+
+def positions_in(record: Record) -> Iterator[tuple[Position, events.AnyEvent]]:
+    """Yield each event, with the position right after it."""
+    for count, (order, event) in enumerate(record.events, start=1):
+        yield Position(event.at_ms, order, count), event
+
+
+def requests_in(record: Record) -> list[Request]:
+    firsts: dict[tuple[str, str], list[NodeStep]] = defaultdict(list)
+    for step in record.steps:
+        if step.kind is StepKind.CALLED and not (step.trigger or step.earlier or step.origin):
+            firsts[step.node, step.op].append(step)
+    requests, waiting = [], dict[tuple[str, str], Request]()
+    for position, event in positions_in(record):
+        if isinstance(event, events.OpStarted):
+            later = (step for step in firsts[event.node, event.op] if step.index > position.order.step)
+            first = next(later, None)
+            requests.append(Request(event, position, [*first.with_later()] if first else []))
+            waiting[event.node, event.op] = requests[-1]
+        elif isinstance(event, events.OpEnded) and (request := waiting.pop((event.node, event.op), None)):
+            request.ended, request.end = event, position
+    return requests

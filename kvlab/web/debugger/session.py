@@ -1,0 +1,218 @@
+"""DebugSession: one recorded run on a page. It has a view, and a frame for each step of the slider."""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Iterator
+
+from msgspec.structs import replace
+
+from kvlab.explain import violation as v
+from kvlab.explain.counterexample import Counterexample
+from kvlab.explain.excerpt import all_client_names, client_names
+from kvlab.explain.pipeline import Recording
+from kvlab.explain.recording.steps import Call, Execution
+from kvlab.explain.text.executions import ExecutionWords
+from kvlab.game.own_code.debugger.line_values import ROOM, CallValues, one_pass
+from kvlab.game.own_code.debugger.menus import Choices, Menus
+from kvlab.game.own_code.debugger.run_index import RunIndex
+from kvlab.game.own_code.debugger.value_repr import CHARACTERS_MAX, full_text
+from kvlab.game.own_code.debugger.variables import VariableLists
+from kvlab.game.own_code.node_state import NodeState
+from kvlab.game.view_model import LineValues, Menu, ServerVariables, VariableGroup
+from kvlab.text.cells import without_controls
+from kvlab.web.debugger.ending import last_event, servers_at
+from kvlab.web.debugger.events import RunEvents, sentence_of
+from kvlab.web.debugger.fault_events import fault_events
+from kvlab.web.debugger.schema import Frame, MarkedLine, Method, RowKind, RunView
+from kvlab.web.debugger.selection import Selection, key_of
+from kvlab.web.debugger.sequence_diagram import diagram_of, rows_of, time_text
+from kvlab.web.debugger.stepping import Phase, Stop, stops_of
+
+MARKED_MAX = 8
+"""How many of the report's lines the editor marks."""
+EARLIER_MAX = 3
+"""For how many earlier requests a marked line shows its result."""
+
+
+def view_without_a_run(found: Counterexample) -> RunView:
+    """Return what went wrong in words."""
+    notes = [*(note.text for note in found.notes), str(found.no_steps or "")]
+    return RunView(
+        headline=without_controls(found.headline),
+        has_failed=True,
+        error_line=found.violation.line if isinstance(found.violation, v.Crash) else 0,
+        rule=f"Rule: {found.rule}" if found.rule else found.check and f"Check: {found.check}",
+        story=found.story,
+        notes=tuple(without_controls(note) for note in notes if note),
+        printed=found.printed,
+        listing=found.violation.operations if isinstance(found.violation, v.BrokenPromise) else (),
+    )
+
+
+class DebugSession:
+    """`summary` has the words above the picture. With a `live_key`, the reader has made all requests."""
+
+    def __init__(self, recording: Recording, summary: RunView, live_key: str | None = None) -> None:
+        record, findings, found = self._recording = recording
+        self._summary, self._is_live = summary, live_key is not None
+        self._state = NodeState(record)
+        self._index = RunIndex(record, found, self._state)
+        self._key = key_of(recording) if live_key is None else live_key
+        self._marked = self._index.suspects[:MARKED_MAX]
+        self._clients = all_client_names(findings) if findings else client_names(record, None)
+        about = frozenset({self._key, getattr(found and found.violation, "peer", "")})
+        self._values = CallValues(ExecutionWords(record, self._clients, about, self._marked, ROOM, ROOM), ())
+        self._variables = VariableLists(record, self._key, self._state)
+        self._menus = Menus(record.log, self._key, self._index)
+        self._choices: Choices | None = None
+        self._arrange(entered=None)
+
+    def _arrange(self, entered: Call | None) -> None:
+        """Choose the rows and the stops. The reader may have `entered` a call that would have none."""
+        lines = [*self._marked, *(entered.executions[:1] if entered else ())]
+        selection = Selection(self._recording, self._key, lines, shows_all=self._is_live)
+        run_events = RunEvents(selection, self._index, self._state, self._clients)
+        events = [*run_events, *fault_events(selection, self._index, self._state)]
+        events += last_event(self._recording, selection, self._index, self._state)
+        stops = {*(event.stop for event in events), *(copy.stop for event in events for copy in event.copies)}
+        self._rows = rows_of(events)
+        self._stops = stops_of(self._index, stops, run_events.steps, lines)
+        self._step_of = {stop: step for step, stop in enumerate(self._stops)}
+        ends = [*enumerate(self._stops)][::-1]
+        self._step_after = {stop.place.execution: step for step, stop in ends if stop.phase is Phase.END}
+        self._row_starts = [self._step_of[row.stop] for row in self._rows]
+
+    # -- what stays the same -----------------------------------------------------------------------
+
+    def view(self, step: int | None = None) -> RunView:
+        """The slider begins at this `step`, or else at the most telling line."""
+        record = self._recording.record
+        functions = sorted(record.log.source.functions.values(), key=lambda function: function.line)
+        methods = (
+            Method(one.name, one.tree.lineno, one.tree.end_lineno or one.line, self._menus.count(one))
+            for one in functions
+        )
+        return replace(
+            self._summary,
+            diagram=diagram_of(self._rows, self._key, record, self._step_of),
+            listing=(),
+            marked=tuple(self._marked_lines()),
+            methods=tuple(methods),
+            steps=len(self._stops),
+            frame=self.frame(self._first_step() if step is None else step),
+        )
+
+    def _first_step(self) -> int:
+        if self._marked:
+            return self._step_after[self._marked[0]]
+        rows = [row for row in self._rows if row.kind is not RowKind.GAP]
+        if rows and rows[-1].kind is RowKind.REPLY:
+            return self._step_of[rows[-1].stop]
+        is_news = self._is_live and rows  # then the very last stop is only the present
+        return len(self._stops) - (2 if is_news else 1)
+
+    def _marked_lines(self) -> Iterator[MarkedLine]:
+        for execution in self._marked:
+            parts = self._values.parts_of(execution)
+            yield MarkedLine(
+                line=execution.statement.line,
+                last_line=execution.statement.last_line,
+                parts=(*parts[:1], *self._results_before(execution), *parts[1:]),
+                when=f"{execution.node} at {time_text(execution.step.ms)}",
+                step=self._step_after[execution],
+            )
+        found = self._recording.found
+        for line in (line for call in (found.calls if found else ()) for line in call.lines):
+            if line.execution < 0 and line.rank < MARKED_MAX:
+                yield MarkedLine(line=line.number, last_line=line.number + len(line.code) - 1)
+
+    def _results_before(self, execution: Execution) -> Iterator[str]:
+        """Yield what the same line has computed for earlier requests, such as a counter that repeats."""
+        if not (execution.assigned and execution.call.serves_a_client):
+            return
+        same = [one for one in self._step_after if one and one.statement is execution.statement]
+        earlier = sorted(
+            (one for one in same if one.call.step.index < execution.call.step.index),
+            key=lambda one: one.index,
+        )
+        results = [
+            f"{part} on {one.node}"
+            for one in earlier[-EARLIER_MAX:]
+            for part in self._values.parts_of(one)[:1]
+        ]
+        if results and len(text := f"before: {', '.join(results)}") <= ROOM:
+            yield text
+
+    # -- what follows the slider -------------------------------------------------------------------
+
+    def frame(self, step: int, node: str = "", *, in_full: bool = False) -> Frame:
+        """The variables are those of this `node`, or else of the one that runs."""
+        stop = self._stops[step]
+        place, execution = stop.place, stop.place.execution
+        row = bisect_right(self._row_starts, step) - 1
+        event = self._rows[row] if row >= 0 and self._row_starts[row] == step else None
+        runs = execution.node if execution else ""
+        node = node or runs or (event and event.node) or next(iter(self._recording.record.watches))
+        said = sentence_of(event) if event else execution and self._values.call_stack(execution)
+        frame = Frame(
+            step=step,
+            time=time_text(place.moment.position.ms),
+            row=row,
+            said=without_controls(said or (sentence_of(self._rows[row]) if row >= 0 else "")),
+            servers=servers_at(self._recording.record, self._state, place, self._key),
+            variables=self._variables_at(stop, node, in_full),
+        )
+        if execution is None:
+            return frame
+        line = execution.call.function.tree.lineno if stop.phase is Phase.ENTRY else execution.statement.line
+        values = tuple(self._values_at(execution, stop.phase))
+        steps = {
+            one.statement.line: self._step_after[one]
+            for one in one_pass(execution)
+            if one in self._step_after
+        }
+        return replace(frame, node=runs, line=line, values=values, steps_of_lines=steps)
+
+    def _values_at(self, execution: Execution, phase: Phase) -> Iterator[LineValues]:
+        for values in self._values.around(execution):
+            is_pending = phase is not Phase.END and values.line == execution.statement.line
+            yield replace(values, is_later=True) if is_pending else values
+
+    def _variables_at(self, stop: Stop, node: str, in_full: bool) -> ServerVariables:
+        place, execution = stop.place, stop.place.execution
+        if execution is not None and stop.phase is not Phase.END:
+            place = place._replace(
+                execution=execution.call.executions[execution.place - 1] if execution.place else None
+            )
+        variables = self._variables.of(node, place, in_full=in_full)
+        if not in_full or execution is None or execution.node != node or stop.phase is Phase.START:
+            return variables
+        if stop.phase is Phase.ENTRY:
+            line, arguments = execution.call.function.tree.lineno, execution.call.arguments
+            parts = tuple(f"{name} = {full_text(value)}" for name, value in arguments.items())
+        else:
+            words = ExecutionWords(self._recording.record, {}, room=CHARACTERS_MAX, text_room=CHARACTERS_MAX)
+            line, parts = execution.statement.line, CallValues(words, ()).parts_of(execution)
+        own = [VariableGroup(f"Line {line}", parts)] if parts else []
+        return replace(variables, groups=(*own, *variables.groups))
+
+    # -- the calls of a method ---------------------------------------------------------------------
+
+    def calls(self, line: int, step: int) -> Menu:
+        """List the calls of the method whose `def` is in this line, around this step."""
+        functions = self._recording.record.log.source.functions.values()
+        function = next(one for one in functions if one.tree.lineno == line)
+        self._choices = self._menus.of_a_method(function, self._stops[step].place)
+        return self._choices.menu
+
+    def choose(self, offer: str) -> Menu | RunView:
+        """Return another page of that list, or the view with the slider in the chosen call."""
+        assert self._choices is not None
+        target = self._choices.targets[offer]
+        assert target is not None
+        if not isinstance(target, Call):
+            self._choices = target()
+            return self._choices.menu
+        self._arrange(entered=target)
+        return self.view(self._step_after[target.executions[0]])

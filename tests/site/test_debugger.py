@@ -1,0 +1,148 @@
+"""A failure in the editor: its marks and values, its slider, and the button Run."""
+
+import pytest
+from playwright.sync_api import expect
+
+from kvlab.course.mydb.task import task
+from tests.site.exercise_page import PATIENCE_MS, button, headline, marked_lines, says, write, written
+from tests.site.pages import CHECK
+from tests.site.text_size import too_small
+from tests.site.visit import visit
+
+LONG = "x" * 300 + "<u>end</u>"
+RIGHT = task(5).solution_file.read_text(encoding="utf-8")
+NEWEST = "newest = max(answers.values())"
+WRONG = RIGHT.replace(NEWEST, f"print({LONG!r})\n        newest = min(answers.values())")
+WORDS_MAX = 60
+
+
+def line_of(code):
+    return next(at for at, line in enumerate(WRONG.splitlines(), start=1) if code in line)
+
+
+@pytest.fixture(scope="module")
+def opened(browser, address):
+    """One page for all tests: Python takes seconds to start."""
+    with visit(browser, address) as context:
+        page = context.new_page()
+        page.goto("exercises/?chapter=mydb-5")
+        says(page, "Ready")
+        yield page
+
+
+def fail(page, width=1280):
+    page.set_viewport_size({"width": width, "height": 800})
+    write(page, WRONG)
+    button(page, "Check").click()
+    says(page, "is the first that doesn't pass")
+    return page
+
+
+@pytest.fixture
+def page(opened):
+    return fail(opened)
+
+
+def values(page):
+    return page.locator(".kv-editor .kv-inline-values")
+
+
+def said(page):
+    return page.locator(".kv-run-said")
+
+
+def test_first_screen_has_few_words_the_picture_and_the_marked_line_with_its_values(page):
+    above = " ".join(page.locator(".kv-verdict, .kv-run-headline, .kv-run-notes").all_inner_texts())
+    assert len(above.split()) <= WORDS_MAX
+    assert line_of("newest = min") in marked_lines(page)
+    answers = values(page).filter(has_text="uses answers = {").first
+    for part in answers, page.locator(".kv-sequence-row.kv-is-wrong"), page.get_by_role("slider"):
+        expect(part).to_be_in_viewport()
+    expect(page.get_by_role("group", name="Your code printed")).to_contain_text(LONG)
+    expect(page.locator("kv-exercise u")).to_have_count(0)
+
+
+def test_slider_diagram_and_method_lead_to_their_lines_by_keyboard(page):
+    slider, variables = page.get_by_role("slider"), page.locator(".kv-variables")
+    slider.press("Home")
+    expect(said(page)).to_contain_text(f"Line {line_of('def put')}. Ann writes")
+    assert "value = " in slider.get_attribute("aria-valuetext")
+    expect(page.locator(".kv-sequence-copy").first).to_have_text("no copy")
+    for key in "Shift+Tab", "Shift+Tab", "ArrowDown", "Enter":  # from the request to its message
+        page.keyboard.press(key)
+    expect(said(page)).to_contain_text(f"Line {line_of('return await self.each')}.")
+    expect(page.locator(".kv-current-line")).to_be_in_viewport()
+    page.keyboard.press("ArrowDown")
+    page.keyboard.press("Enter")
+    expect(variables).to_contain_text(f"Changed while line {line_of('self.store[key] =')} ran")
+
+    name = page.locator(".ace_line", has_text="def keep").get_by_text("keep", exact=True)
+    name.click(force=True)
+    call = page.get_by_role("group", name="Calls").get_by_role("button").last
+    call.press("Enter")
+    expect(said(page)).to_contain_text(f"Line {line_of('self.disk[key] =')}.")
+    expect(call).to_be_focused()
+    values(page).filter(has_text="key = 'cart").first.click()
+    expect(variables.get_by_role("checkbox")).to_be_checked()
+
+
+def test_values_stay_out_of_the_clipboard_and_leave_the_editor_with_an_edit(page):
+    expect(button(page, "Show all lines")).to_be_visible()
+    page.get_by_role("textbox", name="Your code").focus()
+    for key in "ControlOrMeta+a", "ControlOrMeta+c":
+        page.keyboard.press(key)
+    assert page.evaluate("navigator.clipboard.readText()") == written(page) == WRONG
+
+    page.locator("kv-exercise").evaluate(
+        "({ editor }) => editor.selection.moveToPosition(editor.session.getAllFolds()[0].end)"
+    )
+    page.keyboard.press("Backspace")
+    assert len(written(page)) == len(WRONG) - 1  # and not the whole fold
+    expect(values(page)).to_have_count(0)
+    assert marked_lines(page) == []
+    expect(page.locator(".kv-excerpt")).to_contain_text("You've changed the code since this run")
+    button(page, "Previous step").click()
+    expect(values(page)).to_have_count(0)
+    page.get_by_role("textbox", name="Your code").press("ControlOrMeta+z")
+    expect(values(page).first).to_be_attached()
+    expect(page.locator(".kv-excerpt")).not_to_contain_text("You've changed")
+
+
+def test_phone_has_the_lines_below_the_picture_and_shuts_no_reader_out(opened, axe):
+    page = fail(opened, width=390)
+    for part in headline(page), page.locator(".kv-sequence"), page.locator(".kv-excerpt .kv-is-marked").first:
+        expect(part).to_be_in_viewport()
+    assert page.evaluate("document.documentElement.scrollWidth") <= 390
+    assert not too_small(page, ".kv-debugger")
+    page.add_script_tag(path=axe)
+    page.add_style_tag(content="* { transition: none !important }")
+    for scheme, width in ("slate", 390), ("default", 1280):
+        page.set_viewport_size({"width": width, "height": 800})
+        page.evaluate("scheme => document.body.dataset.mdColorScheme = scheme", scheme)
+        assert [(one["id"], one["nodes"][0]["html"]) for one in page.evaluate(CHECK)["violations"]] == []
+
+
+def test_run_takes_own_keys_kills_and_cuts_and_leads_back_to_the_failure(page):
+    failure = headline(page).inner_text()
+
+    def press(name, result):
+        button(page, name).click()
+        expect(headline(page)).to_contain_text(result, timeout=PATIENCE_MS)
+
+    press("Run", "Ann wrote 'milk'")
+    press("Kill n2", "n2 is dead")
+    press("Cut n4 off", "n4 is cut off")
+    page.get_by_label("Value", exact=True).fill("<u> `a` </u>")
+    press("Write", "Ann wrote '<u> `a` </u>' to cart:42 at n1, and heard unknown")
+    expect(page.locator(".kv-fate", has_text="lost")).to_have_count(2)
+    expect(page.locator("kv-exercise u")).to_have_count(0)
+    press("Undo", "n4 is cut off")
+    page.get_by_label("at the server").select_option("n2")
+    button(page, "Read").click()
+    expect(page.locator(".kv-live")).to_contain_text("n2 is dead. Restart it")
+    press("Back to the failure", failure)
+    button(page, "Previous step").click()
+    expect(page.locator(".kv-debugger .kv-run-trouble")).to_be_empty()
+    write(page, RIGHT.replace("N, R, W = 3, 2, 2", "N, R, W = 3, 1, 1"))
+    press("Run", "n4 is cut off")  # the same steps, on the new code
+    press("Start again", "Your servers are running")

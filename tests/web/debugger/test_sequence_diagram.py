@@ -1,0 +1,147 @@
+"""The diagram of a run: who asked whom, what became of each message, and what each server had."""
+
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from kvlab.web.debugger.selection import REQUESTS_MAX
+from tests.web.debugger.runs import Run, cells, copies, fates
+
+SENDS = {"await self.each(self.peers, self.keep, key, value)": "self.send('n2', self.keep, key, value)"}
+CACHES = {
+    "self.writes = {": "self.cache = {}\n        self.writes = {",
+    "found = None": "if key not in self.cache:\n            FILL",
+    "FILL": "self.cache[key] = await self.call('n1', self.read, key)",
+    "return found": "return self.cache[key]",
+    "async def unused(self):\n        pass": "async def read(self, key):\n        return self.store.get(key)",
+}
+
+
+def test_stale_read_is_drawn_from_the_write_to_the_wrong_answer():
+    run = Run.of()
+    kinds = [row["kind"] for row in run.rows]
+    assert kinds == [
+        "request",
+        "message",
+        "reply",
+        "fault",
+        "request",
+        "message",
+        "reply",
+        "request",
+        "reply",
+    ]
+    assert [row["is_wrong"] for row in run.rows] == [False] * 8 + [True]
+    write = run.row("keep('cart', 'bread')")
+    assert (write["node"], fates(write)) == ("n1", {"n2": "arrives", "n3": "lost"})
+    assert (cells(write), write["troubles"]) == ({"n2": ("bread", True)}, {"n3": "dead"})
+    assert cells(run.rows[-2]) == {"n1": ("milk", False)}
+
+
+def test_late_message_arrives_in_its_own_row_after_what_has_overtaken_it():
+    writes = "put cart milk via n1\nput cart bread via n3"
+    run = Run.of(f"slow n1 n2 100ms\n{writes}\nwait 1s\nexpect get cart via n2 = bread", SENDS)
+    sent, arrival = run.row("n1 to n2 (late)"), run.row("n1 to n2: keep arrives, after")
+    assert (cells(sent), cells(arrival)) == ({}, {"n2": ("milk", True)})
+    assert sent["step"] < run.row("keep('cart', 'bread')")["step"] < arrival["step"]
+
+
+def test_message_that_is_still_on_its_way_at_the_end_has_no_arrival():
+    run = Run.of("slow n1 n2 1s\nput cart milk via n1\nexpect get cart via n2 = milk", SENDS)
+    assert (fates(run.row("keep")), cells(run.row("keep"))) == ({"n2": "in flight"}, {})
+
+
+def test_duplicate_arrives_again():
+    run = Run.of("duplicate n1 n2 100%\nput cart milk via n1\nwait 1s\nexpect get cart via n2 = eggs", SENDS)
+    assert sum("keep arrives again" in sentence for sentence in run.sentences) == 1
+
+
+def test_answer_has_a_row_only_if_it_is_lost_or_an_error():
+    assert "answer" not in {row["kind"] for row in Run.of().rows}
+    lost = Run.of("cut from n2 to n1\nput cart milk via n1\nexpect get cart via n1 = milk").row(
+        "keep returns"
+    )
+    assert (lost["node"], fates(lost)) == ("n2", {"n1": "lost"})
+    refusing = {"self.store[key] = value": "raise kvlab.Failed('full')"}
+    assert Run.of(edits=refusing).row("keep raises")["kind"] == "answer"
+
+
+def test_late_answer_is_drawn_when_it_leaves_and_when_it_fills_the_cache():
+    lines = """put cart milk via n3\nslow n1 n2 60ms\nat 0ms get cart via n2\nat 80ms put cart bread via n3
+wait 1s\nexpect get cart via n2 = bread"""
+    run = Run.of(lines, CACHES)
+    leaves, arrives = run.row("read returns 'milk'"), run.row("the answer of read arrives")
+    assert leaves["step"] < run.row("writes 'bread'")["step"] < arrives["step"]
+    assert (fates(leaves), cells(arrives)) == ({"n2": "late"}, {"n2": ("cache: milk", True)})
+
+
+@pytest.mark.parametrize(
+    ("lines", "label", "troubles"),
+    [
+        ("kill n2\nkill n3", "n2 and n3 are killed", {"n2": "dead", "n3": "dead"}),
+        ("kill n2\nrestart n2 empty", "n2 is killed. n2 restarts with an empty disk", {}),
+        ("partition n2 | others", "A cut separates n2 from n1 and n3", {"n2": "cut off"}),
+        ("partition n2 | others\nwait 1ms\nheal", "The network heals", {}),
+        ("pause n2", "n2 is paused", {"n2": "paused"}),
+        ("skew n2 -5s", "n2's clock is 5 seconds behind", {}),
+    ],
+)
+def test_fault_has_a_row_and_marks_its_servers(lines, label, troubles):
+    run = Run.of(f"{lines}\nput cart milk via n1\nexpect get cart via n1 = milk")
+    fault = [row for row in run.rows if row["kind"] == "fault"][-1]
+    assert (fault["label"], fault["troubles"]) == (label, troubles)
+
+
+def test_heal_without_a_cut_is_no_event():
+    assert "fault" not in {row["kind"] for row in Run.of("heal\nexpect get cart via n1 = milk").rows}
+
+
+def test_long_run_keeps_its_last_writes_and_says_what_it_leaves_out():
+    writes = "".join(f"put cart v{number} via n1\n" for number in range(30))
+    run = Run.of(f"{writes}get cart via n2\nput other eggs via n2\nexpect get cart via n1 = v29")
+    gaps = [row["label"] for row in run.rows if row["kind"] == "gap"]
+    drawn = sum(row["kind"] == "request" for row in run.rows)
+    assert gaps[0] == f"{33 - drawn - 2} other requests"
+    assert gaps[1].endswith(" reads at n2, and gets 'v29'")
+    assert gaps[2].endswith(" writes 'eggs' to other at n2, and hears ok")
+    assert drawn == REQUESTS_MAX - 1
+
+
+def test_wrong_copy_ends_with_what_each_server_has():
+    end = Run.of("put cart milk via n1\nexpect cart at n1 = milk").rows[-1]
+    assert (end["kind"], end["is_wrong"]) == ("verdict", True)
+    assert {node: text for node, (text, _) in cells(end).items()} == {
+        "n1": "no copy",
+        "n2": "milk",
+        "n3": "milk",
+    }
+
+
+def test_large_cluster_has_only_the_servers_that_take_part():
+    run = Run.of("put cart milk via n7\nexpect get cart via n1 = milk", SENDS, nodes=8)
+    assert run.view["diagram"]["nodes"] == ["n1", "n2", "n7"]
+
+
+NODES = st.sampled_from(["n1", "n2", "n3"])
+LINES = st.one_of(
+    st.builds(
+        "at {}ms put cart {} via {}".format, st.integers(0, 60), st.sampled_from(["milk", "eggs"]), NODES
+    ),
+    st.builds("at {}ms {} {}".format, st.integers(0, 60), st.sampled_from(["kill", "restart"]), NODES),
+    st.builds("at {}ms get cart via {}".format, st.integers(0, 60), NODES),
+    st.builds("at 0ms slow {} {}ms".format, NODES, st.integers(1, 40)),
+)
+
+
+@pytest.mark.long
+@settings(max_examples=25, deadline=None)
+@given(st.lists(LINES, min_size=3, max_size=8))
+def test_rows_follow_the_clock_and_each_box_is_what_its_server_has_at_its_step(lines):
+    run = Run.of("\n".join(["put cart bread via n1", *lines, "wait 1s"]))
+    frames = run.frames()
+    times = [int(frame["time"].removesuffix(" ms").replace(",", "")) for frame in frames]
+    assert times == sorted(times)
+    for number, row in enumerate(run.rows):
+        assert frames[row["step"]]["row"] == number
+        for cell in row["cells"]:
+            assert copies(frames[cell["step"]])[cell["node"]] == cell["text"]

@@ -1,0 +1,128 @@
+"""What follows the slider: the line, its values, and the servers' variables."""
+
+import pytest
+
+from kvlab.errors import UserError
+from kvlab.web.debugger.stepping import LINES_MAX
+from tests.game.debugging import COUNTS, STALE
+from tests.web.debugger.runs import Run, ask, copies, variables
+
+SENDS = "await self.each(self.peers, self.keep, key, value)"
+
+
+def parts(frame):
+    return next(one for one in frame["values"] if one["line"] == frame["line"])["parts"]
+
+
+def test_slider_begins_at_the_first_marked_line_and_each_mark_leads_to_its_values():
+    run = Run.of()
+    assert run.view["frame"]["step"] == run.view["marked"][0]["step"]
+    assert "found = self.store.get(key)" in [run.code(mark["line"]) for mark in run.view["marked"]]
+    for mark in run.view["marked"]:
+        frame = run.frame(mark["step"])
+        assert (frame["line"], parts(frame)[:1]) == (mark["line"], mark["parts"][:1])
+        assert mark["when"].startswith(frame["node"])
+
+
+def test_marked_line_of_a_request_also_shows_what_it_computed_for_earlier_ones():
+    run = Run.of(
+        edits={SENDS: f"value = value[:4]\n        {SENDS}"}, lines=STALE.replace("via n1 =", "via n2 =")
+    )
+    mark = next(mark for mark in run.view["marked"] if mark["line"] == run.line("value[:4]"))
+    assert mark["parts"][:2] == ["'brea'", "before: 'milk' on n2"]
+
+
+def test_crash_is_about_the_key_of_its_request_and_comes_before_the_answer():
+    run = Run.of(edits={"return found": "return 1 / 0"})
+    crash, reply = run.rows[-2:]
+    assert (run.view["diagram"]["key"], crash["label"], reply["kind"]) == ("cart", "n1 crashes", "reply")
+    assert (run.view["frame"]["step"], run.code(run.view["frame"]["line"])) == (crash["step"], "return 1 / 0")
+
+
+def test_message_leads_to_the_line_that_sends_it_before_it_has_any_effect():
+    run = Run.of()
+    message = run.row("keep('cart', 'bread')")
+    sending, stored = run.frame(message["step"]), run.frame(message["cells"][0]["step"])
+    assert (sending["node"], run.code(sending["line"]), copies(sending)["n2"]) == ("n1", SENDS, "no copy")
+    assert sending["values"][-1]["is_later"]
+    assert (stored["node"], run.code(stored["line"])) == ("n2", "self.store[key] = value")
+    assert copies(stored)["n2"] == "bread"
+
+
+def test_request_begins_at_its_def_with_its_arguments():
+    run = Run.of()
+    frame = run.frame(run.row("writes 'bread'")["step"])
+    assert (run.code(frame["line"]), parts(frame)[1]) == (
+        "async def put(self, key, value):",
+        "value = 'bread'",
+    )
+    assert run.frame(frame["steps_of_lines"][str(run.line(COUNTS))])["line"] == run.line(COUNTS)
+
+
+def test_frame_is_the_same_in_both_directions():
+    run = Run.of()
+    assert run.frames() == [run.frame(step) for step in reversed(range(run.view["steps"]))][::-1]
+
+
+def test_variables_are_those_of_the_running_server_or_of_the_chosen_one():
+    run = Run.of()
+    step = run.view["frame"]["step"]
+    assert variables(run.frame(step))["self.store"] == ["store['cart'] = 'milk'"]
+    assert variables(run.frame(step, node="n2"))["self.store"] == ["store['cart'] = 'bread'"]
+
+
+def test_line_that_has_only_begun_has_not_set_its_variable():
+    run = Run.of(edits={SENDS: f"answers = {SENDS}"})
+    begun = run.frame(run.row("keep('cart', 'bread')")["step"])
+    assert not any(row.startswith("answers") for row in variables(begun)["Variables of put"])
+
+
+def test_long_value_is_cut_next_to_its_line_and_whole_on_request():
+    long = "x" * 150
+    run = Run.of(f"put cart {long} via n2\nexpect get cart via n1 = bread")
+    step = run.rows[-1]["step"]
+    whole = variables(run.frame(step, in_full=True))
+    assert whole[f"Line {run.line('return found')}"] == [repr(long)]
+    assert whole["self.store"] == [f"store['cart'] = {long!r}"]
+    assert long not in str(run.frame(step)["values"])
+    arguments = variables(run.frame(run.row("writes")["step"], in_full=True))[f"Line {run.line('def put')}"]
+    assert arguments[1] == f"value = {long!r}"
+
+
+def test_slider_steps_over_a_helper_and_through_only_the_ends_of_a_long_loop():
+    loop = f"{COUNTS}\n        for turn in range(500):\n            pass"
+    run = Run.of("put cart milk via n1", {COUNTS: loop})
+    lines = [run.code(frame["line"]) for frame in run.frames() if frame["line"]]
+    assert 'self.writes["all"] += 1' not in lines
+    assert 0 < lines.count("pass") <= LINES_MAX / 2
+    assert lines.count(SENDS) == 2  # when it sends, and when it goes on
+
+
+def test_method_lists_its_calls_and_the_chosen_one_joins_the_slider():
+    run = Run.of()
+    methods = {method["name"]: method for method in run.view["methods"]}
+    assert (methods["counted"]["calls"], methods["unused"]["calls"]) == ("2 calls", "never ran")
+    assert not ask("calls", run=run.view["id"], line=methods["unused"]["line"], step=0)["offers"]
+    first, _ = ask("calls", run=run.view["id"], line=methods["counted"]["line"], step=0)["offers"]
+    entered = Run(ask("choose", run=run.view["id"], offer=first["id"])["run"], run.text)
+    frame = entered.view["frame"]
+    assert (frame["node"], entered.code(frame["line"])) == ("n2", 'self.writes["all"] += 1')
+    assert entered.code(entered.frame(frame["step"] + 1)["line"]) == 'return self.writes["all"]'
+    assert entered.sentences == run.sentences
+
+
+def test_long_list_of_calls_has_pages():
+    run = Run.of(edits={COUNTS: "[self.counted() for _ in range(60)]"})
+    menu = ask("calls", run=run.view["id"], line=run.line("def counted"), step=0)
+    later = next(offer for offer in menu["offers"] if offer["label"].startswith("Later calls"))
+    assert ask("choose", run=run.view["id"], offer=later["id"])["menu"]["offers"][0]["label"].startswith(
+        "Earlier"
+    )
+
+
+def test_run_that_passes_has_no_marks_and_an_earlier_run_is_refused():
+    failed, passed = Run.of(), Run.of("put cart milk via n2\nexpect get cart via n1 = milk")
+    assert (passed.view["has_failed"], passed.view["marked"]) == (False, [])
+    assert not any(row["is_wrong"] for row in passed.rows)
+    with pytest.raises(UserError, match="no longer has this run"):
+        failed.frame(0)
