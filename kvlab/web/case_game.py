@@ -5,9 +5,6 @@ from __future__ import annotations
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-import msgspec
-
-from kvlab.course.verdict import Check
 from kvlab.game.controller import GameController
 from kvlab.game.own_code.case_controller import RepairController
 from kvlab.game.own_code.repair_snapshot import starter_of
@@ -31,10 +28,6 @@ class CaseGame(RepairController):
     def edit(self, text: str) -> None:
         """Take this text as your file. That doesn't run it."""
         self._file.write_text(text, encoding="utf-8", errors="replace")
-
-    def watch_check(self, check: str) -> None:
-        """Show the run of a failed check, which the page has kept as JSON (exercises.py)."""
-        self.watch_failure(msgspec.json.decode(check, type=Check))
 
     def close(self) -> None:
         super().close()

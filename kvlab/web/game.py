@@ -11,17 +11,15 @@ import msgspec
 from msgspec.structs import replace
 
 from kvlab.course.chapters import Chapter, chapters
-from kvlab.course.exercise_interface import ProjectExercise, exercise
-from kvlab.course.verdict import Check, Key
+from kvlab.course.exercise_interface import exercise
+from kvlab.course.verdict import Key
 from kvlab.errors import UserError
 from kvlab.game import move_history as rules
 from kvlab.game.controller import GameController
 from kvlab.game.level import level_of
 from kvlab.game.view_model import Offer, View
-from kvlab.script.parse import parse
 
 if TYPE_CHECKING:
-    from kvlab.game.own_code.check_playback import FailureController
     from kvlab.web.case_game import CaseGame
 
 WORK = "work"
@@ -54,7 +52,6 @@ class Game:
 
     def __init__(self) -> None:
         self._play: GameController | CaseGame | None = None
-        self._failure: FailureController | None = None  # in place of a level
         self._shows_link = False
 
     def open(
@@ -69,8 +66,6 @@ class Game:
         repair: str | None = None,
         saved_win: str = "",
         attack: bool = False,
-        failure: str = "",
-        run: dict[str, str] | None = None,
     ) -> Turn:
         """Leave the open level, and begin the first or `second` one of this chapter, or that of a case.
 
@@ -79,15 +74,8 @@ class Game:
         `choices` are the offers that the player has chosen since, before Python was there.
 
         A case also gets the `repair` and the `saved_win` that the browser has stored. The repair runs when
-        the player chooses that, or at once, in the film of an `attack` or of a check's `failure`.
-        A project or your own database has only that last film. Its check may also be a bad day that passes.
-        A failed `run` of the workbench or the finale plays on the text in `repair`, whatever the `number`.
+        the player chooses that, or at once, in the film of an `attack`.
         """
-        if run is not None and repair is not None:
-            return self._open_run(repair, run, choices)
-        of = exercise(number)
-        if failure and repair is not None and isinstance(of, ProjectExercise) and not of.has_level:
-            return self._open_check(of, repair, failure, choices)
         ours = new_play(number, second=second)
         self.close()
         refusal = _restore(ours, checkpoint)
@@ -102,8 +90,6 @@ class Game:
             play.edit(repair)
             if attack:
                 play.try_attack()
-            elif failure:
-                play.watch_check(failure)
         for offer in choices:
             _choose(play, offer)
             self._shows_link = self._shows_link and play.view().phase == "solution"
@@ -124,32 +110,8 @@ class Game:
             turn, view=replace(view, offers=offers, main=offers[0].id, tools=tools), is_shared=True
         )
 
-    def _open_check(self, of: ProjectExercise, text: str, check: str, choices: Sequence[str]) -> Turn:
-        from kvlab.game.own_code.check_playback import (
-            CheckController,  # a chapter's level shouldn't wait for its imports
-        )
-
-        self.close()
-        return self._watch(CheckController(of, text, msgspec.json.decode(check, type=Check)), choices)
-
-    def _open_run(self, text: str, run: dict[str, str], choices: Sequence[str]) -> Turn:
-        from kvlab.game.own_code.check_playback import FailureController, saved_as
-
-        self.close()
-        with saved_as(run["file"], text) as file:
-            return self._watch(FailureController(file, parse(run["scenario"]), "Your design"), choices)
-
-    def _watch(self, failure: FailureController, choices: Sequence[str]) -> Turn:
-        self._failure = failure
-        for offer in choices:
-            failure.choose(offer)
-        return Turn(failure.view(), ())
-
     def choose(self, offer: str, repair: str | None = None) -> Turn:
         """Choose the offer with this id. A case's `repair` may have changed in another tab."""
-        if self._failure is not None:
-            self._failure.choose(offer)
-            return Turn(self._failure.view(), ())
         play = self._opened()
         if not isinstance(play, GameController) and repair is not None:
             play.edit(repair)
@@ -157,10 +119,9 @@ class Game:
 
     def prepare(self) -> None:
         """Do what an undo has put off, while the player thinks."""
-        (self._failure or self._opened()).prepare()
+        self._opened().prepare()
 
     def close(self) -> None:
-        self._failure = None
         if self._play is not None:
             self._play.close()
             self._play = None

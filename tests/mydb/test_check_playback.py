@@ -1,6 +1,5 @@
 """The checks of the reader's own database on the board, and their measurements."""
 
-import msgspec
 import pytest
 
 from kvlab.course.exercise_interface import exercise
@@ -11,7 +10,6 @@ from kvlab.course.verdict_text import failure_lines, verdict_lines
 from kvlab.errors import KvlabError
 from kvlab.game.own_code.check_playback import CheckController
 from kvlab.game.own_code.recorded_run import check_to_play
-from kvlab.web.game import Game
 from tests.game.repairing import wrong_errands
 from tests.mydb.edits import edited
 
@@ -135,15 +133,6 @@ def test_file_that_has_changed_since_its_pass_is_not_called_a_survivor():
     for text in (of.project.starter_text, "def (", of.project.starter_text.replace("pass", "1 / 0")):
         with pytest.raises(KvlabError):
             CheckController(of, text, check)
-
-
-@pytest.mark.long
-def test_page_plays_a_check_without_a_level():
-    of, game = exercise("mydb-1"), Game()
-    check = msgspec.json.encode(bad_day(of, of.project.starter_file)).decode()
-    assert game.open(of.key, repair=of.project.starter_text, failure=check, choices=["next"]).view.moves == 1
-    game.prepare()
-    assert game.choose("last").view.phase == "failed"
 
 
 def verdict_of(*checks):

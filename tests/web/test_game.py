@@ -135,12 +135,10 @@ def test_a_new_python_catches_up_in_the_middle_of_a_search():
 
 
 @pytest.mark.long
-def test_a_case_begins_with_the_film_of_its_failed_check_or_of_an_attack(tmp_path):
+def test_a_case_begins_with_the_film_of_an_attack():
     text = exercise("stale-cache").starter_text + "# mine\n"
-    failure = Exercises(tmp_path).check("stale-cache", text)["failure"]
-    for begins, banner in ({"failure": failure}, "The check that fails"), ({"attack": True}, "Our attack"):
-        assert banner in ask("open", number="stale-cache", repair=text, **begins)["view"]["banner"]
-        assert ask("choose", offer="last")["view"]["phase"] == "failed"
+    assert "Our attack" in ask("open", number="stale-cache", repair=text, attack=True)["view"]["banner"]
+    assert ask("choose", offer="last")["view"]["phase"] == "failed"
 
 
 def test_a_checkpoint_brings_the_game_back_and_does_not_win_again():

@@ -9,7 +9,7 @@ import { shareButton } from "./game-share.js";
 
 /** The classes of the one main action, and of all others. */
 export const MAIN = "kv-offer kv-main-action kv-main", LINK = "kv-small-link kv-quiet";
-/** The offer that closes the game next to an editor, as in kvlab/game/own_code/check_playback.py. */
+/** The page's own offer that closes the game next to an editor. */
 export const TO_YOUR_CODE = "repair";
 
 /** Return the link below the game, or "". A lesson goes on right there, so it needs none that skips. */

@@ -25,11 +25,6 @@ const NEW_GAME = { moves: [], isShared: false, checkpoint: "" };
 const GAME_NOT_SAVED = "Not saved: this browser can't store your game. It ends when you close this tab.";
 const WIN_NOT_SAVED = "Not saved: this browser doesn't have this win. Play again to save it.";
 const ABOUT_A_LINK = "kvlab is a textbook on databases that you can break. You're watching the moves of the player who shared this link. Then it's your turn.";
-/** What a film shows until Python has run it. */
-const BLANK = {
-  title: "", goal: "Your code runs …", rule: "", phase: "replay", moves: 0, par: 0, banner: "", text: "", saved: "", hint: "",
-  picture: { servers: [], customers: [], said: "" }, offers: [], tools: [], fault_models: [], outcome: "",
-};
 
 /**
  * Return the "levels" or the "cases", as `about` in kvlab/web/game.py describes each. If they don't load, say so in
@@ -51,7 +46,7 @@ const unbroken = (text) => text.replaceAll(" = ", "\u00a0=\u00a0");
 const afterPaint = (callback) => requestAnimationFrame(() => setTimeout(callback));
 
 class Game extends HTMLElement {
-  /** Whether it stands next to an editor. That page has its own address, and its own ways on. */
+  /** Whether it stands next to an editor. That page has its own address and ways on. The event "done" asks it to close the game. */
   isAtEditor = false;
   /** In the last frame. Measuring it during a move would make the browser lay out the page once more. */
   offersHeight = 0;
@@ -99,12 +94,6 @@ class Game extends HTMLElement {
     this.begin(hasOwnGame ? start : { ...start, checkpoint: storedCheckpoint(level) }, repair);
   }
 
-  /** Show only the film that `repair` begins with, for an exercise without a level. The event "done" asks to close it. */
-  openFilm(number, repair) {
-    Object.assign(this, { level: { number, second: false, first: BLANK }, isOnlyFilm: true });
-    this.begin(NEW_GAME, repair);
-  }
-
   /** Begin a session at `start`. Its first turn comes with this `remark`. */
   begin(start, repair, remark = "") {
     this.leave();
@@ -124,7 +113,6 @@ class Game extends HTMLElement {
 
   /** End a repair that doesn't answer, and go back to the game against the starter. */
   stopRepair() {
-    if (this.isOnlyFilm) return this.dispatchEvent(new Event("done"));
     this.$(".kv-goal").focus({ preventScroll: true }); // the button that says "Stop" goes away
     this.begin(this.inAddress, { ...this.session.repair, begins: null }, "You stopped it. So the servers run the original.");
     this.load();
@@ -282,7 +270,6 @@ class Game extends HTMLElement {
     update(this.$(".kv-score"), element("b", "", `${view.moves} ${view.moves === 1 ? "move" : "moves"}`), ` · par ${view.par}`);
     this.$(".kv-score").hidden = !view.par || view.phase === "cure" || Boolean(view.defense); // those aren't the player's moves
     update(this.$(".kv-whose"), ...(view.whose ? ["Code: ", element("b", "", view.whose)] : []));
-    if (this.isOnlyFilm) update(this.$(".kv-level"), view.title);
     update(this.$(".kv-goal"), view.goal);
     update(this.$(".kv-game-rule"), unbroken(view.rule));
     update(this.$(".kv-sentence"), view.picture.said);
