@@ -63,7 +63,7 @@ def play_level(
     ) as levels:
 
         def load(check: Check) -> None:
-            levels.begin(partial(RepairController.load_failure, check=check, debugs=True))
+            levels.begin(partial(RepairController.load_failure, check=check))
 
         recheck = checker.recheck(load) if checker else None
         if begin is not None:
@@ -125,7 +125,7 @@ def play_verdict(
     if of.has_level:
         begin: Begin = RepairController.try_attack
         if check is not None:
-            begin = partial(RepairController.watch_failure, check=check, debugs=True)
+            begin = partial(RepairController.watch_failure, check=check)
         play_level(
             of,
             mine,
@@ -141,7 +141,7 @@ def play_verdict(
     else:
         recheck = checker.recheck(lambda check: player.load(text_in(piece), check))
         try:
-            player = CheckController(of, text_in(piece), check, debugs=True)
+            player = CheckController(of, text_in(piece), check)
         except KvlabError as error:
             say(str(error), err=True)
             return verdict
@@ -158,7 +158,7 @@ def play_scenario(
     file = Path(stages.find(config.stage).file)
     _say_that_it_begins()
     try:
-        player = FailureController(file, scenario, scenario.name, found=found, debugs=True)
+        player = FailureController(file, scenario, scenario.name, found=found)
     except KvlabError as error:
         say(f"kvlab run: {error}", err=True)
         return

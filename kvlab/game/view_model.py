@@ -61,7 +61,7 @@ class Card(msgspec.Struct, frozen=True):
     """What the player has done to its cables: "cut off", "slow"."""
     inbox: tuple[Message, ...] = ()
     changed: bool = False
-    """The last move has changed it, apart from its inbox. Or a failed check ends with a look into it."""
+    """The last move has changed it, apart from its inbox."""
     empty: str = "empty"
     """What stands for no value, right next to the notes."""
     hidden: bool = False
@@ -267,7 +267,7 @@ class View(msgspec.Struct, frozen=True, kw_only=True):
     defense: Defending | None = None
     """It stands in for the picture's servers and customers."""
     debugging: Debugging | None = None
-    """Only a controller that `debugs` has it. It stands in for the goal, the banner and the tools."""
+    """Only the terminal's debugger has it. It stands in for the goal, the banner and the tools."""
     fault_models: tuple[FaultModel, ...] = ()
     outcome: Outcome = ""
     """For the player, whether they attack or defend."""

@@ -40,6 +40,21 @@ def text_of(view, number):
     return "".join(word.text for word in view.code.lines[number - 1]).strip()
 
 
+def can(play, command):
+    return any(offer.id == command and offer.enabled for offer in play.view().debugging.commands)
+
+
+def events_of(play):
+    """Go to the first event, and return the view of each."""
+    while can(play, "previous event"):
+        play.choose("previous event")
+    views = [play.view()]
+    while can(play, "next event"):
+        play.choose("next event")
+        views.append(play.view())
+    return views
+
+
 class Session:
     def __init__(self, folder, edits=None, lines=STALE):
         text = DESIGN
@@ -49,7 +64,7 @@ class Session:
         self.file = folder / "copies.py"
         self.file.write_text(text, encoding="utf-8")
         scenario = parse(f"cluster stage=copies.py nodes=3\n{lines}")
-        self.play = FailureController(self.file, scenario, "My run", debugs=True)
+        self.play = FailureController(self.file, scenario, "My run")
 
     @property
     def view(self):
@@ -91,13 +106,7 @@ class Session:
         return {group.title: group.rows for group in variables.groups}
 
     def events(self):
-        """Go to the first event, and return the view of each."""
-        while self.can("previous event"):
-            self.do("previous event")
-        views = [self.view]
-        while self.can("next event"):
-            views.append(self.do("next event").view)
-        return views
+        return events_of(self.play)
 
     def can(self, command):
-        return any(offer.id == command and offer.enabled for offer in self.view.debugging.commands)
+        return can(self.play, command)

@@ -27,13 +27,6 @@ class Table:
             self.play.choose(offer)
         return self.play.view()
 
-    def film(self):
-        """Return the view of each step, from this one on."""
-        views = [self.play.view()]
-        while views[-1].offers[0].id == "next":
-            views.append(self.choose("next"))
-        return views
-
 
 @pytest.fixture
 def table(tmp_path):

@@ -1,4 +1,4 @@
-"""The board plays any failed run of a design: a scenario, a counterexample, a project's check, a crash."""
+"""The debugger opens any failed run of a design: a scenario, a counterexample, a project's check, a crash."""
 
 import pytest
 
@@ -12,6 +12,7 @@ from kvlab.fuzz.pipeline import find_counterexample
 from kvlab.fuzz.search import hurried, search
 from kvlab.game.own_code.check_playback import CheckController, FailureController
 from kvlab.script.parse import parse
+from tests.game.debugging import events_of
 from tests.game.repairing import wrong_errands
 from tests.mydb.edits import edited
 
@@ -37,28 +38,28 @@ def design(tmp_path):
     return write
 
 
-def views_of(play):
-    views = [play.view()]
-    while views[-1].main == "next":
-        play.choose("next")
-        views.append(play.view())
-    return views
-
-
 def marked_line(view):
     return "".join(word.text for word in view.code.lines[view.picture.ran.line - 1])
 
 
 def test_scenario_ends_at_its_first_failure(design):
-    *_, last = views_of(FailureController(design(READS_ALONE), parse(RUN), "My run"))
-    assert (last.title, last.outcome, len(wrong_errands(last))) == ("My run", "loss", 1)
+    *_, last = events_of(FailureController(design(READS_ALONE), parse(RUN), "My run"))
+    assert (last.title, last.outcome) == ("My run", "loss")
+    assert last.picture.said.startswith("n2 answers a customer: nothing.")
     assert [card.values for card in last.picture.servers] == [("milk",), (), ()]
-    assert "self.store.get(key)" in marked_line(last)
+    assert "self.read(key)" in marked_line(last)
+
+
+def test_request_without_an_answer_is_marked_as_wrong(design):
+    file = design({'self.call("n1", self.read, key)': "self.sleep(10**9)"})
+    *before, last = events_of(FailureController(file, parse(RUN), ""))
+    assert (last.picture.ran, len(wrong_errands(last))) == (None, 1)
+    assert not any(map(wrong_errands, before))
 
 
 def test_scenario_that_passes_now_is_not_called_a_failure(design):
-    *_, last = views_of(FailureController(design({}), parse(RUN), ""))
-    assert (last.outcome, last.picture.broken) == ("", "")
+    *_, last = events_of(FailureController(design({}), parse(RUN), ""))
+    assert (last.outcome, last.debugging.verdict) == ("win", "This run passes.")
 
 
 @pytest.mark.parametrize(
@@ -71,12 +72,12 @@ def test_scenario_that_passes_now_is_not_called_a_failure(design):
     ids=["first line", "later line", "at the start"],
 )
 def test_crash_ends_at_its_node_and_its_line(design, edits):
-    views = views_of(FailureController(design(edits), parse(RUN), ""))
+    views = events_of(FailureController(design(edits), parse(RUN), ""))
     last = views[-1]
-    assert (last.outcome, "ZeroDivisionError" in last.picture.broken) == ("loss", True)
+    assert (last.outcome, "ZeroDivisionError" in last.debugging.verdict) == ("loss", True)
     assert "1 / 0" in marked_line(last)
-    assert [card.name for card in last.picture.servers if card.trouble] == ["n1"]
-    assert [view for view in views if "crashes" in view.picture.said] == [last]
+    assert last.picture.ran.node == "n1"
+    assert len([view for view in views if "crashes" in view.picture.said]) == 1
 
 
 def test_node_that_cannot_start_has_no_run(design):
@@ -89,8 +90,8 @@ def test_node_that_cannot_start_has_no_run(design):
 def test_counterexample_of_the_fuzzer_ends_with_its_headline(design):
     file = design(READS_ALONE)
     found = next(run for run in find_counterexample(search(hurried(declared(file)), [1, 2])) if run.failed)
-    *_, last = views_of(FailureController(file, found.plan.scenario(), ""))
-    assert (last.outcome, last.picture.broken) == ("loss", found.why.headline)
+    *_, last = events_of(FailureController(file, found.plan.scenario(), ""))
+    assert (last.outcome, last.debugging.verdict) == ("loss", found.why.headline)
 
 
 @pytest.mark.long
@@ -98,7 +99,7 @@ def test_check_that_crashes_plays_until_the_error_is_fixed(tmp_path):
     of, file = exercise("mydb-1"), edited(1, {"store[key] = value": "store[key] = 1 / 0"}, tmp_path)
     (check,) = run_checks(of.project, file, only=[of.project.bad_day])
     assert (check.outcome, check.has_a_run) == (CheckOutcome.RAISED, True)
-    *_, last = views_of(CheckController(of, file.read_text(encoding="utf-8"), check))
+    *_, last = events_of(CheckController(of, file.read_text(encoding="utf-8"), check))
     assert (last.outcome, last.picture.ran.line) == ("loss", check.failure.line)
     with pytest.raises(UserError, match="changed"):
         CheckController(of, of.project.solution_file.read_text(encoding="utf-8"), check)
@@ -108,5 +109,5 @@ def test_check_that_crashes_plays_until_the_error_is_fixed(tmp_path):
 def test_check_of_a_project_plays(design):
     of, file = exercise("always-open"), design(READS_ALONE)
     check = next(check for check in run_checks(of.project, file) if not check.passed)
-    *_, last = views_of(CheckController(of, file.read_text(encoding="utf-8"), check))
-    assert (last.outcome, bool(last.picture.broken)) == ("loss", True)
+    *_, last = events_of(CheckController(of, file.read_text(encoding="utf-8"), check))
+    assert (last.outcome, last.debugging.verdict) == ("loss", check.failure.counterexample.headline)

@@ -8,9 +8,8 @@ import pytest
 from kvlab.course.exercise_interface import exercise
 from kvlab.course.projects.run_checks import run_checks
 from kvlab.explain.text.client_names import OUR_NAMES
-from kvlab.game.own_code.check_playback import CheckController, FailureController
+from kvlab.game.own_code.check_playback import CheckController
 from kvlab.game.own_code.debugger.menus import PAGE
-from kvlab.script.parse import parse
 from tests.game.debugging import COUNTS, STALE, Session
 from tests.mydb.edits import edited
 
@@ -237,11 +236,6 @@ def test_crash_opens_on_its_line(debug):
     assert session.values[session.at[1]].parts[0] == "raises TypeError"
 
 
-def test_page_gets_no_command_that_it_cannot_draw(debug):
-    view = FailureController(debug().file, parse(f"cluster stage=1 nodes=3\n{STALE}"), "").view()
-    assert (view.debugging, [offer.id for offer in view.offers]) == (None, ["next", "last", "repair"])
-
-
 @pytest.mark.long
 @pytest.mark.parametrize(
     ("chapter", "edits"),
@@ -264,20 +258,17 @@ def test_failed_check_opens_on_the_line_and_the_values_of_its_report(tmp_path, c
     of, file = exercise(f"mydb-{chapter}"), edited(chapter, edits, tmp_path)
     check = next(check for check in run_checks(of.project, file) if not check.passed)
     found, text = check.failure.counterexample, file.read_text(encoding="utf-8")
-    view = CheckController(of, text, check, debugs=True).view()
+    view = CheckController(of, text, check).view()
     assert (view.picture.ran.line, view.debugging.verdict) == (found.first_line.number, found.headline)
     assert repr(view).count(repr(found.headline)) == 1
     (values,) = [one for one in view.debugging.values if one.line == found.first_line.number]
     assert all(value.text[-20:] in " ".join(values.parts) for value in found.first_line.values[:1])
-    board = CheckController(of, text, check)
-    board.choose("last")
-    assert board.view().picture.broken == found.headline
 
 
 def test_clients_have_the_names_that_they_have_in_the_report(tmp_path):
     of, file = exercise("mydb-5"), edited(5, {"N, R, W = 3, 2, 2": "N, R, W = 3, 1, 2"}, tmp_path)
     check = next(check for check in run_checks(of.project, file) if not check.passed)
-    play = CheckController(of, file.read_text(encoding="utf-8"), check, debugs=True)
+    play = CheckController(of, file.read_text(encoding="utf-8"), check)
     seen = ""
     for _ in range(20):
         seen += repr(play.view())

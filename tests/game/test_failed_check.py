@@ -1,4 +1,4 @@
-"""A case's failed check on its board."""
+"""A case's failed check in the debugger."""
 
 import pytest
 from msgspec.structs import replace
@@ -8,11 +8,11 @@ from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.verdict import Check, CheckOutcome, Failure
 from kvlab.explain.pipeline import unexplained
 from kvlab.explain.violation import Leftovers
-from kvlab.game.own_code.failure_playback import GAP
 from kvlab.game.own_code.recorded_run import run_of_scenario
 from kvlab.game.own_code.repair_snapshot import starter_of
 from kvlab.script.parse import parse
 from tests.cases.repairs import RIGHT, WRONG
+from tests.game.debugging import events_of
 from tests.game.repairing import table as table
 from tests.game.repairing import wrong_errands
 from tests.helpers.seeds import FIRST, each_seed
@@ -40,12 +40,17 @@ def watched(game, lines, violation=None):
     """Without a `violation`, it's that of the line that fails on the starter."""
     scenario = f"cluster stage=elsewhere.py nodes=3 chance=named\n{lines}"
     if violation is None:
-        found = run_of_scenario(parse(scenario), starter_of(game.level), debugs=False).found
+        found = run_of_scenario(parse(scenario), starter_of(game.level), debugs=True).found
     else:
         found = unexplained(violation, game.piece)
     failure = Failure(scenario=scenario, counterexample=replace(found, scenario=scenario))
     game.play.watch_failure(Check("late", "No cache stays old.", CheckOutcome.FAILED, failure=failure))
-    return game.film()
+    return events_of(game.play)
+
+
+def sentences(views):
+    """A marked line that is no event of the timeline has none."""
+    return [view.picture.said for view in views if view.picture.said]
 
 
 def first_failure(game, seed=1):
@@ -55,34 +60,33 @@ def first_failure(game, seed=1):
 def test_real_check_has_the_names_of_its_text_and_ends_as_a_failure(table):
     game = table()
     game.play.watch_failure(check := first_failure(game))
-    *_, last = views = game.film()
+    *_, last = views = events_of(game.play)
     for moment in check.failure.explanation.moments:
-        assert any(view.picture.said.endswith(moment.text) for view in views)
+        assert any(view.picture.said == moment.text for view in views)
     names = check.failure.explanation.clients
-    assert (last.phase, last.picture.broken) == ("failed", check.failure.counterexample.headline)
-    assert wrong_errands(last) == [(names["n2"], "read milk at n2")]
+    assert (last.outcome, last.debugging.verdict) == ("loss", check.failure.counterexample.headline)
     errands = [(one.name, [errand.text for errand in one.errands]) for one in last.picture.customers]
+    assert (names["n2"], ["read milk at n2", "reads at n2: waits"]) in errands
     assert (names["n3"], ["heard ok for bread at n3"]) in errands
 
 
-def test_held_message_waits_on_the_board_until_its_line_stores_the_old_value(table):
+def test_held_message_waits_in_the_inbox_until_its_line_stores_the_old_value(table):
     views = watched(table(), LATE_ANSWER)
-    assert views[1].picture.said == "n1 runs write and sets store['cart:42'] = 'milk' (line 38)."
+    assert sentences(views)[1] == "n1 runs write and sets store['cart:42'] = 'milk' (line 38)."
     inboxes = [[message.text for message in view.picture.servers[1].inbox] for view in views]
     last = max(place for place, inbox in enumerate(inboxes) if inbox == ["returns 'milk'"])
     assert views[last].picture.servers[0].values == ("bread",)
     assert views[last].picture.servers[1].decides.words == ""
     stored = next(view.picture for view in views[last:] if view.picture.servers[1].decides.words == "milk")
-    assert (stored.ran.node, 29 in stored.ran.lines, stored.servers[1].inbox) == ("n2", True, ())
-    step = [view.picture for view in views].index(stored)
-    assert views[-1].text.endswith(f"n2 has had milk since step {step}.")
-    assert [bool(wrong_errands(view)) for view in views] == [False] * (len(views) - 1) + [True]
+    assert (stored.ran.node, stored.ran.line, stored.servers[1].inbox) == ("n2", 29, ())
+    assert not any(map(wrong_errands, views[:-1]))
 
 
 def test_lines_of_an_opponent_play_with_their_own_names(table):
     views = watched(table(), BY_HAND)
     assert any(view.picture.servers[1].inbox for view in views)
-    assert (views[-1].phase, wrong_errands(views[-1])) == ("failed", [("Ben", "read milk at n2")])
+    assert views[-1].outcome == "loss"
+    assert views[-1].picture.said.startswith("n2 answers Ben: 'milk'.")
     assert [one.name for one in views[-1].picture.customers] == ["Cleo", "Ben", "Ann"]
 
 
@@ -91,9 +95,7 @@ def test_fault_shows_on_its_card_from_its_own_step_on(table):
     cut = "partition n3 | others\nget cart:1 via n3\nheal\n"
     views = watched(table(), faults + cut + LATE_ANSWER)
     troubles = {
-        view.picture.said.split(": ")[-1].split(",")[0]: [
-            card.trouble or card.role for card in view.picture.servers[1:]
-        ]
+        view.picture.said.split(",")[0]: [card.trouble or card.role for card in view.picture.servers[1:]]
         for view in views
     }
     assert troubles["Calm."] == ["", ""]
@@ -104,37 +106,37 @@ def test_fault_shows_on_its_card_from_its_own_step_on(table):
     assert troubles["The network works again."] == ["", ""]
 
 
-def test_long_run_has_fifteen_steps_and_says_where_some_are_left_out(table):
+def test_long_run_has_fifteen_events_after_its_start(table):
     writes = "".join(f"put cart:42 v{number} via n1\n" for number in range(20))
-    views = watched(table(), writes + LATE_ANSWER)
-    assert (views[-1].moves, len(wrong_errands(views[-1]))) == (15, 1)
-    assert [view.moves for view in views if GAP in view.picture.said] == [1]
-    assert not any(GAP in view.picture.said for view in watched(table(), LATE_ANSWER))
+    first, *others = sentences(watched(table(), writes + LATE_ANSWER))
+    assert (first, len(others)) == ("The run begins.", 15)
+    assert others[-1].startswith("n2 answers a customer: 'milk'.")
 
 
 def test_fault_that_was_skipped_is_not_told(table):
     views = watched(table(), f"at 0ms restart n2\nwait 1ms\n{LATE_ANSWER}")
-    assert (views[-1].phase, any("restarts" in view.picture.said for view in views)) == ("failed", False)
+    assert (views[-1].outcome, any("restarts" in view.picture.said for view in views)) == ("loss", False)
 
 
 def test_cards_show_the_key_on_which_the_replicas_differ(table):
     lines = "put cart:1 eggs via n1\nat 0ms put cart:7 milk via n1\nat 0ms put cart:7 bread via n2\n"
     *_, last = watched(table(case="never-agree"), f"{lines}put cart:9 eggs via n1\ncheck convergence\n")
     assert {card.values for card in last.picture.servers} == {("milk",), ("bread",)}
-    assert (last.phase, wrong_errands(last)) == ("failed", [])
+    assert (last.outcome, wrong_errands(last)) == ("loss", [])
     assert "eggs" not in str(last.picture.customers)
 
 
 def test_check_that_measures_the_servers_blames_no_customer(table):
     lines = "put cart:11 eggs via n1\nput cart:1 milk via n1\nput cart:1 milk via n1\n"
     *_, last = watched(table(), lines, Leftovers(key="cart:11", node="n1", count=1))
-    assert (last.phase, "cart:11" in last.picture.broken, wrong_errands(last)) == ("failed", True, [])
+    assert (last.outcome, "cart:11" in last.debugging.verdict, wrong_errands(last)) == ("loss", True, [])
     assert last.picture.servers[0].values == ("eggs",)
 
 
 def test_run_that_passes_this_time_marks_nothing(table):
     *_, last = watched(table(RIGHT["stale-cache"]["counts the forgets"]), LATE_ANSWER)
-    assert (last.banner, last.picture.broken) == ("This time, the run went another way.", "")
+    assert last.debugging.verdict.startswith("This time, the run went another way.")
+    assert (last.outcome, wrong_errands(last)) == ("", [])
 
 
 def test_endless_loop_without_lines_is_not_run_again(table):
@@ -151,6 +153,6 @@ def test_each_wrong_repair_ends_as_a_failure(table, case, seed):
         game = table(edits, case)
         if (check := first_failure(game, seed)).has_a_run:
             game.play.watch_failure(check)
-            view = game.choose("last")
-            assert (view.phase, bool(view.picture.broken)) == ("failed", True), (name, view.notice)
-            assert view.moves <= 15
+            view = game.play.view()
+            assert view.outcome == "loss", (name, view.notice)
+            assert view.debugging.verdict == check.failure.counterexample.headline

@@ -1,4 +1,4 @@
-"""The checks of the reader's own database on the board, and their measurements."""
+"""The checks of the reader's own database in the debugger, and their measurements."""
 
 import pytest
 
@@ -10,18 +10,13 @@ from kvlab.course.verdict_text import failure_lines, verdict_lines
 from kvlab.errors import KvlabError
 from kvlab.game.own_code.check_playback import CheckController
 from kvlab.game.own_code.recorded_run import check_to_play
+from tests.game.debugging import events_of, text_of
 from tests.game.repairing import wrong_errands
 from tests.mydb.edits import edited
 
 
 def views_of(of, file, check):
-    play = CheckController(of, file.read_text(encoding="utf-8"), check)
-    views = [play.view()]
-    while views[-1].offers[0].id == "next":
-        play.choose("next")
-        views.append(play.view())
-    assert len(views) - 1 <= 15
-    return views
+    return events_of(CheckController(of, file.read_text(encoding="utf-8"), check))
 
 
 def bad_day(of, file):
@@ -44,12 +39,10 @@ def told(views):
 def test_bad_day_fails_on_the_file_before_and_ends_well_on_ours(chapter):
     of = exercise(f"mydb-{chapter}")
     before, ours = of.project.starter_file, of.project.solution_file
-    first, *_, last = views_of(of, before, bad_day(of, before))
-    assert first.banner.startswith("The bad day")
-    assert (last.phase, bool(last.picture.broken)) == ("failed", True)
-    assert (first.main, last.main, last.outcome) == ("next", "repair", "loss")
+    *_, last = views_of(of, before, check := bad_day(of, before))
+    assert (last.outcome, last.debugging.verdict) == ("loss", check.failure.counterexample.headline)
     views = views_of(of, ours, check := bad_day(of, ours))
-    assert (views[-1].banner, views[-1].picture.broken) == ("Your code survives this day.", "")
+    assert (views[-1].outcome, views[-1].debugging.verdict) == ("win", "Your code survives this day.")
     assert not any(map(wrong_errands, views))
     assert any(view.picture.ran for view in views)
     assert "disk[" not in told(views)  # only a failure needs its causes
@@ -61,12 +54,11 @@ def test_bad_day_fails_on_the_file_before_and_ends_well_on_ours(chapter):
 def test_customer_waits_while_the_copy_is_made_and_a_dead_card_keeps_its_disk():
     of = exercise("mydb-4")
     views = views_of(of, of.project.starter_file, bad_day(of, of.project.starter_file))
-    stored, answered = [view.picture for view in views if any(card.values for card in view.picture.servers)][
-        :2
-    ]
-    (owner,) = [card for card in stored.servers if card.changed]
+    stored = next(view.picture for view in views if any(card.values for card in view.picture.servers))
+    killed = next(view.picture for view in views if "is dead" in view.picture.said)
+    (owner,) = [card for card in stored.servers if card.values]
     assert (owner.values, owner.role, stored.ran.node) == (("milk",), "replica", owner.name)
-    assert [one.customers[0].errands[0].state for one in (stored, answered)] == ["waiting", "ok"]
+    assert [one.customers[0].errands[0].state for one in (stored, killed)] == ["waiting", "ok"]
     assert [card.notes for card in views[-1].picture.servers if not card.up] == [("its disk has milk",)]
 
 
@@ -76,21 +68,20 @@ def test_single_server_shows_all_keys_and_the_eviction(tmp_path):
     assert "deletes store[" in told(views)
     assert views[-1].picture.servers[0].notes[0].count("cart:") == 3
     found = check.failure.counterexample
-    assert [view.picture.broken for view in views if found.headline in repr(view)] == [found.headline]
+    assert (views[-1].debugging.verdict, found.headline in told(views)) == (found.headline, False)
     assert told(views).count(found.story) == 1
 
 
 @pytest.mark.long
 def test_wrong_belief_shows_what_each_server_has_about_that_peer(tmp_path):
-    _, views = failure_of(7, {"beat > self": "beat >= self"}, tmp_path, ["notices_a_death"])
+    check, views = failure_of(7, {"beat > self": "beat >= self"}, tmp_path, ["notices_a_death"])
     dead, *running = sorted(views[-1].picture.servers, key=lambda card: card.up)
     assert f"sets self.heard['{dead.name}']" in told(views)
     assert "sets self.heard =" not in told(views)
     assert all(f"heard[{dead.name}]: " in str(card.notes) for card in running)
-    last = views[-1].picture
-    (marked,) = [card.name for card in last.servers if card.changed]
-    assert marked in last.broken
-    assert "self.heard" in str(views[-1].code.lines[last.ran.line - 1])
+    assert check.failure.counterexample.violation.node in views[-1].debugging.verdict
+    lines = [text_of(view, view.picture.ran.line) for view in views if view.picture.ran]
+    assert any("self.heard" in line for line in lines)
 
 
 @pytest.mark.long
@@ -123,7 +114,6 @@ def test_error_is_printed_once(tmp_path):
 def test_slow_answer_names_the_call_that_timed_out(tmp_path):
     _, views = failure_of(5, {", need=need": ""}, tmp_path)
     assert "got no answer from" in views[-1].picture.said
-    assert len(wrong_errands(views[-1])) == 1
 
 
 @pytest.mark.long

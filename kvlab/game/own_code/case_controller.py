@@ -13,10 +13,10 @@ from kvlab.errors import KvlabError, UserError
 from kvlab.game.controller import GameController, reason_of
 from kvlab.game.defense.attack_replay import DEFEND
 from kvlab.game.own_code.attack_replay import Attack, film_of_attack, saved_attack
-from kvlab.game.own_code.check_playback import Player, player_of
-from kvlab.game.own_code.failure_playback import FAILS, frame_for
+from kvlab.game.own_code.debugger.controller import Debugger
+from kvlab.game.own_code.failure_playback import frame_for
 from kvlab.game.own_code.level_controller import OwnCodeController
-from kvlab.game.own_code.playback import RESUME
+from kvlab.game.own_code.playback import RESUME, Playback
 from kvlab.game.own_code.recorded_run import run_of_check
 from kvlab.game.own_code.repair_snapshot import Repair, starter_of, text_in
 from kvlab.game.view_model import Offer, View
@@ -50,7 +50,7 @@ class RepairController:
         self._play = starter  # the one on the screen
         self._yours: tuple[Repair, OwnCodeController] | None = None
         self._carried: Sequence[str] | None = None  # the moves of `_play` right after the last switch
-        self._film: Player | None = None
+        self._film: Playback | Debugger | None = None
         self._notice = ""
         self.has_beaten_yours = False
         """Whether a game on your repair was won, at any time."""
@@ -127,18 +127,18 @@ class RepairController:
         self._film = None
         self._try(self._begin_attack)
 
-    def watch_failure(self, check: Check, *, debugs: bool = False) -> None:
-        """Show the run of a check that your file has failed. `can_be_played` says if it has one."""
+    def watch_failure(self, check: Check) -> None:
+        """Debug the run of a check that your file has failed. `can_be_played` says if it has one."""
         self._film = None
-        self._try(partial(self.load_failure, check, debugs=debugs))
+        self._try(partial(self.load_failure, check))
 
-    def load_failure(self, check: Check, *, debugs: bool) -> None:
+    def load_failure(self, check: Check) -> None:
         """Do the same, but raise KvlabError if that doesn't work. Then the view stays as it is."""
         repair = Repair(self.starter.level, text_in(self._piece))
         level = repair.level()
-        frame = frame_for(check, level.title, repair.code(), FAILS, Offer(RESUME, "Go to the game"))
-        run = run_of_check(check, repair.file, self._starter_text, debugs=debugs)
-        self._film = player_of(run, frame, level, debugs=debugs)
+        frame = frame_for(level.title, repair.code(), Offer(RESUME, "Go to the game"))
+        run = run_of_check(check, repair.file, self._starter_text, debugs=True)
+        self._film = Debugger(run, frame, level)
 
     # -- how that is done ------------------------------------------------------------------------
 

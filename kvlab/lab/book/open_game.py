@@ -59,7 +59,7 @@ class Games:
         from kvlab.game.own_code.case_controller import RepairController  # as above
 
         assert self._levels is not None
-        self._levels.begin(partial(RepairController.load_failure, check=check, debugs=True))
+        self._levels.begin(partial(RepairController.load_failure, check=check))
 
     def _come_back(self, offer: str | None) -> None:
         from kvlab.lab.game.level_navigation import REPAIR  # as above

@@ -89,9 +89,7 @@ class FileWatcher:
         if (found := self.finding) is None or not found.scenario:
             raise UserError("You have saved again, so the fuzzer starts over")
         title = f"{self.path.name} · the fuzzer's run"
-        self._show_board(
-            FailureController(self.path, parse(found.scenario), title, way_out=BACK, debugs=True)
-        )
+        self._show_board(FailureController(self.path, parse(found.scenario), title, way_out=BACK))
         self._watched = True
 
     async def _load(self) -> None:

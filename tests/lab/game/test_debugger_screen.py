@@ -185,7 +185,7 @@ def test_follower_waits_for_the_pages_verdict_and_says_when_its_check_goes_wrong
 def test_each_save_is_checked_and_its_run_replaces_the_old_one(tmp_path):
     of, file = exercise("mydb-1"), edited(1, {"pop(0)": "pop(1)"}, tmp_path)
     verdict = check_piece(of, file, whole=False)
-    play = CheckController(of, file.read_text(), verdict.first, debugs=True)
+    play = CheckController(of, file.read_text(), verdict.first)
     checker = PieceChecker(of, None, verdict, ())
     with closing(checker.recheck(lambda check: play.load(file.read_text(), check))) as recheck:
         edited(1, {"pop(0)": "pop(-1)"}, tmp_path)

@@ -23,12 +23,14 @@ from kvlab.game.own_code.debugger.main_events import main_events
 from kvlab.game.own_code.debugger.menus import Choices, Menus
 from kvlab.game.own_code.debugger.run_index import Place, RunIndex, origin_of
 from kvlab.game.own_code.debugger.variables import VariableLists
-from kvlab.game.own_code.failure_playback import ANOTHER_WAY, Pictures, ending_of
+from kvlab.game.own_code.failure_playback import Pictures
 from kvlab.game.own_code.recorded_run import RecordedRun, Result
 from kvlab.game.view_model import Debugging, Offer, Ran, View
 from kvlab.text.cells import without_controls
 
 NO_LINE = "None of your lines runs in this event."
+PASSES, SURVIVES = "This run passes.", "Your code survives this day."
+ANOTHER_WAY = "This time, the run went another way. Does your code loop over a set? Check it again."
 
 
 class Command(StrEnum):
@@ -71,9 +73,9 @@ class Debugger:
         if run.found is not None:
             self._frame, self._verdict = replace(frame, outcome="loss"), without_controls(run.found.headline)
         elif run.result is Result.PASSES:
-            self._frame, self._verdict = replace(frame, outcome="win"), ending_of(run).banner
+            self._frame, self._verdict = replace(frame, outcome="win"), SURVIVES if run.is_a_check else PASSES
         else:
-            self._frame, self._verdict = frame, f"{ANOTHER_WAY.banner} {ANOTHER_WAY.text}"
+            self._frame, self._verdict = frame, ANOTHER_WAY
         self._open_menus: list[Choices] = []
         self._server = ""  # whose variables are open
         self._notice = ""

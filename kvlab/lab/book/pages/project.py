@@ -86,7 +86,7 @@ class ProjectPage(ExercisePage):
 
         def open_it() -> None:
             follower = self._follower(check, lambda new: player.load(text_in(self._watcher.piece), new))
-            player = CheckController(self._exercise, text, check, debugs=True)
+            player = CheckController(self._exercise, text, check)
             if from_the_start:
                 player.rewind()
             screen = GameScreen(
@@ -131,6 +131,6 @@ class CasePage(ProjectPage):
 
     def _watch_failure(self) -> None:
         check = self._check_to_watch(can_be_played)
-        begin = partial(RepairController.watch_failure, check=check, debugs=True)
+        begin = partial(RepairController.watch_failure, check=check)
         follower = self._follower(check, self._games.load_failure)
         self._after_a_notice(partial(self._games.open, self._exercise, begin, follower))
