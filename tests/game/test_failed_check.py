@@ -8,7 +8,7 @@ from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.verdict import Check, CheckOutcome, Failure
 from kvlab.explain.pipeline import unexplained
 from kvlab.explain.violation import Leftovers
-from kvlab.game.own_code.recorded_run import run_of_scenario
+from kvlab.game.own_code.recorded_run import FOR_THE_DEBUGGER, run_of_scenario
 from kvlab.game.own_code.repair_snapshot import starter_of
 from kvlab.script.parse import parse
 from tests.cases.repairs import RIGHT, WRONG
@@ -40,7 +40,7 @@ def watched(game, lines, violation=None):
     """Without a `violation`, it's that of the line that fails on the starter."""
     scenario = f"cluster stage=elsewhere.py nodes=3 chance=named\n{lines}"
     if violation is None:
-        found = run_of_scenario(parse(scenario), starter_of(game.level), debugs=True).found
+        found = run_of_scenario(parse(scenario), starter_of(game.level), effort=FOR_THE_DEBUGGER).found
     else:
         found = unexplained(violation, game.piece)
     failure = Failure(scenario=scenario, counterexample=replace(found, scenario=scenario))

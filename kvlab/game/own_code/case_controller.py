@@ -17,7 +17,7 @@ from kvlab.game.own_code.debugger.controller import Debugger
 from kvlab.game.own_code.failure_playback import frame_for
 from kvlab.game.own_code.level_controller import OwnCodeController
 from kvlab.game.own_code.playback import RESUME, Playback
-from kvlab.game.own_code.recorded_run import run_of_check
+from kvlab.game.own_code.recorded_run import FOR_THE_DEBUGGER, run_of_check
 from kvlab.game.own_code.repair_snapshot import Repair, starter_of, text_in
 from kvlab.game.view_model import Offer, View
 from kvlab.text.textfile import read_text
@@ -137,7 +137,7 @@ class RepairController:
         repair = Repair(self.starter.level, text_in(self._piece))
         level = repair.level()
         frame = frame_for(level.title, repair.code(), Offer(RESUME, "Go to the game"))
-        run = run_of_check(check, repair.file, self._starter_text, debugs=True)
+        run = run_of_check(check, repair.file, self._starter_text, effort=FOR_THE_DEBUGGER)
         self._film = Debugger(run, frame, level)
 
     # -- how that is done ------------------------------------------------------------------------

@@ -13,7 +13,12 @@ from kvlab.design.loader import declared
 from kvlab.explain.counterexample import Counterexample
 from kvlab.game.own_code.debugger.controller import Debugger
 from kvlab.game.own_code.failure_playback import frame_for
-from kvlab.game.own_code.recorded_run import run_of_check, run_of_counterexample, run_of_scenario
+from kvlab.game.own_code.recorded_run import (
+    FOR_THE_DEBUGGER,
+    run_of_check,
+    run_of_counterexample,
+    run_of_scenario,
+)
 from kvlab.game.source_view import code_of
 from kvlab.game.view_model import Offer, View
 from kvlab.script.parse import Scenario
@@ -49,9 +54,9 @@ class FailureController:
         declared(file)  # it says what's wrong with a file that isn't valid Python
         frame = frame_for(self._title, code_of(file, file.name), self._way_out)
         if found is None:
-            run = run_of_scenario(self._scenario, file, debugs=True)
+            run = run_of_scenario(self._scenario, file, effort=FOR_THE_DEBUGGER)
         else:
-            run = run_of_counterexample(found, self._scenario, file, debugs=True)
+            run = run_of_counterexample(found, self._scenario, file, effort=FOR_THE_DEBUGGER)
         self._debugger = Debugger(run, frame, None)
         self.has_failed = run.found is not None
 
@@ -85,7 +90,7 @@ class CheckController(FailureController):
         starter = project.starter_text if project.starter else ""
         title = f"{project.title}: {check.name}"
         with saved_as(of.piece, text) as file:
-            run = run_of_check(check, file, starter, debugs=True)
+            run = run_of_check(check, file, starter, effort=FOR_THE_DEBUGGER)
             code = code_of(file, of.piece)
             frame = frame_for(title, code, Offer(REPAIR, BACK_TO_CODE))
             self._debugger = Debugger(run, frame, None)

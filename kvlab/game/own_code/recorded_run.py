@@ -1,4 +1,4 @@
-"""Record a design's run again, so the board can show it."""
+"""Record a design's run again, so a debugger can show it."""
 
 from __future__ import annotations
 
@@ -25,8 +25,10 @@ from kvlab.script.parse import Scenario, parse
 from kvlab.text.textfile import read_text
 from kvlab.trace import events
 
-FOR_THE_BOARD = Effort(is_strict=False)
+FOR_THE_BROWSER = Effort(is_strict=False)
+"""The cheaper effort, for the debugger of the site."""
 FOR_THE_DEBUGGER = Effort(work=2, parts=10, is_strict=False, summarizes=False)
+"""The effort for the debugger of the terminal."""
 CANT_SHOW = "kvlab can't show this run"
 CANT_START = NoSteps("your servers don't start.")
 
@@ -56,7 +58,7 @@ def check_to_play(verdict: PieceVerdict) -> Check | None:
     return next(filter(can_be_played, verdict.checks if verdict.passed else [verdict.first]), None)
 
 
-def run_of_check(check: Check, file: Path, starter: str, *, debugs: bool) -> RecordedRun:
+def run_of_check(check: Check, file: Path, starter: str, *, effort: Effort) -> RecordedRun:
     """Run the check's scenario on this file, whichever one it names. Raises KvlabError."""
     if not can_be_played(check):
         raise UserError("This check has no run to watch")
@@ -65,24 +67,24 @@ def run_of_check(check: Check, file: Path, starter: str, *, debugs: bool) -> Rec
     found = check.failure.counterexample if check.failure else None
     scenario = parse(found.scenario if found else check.scenario, "the check")
     if found is not None:
-        run = run_of_counterexample(found, scenario, file, starter, debugs=debugs)
-    elif (run := run_of_scenario(scenario, file, debugs=debugs)).result is not Result.PASSES:
+        run = run_of_counterexample(found, scenario, file, starter, effort=effort)
+    elif (run := run_of_scenario(scenario, file, effort=effort)).result is not Result.PASSES:
         run = RecordedRun(run.findings, Result.ANOTHER_WAY)
     return run._replace(is_a_check=True)
 
 
 def run_of_counterexample(
-    found: Counterexample, scenario: Scenario, file: Path, starter: str = "", *, debugs: bool
+    found: Counterexample, scenario: Scenario, file: Path, starter: str = "", *, effort: Effort
 ) -> RecordedRun:
     """With the text of a `starter`, the run also tells the variables that the file adds to it."""
     config = _config(scenario, file)
-    recorded = _affordable(lambda effort: record_of(found.violation, scenario, config, effort=effort), debugs)
+    recorded = _affordable(lambda tried: record_of(found.violation, scenario, config, effort=tried), effort)
     key = found.violation.key.encode() or _most_used_key(scenario)
     if isinstance(recorded, Recorded):
         record, replay = recorded
         replay = replay or Replay(scenario, config, record.report, "", record, key)
     elif recorded in (NONE_FOUND, ANOTHER_WAY):
-        replay = _replay(scenario, config, key, debugs)
+        replay = _replay(scenario, config, key, effort)
         if recorded == ANOTHER_WAY or found.calls:  # otherwise the check has judged what no line states
             return RecordedRun(Findings(replay), Result.ANOTHER_WAY)
     else:
@@ -93,9 +95,9 @@ def run_of_counterexample(
     return RecordedRun(findings, Result.FAILS, found, "" if is_told else found.story)
 
 
-def run_of_scenario(scenario: Scenario, file: Path, *, debugs: bool) -> RecordedRun:
+def run_of_scenario(scenario: Scenario, file: Path, *, effort: Effort) -> RecordedRun:
     """Run a scenario on this file, up to its first failure. Raises KvlabError."""
-    replay = _replay(scenario, _config(scenario, file), _most_used_key(scenario), debugs)
+    replay = _replay(scenario, _config(scenario, file), _most_used_key(scenario), effort)
     findings = Findings(replay)
     violation: Violation
     if findings.crash is not None:
@@ -113,21 +115,21 @@ def _config(scenario: Scenario, file: Path) -> ClusterConfig:
     return StartCluster(str(file), scenario.cluster.given).config()
 
 
-def _replay(scenario: Scenario, config: ClusterConfig, key: bytes, debugs: bool) -> Replay:
-    def record(effort: Effort) -> Recorded | NoSteps:
-        replay = replay_of(scenario, config, follow=key, effort=effort)
+def _replay(scenario: Scenario, config: ClusterConfig, key: bytes, effort: Effort) -> Replay:
+    def record(tried: Effort) -> Recorded | NoSteps:
+        replay = replay_of(scenario, config, follow=key, effort=tried)
         return Recorded(replay.record, replay) if isinstance(replay, Replay) else replay or CANT_START
 
-    recorded = _affordable(record, debugs)
+    recorded = _affordable(record, effort)
     if isinstance(recorded, NoSteps):
         raise UserError(f"{CANT_SHOW}: {recorded.reason}")
     assert recorded.replay is not None
     return recorded.replay
 
 
-def _affordable(record: Callable[[Effort], Recorded | NoSteps], debugs: bool) -> Recorded | NoSteps:
+def _affordable(record: Callable[[Effort], Recorded | NoSteps], effort: Effort) -> Recorded | NoSteps:
     """If the full record costs too much, take the one that was enough for the report."""
-    recorded = record(FOR_THE_DEBUGGER if debugs else FOR_THE_BOARD)
+    recorded = record(effort)
     return record(FOR_A_REPORT) if recorded == TOO_COSTLY else recorded
 
 

@@ -15,7 +15,7 @@ from kvlab.course.verdict import Key
 from kvlab.errors import KvlabError, UserError
 from kvlab.explain.counterexample import Counterexample
 from kvlab.explain.pipeline import Recording
-from kvlab.game.own_code.recorded_run import RecordedRun, Result, run_of_scenario
+from kvlab.game.own_code.recorded_run import FOR_THE_BROWSER, RecordedRun, Result, run_of_scenario
 from kvlab.game.view_model import Menu
 from kvlab.script.parse import parse
 from kvlab.usercode.load_file import PieceError
@@ -77,7 +77,7 @@ class Debugger:
     def replay(self, file: str, text: str, scenario: str) -> dict[str, Any]:
         """Run a scenario on this text, whichever file it names."""
         try:
-            run = run_of_scenario(parse(scenario), _saved(file, text), debugs=False)
+            run = run_of_scenario(parse(scenario), _saved(file, text), effort=FOR_THE_BROWSER)
         except KvlabError as error:
             return problem_of(error)
         return {"run": view_of_replay(run, "Your code passes this run.")}

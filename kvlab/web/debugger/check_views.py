@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from kvlab.course.verdict import Check, CheckOutcome, Failure
 from kvlab.errors import KvlabError
 from kvlab.explain.pipeline import Recording
-from kvlab.game.own_code.recorded_run import Result, can_be_played, run_of_check
+from kvlab.game.own_code.recorded_run import FOR_THE_BROWSER, Result, can_be_played, run_of_check
 from kvlab.web.debugger.api import opened, view_of_failure, view_of_replay
 from kvlab.web.debugger.schema import RunView
 from kvlab.web.debugger.session import view_without_a_run
@@ -34,7 +34,7 @@ def view_of_check(check: Check, file: Path, recordings: Sequence[Recording]) -> 
     if view.diagram is not None or not can_be_played(check):
         return view
     try:  # the check has judged what no line of its scenario states, so its report needed no record
-        run = run_of_check(check, file, "", debugs=False)
+        run = run_of_check(check, file, "", effort=FOR_THE_BROWSER)
     except KvlabError as error:
         return replace(view, notes=(*view.notes, str(error)))
     if run.result is not Result.FAILS:
@@ -52,5 +52,5 @@ def view_of_problem(problem: Failure) -> RunView:
 
 def view_of_pass(check: Check, file: Path) -> RunView:
     """Raises KvlabError."""
-    run = run_of_check(check, file, "", debugs=False)
+    run = run_of_check(check, file, "", effort=FOR_THE_BROWSER)
     return view_of_replay(run, "Your code survives the bad day.", f"Rule: {check.rule}")
