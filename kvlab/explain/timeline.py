@@ -5,7 +5,6 @@ Those of the explanation come first. If there is room, the rest of the story fil
 
 from __future__ import annotations
 
-from bisect import bisect_left
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import islice
 from typing import NamedTuple
@@ -44,8 +43,6 @@ class Entry(NamedTuple):
     statements: Sequence[Statement]
     position: Position
     """Right after the last of them."""
-    follows_a_gap: bool
-    """Since the entry before, a fault, an answer or a change of a copy had no room."""
 
 
 def timeline_of(findings: Findings, limit: int) -> list[Entry]:
@@ -62,13 +59,7 @@ def timeline_of(findings: Findings, limit: int) -> list[Entry]:
     for statement in (*situation, *explained, *story):
         if not is_told(statement) and len(groups_of([*taken, statement])) <= limit:
             taken.append(statement)
-    groups = groups_of(taken)
-    ends = [place_of(group[-1]) for group in groups]
-    gaps = {bisect_left(ends, place_of(statement)) for statement in story if not is_told(statement)}
-    return [
-        Entry(moment_of(group, taken), group, _after(findings, group[-1]), at in gaps)
-        for at, group in enumerate(groups)
-    ]
+    return [Entry(moment_of(group, taken), group, _after(findings, group[-1])) for group in groups_of(taken)]
 
 
 def start_of(findings: Findings) -> Position:

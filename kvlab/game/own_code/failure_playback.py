@@ -30,7 +30,6 @@ class RunEvent(NamedTuple):
     ran: Ran | None = None
     step: NodeStep | None = None
     """The step of a node that the text is about."""
-    follows_a_gap: bool = False
 
 
 class Pictures:
@@ -70,7 +69,7 @@ def events_of(run: RecordedRun) -> Iterator[RunEvent]:
     if has_begun and not findings.record.is_partial:
         for entry in timeline_of(findings, limit):
             text, step = without_controls(entry.moment.text), entry.statements[0].step
-            yield RunEvent(entry.position, text, _lines_of(entry), step, entry.follows_a_gap)
+            yield RunEvent(entry.position, text, _lines_of(entry), step)
     if run.found is not None and isinstance(crash := run.found.violation, Crash):
         step = findings.last_step or next(reversed(findings.steps), None)
         node = crash.node or (step.node if step else "")
