@@ -20,12 +20,8 @@ from kvlab.game.own_code.recorded_run import (
     run_of_scenario,
 )
 from kvlab.game.source_view import code_of
-from kvlab.game.view_model import Offer, View
+from kvlab.game.view_model import View
 from kvlab.script.parse import Scenario
-
-REPAIR = "repair"
-"""The id of the offer that leads to your file. The screen that shows the board knows the way."""
-BACK_TO_CODE = "Back to your code"
 
 
 class FailureController:
@@ -36,23 +32,16 @@ class FailureController:
     """
 
     def __init__(
-        self,
-        file: Path,
-        scenario: Scenario,
-        title: str,
-        *,
-        way_out: str = BACK_TO_CODE,
-        found: Counterexample | None = None,
+        self, file: Path, scenario: Scenario, title: str, *, found: Counterexample | None = None
     ) -> None:
         self._file, self._scenario, self._title = file, scenario, title
-        self._way_out = Offer(REPAIR, way_out)
         self.run_again(found)
 
     def run_again(self, found: Counterexample | None = None) -> None:
         """Show the run of the file as it is now. Raises KvlabError, and then the view stays as it is."""
         file = self._file
         declared(file)  # it says what's wrong with a file that isn't valid Python
-        frame = frame_for(self._title, code_of(file, file.name), self._way_out)
+        frame = frame_for(self._title, code_of(file, file.name))
         if found is None:
             run = run_of_scenario(self._scenario, file, effort=FOR_THE_DEBUGGER)
         else:
@@ -92,7 +81,7 @@ class CheckController(FailureController):
         with saved_as(of.piece, text) as file:
             run = run_of_check(check, file, starter, effort=FOR_THE_DEBUGGER)
             code = code_of(file, of.piece)
-            frame = frame_for(title, code, Offer(REPAIR, BACK_TO_CODE))
+            frame = frame_for(title, code)
             self._debugger = Debugger(run, frame, None)
 
 

@@ -44,7 +44,7 @@ class Pictures:
         return Picture(cards, self._customers.at(moment.position), said, ran)
 
 
-def frame_for(title: str, code: Code, way_out: Offer) -> View:
+def frame_for(title: str, code: Code, *offers: Offer) -> View:
     """Return what stays the same in each view of the debugger."""
     empty = Picture((), (), "")
     return View(
@@ -56,7 +56,7 @@ def frame_for(title: str, code: Code, way_out: Offer) -> View:
         moves=0,
         par=0,
         code=code,
-        offers=(way_out,),
+        offers=offers,
     )
 
 

@@ -26,7 +26,6 @@ from kvlab.usercode.load_file import Saves, file_state
 if TYPE_CHECKING:
     from kvlab.game.own_code.check_playback import FailureController
 
-BACK = "Back to your cluster"
 LOOK_S = 0.05
 """Seconds between two looks at the file."""
 
@@ -89,7 +88,7 @@ class FileWatcher:
         if (found := self.finding) is None or not found.scenario:
             raise UserError("You have saved again, so the fuzzer starts over")
         title = f"{self.path.name} · the fuzzer's run"
-        self._show_board(FailureController(self.path, parse(found.scenario), title, way_out=BACK))
+        self._show_board(FailureController(self.path, parse(found.scenario), title))
         self._watched = True
 
     async def _load(self) -> None:

@@ -13,7 +13,6 @@ from kvlab.course.exercise_interface import Exercise
 from kvlab.course.verdict import Key
 from kvlab.errors import KvlabError
 from kvlab.game.level import level_of
-from kvlab.game.own_code import check_playback
 from kvlab.game.own_code.case_controller import MINE, RepairController, which_of_ours
 from kvlab.game.own_code.level_controller import OwnCodeController
 from kvlab.game.view_model import Offer, View
@@ -26,7 +25,8 @@ Save: TypeAlias = Callable[[Exercise, str], str]
 
 NEXT_LEVEL, FIRST_LEVEL, SECOND_LEVEL = "next level", "first level", "second level"
 GO_ON, SKIP = "go on", "skip"
-REPAIR = check_playback.REPAIR
+REPAIR = "repair"
+"""The id of the offer that leads to your file. The screen that shows the board knows the way."""
 EXITS = REPAIR, GO_ON, SKIP
 """The ids of the offers that the game itself doesn't have. The last three end it."""
 TOOL_KEYS = {"undo": "u", "again": "r", "hint": "h", MINE: "m", SKIP: "s", NEXT_LEVEL: "n"}
