@@ -8,7 +8,7 @@
 4. text/       put all that into words, and fit it on a screen
 
 The long account (explanation.py) has a sentence for each step. rules/ makes those: start at rules/table.py.
-timeline.py arranges them for the game's board.
+timeline.py arranges them for the terminal's debugger.
 
 Invariant: each sentence is made from the record of the run. None guesses the fix.
 Invariant: a sentence says "no" or "nowhere" only if that is certain.

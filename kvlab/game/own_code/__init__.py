@@ -4,9 +4,9 @@ level_controller.py  a level whose servers run that code
 repair_snapshot.py   adapts a case's level to the student's file
 case_controller.py   switches a case's game between the starter code and the repair
 attack_replay.py     replays a win against the starter code on the repair
-check_playback.py    shows any run of a design, or a check that has no level
+playback.py          steps through the frames of that replay
+check_playback.py    opens any run of a design in the debugger, or a check that has no level
 recorded_run.py      records that run, and node_state.py rebuilds its variables for any moment
-failure_playback.py  chooses its events, and builds their frames with server_cards.py and client_history.py
-playback.py          steps through frames
-debugger/            steps through the lines and calls between those events
+debugger/            steps through its events, lines and calls
+server_cards.py      builds the servers' cards for the debugger, and client_history.py its customers
 """

@@ -14,7 +14,6 @@ from kvlab.game.controller import GameController, reason_of
 from kvlab.game.defense.attack_replay import DEFEND
 from kvlab.game.own_code.attack_replay import Attack, film_of_attack, saved_attack
 from kvlab.game.own_code.debugger.controller import Debugger
-from kvlab.game.own_code.failure_playback import frame_for
 from kvlab.game.own_code.level_controller import OwnCodeController
 from kvlab.game.own_code.playback import RESUME, Playback
 from kvlab.game.own_code.recorded_run import FOR_THE_DEBUGGER, run_of_check
@@ -136,9 +135,8 @@ class RepairController:
         """Do the same, but raise KvlabError if that doesn't work. Then the view stays as it is."""
         repair = Repair(self.starter.level, text_in(self._piece))
         level = repair.level()
-        frame = frame_for(level.title, repair.code(), Offer(RESUME, "Go to the game"))
         run = run_of_check(check, repair.file, self._starter_text, effort=FOR_THE_DEBUGGER)
-        self._film = Debugger(run, frame, level)
+        self._film = Debugger(run, level.title, repair.code(), level, (Offer(RESUME, "Go to the game"),))
 
     # -- how that is done ------------------------------------------------------------------------
 

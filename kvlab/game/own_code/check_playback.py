@@ -12,7 +12,6 @@ from kvlab.course.verdict import Check
 from kvlab.design.loader import declared
 from kvlab.explain.counterexample import Counterexample
 from kvlab.game.own_code.debugger.controller import Debugger
-from kvlab.game.own_code.failure_playback import frame_for
 from kvlab.game.own_code.recorded_run import (
     FOR_THE_DEBUGGER,
     run_of_check,
@@ -41,12 +40,12 @@ class FailureController:
         """Show the run of the file as it is now. Raises KvlabError, and then the view stays as it is."""
         file = self._file
         declared(file)  # it says what's wrong with a file that isn't valid Python
-        frame = frame_for(self._title, code_of(file, file.name))
+        code = code_of(file, file.name)
         if found is None:
             run = run_of_scenario(self._scenario, file, effort=FOR_THE_DEBUGGER)
         else:
             run = run_of_counterexample(found, self._scenario, file, effort=FOR_THE_DEBUGGER)
-        self._debugger = Debugger(run, frame, None)
+        self._debugger = Debugger(run, self._title, code)
         self.has_failed = run.found is not None
 
     def rewind(self) -> None:
@@ -80,9 +79,7 @@ class CheckController(FailureController):
         title = f"{project.title}: {check.name}"
         with saved_as(of.piece, text) as file:
             run = run_of_check(check, file, starter, effort=FOR_THE_DEBUGGER)
-            code = code_of(file, of.piece)
-            frame = frame_for(title, code)
-            self._debugger = Debugger(run, frame, None)
+            self._debugger = Debugger(run, title, code_of(file, of.piece))
 
 
 @contextmanager

@@ -18,14 +18,16 @@ from kvlab.explain.recording.steps import Call, Execution
 from kvlab.explain.text.executions import ExecutionWords
 from kvlab.facts.message_labels import shown
 from kvlab.game.level import Level
+from kvlab.game.own_code.client_history import Customers
 from kvlab.game.own_code.debugger.line_values import ROOM, CallValues
 from kvlab.game.own_code.debugger.main_events import main_events
 from kvlab.game.own_code.debugger.menus import Choices, Menus
 from kvlab.game.own_code.debugger.run_index import Place, RunIndex, origin_of
 from kvlab.game.own_code.debugger.variables import VariableLists
-from kvlab.game.own_code.failure_playback import Pictures
+from kvlab.game.own_code.node_state import NodeState
 from kvlab.game.own_code.recorded_run import RecordedRun, Result
-from kvlab.game.view_model import Debugging, Offer, Ran, View
+from kvlab.game.own_code.server_cards import Cards
+from kvlab.game.view_model import Code, Debugging, Offer, Picture, Ran, View
 from kvlab.text.cells import without_controls
 
 NO_LINE = "None of your lines runs in this event."
@@ -55,12 +57,20 @@ class _Action(NamedTuple):
 
 
 class Debugger:
-    """Has `view` and `choose`, like `Playback`."""
+    """Has `view` and `choose`, like `Playback`. A case adds its `level`, and `offers` of its own."""
 
-    def __init__(self, run: RecordedRun, frame: View, level: Level | None) -> None:
+    def __init__(
+        self,
+        run: RecordedRun,
+        title: str,
+        code: Code,
+        level: Level | None = None,
+        offers: tuple[Offer, ...] = (),
+    ) -> None:
         findings = self._findings = run.findings
-        self._pictures = Pictures(findings, level)
-        self._index = index = RunIndex(findings.record, run.found, self._pictures.state)
+        self._state = NodeState(findings.record)
+        self._cards, self._customers = Cards(findings, level), Customers(findings)
+        self._index = index = RunIndex(findings.record, run.found, self._state)
         self._events = main_events(run, index)
         violation = run.found.violation if run.found else None
         about = frozenset({findings.place.key, getattr(violation, "peer", "")})
@@ -68,8 +78,19 @@ class Debugger:
             findings.record, all_client_names(findings), about, index.suspects, ROOM, ROOM
         )
         self._values = CallValues(self._words, index.suspects)
-        self._variables = VariableLists(findings.record, findings.place.key, self._pictures.state)
+        self._variables = VariableLists(findings.record, findings.place.key, self._state)
         self._menus = Menus(findings.record.log, findings.place.key, index)
+        frame = View(
+            title=title,
+            goal="",
+            rule="",
+            phase="replay",
+            picture=Picture((), (), ""),
+            moves=0,
+            par=0,
+            code=code,
+            offers=offers,
+        )
         if run.found is not None:
             self._frame, self._verdict = replace(frame, outcome="loss"), without_controls(run.found.headline)
         elif run.result is Result.PASSES:
@@ -105,7 +126,8 @@ class Debugger:
             call, values = self._values.call_stack(execution), tuple(self._values.around(execution))
             debugging = replace(debugging, call=call, function=lines, values=values)
             ran = Ran((), execution.node, execution.statement.line)
-        picture = self._pictures.at(place.moment, place.text, ran)
+        cards = self._cards.at(place.moment.position, self._state.at(place.moment))
+        picture = Picture(cards, self._customers.at(place.moment.position), place.text, ran)
         return replace(self._frame, picture=picture, debugging=debugging, notice=self._notice)
 
     def choose(self, offer: str) -> None:

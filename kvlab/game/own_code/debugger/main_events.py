@@ -1,26 +1,80 @@
-"""Find the places of a run's main events, between which the terminal's debugger jumps."""
+"""Find the places of a run's main events, between which the terminal's debugger jumps.
+
+Each event is a moment of the run's timeline (explain/timeline.py).
+"""
 
 from __future__ import annotations
 
-from kvlab.explain.recording.steps import StepPhase
-from kvlab.game.own_code.debugger.run_index import Place, RunIndex
-from kvlab.game.own_code.failure_playback import RunEvent, events_of, start_event
-from kvlab.game.own_code.recorded_run import RecordedRun
+from collections.abc import Iterator
+from typing import NamedTuple
 
+from kvlab.explain.recording.steps import NodeStep, StepOrder, StepPhase
+from kvlab.explain.rules import outcome
+from kvlab.explain.timeline import Entry, Position, end_of, start_of, timeline_of
+from kvlab.explain.violation import Crash
+from kvlab.game.own_code.debugger.run_index import Place, RunIndex
+from kvlab.game.own_code.recorded_run import RecordedRun
+from kvlab.game.view_model import Ran
+from kvlab.text.cells import without_controls
+
+STEPS_MAX = 15
 BEGINS = "The run begins."
 
 
+class RunEvent(NamedTuple):
+    position: Position
+    text: str
+    ran: Ran | None = None
+    step: NodeStep | None = None
+    """The step of a node that the text is about."""
+
+
 def main_events(run: RecordedRun, index: RunIndex) -> list[Place]:
-    """Return those of the board, and one for each call of the report that they lack."""
-    start = start_event(run)
-    events = (start._replace(text=start.text or BEGINS), *events_of(run))
-    places = [_place_of(event, index) for event in events]
+    """Return those of the timeline, and one for each call of the report that they lack."""
+    places = [_place_of(event, index) for event in (_start_event(run), *_events_of(run))]
     told = {place.execution.call.root for place in places if place.execution}
     for execution in index.suspects:
         if execution.call.root not in told:
             told.add(execution.call.root)
             places.append(index.after(execution))
     return sorted(places, key=lambda place: place.order)
+
+
+def _events_of(run: RecordedRun) -> Iterator[RunEvent]:
+    """Yield at most STEPS_MAX events, in the order of the run."""
+    findings, end = run.findings, end_of(run.findings)
+    ends_with_an_answer = findings.wrong is not None
+    limit = STEPS_MAX if ends_with_an_answer else STEPS_MAX - 1
+    has_begun = bool(findings.event_of_line) or findings.crash is not None
+    if has_begun and not findings.record.is_partial:
+        for entry in timeline_of(findings, limit):
+            text, step = without_controls(entry.moment.text), entry.statements[0].step
+            yield RunEvent(entry.position, text, _lines_of(entry), step)
+    if run.found is not None and isinstance(crash := run.found.violation, Crash):
+        step = findings.last_step or next(reversed(findings.steps), None)
+        node = crash.node or (step.node if step else "")
+        text = f"{node or 'A server'} {'gets stuck' if crash.is_endless else 'crashes'}."
+        if not crash.is_endless:
+            text = next((one.text for one in outcome.crash(findings)), text)
+        ran = Ran((crash.line,), node, crash.line) if crash.line else None
+        yield RunEvent(end, without_controls(text), ran, step)
+    elif not ends_with_an_answer:
+        yield RunEvent(end, "The run ends here.")
+
+
+def _start_event(run: RecordedRun) -> RunEvent:
+    """A crash may come before any line of the scenario has ended."""
+    findings = run.findings
+    position = start_of(findings) if findings.event_of_line else Position(0.0, StepOrder(-1), 0)
+    return RunEvent(position, run.story or BEGINS)
+
+
+def _lines_of(entry: Entry) -> Ran | None:
+    """Only a change cites a line that its node has certainly just run. An answer may cite that of a peer."""
+    lines, first = entry.moment.lines, entry.statements[0]
+    if not lines and first.step is not None and first.order.phase is StepPhase.ANSWER:
+        lines = first.step.last_stack[-1:]
+    return Ran(tuple(sorted(lines)), first.node if first.changes else "", lines[0]) if lines else None
 
 
 def _place_of(event: RunEvent, index: RunIndex) -> Place:
