@@ -109,13 +109,11 @@ class Ran(msgspec.Struct, frozen=True):
 
     lines: tuple[int, ...]
     node: str
-    """"": the step is about this line, which may have run earlier."""
     line: int
 
     @property
     def sentence(self) -> str:
-        subject = f"{self.node} has just run" if self.node else "This step is about"
-        return f"{subject} line {self.line}"
+        return f"{self.node} has just run line {self.line}"
 
 
 class Picture(msgspec.Struct, frozen=True):

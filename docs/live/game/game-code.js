@@ -27,7 +27,7 @@ function drawCode(place, { file, lines, yours }) {
 /** Mark what has run, and scroll to the line to point at. Only the listing scrolls, never the page. */
 function markLines(place, { file }, ran) {
   const [title, listing] = place.children;
-  update(title, element("b", "", file), ran ? `: ${ran.node ? `${ran.node} has just run` : "This step is about"} line ${ran.line}` : "");
+  update(title, element("b", "", file), ran ? `: ${ran.node} has just run line ${ran.line}` : "");
   for (const [at, line] of [...listing.children].entries()) {
     line.classList.toggle("kv-has-run", Boolean(ran?.lines.includes(at + 1)));
     line.classList.toggle("kv-is-last", ran?.line === at + 1);

@@ -14,7 +14,6 @@ from kvlab.explain.timeline import Entry, Position, end_of, start_of, timeline_o
 from kvlab.explain.violation import Crash
 from kvlab.game.own_code.debugger.run_index import Place, RunIndex
 from kvlab.game.own_code.recorded_run import RecordedRun
-from kvlab.game.view_model import Ran
 from kvlab.text.cells import without_controls
 
 STEPS_MAX = 15
@@ -24,9 +23,12 @@ BEGINS = "The run begins."
 class RunEvent(NamedTuple):
     position: Position
     text: str
-    ran: Ran | None = None
     step: NodeStep | None = None
     """The step of a node that the text is about."""
+    line: int = 0
+    """The line that the text cites. 0: none."""
+    has_just_run: bool = False
+    """Whether that line has certainly just run. An answer may cite the line of a peer."""
 
 
 def main_events(run: RecordedRun, index: RunIndex) -> list[Place]:
@@ -48,16 +50,15 @@ def _events_of(run: RecordedRun) -> Iterator[RunEvent]:
     has_begun = bool(findings.event_of_line) or findings.crash is not None
     if has_begun and not findings.record.is_partial:
         for entry in timeline_of(findings, limit):
-            text, step = without_controls(entry.moment.text), entry.statements[0].step
-            yield RunEvent(entry.position, text, _lines_of(entry), step)
+            text, first = without_controls(entry.moment.text), entry.statements[0]
+            yield RunEvent(entry.position, text, first.step, _line_of(entry), bool(first.changes))
     if run.found is not None and isinstance(crash := run.found.violation, Crash):
         step = findings.last_step or next(reversed(findings.steps), None)
         node = crash.node or (step.node if step else "")
         text = f"{node or 'A server'} {'gets stuck' if crash.is_endless else 'crashes'}."
         if not crash.is_endless:
             text = next((one.text for one in outcome.crash(findings)), text)
-        ran = Ran((crash.line,), node, crash.line) if crash.line else None
-        yield RunEvent(end, without_controls(text), ran, step)
+        yield RunEvent(end, without_controls(text), step, crash.line, bool(node))
     elif not ends_with_an_answer:
         yield RunEvent(end, "The run ends here.")
 
@@ -69,20 +70,18 @@ def _start_event(run: RecordedRun) -> RunEvent:
     return RunEvent(position, run.story or BEGINS)
 
 
-def _lines_of(entry: Entry) -> Ran | None:
-    """Only a change cites a line that its node has certainly just run. An answer may cite that of a peer."""
+def _line_of(entry: Entry) -> int:
     lines, first = entry.moment.lines, entry.statements[0]
     if not lines and first.step is not None and first.order.phase is StepPhase.ANSWER:
         lines = first.step.last_stack[-1:]
-    return Ran(tuple(sorted(lines)), first.node if first.changes else "", lines[0]) if lines else None
+    return lines[0] if lines else 0
 
 
 def _place_of(event: RunEvent, index: RunIndex) -> Place:
     executions = index.by_step.get(event.step.index, []) if event.step else []
     if not executions:
         return index.at(event.position, event.text)
-    line = event.ran.line if event.ran else 0
-    cited = [one for one in executions if one.statement.line <= line <= one.statement.last_line]
-    if event.position.order.phase is StepPhase.ANSWER and not (event.ran and event.ran.node):
+    cited = [one for one in executions if one.statement.line <= event.line <= one.statement.last_line]
+    if event.position.order.phase is StepPhase.ANSWER and not event.has_just_run:
         cited = []  # an answer comes with the last line, whichever one its sentence cites
     return max((index.after(one, event.text) for one in cited or executions), key=lambda one: one.order)
