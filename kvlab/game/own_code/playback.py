@@ -39,10 +39,8 @@ class Playback:
             banner = f"{frame.banner}: step {self._place} of {steps}"
             return replace(view, banner=banner, offers=offers, main=NEXT)
         banner, text, outcome = self._ending
-        view = replace(view, banner=banner, text=text, outcome=outcome)
-        main = next((offer.id for offer in frame.offers if offer.id != RESUME), "")
         phase = "failed" if outcome == "loss" else frame.phase
-        return replace(view, phase=phase, main=main, is_finished=not main)
+        return replace(view, banner=banner, text=text, outcome=outcome, phase=phase, is_finished=True)
 
     def choose(self, offer: str) -> None:
         """Go to another step. Any other id does nothing."""
