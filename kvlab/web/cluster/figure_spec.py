@@ -2,12 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from typing import Any
 
 import msgspec
-
-from kvlab.trace.events import Said
 
 
 class PhonePlan(msgspec.Struct, frozen=True):
@@ -60,5 +57,3 @@ class FigurePlan(msgspec.Struct, frozen=True, kw_only=True):
     """What the button says before each step of raft_overwrite.py. Nothing else can be pressed then."""
     card: int = 0
     """The dollars on the gift card that the phones share. The picture adds up what they pay."""
-    on_print: Callable[[Said], None] | None = None
-    """Hears each line that a server prints."""

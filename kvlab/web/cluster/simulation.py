@@ -95,8 +95,6 @@ class FigureCluster:
         self.replicas: list[NodeId] = []
         self.begin_scene()
         self.world.watch(self.observe)
-        if plan.on_print:
-            self.world.tell_prints()
         self.open(rule)
 
     def open(self, rule: dict[str, Any]) -> None:
@@ -208,8 +206,6 @@ class FigureCluster:
 
     def observe(self, event: e.AnyEvent) -> None:
         """Update the picture after an event of the cluster."""
-        if isinstance(event, e.Said) and self.plan.on_print:
-            self.plan.on_print(event)
         if not self.fold(event):
             return
         if not self.logs:
