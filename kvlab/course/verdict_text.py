@@ -308,10 +308,10 @@ def failure_lines(
     yield from (*_details(found, columns, paste), *end)
 
 
-def page_lines(check: Check, columns: int, paste: str = "", rows: int = ROWS) -> list[Line]:
-    """Explain a failure without a design's prints. A page has its own place for them."""
+def page_lines(check: Check, columns: int, paste: str) -> list[Line]:
+    """Explain a failure without a design's prints. A page of the lab has its own place for them."""
     if check.failure is not None and check.failure.counterexample is not None:
-        return counterexample_lines(check, columns, rows)
+        return counterexample_lines(check, columns, ROWS)
     return list(failure_lines(check, "", 1, columns, paste))
 
 
