@@ -13,7 +13,7 @@ import sys
 import tempfile
 import time
 import zipfile
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from functools import partial
 from pathlib import Path
 from random import Random
@@ -63,10 +63,10 @@ def against_release() -> Iterator[Figure]:
             yield from _compared(Path(folder))
 
 
-def unpack_release(folder: Path) -> str:
-    """Put the release's kvlab and chapters into this folder. Return why that's impossible, or ""."""
+def unpack_release(folder: Path, parts: Sequence[str] = PARTS) -> str:
+    """Put these parts of the release into this folder. Return why that's impossible, or ""."""
     archive = folder / "release.zip"
-    command = ["git", "-C", str(ROOT), "archive", f"--output={archive}", RELEASE, *PARTS]
+    command = ["git", "-C", str(ROOT), "archive", f"--output={archive}", RELEASE, *parts]
     try:
         done = subprocess.run(command, capture_output=True, text=True, check=False)
     except FileNotFoundError:

@@ -17,7 +17,9 @@ from typing import TYPE_CHECKING
 
 import click
 
+from bench import site_failures
 from bench.figure import Figure, Invariant, Ratio, divided
+from bench.page_timing import TIMED
 from bench.ports import missing_tools
 from bench.slow_line import Line, serving_over
 from kvlab.course.pieces import loader
@@ -53,24 +55,6 @@ SLOW_LINE_BITS_PER_S = 5e6
 
 MOMENTS = 8
 """A click waits for the next frame. So we click at this many moments, spread over the time between two."""
-
-TIMED = """async (act, part, changed, moment) => {
-    const frame = () => new Promise(requestAnimationFrame), FRAME_MS = 1000 / 60;
-    await new Promise((resolve) => setTimeout(resolve, 400)); // a reader looks before the next click
-    await frame();
-    await new Promise((resolve) => setTimeout(resolve, moment * FRAME_MS));
-    const drawn = new Promise((resolve) => {
-        const watcher = new MutationObserver(() => changed() && resolve(watcher.disconnect()));
-        watcher.observe(part, { subtree: true, childList: true, attributes: true });
-    });
-    const began = performance.now();
-    act();
-    await drawn;
-    await frame();
-    await new Promise((resolve) => setTimeout(resolve)); // the frame is painted
-    return performance.now() - began;
-}"""
-"""Return the milliseconds from an act to the frame that shows its change."""
 
 MS_TO_SHOW_A_CLICK = f"""async ([state, moment]) => {{
     const figure = document.querySelector("kv-cluster"), server = figure.querySelector("[data-node=n1]");
@@ -252,10 +236,11 @@ def responses(browser: Browser, address: str) -> Iterator[Figure]:
             ms_to_show_a_click(browser, address, 8, DEAD),
             ms_to_show_a_click(browser, address, 5, DEAD),
             *ms_to_show_the_game(browser, address),
+            site_failures.ms_to_show_a_step(browser, address),
         )
         for _ in range(ROUNDS)
     ]
-    marks, results, results_in_5, moves, undos = zip(*rounds, strict=True)
+    marks, results, results_in_5, moves, undos, steps = zip(*rounds, strict=True)
     yield Figure("a click on a server shows its mark", marks, "ms")
     yield Figure("a click on a server shows its result", results, "ms")
     yield Figure("a click on a server shows its result, in lesson 5", results_in_5, "ms")
@@ -264,6 +249,8 @@ def responses(browser: Browser, address: str) -> Iterator[Figure]:
         yield Figure(f"{what} / a click's mark", divided(runs, marks), "times")
         yield Ratio(f"{what} / a click's result", divided(runs, results), at_most=2)
         yield Figure(f"{what} / a click's result, in lesson 5", divided(runs, results_in_5), "times")
+    yield Figure("a step of the slider shows", steps, "ms")
+    yield Ratio("a step of the slider / a move in the game", divided(steps, moves), at_most=1)
     answers = [ms_to_all_answers(browser, address) for _ in range(ROUNDS)]
     for name, of_all in ("median", median), ("slowest", max):
         answer_ms = [of_all(took_ms) for took_ms in answers]
@@ -333,6 +320,7 @@ def measure() -> Iterator[Figure]:
         shown = list(responses(browser, address))
         practice = [seconds_to_practice(browser, address) for _ in range(ROUNDS)]
         new_reader = list(first_visit(browser, address))
+        failures = list(site_failures.compared_with_the_release(browser, address))
         browser.close()
     packed = sum(len(gzip.compress(body)) for body in home) / 1000
     yield Figure("home page without the engine, with gzip", [packed], "kB")
@@ -341,6 +329,7 @@ def measure() -> Iterator[Figure]:
     yield Figure("the database answers, on the next page", later, "s")
     yield from shown
     yield from new_reader
+    yield from failures
     exercises, checks, lab = zip(*practice, strict=True)
     yield Figure("the exercises are ready, on the next visit", exercises, "s")
     yield Figure("the checks of chapter 3 answer", checks, "s")
