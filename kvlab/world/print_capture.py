@@ -17,8 +17,8 @@ from msgspec.structs import replace
 
 WIDTH_MAX = 160
 """Characters of a line in an event."""
-PRINT_WIDTH_MAX, PRINTS_MAX = 2000, 1000
-"""Characters of a line, and lines of a run, that a report keeps."""
+PRINT_WIDTH_MAX, PRINTS_MAX, CHARACTERS_MAX = 20_000, 1000, 2_000_000
+"""What a report keeps: characters of a line, lines of a run, and characters of all its lines."""
 
 
 class Print(msgspec.Struct, frozen=True):
@@ -36,21 +36,26 @@ class Prints(msgspec.Struct, frozen=True):
     dropped: int = 0
 
     def __add__(self, later: Prints) -> Prints:
-        lines = self.lines + later.lines
-        return Prints(lines[-PRINTS_MAX:], self.dropped + later.dropped + max(0, len(lines) - PRINTS_MAX))
+        log = PrintLog(self.dropped + later.dropped)
+        for line in (*self.lines, *later.lines):
+            log.add(line)
+        return log.prints()
 
 
 class PrintLog:
-    def __init__(self) -> None:
-        self._lines: deque[Print] = deque(maxlen=PRINTS_MAX)
-        self._count = 0
+    def __init__(self, dropped: int = 0) -> None:
+        self._lines: deque[Print] = deque()
+        self._dropped, self._characters = dropped, 0
 
     def add(self, line: Print) -> None:
         self._lines.append(line)
-        self._count += 1
+        self._characters += len(line.text)
+        while len(self._lines) > PRINTS_MAX or self._characters > CHARACTERS_MAX:
+            self._characters -= len(self._lines.popleft().text)
+            self._dropped += 1
 
     def prints(self) -> Prints:
-        return Prints(tuple(self._lines), self._count - len(self._lines))
+        return Prints(tuple(self._lines), self._dropped)
 
 
 class Lines(io.TextIOBase):

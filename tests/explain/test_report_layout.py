@@ -16,7 +16,7 @@ from kvlab.explain.counterexample import (
 )
 from kvlab.explain.text.report import print_rows, report_rows, report_text
 from kvlab.text.cells import columns_of
-from kvlab.world.print_capture import PRINTS_MAX, Print, Prints
+from kvlab.world.print_capture import PRINT_WIDTH_MAX, PRINTS_MAX, Print, Prints
 
 words = st.builds(
     lambda word, times: word * times,
@@ -167,3 +167,8 @@ def test_prints_that_are_gone_are_counted_but_not_offered():
         PRINTS_MAX,
         "     1 ms  n2: b",
     )
+
+
+def test_long_prints_push_out_the_first_ones():
+    long = Prints((Print(0, "n1", 0, "a" * PRINT_WIDTH_MAX),) * 200) + Prints((Print(1, "n2", 0, "b"),))
+    assert (len(long.lines), long.dropped, long.lines[-1].text) == (100, 101, "b")
