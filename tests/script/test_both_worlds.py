@@ -20,7 +20,8 @@ from kvlab.fuzz.search import hurried
 from kvlab.lab.defaults import default_config
 from kvlab.script.validate import validated
 from kvlab.web.cluster.design_figure import DesignFigure
-from kvlab.web.workbench import PLAN
+from kvlab.web.debugger.actions import config_for
+from kvlab.web.finale import SHOP
 
 DESIGN = """import kvlab
 class Mine(kvlab.Node):
@@ -56,7 +57,8 @@ def test_call_of_a_design_waits_200_ms_wherever_it_is_tried_out(mine: Path) -> N
         "fuzz": hurried(stage),
         "lab": default_config(stage),
         "scorecard": scorecard.entries([stage], 1)[0][1],
-        "site": DesignFigure(PLAN, mine).shop.config,
+        "shop": DesignFigure(SHOP, mine).shop.config,
+        "site": config_for(mine, None),
     }
     assert {name: config.timeout_ms for name, config in configs.items()} == dict.fromkeys(configs, 200)
     assert {one.project.timeout_ms for one in our_projects().values()} == {200}

@@ -1,5 +1,7 @@
 """A failure in the editor: its marks and values, its slider, and the button Run."""
 
+import re
+
 import pytest
 from playwright.sync_api import expect
 
@@ -9,7 +11,7 @@ from tests.site.pages import CHECK
 from tests.site.text_size import too_small
 from tests.site.visit import visit
 
-LONG = "x" * 300 + "<u>end</u>"
+LONG = "x" * 3000 + "<u>end</u>"
 RIGHT = task(5).solution_file.read_text(encoding="utf-8")
 NEWEST = "newest = max(answers.values())"
 WRONG = RIGHT.replace(NEWEST, f"print({LONG!r})\n        newest = min(answers.values())")
@@ -30,9 +32,9 @@ def opened(browser, address):
         yield page
 
 
-def fail(page, width=1280):
+def fail(page, width=1280, text=WRONG):
     page.set_viewport_size({"width": width, "height": 800})
-    write(page, WRONG)
+    write(page, text)
     button(page, "Check").click()
     says(page, "is the first that doesn't pass")
     return page
@@ -65,12 +67,12 @@ def test_first_screen_has_few_words_the_picture_and_the_marked_line_with_its_val
 def test_slider_diagram_and_method_lead_to_their_lines_by_keyboard(page):
     slider, variables = page.get_by_role("slider"), page.locator(".kv-variables")
     slider.press("Home")
-    expect(said(page)).to_contain_text(f"Line {line_of('def put')}. Ann writes")
+    expect(said(page)).to_contain_text(f"at line {line_of('def put')}. Ann writes")
     assert "value = " in slider.get_attribute("aria-valuetext")
     expect(page.locator(".kv-sequence-copy").first).to_have_text("no copy")
     for key in "Shift+Tab", "Shift+Tab", "ArrowDown", "Enter":  # from the request to its message
         page.keyboard.press(key)
-    expect(said(page)).to_contain_text(f"Line {line_of('return await self.each')}.")
+    expect(said(page)).to_contain_text(f"at line {line_of('return await self.each')}.")
     expect(page.locator(".kv-current-line")).to_be_in_viewport()
     page.keyboard.press("ArrowDown")
     page.keyboard.press("Enter")
@@ -80,24 +82,36 @@ def test_slider_diagram_and_method_lead_to_their_lines_by_keyboard(page):
     name.click(force=True)
     call = page.get_by_role("group", name="Calls").get_by_role("button").last
     call.press("Enter")
-    expect(said(page)).to_contain_text(f"Line {line_of('self.disk[key] =')}.")
+    expect(said(page)).to_contain_text(f"at line {line_of('self.disk[key] =')}.")
     expect(call).to_be_focused()
     values(page).filter(has_text="key = 'cart").first.click()
     expect(variables.get_by_role("checkbox")).to_be_checked()
+    button(page, "Record more of this run").click()
+    expect(page.locator(".kv-debugger .kv-run-trouble")).to_be_empty(timeout=PATIENCE_MS)
+    expect(button(page, "Record more of this run")).to_be_hidden()
+
+
+def test_helper_can_be_entered_and_another_calls_values_say_so(page):
+    page.get_by_role("slider").press("Home")
+    button(page, "Next step").click()
+    button(page, "Next step").click()
+    expect(said(page)).to_contain_text(f"at line {line_of('servers = self.replicas')}.")
+    expect(values(page).filter(has_text="in another call:").first).to_be_attached()
+    button(page, "Go into replicas").click()
+    expect(said(page)).to_contain_text(f"at line {line_of('return self.walk')}.")
+    expect(button(page, "Next step")).to_be_focused()
 
 
 def test_values_stay_out_of_the_clipboard_and_leave_the_editor_with_an_edit(page):
     expect(button(page, "Show all lines")).to_be_visible()
-    page.get_by_role("textbox", name="Your code").focus()
-    for key in "ControlOrMeta+a", "ControlOrMeta+c":
+    above_a_fold = "({ editor }) => editor.gotoLine(editor.session.getAllFolds()[0].start.row, 0)"
+    page.locator("kv-exercise").evaluate(above_a_fold)
+    page.get_by_role("textbox", name="Your code").press("Shift+ArrowDown")
+    assert page.locator("kv-exercise").evaluate("({ editor }) => editor.getSelectedText()").count("\n") == 1
+    for key in "ControlOrMeta+a", "ControlOrMeta+c", "ArrowRight", "Backspace":
         page.keyboard.press(key)
-    assert page.evaluate("navigator.clipboard.readText()") == written(page) == WRONG
-
-    page.locator("kv-exercise").evaluate(
-        "({ editor }) => editor.selection.moveToPosition(editor.session.getAllFolds()[0].end)"
-    )
-    page.keyboard.press("Backspace")
-    assert len(written(page)) == len(WRONG) - 1  # and not the whole fold
+    assert page.evaluate("navigator.clipboard.readText()") == WRONG
+    assert written(page) == WRONG[:-1]
     expect(values(page)).to_have_count(0)
     assert marked_lines(page) == []
     expect(page.locator(".kv-excerpt")).to_contain_text("You've changed the code since this run")
@@ -106,6 +120,13 @@ def test_values_stay_out_of_the_clipboard_and_leave_the_editor_with_an_edit(page
     page.get_by_role("textbox", name="Your code").press("ControlOrMeta+z")
     expect(values(page).first).to_be_attached()
     expect(page.locator(".kv-excerpt")).not_to_contain_text("You've changed")
+
+
+def test_values_stand_behind_a_line_with_tabs(opened):
+    page = fail(opened, text=WRONG.replace("    ", "\t"))
+    code = page.locator(".ace_line", has_text="return value").locator("span").last.bounding_box()
+    value = values(page).filter(has_text=re.compile(r"^'\w+'\s*$")).first.bounding_box()
+    assert (value["x"] > code["x"] + code["width"], abs(value["y"] - code["y"]) < 5) == (True, True)
 
 
 def test_phone_has_the_lines_below_the_picture_and_shuts_no_reader_out(opened, axe):

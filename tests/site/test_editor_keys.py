@@ -187,7 +187,7 @@ def test_syntax_error_is_marked_before_check_and_only_in_its_own_text(page: Page
     page.evaluate(HOLD_ANSWERS)
     page.keyboard.type("s")
     expect(underline).to_have_count(0)
-    expect(page.locator(".ace_error")).to_be_visible()
+    expect(page.locator(".kv-wrong-line")).to_have_count(0)
 
     page.wait_for_function("Boolean(window.release)")
     page.keyboard.press("End")

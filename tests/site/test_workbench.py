@@ -62,8 +62,9 @@ def test_endless_loop_does_not_hang_the_page(page: Page) -> None:
     says(page, "stuck in line 14: this never returns")
     expect(page.locator(".kv-wrong-line")).to_have_count(1)
     run(page, "self.store[key] = value", "sum(iter(int, 1))")  # it has no line to stop at
-    button(page, "Stop").click()
+    button(page, "Stop").press("Enter")
     says(page, "You stopped it")
+    expect(button(page, "Run")).to_be_focused()
     run(page, '"n1"', '"n3"')
     stores_milk(page, "n3")
 

@@ -12,6 +12,7 @@ from kvlab.course.mydb.task import task
 from kvlab.web.exercises import Exercises
 from kvlab.web.publish.mydb_tasks import task_for_page
 from tests.mydb.edits import MODULO, edited
+from tests.web.debugger.runs import ask
 from tests.web.forgetful import FORGETFUL
 
 pytestmark = pytest.mark.long
@@ -42,9 +43,31 @@ def test_page_gets_the_first_failure_or_else_the_survived_day(exercises):
     assert any("restarts" in row["label"] for row in day["diagram"]["rows"])
 
 
+def test_failure_names_its_check_before_a_more_basic_rule(exercises):
+    check, rule, story = run_of(exercises.check("mydb-1", FORGETFUL))["context"]
+    assert (check[:6], "restart" in check, rule[:5], story[:14]) == (
+        "Check:",
+        True,
+        "Rule:",
+        "In this check:",
+    )
+
+
 def test_failure_is_drawn_from_the_record_of_its_check(exercises, monkeypatch):
     monkeypatch.setattr("kvlab.web.debugger.check_views.run_of_check", lambda *_, **__: 1 / 0)
     assert run_of(exercises.check("mydb-1", FORGETFUL))["diagram"]["rows"]
+
+
+def test_value_that_is_too_long_for_a_report_is_whole_in_a_larger_record(exercises):
+    def variables(run):
+        return str(ask("frame", run=run["id"], step=run["frame"]["step"], in_full=True)["variables"])
+
+    text = FORGETFUL.replace("self.carts = {}", "self.carts, self.ring = {}, [*range(2000)]")
+    run = run_of(exercises.check("mydb-1", text))
+    assert (run["can_record_more"], "1000, 1001" in variables(run)) == (True, False)
+    more = ask("record_more", run=run["id"], text=text)
+    assert (more["can_record_more"], "1000, 1001" in variables(more)) == (False, True)
+    assert [mark["line"] for mark in more["marked"]] == [mark["line"] for mark in run["marked"]]
 
 
 def test_cart_that_is_only_in_an_attribute_is_drawn_until_the_restart(exercises):

@@ -8,7 +8,8 @@ import { button } from "./layout.js";
 export class DesignExercise extends Exercise {
   layOut() {
     super.layOut();
-    this.checkButton.after(this.addButton("kv-reset", "Run", () => this.runLive()));
+    this.runButton = this.addButton("kv-reset", "Run", () => this.runLive());
+    this.checkButton.after(this.runButton);
     this.$(".kv-room").after(Object.assign(document.createElement("div"), { className: "kv-printed" }));
   }
 
@@ -41,6 +42,7 @@ export class DesignExercise extends Exercise {
   async runLive() {
     if (this.checking) return;
     const { file } = this.about;
+    this.stopped = "";
     this.live ??= new LiveRun(this, this.engine, { file, chapter: this.chapter });
     this.makeRoomForRun();
     const hasStarted = await this.live.start();
@@ -48,6 +50,11 @@ export class DesignExercise extends Exercise {
       this.failure && button("kv-quiet", "Back to the failure", () => this.backToFailure()),
     );
     if (hasStarted) this.revealRun();
+  }
+
+  showStopped(why) {
+    this.stopped = why; // Python starts again, and then repeats it
+    super.showStopped(why);
   }
 
   backToFailure() {

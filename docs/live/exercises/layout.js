@@ -53,6 +53,7 @@ export function setMain(target, isMain) {
  *   edited()      the reader has changed the code
  *   startOver()   what "Reset my code" does
  *   engine        the Python that runs the code
+ *   runButton     if it can start live servers
  */
 export class Layout extends HTMLElement {
   $(selector) {
@@ -161,6 +162,13 @@ export class Layout extends HTMLElement {
     if (text === this.editor.getValue()) mark(this.editor, line, problem);
   }
 
+  /** The reader has ended live servers that didn't answer. Their controls are gone. */
+  showStopped(why) {
+    this.closeRun();
+    this.say(why);
+    this.runButton.focus();
+  }
+
   closeRun() {
     this.debugger?.close();
   }
@@ -168,7 +176,9 @@ export class Layout extends HTMLElement {
   /** Bring a new run into view. On a phone, the editor gives way: the run has its own lines. */
   revealRun() {
     this.foldTask();
-    if (!SIDE_BY_SIDE.matches && !this.editor.isFocused()) this.$(".kv-result-side").scrollIntoView();
+    const hasLines = Boolean(this.debugger.view?.frame);
+    if (hasLines && !SIDE_BY_SIDE.matches && !this.editor.isFocused())
+      this.$(".kv-result-side").scrollIntoView();
   }
 
   /** Scroll the page so that the code and the verdict are both in view. */

@@ -33,6 +33,8 @@ NODES, NODES_TO_PLACE = 3, 5
 START_MS, SETTLE_MS, WAIT_MS = 1000, 100, 2000
 """The time that passes before the first action, after each one, and for the action `wait`."""
 ACTIONS_MAX = 50
+BYTES_MAX = PREVIEW
+"""Of a key or a value. The events that the diagram is drawn from have no more."""
 
 
 class Action(msgspec.Struct, frozen=True):
@@ -82,13 +84,13 @@ class ManualRun:
         """Return why this action makes no sense now, or ""."""
         is_a_request = action.do in ("put", "get")
         if self.crash is not None:
-            return "A server has crashed, so this run is over. Undo your last step, or start over."
+            return "A server has crashed, so this run is over. Undo your last step, or start again."
         if self._count >= ACTIONS_MAX:
-            return f"A run ends after {ACTIONS_MAX} steps. Undo one, or start over."
+            return f"A run ends after {ACTIONS_MAX} steps. Undo one, or start again."
         if is_a_request and not action.key:
             return "Type a key first, such as cart:42."
-        if is_a_request and max(len(_encoded(action.key)), len(_encoded(action.value))) > PREVIEW:
-            return f"Here, a key or a value has at most {PREVIEW} bytes. Nothing was sent."
+        if is_a_request and max(len(_encoded(action.key)), len(_encoded(action.value))) > BYTES_MAX:
+            return f"Here, a key or a value has at most {BYTES_MAX} bytes. Nothing was sent."
         if action.do != "wait" and action.node not in self._nodes:
             return f"There is no server {action.node}."
         if action.node in self._dead and (is_a_request or action.do == "kill"):
@@ -154,7 +156,8 @@ class ManualRun:
         self._cut_off, side = cut_off, [node for node in self._nodes if node in cut_off]
         if side:
             self._cluster.do(commands.Partition((tuple(map(NodeName, side)), (Others(),))))
-            self._headline = f"{listed(side)} {'are' if len(side) > 1 else 'is'} cut off from the others."
+            reach = "reach only each other" if len(side) > 1 else "is cut off from the others"
+            self._headline = f"{listed(side)} {reach}."
         else:
             self._cluster.do(commands.Heal())
             self._headline = "The network has healed."

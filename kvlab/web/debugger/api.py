@@ -14,8 +14,17 @@ from kvlab.config import ClusterConfig
 from kvlab.course.verdict import Key
 from kvlab.errors import KvlabError, UserError
 from kvlab.explain.counterexample import Counterexample
+from kvlab.explain.explanation import NoSteps
 from kvlab.explain.pipeline import Recording
-from kvlab.game.own_code.recorded_run import FOR_THE_BROWSER, RecordedRun, Result, run_of_scenario
+from kvlab.game.own_code.check_playback import saved_as
+from kvlab.game.own_code.recorded_run import (
+    FOR_THE_BROWSER,
+    FOR_THE_DEBUGGER,
+    RecordedRun,
+    Result,
+    run_of_counterexample,
+    run_of_scenario,
+)
 from kvlab.game.view_model import Menu
 from kvlab.script.parse import parse
 from kvlab.usercode.load_file import PieceError
@@ -32,11 +41,14 @@ _sessions: dict[bool, tuple[str, DebugSession]] = {}  # by whether the servers a
 
 
 def opened(recording: Recording, summary: RunView, live_key: str | None = None) -> RunView:
-    """Return the view of a run, and keep it for the page's questions."""
-    summary = replace(summary, id=uuid4().hex)
-    session = DebugSession(recording, summary, live_key)
-    _sessions[live_key is not None] = summary.id, session
-    return session.view()
+    """Return the view of a run, and keep it for the page's questions. No bug of ours hides the `summary`."""
+    try:
+        session = DebugSession(recording, replace(summary, id=uuid4().hex), live_key)
+        view = session.view()
+    except Exception as error:
+        return replace(summary, notes=(*summary.notes, str(NoSteps.after(error))))
+    _sessions[live_key is not None] = view.id, session
+    return view
 
 
 def view_of_failure(found: Counterexample, recordings: Sequence[Recording], summary: RunView) -> RunView:
@@ -47,13 +59,13 @@ def view_of_failure(found: Counterexample, recordings: Sequence[Recording], summ
     return summary
 
 
-def view_of_replay(run: RecordedRun, if_it_passes: str, rule: str = "") -> RunView:
+def view_of_replay(run: RecordedRun, if_it_passes: str, *context: str) -> RunView:
     if run.found is not None:
         summary = view_without_a_run(run.found)
     else:
         headline = if_it_passes if run.result is Result.PASSES else ANOTHER_WAY
         printed = run.findings.record.printed.prints()
-        summary = RunView(headline=headline, has_failed=False, rule=rule, printed=printed)
+        summary = RunView(headline=headline, has_failed=False, context=context, printed=printed)
     return opened(Recording(run.findings.record, run.findings, run.found), summary)
 
 
@@ -73,6 +85,21 @@ class Debugger:
     def choose(self, run: str, offer: str) -> dict[str, Menu | RunView]:
         chosen = _session(run).choose(offer)
         return {"menu" if isinstance(chosen, Menu) else "run": chosen}
+
+    def step_into(self, run: str, step: int, name: str) -> RunView:
+        return _session(run).step_into(step, name)
+
+    def record_more(self, run: str, text: str) -> RunView:
+        """Replay a failure of this text with the terminal's limits. Raises KvlabError."""
+        session = _session(run)
+        found = session.recording.found
+        assert found is not None
+        with saved_as(found.file, text) as file:
+            again = run_of_counterexample(found, parse(found.scenario), file, effort=FOR_THE_DEBUGGER)
+        if again.found is None:
+            raise UserError(ANOTHER_WAY)
+        view = opened(Recording(again.findings.record, again.findings, found), session.summary)
+        return replace(view, can_record_more=False)  # also if the run has cost too much for that
 
     def replay(self, file: str, text: str, scenario: str) -> dict[str, Any]:
         """Run a scenario on this text, whichever file it names."""

@@ -23,7 +23,7 @@ def view_of_check(check: Check, file: Path, recordings: Sequence[Recording]) -> 
     if check.outcome is CheckOutcome.TO_DO:
         headline = f"{failure.got}{f' (line {failure.line})' if failure.line else ''}. Start here."
         return RunView(
-            headline=headline, has_failed=False, error_line=failure.line, rule=f"Check: {check.rule}"
+            headline=headline, has_failed=False, error_line=failure.line, context=(f"Check: {check.rule}",)
         )
     if (found := failure.counterexample) is None:
         return None

@@ -38,7 +38,7 @@ def last_event(recording: Recording, shown: Selection, index: RunIndex, state: N
         servers = servers_at(record, state, stop.place, shown.key)
         copies = [Copy(server.node, shown.key, server.copy, False, stop) for server in servers if server.copy]
         label = f"The check fails at {node}" if node else "The check fails"
-        yield Event(RowKind.VERDICT, stop, label, node, copies=copies, key=shown.key, is_wrong=True)
+        yield Event(RowKind.VERDICT, stop, label, node, copies=copies, is_wrong=True)
 
 
 def servers_at(record: Record, state: NodeState, place: Place, key: str) -> tuple[Server, ...]:

@@ -35,7 +35,9 @@ from kvlab.web.debugger.stepping import Phase, Stop
 
 TOLD_MAX = 2
 """Of more requests in a row that the diagram leaves out, it only gives the number."""
-NO_COPY = "no copy"
+NO_COPY, GONE = "no copy", "gone"
+_TO_THE_DEAD = ("receiver down", "no connection")
+"""Why a message is lost that no node waits for any more."""
 VERBS = {"get": "reads", "put": "writes", "delete": "deletes"}
 
 
@@ -57,8 +59,6 @@ class Event:
     node: str = ""
     ends: list[End] = field(default_factory=list)
     copies: list[Copy] = field(default_factory=list)
-    key: str = ""
-    """The key that it's about. A copy of another one needs its name."""
     group: Hashable = None
     """Events of one group share a row, if no other event comes between them."""
     is_wrong: bool = False
@@ -68,7 +68,8 @@ class Event:
 
 def copy_text(row: object) -> str:
     """Write a row of `store`. Each sibling gets a line."""
-    return "\n".join(siblings_in(row)) or (NO_COPY if row is MISSING else short(row))
+    siblings = (repr(one) if one in (NO_COPY, GONE) else one for one in siblings_in(row))
+    return "\n".join(siblings) or (NO_COPY if row is MISSING else short(row))
 
 
 class RunEvents:
@@ -98,6 +99,12 @@ class RunEvents:
         for execution in self._shown.marked:
             if not self.steps.intersection(execution.call.root.step.with_later()) or _is_a_loop(execution):
                 yield self._work(execution.step, Stop(self._index.after(execution)))
+
+    @property
+    def lacks_lines(self) -> bool:
+        """Whether the record has missed the start of a call that the diagram shows."""
+        firsts = (step for step in self.steps if step.kind is StepKind.CALLED and step.earlier is None)
+        return any(step.index not in self._index.by_step for step in firsts)
 
     # -- clients -----------------------------------------------------------------------------------
 
@@ -132,7 +139,7 @@ class RunEvents:
         stop = Stop(self._index.at(request.start)._replace(execution=first), Phase.ENTRY)
         found = self._looked_at(steps[0], request.key, stop) if steps and request.is_a_read else []
         self.steps.update(step for step in steps if step.index <= self._shown.last_step)
-        yield Event(RowKind.REQUEST, stop, label, started.node, copies=found, key=request.key, group=request)
+        yield Event(RowKind.REQUEST, stop, label, started.node, copies=found, group=request)
         if ended is None or request.end is None or request.end.order.step > self._shown.last_step:
             return
         label = f"{client} {_result(ended)}"
@@ -155,8 +162,7 @@ class RunEvents:
         label = (
             message.method + arguments(message.data, ROOM) if type(message.data) is tuple else message.method
         )
-        key = self._key_of(step)
-        return Event(RowKind.MESSAGE, stop, label, step.node, ends, key=key, group=_group_of(message))
+        return Event(RowKind.MESSAGE, stop, label, step.node, ends, group=_group_of(message))
 
     def _fate(self, transit: Transit) -> Fate:
         end_ms = self._shown.record.until_ms
@@ -185,9 +191,9 @@ class RunEvents:
         label = f"{message.method} arrives{' again' if step.is_repeat else ''}"
         if (age_ms := _age_ms(step)) >= AGE_SHOWN_FROM_MS:
             label += f", after {times.spoken(age_ms)}"
-        key, ends = self._key_of(step), [End(step.node)]
+        ends = [End(step.node)]
         group = step if step.is_repeat else _group_of(message)
-        return Event(RowKind.MESSAGE, stop, label, message.step.node, ends, key=key, group=group)
+        return Event(RowKind.MESSAGE, stop, label, message.step.node, ends, group=group)
 
     def _troubled_answers(self) -> Iterator[Event]:
         """An answer that arrives in time needs no row: the caller's line shows it."""
@@ -198,7 +204,14 @@ class RunEvents:
                 continue
             transit = next(iter(self._shown.transits.get(answer, ())), None)
             fate = self._fate(transit) if transit else Fate.ARRIVES
-            if answer.is_error or fate is Fate.LOST or (transit and self._is_overtaken(transit)):
+            is_missed = (
+                transit is not None and transit.lost is not None and transit.lost.why not in _TO_THE_DEAD
+            )
+            if (
+                answer.is_error
+                or (is_missed and fate is Fate.LOST)
+                or (transit and self._is_overtaken(transit))
+            ):
                 verb = "raises" if answer.is_error else "returns"
                 place = self._index.at(self._state.position_of(answer.step))
                 stop, ends = Stop(place._replace(execution=answer.by)), [End(question.step.node, fate)]
@@ -212,9 +225,7 @@ class RunEvents:
         if caller is not None and step is not None and step.index <= self._shown.last_step:
             stop = Stop(self._index.before_step(step)._replace(execution=caller), Phase.START)
             label = f"the answer of {answer.method} arrives"
-            yield Event(
-                RowKind.ANSWER, stop, label, answer.step.node, [End(step.node)], key=self._key_of(step)
-            )
+            yield Event(RowKind.ANSWER, stop, label, answer.step.node, [End(step.node)])
 
     def _is_overtaken(self, transit: Transit) -> bool:
         """Return whether a message is late, and a client or a copy has moved on meanwhile."""
@@ -259,11 +270,13 @@ class RunEvents:
             label = f"{step.node}, in the background: {method}"
         else:
             label = f"{step.node} goes on with {method}"
-        return Event(RowKind.WORK, stop, label, step.node, key=self._key_of(step), group=step)
+        return Event(RowKind.WORK, stop, label, step.node, group=step)
 
     def _looked_at(self, step: NodeStep, key: str, stop: Stop) -> list[Copy]:
         """Return the copy that a node has when this step begins, if the step uses what the node has saved."""
         if not key or not (step.assigns_a_row or any(variable.is_saved for variable in step.reads)):
+            return []
+        if self._shown.record.is_partial and self._first_line(step) is None:
             return []
         history = self._history[step.node, key]
         count = bisect_left(history, step.index, key=lambda change: change.step.index)

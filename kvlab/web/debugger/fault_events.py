@@ -56,7 +56,6 @@ def _of_servers(selection: Selection, index: RunIndex) -> Iterator[Event]:
             Stop(index.at(last.position)),
             label,
             node,
-            key=selection.key,
             group=last.position.ms,
         )
 

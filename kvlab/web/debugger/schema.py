@@ -74,6 +74,8 @@ class MarkedLine(msgspec.Struct, frozen=True, kw_only=True):
     """Such as "n2 at 7 ms"."""
     step: int | None = None
     """None for a constant at the top of the file."""
+    call: int | None = None
+    """The same for all lines of one call."""
 
 
 class Method(msgspec.Struct, frozen=True):
@@ -94,8 +96,8 @@ class RunView(msgspec.Struct, frozen=True, kw_only=True):
     has_failed: bool
     error_line: int = 0
     """Where the code has crashed, or is stuck."""
-    rule: str = ""
-    story: str = ""
+    context: tuple[str, ...] = ()
+    """What the check is about, its rule and its story. The most helpful one comes first."""
     notes: tuple[str, ...] = ()
     measurement: Measurement | None = None
     """If the check has failed by this number, it's the picture."""
@@ -107,6 +109,8 @@ class RunView(msgspec.Struct, frozen=True, kw_only=True):
     marked: tuple[MarkedLine, ...] = ()
     """The most telling one first."""
     methods: tuple[Method, ...] = ()
+    can_record_more: bool = False
+    """A replay with higher limits would keep more lines, and longer values."""
     steps: int = 0
     frame: Frame | None = None
     """Where the slider begins."""
@@ -132,6 +136,10 @@ class Frame(msgspec.Struct, frozen=True, kw_only=True):
     node: str = ""
     line: int = 0
     """The statement that runs. 0: there is none, as in a kill."""
+    call: int | None = None
+    """As in a MarkedLine."""
+    callees: tuple[str, ...] = ()
+    """The reader's functions that the statement calls on its own server."""
     values: tuple[LineValues, ...] = ()
     """Those of that statement's call."""
     steps_of_lines: dict[int, int] = {}

@@ -11,7 +11,7 @@ from kvlab.explain.recording.record import Record
 from kvlab.explain.text import times
 from kvlab.game.own_code.server_cards import troubles_at
 from kvlab.text.cells import without_controls
-from kvlab.web.debugger.events import NO_COPY, Copy, Event, sentence_of
+from kvlab.web.debugger.events import GONE, NO_COPY, Copy, Event, sentence_of
 from kvlab.web.debugger.schema import Cell, Diagram, Row, RowKind
 from kvlab.web.debugger.stepping import Stop
 
@@ -54,10 +54,12 @@ def diagram_of(rows: Sequence[Event], key: str, record: Record, step_of: Mapping
     taking_part = {row.node for row in rows} | {end.node for row in rows for end in row.ends}
     taking_part |= {copy.node for row in rows for copy in row.copies}
     nodes = [node for node in record.watches if node in taking_part or len(record.watches) <= ALL_NODES_UP_TO]
-    return Diagram(without_controls(key), tuple(nodes), tuple(_row(row, record, step_of) for row in rows))
+    return Diagram(
+        without_controls(key), tuple(nodes), tuple(_row(row, key, record, step_of) for row in rows)
+    )
 
 
-def _row(event: Event, record: Record, step_of: Mapping[Stop, int]) -> Row:
+def _row(event: Event, key: str, record: Record, step_of: Mapping[Stop, int]) -> Row:
     position = event.stop.place.moment.position
     return Row(
         kind=event.kind,
@@ -67,14 +69,14 @@ def _row(event: Event, record: Record, step_of: Mapping[Stop, int]) -> Row:
         step=step_of[event.stop],
         node=event.node,
         ends=tuple(event.ends),
-        cells=tuple(_cell(copy, event.key, step_of[copy.stop]) for copy in event.copies),
+        cells=tuple(_cell(copy, key, step_of[copy.stop]) for copy in event.copies),
         troubles=troubles_at(record, position),
         is_wrong=event.is_wrong,
     )
 
 
 def _cell(copy: Copy, key: str, step: int) -> Cell:
-    text = "gone" if copy.is_change and copy.text == NO_COPY else copy.text
+    text = GONE if copy.is_change and copy.text == NO_COPY else copy.text
     return Cell(
         copy.node, text if copy.key == key else f"{without_controls(copy.key)}: {text}", copy.is_change, step
     )

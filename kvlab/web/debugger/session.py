@@ -19,6 +19,7 @@ from kvlab.game.own_code.debugger.run_index import RunIndex
 from kvlab.game.own_code.debugger.value_repr import CHARACTERS_MAX, full_text
 from kvlab.game.own_code.debugger.variables import VariableLists
 from kvlab.game.own_code.node_state import NodeState
+from kvlab.game.own_code.recorded_run import FOR_THE_DEBUGGER
 from kvlab.game.view_model import LineValues, Menu, ServerVariables, VariableGroup
 from kvlab.text.cells import without_controls
 from kvlab.web.debugger.ending import last_event, servers_at
@@ -31,6 +32,7 @@ from kvlab.web.debugger.stepping import Phase, Stop, stops_of
 
 MARKED_MAX = 8
 """How many of the report's lines the editor marks."""
+PARTIAL = "kvlab hasn't recorded all of this run, so some steps have no lines or boxes."
 EARLIER_MAX = 3
 """For how many earlier requests a marked line shows its result."""
 
@@ -42,20 +44,27 @@ def view_without_a_run(found: Counterexample) -> RunView:
         headline=without_controls(found.headline),
         has_failed=True,
         error_line=found.violation.line if isinstance(found.violation, v.Crash) else 0,
-        rule=f"Rule: {found.rule}" if found.rule else found.check and f"Check: {found.check}",
-        story=found.story,
+        context=_context_of(found),
         notes=tuple(without_controls(note) for note in notes if note),
         printed=found.printed,
         listing=found.violation.operations if isinstance(found.violation, v.BrokenPromise) else (),
     )
 
 
+def _context_of(found: Counterexample) -> tuple[str, ...]:
+    """A check's own sentence names its situation, such as a restart. That of the fuzzer names none."""
+    rule = found.rule and f"Rule: {found.rule}"
+    check = found.check and found.check != found.rule and f"Check: {found.check}"
+    sentences = (rule, check) if found.is_random else (check, rule)
+    return tuple(filter(None, (*sentences, found.story and f"In this check: {found.story}")))
+
+
 class DebugSession:
     """`summary` has the words above the picture. With a `live_key`, the reader has made all requests."""
 
     def __init__(self, recording: Recording, summary: RunView, live_key: str | None = None) -> None:
-        record, findings, found = self._recording = recording
-        self._summary, self._is_live = summary, live_key is not None
+        record, findings, found = self.recording = recording
+        self.summary, self._is_live = summary, live_key is not None
         self._state = NodeState(record)
         self._index = RunIndex(record, found, self._state)
         self._key = key_of(recording) if live_key is None else live_key
@@ -71,12 +80,12 @@ class DebugSession:
     def _arrange(self, entered: Call | None) -> None:
         """Choose the rows and the stops. The reader may have `entered` a call that would have none."""
         lines = [*self._marked, *(entered.executions[:1] if entered else ())]
-        selection = Selection(self._recording, self._key, lines, shows_all=self._is_live)
+        selection = Selection(self.recording, self._key, lines, shows_all=self._is_live)
         run_events = RunEvents(selection, self._index, self._state, self._clients)
         events = [*run_events, *fault_events(selection, self._index, self._state)]
-        events += last_event(self._recording, selection, self._index, self._state)
+        events += last_event(self.recording, selection, self._index, self._state)
         stops = {*(event.stop for event in events), *(copy.stop for event in events for copy in event.copies)}
-        self._rows = rows_of(events)
+        self._rows, self._lacks_lines = rows_of(events), run_events.lacks_lines
         self._stops = stops_of(self._index, stops, run_events.steps, lines)
         self._step_of = {stop: step for step, stop in enumerate(self._stops)}
         ends = [*enumerate(self._stops)][::-1]
@@ -87,18 +96,21 @@ class DebugSession:
 
     def view(self, step: int | None = None) -> RunView:
         """The slider begins at this `step`, or else at the most telling line."""
-        record = self._recording.record
+        record, _, found = self.recording
         functions = sorted(record.log.source.functions.values(), key=lambda function: function.line)
         methods = (
             Method(one.name, one.tree.lineno, one.tree.end_lineno or one.line, self._menus.count(one))
             for one in functions
         )
+        is_partial = self._lacks_lines and self.summary.measurement is None
         return replace(
-            self._summary,
+            self.summary,
+            notes=(*self.summary.notes, *([PARTIAL] if is_partial else ())),
             diagram=diagram_of(self._rows, self._key, record, self._step_of),
             listing=(),
             marked=tuple(self._marked_lines()),
             methods=tuple(methods),
+            can_record_more=bool(found and found.scenario) and record.effort != FOR_THE_DEBUGGER,
             steps=len(self._stops),
             frame=self.frame(self._first_step() if step is None else step),
         )
@@ -121,8 +133,9 @@ class DebugSession:
                 parts=(*parts[:1], *self._results_before(execution), *parts[1:]),
                 when=f"{execution.node} at {time_text(execution.step.ms)}",
                 step=self._step_after[execution],
+                call=execution.call.executions[0].index,
             )
-        found = self._recording.found
+        found = self.recording.found
         for line in (line for call in (found.calls if found else ()) for line in call.lines):
             if line.execution < 0 and line.rank < MARKED_MAX:
                 yield MarkedLine(line=line.number, last_line=line.number + len(line.code) - 1)
@@ -141,7 +154,7 @@ class DebugSession:
             for one in earlier[-EARLIER_MAX:]
             for part in self._values.parts_of(one)[:1]
         ]
-        if results and len(text := f"before: {', '.join(results)}") <= ROOM:
+        if results and len(text := f"earlier requests: {', '.join(results)}") <= ROOM:
             yield text
 
     # -- what follows the slider -------------------------------------------------------------------
@@ -153,14 +166,14 @@ class DebugSession:
         row = bisect_right(self._row_starts, step) - 1
         event = self._rows[row] if row >= 0 and self._row_starts[row] == step else None
         runs = execution.node if execution else ""
-        node = node or runs or (event and event.node) or next(iter(self._recording.record.watches))
+        node = node or runs or (event and event.node) or next(iter(self.recording.record.watches))
         said = sentence_of(event) if event else execution and self._values.call_stack(execution)
         frame = Frame(
             step=step,
             time=time_text(place.moment.position.ms),
             row=row,
             said=without_controls(said or (sentence_of(self._rows[row]) if row >= 0 else "")),
-            servers=servers_at(self._recording.record, self._state, place, self._key),
+            servers=servers_at(self.recording.record, self._state, place, self._key),
             variables=self._variables_at(stop, node, in_full),
         )
         if execution is None:
@@ -172,7 +185,9 @@ class DebugSession:
             for one in one_pass(execution)
             if one in self._step_after
         }
-        return replace(frame, node=runs, line=line, values=values, steps_of_lines=steps)
+        callees = () if stop.phase is Phase.ENTRY else tuple(_callees(execution))
+        frame = replace(frame, node=runs, line=line, call=execution.call.executions[0].index, callees=callees)
+        return replace(frame, values=values, steps_of_lines=steps)
 
     def _values_at(self, execution: Execution, phase: Phase) -> Iterator[LineValues]:
         for values in self._values.around(execution):
@@ -192,7 +207,7 @@ class DebugSession:
             line, arguments = execution.call.function.tree.lineno, execution.call.arguments
             parts = tuple(f"{name} = {full_text(value)}" for name, value in arguments.items())
         else:
-            words = ExecutionWords(self._recording.record, {}, room=CHARACTERS_MAX, text_room=CHARACTERS_MAX)
+            words = ExecutionWords(self.recording.record, {}, room=CHARACTERS_MAX, text_room=CHARACTERS_MAX)
             line, parts = execution.statement.line, CallValues(words, ()).parts_of(execution)
         own = [VariableGroup(f"Line {line}", parts)] if parts else []
         return replace(variables, groups=(*own, *variables.groups))
@@ -201,7 +216,7 @@ class DebugSession:
 
     def calls(self, line: int, step: int) -> Menu:
         """List the calls of the method whose `def` is in this line, around this step."""
-        functions = self._recording.record.log.source.functions.values()
+        functions = self.recording.record.log.source.functions.values()
         function = next(one for one in functions if one.tree.lineno == line)
         self._choices = self._menus.of_a_method(function, self._stops[step].place)
         return self._choices.menu
@@ -214,5 +229,23 @@ class DebugSession:
         if not isinstance(target, Call):
             self._choices = target()
             return self._choices.menu
-        self._arrange(entered=target)
-        return self.view(self._step_after[target.executions[0]])
+        return self._enter(target)
+
+    def step_into(self, step: int, name: str) -> RunView:
+        """Return the view with the slider in a helper of this step's statement."""
+        execution = self._stops[step].place.execution
+        assert execution is not None
+        return self._enter(_callees(execution)[name])
+
+    def _enter(self, call: Call) -> RunView:
+        self._arrange(entered=call)
+        return self.view(self._step_after[call.executions[0]])
+
+
+def _callees(execution: Execution) -> dict[str, Call]:
+    """Return the first recorded call of each function, by its name."""
+    calls: dict[str, Call] = {}
+    for call in execution.callees:
+        if call.executions:
+            calls.setdefault(call.function.name, call)
+    return calls

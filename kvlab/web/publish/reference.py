@@ -42,6 +42,7 @@ from kvlab.settings import SETTINGS
 from kvlab.stages import STAGES
 from kvlab.text import textfile
 from kvlab.usercode import load_file, loop_guard
+from kvlab.web.debugger import actions
 from kvlab.web.publish.curriculum_pages import chapters_page, lessons_template, path_script
 from kvlab.web.publish.demo_pages import page as demo_page
 from kvlab.web.publish.dynamo_solutions import step_file
@@ -437,6 +438,11 @@ def debugger_limits() -> Iterator[str]:
         f"After {record.ROUTINE_EXECUTIONS_MAX * effort.work:,} lines, or sooner if their values are large, "
         "kvlab records only the calls about the failure's key, and those near the end of the run. It may "
         "also stop following a large attribute, and says that it doesn't know its value."
+    )
+    yield (
+        f"On the site, a failure begins with a smaller record, of {value_snapshots.PARTS_MAX:,} parts for "
+        "one value. Below the variables, **Record more of this run** raises the limits to those above. "
+        f"**Run** takes {actions.ACTIONS_MAX} steps. A key or a value has up to {actions.BYTES_MAX} bytes."
     )
 
 

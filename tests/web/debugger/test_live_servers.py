@@ -40,6 +40,7 @@ def test_reader_writes_cuts_kills_and_reads_with_their_own_keys():
     run = Run(found["run"], "")
     assert run.view["headline"] == "Ben read 'two words' from größe at n3."
     assert fates(run.row("keep('größe'")) == {"n2": "lost", "n3": "arrives"}
+    assert cells(run.row("keep('cart'"))["n2"] == ("cart: milk", True)
     assert copies(run.view["frame"]) == {"n1": "no copy", "n2": "no copy", "n3": "two words"}
     assert [server["is_cut_off"] for server in found["servers"]] == [False, True, False]
     assert act(on("n2", "join"))["run"]["headline"] == "The network has healed."
@@ -111,6 +112,17 @@ def test_crash_is_drawn_like_a_failed_check_and_ends_the_run(old, new, error):
     assert "crashed" in act(get("n1"))["refusal"]
 
 
+@pytest.mark.long
+def test_endless_loop_leaves_no_false_box_in_the_steps_before_it():
+    view = start(put("milk"), get("n1"), edits={"found = None": "while True: pass"})["run"]
+    assert "no copy" not in [cell["text"] for row in view["diagram"]["rows"] for cell in row["cells"]]
+    assert "hasn't recorded all" in view["notes"][-1]
+
+
+def test_value_that_reads_like_our_words_is_quoted():
+    assert cells(Run(start(put("no copy"))["run"], "").row("keep"))["n2"] == ("'no copy'", True)
+
+
 def test_file_that_python_cannot_read_names_its_line():
     found = start(text="import kvlab\ndef (")
     assert (found["line"], "can't read" in found["problem"]) == (2, True)
@@ -121,7 +133,7 @@ def test_each_print_is_shown_once_and_a_warning_is_a_note():
     start(put("milk"), edits=edits)
     view = act(put("eggs"))["run"]
     assert [line["text"] for line in view["printed"]["lines"]] == ["milk", "milk", "eggs", "eggs"]
-    assert "Did you mean `run`?" in view["notes"][0]
+    assert ["Did you mean `run`?" in note for note in view["notes"]] == [True]
 
 
 @pytest.mark.parametrize(

@@ -66,6 +66,13 @@ def test_answer_has_a_row_only_if_it_is_lost_or_an_error():
     assert Run.of(edits=refusing).row("keep raises")["kind"] == "answer"
 
 
+def test_answer_to_a_dead_server_is_no_event():
+    run = Run.of(
+        "slow n1 n2 10ms\nat 0ms put cart milk via n1\nat 15ms kill n1\nexpect get cart via n2 = eggs"
+    )
+    assert "answer" not in {row["kind"] for row in run.rows}
+
+
 def test_late_answer_is_drawn_when_it_leaves_and_when_it_fills_the_cache():
     lines = """put cart milk via n3\nslow n1 n2 60ms\nat 0ms get cart via n2\nat 80ms put cart bread via n3
 wait 1s\nexpect get cart via n2 = bread"""

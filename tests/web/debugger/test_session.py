@@ -29,7 +29,7 @@ def test_marked_line_of_a_request_also_shows_what_it_computed_for_earlier_ones()
         edits={SENDS: f"value = value[:4]\n        {SENDS}"}, lines=STALE.replace("via n1 =", "via n2 =")
     )
     mark = next(mark for mark in run.view["marked"] if mark["line"] == run.line("value[:4]"))
-    assert mark["parts"][:2] == ["'brea'", "before: 'milk' on n2"]
+    assert mark["parts"][:2] == ["'brea'", "earlier requests: 'milk' on n2"]
 
 
 def test_crash_is_about_the_key_of_its_request_and_comes_before_the_answer():
@@ -111,12 +111,36 @@ def test_method_lists_its_calls_and_the_chosen_one_joins_the_slider():
     assert entered.sentences == run.sentences
 
 
+def test_step_into_a_helper_keeps_the_rest_of_the_slider():
+    run = Run.of("put cart milk via n1")
+    frame = next(frame for frame in run.frames() if frame["callees"])
+    assert (run.code(frame["line"]), frame["callees"]) == (COUNTS, ["counted"])
+    entered = ask("step_into", run=run.view["id"], step=frame["step"], name="counted")
+    assert run.code(entered["frame"]["line"]) == 'self.writes["all"] += 1'
+    assert entered["steps"] == run.view["steps"] + 3  # the start of that line, and the helper's two
+
+
+def test_start_does_not_change_a_log_that_the_design_never_uses():
+    run = Run.of(edits={"return found": "return self.writes['all'] and None"})
+    assert "disk.log" not in str([frame["variables"] for frame in run.frames()])
+
+
 def test_long_list_of_calls_has_pages():
     run = Run.of(edits={COUNTS: "[self.counted() for _ in range(60)]"})
     menu = ask("calls", run=run.view["id"], line=run.line("def counted"), step=0)
     later = next(offer for offer in menu["offers"] if offer["label"].startswith("Later calls"))
     assert ask("choose", run=run.view["id"], offer=later["id"])["menu"]["offers"][0]["label"].startswith(
         "Earlier"
+    )
+
+
+def test_bug_in_the_drawing_does_not_hide_the_failure(monkeypatch):
+    monkeypatch.setattr("kvlab.web.debugger.session.rows_of", lambda _: 1 / 0)
+    view = Run.of().view
+    assert (view["has_failed"], view["diagram"], "ZeroDivisionError" in view["notes"][-1]) == (
+        True,
+        None,
+        True,
     )
 
 

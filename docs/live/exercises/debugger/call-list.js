@@ -45,7 +45,7 @@ export class CallList {
 
   choose(offer) {
     return this.asking("choose", { offer }, ({ menu, run }) => {
-      if (run) return this.owner.show(run);
+      if (run) return this.owner.show(Object.assign(this.owner.view, run));
       this.show(menu);
       this.list.querySelector("button")?.focus();
     });

@@ -15,7 +15,8 @@ const STALE =
 
 const NAME_OR_VALUE = /`([^`]+)`| '[^']*'/g;
 
-const WORDS_MAX = 45; // above the picture. After a longer headline, the rule moves down
+const CALLEES_MAX = 2; // buttons. The list of calls has the others
+const WORDS_MAX = 45; // above the picture. After a longer headline, its context moves down
 
 const MARKUP = `<div class="kv-run-top"><h2 class="kv-run-headline" tabindex="-1"></h2>
   <div class="kv-run-notes"></div>
@@ -27,17 +28,25 @@ const MARKUP = `<div class="kv-run-top"><h2 class="kv-run-headline" tabindex="-1
       <button type="button" class="kv-reset kv-step-on" aria-label="Next step"></button>
       <span class="kv-run-time"></span>
     </div>
-    <p class="kv-run-said"></p>
+    <div class="kv-run-place"><p class="kv-run-said"></p><div class="kv-callees"></div></div>
     <p class="kv-run-trouble" role="status"></p>
   </div></div>
   <div class="kv-run-details">
     <details class="kv-excerpt kv-recorded"><summary>Your lines, with their values</summary><div></div></details>
     <div class="kv-run-prints"></div>
     <details class="kv-variables kv-recorded" open><summary></summary>
-      <label><input type="checkbox"> Show all variables, and cut no value</label>
-      <div class="kv-listing" role="group" aria-label="Variables" tabindex="0"></div></details>
+      <label><input type="checkbox"> Show all variables in full</label>
+      <div class="kv-listing" role="group" aria-label="Variables" tabindex="0"></div>
+      <button type="button" class="kv-quiet kv-record-more">Record more of this run</button></details>
   </div>
   <div class="kv-run-story"></div>
+  <details class="kv-legend kv-recorded"><summary>How to read this</summary><ul>
+    <li>In the picture, time goes down. A filled box is a change of what a server has. A dashed box is no change.</li>
+    <li>The picture leaves out most background messages, and the answers that arrive in time.</li>
+    <li>Marked lines led to the failure. Most of them are right, and the mistake may also be in another line.</li>
+    <li>The triangle is where the slider stands. It doesn't point at the mistake.</li>
+    <li>A value in a frame is the result of its line. The others are values that the line has used or set.</li>
+    <li>Click an arrow, a server, a value or the name of a method to see more.</li></ul></details>
   <p class="kv-spoken" aria-live="polite"></p>`;
 
 /** Python puts names from the code into backticks. Within a quoted value, they are only letters. */
@@ -68,6 +77,7 @@ export class Debugger {
     this.$(".kv-step-back").addEventListener("click", () => this.goTo(this.wanted.step - 1));
     this.$(".kv-step-on").addEventListener("click", () => this.goTo(this.wanted.step + 1));
     this.inFull.addEventListener("change", () => this.goTo(this.wanted.step, this.wanted.node));
+    this.$(".kv-record-more").addEventListener("click", () => this.recordMore());
     this.$(".kv-excerpt").addEventListener("toggle", () => this.view?.frame && this.showExcerpt());
     this.binding = editor && new EditorBinding(editor, this.actions, () => this.followStaleness());
   }
@@ -94,31 +104,32 @@ export class Debugger {
     place.append(this.element);
     this.showWords(view);
     this.$(".kv-run-prints").replaceChildren(drawPrints(view.printed));
-    this.$(".kv-excerpt").open = !this.isEditorInView();
+    this.placeExcerpt(!this.isEditorInView());
     this.show(view);
     requestAnimationFrame(() => this.announce(view.headline));
   }
 
-  showWords({ headline, rule, notes, story }) {
-    const isLong = [headline, rule, ...notes].join(" ").split(" ").length > WORDS_MAX;
-    const quiet = (text) => text && sentence("p", "kv-run-rule", text);
+  showWords({ headline, context, notes }) {
+    const isLong = [headline, context[0], ...notes].join(" ").split(" ").length > WORDS_MAX;
+    const others = context.map((text) => sentence("p", "kv-run-context", text));
+    const above = [
+      ...others.splice(0, isLong ? 0 : 1),
+      ...notes.map((note) => sentence("p", "kv-run-note", note)),
+    ];
     this.$(".kv-run-headline").replaceChildren(...sentence("p", "", headline).childNodes);
     this.$(".kv-run-headline").classList.toggle("kv-is-long", isLong);
-    const drawn = notes.map((note) => sentence("p", "kv-run-note", note));
-    this.$(".kv-run-notes").replaceChildren(isLong ? "" : quiet(rule), ...drawn);
-    this.$(".kv-run-story").replaceChildren(
-      isLong ? quiet(rule) : "",
-      quiet(story && `In this check: ${story}`),
-    );
+    this.$(".kv-run-notes").replaceChildren(...above);
+    this.$(".kv-run-story").replaceChildren(...others);
   }
 
-  /** Show the picture and the steps of a view. They change if the reader goes into another call. */
+  /** Show the picture and the steps. If they change, the view stays the same object: the page may come back to it. */
   show(view) {
     this.view = view;
     for (const part of this.element.querySelectorAll(".kv-recorded")) part.hidden = !view.frame;
     this.diagram = view.diagram && !view.measurement && new SequenceDiagram(view.diagram, this.actions);
     const picture = view.measurement ? drawMeasurement(view.measurement) : this.diagram?.element;
     this.$(".kv-run-picture").replaceChildren(picture || drawListing(view.listing));
+    this.$(".kv-record-more").hidden = !view.can_record_more;
     this.calls.offer(view);
     this.slider.max = view.steps - 1;
     if (view.frame) {
@@ -128,6 +139,21 @@ export class Debugger {
     }
     this.binding?.open(view, this.text, this.annotations);
     if (this.binding?.isStale) this.followStaleness();
+  }
+
+  async recordMore() {
+    const { view, text } = this;
+    this.inFull.focus();
+    this.$(".kv-record-more").hidden = true;
+    this.$(".kv-run-trouble").textContent = "Recording. That can take as long as the check …";
+    try {
+      Object.assign(view, await this.ask("record_more", { text }));
+      if (view !== this.view) return;
+      this.show(view);
+      this.openValues(view.frame);
+    } catch (error) {
+      if (view === this.view) this.showTrouble(error);
+    }
   }
 
   close() {
@@ -174,13 +200,13 @@ export class Debugger {
 
   async catchUp() {
     for (let asked; this.view?.frame && asked !== this.wanted; ) {
-      const { view } = this;
+      const { frame: first } = this.view; // it tells this view and its steps from later ones
       asked = this.wanted;
       try {
         const frame = await this.ask("frame", asked);
-        if (view === this.view) this.moveTo(frame);
+        if (first === this.view?.frame) this.moveTo(frame);
       } catch (error) {
-        if (view === this.view) this.showTrouble(error);
+        if (first === this.view?.frame) this.showTrouble(error);
       }
     }
   }
@@ -202,10 +228,30 @@ export class Debugger {
     const line = current ? ` Line ${frame.line}: ${code}. ${current.parts.join(", ")}` : "";
     this.slider.ariaValueText = `${frame.time}. ${frame.said}${line}`;
     update(this.$(".kv-run-time"), frame.time);
-    update(this.$(".kv-run-said"), element("b", "", frame.line ? `Line ${frame.line}. ` : ""), frame.said);
+    const where = frame.line ? `${frame.node} is at line ${frame.line}. ` : "";
+    update(this.$(".kv-run-said"), element("b", "", where), frame.said);
+    this.showCallees(frame);
     if (this.diagram) this.diagram.show(frame);
     this.showVariables(frame.variables);
     this.showExcerpt();
+  }
+
+  showCallees({ step, callees }) {
+    const stepInto = async (name) => {
+      const { view } = this;
+      const entered = await this.ask("step_into", { step, name }).catch((error) => this.showTrouble(error));
+      if (!entered || view !== this.view) return;
+      this.show(Object.assign(view, entered));
+      this.$(".kv-step-on").focus({ preventScroll: true }); // the button that was pressed is gone
+      this.announce(this.slider.ariaValueText);
+    };
+    const buttons = callees.slice(0, CALLEES_MAX).map((name) =>
+      Object.assign(element("button", "kv-quiet", `Go into ${name}`), {
+        type: "button",
+        onclick: () => stepInto(name),
+      }),
+    );
+    this.$(".kv-callees").replaceChildren(...buttons);
   }
 
   // -- variables, and the excerpt ----------------------------------------------------------------
@@ -245,8 +291,15 @@ export class Debugger {
   /** Old values have left the editor, so they stand here. */
   followStaleness() {
     if (!this.view.frame) return;
-    this.$(".kv-excerpt").open = this.binding.isStale || !this.isEditorInView();
+    this.placeExcerpt(this.binding.isStale || !this.isEditorInView());
     this.showExcerpt();
+  }
+
+  /** While the editor shows the same, it's closed, and comes last. */
+  placeExcerpt(isNeeded) {
+    const excerpt = Object.assign(this.$(".kv-excerpt"), { open: isNeeded });
+    if (isNeeded) this.$(".kv-run-details").prepend(excerpt);
+    else this.$(".kv-run-details").append(excerpt);
   }
 
   showExcerpt() {

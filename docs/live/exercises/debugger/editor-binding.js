@@ -93,7 +93,7 @@ export class EditorBinding {
       this.overlay.scrollToMostMarks(this.annotations);
     };
     const jumps = marked.map((one) => this.drawJump(one));
-    this.jumps.replaceChildren(element("span", "", "These lines led there:"), ...jumps, unfold);
+    this.jumps.replaceChildren(element("span", "", "Lines that led to the failure:"), ...jumps, unfold);
     this.jumps.hidden = !marked.length;
     this.pressCurrentJump();
   }

@@ -19,8 +19,13 @@ export class EditorOverlay {
       const method = this.methodNamedAt(click.getDocumentPosition());
       if (method) openMethod(method);
     });
-    // Backspace next to a fold would delete all of its lines.
-    editor.commands.on("exec", ({ command }) => command.readOnly || this.keepingCursor(() => this.unfold()));
+    // The reader hasn't made these folds, and could delete their lines unseen. So they end with the first key.
+    const unfold = () => this.hasFolds && this.keepingCursor(() => this.unfold());
+    editor.commands.on("exec", unfold);
+    editor.selection.on("changeSelection", () => {
+      const selected = editor.getSelectionRange();
+      if (this.folds.some((fold) => selected.containsRange(fold.range))) unfold();
+    });
   }
 
   /** Begin with a new run, and show as many of its marked lines as fit. */

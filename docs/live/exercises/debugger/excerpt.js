@@ -2,7 +2,7 @@
 import { element, spoken } from "../../game/elements.js";
 import { drawValues, methodAt } from "./annotations.js";
 
-const PARTS_MAX = 3; // values of a line that isn't the current one
+const PARTS_MAX = 2; // values of a line that isn't the current one. They get one row
 const LINES_BEFORE = 1; // of the current line, besides the marked ones
 
 function action(kind, label, onclick) {
@@ -40,6 +40,7 @@ function valuesOf(annotation, actions) {
     ...annotation,
     parts: annotation.parts.slice(0, annotation.isCurrent ? undefined : PARTS_MAX),
   });
+  values.classList.toggle("kv-is-one-row", !annotation.isCurrent);
   values.addEventListener("click", () => actions.openValues(annotation));
   return values;
 }

@@ -1,5 +1,5 @@
 // Puts the values of each line into the editor: next to the line if they fit there, or else in a row below it.
-import { drawValues } from "./annotations.js";
+import { drawValues, OTHER_CALL } from "./annotations.js";
 
 const LETTER_PX = 7.6; // of a value, in the font of debugger.css
 const GAP_LETTERS = 2;
@@ -65,14 +65,17 @@ export class InlineValues {
   }
 
   /** Next to its line, a marked one needs room for all of its values, and another one for the first. */
-  layOut({ line, last_line, parts, when, isMarked, isCurrent }) {
+  layOut({ line, last_line, parts, when, isMarked, isCurrent, isOtherCall }) {
     const { session, renderer } = this.editor;
-    const roomFrom = (left) => (this.width - left) / LETTER_PX - lettersOf(when ? [when] : []);
-    const end = (session.getLine(last_line - 1).length + GAP_LETTERS) * renderer.characterWidth;
+    const roomFrom = (left) =>
+      (this.width - left) / LETTER_PX - lettersOf([when, isOtherCall && OTHER_CALL].filter(Boolean));
+    const columnAt = (row, letter) =>
+      session.documentToScreenColumn(row - 1, session.getLine(row - 1).search(letter));
+    const end = (columnAt(last_line, /$/) + GAP_LETTERS) * renderer.characterWidth;
     const isHead = /^\s*(async )?def /.test(session.getLine(line - 1));
     const needed = isMarked || isCurrent || isHead ? parts : parts.slice(0, 1);
     if (lettersOf(needed) <= roomFrom(end)) return { left: end, parts: needed, isBeside: true };
-    const left = Math.min(INDENT_MAX, session.getLine(line - 1).search(/\S|$/)) * renderer.characterWidth;
+    const left = Math.min(INDENT_MAX, columnAt(line, /\S|$/)) * renderer.characterWidth;
     return { left, parts: isCurrent ? parts : fitting(needed, roomFrom(left)), isBeside: false };
   }
 }

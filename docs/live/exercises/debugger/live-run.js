@@ -3,6 +3,7 @@
 import { element } from "../../game/elements.js";
 
 const FIRST_ACTION = { do: "put", client: "Ann", key: "cart:42", value: "milk", node: "n1" };
+const STOPPED = "You stopped it.";
 const STOP_AFTER_MS = 1000; // a quick action needs no button to stop it
 
 const MARKUP = `<form class="kv-live-request">
@@ -41,7 +42,7 @@ export class LiveRun {
       this.inTurn(() => this.restart(this.actions.slice(0, -1))),
     );
     this.$(".kv-start-again").addEventListener("click", () => this.inTurn(() => this.restart([])));
-    this.$(".kv-stop").addEventListener("click", () => engine.end("You stopped it."));
+    this.$(".kv-stop").addEventListener("click", () => this.stop());
   }
 
   $(selector) {
@@ -56,7 +57,16 @@ export class LiveRun {
     return this.inTurn(() => this.restart(this.actions));
   }
 
+  /** Drop the presses that wait, too: each of them may hang again. */
+  stop() {
+    if (this.text === null) this.forgetActions(); // one of them may hang each start
+    this.close();
+    this.page.showStopped(STOPPED);
+  }
+
   close() {
+    if (!this.$(".kv-stop").hidden) this.engine.end(STOPPED); // nothing else could run behind it
+    this.$(".kv-stop").hidden = true;
     this.turn++;
     this.text = null;
     this.element.classList.add("kv-has-no-servers");
@@ -112,8 +122,9 @@ export class LiveRun {
       .ask("debugger", method, details)
       .catch(({ message }) => ({ problem: message }));
     clearInterval(timer);
-    stop.hidden = true;
     if (turn !== this.turn) return undefined;
+    if (document.activeElement === stop) this.$(".kv-undo").focus();
+    stop.hidden = true;
     this.$(".kv-run-trouble").textContent = "";
     if (!answer.problem) return answer;
     this.text = null;

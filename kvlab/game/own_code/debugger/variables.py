@@ -34,7 +34,8 @@ class VariableLists:
         self._record, self._key, self._state = record, key, state
         self._changes_of: dict[str, list[int]] = defaultdict(list)  # indexes into those of the record
         for index, change in enumerate(self._record.changes):
-            if change.variable.place in TITLES:
+            is_our_empty_log = change.variable == LOG and change.old is MISSING and not change.new
+            if change.variable.place in TITLES and not is_our_empty_log:
                 self._changes_of[change.step.node].append(index)
         self._texts: dict[tuple[int, bool], tuple[Any, str]] = {}  # by id. The value keeps that id in use
 
