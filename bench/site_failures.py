@@ -33,6 +33,8 @@ MISTAKES = {
 }
 """By chapter: the first wrong file of the tests for this check."""
 STEPPED = 6
+"""The chapter in whose failure the slider moves."""
+BUILD = ("mkdocs build --quiet", "hatchling build -t wheel -d site", "kvlab.web.publish.postprocess site")
 
 SECONDS_TO_FAIL = """async (text) => {
     const page = document.querySelector("kv-exercise"), frame = () => new Promise(requestAnimationFrame);
@@ -80,8 +82,9 @@ def _site_of_the_release() -> Path | None:
         link = folder / "docs" / "chapters"  # a zip has no links
         link.unlink()
         link.symlink_to(Path("..", "chapters"))
-        for command in ("mkdocs", "build", "--quiet"), ("kvlab.web.publish.postprocess", "site"):
-            subprocess.run([sys.executable, "-m", *command], cwd=folder, capture_output=True, check=True)
+        for command in BUILD:
+            words = [sys.executable, "-m", *command.split()]
+            subprocess.run(words, cwd=folder, stdout=subprocess.DEVNULL, check=True)
         (folder / "built").touch()
     return folder / "site"
 
