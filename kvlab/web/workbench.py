@@ -28,9 +28,10 @@ from kvlab.script.run import config_of
 from kvlab.script.validate import validated
 from kvlab.usercode.loop_guard import Guard
 from kvlab.web import run_scenario
-from kvlab.web.debugger.api import problem_of, view_of_failure
+from kvlab.web.debugger.api import problem_of
 from kvlab.web.debugger.schema import RunView
-from kvlab.web.debugger.session import view_without_a_run
+from kvlab.web.debugger.sessions import view_of_failure
+from kvlab.web.debugger.summary import summary_of
 from kvlab.world.sim import SimWorld
 
 
@@ -94,7 +95,7 @@ def _outcome_of(scenario: Scenario) -> dict[str, Any]:
         found = counterexample_of(violation, scenario, config_of(scenario))
     if found.no_steps:
         found = replace(found, printed=world.print_log.prints())
-    return {"run": view_of_failure(found, recordings, view_without_a_run(found))}
+    return {"run": view_of_failure(found, recordings, summary_of(found))}
 
 
 def view_of_fuzzing(judged: Judged, file: Path, recordings: Sequence[Recording]) -> RunView:
@@ -102,4 +103,4 @@ def view_of_fuzzing(judged: Judged, file: Path, recordings: Sequence[Recording])
     found = judged.counterexample
     if found is None:
         found = replace(unexplained(judged.violation, file), headline=judged.headline, printed=judged.printed)
-    return view_of_failure(found, recordings, view_without_a_run(found))
+    return view_of_failure(found, recordings, summary_of(found))

@@ -20,7 +20,7 @@ from kvlab.fuzz.search import hurried
 from kvlab.lab.defaults import default_config
 from kvlab.script.validate import validated
 from kvlab.web.cluster.design_figure import DesignFigure
-from kvlab.web.debugger.actions import config_for
+from kvlab.web.debugger.live_run import config_for
 from kvlab.web.finale import SHOP
 
 DESIGN = """import kvlab

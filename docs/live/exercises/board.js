@@ -2,7 +2,7 @@
 import { element } from "../game/elements.js";
 import { loadLevels } from "../game/game.js";
 import { mark } from "./editor.js";
-import { button } from "./layout.js";
+import { button } from "./button.js";
 
 /** Return whether the editor has the code of this view, line by line. */
 function isInEditor(code, editor) {

@@ -3,7 +3,7 @@ import { link } from "../ways.js";
 import { element } from "../game/elements.js";
 import { note } from "../work.js";
 import { DesignExercise } from "./design-exercise.js";
-import { button } from "./layout.js";
+import { button } from "./button.js";
 import { taskFrom } from "./project-exercise.js";
 
 /** What follows the game in a story, but for the links to this page and to the chapter. */

@@ -70,7 +70,7 @@ export class Checker {
     watch: () => () => {},
     isIdle: () => Boolean(this.worker) && this.ready && !this.requests.size,
     ask: async (name, asked, details = {}) => JSON.parse(await this.ask("figure", { name, asked, details: JSON.stringify(details) })),
-    end: () => this.stop("You stopped it."),
+    end: () => this.stop("You stopped it."), // an Engine's reason is no sentence
   };
 
   fail(error) {

@@ -3,9 +3,15 @@ import { linked, paragraph } from "../text.js";
 import { LiveRun } from "./debugger/live-run.js";
 import { drawPrints } from "./debugger/prints.js";
 import { Exercise } from "./exercise.js";
-import { button } from "./layout.js";
+import { button } from "./button.js";
 
 export class DesignExercise extends Exercise {
+  async connectedCallback() {
+    await super.connectedCallback();
+    // Python imports the debugger while the reader is still reading. A failure to start is reported elsewhere.
+    this.checker?.engine.ask("debugger", "load").catch(() => {});
+  }
+
   layOut() {
     super.layOut();
     this.runButton = this.addButton("kv-reset", "Run", () => this.runLive());
@@ -54,6 +60,7 @@ export class DesignExercise extends Exercise {
 
   showStopped(why) {
     this.stopped = why; // Python starts again, and then repeats it
+    this.failure = null; // its record has ended with the old Python
     super.showStopped(why);
   }
 

@@ -1,7 +1,7 @@
 // The one layout of Build, Repair, projects and the workbench. Its styles are in editor.css.
 // The code is on the left. Verdict, task and picture are on the right. A phone has task, code and verdict in one column.
-import { element } from "../game/elements.js";
 import { NOT_SAVED } from "../work.js";
+import { button } from "./button.js";
 import { Debugger } from "./debugger/debugger.js";
 import "./earlier.js";
 import { editorIn, mark } from "./editor.js";
@@ -36,16 +36,6 @@ const MARKUP = `<div class="kv-split">
       <button class="kv-reset" value="">No</button> <button class="kv-main" value="yes"></button>
     </form>
   </dialog>`;
-
-export function button(kind, label, onclick) {
-  return Object.assign(element("button", kind, label), { type: "button", onclick });
-}
-
-/** Make a button the main one of the screen, or an ordinary one. */
-export function setMain(target, isMain) {
-  target.classList.toggle("kv-main", isMain);
-  target.classList.toggle("kv-reset", !isMain);
-}
 
 /**
  * The base class of <kv-exercise> and <kv-workbench>. A subclass has

@@ -10,7 +10,7 @@ import { isDone, kept, noteTips, tipsSeen, watch } from "../work.js";
 import { handedOver } from "./debugger/handover.js";
 import { DesignExercise } from "./design-exercise.js";
 import { goFurther } from "./exercise.js";
-import { button } from "./layout.js";
+import { button } from "./button.js";
 import { linksToParts } from "./piece-exercise.js";
 
 const sentence = (text) => Object.assign(element("p"), { innerHTML: marked(text) });
@@ -185,6 +185,7 @@ export class MydbExercise extends DesignExercise {
       ({ message }) => this.dayShown === showing && this.say(message),
     );
     if (!found || this.dayShown !== showing) return false;
+    if (this.live?.element.isConnected) this.say("This is the chapter's bad day.");
     this.live?.close();
     this.showRun(JSON.parse(found.run), text);
     return true;

@@ -5,7 +5,7 @@ import { link } from "../ways.js";
 import { downloadWork, storageWarning } from "./backup.js";
 import { DesignExercise } from "./design-exercise.js";
 import { goToUnwritten } from "./editor.js";
-import { button, setMain } from "./layout.js";
+import { button, setMain } from "./button.js";
 
 /** Return the elements of another page of the site that match the `selector`. */
 export async function taskFrom(address, selector) {

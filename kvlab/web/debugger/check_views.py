@@ -11,9 +11,9 @@ from kvlab.course.verdict import Check, CheckOutcome, Failure
 from kvlab.errors import KvlabError
 from kvlab.explain.pipeline import Recording
 from kvlab.game.own_code.recorded_run import FOR_THE_BROWSER, Result, can_be_played, run_of_check
-from kvlab.web.debugger.api import opened, view_of_failure, view_of_replay
 from kvlab.web.debugger.schema import RunView
-from kvlab.web.debugger.session import view_without_a_run
+from kvlab.web.debugger.sessions import open_session, view_of_failure, view_of_replay
+from kvlab.web.debugger.summary import summary_of
 
 
 def view_of_check(check: Check, file: Path, recordings: Sequence[Recording]) -> RunView | None:
@@ -27,7 +27,7 @@ def view_of_check(check: Check, file: Path, recordings: Sequence[Recording]) -> 
         )
     if (found := failure.counterexample) is None:
         return None
-    summary, measurement = view_without_a_run(found), check.measurement
+    summary, measurement = summary_of(found), check.measurement
     if measurement is not None and measurement.value > measurement.goal:
         summary = replace(summary, measurement=measurement)
     view = view_of_failure(found, recordings, replace(summary, listing=summary.listing or failure.trail))
@@ -39,8 +39,8 @@ def view_of_check(check: Check, file: Path, recordings: Sequence[Recording]) -> 
         return replace(view, notes=(*view.notes, str(error)))
     if run.result is not Result.FAILS:
         return view
-    notes = view_without_a_run(replace(found, no_steps=None)).notes
-    return opened(Recording(run.findings.record, run.findings, found), replace(summary, notes=notes))
+    notes = summary_of(replace(found, no_steps=None)).notes
+    return open_session(Recording(run.findings.record, run.findings, found), replace(summary, notes=notes))
 
 
 def view_of_problem(problem: Failure) -> RunView:

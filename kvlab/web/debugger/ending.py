@@ -6,17 +6,15 @@ from collections.abc import Iterator
 
 from kvlab.explain import violation as v
 from kvlab.explain.pipeline import Recording
-from kvlab.explain.recording.record import Record
-from kvlab.explain.recording.steps import LABEL, StepOrder, StepPhase, Variable
+from kvlab.explain.recording.steps import StepOrder, StepPhase
 from kvlab.explain.recording.value_snapshots import MISSING
 from kvlab.explain.timeline import Position, end_of
-from kvlab.game.own_code.debugger.run_index import Place, RunIndex
+from kvlab.game.own_code.debugger.run_index import RunIndex
 from kvlab.game.own_code.node_state import NodeState
-from kvlab.game.own_code.server_cards import troubles_at
-from kvlab.text.cells import without_controls
-from kvlab.web.debugger.events import Copy, Event, copy_text
-from kvlab.web.debugger.schema import RowKind, Server
+from kvlab.web.debugger.events import Copy, Event
+from kvlab.web.debugger.schema import RowKind
 from kvlab.web.debugger.selection import Selection
+from kvlab.web.debugger.server_state import servers_at
 from kvlab.web.debugger.stepping import Stop
 
 
@@ -39,18 +37,3 @@ def last_event(recording: Recording, shown: Selection, index: RunIndex, state: N
         copies = [Copy(server.node, shown.key, server.copy, False, stop) for server in servers if server.copy]
         label = f"The check fails at {node}" if node else "The check fails"
         yield Event(RowKind.VERDICT, stop, label, node, copies=copies, is_wrong=True)
-
-
-def servers_at(record: Record, state: NodeState, place: Place, key: str) -> tuple[Server, ...]:
-    """A partial record doesn't know the copies."""
-    troubles, row = troubles_at(record, place.moment.position), Variable("store", key)
-    is_known = key and not record.is_partial
-    return tuple(
-        Server(
-            node,
-            troubles.get(node, ""),
-            copy_text(variables.get(row, MISSING)) if is_known else "",
-            "" if record.is_partial else without_controls(variables.get(LABEL, "")),
-        )
-        for node, variables in state.at(place.moment).items()
-    )

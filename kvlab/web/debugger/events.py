@@ -26,16 +26,15 @@ from kvlab.explain.text.executions import AGE_SHOWN_FROM_MS
 from kvlab.explain.text.words import ROOM, arguments, short, spelled
 from kvlab.game.own_code.debugger.run_index import RunIndex
 from kvlab.game.own_code.node_state import NodeState
-from kvlab.game.own_code.server_cards import siblings_in
 from kvlab.text.cells import without_controls
 from kvlab.trace.events import OpEnded
-from kvlab.web.debugger.schema import End, Fate, RowKind
+from kvlab.web.debugger.schema import Fate, Receiver, RowKind
 from kvlab.web.debugger.selection import Request, Selection
+from kvlab.web.debugger.server_state import NO_COPY, copy_text
 from kvlab.web.debugger.stepping import Phase, Stop
 
 TOLD_MAX = 2
 """Of more requests in a row that the diagram leaves out, it only gives the number."""
-NO_COPY, GONE = "no copy", "gone"
 _TO_THE_DEAD = ("receiver down", "no connection")
 """Why a message is lost that no node waits for any more."""
 VERBS = {"get": "reads", "put": "writes", "delete": "deletes"}
@@ -57,19 +56,14 @@ class Event:
     stop: Stop
     label: str
     node: str = ""
-    ends: list[End] = field(default_factory=list)
+    receivers: list[Receiver] = field(default_factory=list)
     copies: list[Copy] = field(default_factory=list)
     group: Hashable = None
     """Events of one group share a row, if no other event comes between them."""
     is_wrong: bool = False
+    is_a_start: bool = False
     is_optional: bool = False
     """It gets no row of its own."""
-
-
-def copy_text(row: object) -> str:
-    """Write a row of `store`. Each sibling gets a line."""
-    siblings = (repr(one) if one in (NO_COPY, GONE) else one for one in siblings_in(row))
-    return "\n".join(siblings) or (NO_COPY if row is MISSING else short(row))
 
 
 class RunEvents:
@@ -94,6 +88,7 @@ class RunEvents:
         for message in self._shown.messages:
             yield self._sending(message)
             yield from self._arrivals(message)
+        yield from self._other_messages()
         yield from self._troubled_answers()
         yield from map(self._change, self._shown.changes)
         for execution in self._shown.marked:
@@ -152,26 +147,34 @@ class RunEvents:
 
     def _sending(self, message: CallMessage) -> Event:
         step, transits = message.step, self._shown.transits.get(message, [])
-        ends = [End(transit.sent.to, self._fate(transit)) for transit in transits]
-        ends += [End(step.node) for handler in message.handled_by if handler.node == step.node]
+        receivers = [Receiver(transit.sent.to, self._fate(transit)) for transit in transits]
+        receivers += [Receiver(step.node) for handler in message.handled_by if handler.node == step.node]
         if message.by is not None:
             stop = Stop(self._index.before(message.by), Phase.START)
         else:
             stop = Stop(self._index.at(self._state.position_of(step)))
         self.steps.add(step)
-        label = (
-            message.method + arguments(message.data, ROOM) if type(message.data) is tuple else message.method
+        label = message.method + (arguments(message.data, ROOM) if type(message.data) is tuple else "")
+        return Event(
+            RowKind.MESSAGE,
+            stop,
+            label,
+            step.node,
+            receivers,
+            group=self._shown.broadcasts.get(message, message),
         )
-        return Event(RowKind.MESSAGE, stop, label, step.node, ends, group=_group_of(message))
+
+    def _other_messages(self) -> Iterator[Event]:
+        for calls in filter(None, self._shown.left_out.values()):
+            methods = listed(dict.fromkeys(call.method for call in calls))
+            stop = Stop(self._index.at(self._state.position_of(calls[0].step)))
+            yield Event(RowKind.GAP, stop, f"More messages of this request: {methods}")
 
     def _fate(self, transit: Transit) -> Fate:
         end_ms = self._shown.record.until_ms
         if transit.arrivals_ms and transit.arrivals_ms[0] <= end_ms:
-            return (
-                Fate.LATE
-                if transit.arrivals_ms[0] - transit.sent.at_ms >= AGE_SHOWN_FROM_MS
-                else Fate.ARRIVES
-            )
+            is_late = transit.arrivals_ms[0] - transit.sent.at_ms >= AGE_SHOWN_FROM_MS
+            return Fate.LATE if is_late else Fate.ARRIVES
         return Fate.LOST if transit.lost and transit.lost.at_ms <= end_ms else Fate.IN_FLIGHT
 
     def _arrivals(self, message: CallMessage) -> Iterator[Event]:
@@ -191,9 +194,9 @@ class RunEvents:
         label = f"{message.method} arrives{' again' if step.is_repeat else ''}"
         if (age_ms := _age_ms(step)) >= AGE_SHOWN_FROM_MS:
             label += f", after {times.spoken(age_ms)}"
-        ends = [End(step.node)]
-        group = step if step.is_repeat else _group_of(message)
-        return Event(RowKind.MESSAGE, stop, label, message.step.node, ends, group=group)
+        receivers = [Receiver(step.node)]
+        group = step if step.is_repeat else self._shown.broadcasts.get(message, message)
+        return Event(RowKind.MESSAGE, stop, label, message.step.node, receivers, group=group)
 
     def _troubled_answers(self) -> Iterator[Event]:
         """An answer that arrives in time needs no row: the caller's line shows it."""
@@ -204,19 +207,15 @@ class RunEvents:
                 continue
             transit = next(iter(self._shown.transits.get(answer, ())), None)
             fate = self._fate(transit) if transit else Fate.ARRIVES
-            is_missed = (
-                transit is not None and transit.lost is not None and transit.lost.why not in _TO_THE_DEAD
-            )
-            if (
-                answer.is_error
-                or (is_missed and fate is Fate.LOST)
-                or (transit and self._is_overtaken(transit))
-            ):
+            if answer.is_error or (transit and self._is_missed(transit)):
                 verb = "raises" if answer.is_error else "returns"
                 place = self._index.at(self._state.position_of(answer.step))
-                stop, ends = Stop(place._replace(execution=answer.by)), [End(question.step.node, fate)]
+                stop, receivers = (
+                    Stop(place._replace(execution=answer.by)),
+                    [Receiver(question.step.node, fate)],
+                )
                 label = f"{answer.method} {verb} {short(answer.data)}"
-                yield Event(RowKind.ANSWER, stop, label, answer.step.node, ends)
+                yield Event(RowKind.ANSWER, stop, label, answer.step.node, receivers)
                 yield from self._late_arrival(answer, question) if fate is Fate.LATE else ()
 
     def _late_arrival(self, answer: CallMessage, question: CallMessage) -> Iterator[Event]:
@@ -225,15 +224,18 @@ class RunEvents:
         if caller is not None and step is not None and step.index <= self._shown.last_step:
             stop = Stop(self._index.before_step(step)._replace(execution=caller), Phase.START)
             label = f"the answer of {answer.method} arrives"
-            yield Event(RowKind.ANSWER, stop, label, answer.step.node, [End(step.node)])
+            yield Event(RowKind.ANSWER, stop, label, answer.step.node, [Receiver(step.node)])
 
-    def _is_overtaken(self, transit: Transit) -> bool:
-        """Return whether a message is late, and a client or a copy has moved on meanwhile."""
-        sent_ms, end_ms = transit.sent.at_ms, self._shown.record.until_ms
-        arrival_ms = min([*transit.arrivals_ms, end_ms])
-        ends = [request.end.ms for request in self._shown.requests if request.end]
-        moments = [*ends, *(change.step.ms for change in self._shown.changes)]
-        return arrival_ms - sent_ms >= AGE_SHOWN_FROM_MS and any(sent_ms < ms < arrival_ms for ms in moments)
+    def _is_missed(self, transit: Transit) -> bool:
+        """Return whether a living node has lost an answer, or a client or a copy has moved on without it."""
+        if transit.lost is not None and self._fate(transit) is Fate.LOST:
+            return transit.lost.why not in _TO_THE_DEAD
+        sent_ms, arrival_ms = transit.sent.at_ms, min([*transit.arrivals_ms, self._shown.record.until_ms])
+        if arrival_ms - sent_ms < AGE_SHOWN_FROM_MS:
+            return False
+        moments = [request.end.ms for request in self._shown.requests if request.end]
+        moments += [change.step.ms for change in self._shown.changes]
+        return any(sent_ms < ms < arrival_ms for ms in moments)
 
     # -- what a node does by itself ----------------------------------------------------------------
 
@@ -252,7 +254,7 @@ class RunEvents:
         elif change.variable.place == "store":
             name, text = change.variable.key, copy_text(change.new)
         else:
-            name, text = change.variable.key, self._shown.carts_in(change.new) or NO_COPY
+            name, text = change.variable.key, self._shown.entry_text(change.new) or NO_COPY
         event.copies = [Copy(step.node, name, text, True, stop)]
         return event
 
@@ -270,7 +272,7 @@ class RunEvents:
             label = f"{step.node}, in the background: {method}"
         else:
             label = f"{step.node} goes on with {method}"
-        return Event(RowKind.WORK, stop, label, step.node, group=step)
+        return Event(RowKind.WORK, stop, label, step.node, group=step, is_a_start=step.is_start)
 
     def _looked_at(self, step: NodeStep, key: str, stop: Stop) -> list[Copy]:
         """Return the copy that a node has when this step begins, if the step uses what the node has saved."""
@@ -298,11 +300,6 @@ def _result(ended: OpEnded) -> str:
     return f"gets {spelled(ended.values)}" if has_read else f"hears {ended.outcome}"
 
 
-def _group_of(message: CallMessage) -> Hashable:
-    """A loop that sends the same to each peer is drawn like one `each`."""
-    return message.step, message.method, short(message.data)
-
-
 def _age_ms(step: NodeStep) -> float:
     return step.ms - step.trigger.step.ms if step.trigger else 0
 
@@ -315,13 +312,15 @@ def _is_a_loop(execution: Execution) -> bool:
 def sentence_of(event: Event) -> str:
     """Say all that the row of this event shows."""
     fates = {Fate.ARRIVES: "", Fate.IN_FLIGHT: " (still on its way at the end)"}
-    ends = (
-        listed(end.node + fates.get(end.fate, f" ({end.fate})") for end in event.ends) if event.ends else ""
+    receivers = (
+        listed(end.node + fates.get(end.fate, f" ({end.fate})") for end in event.receivers)
+        if event.receivers
+        else ""
     )
     sentence = {
         RowKind.REQUEST: f"{event.label} at {event.node}",
         RowKind.REPLY: f"{event.label} from {event.node}",
-        RowKind.MESSAGE: f"{event.node} to {ends or 'no server'}: {event.label}",
-        RowKind.ANSWER: f"{event.node} to {ends}: {event.label}",
+        RowKind.MESSAGE: f"{event.node} to {receivers or 'no server'}: {event.label}",
+        RowKind.ANSWER: f"{event.node} to {receivers}: {event.label}",
     }.get(event.kind, event.label)
     return sentence.removesuffix(".") + "."

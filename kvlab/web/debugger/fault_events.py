@@ -26,7 +26,7 @@ FAULTS_MAX, LINK_FAULTS_MAX = 24, 2
 _HAVE_AN_EVENT = {harm.plural for harm in (*OF_A_NODE, Harm.PARTITION)}
 
 
-class _News(NamedTuple):
+class _Fault(NamedTuple):
     position: Position
     node: str
     words: str
@@ -46,9 +46,9 @@ def fault_events(selection: Selection, index: RunIndex, state: NodeState) -> Ite
 
 def _of_servers(selection: Selection, index: RunIndex) -> Iterator[Event]:
     """Servers that die together share a sentence."""
-    for _, group in groupby(_news(selection), lambda news: (news.position.ms, news.of_several or news)):
+    for _, group in groupby(_faults(selection), lambda fault: (fault.position.ms, fault.of_several or fault)):
         *others, last = together = [*group]
-        nodes = listed(sorted(news.node for news in together))
+        nodes = listed(sorted(fault.node for fault in together))
         label = f"{nodes} {last.of_several if others else last.words}" if last.node else last.words
         node = "" if others else last.node
         yield Event(
@@ -60,34 +60,34 @@ def _of_servers(selection: Selection, index: RunIndex) -> Iterator[Event]:
         )
 
 
-def _news(selection: Selection) -> Iterator[_News]:
+def _faults(selection: Selection) -> Iterator[_Fault]:
     record, has_stopped, is_split = selection.record, set[str](), False
     restarts = {(step.node, step.ms): step for step in record.steps if step.kind is StepKind.RESTART}
     for position, event in positions_in(record):
         if position.order.step > selection.last_step or position.ms > record.until_ms:
             return
-        news = partial(_News, position, event.node)
+        fault = partial(_Fault, position, event.node)
         match event:
             case events.NodeKilled(power=power):
                 has_stopped.add(event.node)
-                yield news("loses power", "lose power") if power else news("is killed", "are killed")
+                yield fault("loses power", "lose power") if power else fault("is killed", "are killed")
             case events.NodeDied():
                 has_stopped.add(event.node)
-                yield news("stops", "stop")
+                yield fault("stops", "stop")
             case events.NodeStarting() if event.node in has_stopped:
                 step = restarts.get((event.node, event.at_ms))
                 disk = with_which_disk(record.report, step) if step else ""
-                yield news(f"restarts{disk}", "" if disk else "restart")
+                yield fault(f"restarts{disk}", "" if disk else "restart")
             case events.NodePaused():
-                yield news("is paused", "are paused")
+                yield fault("is paused", "are paused")
             case events.NodeResumed():
-                yield news("goes on", "go on")
+                yield fault("goes on", "go on")
             case events.Partitioned(groups=groups) if len(groups) > 1:
                 is_split = True
-                yield news(f"A cut separates {' from '.join(map(listed, sorted(groups, key=len)))}")
+                yield fault(f"A cut separates {' from '.join(map(listed, sorted(groups, key=len)))}")
             case events.Partitioned() if is_split:
                 is_split = False
-                yield news("The network heals")
+                yield fault("The network heals")
 
 
 def _wrong_clocks(selection: Selection, index: RunIndex, state: NodeState) -> Iterator[Event]:

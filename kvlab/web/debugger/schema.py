@@ -29,7 +29,7 @@ class Fate(StrEnum):
     IN_FLIGHT = "in flight"  # when the run ends
 
 
-class End(msgspec.Struct, frozen=True):
+class Receiver(msgspec.Struct, frozen=True):
     node: str
     fate: Fate = Fate.ARRIVES
 
@@ -51,7 +51,7 @@ class Row(msgspec.Struct, frozen=True, kw_only=True):
     time: str
     step: int
     node: str = ""
-    ends: tuple[End, ...] = ()
+    receivers: tuple[Receiver, ...] = ()
     cells: tuple[Cell, ...] = ()
     troubles: dict[str, str] = {}
     """The nodes that are "dead", "paused" or "cut off"."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections import Counter, defaultdict
+from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, field
 
@@ -20,7 +20,8 @@ from kvlab.explain.recording.steps import (
     StepKind,
     Transit,
 )
-from kvlab.explain.recording.value_snapshots import contains
+from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, contains
+from kvlab.explain.text.words import short
 from kvlab.explain.timeline import Position
 from kvlab.facts import message_labels
 from kvlab.trace import events
@@ -28,7 +29,7 @@ from kvlab.trace import events
 REQUESTS_MAX = 6
 """Of a failure: among how many of the last ones we show the writes, besides those that it needs."""
 MESSAGES_MAX = 5
-"""For each request: the first ones, besides those that change a copy or run a marked line."""
+"""For each request: the first broadcasts, besides those that change a copy or run a marked line."""
 BACKGROUND_CHANGES_MAX, BACKGROUND_LOSSES_MAX = 12, 2
 """The last changes of a copy, and the last lost messages with the key, that belong to no shown request."""
 
@@ -82,7 +83,9 @@ class Selection:
         self.requests = self.all_requests if shows_all else self._requests(in_the_proof)
         self.keys |= {request.key for request in self.requests}
         self.changes = self._changes()
-        self.messages = self._messages()
+        self.broadcasts = self._broadcasts()
+        """The first call of each call's broadcast."""
+        self.messages, self.left_out = self._messages()
 
     def request_of(self, step: NodeStep) -> Request | None:
         """A scenario can use the name of an operation twice."""
@@ -93,7 +96,8 @@ class Selection:
     def _requests(self, in_the_proof: Collection[Request]) -> list[Request]:
         of_the_keys = [one for one in self.all_requests if one.key in self.keys]
         needed = {*in_the_proof, *(self.request_of(execution.step) for execution in self.marked)}
-        needed |= {*{one.key: one for one in of_the_keys}.values()}
+        last_by_key = {one.key: one for one in of_the_keys}
+        needed.update(last_by_key.values())
         if len(self.record.watches) == 1:  # there, a request for another key may push this one out
             needed |= {self.request_of(change.step) for change in self._changes_of(self.keys)[-REQUESTS_MAX:]}
         changing = {self.request_of(change.step) for change in self._changes_of(self.keys)}
@@ -124,43 +128,78 @@ class Selection:
         return [one for one in changes if one in last or self.request_of(one.step) in shown]
 
     def _changes_of_attributes(self, of_the_store: Sequence[Assignment]) -> Iterator[Assignment]:
-        """Yield each new label, and where a marked line's attribute, such as a cache, gets another cart."""
+        """Yield each new label, and where a marked line's attribute, such as a cache, gets another value."""
         used = {change.variable for one in self.marked for change in one.changes}
         used |= {variable for one in self.marked for variable in one.reads}
         storing = {change.step for change in of_the_store}
         for change in () if self.record.is_partial else self.record.changes:
             is_used = change.variable.place == "self" and change.variable in used
             is_news = change.step not in storing and change.step.index <= self.last_step
-            has_other_carts = is_used and self.carts_in(change.old) != self.carts_in(change.new)
-            if is_news and (has_other_carts or (change.variable == LABEL and change.new)):
+            if is_news and (
+                (is_used and self._changes_a_value(change)) or (change.variable == LABEL and change.new)
+            ):
                 yield change
 
-    def carts_in(self, attribute: object) -> str:
-        """Return the values of the key's writes that a dict has under that key, each in a line."""
-        entry = attribute.get(self.key) if type(attribute) is dict else None
-        return "\n".join(
-            message_labels.shown(value) for value in self._written if contains(entry, text_of(value))
-        )
+    def _changes_a_value(self, change: Assignment) -> bool:
+        old, new = (self._entry_of(attribute) for attribute in (change.old, change.new))
+        has_a_value = bool(self._values_in(old) or self._values_in(new))
+        return has_a_value and new is not UNSEEN and self._values_in(old) != self._values_in(new)
 
-    def _messages(self) -> list[CallMessage]:
-        """Return calls, in the order in which they were sent."""
-        calls = [one for one in self.record.messages if not one.question and one.step.index <= self.last_step]
-        needed = {change.step.trigger for change in self.changes} | {one.step.trigger for one in self.marked}
-        needed |= {message for execution in self.marked for message in execution.sent}
-        lost = [
-            one
-            for one in calls
-            if not one.step.op and any(transit.lost for transit in self.transits.get(one, ()))
-        ]
-        needed |= {
-            *[one for one in lost if self.key and contains(one.data, self.key)][-BACKGROUND_LOSSES_MAX:]
-        }
-        shown, counts = {*self.requests}, Counter[Request]()
-        for message in calls:
-            if (request := self.request_of(message.step)) is not None and request in shown:
-                counts[request] += 1
-                needed |= {message} if counts[request] <= MESSAGES_MAX else set()
-        return [message for message in calls if message in needed]
+    def entry_text(self, attribute: object) -> str | None:
+        """Write what an attribute has under the key. None: nothing."""
+        entry = self._entry_of(attribute)
+        return None if entry is MISSING else "\n".join(self._values_in(entry)) or short(entry)
+
+    def _entry_of(self, attribute: object) -> object:
+        """Of a dict that is too large to copy, or of another kind of value, we may not know it."""
+        if type(attribute) is not dict:
+            return MISSING if attribute is MISSING or attribute is None else UNSEEN
+        return attribute.get(self.key, UNSEEN if UNSEEN in attribute else MISSING)
+
+    def _values_in(self, entry: object) -> list[str]:
+        return [message_labels.shown(value) for value in self._written if contains(entry, text_of(value))]
+
+    # -- messages ----------------------------------------------------------------------------------
+
+    def _broadcasts(self) -> dict[CallMessage, CallMessage]:
+        """A loop that sends the same to each peer counts as one `each`."""
+        firsts: dict[CallMessage, CallMessage] = {}
+        first: CallMessage | None = None
+        reached: set[str] = set()
+        for call in self.record.messages:
+            if call.question or call.step.index > self.last_step:
+                continue
+            receivers = {transit.sent.to for transit in self.transits.get(call, ())}
+            is_the_same = first and (first.step, first.method, first.data) == (
+                call.step,
+                call.method,
+                call.data,
+            )
+            if first is None or not is_the_same or receivers & reached:
+                first, reached = call, set()
+            firsts[call] = first
+            reached |= receivers
+        return firsts
+
+    def _messages(self) -> tuple[list[CallMessage], dict[Request, list[CallMessage]]]:
+        """Return the calls to show, in the order of the run, and the other broadcasts of each request."""
+        needed = [change.step.trigger for change in self.changes]
+        needed += [execution.step.trigger for execution in self.marked]
+        needed += [call for execution in self.marked for call in execution.sent]
+        needed += [*filter(self._is_a_lost_repair, self.broadcasts)][-BACKGROUND_LOSSES_MAX:]
+        shown = {self.broadcasts[call] for call in needed if call in self.broadcasts}
+        of_request: dict[Request | None, list[CallMessage]] = defaultdict(list)
+        for first in dict.fromkeys(self.broadcasts.values()):
+            of_request[self.request_of(first.step)].append(first)
+        left_out = {}
+        for request in self.requests:
+            shown.update(of_request[request][:MESSAGES_MAX])
+            left_out[request] = [first for first in of_request[request] if first not in shown]
+        return [call for call, first in self.broadcasts.items() if first in shown], left_out
+
+    def _is_a_lost_repair(self, call: CallMessage) -> bool:
+        is_lost = any(transit.lost for transit in self.transits.get(call, ()))
+        return is_lost and not call.step.op and bool(self.key) and contains(call.data, self.key)
 
 
 def key_of(recording: Recording) -> str:

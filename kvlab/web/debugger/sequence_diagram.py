@@ -11,8 +11,9 @@ from kvlab.explain.recording.record import Record
 from kvlab.explain.text import times
 from kvlab.game.own_code.server_cards import troubles_at
 from kvlab.text.cells import without_controls
-from kvlab.web.debugger.events import GONE, NO_COPY, Copy, Event, sentence_of
+from kvlab.web.debugger.events import Copy, Event, sentence_of
 from kvlab.web.debugger.schema import Cell, Diagram, Row, RowKind
+from kvlab.web.debugger.server_state import GONE, NO_COPY
 from kvlab.web.debugger.stepping import Stop
 
 ALL_NODES_UP_TO = 5
@@ -31,27 +32,42 @@ def rows_of(events: Iterable[Event]) -> list[Event]:
 
 
 def _belongs_to(event: Event, row: Event) -> bool:
-    if event.kind is RowKind.WORK:  # what a node does right after it was asked, or has sent something
-        is_at_once = event.stop.place.moment.position.ms == row.stop.place.moment.position.ms
-        if row.kind is RowKind.FAULT:
-            return is_at_once and event.label == f"{event.node} starts"
-        has_room = not any(old.is_change and old[:2] == new[:2] for old in row.copies for new in event.copies)
-        is_open = row.kind in (RowKind.REQUEST, RowKind.MESSAGE) or event.group is row.group
-        if row.kind is RowKind.ANSWER:
-            return is_at_once and has_room and event.node == row.ends[0].node
-        return is_at_once and is_open and has_room and event.node == row.node
+    if event.kind is RowKind.WORK:
+        return _follows_at_once(event, row) and not _changes_again(event, row)
     return event.group is not None and (event.kind, event.group) == (row.kind, row.group)
+
+
+def _follows_at_once(work: Event, row: Event) -> bool:
+    """Return whether a node does this right after the row's request, message, answer or restart."""
+    if work.stop.place.moment.position.ms != row.stop.place.moment.position.ms:
+        return False
+    match row.kind:
+        case RowKind.FAULT:
+            return work.is_a_start
+        case RowKind.ANSWER:
+            return work.node == row.receivers[0].node
+        case RowKind.REQUEST | RowKind.MESSAGE:
+            return work.node == row.node
+    return work.group is row.group
+
+
+def _changes_again(event: Event, row: Event) -> bool:
+    """A row has only one box for each copy."""
+    changed = {(copy.node, copy.key) for copy in row.copies if copy.is_change}
+    return any((copy.node, copy.key) in changed for copy in event.copies)
 
 
 def _join(row: Event, event: Event) -> None:
     if event.kind is RowKind.FAULT:
         row.label, row.stop = f"{row.label}. {event.label}", event.stop
-    row.ends += [end for end in event.ends if all(end.node != other.node for other in row.ends)]
+    row.receivers += [
+        end for end in event.receivers if all(end.node != other.node for other in row.receivers)
+    ]
     row.copies = [*{(copy.node, copy.key): copy for copy in (*row.copies, *event.copies)}.values()]
 
 
 def diagram_of(rows: Sequence[Event], key: str, record: Record, step_of: Mapping[Stop, int]) -> Diagram:
-    taking_part = {row.node for row in rows} | {end.node for row in rows for end in row.ends}
+    taking_part = {row.node for row in rows} | {end.node for row in rows for end in row.receivers}
     taking_part |= {copy.node for row in rows for copy in row.copies}
     nodes = [node for node in record.watches if node in taking_part or len(record.watches) <= ALL_NODES_UP_TO]
     return Diagram(
@@ -68,7 +84,7 @@ def _row(event: Event, key: str, record: Record, step_of: Mapping[Stop, int]) ->
         time=time_text(position.ms),
         step=step_of[event.stop],
         node=event.node,
-        ends=tuple(event.ends),
+        receivers=tuple(event.receivers),
         cells=tuple(_cell(copy, key, step_of[copy.stop]) for copy in event.copies),
         troubles=troubles_at(record, position),
         is_wrong=event.is_wrong,

@@ -7,8 +7,6 @@ from collections.abc import Iterator
 
 from msgspec.structs import replace
 
-from kvlab.explain import violation as v
-from kvlab.explain.counterexample import Counterexample
 from kvlab.explain.excerpt import all_client_names, client_names
 from kvlab.explain.pipeline import Recording
 from kvlab.explain.recording.steps import Call, Execution
@@ -22,12 +20,13 @@ from kvlab.game.own_code.node_state import NodeState
 from kvlab.game.own_code.recorded_run import FOR_THE_DEBUGGER
 from kvlab.game.view_model import LineValues, Menu, ServerVariables, VariableGroup
 from kvlab.text.cells import without_controls
-from kvlab.web.debugger.ending import last_event, servers_at
+from kvlab.web.debugger.ending import last_event
 from kvlab.web.debugger.events import RunEvents, sentence_of
 from kvlab.web.debugger.fault_events import fault_events
 from kvlab.web.debugger.schema import Frame, MarkedLine, Method, RowKind, RunView
 from kvlab.web.debugger.selection import Selection, key_of
 from kvlab.web.debugger.sequence_diagram import diagram_of, rows_of, time_text
+from kvlab.web.debugger.server_state import servers_at
 from kvlab.web.debugger.stepping import Phase, Stop, stops_of
 
 MARKED_MAX = 8
@@ -35,28 +34,6 @@ MARKED_MAX = 8
 PARTIAL = "kvlab hasn't recorded all of this run, so some steps have no lines or boxes."
 EARLIER_MAX = 3
 """For how many earlier requests a marked line shows its result."""
-
-
-def view_without_a_run(found: Counterexample) -> RunView:
-    """Return what went wrong in words."""
-    notes = [*(note.text for note in found.notes), str(found.no_steps or "")]
-    return RunView(
-        headline=without_controls(found.headline),
-        has_failed=True,
-        error_line=found.violation.line if isinstance(found.violation, v.Crash) else 0,
-        context=_context_of(found),
-        notes=tuple(without_controls(note) for note in notes if note),
-        printed=found.printed,
-        listing=found.violation.operations if isinstance(found.violation, v.BrokenPromise) else (),
-    )
-
-
-def _context_of(found: Counterexample) -> tuple[str, ...]:
-    """A check's own sentence names its situation, such as a restart. That of the fuzzer names none."""
-    rule = found.rule and f"Rule: {found.rule}"
-    check = found.check and found.check != found.rule and f"Check: {found.check}"
-    sentences = (rule, check) if found.is_random else (check, rule)
-    return tuple(filter(None, (*sentences, found.story and f"In this check: {found.story}")))
 
 
 class DebugSession:
@@ -142,18 +119,16 @@ class DebugSession:
 
     def _results_before(self, execution: Execution) -> Iterator[str]:
         """Yield what the same line has computed for earlier requests, such as a counter that repeats."""
-        if not (execution.assigned and execution.call.serves_a_client):
+        call = execution.call
+        if not (execution.assigned and call.serves_a_client):
             return
-        same = [one for one in self._step_after if one and one.statement is execution.statement]
-        earlier = sorted(
-            (one for one in same if one.call.step.index < execution.call.step.index),
-            key=lambda one: one.index,
-        )
-        results = [
-            f"{part} on {one.node}"
-            for one in earlier[-EARLIER_MAX:]
-            for part in self._values.parts_of(one)[:1]
-        ]
+        requests = [one for one in self._index.calls[call.function] if one.serves_a_client]
+        earlier = [one for one in requests[: requests.index(call)] if _key_of(one) == _key_of(call)]
+        results = []
+        for request in earlier[-EARLIER_MAX:]:
+            same = [one for one in request.executions if one.statement is execution.statement]
+            if len(same) == 1:  # a line in a loop has no single result
+                results += [f"{part} on {same[0].node}" for part in self._values.parts_of(same[0])[:1]]
         if results and len(text := f"earlier requests: {', '.join(results)}") <= ROOM:
             yield text
 
@@ -240,6 +215,10 @@ class DebugSession:
     def _enter(self, call: Call) -> RunView:
         self._arrange(entered=call)
         return self.view(self._step_after[call.executions[0]])
+
+
+def _key_of(request: Call) -> object:
+    return next(iter(request.arguments.values()), None)
 
 
 def _callees(execution: Execution) -> dict[str, Call]:

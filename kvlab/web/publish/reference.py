@@ -42,7 +42,7 @@ from kvlab.settings import SETTINGS
 from kvlab.stages import STAGES
 from kvlab.text import textfile
 from kvlab.usercode import load_file, loop_guard
-from kvlab.web.debugger import actions
+from kvlab.web.debugger import live_run
 from kvlab.web.publish.curriculum_pages import chapters_page, lessons_template, path_script
 from kvlab.web.publish.demo_pages import page as demo_page
 from kvlab.web.publish.dynamo_solutions import step_file
@@ -442,7 +442,8 @@ def debugger_limits() -> Iterator[str]:
     yield (
         f"On the site, a failure begins with a smaller record, of {value_snapshots.PARTS_MAX:,} parts for "
         "one value. Below the variables, **Record more of this run** raises the limits to those above. "
-        f"**Run** takes {actions.ACTIONS_MAX} steps. A key or a value has up to {actions.BYTES_MAX} bytes."
+        f"**Run** takes {live_run.ACTIONS_MAX} actions. Keys and values have {live_run.BYTES_MAX} bytes "
+        "at most."
     )
 
 

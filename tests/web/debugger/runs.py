@@ -59,7 +59,7 @@ def cells(row):
 
 
 def fates(row):
-    return {end["node"]: end["fate"] for end in row["ends"]}
+    return {end["node"]: end["fate"] for end in row["receivers"]}
 
 
 def copies(frame):

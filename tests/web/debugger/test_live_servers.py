@@ -4,7 +4,7 @@ import pytest
 
 from kvlab.course.mydb.task import task
 from kvlab.design.examples import example
-from kvlab.web.debugger import actions
+from kvlab.web.debugger import live_run
 from tests.web.debugger.runs import Run, ask, cells, copies, edited, fates
 
 KEEPS = "self.store[key] = value"
@@ -47,8 +47,10 @@ def test_reader_writes_cuts_kills_and_reads_with_their_own_keys():
 
 
 def test_servers_that_are_cut_off_reach_each_other():
-    run = Run(start(on("n1", "cut"), on("n2", "cut"), put("milk"))["run"], "")
-    assert fates(run.row("keep('cart'")) == {"n2": "arrives", "n3": "lost"}
+    run = Run(start(on("n1", "cut"), on("n2", "cut"), put("milk"), chapter="mydb-3")["run"], "")
+    write = run.row("keep('cart'")
+    assert [node for node, fate in fates(write).items() if fate == "arrives"] == ["n2"]
+    assert write["troubles"] == {"n1": "cut off", "n2": "cut off"}
 
 
 def test_same_actions_give_the_same_run_at_once_or_one_by_one():
@@ -72,15 +74,15 @@ def test_same_actions_give_the_same_run_at_once_or_one_by_one():
     ],
 )
 def test_action_that_makes_no_sense_is_refused_and_changes_nothing(action, why):
-    before = start(on("n2", "kill"), on("n2", "cut"), on("n3", "cut"))["run"]["diagram"]["rows"]
+    before = start(on("n2", "kill"), on("n2", "cut"))["run"]["diagram"]["rows"]
     assert why in act(action)["refusal"]
     assert len(act({"do": "wait"})["run"]["diagram"]["rows"]) == len(before)
 
 
 def test_run_has_a_limit(monkeypatch):
-    monkeypatch.setattr(actions, "ACTIONS_MAX", 2)
+    monkeypatch.setattr(live_run, "ACTIONS_MAX", 2)
     assert "run" in start(put("milk"), get("n1"))
-    assert "ends after 2 steps" in act(get("n1"))["refusal"]
+    assert "ends after 2 actions" in act(get("n1"))["refusal"]
 
 
 def test_error_that_a_customer_hears_is_in_the_headline():
@@ -109,6 +111,7 @@ def test_crash_is_drawn_like_a_failed_check_and_ends_the_run(old, new, error):
     assert run.code(run.view["error_line"]) == new.splitlines()[-1].strip()
     assert run.view["error_line"] in [mark["line"] for mark in run.view["marked"]]
     assert run.view["printed"]["lines"][0]["text"] == "so far"
+    assert found["done"] == (0 if "Index" in error else 1)
     assert "crashed" in act(get("n1"))["refusal"]
 
 

@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from kvlab.web.debugger.selection import REQUESTS_MAX
+from kvlab.web.debugger.selection import MESSAGES_MAX, REQUESTS_MAX
 from tests.web.debugger.runs import Run, cells, copies, fates
 
 SENDS = {"await self.each(self.peers, self.keep, key, value)": "self.send('n2', self.keep, key, value)"}
@@ -49,6 +49,29 @@ def test_late_message_arrives_in_its_own_row_after_what_has_overtaken_it():
 def test_message_that_is_still_on_its_way_at_the_end_has_no_arrival():
     run = Run.of("slow n1 n2 1s\nput cart milk via n1\nexpect get cart via n2 = milk", SENDS)
     assert (fates(run.row("keep")), cells(run.row("keep"))) == ({"n2": "in flight"}, {})
+
+
+def test_loop_over_the_peers_is_one_row_and_further_rounds_are_a_gap():
+    rounds = "for turn in range(7):\n            for peer in self.peers: self.send(peer, self.note, turn)"
+    edits = {next(iter(SENDS)): rounds, "unused(self)": "note(self, turn)"}
+    run = Run.of("put cart milk via n1", edits, nodes=5)
+    assert [len(row["receivers"]) for row in run.rows if "note(" in row["label"]] == [4] * MESSAGES_MAX
+    assert run.row("More messages of this request: note")["kind"] == "gap"
+
+
+def test_two_messages_to_one_peer_are_two_rows():
+    twice = {next(iter(SENDS)): "for _ in 1, 2: self.send('n2', self.keep, key, value)"}
+    assert sum("keep(" in sentence for sentence in Run.of("put cart milk via n1", twice).sentences) == 2
+
+
+def test_entry_of_an_attribute_is_only_gone_if_its_key_is():
+    edits = CACHES | {"self.count = self.counted()": "self.cache[key] = value.encode()"}
+    run = Run.of(
+        "put cart milk via n3\nget cart via n2\nput cart eggs via n2\nexpect get cart via n2 = x",
+        edits | {"return found": "return str(self.cache[key])"},
+    )
+    texts = [cell["text"] for row in run.rows for cell in row["cells"] if cell["text"].startswith("cache")]
+    assert texts == ["cache: milk", "cache: b'eggs'"]
 
 
 def test_duplicate_arrives_again():

@@ -4,6 +4,9 @@ import { element } from "../../game/elements.js";
 /**
  * Return an annotation for each marked statement, and each that the frame's call has run, in the order of the file.
  * If a marked line's values aren't those of that call, it says `when` it had them.
+ *
+ * With the slider at the second line of Ben's put, the first two lines show his values. A marked third line keeps
+ * the values of its mark, with their time, because he hasn't run it yet. An unmarked one shows nothing.
  */
 export function annotationsOf(view, frame) {
   const byLine = new Map(view.marked.map((mark) => [mark.line, ofMark(mark, view, frame)]));

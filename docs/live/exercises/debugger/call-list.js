@@ -1,5 +1,6 @@
 // The calls of one of the reader's methods. Python pages the list, and moves the slider to the chosen call.
 import { element } from "../../game/elements.js";
+import { button } from "../button.js";
 
 export class CallList {
   select = Object.assign(element("select"), { ariaLabel: "Method" });
@@ -38,33 +39,33 @@ export class CallList {
     this.owner.reveal(this.element);
   }
 
-  load() {
-    const details = { line: Number(this.select.value), step: this.owner.frame.step };
-    return this.asking("calls", details, (menu) => this.show(menu));
-  }
-
-  choose(offer) {
-    return this.asking("choose", { offer }, ({ menu, run }) => {
-      if (run) return this.owner.show(Object.assign(this.owner.view, run));
-      this.show(menu);
-      this.list.querySelector("button")?.focus();
-    });
-  }
-
-  async asking(method, details, take) {
-    const { run, owner } = this;
+  async load() {
+    const { owner } = this;
+    const { view, frame } = owner;
     try {
-      const answer = await owner.ask(method, details);
-      if (owner.view?.id === run) take(answer);
+      const menu = await owner.ask("calls", { line: Number(this.select.value), step: frame.step });
+      if (view === owner.view) this.show(menu);
     } catch (error) {
       owner.showTrouble(error);
     }
   }
 
-  show({ title, offers, main }) {
-    const entries = offers.map(({ id, label }) =>
-      Object.assign(element("button", "", label.trim()), { type: "button", onclick: () => this.choose(id) }),
+  choose(offer) {
+    const { owner } = this;
+    const { view } = owner;
+    return owner.ask("choose", { offer }).then(
+      ({ menu, run }) => {
+        if (run) return owner.rearrange(view, run);
+        if (view !== owner.view) return;
+        this.show(menu);
+        this.list.querySelector("button")?.focus();
+      },
+      (error) => owner.showTrouble(error),
     );
+  }
+
+  show({ title, offers, main }) {
+    const entries = offers.map(({ id, label }) => button("", label.trim(), () => this.choose(id)));
     this.list.hidden = false;
     this.list.replaceChildren(element("div", "kv-listing-title", title), ...entries);
     this.list.scrollTop =

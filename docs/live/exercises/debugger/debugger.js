@@ -2,6 +2,7 @@
 // Python has the record. Each step of the slider asks it for a frame, and all parts show that frame.
 import { drawMeasurement } from "../../figures/measurement.js";
 import { element, update } from "../../game/elements.js";
+import { button } from "../button.js";
 import { escapeHtml } from "../../text.js";
 import { annotationsOf } from "./annotations.js";
 import { CallList } from "./call-list.js";
@@ -13,7 +14,7 @@ import { SequenceDiagram } from "./sequence-diagram.js";
 const STALE =
   "You've changed the code since this run. These lines and values are those of the code that ran.";
 
-const NAME_OR_VALUE = /`([^`]+)`| '[^']*'/g;
+const NAME_OR_VALUE = /`([^`]+)`| '[^']*'| &#34;.*?&#34;/g;
 
 const CALLEES_MAX = 2; // buttons. The list of calls has the others
 const WORDS_MAX = 45; // above the picture. After a longer headline, its context moves down
@@ -45,7 +46,7 @@ const MARKUP = `<div class="kv-run-top"><h2 class="kv-run-headline" tabindex="-1
     <li>The picture leaves out most background messages, and the answers that arrive in time.</li>
     <li>Marked lines led to the failure. Most of them are right, and the mistake may also be in another line.</li>
     <li>The triangle is where the slider stands. It doesn't point at the mistake.</li>
-    <li>A value in a frame is the result of its line. The others are values that the line has used or set.</li>
+    <li>A value with a border is the result of its line. The others are values that the line has used or set.</li>
     <li>Click an arrow, a server, a value or the name of a method to see more.</li></ul></details>
   <p class="kv-spoken" aria-live="polite"></p>`;
 
@@ -102,7 +103,6 @@ export class Debugger {
     Object.assign(this, { text, annotations: [] });
     this.inFull.checked = false;
     place.append(this.element);
-    this.showWords(view);
     this.$(".kv-run-prints").replaceChildren(drawPrints(view.printed));
     this.placeExcerpt(!this.isEditorInView());
     this.show(view);
@@ -122,9 +122,9 @@ export class Debugger {
     this.$(".kv-run-story").replaceChildren(...others);
   }
 
-  /** Show the picture and the steps. If they change, the view stays the same object: the page may come back to it. */
   show(view) {
     this.view = view;
+    this.showWords(view);
     for (const part of this.element.querySelectorAll(".kv-recorded")) part.hidden = !view.frame;
     this.diagram = view.diagram && !view.measurement && new SequenceDiagram(view.diagram, this.actions);
     const picture = view.measurement ? drawMeasurement(view.measurement) : this.diagram?.element;
@@ -141,18 +141,24 @@ export class Debugger {
     if (this.binding?.isStale) this.followStaleness();
   }
 
+  /** Python has numbered the steps of a view anew. It stays the same object, because the page may come back to it. */
+  rearrange(view, changes) {
+    Object.assign(view, changes);
+    if (view === this.view) this.show(view);
+  }
+
   async recordMore() {
     const { view, text } = this;
     this.inFull.focus();
     this.$(".kv-record-more").hidden = true;
     this.$(".kv-run-trouble").textContent = "Recording. That can take as long as the check …";
     try {
-      Object.assign(view, await this.ask("record_more", { text }));
-      if (view !== this.view) return;
-      this.show(view);
-      this.openValues(view.frame);
+      this.rearrange(view, await this.ask("record_more", { text }));
+      if (view === this.view && view.frame) this.openValues(view.frame);
     } catch (error) {
-      if (view === this.view) this.showTrouble(error);
+      if (view !== this.view) return;
+      this.showTrouble(error);
+      this.reveal(this.$(".kv-run-trouble"));
     }
   }
 
@@ -237,21 +243,20 @@ export class Debugger {
   }
 
   showCallees({ step, callees }) {
-    const stepInto = async (name) => {
-      const { view } = this;
-      const entered = await this.ask("step_into", { step, name }).catch((error) => this.showTrouble(error));
-      if (!entered || view !== this.view) return;
-      this.show(Object.assign(view, entered));
-      this.$(".kv-step-on").focus({ preventScroll: true }); // the button that was pressed is gone
+    const offer = (name) => button("kv-quiet", `Go into ${name}`, () => this.stepInto(step, name));
+    this.$(".kv-callees").replaceChildren(...callees.slice(0, CALLEES_MAX).map(offer));
+  }
+
+  async stepInto(step, name) {
+    const { view } = this;
+    this.$(".kv-step-on").focus({ preventScroll: true });
+    this.$(".kv-callees").replaceChildren(); // a second press would name a step that has moved
+    try {
+      this.rearrange(view, await this.ask("step_into", { step, name }));
       this.announce(this.slider.ariaValueText);
-    };
-    const buttons = callees.slice(0, CALLEES_MAX).map((name) =>
-      Object.assign(element("button", "kv-quiet", `Go into ${name}`), {
-        type: "button",
-        onclick: () => stepInto(name),
-      }),
-    );
-    this.$(".kv-callees").replaceChildren(...buttons);
+    } catch (error) {
+      this.showTrouble(error);
+    }
   }
 
   // -- variables, and the excerpt ----------------------------------------------------------------

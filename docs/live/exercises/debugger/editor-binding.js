@@ -1,10 +1,11 @@
 // Keeps a run and the editor together: it shows the overlay only while the editor has the text that has run.
 // Above the editor, a row of buttons leads to the marked lines.
 import { element } from "../../game/elements.js";
+import { button } from "../button.js";
 import { mark } from "../editor.js";
 import { EditorOverlay } from "./editor-overlay.js";
 
-const GONE = "You've changed the code, so its marks and values are gone.";
+const WITHDRAWN = "You've changed the code, so its marks and values are gone.";
 
 export class EditorBinding {
   jumps = Object.assign(element("div", "kv-jumps"), {
@@ -73,7 +74,7 @@ export class EditorBinding {
   withdraw() {
     this.overlay.clear();
     mark(this.editor, 0);
-    this.jumps.replaceChildren(element("span", "", GONE));
+    this.jumps.replaceChildren(element("span", "", WITHDRAWN));
   }
 
   restore() {
@@ -86,12 +87,11 @@ export class EditorBinding {
 
   showJumps() {
     const marked = this.view.marked.toSorted((a, b) => a.line - b.line);
-    const unfold = Object.assign(element("button", "kv-quiet", "Show all lines"), { type: "button" });
-    unfold.onclick = () => {
+    const unfold = button("kv-quiet", "Show all lines", () => {
       this.jumps.querySelector("button").focus(); // this one goes away
       this.overlay.unfold();
       this.overlay.scrollToMostMarks(this.annotations);
-    };
+    });
     const jumps = marked.map((one) => this.drawJump(one));
     this.jumps.replaceChildren(element("span", "", "Lines that led to the failure:"), ...jumps, unfold);
     this.jumps.hidden = !marked.length;
@@ -102,7 +102,7 @@ export class EditorBinding {
   drawJump(marked) {
     const { line, step } = marked;
     const onclick = () => (step === null ? this.overlay.reveal(marked) : this.actions.goTo(step));
-    const jump = Object.assign(element("button", "", String(line)), { type: "button", onclick });
+    const jump = button("", String(line), onclick);
     jump.ariaLabel = `Line ${line}`;
     jump.dataset.line = line;
     return jump;

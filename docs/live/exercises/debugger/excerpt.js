@@ -1,13 +1,10 @@
 // The annotated lines as a list: for a phone, a screen reader, and for code that has changed since it ran.
 import { element, spoken } from "../../game/elements.js";
+import { button } from "../button.js";
 import { drawValues, methodAt } from "./annotations.js";
 
 const PARTS_MAX = 2; // values of a line that isn't the current one. They get one row
 const LINES_BEFORE = 1; // of the current line, besides the marked ones
-
-function action(kind, label, onclick) {
-  return Object.assign(element("button", kind, label), { type: "button", onclick });
-}
 
 /** Return a block for each method: first the one that runs, and then those with the most telling lines. */
 export function drawExcerpt(view, annotations, text, actions) {
@@ -29,7 +26,7 @@ export function drawExcerpt(view, annotations, text, actions) {
 /** The `def` itself takes no row. Its `annotation` has the arguments. */
 function drawHead(method, annotation, actions) {
   if (!method) return element("div", "kv-excerpt-head", "At the top of the file");
-  const name = action("kv-quiet", method.name, () => actions.openMethod(method));
+  const name = button("kv-quiet", method.name, () => actions.openMethod(method));
   name.title = method.calls;
   return element("div", "kv-excerpt-head", name, annotation && valuesOf(annotation, actions));
 }
@@ -51,7 +48,7 @@ function drawLine(annotation, lines, actions) {
   const code = lines
     .slice(line - 1, last_line)
     .map((one) => one.replace(new RegExp(`^\\s{0,${indent}}`), ""));
-  const number = action("kv-line-number", String(line), () => actions.openLine(annotation));
+  const number = button("kv-line-number", String(line), () => actions.openLine(annotation));
   number.ariaLabel = `Line ${line}`;
   const state = [isCurrent && "runs now", isMarked && "marked"].filter(Boolean).join(", ");
   const values = valuesOf(annotation, actions);

@@ -56,7 +56,7 @@ export class InlineValues {
     values.classList.toggle("kv-is-beside", isBeside);
     values.classList.toggle("kv-is-one-row", !annotation.isCurrent);
     Object.assign(values.style, { marginLeft: `${left}px`, maxWidth: `${this.width - left}px` });
-    values.title = "Click to see all values of this line, and whole";
+    values.title = "Click to see the variables in full";
     values.addEventListener("click", () => this.open(annotation));
     const widget = document.createElement("div");
     widget.ariaHidden = "true"; // the excerpt has the same, for screen readers and keyboards

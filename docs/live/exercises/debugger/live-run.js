@@ -1,5 +1,5 @@
 // The button Run: the reader's file on live servers, with controls to write, read, kill and cut.
-// Python carries out each action (kvlab/web/debugger/actions.py), and the debugger shows the run so far.
+// Python carries out each action (kvlab/web/debugger/live_run.py), and the debugger shows the run so far.
 import { element } from "../../game/elements.js";
 
 const FIRST_ACTION = { do: "put", client: "Ann", key: "cart:42", value: "milk", node: "n1" };
@@ -25,6 +25,7 @@ const MARKUP = `<form class="kv-live-request">
 export class LiveRun {
   element = Object.assign(element("section", "kv-live"), { innerHTML: MARKUP, ariaLabel: "Your servers" });
   actions = [FIRST_ACTION]; // they run again on the next version of the code
+  done = 0; // how many of them have run. After a crash, the others wait for a fix
   text = null; // the code that the servers run
   turn = 0; // counts the starts. An answer for an earlier one is dropped
   queue = Promise.resolve();
@@ -39,7 +40,7 @@ export class LiveRun {
     });
     this.$(".kv-wait").addEventListener("click", () => this.act({ do: "wait" }));
     this.$(".kv-undo").addEventListener("click", () =>
-      this.inTurn(() => this.restart(this.actions.slice(0, -1))),
+      this.inTurn(() => this.restart(this.actions.slice(0, Math.max(0, this.done - 1)))),
     );
     this.$(".kv-start-again").addEventListener("click", () => this.inTurn(() => this.restart([])));
     this.$(".kv-stop").addEventListener("click", () => this.stop());
@@ -96,7 +97,7 @@ export class LiveRun {
     const text = this.page.editor.getValue();
     const answer = await this.ask("start", { file: this.file, chapter: this.chapter, text, actions });
     if (!answer) return false;
-    Object.assign(this, { actions, text });
+    Object.assign(this, { actions, text, done: answer.done });
     this.show(answer);
     return true;
   }
@@ -109,6 +110,7 @@ export class LiveRun {
       if (answer?.refusal) this.$(".kv-run-trouble").textContent = answer.refusal;
       if (!answer?.run) return;
       this.actions = [...this.actions, action];
+      this.done = this.actions.length;
       this.show(answer);
     });
   }
@@ -128,6 +130,7 @@ export class LiveRun {
     this.$(".kv-run-trouble").textContent = "";
     if (!answer.problem) return answer;
     this.text = null;
+    if (method === "start") this.actions = details.actions.slice(0, answer.done); // the next one would fail again
     if (this.element.matches(".kv-has-no-servers")) this.element.remove();
     page.showProblem(answer.problem, answer.line, details.text);
     return undefined;

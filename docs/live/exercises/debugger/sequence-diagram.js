@@ -109,11 +109,11 @@ export class SequenceDiagram {
     return made;
   }
 
-  drawArrow({ kind, label, node, ends, is_wrong }) {
+  drawArrow({ kind, label, node, receivers, is_wrong }) {
     const column = this.nodes.indexOf(node);
     const from = kind === "request" ? CLIENT : column;
     const heads = { request: [{ column }], reply: [{ column: CLIENT }] }[kind] ?? [
-      ...ends.map((end) => ({ column: this.nodes.indexOf(end.node), fate: end.fate })),
+      ...receivers.map((receiver) => ({ column: this.nodes.indexOf(receiver.node), fate: receiver.fate })),
     ];
     const columns = [from, ...heads.map((head) => head.column)];
     const [left, right] = [Math.min(...columns), Math.max(...columns)];
@@ -143,9 +143,9 @@ export class SequenceDiagram {
   }
 
   /** Below an arrow: what each server has, and what became of a message that didn't simply arrive. */
-  drawCells({ cells, ends, is_wrong, node: culprit }) {
+  drawCells({ cells, receivers, is_wrong, node: culprit }) {
     return this.nodes.flatMap((node, column) => {
-      const fates = ends.filter((end) => end.node === node && end.fate !== "arrives");
+      const fates = receivers.filter((receiver) => receiver.node === node && receiver.fate !== "arrives");
       const boxes = cells
         .filter((cell) => cell.node === node)
         .map(({ text, step, is_change }) => {

@@ -2,7 +2,6 @@
 import { Engine } from "../../engine/engine.js";
 import { megabytes } from "../../text.js";
 import { LiveRun } from "../debugger/live-run.js";
-import { mark } from "../editor.js";
 import { DAYS } from "./days.js";
 
 const SEEDS = 30;
@@ -81,8 +80,7 @@ export class Runner {
       if (text !== page.editor.getValue()) page.withdrawPass();
     } catch ({ message, line }) {
       if (turn !== this.turn) return;
-      page.say(line === undefined ? `That didn't work: ${message}` : message, "failed");
-      mark(page.editor, line, message);
+      page.showProblem(line === undefined ? `That didn't work: ${message}` : message, line, this.text);
     }
     page.stopButton.hidden = true;
   }

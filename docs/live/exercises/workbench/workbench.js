@@ -7,7 +7,8 @@ import { designKey, keep, kept, watch } from "../../work.js";
 import { backupOffer } from "../backup.js";
 import { drawPrints } from "../debugger/prints.js";
 import { extendEditor, loadEditor, mark } from "../editor.js";
-import { button, CHANGED, Layout, setMain } from "../layout.js";
+import { button, setMain } from "../button.js";
+import { CHANGED, Layout } from "../layout.js";
 import { DAYS, taskOfDay } from "./days.js";
 import { Runner } from "./runner.js";
 

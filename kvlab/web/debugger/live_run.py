@@ -1,4 +1,4 @@
-"""ManualRun: what a reader does to live servers with the page's buttons, and a headline for each result."""
+"""LiveRun: what a reader does to live servers with the page's buttons, and a headline for each result."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ from kvlab.text.cells import without_controls
 from kvlab.trace.events import PREVIEW
 from kvlab.web.debugger.live_cluster import LiveCluster
 from kvlab.web.debugger.schema import RunView
-from kvlab.web.debugger.session import view_without_a_run
+from kvlab.web.debugger.summary import summary_of
 
 NODES, NODES_TO_PLACE = 3, 5
 """The servers of the workbench. A design that names its replicas gets more, so some are none."""
@@ -60,7 +60,7 @@ def config_for(file: Path, chapter: Key | None) -> ClusterConfig:
     return checked(ClusterConfig(stage=stage, nodes=nodes, durable=True, **usual_for(stage)))
 
 
-class ManualRun:
+class LiveRun:
     """The servers that are cut off still reach each other."""
 
     def __init__(self, config: ClusterConfig) -> None:
@@ -84,9 +84,9 @@ class ManualRun:
         """Return why this action makes no sense now, or ""."""
         is_a_request = action.do in ("put", "get")
         if self.crash is not None:
-            return "A server has crashed, so this run is over. Undo your last step, or start again."
+            return "A server has crashed, so this run is over. Undo your last action, or start again."
         if self._count >= ACTIONS_MAX:
-            return f"A run ends after {ACTIONS_MAX} steps. Undo one, or start again."
+            return f"A run ends after {ACTIONS_MAX} actions. Undo one, or start again."
         if is_a_request and not action.key:
             return "Type a key first, such as cart:42."
         if is_a_request and max(len(_encoded(action.key)), len(_encoded(action.value))) > BYTES_MAX:
@@ -97,8 +97,8 @@ class ManualRun:
             return f"{action.node} is dead. Restart it, or choose another server."
         if action.do == "restart" and action.node not in self._dead:
             return f"{action.node} is running already."
-        if action.do == "cut" and {*self._cut_off, action.node} == {*self._nodes}:
-            return "One server has to stay on the other side of the cut."
+        if action.do == "cut" and len({*self._cut_off, action.node}) > len(self._nodes) // 2:
+            return "You can cut off at most half of the servers. The others are the other side of the cut."
         return ""
 
     def do(self, action: Action) -> None:
@@ -138,11 +138,12 @@ class ManualRun:
             )
         with collecting_recordings() as recordings:
             found = counterexample_of(crash, cluster.scenario(), cluster.config)
-        return next(iter(recordings), None), replace(view_without_a_run(found), printed=cluster.printed)
+        return next(iter(recordings), None), replace(summary_of(found), printed=cluster.printed)
 
     def _request(self, action: Action) -> None:
         self.key, key, via = action.key, _encoded(action.key), NodeName(action.node)
-        name, where = action.client.lower(), f"{action.key} at {action.node}"
+        key_text = repr(action.key) if "`" in action.key else action.key  # the page would show it as code
+        name, where = action.client.lower(), f"{key_text} at {action.node}"
         if action.do == "put":
             step = self._cluster.do(commands.Put(key, _encoded(action.value), via, name))
             did = f"{action.client} wrote {short(action.value)} to {where}"
