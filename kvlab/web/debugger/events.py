@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from itertools import groupby
 from typing import NamedTuple
 
-from kvlab.errors import listed
+from kvlab.errors import ValueDiffers, listed
 from kvlab.explain.recording.steps import (
     LABEL,
     Assignment,
@@ -108,7 +108,10 @@ class RunEvents:
         words = [self._clients.get(started.op) or CUSTOMER, VERBS.get(started.kind, "writes")]
         if started.value is not None:
             words += [spelled([started.value]), "to" if with_key else ""]
-        return " ".join(filter(None, [*words, request.key if with_key else ""]))
+        words.append(request.key if with_key else "")
+        if started.write is not None and (old := started.write.only_if) is not None:
+            words.append(f"if it's {spelled(old) if old else 'missing'}")
+        return " ".join(filter(None, words))
 
     def _other_requests(self) -> Iterator[Event]:
         """Say in words what the diagram leaves out."""
@@ -296,6 +299,8 @@ class RunEvents:
 
 
 def _result(ended: OpEnded) -> str:
+    if ended.error == ValueDiffers.__name__:
+        return "hears no"
     has_read = ended.kind == "get" and ended.outcome == "ok"
     return f"gets {spelled(ended.values)}" if has_read else f"hears {ended.outcome}"
 

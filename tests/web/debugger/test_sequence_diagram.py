@@ -122,6 +122,15 @@ def test_fault_has_a_row_and_marks_its_servers(lines, label, troubles):
     assert (fault["label"], fault["troubles"]) == (label, troubles)
 
 
+def test_compare_and_set_names_its_condition_and_its_refusal():
+    cas = {"unused(self):\n        pass": "cas(self, key, old, new):\n        return old is None"}
+    run = Run.of("put cart milk if missing via n1\nput cart eggs if bread via n1", cas)
+    labels = [
+        row["label"].partition(" writes ")[2] or row["label"].partition(" hears ")[2] for row in run.rows
+    ]
+    assert labels == ["'milk' if it's missing", "ok", "'eggs' if it's 'bread'", "no"]
+
+
 def test_heal_without_a_cut_is_no_event():
     assert "fault" not in {row["kind"] for row in Run.of("heal\nexpect get cart via n1 = milk").rows}
 
