@@ -74,6 +74,23 @@ def test_entry_of_an_attribute_is_only_gone_if_its_key_is():
     assert texts == ["cache: milk", "cache: b'eggs'"]
 
 
+def test_server_that_calls_itself_is_a_receiver_of_its_own_message():
+    run = Run.of("put cart milk via n1", {"self.peers": "self.nodes"})
+    assert fates(run.row("keep(")) == {"n1": "arrives", "n2": "arrives", "n3": "arrives"}
+
+
+def test_background_work_is_named_by_the_helper_that_makes_the_change():
+    loop = "run(self): await self.sleep(50); self.forget()\n    def forget(self): self.store.clear()"
+    run = Run.of("put cart milk via n1\nwait 1s", {"unused(self):\n        pass": loop})
+    assert cells(run.row("n2, in the background: forget")) == {"n2": ("gone", True)}
+
+
+def test_single_server_shows_the_request_that_has_pushed_the_key_out():
+    evicts = {next(iter(SENDS)): "self.store.clear(); self.store[key] = value"}
+    run = Run.of("put cart milk\nput other eggs\nget cart", evicts, nodes=1)
+    assert "gone" in [cell["text"] for cell in run.row("writes 'eggs' to other")["cells"]]
+
+
 def test_duplicate_arrives_again():
     run = Run.of("duplicate n1 n2 100%\nput cart milk via n1\nwait 1s\nexpect get cart via n2 = eggs", SENDS)
     assert sum("keep arrives again" in sentence for sentence in run.sentences) == 1
