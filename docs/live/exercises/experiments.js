@@ -1,7 +1,7 @@
 // All of a chapter that needs no code: <kv-predict>, <kv-break> and <kv-measure>. Each is a part of <kv-exercise>.
 import { ABOUT } from "../chapters.js";
 import { curve } from "./curve.js";
-import { setMain } from "./layout.js";
+import { setMain } from "./button.js";
 import { columnsOf, showLines } from "./report.js";
 import { escapeHtml, marked } from "../text.js";
 import { guessed, isDone, keep, keepGuess, kept, NOT_SAVED, note, watch } from "../work.js";
