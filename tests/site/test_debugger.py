@@ -57,6 +57,9 @@ def test_first_screen_has_few_words_the_picture_and_the_marked_line_with_its_val
     above = " ".join(page.locator(".kv-verdict, .kv-run-headline, .kv-run-notes").all_inner_texts())
     assert len(above.split()) <= WORDS_MAX
     assert line_of("newest = min") in marked_lines(page)
+    assert [str(line) for line in marked_lines(page)] == page.locator(
+        ".kv-jumps [data-line]"
+    ).all_inner_texts()
     answers = values(page).filter(has_text="uses answers = {").first
     for part in answers, page.locator(".kv-sequence-row.kv-is-wrong"), page.get_by_role("slider"):
         expect(part).to_be_in_viewport()
@@ -87,7 +90,8 @@ def test_slider_diagram_and_method_lead_to_their_lines_by_keyboard(page):
     values(page).filter(has_text="key = 'cart").first.click()
     expect(variables.get_by_role("checkbox")).to_be_checked()
     button(page, "Record more of this run").click()
-    expect(page.locator(".kv-debugger .kv-run-trouble")).to_be_empty(timeout=PATIENCE_MS)
+    expect(said(page)).not_to_contain_text("Recording", timeout=PATIENCE_MS)
+    expect(page.locator(".kv-debugger .kv-run-trouble")).to_be_empty()
     expect(button(page, "Record more of this run")).to_be_hidden()
 
 

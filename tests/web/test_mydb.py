@@ -70,6 +70,12 @@ def test_value_that_is_too_long_for_a_report_is_whole_in_a_larger_record(exercis
     assert [mark["line"] for mark in more["marked"]] == [mark["line"] for mark in run["marked"]]
 
 
+def test_wrong_number_of_keys_shows_the_key_that_a_write_has_evicted(exercises, tmp_path):
+    text = edited(1, {"len(order) > LIMIT": "len(order) >= LIMIT"}, tmp_path).read_text()
+    rows = run_of(exercises.check("mydb-1", text))["diagram"]["rows"]
+    assert any(cell["text"].endswith("gone") for row in rows for cell in row["cells"])
+
+
 def test_cart_that_is_only_in_an_attribute_is_drawn_until_the_restart(exercises):
     rows = run_of(exercises.check("mydb-1", FORGETFUL))["diagram"]["rows"]
     assert [cell["text"] for row in rows for cell in row["cells"]][-2:] == ["carts: milk", "carts: gone"]

@@ -210,7 +210,7 @@ class RunEvents:
                 continue
             transit = next(iter(self._shown.transits.get(answer, ())), None)
             fate = self._fate(transit) if transit else Fate.ARRIVES
-            if answer.is_error or (transit and self._is_missed(transit)):
+            if answer.is_error or self._is_marked(answer) or (transit and self._is_missed(transit)):
                 verb = "raises" if answer.is_error else "returns"
                 place = self._index.at(self._state.position_of(answer.step))
                 stop, receivers = (
@@ -228,6 +228,12 @@ class RunEvents:
             stop = Stop(self._index.before_step(step)._replace(execution=caller), Phase.START)
             label = f"the answer of {answer.method} arrives"
             yield Event(RowKind.ANSWER, stop, label, answer.step.node, [Receiver(step.node)])
+
+    def _is_marked(self, answer: CallMessage) -> bool:
+        """Return whether a marked line has made this answer for the wrong read. A box can't show that."""
+        wrong = self._shown.wrong
+        is_for_it = wrong is not None and wrong.is_a_read and self._shown.request_of(answer.step) is wrong
+        return is_for_it and answer.by in self._shown.marked
 
     def _is_missed(self, transit: Transit) -> bool:
         """Return whether a living node has lost an answer, or a client or a copy has moved on without it."""

@@ -108,6 +108,8 @@ class RunView(msgspec.Struct, frozen=True, kw_only=True):
     """What stands in for the diagram then, such as the operations that contradict each other."""
     marked: tuple[MarkedLine, ...] = ()
     """The most telling one first."""
+    nearby: tuple[MarkedLine, ...] = ()
+    """Other lines of the same calls. They get a value, but no mark."""
     methods: tuple[Method, ...] = ()
     can_record_more: bool = False
     """A replay with higher limits would keep more lines, and longer values."""

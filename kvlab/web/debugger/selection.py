@@ -82,6 +82,9 @@ class Selection:
         self.wrong = next((one for one in in_the_proof if wrong and one.ended is wrong.ended), None)
         self.requests = self.all_requests if shows_all else self._requests(in_the_proof)
         self.keys |= {request.key for request in self.requests}
+        if len(self.record.watches) == 1 and not key:  # then the failure is about which keys it has
+            stored = [change for change in self.record.changes if change.variable.place == "store"]
+            self.keys |= {one.variable.key for one in stored if self.request_of(one.step) in self.requests}
         self.changes = self._changes()
         self.broadcasts = self._broadcasts()
         """The first call of each call's broadcast."""

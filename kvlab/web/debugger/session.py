@@ -23,17 +23,14 @@ from kvlab.text.cells import without_controls
 from kvlab.web.debugger.ending import last_event
 from kvlab.web.debugger.events import RunEvents, sentence_of
 from kvlab.web.debugger.fault_events import fault_events
-from kvlab.web.debugger.schema import Frame, MarkedLine, Method, RowKind, RunView
+from kvlab.web.debugger.marked_lines import MARKED_MAX, MarkedLines, constants_of
+from kvlab.web.debugger.schema import Frame, Method, RowKind, RunView
 from kvlab.web.debugger.selection import Selection, key_of
 from kvlab.web.debugger.sequence_diagram import diagram_of, rows_of, time_text
 from kvlab.web.debugger.server_state import servers_at
 from kvlab.web.debugger.stepping import Phase, Stop, stops_of
 
-MARKED_MAX = 8
-"""How many of the report's lines the editor marks."""
 PARTIAL = "kvlab hasn't recorded all of this run, so some steps have no lines or boxes."
-EARLIER_MAX = 3
-"""For how many earlier requests a marked line shows its result."""
 
 
 class DebugSession:
@@ -79,13 +76,15 @@ class DebugSession:
             Method(one.name, one.tree.lineno, one.tree.end_lineno or one.line, self._menus.count(one))
             for one in functions
         )
+        lines = MarkedLines(self._index, self._values, self._step_after)
         is_partial = self._lacks_lines and self.summary.measurement is None
         return replace(
             self.summary,
             notes=(*self.summary.notes, *([PARTIAL] if is_partial else ())),
             diagram=diagram_of(self._rows, self._key, record, self._step_of),
             listing=(),
-            marked=tuple(self._marked_lines()),
+            marked=(*lines.of_executions(self._marked), *constants_of(found)),
+            nearby=tuple(lines.around(self._marked)),
             methods=tuple(methods),
             can_record_more=bool(found and found.scenario) and record.effort != FOR_THE_DEBUGGER,
             steps=len(self._stops),
@@ -100,37 +99,6 @@ class DebugSession:
             return self._step_of[rows[-1].stop]
         is_news = self._is_live and rows  # then the very last stop is only the present
         return len(self._stops) - (2 if is_news else 1)
-
-    def _marked_lines(self) -> Iterator[MarkedLine]:
-        for execution in self._marked:
-            parts = self._values.parts_of(execution)
-            yield MarkedLine(
-                line=execution.statement.line,
-                last_line=execution.statement.last_line,
-                parts=(*parts[:1], *self._results_before(execution), *parts[1:]),
-                when=f"{execution.node} at {time_text(execution.step.ms)}",
-                step=self._step_after[execution],
-                call=execution.call.executions[0].index,
-            )
-        found = self.recording.found
-        for line in (line for call in (found.calls if found else ()) for line in call.lines):
-            if line.execution < 0 and line.rank < MARKED_MAX:
-                yield MarkedLine(line=line.number, last_line=line.number + len(line.code) - 1)
-
-    def _results_before(self, execution: Execution) -> Iterator[str]:
-        """Yield what the same line has computed for earlier requests, such as a counter that repeats."""
-        call = execution.call
-        if not (execution.assigned and call.serves_a_client):
-            return
-        requests = [one for one in self._index.calls[call.function] if one.serves_a_client]
-        earlier = [one for one in requests[: requests.index(call)] if _key_of(one) == _key_of(call)]
-        results = []
-        for request in earlier[-EARLIER_MAX:]:
-            same = [one for one in request.executions if one.statement is execution.statement]
-            if len(same) == 1:  # a line in a loop has no single result
-                results += [f"{part} on {same[0].node}" for part in self._values.parts_of(same[0])[:1]]
-        if results and len(text := f"earlier requests: {', '.join(results)}") <= ROOM:
-            yield text
 
     # -- what follows the slider -------------------------------------------------------------------
 
@@ -215,10 +183,6 @@ class DebugSession:
     def _enter(self, call: Call) -> RunView:
         self._arrange(entered=call)
         return self.view(self._step_after[call.executions[0]])
-
-
-def _key_of(request: Call) -> object:
-    return next(iter(request.arguments.values()), None)
 
 
 def _callees(execution: Execution) -> dict[str, Call]:

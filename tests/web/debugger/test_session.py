@@ -32,6 +32,14 @@ def test_marked_line_of_a_request_also_shows_what_it_computed_for_earlier_ones()
     assert mark["parts"][:2] == ["'brea'", "earlier requests: 'milk' on n2"]
 
 
+def test_other_lines_of_a_marked_call_have_a_value_unless_they_ran_several_times():
+    run = Run.of(edits={"        found = None\n": "        self.counted()\n        found = None\n"})
+    nearby = {run.code(one["line"]): one["parts"] for one in run.view["nearby"]}
+    assert len(nearby["self.counted()"]) == 1
+    assert not any(code.startswith("for node") for code in nearby)
+    assert not {one["line"] for one in run.view["nearby"]} & {one["line"] for one in run.view["marked"]}
+
+
 def test_crash_is_about_the_key_of_its_request_and_comes_before_the_answer():
     run = Run.of(edits={"return found": "return 1 / 0"})
     crash, reply = run.rows[-2:]

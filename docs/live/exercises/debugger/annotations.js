@@ -11,8 +11,13 @@ import { element } from "../../game/elements.js";
 export function annotationsOf(view, frame) {
   const byLine = new Map(view.marked.map((mark) => [mark.line, ofMark(mark, view, frame)]));
   const isFirstFrame = frame.step === view.frame.step;
+  const running = methodAt(view, frame.line);
+  for (const other of view.nearby)
+    if (isFirstFrame || methodAt(view, other.line) !== running)
+      byLine.set(other.line, { ...other, isNearby: true });
   for (const { line, last_line, parts, is_later } of frame.values) {
-    const [mark, step, isCurrent] = [byLine.get(line), frame.steps_of_lines[line], line === frame.line];
+    const mark = view.marked.find((one) => one.line === line);
+    const [step, isCurrent] = [frame.steps_of_lines[line], line === frame.line];
     // In a loop, the marked turn says more than the last one.
     const isOtherTurn = isFirstFrame && mark?.call === frame.call && mark.step !== step;
     if (!isCurrent && (is_later || isOtherTurn)) continue;

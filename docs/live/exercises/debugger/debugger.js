@@ -151,7 +151,7 @@ export class Debugger {
     const { view, text } = this;
     this.inFull.focus();
     this.$(".kv-record-more").hidden = true;
-    this.$(".kv-run-trouble").textContent = "Recording. That can take as long as the check …";
+    this.$(".kv-run-said").textContent = "Recording. That can take as long as the check …";
     try {
       this.rearrange(view, await this.ask("record_more", { text }));
       if (view === this.view && view.frame) this.openValues(view.frame);

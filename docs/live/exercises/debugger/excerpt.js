@@ -11,7 +11,9 @@ export function drawExcerpt(view, annotations, text, actions) {
   const current = annotations.findIndex(({ isCurrent }) => isCurrent);
   const isNear = (one, at) => one.isInCall && at <= current && at >= current - LINES_BEFORE;
   const isHead = (one) => methodAt(view, one.line)?.line === one.line;
-  const shown = annotations.filter((one, at) => one.isMarked || isHead(one) || isNear(one, at));
+  const shown = annotations.filter(
+    (one, at) => one.isMarked || (one.isNearby && one.parts.length) || isHead(one) || isNear(one, at),
+  );
   const first = [annotations[current], ...view.marked].filter(Boolean);
   const methods = [...new Set(first.map(({ line }) => methodAt(view, line)))];
   const lines = text.split("\n");

@@ -65,7 +65,7 @@ export class InlineValues {
   }
 
   /** Next to its line, a marked one needs room for all of its values, and another one for the first. */
-  layOut({ line, last_line, parts, when, isMarked, isCurrent, isOtherCall }) {
+  layOut({ line, last_line, parts, when, isMarked, isCurrent, isOtherCall, isNearby }) {
     const { session, renderer } = this.editor;
     const roomFrom = (left) =>
       (this.width - left) / LETTER_PX - lettersOf([when, isOtherCall && OTHER_CALL].filter(Boolean));
@@ -75,6 +75,7 @@ export class InlineValues {
     const isHead = /^\s*(async )?def /.test(session.getLine(line - 1));
     const needed = isMarked || isCurrent || isHead ? parts : parts.slice(0, 1);
     if (lettersOf(needed) <= roomFrom(end)) return { left: end, parts: needed, isBeside: true };
+    if (isNearby) return { left: end, parts: roomFrom(end) < CUT_MIN ? [] : needed, isBeside: true }; // it gets no row
     const left = Math.min(INDENT_MAX, columnAt(line, /\S|$/)) * renderer.characterWidth;
     return { left, parts: isCurrent ? parts : fitting(needed, roomFrom(left)), isBeside: false };
   }

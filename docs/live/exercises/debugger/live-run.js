@@ -53,7 +53,12 @@ export class LiveRun {
   /** Start the servers on the editor's code, and repeat the reader's actions. */
   start() {
     this.close();
-    this.page.say("Your servers are starting …");
+    const { length } = this.actions;
+    this.page.say(
+      length > 1
+        ? `Your servers start, and your ${length} actions run again …`
+        : "Your servers are starting …",
+    );
     this.queue = Promise.resolve();
     return this.inTurn(() => this.restart(this.actions));
   }
@@ -138,7 +143,10 @@ export class LiveRun {
 
   showWaiting() {
     if (this.engine.loading.state !== "ready") return; // the page says how far Python has loaded
-    if (!this.element.isConnected) this.place();
+    if (!this.element.isConnected) {
+      this.place();
+      this.page.foldTask(); // so Stop is in view
+    }
     this.$(".kv-stop").hidden = false;
     this.$(".kv-run-trouble").textContent = "Your code is still running …";
   }
