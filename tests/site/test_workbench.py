@@ -21,6 +21,21 @@ def test_lesson_shows_two_primaries(context: BrowserContext) -> None:
     expect(figure.locator("[data-node]", has_text="primary")).to_have_count(2)
 
 
+def test_click_hits_the_cable_of_a_picture_that_has_shrunk(context: BrowserContext) -> None:
+    figure = lessons.open_cluster(lessons.Book(context), "your-own-design/", "two_primaries")
+    page, cable = figure.page, figure.locator("[data-cable='n1,n2']")
+    page.add_style_tag(content="svg.kv-stage { max-height: 260px !important }")  # as next to an editor
+    cable.scroll_into_view_if_needed()
+    box = cable.bounding_box()
+    assert box is not None
+    x, y = box["x"] + box["width"] / 2, box["y"] + box["height"] / 2
+    page.mouse.move(x - 12, y + 4)
+    page.mouse.down()
+    page.mouse.move(x + 12, y - 4)
+    page.mouse.up()
+    expect(cable.locator(".kv-cut")).to_have_count(1, timeout=PATIENCE_MS)
+
+
 def open_workbench(page: Page) -> None:
     page.goto("workbench/")
     says(page, "Ann wrote 'milk' to cart:42 at n1, and heard ok.")
