@@ -99,7 +99,8 @@ class RunEvents:
     def lacks_lines(self) -> bool:
         """Whether the record has missed the start of a call that the diagram shows."""
         firsts = (step for step in self.steps if step.kind is StepKind.CALLED and step.earlier is None)
-        return any(step.index not in self._index.by_step for step in firsts)
+        skipped = {function.name for function in self._shown.record.log.skipped}
+        return any(step.method in skipped and step.index not in self._index.by_step for step in firsts)
 
     # -- clients -----------------------------------------------------------------------------------
 

@@ -3,6 +3,7 @@
 import pytest
 
 from kvlab.errors import UserError
+from kvlab.web.debugger.session import PARTIAL
 from kvlab.web.debugger.stepping import LINES_MAX
 from tests.game.debugging import COUNTS, STALE
 from tests.web.debugger.runs import Run, ask, copies, variables
@@ -140,6 +141,13 @@ def test_long_list_of_calls_has_pages():
     assert ask("choose", run=run.view["id"], offer=later["id"])["menu"]["offers"][0]["label"].startswith(
         "Earlier"
     )
+
+
+def test_method_without_a_line_is_no_gap_in_the_record():
+    run = Run.of(
+        edits={"keep(self, key, value):\n        self.store[key] = value": "keep(self, key, value): ..."}
+    )
+    assert PARTIAL not in run.view["notes"]
 
 
 def test_bug_in_the_drawing_does_not_hide_the_failure(monkeypatch):

@@ -6,6 +6,7 @@ import { element, shape, update } from "../../game/elements.js";
 const CLIENT = -1; // the column of all customers
 const PERSON = '<circle cx="8" cy="5" r="3.2"/><path d="M2 15a6 6 0 0 1 12 0z"/>';
 const ARROWS = ["request", "reply", "message", "answer"];
+const FADE_PX = 16; // at the top of the rows, as in debugger.css
 const KEYS = { ArrowUp: -1, ArrowLeft: -1, ArrowDown: 1, ArrowRight: 1 };
 
 /** Put a part at a column's line. The stylesheet turns `--kv-at` and `--kv-to` into lengths. */
@@ -82,7 +83,7 @@ export class SequenceDiagram {
     if (withTheEnd) body.scrollTop = body.scrollHeight;
     if (current) {
       const bottomInView = current.offsetTop + current.offsetHeight - body.clientHeight;
-      body.scrollTop = Math.min(current.offsetTop, Math.max(body.scrollTop, bottomInView));
+      body.scrollTop = Math.min(current.offsetTop - FADE_PX, Math.max(body.scrollTop, bottomInView));
     }
     this.showScrolled();
   }
