@@ -76,6 +76,14 @@ def test_wrong_number_of_keys_shows_the_key_that_a_write_has_evicted(exercises, 
     assert any(cell["text"].endswith("gone") for row in rows for cell in row["cells"])
 
 
+def test_wrong_eviction_shows_the_last_read_of_the_evicted_cart(exercises, tmp_path):
+    text = edited(1, {"if key in self.store:": "if False:"}, tmp_path).read_text()
+    rows = run_of(exercises.check("mydb-1", text))["diagram"]["rows"]
+    [evicted] = [cell["text"] for row in rows for cell in row["cells"] if cell["text"].endswith(": gone")]
+    requests = [row["label"] for row in rows if row["kind"] == "request"]
+    assert f"A customer reads {evicted.removesuffix(': gone')}" in requests
+
+
 def test_cart_that_is_only_in_an_attribute_is_drawn_until_the_restart(exercises):
     rows = run_of(exercises.check("mydb-1", FORGETFUL))["diagram"]["rows"]
     assert [cell["text"] for row in rows for cell in row["cells"]][-2:] == ["carts: milk", "carts: gone"]

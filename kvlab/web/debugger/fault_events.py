@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from functools import partial
-from itertools import groupby
+from itertools import groupby, islice
 from typing import NamedTuple
 
 from kvlab.errors import listed
@@ -63,7 +63,8 @@ def _of_servers(selection: Selection, index: RunIndex) -> Iterator[Event]:
 def _faults(selection: Selection) -> Iterator[_Fault]:
     record, has_stopped, is_split = selection.record, set[str](), False
     restarts = {(step.node, step.ms): step for step in record.steps if step.kind is StepKind.RESTART}
-    for position, event in positions_in(record):
+    end = selection.wrong and selection.wrong.end  # a fault may follow the wrong answer in the same step
+    for position, event in islice(positions_in(record), end.events if end else None):
         if position.order.step > selection.last_step or position.ms > record.until_ms:
             return
         fault = partial(_Fault, position, event.node)

@@ -158,6 +158,11 @@ def test_compare_and_set_names_its_condition_and_its_refusal():
     assert labels == ["'milk' if it's missing", "ok", "'eggs' if it's 'bread'", "no"]
 
 
+def test_fault_after_the_wrong_answer_is_not_drawn():
+    lines = "put cart milk via n1\nget cart via n1\nkill n2\nskew n3 5s\nrestart n2\ncheck linearizable"
+    assert [row["kind"] for row in Run.of(lines).rows] == ["request", "message", "reply", "request", "reply"]
+
+
 def test_heal_without_a_cut_is_no_event():
     assert "fault" not in {row["kind"] for row in Run.of("heal\nexpect get cart via n1 = milk").rows}
 

@@ -68,6 +68,12 @@ def test_request_begins_at_its_def_with_its_arguments():
     assert run.frame(frame["steps_of_lines"][str(run.line(COUNTS))])["line"] == run.line(COUNTS)
 
 
+def test_step_of_a_row_says_its_sentence_and_any_other_names_its_call():
+    run = Run.of()
+    assert [run.frame(row["step"])["said"] for row in run.rows] == run.sentences
+    assert run.frame(run.row("writes 'bread'")["step"] + 1)["said"].endswith("n1: put('cart', 'bread')")
+
+
 def test_frame_is_the_same_in_both_directions():
     run = Run.of()
     assert run.frames() == [run.frame(step) for step in reversed(range(run.view["steps"]))][::-1]
