@@ -11,6 +11,10 @@ import { drawExcerpt } from "./excerpt.js";
 import { drawPrints } from "./prints.js";
 import { SequenceDiagram } from "./sequence-diagram.js";
 
+// Only pages that can show a run download its styles. They arrive long before Python does.
+const href = new URL("debugger.css", import.meta.url).href;
+document.head.append(Object.assign(element("link"), { rel: "stylesheet", href }));
+
 const STALE =
   "You've changed the code since this run. These lines and values are those of the code that ran.";
 
