@@ -41,7 +41,7 @@ def _made(name: str) -> Any:
 
         return Finale()
     if name == "syntax":
-        from kvlab.web.syntax import Syntax
+        from kvlab.web.syntax_check import Syntax
 
         return Syntax()
     if name == "debugger":

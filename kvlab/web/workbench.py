@@ -29,9 +29,9 @@ from kvlab.script.validate import validated
 from kvlab.usercode.loop_guard import Guard
 from kvlab.web import run_scenario
 from kvlab.web.debugger.api import problem_of
+from kvlab.web.debugger.failure_summary import summary_of
 from kvlab.web.debugger.schema import RunView
-from kvlab.web.debugger.sessions import view_of_failure
-from kvlab.web.debugger.summary import summary_of
+from kvlab.web.debugger.session_store import view_of_failure
 from kvlab.world.sim import SimWorld
 
 

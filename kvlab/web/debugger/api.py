@@ -22,7 +22,7 @@ from kvlab.script.parse import parse
 from kvlab.usercode.load_file import PieceError
 from kvlab.web.debugger.live_run import Action, LiveRun, config_for
 from kvlab.web.debugger.schema import Frame, RunView
-from kvlab.web.debugger.sessions import ANOTHER_WAY, open_session, session_of, view_of_replay
+from kvlab.web.debugger.session_store import ANOTHER_WAY, open_session, session_of, view_of_replay
 
 FOLDER = Path("live")
 """Where the file of the live servers is. A restart reads it again, so no check may replace it."""

@@ -11,9 +11,9 @@ from kvlab.course.verdict import Check, CheckOutcome, Failure
 from kvlab.errors import KvlabError
 from kvlab.explain.pipeline import Recording
 from kvlab.game.own_code.recorded_run import FOR_THE_BROWSER, Result, can_be_played, run_of_check
+from kvlab.web.debugger.failure_summary import summary_of
 from kvlab.web.debugger.schema import RunView
-from kvlab.web.debugger.sessions import open_session, view_of_failure, view_of_replay
-from kvlab.web.debugger.summary import summary_of
+from kvlab.web.debugger.session_store import open_session, view_of_failure, view_of_replay
 
 
 def view_of_check(check: Check, file: Path, recordings: Sequence[Recording]) -> RunView | None:

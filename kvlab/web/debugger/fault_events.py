@@ -16,9 +16,9 @@ from kvlab.explain.timeline import Position
 from kvlab.game.own_code.debugger.run_index import RunIndex
 from kvlab.game.own_code.node_state import NodeState
 from kvlab.trace import events
-from kvlab.web.debugger.events import Event
+from kvlab.web.debugger.diagram_events import Event
+from kvlab.web.debugger.event_selection import Selection, positions_in
 from kvlab.web.debugger.schema import RowKind
-from kvlab.web.debugger.selection import Selection, positions_in
 from kvlab.web.debugger.stepping import Stop
 
 FAULTS_MAX, LINK_FAULTS_MAX = 24, 2

@@ -24,9 +24,9 @@ from kvlab.script.noderef import NodeName, Others
 from kvlab.script.step_result import Step
 from kvlab.text.cells import without_controls
 from kvlab.trace.events import PREVIEW
+from kvlab.web.debugger.failure_summary import summary_of
 from kvlab.web.debugger.live_cluster import LiveCluster
 from kvlab.web.debugger.schema import RunView
-from kvlab.web.debugger.summary import summary_of
 
 NODES, NODES_TO_PLACE = 3, 5
 """The servers of the workbench. A design that names its replicas gets more, so some are none."""

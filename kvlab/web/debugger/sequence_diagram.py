@@ -11,7 +11,7 @@ from kvlab.explain.recording.record import Record
 from kvlab.explain.text import times
 from kvlab.game.own_code.server_cards import troubles_at
 from kvlab.text.cells import without_controls
-from kvlab.web.debugger.events import Copy, Event, sentence_of
+from kvlab.web.debugger.diagram_events import Copy, Event, sentence_of
 from kvlab.web.debugger.schema import Cell, Diagram, Row, RowKind
 from kvlab.web.debugger.server_state import GONE, NO_COPY
 from kvlab.web.debugger.stepping import Stop

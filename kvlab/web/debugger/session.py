@@ -20,12 +20,12 @@ from kvlab.game.own_code.node_state import NodeState
 from kvlab.game.own_code.recorded_run import FOR_THE_DEBUGGER
 from kvlab.game.view_model import LineValues, Menu, ServerVariables, VariableGroup
 from kvlab.text.cells import without_controls
-from kvlab.web.debugger.ending import last_event
-from kvlab.web.debugger.events import RunEvents, sentence_of
+from kvlab.web.debugger.diagram_events import RunEvents, sentence_of
+from kvlab.web.debugger.event_selection import Selection, key_of
 from kvlab.web.debugger.fault_events import fault_events
+from kvlab.web.debugger.last_event import last_event
 from kvlab.web.debugger.marked_lines import MARKED_MAX, MarkedLines, constants_of
 from kvlab.web.debugger.schema import Frame, Method, RowKind, RunView
-from kvlab.web.debugger.selection import Selection, key_of
 from kvlab.web.debugger.sequence_diagram import diagram_of, rows_of, time_text
 from kvlab.web.debugger.server_state import servers_at
 from kvlab.web.debugger.stepping import Phase, Stop, stops_of

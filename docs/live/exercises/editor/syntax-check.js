@@ -1,4 +1,4 @@
-// Marks a syntax error before the reader presses Check. kvlab/web/syntax.py compiles the text.
+// Marks a syntax error before the reader presses Check. kvlab/web/syntax_check.py compiles the text.
 // It uses none of Ace's annotations. Those are one list, and it belongs to `mark` in editor.js.
 import { element } from "../../game/elements.js";
 

@@ -68,7 +68,7 @@ ONLY_TO_WORK = (
     *(
         "web/exercises.py",
         "web/own_code.py",
-        "web/syntax.py",
+        "web/syntax_check.py",
         "web/terminal.py",
         "web/workbench.py",
     ),

@@ -12,9 +12,9 @@ from kvlab.explain.counterexample import Counterexample
 from kvlab.explain.explanation import NoSteps
 from kvlab.explain.pipeline import Recording
 from kvlab.game.own_code.recorded_run import RecordedRun, Result
+from kvlab.web.debugger.failure_summary import summary_of
 from kvlab.web.debugger.schema import RunView
 from kvlab.web.debugger.session import DebugSession
-from kvlab.web.debugger.summary import summary_of
 
 ANOTHER_WAY = "This time, the run went another way. Does your code loop over a set?"
 

@@ -11,9 +11,9 @@ from kvlab.explain.recording.value_snapshots import MISSING
 from kvlab.explain.timeline import Position, end_of
 from kvlab.game.own_code.debugger.run_index import RunIndex
 from kvlab.game.own_code.node_state import NodeState
-from kvlab.web.debugger.events import Copy, Event
+from kvlab.web.debugger.diagram_events import Copy, Event
+from kvlab.web.debugger.event_selection import Selection
 from kvlab.web.debugger.schema import RowKind
-from kvlab.web.debugger.selection import Selection
 from kvlab.web.debugger.server_state import servers_at
 from kvlab.web.debugger.stepping import Stop
 

@@ -28,8 +28,8 @@ from kvlab.game.own_code.debugger.run_index import RunIndex
 from kvlab.game.own_code.node_state import NodeState
 from kvlab.text.cells import without_controls
 from kvlab.trace.events import OpEnded
+from kvlab.web.debugger.event_selection import Request, Selection
 from kvlab.web.debugger.schema import Fate, Receiver, RowKind
-from kvlab.web.debugger.selection import Request, Selection
 from kvlab.web.debugger.server_state import NO_COPY, copy_text
 from kvlab.web.debugger.stepping import Phase, Stop
 
