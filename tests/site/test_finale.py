@@ -83,7 +83,7 @@ def test_only_a_file_that_survives_gets_a_card_and_the_shop_runs_on_it(quiet_pag
     assert marked_lines(page)
     write(page, OURS)
     button(page, "The finale's day").click()
-    expect(headline(page)).to_have_text("Your code passes this run.", timeout=PATIENCE_MS)
+    expect(headline(page)).to_contain_text("This run breaks no promise.", timeout=PATIENCE_MS)
     page.goto("your-database/")
 
     page.evaluate(RENAME, NAME)

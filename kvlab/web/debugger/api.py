@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
 import msgspec
 
+from kvlab.check.history import Operation
 from kvlab.course.verdict import Key
-from kvlab.errors import KvlabError, UserError
+from kvlab.errors import KvlabError, Outcome, UserError
 from kvlab.explain.pipeline import Recording
 from kvlab.game.own_code.check_playback import saved_as
 from kvlab.game.own_code.recorded_run import (
@@ -73,7 +75,7 @@ class Debugger:
             run = run_of_scenario(parse(scenario), _saved(file, text), effort=FOR_THE_BROWSER)
         except KvlabError as error:
             return problem_of(error)
-        return {"run": view_of_replay(run, "Your code passes this run.")}
+        return {"run": view_of_replay(run, _without_a_violation(run.findings.report.history))}
 
     def start(self, file: str, text: str, actions: list[Any], chapter: Key | None = None) -> dict[str, Any]:
         """Start the servers of an exercise, or else those of the workbench, and carry out the `actions`.
@@ -107,6 +109,12 @@ class Debugger:
         recording, summary = run.shown()
         view = summary if recording is None else open_session(recording, summary, run.key)
         return {"run": view, "servers": run.servers(), "has_crashed": run.crash is not None}
+
+
+def _without_a_violation(history: Sequence[Operation]) -> str:
+    """A file that refuses each write loses none, so say how many requests have worked."""
+    worked = sum(operation.outcome is Outcome.OK for operation in history)
+    return f"This run breaks no promise. Requests that got an ok: {worked} of {len(history)}."
 
 
 def _saved(name: str, text: str) -> Path:

@@ -156,6 +156,11 @@ def test_method_without_a_line_is_no_gap_in_the_record():
     assert PARTIAL not in run.view["notes"]
 
 
+def test_file_that_refuses_each_write_is_told_so_when_it_loses_none():
+    run = Run.of("put cart milk via n1\nget cart via n1", {COUNTS: "raise kvlab.Failed('no')"})
+    assert run.view["headline"].endswith("an ok: 1 of 2.")
+
+
 def test_bug_in_the_drawing_does_not_hide_the_failure(monkeypatch):
     monkeypatch.setattr("kvlab.web.debugger.session.rows_of", lambda _: 1 / 0)
     view = Run.of().view
