@@ -123,6 +123,14 @@ def test_reader_grows_the_dictionary_until_its_first_day_passes(page: Page) -> N
     expect(button(page, "Try this day")).to_be_hidden()
 
 
+def test_slow_start_of_an_example_leaves_its_task_open(page: Page) -> None:
+    page.goto("workbench/?from=dynamo_0&day=1")
+    stores_milk(page, "n1")
+    page.locator("kv-workbench").evaluate("({ runner: { live } }) => [live.close(), live.showWaiting()]")
+    says(page, "Your code is still running")
+    expect(page.locator(".kv-brief")).to_have_attribute("open", "")
+
+
 def test_board_offers_stop_if_a_run_is_slow_to_open(page: Page, without_python: None) -> None:
     page.goto("workbench/")
     line = page.evaluate("""async () => {

@@ -51,6 +51,7 @@ export class DesignExercise extends Exercise {
     this.stopped = "";
     this.live ??= new LiveRun(this, this.engine, { file, chapter: this.chapter });
     this.makeRoomForRun();
+    this.foldTask(); // if the start hangs, Stop is in view
     const hasStarted = await this.live.start();
     this.live.setWayBack(
       this.failure && button("kv-quiet", "Back to the failure", () => this.backToFailure()),

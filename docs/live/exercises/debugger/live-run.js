@@ -143,10 +143,7 @@ export class LiveRun {
 
   showWaiting() {
     if (this.engine.loading.state !== "ready") return; // the page says how far Python has loaded
-    if (!this.element.isConnected) {
-      this.place();
-      this.page.foldTask(); // so Stop is in view
-    }
+    if (!this.element.isConnected) this.place();
     this.$(".kv-stop").hidden = false;
     this.$(".kv-run-trouble").textContent = "Your code is still running …";
   }
