@@ -11,12 +11,14 @@ from tests.site.exercise_page import PATIENCE_MS, button, open_page, says, write
 from tests.site.pages import CHECK
 
 EDITOR = "document.querySelector('kv-exercise, kv-workbench').editor"
+HAS_EXTENSIONS = "Boolean(document.querySelector('kv-exercise, kv-workbench')?.editor?.completer)"
+"""A script adds the element, then its editor, and the completer last."""
 
 
 def open_editor(page: Page, path: str = "exercises/?chapter=mydb-1") -> None:
     """Wait for the editor and its extensions."""
     open_page(page, path)
-    page.wait_for_function(f"Boolean({EDITOR}.completer)")  # it's the last one
+    page.wait_for_function(HAS_EXTENSIONS)
 
 
 def type_at_the_end(page: Page, text: str, keys: str) -> None:
@@ -202,7 +204,7 @@ def test_workbench_waits_for_its_python_and_for_the_line_being_typed(page: Page)
     write(page, "milk = 1\n")
     page.clock.install()
     page.reload()  # the reader's own code doesn't run by itself
-    page.wait_for_function(f"Boolean({EDITOR}?.completer)")
+    page.wait_for_function(HAS_EXTENSIONS)
     page.clock.run_for(10_000)
     assert [worker.url for worker in page.workers if "/live/" in worker.url] == []
 
