@@ -133,6 +133,24 @@ def test_values_stand_behind_a_line_with_tabs(opened):
     assert (value["x"] > code["x"] + code["width"], abs(value["y"] - code["y"]) < 5) == (True, True)
 
 
+def test_line_keeps_its_room_while_the_slider_goes_back_through_its_method(page):
+    def rows_of(code):
+        row = line_of(code) - 1
+        return page.locator("kv-exercise").evaluate(f"({{ editor }}) => editor.session.getRowLength({row})")
+
+    unmarked = "for node, answer in"
+    button(page, f"Line {line_of('newest = min')}").click()
+    button(page, "Next step").click()
+    expect(said(page)).to_contain_text(f"at line {line_of(unmarked)}.")
+    with_values = rows_of(unmarked)
+    button(page, "Previous step").click()
+    expect(said(page)).to_contain_text(f"at line {line_of('newest = min')}.")
+    assert rows_of(unmarked) == with_values > 1
+    page.get_by_role("slider").press("Home")
+    expect(said(page)).to_contain_text(f"at line {line_of('def put')}.")
+    assert rows_of(unmarked) == 1
+
+
 def test_phone_has_the_lines_below_the_picture_and_shuts_no_reader_out(opened, axe):
     page = fail(opened, width=390)
     for part in headline(page), page.locator(".kv-sequence"), page.locator(".kv-excerpt .kv-is-marked").first:

@@ -223,9 +223,9 @@ export class Debugger {
 
   moveTo(frame) {
     this.showFrame(frame);
-    if (this.diagram) this.diagram.reveal();
     if (document.activeElement !== this.slider) this.announce(this.slider.ariaValueText);
     this.binding?.show(this.annotations);
+    if (this.diagram) this.diagram.reveal(); // it measures, so it comes after all changes
   }
 
   showFrame(frame) {

@@ -30,7 +30,7 @@ export class EditorBinding {
     Object.assign(this, { view, text, annotations, isStale: editor.getValue() !== text });
     if (this.isStale) return this.withdraw();
     this.showJumps();
-    editor.resize(true); // the row of buttons has taken some of its room
+    editor.resize(); // the row of buttons has taken some of its room
     mark(editor, view.error_line, view.headline);
     if (view.frame) this.overlay.open(view, annotations);
   }
@@ -39,7 +39,7 @@ export class EditorBinding {
     if (!this.view) return;
     Object.assign(this, { view: null, isStale: false });
     this.jumps.hidden = true;
-    this.editor.resize(true);
+    this.editor.resize();
     this.withdraw();
   }
 
@@ -47,8 +47,8 @@ export class EditorBinding {
   show(annotations) {
     this.annotations = annotations;
     if (this.isStale) return;
-    this.overlay.draw(annotations);
     this.pressCurrentJump();
+    this.overlay.draw(annotations);
     const current = annotations.find(({ isCurrent }) => isCurrent);
     if (current) this.overlay.reveal(current);
   }

@@ -9,6 +9,7 @@ const range = (row, lastRow) => new ace.Range(row, 0, lastRow, Number.MAX_SAFE_I
 
 export class EditorOverlay {
   view = null;
+  method = null; // the one that the slider is in
   erasers = []; // one for each marker and each sign in the gutter
   folds = [];
 
@@ -50,7 +51,8 @@ export class EditorOverlay {
     for (const erase of this.erasers.splice(0)) erase();
     for (const annotation of annotations) this.markLine(annotation);
     for (const one of this.view.methods) this.addMarker(this.nameOf(one), "kv-method-name", "text");
-    this.values.show(annotations);
+    this.values.show(annotations, { keepsRoom: method === this.method });
+    this.method = method;
   }
 
   clear() {

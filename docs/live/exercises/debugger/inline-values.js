@@ -1,4 +1,5 @@
 // Puts the values of each line into the editor: next to the line if they fit there, or else in a row below it.
+import { element } from "../../game/elements.js";
 import { drawValues, OTHER_CALL } from "./annotations.js";
 
 const LETTER_PX = 7.6; // of a value, in the font of debugger.css
@@ -13,41 +14,74 @@ function fitting(parts, room) {
   return parts.filter((_, at) => at === 0 || lettersOf(parts.slice(0, at)) + CUT_MIN <= room);
 }
 
+/**
+ * The values are in a layer of their own, and the editor only leaves room for them. If they were its line widgets,
+ * it would lay out the page for each of them, and draw all its lines again, at each step of the slider.
+ */
 export class InlineValues {
-  widgets = new Map(); // by row
+  // The excerpt has the same, for screen readers and keyboards.
+  layer = Object.assign(element("div", "kv-value-layer"), { ariaHidden: "true" });
+  drawn = new Map(); // by row: an annotation, and its element
+  spacers = new Map(); // by row: an empty line widget
 
   /** `open` gets the annotation whose values were clicked. */
   constructor(editor, open) {
-    Object.assign(this, { editor, open });
-    editor.renderer.on("resize", () => this.width === this.room || this.redraw());
+    Object.assign(this, { editor, open, width: editor.renderer.scroller.clientWidth });
+    editor.container.append(this.layer);
+    editor.renderer.on("resize", () => this.followWidth());
+    editor.renderer.on("afterRender", () => this.place());
   }
 
-  get room() {
-    return this.editor.renderer.scroller.clientWidth;
-  }
-
-  /** Keep the widgets that stay the same: the editor measures each new one. */
-  show(annotations) {
+  /** With `keepsRoom`, no spacer shrinks. So the code stands still while the reader steps through a method. */
+  show(annotations, { keepsRoom = false } = {}) {
     const withValues = annotations.filter(({ parts }) => parts.length);
     const wanted = new Map(withValues.map((one) => [one.last_line - 1, one]));
-    const { widgetManager } = this.editor.session;
-    for (const [row, widget] of this.widgets) {
-      if (JSON.stringify(widget.annotation) === JSON.stringify(wanted.get(row))) continue;
-      widgetManager.removeLineWidget(widget);
-      this.widgets.delete(row);
+    for (const [row, { annotation, values }] of this.drawn) {
+      if (JSON.stringify(annotation) === JSON.stringify(wanted.get(row))) continue;
+      values.remove();
+      this.drawn.delete(row);
     }
-    this.width = this.room;
     for (const [row, annotation] of wanted) {
-      if (this.widgets.has(row)) continue;
-      const widget = { row, annotation, el: this.draw(annotation), fixedWidth: true };
-      this.widgets.set(row, widgetManager.addLineWidget(widget));
+      if (this.drawn.has(row)) continue;
+      this.drawn.set(row, { annotation, values: this.layer.appendChild(this.draw(annotation)) });
     }
+    this.makeRoom(keepsRoom);
+    this.editor.renderer.updateFrontMarkers(); // the least that makes it render
   }
 
-  redraw() {
-    const annotations = [...this.widgets.values()].map(({ annotation }) => annotation);
+  followWidth() {
+    const { clientWidth } = this.editor.renderer.scroller;
+    if (clientWidth === this.width) return;
+    this.width = clientWidth;
+    const annotations = [...this.drawn.values()].map(({ annotation }) => annotation);
     this.show([]);
     this.show(annotations);
+  }
+
+  /** Give each row of values a spacer of its height. */
+  makeRoom(keepsRoom) {
+    const { widgetManager } = this.editor.session;
+    const below = [...this.drawn].filter(([, { values }]) => !values.matches(".kv-is-beside"));
+    const heights = new Map(below.map(([row, { values }]) => [row, values.offsetHeight]));
+    for (const [row, spacer] of this.spacers) {
+      const spare = spacer.pixelHeight - (heights.get(row) ?? 0);
+      if (spare === 0 || (keepsRoom && spare > 0)) continue;
+      widgetManager.removeLineWidget(spacer);
+      this.spacers.delete(row);
+    }
+    for (const [row, pixelHeight] of heights)
+      if (!this.spacers.has(row)) this.spacers.set(row, widgetManager.addLineWidget({ row, pixelHeight }));
+  }
+
+  /** Move the values to the end of their lines, wherever the editor has drawn those. */
+  place() {
+    const { session, renderer } = this.editor;
+    this.layer.style.translate = `${renderer.gutterWidth}px ${-renderer.scrollTop}px`;
+    for (const [row, { values }] of this.drawn) {
+      const screenRow = session.documentToScreenRow(row, 0) + session.getRowLineCount(row);
+      values.style.top = `${screenRow * renderer.lineHeight}px`;
+      values.style.visibility = session.getFoldAt(row, 0) ? "hidden" : "";
+    }
   }
 
   draw(annotation) {
@@ -55,13 +89,10 @@ export class InlineValues {
     const values = drawValues({ ...annotation, parts });
     values.classList.toggle("kv-is-beside", isBeside);
     values.classList.toggle("kv-is-one-row", !annotation.isCurrent);
-    Object.assign(values.style, { marginLeft: `${left}px`, maxWidth: `${this.width - left}px` });
+    Object.assign(values.style, { left: `${left}px`, maxWidth: `${this.width - left}px` });
     values.title = "Click to see the variables in full";
     values.addEventListener("click", () => this.open(annotation));
-    const widget = document.createElement("div");
-    widget.ariaHidden = "true"; // the excerpt has the same, for screen readers and keyboards
-    widget.append(values);
-    return widget;
+    return values;
   }
 
   /** Next to its line, a marked one needs room for all of its values, and another one for the first. */
