@@ -323,11 +323,11 @@ def test_a_background_method_that_never_ran_is_named(found_in, name):
 def test_a_line_that_is_new_since_the_earlier_file_ranks_higher(found_in, design):
     steps = "".join(f"        value = value + '{number}'\n" for number in range(6))
     methods = PLAIN.replace("        self.store[key] = value\n", steps + "        self.store[key] = value\n")
-    earlier = design(methods.replace("+ '0'", "")).read_text(encoding="utf-8")
+    earlier = design(methods.replace("+ '1'", "")).read_text(encoding="utf-8")
 
     def rank(**more):
         found = found_in(methods, "put k milk via n1; expect k at n1 = milk", **more)
-        return next(line.rank for call in found.calls for line in call.lines if "'0'" in line.code[0])
+        return next(line.rank for call in found.calls for line in call.lines if "'1'" in line.code[0])
 
     assert rank(earlier=Earlier(earlier)) == 0 < rank() == rank(earlier=Earlier("def broken(:"))
 

@@ -69,6 +69,24 @@ def test_a_wrong_eviction_begins_at_the_line_that_has_evicted(tmp_path):
     assert found.first_line.code == ("del self.store[order.pop(1)]",)
 
 
+def test_too_few_carts_lead_to_an_eviction_before_the_last_write(tmp_path):
+    early = (
+        "if len(self.store) >= LIMIT:\n            del self.store[min(self.store)]\n        self.store[key] ="
+    )
+    found = checked(1, "keeps_to_the_limit", {"self.store[key] =": early}, tmp_path).failure.counterexample
+    lines = sorted((line for call in found.calls for line in call.lines), key=lambda line: line.rank)
+    assert {line.code[0] for line in lines[:2]} == {
+        "if len(self.store) >= LIMIT:",
+        "del self.store[min(self.store)]",
+    }
+
+
+def test_a_value_that_a_line_removes_from_a_local_dict_leads_to_that_line(tmp_path):
+    check = checked(6, "replaces_what_was_seen", {"kept.keys() - siblings.keys()": "[*kept]"}, tmp_path)
+    ranks = {line.code[0]: line.rank for call in check.failure.counterexample.calls for line in call.lines}
+    assert ranks["del kept[dot]"] < 5
+
+
 def test_too_many_messages_lead_to_the_lines_that_send_them(tmp_path):
     check = checked(7, "sends_few_messages", {"self.random.sample(self.peers, 2)": "self.peers"}, tmp_path)
     found = check.failure.counterexample

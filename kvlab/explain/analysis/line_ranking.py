@@ -167,7 +167,7 @@ def _loss(execution: Execution, subject: Subject) -> float:
     """Return LOSS if a value that the failure lacks goes into this execution, and doesn't come out."""
     if not subject.lacking:
         return 0
-    if _keeps_the_old_value(execution, subject):
+    if _keeps_the_old_value(execution, subject) or _removes_from_a_local(execution, subject):
         return LOSS
     outputs = [*execution.assigned.values(), *(change.new for change in execution.changes)]
     if execution.statement.kind is StatementKind.RETURN:
@@ -189,6 +189,16 @@ def _keeps_the_old_value(execution: Execution, subject: Subject) -> bool:
     saved = [change.new for variable, change in execution.reads.items() if change and variable.is_saved]
     given = [local.copy.value for local in execution.used.values()]
     return bool(saved) and any(contains(given, one) and not contains(saved, one) for one in subject.lacking)
+
+
+def _removes_from_a_local(execution: Execution, subject: Subject) -> bool:
+    """Return whether a local variable has a lacking value before it, and not after it."""
+    return execution.statement.kind is StatementKind.SIMPLE and any(
+        contains(execution.used[name].copy.value, one) and not contains(after, one)
+        for name, after in execution.assigned.items()
+        if name in execution.used
+        for one in subject.lacking
+    )
 
 
 def _constants_in(execution: Execution, source: SourceIndex) -> Iterator[SourceStatement]:

@@ -14,7 +14,7 @@ from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.analysis.potential_dependence import Subject
 from kvlab.explain.recording.record import Record
 from kvlab.explain.recording.steps import Assignment, Call, Execution, StepKind, Variable
-from kvlab.explain.recording.value_snapshots import contains, leaves
+from kvlab.explain.recording.value_snapshots import MISSING, contains, leaves
 from kvlab.trace import events
 
 MISSED_WRITE, LOST_VALUE, STILL_WAITING = 3.0, 1.0, 1.0
@@ -175,7 +175,7 @@ def _wrong_copies(
                 contains(change.old, one) for one in subject.lacking
             )
             if change is not None and change.by is not None:
-                is_the_harm = has_lost_a_value or row.key in evicted
+                is_the_harm = has_lost_a_value or row.key in evicted or _removes_too_much(change, violation)
                 yield Dependence(change.by, 0 if is_the_harm else OLD_COPY)
             missing_change = OLD_COPY + MISSING_CHANGE if has_lost_a_value or evicted else MISSING_CHANGE
             since = change.index if change else 0
@@ -205,7 +205,15 @@ def _rows_in_question(
     if key:
         evicted = violation.evicted if isinstance(violation, v.WrongEviction) else ()
         return [Variable("store", one) for one in (key, *evicted)]
-    return nlargest(1, (row for row in latest if row.place == "store"), lambda row: latest[row].index)
+    rows = [row for row in latest if row.place == "store"]
+    last = nlargest(1, rows, lambda row: latest[row].index)
+    removed = (row for row in rows if _removes_too_much(latest[row], violation))
+    return last + nlargest(1, removed, lambda row: latest[row].index)
+
+
+def _removes_too_much(change: Assignment, violation: v.Violation) -> bool:
+    has_too_few = isinstance(violation, v.WrongKeyCount) and violation.found < violation.expected
+    return has_too_few and change.new is MISSING
 
 
 def _of_the_history(record: Record, findings: Findings) -> Iterator[Dependence]:
