@@ -65,9 +65,20 @@ def test_value_that_is_too_long_for_a_report_is_whole_in_a_larger_record(exercis
     text = FORGETFUL.replace("self.carts = {}", "self.carts, self.ring = {}, [*range(2000)]")
     run = run_of(exercises.check("mydb-1", text))
     assert (run["can_record_more"], "1000, 1001" in variables(run)) == (True, False)
-    more = ask("record_more", run=run["id"], text=text)
+    more = ask("record_more", run=run["id"], text=text, step=run["frame"]["step"])
     assert (more["can_record_more"], "1000, 1001" in variables(more)) == (False, True)
     assert [mark["line"] for mark in more["marked"]] == [mark["line"] for mark in run["marked"]]
+
+
+def test_larger_record_opens_where_the_slider_was(exercises):
+    def place(frame):
+        return frame["time"], frame["line"], frame["said"]
+
+    for step in range(run_of(exercises.check("mydb-1", FORGETFUL))["steps"]):
+        run = run_of(exercises.check("mydb-1", FORGETFUL))
+        before = ask("frame", run=run["id"], step=step)
+        more = ask("record_more", run=run["id"], text=FORGETFUL, step=step)
+        assert place(more["frame"]) == place(before)
 
 
 def test_wrong_number_of_keys_shows_the_key_that_a_write_has_evicted(exercises, tmp_path):

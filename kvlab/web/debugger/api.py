@@ -56,8 +56,11 @@ class Debugger:
     def step_into(self, run: str, step: int, name: str) -> RunView:
         return session_of(run).step_into(step, name)
 
-    def record_more(self, run: str, text: str) -> RunView:
-        """Replay a failure of this text with the terminal's limits. Raises KvlabError."""
+    def record_more(self, run: str, text: str, step: int) -> RunView:
+        """Replay a failure of this text with the terminal's limits, and go back to this step.
+
+        Raises KvlabError.
+        """
         session = session_of(run)
         found = session.recording.found
         assert found is not None
@@ -67,7 +70,8 @@ class Debugger:
             raise UserError(ANOTHER_WAY)
         if again.findings.record.effort != FOR_THE_DEBUGGER:
             raise UserError("this run is too long to record more of it")
-        return open_session(Recording(again.findings.record, again.findings, found), session.summary)
+        view = open_session(Recording(again.findings.record, again.findings, found), session.summary)
+        return session_of(view.id).view_at(session.stop_at(step)) if view.frame else view
 
     def replay(self, file: str, text: str, scenario: str) -> dict[str, Any]:
         """Run a scenario on this text, whichever file it names."""

@@ -91,6 +91,14 @@ class DebugSession:
             frame=self.frame(self._first_step() if step is None else step),
         )
 
+    def stop_at(self, step: int) -> Stop:
+        return self._stops[step]
+
+    def view_at(self, stop: Stop) -> RunView:
+        """The slider begins at a stop of another record of the same run, if this one has it too."""
+        same = (step for step, own in enumerate(self._stops) if own.is_like(stop))
+        return self.view(next(same, None))
+
     def _first_step(self) -> int:
         if self._marked:
             return self._step_after[self._marked[0]]

@@ -30,6 +30,20 @@ class Stop(NamedTuple):
     def order(self) -> Order:
         return self.place.order
 
+    def is_like(self, other: Stop) -> bool:
+        """Compare with a stop of another record of the run. That one may have more executions."""
+        return _identity(self) == _identity(other)
+
+
+def _identity(stop: Stop) -> tuple[object, ...]:
+    execution = stop.place.execution
+    return (
+        stop.phase,
+        stop.order.step,
+        stop.order.events,
+        execution and (execution.statement.line, execution.place),
+    )
+
 
 def stops_of(
     index: RunIndex, events: Collection[Stop], steps: Iterable[NodeStep], lines: Collection[Execution]

@@ -157,7 +157,7 @@ export class Debugger {
     this.$(".kv-record-more").hidden = true;
     this.$(".kv-run-said").textContent = "Recording. That can take as long as the check …";
     try {
-      this.rearrange(view, await this.ask("record_more", { text }));
+      this.rearrange(view, await this.ask("record_more", { text, step: this.wanted.step }));
       if (view === this.view && view.frame) this.openValues(view.frame);
     } catch (error) {
       if (view !== this.view) return;
