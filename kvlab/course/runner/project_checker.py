@@ -47,7 +47,8 @@ def grade_project(
             restrictions.check_imports(of, piece)
             checks = []
             for check in _climb(of, piece, seed, only, whole, earlier):
-                judges.check(piece)
+                if check.outcome is not CheckOutcome.NOT_TRIED:  # otherwise, none of the piece has run
+                    judges.check(piece)
                 checks.append(check)
                 report(check)
             is_measured = whole and not only and not of.project.starter
