@@ -174,7 +174,10 @@ def exercise(typed: Key) -> Exercise:
         if not re.fullmatch(r"[^\W\d][\w-]*", path.stem):
             raise UserError(f"a project's file needs a name such as rush-hour.toml, not {path.name}")
         return ProjectExercise(path.name, find(path))
-    if found := (our_projects() | our_cases() | our_mydb()).get(typed.lower().replace("_", "-")):
+    name = typed.lower().replace("_", "-")
+    if name in MYDB:  # then nobody waits until all projects and cases are read
+        return mydb(MYDB.index(name) + 1)
+    if found := (our_projects() | our_cases()).get(name):
         return found
     raise UserError(
         f"there is nothing called {typed}. Give the number of a chapter, {MYDB[0]} to {MYDB[-1]}, "
