@@ -21,7 +21,7 @@ from tests.mydb.edits import WRONG, edited
 if TYPE_CHECKING:
     from playwright.sync_api import Browser, Page
 
-ROUNDS, STEPS = 3, 16
+ROUNDS, STEPS = 5, 16
 AT_MOST = 1.3
 PATIENCE_MS = 600_000
 MISTAKES = {
