@@ -74,6 +74,7 @@ class ShownCall(msgspec.Struct, frozen=True):
 class NoteKind(StrEnum):
     MISSING_AWAIT = "missing await"
     CAUGHT_ERROR = "caught error"
+    SHARED_VALUE = "shared value"
     NEVER_RAN = "never ran"
     TRAFFIC = "traffic"
     WARNING = "warning"

@@ -71,6 +71,8 @@ def _notes(
         yield notes.about_missing_await(missing), missing.execution
     for caught in anomalies.caught_errors(record.log):
         yield notes.about_caught_error(caught), caught.raised_in
+    for sharing in anomalies.shared_values(record, distances):
+        yield notes.about_shared_value(sharing), sharing
     if isinstance(violation, v.OverBudget):
         if violation.method:
             yield notes.about_traffic(violation, failure), None

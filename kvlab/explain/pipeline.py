@@ -20,6 +20,7 @@ from kvlab.explain import violation as v
 from kvlab.explain.analysis.classify import refined
 from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.analysis.line_ranking import NO_EARLIER_FILE, Earlier
+from kvlab.explain.analysis.slicing_criterion import with_its_return
 from kvlab.explain.counterexample import Counterexample
 from kvlab.explain.excerpt import excerpt_of
 from kvlab.explain.explanation import ANOTHER_WAY, ENDLESS, NONE_FOUND, Explanation, NoSteps
@@ -106,6 +107,9 @@ def explained(
     """Return the counterexample of a failure that is recorded already."""
     found = unexplained(violation, record.file)
     try:
+        if isinstance(violation, v.Crash):
+            violation = with_its_return(record, violation)
+            found = unexplained(violation, record.file)
         if findings is not None:
             violation = refined(violation, findings)
             name_clients(violation, findings)

@@ -150,6 +150,53 @@ def test_a_helper_that_would_change_what_the_failure_reads_is_named_if_it_never_
     assert [(note.kind, note.line) for note in notes] == [(NoteKind.NEVER_RAN, 9)]
 
 
+@pytest.mark.parametrize(
+    ("making", "is_noted"),
+    [
+        ("dict.fromkeys([0, 1], [])", True),
+        ("[[]] * 2", True),
+        ("[[], []]", False),
+        ("dict.fromkeys([0], [])", False),
+    ],
+)
+def test_a_container_that_all_entries_share_is_named(found_in, making, is_noted):
+    methods = f"""
+    def __init__(self):
+        self.carts = {making}
+    async def put(self, key, value):
+        self.carts[0].append(value)
+    async def get(self, key):
+        return self.carts[0][0] + "s"
+    """
+    notes = found_in(methods, "put k milk via n1; expect get k via n1 = milk").notes
+    assert [note.kind for note in notes] == [NoteKind.SHARED_VALUE] * is_noted
+
+
+def test_a_shared_container_that_stays_empty_is_harmless(found_in):
+    methods = PLAIN.replace("self.store.get(key)", "self.carts[0] or None")
+    methods += "    def __init__(self):\n        self.carts = [[]] * 2"
+    assert found_in(methods, "put k milk via n1; expect get k via n1 = milk").notes == ()
+
+
+@pytest.mark.parametrize(
+    ("requests", "cause"),
+    [("put old milk via n1; del old via n1", "self.store.pop(key)"), ("get old via n1", "return None")],
+)
+def test_a_key_error_leads_to_what_has_last_happened_to_that_key(found_in, requests, cause):
+    methods = """
+    async def put(self, key, value):
+        self.store[key] = self.store["old"] if key == "k" else value
+    async def get(self, key):
+        return None
+    async def delete(self, key):
+        self.store.pop(key)
+        return True
+    """
+    found = found_in(methods, f"{requests}; put other milk via n1; get other via n1; put k milk via n1")
+    (call,) = (call for call in found.calls if any(line.code == (cause,) for line in call.lines))
+    assert "'old'" in call.text
+
+
 def test_a_delete_is_told_as_one(found_in):
     deleting = "    async def delete(self, key):\n        return True"
     found = found_in(

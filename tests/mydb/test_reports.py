@@ -83,8 +83,25 @@ def test_too_few_carts_lead_to_an_eviction_before_the_last_write(tmp_path):
 
 def test_a_value_that_a_line_removes_from_a_local_dict_leads_to_that_line(tmp_path):
     check = checked(6, "replaces_what_was_seen", {"kept.keys() - siblings.keys()": "[*kept]"}, tmp_path)
-    ranks = {line.code[0]: line.rank for call in check.failure.counterexample.calls for line in call.lines}
-    assert ranks["del kept[dot]"] < 5
+    assert ranks_in(check)["del kept[dot]"] < 5
+
+
+def ranks_in(check):
+    return {line.code[0]: line.rank for call in check.failure.counterexample.calls for line in call.lines}
+
+
+def test_a_write_that_returns_its_old_context_leads_to_that_return(tmp_path):
+    edits = {
+        "context = joined(context or": "new = joined(context or",
+        "{dot: value}, context": "{dot: value}, new",
+    }
+    assert ranks_in(checked(6, "replaces_what_was_seen", edits, tmp_path))["return context"] < 5
+
+
+def test_a_server_that_doesnt_exist_is_blamed_on_the_return_that_names_it(tmp_path):
+    check = checked(3, "names_an_owner", {"return self.walk(key)[:1]": "return ['n9']"}, tmp_path)
+    assert check.failure.code == "return ['n9']"
+    assert f"line {check.failure.line}:" in check.failure.counterexample.headline
 
 
 def test_too_many_messages_lead_to_the_lines_that_send_them(tmp_path):

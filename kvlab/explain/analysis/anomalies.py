@@ -1,4 +1,4 @@
-"""Find what a run hides from its author: a missing `await`, a swallowed error, a method that never runs."""
+"""Find what a run hides from its author: a missing `await`, a swallowed error, an alias, an idle method."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from typing import Any, NamedTuple, cast
 
 from kvlab.explain.analysis.side_effects import SideEffects, name_in_code
 from kvlab.explain.recording.execution_log import ExecutionLog
+from kvlab.explain.recording.record import Record
 from kvlab.explain.recording.source_index import Function, SourceStatement, StatementKind, walk
 from kvlab.explain.recording.steps import CallEnd, Execution
 from kvlab.explain.recording.value_snapshots import MISSING, Foreign, leaves
@@ -19,6 +20,7 @@ from kvlab.explain.recording.value_snapshots import MISSING, Foreign, leaves
 _OUR_COROUTINES = ("call", "each", "majority", "sleep", "until", "gather")
 _CALLED_BY_KVLAB = ("put", "get", "delete", "cas", "__init__")
 _CATCH_ALL = ("Exception", "BaseException")
+_EMPTY_CONTAINERS = ("{}", "[]", "dict()", "list()", "set()")
 
 
 class MissingAwait(NamedTuple):
@@ -105,6 +107,28 @@ def innermost(execution: Execution) -> Execution:
             break
         execution = raising[-1]
     return execution
+
+
+def shared_values(record: Record, causes: Iterable[Execution]) -> list[Execution]:
+    """Return the causes that put one container under all keys of a variable, if it's no longer empty."""
+    suspects = {
+        one for one in record.log.source.statements if any(map(_repeats_a_container, walk(one.parts)))
+    }
+    found: dict[SourceStatement, Execution] = {}
+    for execution in causes:
+        for change in execution.changes if execution.statement in suspects else ():
+            now = record.latest(execution.node).get(change.variable, change).new
+            entries = [*now.values()] if type(now) is dict else now if type(now) is list else []
+            if len(entries) > 1 and entries[0] and entries[0] == entries[-1]:
+                found.setdefault(execution.statement, execution)
+    return [*found.values()]
+
+
+def _repeats_a_container(part: ast.AST) -> bool:
+    match part:
+        case ast.Call(ast.Attribute(attr="fromkeys"), [_, one]) | ast.BinOp(ast.List([one]), ast.Mult()):
+            return ast.unparse(one) in _EMPTY_CONTAINERS
+    return False
 
 
 def never_ran(

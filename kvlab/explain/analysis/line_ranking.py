@@ -16,7 +16,7 @@ from kvlab.explain.analysis.dead_stores import dead_stores
 from kvlab.explain.analysis.potential_dependence import Subject
 from kvlab.explain.recording.execution_log import ExecutionLog
 from kvlab.explain.recording.source_index import SourceIndex, SourceStatement, StatementKind, index_of, walk
-from kvlab.explain.recording.steps import Execution, NodeStep, StepKind
+from kvlab.explain.recording.steps import CallEnd, Execution, NodeStep, StepKind
 from kvlab.explain.recording.value_snapshots import contains, leaves
 
 LINES_MAX = 14
@@ -85,6 +85,8 @@ def ranked(
         if distances and familiarity[statement] < 1:
             own_costs[statement] = -DEAD_STORE
             distances.setdefault(execution, DEAD_STORE_DISTANCE)
+    for execution in filter(_returns_the_old_context, distances):
+        own_costs[execution.statement] = 0
     executions: dict[SourceStatement, list[Execution]] = defaultdict(list)
     for execution in distances:
         executions[execution.statement].append(execution)
@@ -199,6 +201,15 @@ def _removes_from_a_local(execution: Execution, subject: Subject) -> bool:
         if name in execution.used
         for one in subject.lacking
     )
+
+
+def _returns_the_old_context(execution: Execution) -> bool:
+    """Return whether it ends a write, and hands the client nothing but the context that it came with."""
+    call = execution.call
+    is_the_end = execution is call.executions[-1] and call.end is CallEnd.RETURNED
+    if not (is_the_end and call.serves_a_client and call.function.name == "put"):
+        return False
+    return any(call.result in (None, context) for context in [*call.arguments.values()][2:])
 
 
 def _constants_in(execution: Execution, source: SourceIndex) -> Iterator[SourceStatement]:

@@ -6,6 +6,8 @@ from collections.abc import Iterator, Mapping
 from heapq import nlargest
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from kvlab.check.history import Operation
 from kvlab.design.disk.serialize import text_of
 from kvlab.explain import violation as v
@@ -13,12 +15,13 @@ from kvlab.explain.analysis.dynamic_slice import POTENTIAL, Dependence, Slicer
 from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.analysis.potential_dependence import Subject
 from kvlab.explain.recording.record import Record
+from kvlab.explain.recording.source_index import StatementKind
 from kvlab.explain.recording.steps import Assignment, Call, Execution, StepKind, Variable
-from kvlab.explain.recording.value_snapshots import MISSING, contains, leaves
+from kvlab.explain.recording.value_snapshots import MISSING, ObjectCopy, contains, leaves
 from kvlab.trace import events
 
 MISSED_WRITE, LOST_VALUE, STILL_WAITING = 3.0, 1.0, 1.0
-OLD_COPY, MISSING_CHANGE = 2.0, 1.0
+OLD_COPY, MISSING_CHANGE, MISSING_KEY = 2.0, 1.0, 0.5
 LAST_WRITE, FAITHFUL_READ, SAME_KEY = 2.0, 5.0, 8.0
 """The distances at which other parts of the run join the slice."""
 CRASH = 3.0
@@ -44,7 +47,8 @@ def slice_of(record: Record, violation: v.Violation, findings: Findings | None) 
     failure = _failing_execution(record, violation, findings)
     if isinstance(violation, v.Crash):
         last = failure.call.executions[-LOOP_MAX:] if failure and violation.is_endless else []
-        distances = slicer.slice(Dependence(one, 0) for one in (failure, *last) if one)
+        causes = [Dependence(one, 0) for one in (failure, *last) if one]
+        distances = slicer.slice([*causes, *(_of_a_missing_key(record, failure) if failure else ())])
         return Slice({one: CRASH * distance for one, distance in distances.items()}, failure, subject)
     seeds = [
         *_requests_for(record, subject.key, violation),
@@ -147,6 +151,14 @@ def _writes_for(call: Call, budget: v.OverBudget) -> bool:
     return call.serves_a_client and call.step.node == budget.node and call.function.name != "get"
 
 
+def with_its_return(record: Record, crash: v.Crash) -> v.Crash:
+    """If a method has returned what kvlab can't use, blame the `return`, and not the `def`."""
+    execution = _crashed(record, crash) if crash.line in record.log.source.functions else None
+    if execution is None or execution.statement.kind is not StatementKind.RETURN or crash.is_endless:
+        return crash
+    return replace(crash, line=execution.statement.line)
+
+
 def _crashed(record: Record, crash: v.Crash) -> Execution | None:
     """If a method has returned what kvlab can't use, the line of the crash is that of its `def`."""
     source = record.log.source
@@ -159,6 +171,22 @@ def _crashed(record: Record, crash: v.Crash) -> Execution | None:
         if is_in_time and is_on_the_node and is_the_line:
             return execution
     return None
+
+
+def _of_a_missing_key(record: Record, crash: Execution) -> Iterator[Dependence]:
+    """After a KeyError, yield the call that removed the key from `store`, or else its last request."""
+    match crash.raised:
+        case ObjectCopy(kind="KeyError", fields={"0": str(key)}):
+            change = record.latest(crash.node).get(Variable("store", key))
+        case _:
+            return
+    if change is None:
+        requests = (call for call in reversed(record.log.calls) if call.serves_a_client)
+        earlier = (call for call in requests if call.step.node == crash.node and call is not crash.call.root)
+        call = next((call for call in earlier if [*call.arguments.values()][:1] == [key]), None)
+    else:
+        call = change.by.call if change.by and change.new is MISSING else None
+    yield from (Dependence(one, MISSING_KEY) for one in (call.executions if call else ()))
 
 
 def _wrong_copies(

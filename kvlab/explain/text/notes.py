@@ -26,6 +26,12 @@ def about_caught_error(caught: CaughtError) -> Note:
     return Note(NoteKind.CAUGHT_ERROR, line, text)
 
 
+def about_shared_value(execution: Execution) -> Note:
+    line = execution.statement.line
+    text = f"All entries that line {line} makes are one object, so a change of one changes all."
+    return Note(NoteKind.SHARED_VALUE, line, text)
+
+
 def about_unused(function: Function) -> Note:
     line = function.tree.lineno
     return Note(NoteKind.NEVER_RAN, line, f"`{function.name}` (line {line}) hasn't run on any server.")
