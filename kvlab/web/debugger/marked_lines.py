@@ -76,7 +76,7 @@ class MarkedLines:
             same = [one for one in request.executions if one.statement is execution.statement]
             if len(same) == 1:  # a line in a loop has no single result
                 results += [f"{part} on {same[0].node}" for part in self._values.parts_of(same[0])[:1]]
-        if results and len(text := f"earlier requests: {', '.join(results)}") <= ROOM:
+        if results and len(text := f"in earlier requests, it was {', '.join(results)}") <= ROOM:
             yield text
 
 

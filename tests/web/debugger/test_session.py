@@ -30,7 +30,7 @@ def test_marked_line_of_a_request_also_shows_what_it_computed_for_earlier_ones()
         edits={SENDS: f"value = value[:4]\n        {SENDS}"}, lines=STALE.replace("via n1 =", "via n2 =")
     )
     mark = next(mark for mark in run.view["marked"] if mark["line"] == run.line("value[:4]"))
-    assert mark["parts"][:2] == ["'brea'", "earlier requests: 'milk' on n2"]
+    assert mark["parts"][:2] == ["'brea'", "in earlier requests, it was 'milk' on n2"]
 
 
 def test_other_lines_of_a_marked_call_have_a_value_unless_they_ran_several_times():
