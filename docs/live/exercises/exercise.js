@@ -325,7 +325,11 @@ export class Exercise extends Layout {
       if (!(await this.confirm(question, "Show it"))) return;
       note(this.chapter, "solution", "before it passed");
     }
-    const solution = await this.checker.ask("solution", { chapter: this.chapter });
+    const label = this.giveUpButton.textContent;
+    this.giveUpButton.textContent = "Loading …"; // Python may be starting, or busy
+    const solution = await this.checker.ask("solution", { chapter: this.chapter }).finally(() => {
+      if (this.giveUpButton.textContent === "Loading …") this.giveUpButton.textContent = label;
+    });
     const place = this.$(".kv-solution");
     showSolution(place, solution, this.editor.getValue());
     this.showHelp(place);
