@@ -151,6 +151,20 @@ def test_line_keeps_its_room_while_the_slider_goes_back_through_its_method(page)
     assert rows_of(unmarked) == 1
 
 
+def test_values_without_a_time_leave_when_the_slider_moves(page):
+    page.get_by_role("slider").press("Home")
+    expect(said(page)).to_contain_text(f"at line {line_of('def put')}.")
+    expect(values(page).filter(has_not=page.locator(".kv-when"))).to_have_count(1)  # put's arguments
+
+
+def test_note_leads_to_its_line(opened):
+    page = fail(opened, text=WRONG.replace("answers = await", "answers ="))
+    line = line_of("answers = await")
+    page.locator(".kv-run-note").get_by_role("button", name=f"line {line}").click()
+    expect(page.get_by_role("textbox", name="Your code")).to_be_focused()
+    assert page.locator("kv-exercise").evaluate("({ editor }) => editor.getCursorPosition().row") == line - 1
+
+
 def test_phone_has_the_lines_below_the_picture_and_shuts_no_reader_out(opened, axe):
     page = fail(opened, width=390)
     for part in headline(page), page.locator(".kv-sequence"), page.locator(".kv-excerpt .kv-is-marked").first:

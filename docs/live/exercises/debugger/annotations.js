@@ -11,10 +11,8 @@ import { element } from "../../game/elements.js";
 export function annotationsOf(view, frame) {
   const byLine = new Map(view.marked.map((mark) => [mark.line, ofMark(mark, view, frame)]));
   const isFirstFrame = frame.step === view.frame.step;
-  const running = methodAt(view, frame.line);
-  for (const other of view.nearby)
-    if (isFirstFrame || methodAt(view, other.line) !== running)
-      byLine.set(other.line, { ...other, isNearby: true });
+  // These values have no time next to them. At another step, they would look like those of that step.
+  if (isFirstFrame) for (const other of view.nearby) byLine.set(other.line, { ...other, isNearby: true });
   for (const { line, last_line, parts, is_later } of frame.values) {
     const mark = view.marked.find((one) => one.line === line);
     const [step, isCurrent] = [frame.steps_of_lines[line], line === frame.line];

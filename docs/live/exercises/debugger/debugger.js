@@ -20,6 +20,8 @@ const STALE =
 
 const NAME_OR_VALUE = /`([^`]+)`| '[^']*'| &#34;.*?&#34;/g;
 
+const FIRST_LINE = /^([^'"]*?)line (\d+)(.*)$/s; // and not within a quoted value
+
 const CALLEES_MAX = 2; // buttons. The list of calls has the others
 const WORDS_MAX = 45; // above the picture. After a longer headline, its context moves down
 
@@ -116,14 +118,19 @@ export class Debugger {
   showWords({ headline, context, notes }) {
     const isLong = [headline, context[0], ...notes].join(" ").split(" ").length > WORDS_MAX;
     const others = context.map((text) => sentence("p", "kv-run-context", text));
-    const above = [
-      ...others.splice(0, isLong ? 0 : 1),
-      ...notes.map((note) => sentence("p", "kv-run-note", note)),
-    ];
+    const above = [...others.splice(0, isLong ? 0 : 1), ...notes.map((note) => this.drawNote(note))];
     this.$(".kv-run-headline").replaceChildren(...sentence("p", "", headline).childNodes);
     this.$(".kv-run-headline").classList.toggle("kv-is-long", isLong);
     this.$(".kv-run-notes").replaceChildren(...above);
     this.$(".kv-run-story").replaceChildren(...others);
+  }
+
+  /** The first line that a note names leads there. */
+  drawNote(text) {
+    const [, before, line, after] = text.match(FIRST_LINE) ?? [];
+    if (!line || !this.binding) return sentence("p", "kv-run-note", text);
+    const link = button("kv-quiet", `line ${line}`, () => this.openLine({ step: null, line: Number(line) }));
+    return element("p", "kv-run-note", sentence("span", "", before), link, sentence("span", "", after));
   }
 
   show(view) {

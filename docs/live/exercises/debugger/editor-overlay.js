@@ -3,7 +3,7 @@
 import { methodAt } from "./annotations.js";
 import { InlineValues } from "./inline-values.js";
 
-const FOLDED_MIN = 4; // lines. Fewer ones aren't worth a fold
+const FOLDED_MIN = 8; // lines. A short method costs little room, and may have the mistake
 
 const range = (row, lastRow) => new ace.Range(row, 0, lastRow, Number.MAX_SAFE_INTEGER);
 
