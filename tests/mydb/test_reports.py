@@ -9,6 +9,7 @@ from kvlab.course.verdict import CheckOutcome
 from kvlab.explain import violation as v
 from kvlab.explain.counterexample import NoteKind
 from kvlab.usercode.load_file import ERROR_MAX
+from kvlab.web.debugger.marked_lines import MARKED_MAX
 from tests.mydb.edits import FAILED_FOR_UNKNOWN, edited
 
 pytestmark = pytest.mark.long
@@ -83,7 +84,7 @@ def test_too_few_carts_lead_to_an_eviction_before_the_last_write(tmp_path):
 
 def test_a_value_that_a_line_removes_from_a_local_dict_leads_to_that_line(tmp_path):
     check = checked(6, "replaces_what_was_seen", {"kept.keys() - siblings.keys()": "[*kept]"}, tmp_path)
-    assert ranks_in(check)["del kept[dot]"] < 5
+    assert max(ranks_in(check)[line] for line in ("del kept[dot]", "if has_seen(seen, dot):")) < MARKED_MAX
 
 
 def ranks_in(check):

@@ -94,7 +94,7 @@ class Slicer:
         for callee in execution.callees[-HISTORY_MAX:]:
             yield from (Dependence(last, RESULT) for last in self._followed(callee).executions[-1:])
         yield from (Dependence(answer.by, RESULT) for answer in execution.heard if answer.by)
-        if (decider := _decider(execution)) is not None:
+        if (decider := decider_of(execution)) is not None:
             yield Dependence(decider, CONTROL)
 
     def _followed(self, call: Call) -> Call:
@@ -166,7 +166,7 @@ def _potential(candidates: Iterable[Candidate]) -> Iterator[Dependence]:
     return (Dependence(execution, POTENTIAL + doubt) for execution, doubt in candidates)
 
 
-def _decider(execution: Execution) -> Execution | None:
+def decider_of(execution: Execution) -> Execution | None:
     """Return the nearest condition that has let this run, or else the statement that has begun its call."""
     if guards := execution.statement.guards:
         start = max(0, execution.place - HISTORY_MAX)

@@ -13,6 +13,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from kvlab.explain.analysis.dead_stores import dead_stores
+from kvlab.explain.analysis.dynamic_slice import decider_of
 from kvlab.explain.analysis.potential_dependence import Subject
 from kvlab.explain.recording.execution_log import ExecutionLog
 from kvlab.explain.recording.source_index import SourceIndex, SourceStatement, StatementKind, index_of, walk
@@ -35,7 +36,7 @@ MOVED, IN_THE_STARTER = 0.5, 0.25
 DEAD_STORE, DEAD_STORE_DISTANCE = 3.0, 6.0
 """What it takes off the cost if a statement throws a value away, and its distance outside of the slice."""
 LOSS = 3.0
-"""What it takes off the cost if the missing value gets lost in an execution."""
+"""What it takes off the cost if the missing value gets lost in an execution, or by its decision."""
 DISTANCE = 0.5
 """The cost of each unit of distance."""
 ELSEWHERE_IN_THE_CALL = 0.05
@@ -95,6 +96,9 @@ def ranked(
         for statement, nearest in executions.items()
         for execution in nearest[:EXECUTIONS_MAX]
     }
+    removals = (one for one in costs if _removes_from_a_local(one, subject))
+    for condition in costs.keys() & map(decider_of, removals):
+        costs[condition] -= LOSS
     picks = [*{one.statement: Pick(one.statement, one) for one in required}.values()]
 
     def options() -> Iterator[tuple[float, Pick]]:
