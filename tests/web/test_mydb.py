@@ -81,6 +81,13 @@ def test_larger_record_opens_where_the_slider_was(exercises):
         assert place(more["frame"]) == place(before)
 
 
+def test_answer_and_crash_of_the_same_moment_always_have_the_same_order(exercises, tmp_path):
+    text = edited(6, {"return list(siblings.values()),": "return list(siblings),"}, tmp_path).read_text()
+    for _ in range(6):  # the stops come from a set
+        reply, crash = run_of(exercises.check("mydb-6", text))["diagram"]["rows"][-2:]
+        assert reply["step"] < crash["step"]
+
+
 def test_wrong_number_of_keys_shows_the_key_that_a_write_has_evicted(exercises, tmp_path):
     text = edited(1, {"len(order) > LIMIT": "len(order) >= LIMIT"}, tmp_path).read_text()
     rows = run_of(exercises.check("mydb-1", text))["diagram"]["rows"]

@@ -63,7 +63,7 @@ def stops_of(
     ended = {stop.place.execution for stop in events if stop.phase is Phase.END}
     stops = {*events, *(Stop(index.after(execution)) for execution in shown - ended)}
     stops |= {Stop(index.before(execution), Phase.START) for execution in callers}
-    return sorted(stops, key=lambda stop: (stop.order, stop.phase.value))
+    return sorted(stops, key=lambda stop: (stop.order, stop.phase.value, stop.place.execution is None))
 
 
 def _callers(execution: Execution) -> Iterator[Execution]:
