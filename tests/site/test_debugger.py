@@ -157,8 +157,9 @@ def test_values_without_a_time_leave_when_the_slider_moves(page):
     expect(values(page).filter(has_not=page.locator(".kv-when"))).to_have_count(1)  # put's arguments
 
 
-def test_note_leads_to_its_line(opened):
-    page = fail(opened, text=WRONG.replace("answers = await", "answers ="))
+def test_crash_is_marked_on_a_phone_and_its_note_leads_to_a_line(opened):
+    page = fail(opened, width=390, text=WRONG.replace("answers = await", "answers ="))
+    expect(page.locator(".kv-excerpt .kv-is-error")).to_contain_text("newest = min")
     line = line_of("answers = await")
     page.locator(".kv-run-note").get_by_role("button", name=f"line {line}").click()
     expect(page.get_by_role("textbox", name="Your code")).to_be_focused()

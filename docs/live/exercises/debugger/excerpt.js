@@ -20,7 +20,7 @@ export function drawExcerpt(view, annotations, text, actions) {
   return methods.map((method) => {
     const own = shown.filter(({ line }) => methodAt(view, line) === method);
     const head = own.find((one) => isHead(one) && !one.isCurrent);
-    const rows = own.filter((one) => one !== head).map((one) => drawLine(one, lines, actions));
+    const rows = own.filter((one) => one !== head).map((one) => drawLine(one, view, lines, actions));
     return element("div", "kv-excerpt-block", drawHead(method, head, actions), ...rows);
   });
 }
@@ -44,7 +44,7 @@ function valuesOf(annotation, actions) {
   return values;
 }
 
-function drawLine(annotation, lines, actions) {
+function drawLine(annotation, view, lines, actions) {
   const { line, last_line, isMarked, isCurrent } = annotation;
   const indent = lines[line - 1].search(/\S|$/);
   const code = lines
@@ -55,5 +55,14 @@ function drawLine(annotation, lines, actions) {
   const state = [isCurrent && "runs now", isMarked && "marked"].filter(Boolean).join(", ");
   const values = valuesOf(annotation, actions);
   const kind = `kv-excerpt-line${isMarked ? " kv-is-marked" : ""}${isCurrent ? " kv-is-current" : ""}`;
-  return element("div", kind, number, state && spoken(state), element("code", "", code.join("\n")), values);
+  const row = element(
+    "div",
+    kind,
+    number,
+    state && spoken(state),
+    element("code", "", code.join("\n")),
+    values,
+  );
+  row.classList.toggle("kv-is-error", line <= view.error_line && view.error_line <= last_line);
+  return row;
 }
