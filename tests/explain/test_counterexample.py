@@ -156,6 +156,7 @@ def test_a_helper_that_would_change_what_the_failure_reads_is_named_if_it_never_
         ("dict.fromkeys([0, 1], [])", True),
         ("[[]] * 2", True),
         ("[[], []]", False),
+        ("[[[]] * 2 for _ in 'ab']", False),
         ("dict.fromkeys([0], [])", False),
     ],
 )
@@ -165,8 +166,9 @@ def test_a_container_that_all_entries_share_is_named(found_in, making, is_noted)
         self.carts = {making}
     async def put(self, key, value):
         self.carts[0].append(value)
+        self.carts[-1][:] = self.carts[0]
     async def get(self, key):
-        return self.carts[0][0] + "s"
+        return self.carts[0][-1] + "s"
     """
     notes = found_in(methods, "put k milk via n1; expect get k via n1 = milk").notes
     assert [note.kind for note in notes] == [NoteKind.SHARED_VALUE] * is_noted

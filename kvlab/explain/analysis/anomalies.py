@@ -111,9 +111,7 @@ def innermost(execution: Execution) -> Execution:
 
 def shared_values(record: Record, causes: Iterable[Execution]) -> list[Execution]:
     """Return the causes that put one container under all keys of a variable, if it's no longer empty."""
-    suspects = {
-        one for one in record.log.source.statements if any(map(_repeats_a_container, walk(one.parts)))
-    }
+    suspects = {*filter(_repeats_a_container, record.log.source.statements)}
     found: dict[SourceStatement, Execution] = {}
     for execution in causes:
         for change in execution.changes if execution.statement in suspects else ():
@@ -124,9 +122,10 @@ def shared_values(record: Record, causes: Iterable[Execution]) -> list[Execution
     return [*found.values()]
 
 
-def _repeats_a_container(part: ast.AST) -> bool:
-    match part:
-        case ast.Call(ast.Attribute(attr="fromkeys"), [_, one]) | ast.BinOp(ast.List([one]), ast.Mult()):
+def _repeats_a_container(statement: SourceStatement) -> bool:
+    values = [part.value for part in statement.parts if isinstance(part, ast.Assign | ast.AnnAssign)]
+    match values:
+        case [ast.Call(ast.Attribute(attr="fromkeys"), [_, one]) | ast.BinOp(ast.List([one]), ast.Mult())]:
             return ast.unparse(one) in _EMPTY_CONTAINERS
     return False
 
