@@ -114,7 +114,9 @@ def shared_values(record: Record, causes: Iterable[Execution]) -> list[Execution
     suspects = {*filter(_repeats_a_container, record.log.source.statements)}
     found: dict[SourceStatement, Execution] = {}
     for execution in causes:
-        for change in execution.changes if execution.statement in suspects else ():
+        if execution.statement not in suspects:
+            continue
+        for change in execution.changes:
             now = record.latest(execution.node).get(change.variable, change).new
             entries = [*now.values()] if type(now) is dict else now if type(now) is list else []
             if len(entries) > 1 and entries[0] and entries[0] == entries[-1]:
