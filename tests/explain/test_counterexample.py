@@ -182,7 +182,10 @@ def test_a_shared_container_that_stays_empty_is_harmless(found_in):
 
 @pytest.mark.parametrize(
     ("requests", "cause"),
-    [("put old milk via n1; del old via n1", "self.store.pop(key)"), ("get old via n1", "return None")],
+    [
+        ("put old milk via n1; del old via n1", "if len(self.store) > 9: pass"),
+        ("get old via n1", "return None"),
+    ],
 )
 def test_a_key_error_leads_to_what_has_last_happened_to_that_key(found_in, requests, cause):
     methods = """
@@ -192,6 +195,7 @@ def test_a_key_error_leads_to_what_has_last_happened_to_that_key(found_in, reque
         return None
     async def delete(self, key):
         self.store.pop(key)
+        if len(self.store) > 9: pass
         return True
     """
     found = found_in(methods, f"{requests}; put other milk via n1; get other via n1; put k milk via n1")
