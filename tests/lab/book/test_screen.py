@@ -24,6 +24,7 @@ from kvlab.lab.book.base_page import BookPage
 from kvlab.lab.book.blocks import Button, Prose, linked, said
 from kvlab.lab.book.layout import console, lay_out
 from kvlab.lab.book.links import OpenChapter, OpenLesson, OpenPage, PlayFigure, ReadFile
+from kvlab.lab.book.pages.mydb.page import MydbPage
 from kvlab.lab.book.viewport import Viewport
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.widgets import LabCanvas
@@ -569,6 +570,22 @@ def test_save_of_your_database_leads_to_its_failure_its_tips_and_a_fresh_start(t
 
     book(build, 1, "exercise")
     assert mine.hints_seen(of.key, of.check_names[0]) == 1
+
+
+@pytest.mark.processes
+def test_first_save_never_shows_the_verdict_of_the_starter(tmp_path, monkeypatch):
+    monkeypatch.chdir((mine := workspace.begin(tmp_path / "kv")).folder)
+    checked = []
+    monkeypatch.setattr(MydbPage, "_show_new_verdict", lambda page: checked.append(page))
+
+    async def build(pilot, app):
+        await until(pilot, app, lambda: bool(checked), "the check of the starter")
+        monkeypatch.setattr(MydbPage, "poll", lambda page: None)  # the page is drawn before it looks again
+        mine.piece(mydb(1)).write_text(mydb(1).project.solution_file.read_text())
+        checked[0]._context.redraw()
+        await shows(pilot, app, "Checking ... 0 of 5 done")
+
+    book(build, 1, "exercise")
 
 
 @pytest.mark.processes

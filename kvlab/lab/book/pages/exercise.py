@@ -41,6 +41,7 @@ from kvlab.lab.book.shared_state import BookContext
 from kvlab.script.validate import validated
 from kvlab.text.cells import columns_of
 from kvlab.text.textfile import read_text
+from kvlab.usercode.load_file import file_state
 
 FURTHER = {
     "measure": ("Measure", "Compare a number with the theory."),
@@ -131,14 +132,18 @@ class ExercisePage(BookPage):
             self._verdict, self._trouble = None, str(error)
         if self._verdict is not before or self._trouble:
             self._checked_state = self._watcher.checked_state
-        self._checking = False
+        self._checking, self._done = False, ()
         if self._verdict is not before:
             self._show_new_verdict()
         self._context.redraw()
 
-    def _verdict_of(self, file_state: object) -> PieceVerdict | None:
+    def _awaits_a_verdict(self) -> bool:
+        """Return whether a check runs, or is about to: `poll` notices a save only a moment later."""
+        return self._checking or file_state(self._watcher.piece) != self._checked_state
+
+    def _verdict_of(self, state: object) -> PieceVerdict | None:
         """Return None until this version of the file is checked. Raises UserError if that has gone wrong."""
-        if self._checking or file_state != self._checked_state:
+        if self._checking or state != self._checked_state:
             return None
         if self._trouble:
             raise UserError(self._trouble)
@@ -323,7 +328,7 @@ class ExercisePage(BookPage):
 
     def _check_to_watch(self, has_a_run: Callable[[Check], bool]) -> Check:
         """Return the first one that fails. Raises UserError."""
-        if self._checking or self._verdict is None:
+        if self._awaits_a_verdict() or self._verdict is None:
             raise UserError("Your file is being checked. Try again in a moment")
         if (check := self._verdict.first) is None or not has_a_run(check):
             raise UserError("There is no run that goes wrong, so there is nothing to watch")

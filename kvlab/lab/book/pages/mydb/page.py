@@ -52,7 +52,7 @@ class MydbPage(ProjectPage):
             yield from (*super().blocks(), said(self._trouble, "red"))
         elif self._shows_task():
             yield from self._opening()
-        elif self._checking:
+        elif self._awaits_a_verdict():
             yield from self._results_so_far()
         else:
             yield from super().blocks()
