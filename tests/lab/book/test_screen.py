@@ -582,7 +582,7 @@ def test_first_save_never_shows_the_verdict_of_the_starter(tmp_path, monkeypatch
         await until(pilot, app, lambda: bool(checked), "the check of the starter")
         monkeypatch.setattr(MydbPage, "poll", lambda page: None)  # the page is drawn before it looks again
         mine.piece(mydb(1)).write_text(mydb(1).project.solution_file.read_text())
-        checked[0]._context.redraw()
+        await pilot.resize_terminal(81, 24)
         await shows(pilot, app, "Checking ... 0 of 5 done")
 
     book(build, 1, "exercise")
