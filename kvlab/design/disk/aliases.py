@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import sys
 import weakref
-from collections import Counter, defaultdict, deque
+from collections import defaultdict, deque
 from collections.abc import Callable, Iterable
 from enum import Enum
 from functools import lru_cache, partial
@@ -20,6 +20,7 @@ from typing import Any
 from kvlab.design.disk.object_layout import attributes, is_plain, is_yours, layout_of
 
 ATOMS = frozenset({str, int, float, bool, NoneType, bytes})
+_CONTAINERS = frozenset({dict, list, set})
 _FIXED = ("complex", "range", "Decimal", "Fraction", "UUID", "Default")
 
 
@@ -34,7 +35,7 @@ def is_simple(value: Any) -> bool:
 
 
 def can_change(value: Any, frozen_is_fixed: bool) -> bool:
-    if type(value) in (dict, list, set):
+    if type(value) in _CONTAINERS or (type(value) is tuple and not _CONTAINERS.isdisjoint(map(type, value))):
         return True
     return not is_simple(value) and bool(changeable_in([value], frozen_is_fixed))
 
@@ -84,13 +85,13 @@ def _references(parts: dict[int, object], at: int) -> int:
 _OWN_REFERENCES = _references({0: []}, 0)
 
 
-def _parts(value: object, frozen_is_fixed: bool) -> tuple[dict[int, object], Counter[int]]:
+def _parts(value: object, frozen_is_fixed: bool) -> tuple[dict[int, object], dict[int, int]]:
     """Return the parts that can change, by their ids, and how often the value itself refers to each."""
     parts: dict[int, object] = {}
-    inside: Counter[int] = Counter()
+    inside: dict[int, int] = defaultdict(int)
     waiting = [value]
     while waiting:
-        if not can_change(part := waiting.pop(), frozen_is_fixed):
+        if type(part := waiting.pop()) in ATOMS or not can_change(part, frozen_is_fixed):
             continue
         inside[id(part)] += 1
         if id(part) not in parts:
@@ -106,6 +107,10 @@ def _is_known(part: object) -> bool:
 
 def _inside(part: Any) -> list[object]:
     """Return what a part refers to. `gc.get_referents` won't do: it may leave out a `__dict__`."""
+    if type(part) is dict:
+        return [*part, *part.values()]
+    if type(part) in (list, tuple, set):
+        return [*part]
     found: list[object] = []
     if isinstance(part, dict):
         found += [*dict.keys(part), *dict.values(part)]
@@ -118,8 +123,6 @@ def _inside(part: Any) -> list[object]:
         found.append(part.args)
     if isinstance(part, partial):
         found.append(part.keywords)
-    if type(part) in (dict, list, tuple, set):
-        return found
     kind: type = type(part)
     if kind.__dictoffset__:
         found.append(object.__getattribute__(part, "__dict__"))
