@@ -23,9 +23,9 @@ TIMING = """
 import sys, time
 from pathlib import Path
 from kvlab.course.projects.run_checks import run_checks
-from kvlab.course.projects.project import find
+from kvlab.course.exercise_interface import exercise
 
-project, began = find(sys.argv[1]), time.process_time()
+project, began = exercise(sys.argv[1]).project, time.process_time()
 assert all(check.passed for check in run_checks(project, Path(sys.argv[2]), int(sys.argv[3])))
 print(time.process_time() - began)
 """
@@ -45,13 +45,14 @@ def measure() -> Iterator[Figure]:
             piece.write_text(repaired(case, next(iter(RIGHT[case].values()))), encoding="utf-8")
             ours, theirs = [], []
             for seed in range(1, ROUNDS + 1):  # in turns, so a busy moment slows down both
-                ours.append(_seconds(ROOT, case, piece, seed))
-                theirs.append(_seconds(folder, case, piece, seed))
+                ours.append(checks_s(ROOT, case, piece, seed))
+                theirs.append(checks_s(folder, case, piece, seed))
             yield Ratio(f"checks of {case}, this code / last release", divided(ours, theirs), at_most=AT_MOST)
             yield Figure(f"checks of {case}", ours, "s")
 
 
-def _seconds(code: Path, case: str, piece: Path, seed: int) -> float:
-    command = [sys.executable, "-P", "-c", TIMING, case, str(piece), str(seed)]
+def checks_s(code: Path, project: str, piece: Path, seed: int) -> float:
+    """Return the processor time of all checks, with the kvlab in this folder."""
+    command = [sys.executable, "-P", "-c", TIMING, project, str(piece), str(seed)]
     env = os.environ | {"PYTHONPATH": str(code)}
     return float(subprocess.run(command, stdout=subprocess.PIPE, text=True, env=env, check=True).stdout)
