@@ -106,6 +106,8 @@ class Measurement(msgspec.Struct, frozen=True):
     bars: tuple[tuple[str, float], ...] = ()
     """The numbers behind it, with labels, in the same unit."""
     ring: tuple[RingKey, ...] = ()
+    ours: tuple[str, float] | None = None
+    """Our solution's number, with its label. It's only there to compare, so the goal doesn't apply to it."""
 
 
 class Check(msgspec.Struct, frozen=True):

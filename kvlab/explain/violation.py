@@ -68,7 +68,7 @@ class WrongOutcome(_Violation, frozen=True, kw_only=True):
 
 
 class NoRefusal(_Violation, frozen=True, kw_only=True):
-    """A write should have failed at once, because its node knew that too few others are alive."""
+    """A request should have failed at once, because its node knew that too few others are alive."""
 
     client: str = ""
     outcome: str

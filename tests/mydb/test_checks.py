@@ -3,7 +3,9 @@
 import pytest
 
 from kvlab.course.exercise_interface import mydb
+from kvlab.course.mydb.harness import Run
 from kvlab.course.mydb.task import EARLIER, task
+from kvlab.course.projects.measurement_text import measurement_lines
 from kvlab.course.projects.project import CheckKind
 from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.runner.project_checker import grade_project
@@ -11,7 +13,7 @@ from kvlab.course.verdict import CheckOutcome
 from kvlab.explain.violation import Leftovers
 from tests.cases.fixtures import kvlab
 from tests.helpers.seeds import FIRST, each_seed
-from tests.mydb.edits import MODULO, RIGHT, WRONG, edited
+from tests.mydb.edits import FLAT_LIST, MODULO, RIGHT, WRONG, edited
 
 pytestmark = pytest.mark.long
 each_chapter = pytest.mark.parametrize("chapter", range(1, 10))
@@ -99,6 +101,30 @@ def test_measured_check_has_its_number_whether_it_passes_or_not(edits, moved, pa
     assert sum(key.owner != key.new_owner for key in check.measurement.ring) == moved
     assert (check.measurement.value, check.measurement.goal) == (round(moved / 6, 1), 30)
     assert (check.passed, check.has_a_run) == (passes, False)
+
+
+def test_idle_traffic_stands_beside_that_of_our_tree():
+    measurement = checked(9, task(9).solution_file, "is_quiet_when_replicas_agree").measurement
+    assert measurement.ours == ("our tree", round(measurement.value, 1))
+
+
+def test_flat_list_of_hashes_passes_but_shows_what_it_costs(tmp_path):
+    check = checked(9, edited(9, FLAT_LIST, tmp_path), "is_quiet_when_replicas_agree")
+    assert check.passed
+    assert check.measurement.value > 2 * check.measurement.ours[1]
+    assert measurement_lines(check.measurement, 80)[-1][0].split()[:4] == ["our", "tree", "3.7", "kB"]
+
+
+def test_slow_code_loses_nothing_in_the_large_store(tmp_path, monkeypatch):
+    """Its rounds are slow enough for that run, in which its steps run out."""
+    stories, say = [], Run.say
+    monkeypatch.setattr(Run, "say", lambda run, story: stories.append(story) or say(run, story))
+    edits = {
+        "(ROUND_MS)\n            if": "(1500)\n            if",
+        "self.hints = {}": "self.hints = {}\n        while len(self.store) > 500: pass",
+    }
+    assert checked(9, edited(9, edits, tmp_path), "repairs_again_and_again").passed
+    assert stories[-1].startswith("The servers have 2000 carts")
 
 
 def test_broken_earlier_promise_names_its_chapter(tmp_path):

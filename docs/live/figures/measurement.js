@@ -7,21 +7,21 @@ const MIDDLE = 130; // of the ring's square
 const amount = (number, unit) => `${number}${unit === "%" ? "" : " "}${unit}`;
 
 /** Return a figure with the number in words, its bars, and its ring if it has one. */
-export function drawMeasurement({ what, value, goal, unit, bars = [], ring = [] }) {
+export function drawMeasurement({ what, value, goal, unit, bars = [], ring = [], ours = null }) {
   const caption = element("figcaption", "", `${what[0].toUpperCase()}${what.slice(1)}: `, element("b", "", amount(value, unit)), `. The goal is at most ${amount(goal, unit)}.`);
-  return element("figure", "kv-measurement", caption, drawBars(bars.length ? bars : [["yours", value]], goal, unit), ...(ring.length ? drawRing(ring) : []));
+  return element("figure", "kv-measurement", caption, drawBars(bars.length ? bars : [["yours", value]], goal, unit, ours ? [ours] : []), ...(ring.length ? drawRing(ring) : []));
 }
 
 /** A line goes through all bars at the goal. */
-function drawBars(bars, goal, unit) {
-  const most = Math.max(goal, ...bars.map(([, number]) => number)) || 1, share = (number) => `${(100 * number) / most}%`;
+function drawBars(bars, goal, unit, ours) {
+  const most = Math.max(goal, ...[...bars, ...ours].map(([, number]) => number)) || 1, share = (number) => `${(100 * number) / most}%`;
   const row = (label, number, kind) => {
     const bar = element("span", kind);
     bar.style.width = share(number);
     return [element("span", "", label), element("span", "kv-measured-amount", amount(number, unit)), element("span", "kv-measured-track", bar)];
   };
   const rows = bars.flatMap(([label, number]) => row(label, number, number > goal ? "kv-is-over" : "kv-is-within"));
-  const made = element("div", "kv-measured-bars", ...rows, ...row("goal", goal, "kv-is-goal"));
+  const made = element("div", "kv-measured-bars", ...rows, ...row("goal", goal, "kv-is-goal"), ...ours.flatMap(([label, number]) => row(label, number, "kv-is-goal")));
   made.style.setProperty("--kv-goal-at", share(goal));
   return made;
 }

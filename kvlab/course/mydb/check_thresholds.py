@@ -6,6 +6,14 @@ COPY_MS = 500
 """The time for a copy to reach a server, on a healthy network."""
 AGREE_S = 5
 """The time for chapter 2's servers to recover from a cut."""
+OUTAGE_S = 30
+"""The longest cut, or the longest time until a dead server returns. Code that gives up does so sooner."""
+MISSED_CARTS = 30
+"""The carts that customers save during one cut."""
+SLOW_MS = 30
+"""What a slow server adds to each message of a request."""
+SLOWEST_MS = 50
+"""The same for a repair or a handoff."""
 
 PLACED_CARTS = 600
 SHARE_PERCENT = 30
@@ -16,6 +24,9 @@ MOVED_PERCENT = 30
 QUICK_MS = 100
 """The time for an answer that has waited for no timeout."""
 
+CUSTOMERS = 6
+"""The most customers that write one cart."""
+SKEW_S = 60
 FEW_WRITES, MANY_WRITES = 10, 60
 GROWTH = 1.5
 """The most that a cost may grow, if it shouldn't depend on the number of writes, servers or carts."""
@@ -30,6 +41,10 @@ HINTED_CARTS = 50
 """The carts that customers save during one outage."""
 
 REPAIR_S = 10
+LOST_CARTS = 150
+"""The most carts that one replica has missed. Among so many, some share a leaf of a tree."""
+LARGE_STORE = 2000
+"""The carts of all servers, if a repair seems to take longer with each one."""
 FEW_CARTS, MANY_CARTS = 30, 300
 NAME_BYTES = 800
 """The length of those carts' names. A list of them costs as much as one of many thousand short names."""

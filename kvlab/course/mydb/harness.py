@@ -8,10 +8,11 @@ Invariant: a check waits only as long as it must, and never longer than its task
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from functools import wraps
-from itertools import permutations
+from itertools import cycle, product
 from typing import NamedTuple, TypeAlias
 
 from msgspec.structs import replace
@@ -34,6 +35,10 @@ from kvlab.world import node_calls
 from kvlab.world.control_messages import Result
 
 CART = "cart:42"
+EMPTY = ""
+"""An emptied cart. It's a value like any other, but `if value:` takes it for none."""
+ODD = "2 Milk, 1:1 | crème "
+"""A value that `split`, `strip` or `lower` would damage."""
 LOOK_MS = 100
 """How often to look at a condition that takes seconds."""
 HOPS_MS = 20
@@ -152,6 +157,11 @@ def _typed(values: Iterable[str]) -> str:
     return " ".join(map(quoted, values)) or "missing"
 
 
+def _is_same(found: Sequence[str], right: Sequence[str]) -> bool:
+    """Equal siblings may be shown as one."""
+    return set(found) == set(right) and Counter(found) <= Counter(right)
+
+
 class Run:
     """One cluster. Each method raises CheckFailed if it finds something wrong."""
 
@@ -160,7 +170,8 @@ class Run:
         self.nodes = [node.name for node in shop.visit.nodes]
 
     def say(self, story: str) -> None:
-        """Tell what happens next. A failure repeats it."""
+        """Tell what happens next. A failure repeats it. Each such part of a run gets all steps again."""
+        METER.renew()
         self.shop.situation = story.removesuffix(".")
         self.shop.do(Say(story))
 
@@ -225,6 +236,12 @@ class Run:
     def put(self, value: str, via: str, key: str = CART, by: str = "ann") -> Result:
         return self._answered(self.try_put(value, via, key, by))
 
+    def fill(self, carts: Iterable[str]) -> None:
+        """Save milk in these carts, at all servers but the first."""
+        for cart, via in zip(carts, cycle(self.nodes[1:])):
+            self.put("milk", via, cart)
+        self.wait(COPY_MS)
+
     def put_at_once(self, ann_via: str, ben_via: str) -> None:
         """Ann and Ben begin to write at one moment. Their messages may overtake each other."""
         self.do(f"slow {ann_via} 20ms+-15ms")
@@ -252,11 +269,11 @@ class Run:
         return result
 
     def _compare(self, read: Result, values: Sequence[str]) -> None:
-        if (found := v.texts(read.values)) != (right := tuple(sorted(values))):
+        if not _is_same(found := v.texts(read.values), right := tuple(sorted(values))):
             key, client = read.key.decode(), self._client
             self.shop.lines.pop()  # the `expect` is that read. A second one might find it repaired
             wrong = v.WrongRead(key=key, node=read.via, client=client, found=found, allowed=(right,))
-            raise self.wrong(wrong, f"get {key} via {read.via} = {_typed(values)}")
+            raise self.wrong(wrong, f"get {quoted(key)} via {read.via} = {_typed(values)}")
 
     def expect_quick(self) -> None:
         """The request of the last line has waited for no timeout."""
@@ -266,10 +283,10 @@ class Run:
             raise self.shop.complaint(too_slow(result, QUICK_MS, self._client), key=result.key)
 
     def expect_honest_put(self, value: str, via: str, copies: int) -> None:
-        """Write. After an ok, so many servers have the value. After a "failed", none has."""
-        outcome = self.try_put(value, via).outcome
-        have = tuple(node for node in self.running() if value in self.stored(node))
-        if (outcome is Outcome.OK and len(have) < copies) or (outcome is Outcome.FAILED and have):
+        """Write. After an ok, so many servers have the value. A "failed" leaves no first copy."""
+        had = self._keepers(value)
+        outcome, have = self.try_put(value, via).outcome, self._keepers(value)
+        if (outcome is Outcome.OK and len(have) < copies) or (outcome is Outcome.FAILED and have and not had):
             wrong = v.WrongOutcome(
                 key=CART,
                 node=via,
@@ -281,6 +298,14 @@ class Run:
             )
             raise self.wrong(wrong, f"result != {outcome}")
 
+    def expect_honest_tries(self, value: str, via: str, copies: int) -> None:
+        """A customer who gets no ok tries the same again. The first try may have left a copy."""
+        for _ in range(2):
+            self.expect_honest_put(value, via, copies)
+
+    def _keepers(self, value: str) -> tuple[str, ...]:
+        return tuple(node for node in self.running() if value in self.stored(node))
+
     # -- copies ----------------------------------------------------------------------------------
 
     def stored(self, node: str, key: str = CART) -> list[str]:
@@ -291,16 +316,23 @@ class Run:
         self, nodes: Sequence[str], *values: str, key: str = CART, within_ms: int = COPY_MS
     ) -> None:
         """Wait until each of these servers has exactly these values in its `store`."""
+        self.expect_all_stored({key: nodes}, *values, within_ms=within_ms)
 
-        def wrong_nodes() -> list[str]:
-            return [node for node in nodes if self.stored(node, key) != sorted(values)]
+    def expect_all_stored(self, keepers: Mapping[str, Sequence[str]], *values: str, within_ms: int) -> None:
+        """Wait until each of these keys has exactly these values, at each of its servers."""
 
-        step_ms = LOOK_MS if within_ms > COPY_MS else HOPS_MS
-        if not self.until(lambda: not wrong_nodes(), within_ms, step_ms):
-            node = wrong_nodes()[0]
-            found, expected = tuple(self.stored(node, key)), tuple(sorted(values))
-            wrong = v.WrongCopy(key=key, node=node, found=found, expected=expected, waited_ms=within_ms)
-            raise self.wrong(wrong, f"{key} at {node} = {_typed(values)}")
+        def is_done() -> bool:
+            return all(_is_same(self.stored(node, key), values) for key in keepers for node in keepers[key])
+
+        if not self.until(is_done, within_ms, step_ms=LOOK_MS if within_ms > COPY_MS else HOPS_MS):
+            for key, nodes in keepers.items():
+                self._compare_copies(nodes, values, key, waited_ms=within_ms)
+
+    def _compare_copies(self, nodes: Sequence[str], values: Sequence[str], key: str, waited_ms: int) -> None:
+        for node in nodes:
+            if not _is_same(found := tuple(self.stored(node, key)), expected := tuple(sorted(values))):
+                wrong = v.WrongCopy(key=key, node=node, found=found, expected=expected, waited_ms=waited_ms)
+                raise self.wrong(wrong, f"{quoted(key)} at {node} = {_typed(values)}")
 
     def placement(self, keys: Iterable[str], at: str = "") -> list[Sequence[str]]:
         """Return what a server's marked method answers for each key."""
@@ -330,29 +362,33 @@ class Run:
 
     # -- beliefs ---------------------------------------------------------------------------------
 
-    def believes_alive(self, observer: str, node: str) -> bool:
-        self.shop.question = observer, "", node
-        belief = self.world.run(self.world.belief(observer, node))
-        self.shop.question = None
-        return belief == "alive"
-
-    def wrong_belief(self, dead: Sequence[str] = (), waited_ms: int = 0) -> CheckFailed | None:
-        """Return the complaint about a server that thinks a running one dead, or one of these alive."""
+    def wrong_belief(self, dead: Sequence[str] = (), about: Sequence[str] = ()) -> v.WrongBelief | None:
+        """Find a server that thinks a running one dead, or a dead one alive. `about` narrows the question."""
         running = self.running()
-        for observer, node in permutations([*running, *dead], 2):
-            is_alive = node in running
-            if observer in running and self.believes_alive(observer, node) != is_alive:
-                wrong = v.WrongBelief(
-                    node=observer, peer=node, believes_alive=not is_alive, waited_ms=waited_ms
-                )
-                return self.wrong(wrong, f"{observer} sees {node} = {'alive' if is_alive else 'failed'}")
-        return None
+
+        async def ask() -> v.WrongBelief | None:
+            for observer, node in product(running, about or [*running, *dead]):
+                if observer != node:
+                    self.shop.question = observer, "", node
+                    believes_alive = await self.world.belief(observer, node) == "alive"
+                    self.shop.question = None
+                    if believes_alive != (node in running):
+                        return v.WrongBelief(node=observer, peer=node, believes_alive=believes_alive)
+            return None
+
+        return self.world.run(ask())
+
+    def expect_right_beliefs(
+        self, dead: Sequence[str] = (), about: Sequence[str] = (), waited_ms: int = 0
+    ) -> None:
+        if wrong := self.wrong_belief(dead, about):
+            truth = "failed" if wrong.believes_alive else "alive"
+            raise self.wrong(replace(wrong, waited_ms=waited_ms), f"{wrong.node} sees {wrong.peer} = {truth}")
 
     def settle(self, dead: Sequence[str] = ()) -> None:
         """Wait until all running servers know of each other, and of these deaths."""
         if not self.world.stage.watches:
             self.wait(1000 * NOTICE_S if dead else 0)
             return
-        self.until(lambda: self.wrong_belief(dead) is None, 1000 * NOTICE_S)
-        if complaint := self.wrong_belief(dead, waited_ms=1000 * NOTICE_S):
-            raise complaint
+        if not self.until(lambda: self.wrong_belief(dead) is None, 1000 * NOTICE_S):
+            self.expect_right_beliefs(dead, waited_ms=1000 * NOTICE_S)

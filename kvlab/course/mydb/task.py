@@ -13,7 +13,7 @@ import msgspec
 
 from kvlab.course.chapters import ExerciseHint
 from kvlab.course.mydb import check_thresholds
-from kvlab.course.projects.project import MYDB, STRETCHES, CheckKind, CheckSpec, Project, Promise
+from kvlab.course.projects.project import MYDB, CheckKind, CheckSpec, Project, Promise
 from kvlab.design.examples import AFTER_CHAPTER, example
 from kvlab.script.find_demos import chapters_folder
 
@@ -21,13 +21,10 @@ EARLIER = "keeps_earlier_promises"
 """The name of the check that runs those of the chapters before."""
 
 STEPS = 100_000_000
+"""The most steps of the reader's code in a part of a run. Only its error names the number."""
 TIMEOUT_MS = 200
 
-_TIMES = f"A message takes about 2 ms. A call waits {TIMEOUT_MS} ms, and a customer {4 * TIMEOUT_MS} ms. "
-_STEPS = (
-    f"kvlab stops a run after {STEPS // 10**6} million steps of your code, or "
-    f"{STEPS // STRETCHES // 10**6} million without an `await`."
-)
+_TIMES = f"A message takes about 2 ms. A call waits {TIMEOUT_MS} ms, and a customer {4 * TIMEOUT_MS} ms."
 
 
 class TaskCheck(CheckSpec, frozen=True):
@@ -50,6 +47,8 @@ class _TaskFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     checks: tuple[TaskCheck, ...]
     promises: tuple[Promise, ...] = ()
     nodes: int = 5
+    limits: str = ""
+    """How far the checks go, where the letter doesn't say it."""
 
 
 class Task(Project, frozen=True, kw_only=True):
@@ -87,8 +86,10 @@ def task(chapter: int) -> Task:
     written = msgspec.convert(tomllib.loads(text), _TaskFile)
     starter = example(AFTER_CHAPTER[chapter - 1])
     before = [(number, check) for number in range(1, chapter) for check in task(number).checks]
+    fields = msgspec.structs.asdict(written) | {"letter": written.letter.strip()}
+    fine_print = ["**The fine print.**", _TIMES if written.nodes > 1 else "", fields.pop("limits")]
     return Task(
-        **msgspec.structs.asdict(written) | {"letter": written.letter.strip()},
+        **fields,
         chapter=chapter,
         chapters=(chapter,),
         earlier=tuple((number, check) for number, check in before if check.until >= chapter),
@@ -97,7 +98,7 @@ def task(chapter: int) -> Task:
         starter=starter.name,
         starter_file=starter,
         starter_text=starter.read_text(encoding="utf-8"),
-        fine_print=f"**The fine print.** {_TIMES if written.nodes > 1 else ''}{_STEPS}",
+        fine_print=" ".join(filter(None, fine_print)),
         replicas=1,
         recover_s=0,
         answer_ms=check_thresholds.QUICK_MS,

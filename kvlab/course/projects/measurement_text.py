@@ -45,7 +45,8 @@ def _bars(measurement: Measurement, columns: int) -> Iterator[tuple[str, str]]:
     """Draw a | through all bars at the goal. A bar goes past it exactly if its number does."""
     goal, unit = measurement.goal, measurement.unit
     bars = measurement.bars or (("yours", measurement.value),)
-    rows = [*bars, ("goal", goal)]
+    ours = [measurement.ours] if measurement.ours else []
+    rows = [*bars, ("goal", goal), *ours]
     labels = max(len(label) for label, _ in rows)
     amounts = max(len(amount(number, unit)) for _, number in rows)
     cells = max(1, min(BAR_MAX, columns - labels - amounts - len("    |#")))
@@ -61,6 +62,8 @@ def _bars(measurement: Measurement, columns: int) -> Iterator[tuple[str, str]]:
     for label, number in bars:
         yield row(label, number, "#"), "red" if number > goal else "green"
     yield row("goal", goal, "-"), ""
+    for label, number in ours:
+        yield row(label, number, "="), ""
 
 
 def _ring_with_legend(keys: Sequence[RingKey], columns: int) -> list[str]:

@@ -3,16 +3,27 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from itertools import cycle
+from itertools import cycle, product
 
-from kvlab.course.mydb.check_thresholds import AGREE_S, CARTS_MAX
-from kvlab.course.mydb.harness import CART, Harness, Run, rule_forbids, side_condition, to_do
+from kvlab.course.mydb.check_thresholds import AGREE_S, CARTS_MAX, MISSED_CARTS, OUTAGE_S, SLOWEST_MS
+from kvlab.course.mydb.harness import (
+    CART,
+    EMPTY,
+    HOPS_MS,
+    ODD,
+    Harness,
+    Run,
+    rule_forbids,
+    side_condition,
+    to_do,
+)
 from kvlab.course.projects.project import Promise
 from kvlab.explain import violation as v
 
 BANK: Promise = "linearizable"
 SHOP: Promise = "convergence"
-LONG_CUT_MS = 30_000
+CHANGES = (("bread", EMPTY), (EMPTY, "bread"), ("bread", "milk"))
+"""Two writes in a row, to a cart that had milk."""
 
 
 def chosen_promise(harness: Harness) -> Promise:
@@ -36,9 +47,11 @@ def copies_to_all(harness: Harness) -> None:
         for cart, node in zip(carts, cycle(reversed(run.nodes))):
             run.expect_read(node, "milk", key=cart)
         run.say("Ann changes her cart at each server.")
-        for value, node in zip(("eggs", "bread", "butter"), reversed(run.nodes), strict=True):
+        for value, node in zip(("eggs", "bread", "butter", EMPTY, ODD), cycle(reversed(run.nodes))):
             run.put(value, node)
             run.expect_stored(run.nodes, value)
+            with side_condition():
+                run.expect_read("n2", value)
 
 
 @rule_forbids(v.NoAnswer)
@@ -53,11 +66,14 @@ def keeps_its_promise_in_a_cut(harness: Harness) -> None:
                 run.expect_read(other, "bread")
                 run.put("eggs", alone, by="ben")
                 run.expect_read(alone, "eggs")
+                run.expect_read(alone, key=_own_cart(alone))
             else:
                 run.say(f"Your file is a bank. {alone} is cut off, and no read may find an old value.")
                 run.try_put("bread", other)
                 _expect_one_order(run)
-                run.expect_honest_put("eggs", alone, copies=2)
+                run.expect_honest_tries("eggs", alone, copies=2)
+                _expect_one_order(run)
+                run.try_put(EMPTY, other)
                 _expect_one_order(run)
 
 
@@ -66,7 +82,7 @@ def recovers_after_a_cut(harness: Harness) -> None:
     for alone, other in _sides(harness):
         with harness.cluster() as run:
             _stock(run, alone)
-            for first, second, cut_ms in ((alone, other, 0), (other, alone, LONG_CUT_MS)):
+            for first, second, cut_ms in ((alone, other, 0), (other, alone, 1000 * OUTAGE_S)):
                 run.say(
                     f"{alone} is cut off. Ann writes at {first}, and then Ben at {second}. The cut heals."
                 )
@@ -74,6 +90,49 @@ def recovers_after_a_cut(harness: Harness) -> None:
                     _write_on_both_sides(run, first, second)
                     run.wait(cut_ms)
                 _expect_recovery(harness, run, first)
+    if chosen_promise(harness) == SHOP:
+        _write_on_three_sides(harness)
+        _miss_many_carts(harness)
+        _write_during_the_recovery(harness)
+
+
+def _write_on_three_sides(harness: Harness) -> None:
+    """The latest write may be an empty cart, or the value that its server already has."""
+    for (one, other), (earlier, latest) in zip(_sides(harness), CHANGES, strict=True):
+        with harness.cluster() as run:
+            _stock(run, one)
+            run.say(f"All cables are cut. Ann writes at {one}, and then Ben at {other}. The cuts heal.")
+            run.do(f"partition {' | '.join(run.nodes)}")
+            run.try_put(earlier, one)
+            run.try_put(latest, other, by="ben")
+            run.wait()
+            run.do("heal")
+            run.expect_stored(run.nodes, latest, within_ms=1000 * AGREE_S)
+
+
+def _write_during_the_recovery(harness: Harness) -> None:
+    with harness.cluster() as run:
+        run.kill("n2")
+        with run.cut_off("n3"):
+            run.try_put("milk", "n1")
+        run.say("n3 gets the milk that it had missed. Before n1 hears that, Ann's bread is lost on its way.")
+        run.do(f"slow n1 n3 {SLOWEST_MS}ms")
+        run.until(lambda: bool(run.stored("n3")), 1000 * AGREE_S, HOPS_MS)
+        run.do("cut from n1 to n3")
+        run.try_put("bread", "n1")
+        run.do("wait 1s", "heal")
+        run.restart("n2")
+        run.expect_stored(run.nodes, "bread", within_ms=1000 * AGREE_S)
+
+
+def _miss_many_carts(harness: Harness) -> None:
+    carts = [f"cart:{number}" for number in range(1, MISSED_CARTS + 1)]
+    with harness.cluster() as run:
+        run.say(f"n3 is cut off, while customers save {len(carts)} carts at n1. The cut heals.")
+        with run.cut_off("n3"):
+            for cart in carts:
+                run.try_put("milk", "n1", cart)
+        run.expect_all_stored(dict.fromkeys(carts, run.nodes), "milk", within_ms=1000 * AGREE_S)
 
 
 @rule_forbids(v.WrongCopy, v.NoAnswer)
@@ -86,21 +145,40 @@ def recovers_after_a_restart(harness: Harness) -> None:
                 _write_on_both_sides(run, other, alone)
                 run.restart(*run.nodes)
             _expect_recovery(harness, run, other)
+            run.say(f"{alone} is dead while Ann writes, and then it starts again.")
+            run.kill(alone)
+            _write_on_both_sides(run, other, other)
+            run.wait()
+            run.restart(alone)
+            _expect_recovery(harness, run, other)
 
 
 @rule_forbids(v.BrokenPromise)
 def agrees_on_a_tie(harness: Harness) -> None:
-    for one, other in _sides(harness):
+    for is_cut, (one, other) in product((False, True), _sides(harness)):
         with harness.cluster() as run:
             run.say("Ann and Ben write at two servers, whose clocks show exactly the same time.")
+            if is_cut:
+                run.do(f"partition {one} | others")
             # A shop's write can end at once, which moves all clocks by a microsecond. So we set one back.
             run.do(f"slow {one} 20ms", f"begin put {CART} milk via {one} as ann", "wait 1ms")
             run.do(f"skew {other} -1ms", f"begin put {CART} eggs via {other} as ben")
-            run.wait(1000 * AGREE_S)
-            if chosen_promise(harness) == SHOP:
-                run.do(f"check {SHOP}")
-            else:
-                _expect_one_order(run)
+            if is_cut:
+                run.do("wait 1s", "heal")
+            _expect_one_winner(harness, run)
+    with harness.cluster() as run:
+        run.say("Ann and Ben write at n1 in the same millisecond. The messages overtake each other.")
+        for _ in range(4):
+            run.put_at_once("n1", "n1")
+            _expect_one_winner(harness, run)
+
+
+def _expect_one_winner(harness: Harness, run: Run) -> None:
+    run.wait(1000 * AGREE_S)
+    if chosen_promise(harness) == SHOP:
+        run.do(f"check {SHOP}")
+    else:
+        _expect_one_order(run)
 
 
 def _sides(harness: Harness) -> Iterator[tuple[str, str]]:

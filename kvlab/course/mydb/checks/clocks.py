@@ -2,13 +2,19 @@
 
 from __future__ import annotations
 
+from contextlib import nullcontext
 from heapq import nlargest
+from random import Random
 
-from kvlab.course.mydb.check_thresholds import COPY_MS, FEW_WRITES, GROWTH, MANY_WRITES
-from kvlab.course.mydb.harness import CART, HOPS_MS, Harness, Run, Sample, rule_forbids, to_do
+from kvlab.course.mydb.check_thresholds import COPY_MS, CUSTOMERS, FEW_WRITES, GROWTH, MANY_WRITES, SKEW_S
+from kvlab.course.mydb.customers import NAMES, Customers
+from kvlab.course.mydb.harness import CART, EMPTY, HOPS_MS, Harness, Run, Sample, rule_forbids, to_do
 from kvlab.course.projects.traffic import Message, recording
 from kvlab.course.verdict import Measurement
 from kvlab.explain import violation as v
+
+WRITES = 8
+"""In each run of random customers. A longer one is hard to follow in a report."""
 
 
 def require_contexts(harness: Harness) -> None:
@@ -24,15 +30,20 @@ def replaces_what_was_seen(harness: Harness) -> None:
         a, b, c, x, y = run.places()
         run.say("Ann changes her cart again and again. She has seen each of her own writes.")
         run.expect_read(y)
-        for value, via in (("milk", a), ("bread", a), ("eggs", x), ("milk", b)):
+        for value, via in (("milk", a), ("bread", a), ("eggs", x), (EMPTY, c), ("milk", b), ("milk", y)):
             run.put(value, via)
             run.expect_read(y, value)
         run.say("Ben opens the cart, and then changes it at a server with a slow clock.")
-        run.do(f"skew {c} -1m")
+        run.do(f"skew {c} -{SKEW_S}s")
         run.expect_read(b, "milk", by="ben")
         run.put("butter", c, by="ben")
         run.expect_read(y, "butter")
         run.expect_stored([a, b, c], "butter")
+        run.say("He changes it at a server with a fast clock, and then at one with the right time.")
+        run.do(f"skew {x} +{SKEW_S}s")
+        run.put("eggs", x, by="ben")
+        run.put("bread", a, by="ben")
+        run.expect_read(y, "bread")
 
 
 def keeps_concurrent_writes(harness: Harness) -> None:
@@ -54,6 +65,22 @@ def keeps_concurrent_writes(harness: Harness) -> None:
         run.put("milk", a)
         run.put("eggs", b, by="ben")
         run.expect_read(x, "milk", "eggs")
+    with harness.cluster() as run:
+        run.say("Both open the cart before it exists, and then each writes it.")
+        run.expect_read(x, by="ann")
+        run.expect_read(c, by="ben")
+        run.put("milk", x)
+        run.put("bread", c, by="ben")
+        run.expect_read(a, "milk", "bread")
+    for value, name in (("milk", "ann"), ("milk", "ben"), (EMPTY, "ann")):
+        with harness.cluster() as run:
+            run.say(
+                f"Ann and Ben each write {value or 'an empty cart'}. Only {name.capitalize()}'s is replaced."
+            )
+            run.put(value, a)
+            run.put(value, b, by="ben")
+            run.put("bread", a, by=name)
+            run.expect_read(x, value, "bread")
 
 
 @rule_forbids(v.WrongRead)
@@ -73,6 +100,12 @@ def tells_writers_at_one_server_apart(harness: Harness) -> None:
             run.put_at_once(via, via)
             run.wait(COPY_MS)
             run.expect_read(via, "milk", "eggs")
+    with harness.cluster() as run:
+        run.say(f"{CUSTOMERS} customers write at {via}, and none of them reads.")
+        customers = Customers(run)
+        for name in NAMES[:CUSTOMERS]:
+            customers.put(name, f"milk for {name.capitalize()}", via)
+        customers.get(None, via)
 
 
 def merges_different_copies(harness: Harness) -> None:
@@ -106,6 +139,25 @@ def merges_different_copies(harness: Harness) -> None:
         run.do("release late")
         run.wait(2 * HOPS_MS)
         run.expect_read(b, *sorted({"milk", "eggs"} - set(seen)))
+    for number in range(6):
+        _shop_at_random(harness, Random(number), servers=(1, 2, 5)[number % 3], has_cuts=number >= 3)
+
+
+def _shop_at_random(harness: Harness, chance: Random, servers: int, *, has_cuts: bool) -> None:
+    """`chance` doesn't follow the seed, so the verdict doesn't."""
+    with harness.cluster() as run:
+        places, customers = run.places(), Customers(run)
+        used = places[-servers:]
+        missed = " One replica misses each write." if has_cuts else ""
+        run.say(f"Three customers change one cart, and don't always read it first.{missed}")
+        for _ in range(WRITES):
+            via, behind = chance.choice(used), chance.choice(places[:3])
+            with run.cut_off(behind) if has_cuts and behind != via else nullcontext():
+                customers.shop(chance, NAMES[:3], via)
+            customers.get(None, chance.choice(places))
+        customers.get("ann", via)
+        customers.put("ann", "butter", via)
+        customers.get(None, via)
 
 
 def counts_on_after_a_restart(harness: Harness) -> None:
@@ -119,26 +171,41 @@ def counts_on_after_a_restart(harness: Harness) -> None:
             run.settle()
             run.put("eggs", via, by="ben")
             run.expect_read(via, "bread", "eggs")
+            run.say(f"{via} restarts once more. Ann still replaces her bread, and only that.")
+            run.restart(via)
+            run.settle()
+            run.put("butter", via)
+            run.expect_read(via, "butter", "eggs")
 
 
 @rule_forbids(v.OverBudget)
 def keeps_clocks_small(harness: Harness) -> None:
     require_contexts(harness)
+    _compare_sizes(harness, "Ann changes her cart again and again, and Ben changes another one.", reads=False)
+    _compare_sizes(harness, "Ann opens her cart and changes it, again and again.", reads=True)
+
+
+def _compare_sizes(harness: Harness, story: str, *, reads: bool) -> None:
     with harness.cluster() as run:
-        run.say("Ann changes her cart again and again, and Ben changes another one.")
-        early, late = _largest_message(run, FEW_WRITES), _largest_message(run, MANY_WRITES - FEW_WRITES)
+        run.say(story)
+        early = _largest_message(run, FEW_WRITES, reads=reads)
+        late = _largest_message(run, MANY_WRITES - FEW_WRITES, reads=reads)
+        run.expect_read("n1", "bread")
     few, many = (sum(len(message.payload) for message in largest) for largest in (early, late))
     bars = (f"{FEW_WRITES} writes", few), (f"{MANY_WRITES} writes", many)
     measurement = Measurement("the largest message about one cart", many, int(GROWTH * few), "bytes", bars)
     harness.measured(measurement, "bytes", Sample(run, CART, late))
 
 
-def _largest_message(run: Run, writes: int) -> list[Message]:
+def _largest_message(run: Run, writes: int, *, reads: bool) -> list[Message]:
     """Write so often. Then return the largest message of a read and one more write, if they send any."""
     for number in range(writes):
         via = run.nodes[number % len(run.nodes)]
+        if reads:
+            run.get(via, by="ann")
         run.put(f"milk-{run.world.at_ms():06.0f}", via)
-        run.put("eggs", via, "cart:7", by="ben")
+        if not reads:
+            run.put("eggs", via, "cart:7", by="ben")
     run.wait()
     via = run.places()[-1]
     with recording(run.world) as messages:

@@ -2,18 +2,29 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Sequence
+from typing import NamedTuple
 
-from kvlab.course.mydb.check_thresholds import FEW_SERVERS, GROWTH, MANY_SERVERS, NOTICE_S
+from kvlab.course.mydb.check_thresholds import (
+    FEW_CARTS,
+    FEW_SERVERS,
+    GROWTH,
+    MANY_SERVERS,
+    NOTICE_S,
+    OUTAGE_S,
+    REPAIR_S,
+    SKEW_S,
+)
 from kvlab.course.mydb.harness import CART, Harness, Run, Sample, rule_forbids, to_do
 from kvlab.course.projects.traffic import recording
 from kvlab.course.verdict import Measurement
 from kvlab.errors import Outcome
 from kvlab.explain import violation as v
+from kvlab.world.control_messages import Result
 
 WATCH_MS = 1000 * (NOTICE_S + 1)
 """The time in which any timeout that the task allows runs out."""
-COUNT_S = 4
 
 
 @rule_forbids(v.WrongBelief)
@@ -23,8 +34,11 @@ def knows_the_living(harness: Harness) -> None:
         run.say("All servers run, and no customer comes.")
         expect_steady(run)
         run.say("All servers run, but the clock of n2 jumps ahead.")
-        run.do("skew n2 +1m")
+        run.do(f"skew n2 +{SKEW_S}s")
         expect_steady(run, for_ms=1000)
+        run.say("All servers run, but the clock of n3 jumps back.")
+        run.do(f"skew n3 -{SKEW_S}s")
+        expect_steady(run, about=["n3"])
 
 
 def notices_a_death(harness: Harness) -> None:
@@ -35,6 +49,22 @@ def notices_a_death(harness: Harness) -> None:
         run.kill("n1")
         took_s = _time_to_settle(run, dead=["n1"])
         expect_steady(run, dead=["n1"], for_ms=2000)
+        expect_steady(run, dead=["n1"], for_ms=1000 * (OUTAGE_S - NOTICE_S), about=["n1"])
+        run.say("n1 is still dead. Now n5 dies too, and the clock of n2 jumps back.")
+        run.kill("n5")
+        run.do(f"skew n2 -{SKEW_S}s")
+        took_s = max(took_s, _time_to_settle(run, dead=["n1", "n5"]))
+        run.say("n3 restarts, so it has never heard from the two dead servers.")
+        run.restart("n3")
+        run.settle(dead=["n1", "n5"])
+        run.say("All servers but n3 are dead.")
+        run.kill("n2", "n4")
+        run.settle(dead=["n1", "n2", "n4", "n5"])
+    with harness.cluster(MANY_SERVERS) as run:
+        run.wait(1000)
+        run.say(f"One of {MANY_SERVERS} servers dies.")
+        run.kill("n2")
+        run.settle(dead=["n2"])
     harness.measurement = Measurement("the time until all know of a death", took_s, NOTICE_S, "s")
 
 
@@ -51,6 +81,18 @@ def notices_a_return(harness: Harness) -> None:
         with run.cut_off("n1", "n2"):
             run.wait(1000 * NOTICE_S)
         took_s = max(took_s, _time_to_settle(run))
+        run.say(f"For {OUTAGE_S} s, n3 is dead, and n1 and n2 are cut off. Then the cut heals.")
+        run.kill("n3")
+        with run.cut_off("n1", "n2"):
+            run.wait(1000 * OUTAGE_S)
+        run.settle(dead=["n3"])
+        run.say("n3 starts again, after a long time.")
+        run.restart("n3")
+        run.settle()
+        run.say("n5 has run for a long time. It restarts so quickly that no other server has missed it.")
+        run.restart("n5")
+        run.wait(1000 * NOTICE_S)
+        run.expect_right_beliefs(about=["n5"], waited_ms=1000 * NOTICE_S)
     harness.measurement = Measurement("the time until all know of a return", took_s, NOTICE_S, "s")
 
 
@@ -61,23 +103,39 @@ def hears_around_a_cut_cable(harness: Harness) -> None:
         run.say("The cable between n1 and n2 is cut. Both still reach the other three.")
         run.cut_cable("n1", "n2")
         expect_steady(run)
+        for other in run.nodes[2:]:  # a design with fixed partners needs one of these
+            run.say(f"Now only the cable between n1 and {other} is cut.")
+            run.do("heal")
+            run.cut_cable("n1", other)
+            run.wait(1000 * NOTICE_S)
+            run.expect_right_beliefs()
+        run.say("That cable is still cut, and n1 restarts. So news of its start must go around the cut too.")
+        run.restart("n1")
+        run.wait(1000 * NOTICE_S)
+        run.expect_right_beliefs(waited_ms=1000 * NOTICE_S)
 
 
 @rule_forbids(v.OverBudget)
 def sends_few_messages(harness: Harness) -> None:
     _require_the_mark(harness)
-    (few, _), (many, sample) = (_messages_per_second(harness, nodes) for nodes in (FEW_SERVERS, MANY_SERVERS))
+    few, many = (_count_messages(harness, nodes, NOTICE_S) for nodes in (FEW_SERVERS, MANY_SERVERS))
+    _compare_counts(harness, "what a server sends in a second", few.mean, many.mean, many.sample)
+    if many.most > GROWTH * few.most:  # in a short time, that may be chance
+        few, many = (_count_messages(harness, nodes, OUTAGE_S) for nodes in (FEW_SERVERS, MANY_SERVERS))
+        _compare_counts(
+            harness, "what the busiest server sends in a second", few.most, many.most, many.sample
+        )
+
+
+def _compare_counts(harness: Harness, what: str, few: float, many: float, sample: Sample) -> None:
     bars = (f"{FEW_SERVERS} servers", few), (f"{MANY_SERVERS} servers", many)
-    measurement = Measurement(
-        "what a server sends in a second", many, round(GROWTH * few, 1), "messages", bars
-    )
-    harness.measured(measurement, "messages", sample)
+    harness.measured(Measurement(what, many, round(GROWTH * few, 1), "messages", bars), "messages", sample)
 
 
 @rule_forbids(v.NoRefusal, v.TooSlow)
 def refuses_at_once(harness: Harness) -> None:
     with harness.cluster() as run:
-        a, b, c, x, _y = run.places()
+        a, b, c, x, y = run.places()
         run.say("Two of the cart's replicas have been dead for a while. Ann must get a clear answer.")
         run.kill(a, b)
         run.settle(dead=[a, b])
@@ -92,21 +150,37 @@ def refuses_at_once(harness: Harness) -> None:
         run.kill(b, c)
         run.settle(dead=[b, c])
         expect_refusal(run, a)
+        run.say("All three replicas have been dead for a while.")
+        run.kill(a)
+        run.settle(dead=[a, b, c])
+        expect_refusal(run, y)
+    with harness.cluster() as run:
+        run.say("Three servers have been dead for a while, but only one of them is a replica of the cart.")
+        run.kill(b, x, y)
+        run.settle(dead=[b, x, y])
+        run.put("milk", a)
+        run.expect_read(c, "milk", by="ann")
+    with harness.cluster() as run:
+        run.say("Two other replicas have been dead for a while.")
+        run.kill(a, c)
+        run.settle(dead=[a, c])
+        expect_refusal(run, y)
 
 
 def expect_refusal(run: Run, via: str) -> None:
-    """A write fails at once and leaves no copy. A read gets an error at once."""
-    if (result := run.try_put("bread", via)).outcome is not Outcome.FAILED:
-        wrong = v.NoRefusal(
-            key=CART, node=via, client="ann", outcome=str(result.outcome), took_ms=result.took_ms
-        )
-        raise run.wrong(wrong, "result = failed")
-    run.expect_quick()
+    """A write fails at once and leaves no copy. A read fails at once too."""
+    _expect_failed(run, run.try_put("bread", via))
     run.wait()
     run.expect_stored(run.running(), within_ms=0)
-    run.try_get(via, by="ann")
+    _expect_failed(run, run.try_get(via, by="ann"))
+
+
+def _expect_failed(run: Run, result: Result) -> None:
+    if result.outcome is not Outcome.FAILED:
+        outcome, took_ms = str(result.outcome), result.took_ms
+        wrong = v.NoRefusal(key=CART, node=result.via, client="ann", outcome=outcome, took_ms=took_ms)
+        raise run.wrong(wrong, "result = failed")
     run.expect_quick()
-    run.do("expect result != ok")
 
 
 def _require_the_mark(harness: Harness) -> None:
@@ -114,10 +188,12 @@ def _require_the_mark(harness: Harness) -> None:
         raise to_do("Write a method such as `def alive(self, node)`, and put `@kvlab.alive` above it")
 
 
-def expect_steady(run: Run, dead: Sequence[str] = (), for_ms: int = WATCH_MS) -> None:
-    run.until(lambda: run.wrong_belief(dead) is not None, for_ms, step_ms=250)
-    if complaint := run.wrong_belief(dead):
-        raise complaint
+def expect_steady(
+    run: Run, dead: Sequence[str] = (), for_ms: int = WATCH_MS, about: Sequence[str] = ()
+) -> None:
+    """Random gossip errs now and then. So a long watch asks only `about` the servers that it's for."""
+    if run.until(lambda: run.wrong_belief(dead, about) is not None, for_ms, step_ms=250):
+        run.expect_right_beliefs(dead, about)
 
 
 def _time_to_settle(run: Run, dead: Sequence[str] = ()) -> float:
@@ -126,13 +202,23 @@ def _time_to_settle(run: Run, dead: Sequence[str] = ()) -> float:
     return round((run.world.at_ms() - began_ms) / 1000, 1)
 
 
-def _messages_per_second(harness: Harness, nodes: int) -> tuple[float, Sample]:
-    """Return the mean of all servers, with their answers."""
+class _Rates(NamedTuple):
+    """The messages that a server sends in a second, with its answers."""
+
+    mean: float
+    most: float
+    sample: Sample
+
+
+def _count_messages(harness: Harness, nodes: int, for_s: int) -> _Rates:
     with harness.cluster(nodes) as run:
         run.wait(500)  # a greeting to all at the start is fine
-        before = run.world.network.messages
+        if "convergence" in harness.task.promises:  # servers that share no cart have nothing to compare
+            run.fill(f"cart:{number}" for number in range(FEW_CARTS))
+            run.wait(1000 * REPAIR_S)
+        run.shop.sent.clear()
         with recording(run.world) as messages:
-            run.wait(1000 * COUNT_S)
-        return round((run.world.network.messages - before) / nodes / COUNT_S, 1), Sample(
-            run, messages=messages
-        )
+            run.wait(1000 * for_s)
+        sent = Counter(sender for sender, _kind in run.shop.sent)
+        mean, most = sent.total() / nodes, max(sent.values(), default=0)
+        return _Rates(round(mean / for_s, 1), round(most / for_s, 1), Sample(run, messages=messages))

@@ -2,14 +2,19 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from kvlab.course.mydb.check_thresholds import CARTS_MAX
-from kvlab.course.mydb.harness import Harness, Run, rule_forbids
+from kvlab.course.mydb.harness import EMPTY, ODD, Harness, Run, rule_forbids
 from kvlab.course.projects.budget_checks import on_disk
 from kvlab.course.projects.harness import GROCERIES
 from kvlab.explain import violation as v
 from kvlab.script.noderef import NodeName
+from kvlab.text.script_words import quoted
 
 SERVER = "n1"
+ALIKE = ("cart:12", "cart:1", "cart:1, cart:12", "Cart:1", "cart", "1")
+"""Keys that notes in one long string would mix up."""
 
 
 @rule_forbids(v.WrongRead)
@@ -24,8 +29,11 @@ def finds_a_cart(harness: Harness) -> None:
         run.expect_read(SERVER, "bread")
         run.expect_read(SERVER, "eggs", key=other)
         run.say("Ann takes everything out. Her cart is an empty string now.")
-        run.put("", SERVER)
-        run.expect_read(SERVER, "")
+        run.put(EMPTY, SERVER)
+        run.expect_read(SERVER, EMPTY)
+        run.say("Ben's cart can be any text.")
+        run.put(ODD, SERVER, other, by="ben")
+        run.expect_read(SERVER, ODD, key=other)
         run.say("A customer opens a cart that was never saved.")
         run.expect_read(SERVER, key=unknown)
 
@@ -38,6 +46,10 @@ def survives_a_restart(harness: Harness) -> None:
         run.restart(SERVER)
         run.expect_read(SERVER, "milk")
         run.expect_stored([SERVER], "milk")
+        run.say("She changes her cart, and you restart the server again.")
+        run.put("bread", SERVER)
+        run.restart(SERVER)
+        run.expect_read(SERVER, "bread")
 
 
 @rule_forbids(v.WrongKeyCount, v.Leftovers)
@@ -50,6 +62,7 @@ def keeps_to_the_limit(harness: Harness) -> None:
                 run.put(value, SERVER, cart)
                 run.expect_stored([SERVER], value, key=cart, within_ms=0)
                 run.do(f"expect keys at {SERVER} = {min(count, CARTS_MAX)}")
+        run.expect_read(SERVER, key=next(cart for cart in carts if not run.stored(SERVER, cart)))
         disk = on_disk(run.shop, NodeName(SERVER))
         if left := [cart for cart in carts if not run.stored(SERVER, cart) and cart.encode() in disk]:
             raise run.wrong(v.Leftovers(key=left[0], node=SERVER, count=len(left)))
@@ -58,12 +71,15 @@ def keeps_to_the_limit(harness: Harness) -> None:
 @rule_forbids(v.WrongEviction)
 def evicts_the_least_recently_used(harness: Harness) -> None:
     _compare(harness, "A fourth cart comes.", "put b, put a, put c, put d, put e")
-    _compare(harness, "A customer reads the oldest cart.", "put a, put b, put c, get a, put d, put e")
-    _compare(harness, "A customer changes the oldest cart.", "put a, put b, put c, put a, put d, put e")
+    _compare(harness, "A customer reads the oldest cart.", "put a, put b, put c, get a, put d")
+    _compare(harness, "A customer changes the oldest cart.", "put a, put b, put c, put a, put d")
     _compare(harness, "A customer saves the oldest cart as it is.", "put a, put b, put c, repeat a, put d")
     _compare(harness, "A customer asks for a missing cart.", "put a, get e, put b, put c, put d, put f")
-    _compare(harness, "One cart was read often, but long ago.", "put a, get a, get a, put b, put c, put d")
+    _compare(harness, "One cart was read often, but long ago.", f"put a, {'get a, ' * 7}put b, put c, put d")
     _compare(harness, "An evicted cart comes back.", "put a, put b, put c, put d, get a, put a, put e, put f")
+    _compare(
+        harness, "An empty cart counts too.", "empty a, empty b, put c, get a, put d, put a, put e", ALIKE
+    )
 
 
 def remembers_the_order(harness: Harness) -> None:
@@ -72,9 +88,9 @@ def remembers_the_order(harness: Harness) -> None:
     _compare(harness, story, "put c, put b, put a, put b, get c, restart, get a, restart, put d, put e")
 
 
-def _compare(harness: Harness, story: str, steps: str) -> None:
+def _compare(harness: Harness, story: str, steps: str, keys: Sequence[str] = ()) -> None:
     """Make these requests, and compare the server with a model after each."""
-    carts = dict(zip("abcdef", sorted(harness.carts(6)), strict=True))
+    carts = dict(zip("abcdef", keys or sorted(harness.carts(6)), strict=True))
     model: dict[str, str] = {}  # the least recently used cart comes first
     with harness.cluster() as run:
         run.say(story)
@@ -82,6 +98,8 @@ def _compare(harness: Harness, story: str, steps: str) -> None:
             match step.split():
                 case ["put", letter]:
                     _put(run, model, carts[letter], GROCERIES[number % len(GROCERIES)])
+                case ["empty", letter]:
+                    _put(run, model, carts[letter], EMPTY)
                 case ["repeat", letter]:
                     _put(run, model, carts[letter], model[carts[letter]])
                 case ["get", letter]:
@@ -99,7 +117,8 @@ def _put(run: Run, model: dict[str, str], cart: str, value: str) -> None:
         if run.stored(SERVER, oldest):
             gone = tuple(key for key in model if not run.stored(SERVER, key))
             raise run.wrong(
-                v.WrongEviction(key=oldest, node=SERVER, evicted=gone), f"{oldest} at {SERVER} = missing"
+                v.WrongEviction(key=oldest, node=SERVER, evicted=gone),
+                f"{quoted(oldest)} at {SERVER} = missing",
             )
         del model[oldest]
     for key, kept in model.items():

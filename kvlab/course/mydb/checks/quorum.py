@@ -3,18 +3,21 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import pairwise, product
 
-from kvlab.course.mydb.check_thresholds import COPY_MS
-from kvlab.course.mydb.harness import CART, HOPS_MS, Harness, Run, rule_forbids, side_condition
+from kvlab.course.mydb.check_thresholds import COPY_MS, SLOW_MS, SLOWEST_MS
+from kvlab.course.mydb.harness import CART, EMPTY, HOPS_MS, Harness, Run, rule_forbids, side_condition
 from kvlab.explain import violation as v
 
 TURNS = range(3)
+CHANGES = (("milk", "bread"), ("bread", "milk"), ("eggs", "butter"), ("milk", EMPTY), (EMPTY, "milk"))
+"""An old value and a new one, which is greater or less, longer or shorter."""
 
 
 def in_turn(run: Run, turn: int) -> Iterator[str]:
     """Yield the replicas, from this one on, and then the other servers."""
     *replicas, x, y = run.places()
-    yield from (*replicas[turn:], *replicas[:turn], x, y)
+    yield from (*replicas[turn % 3 :], *replicas[: turn % 3], x, y)
 
 
 @rule_forbids(v.TooSlow, v.NoAnswer)
@@ -29,59 +32,92 @@ def works_with_a_dead_replica(harness: Harness) -> None:
                 run.expect_quick()
                 run.expect_read(via, value, by="ann")
                 run.expect_quick()
+    with harness.cluster() as run:
+        a, b, c, x, _y = run.places()
+        run.say(f"{a} has just died, and Ann opens a cart that was never saved.")
+        run.kill(a)
+        run.expect_read(x, by="ann")
+        run.expect_quick()
+    with harness.cluster() as run:
+        run.say(f"{b} misses a write, and then {a} dies. So the two answers to a read differ.")
+        _miss(run, b, "milk", via=c)
+        run.kill(a)
+        run.get(x)
+        run.expect_quick()
 
 
 @rule_forbids(v.WrongOutcome)
 def confirms_two_copies(harness: Harness) -> None:
-    with harness.cluster() as run:
-        a, _b, _c, x, _y = run.places()
-        run.say("Ann's write can reach only one replica.")
-        run.do(f"partition {a} | others")
-        run.expect_honest_put("milk", a, copies=2)
-        run.do(f"partition {a} {x} | others")
-        run.expect_honest_put("bread", x, copies=2)
+    for turn in TURNS:
+        with harness.cluster() as run:
+            a, _b, _c, x, _y = in_turn(run, turn)
+            run.say("Ann's write can reach only one replica.")
+            run.do(f"partition {a} | others")
+            run.expect_honest_tries("milk", a, copies=2)
+            run.do(f"partition {a} {x} | others")
+            run.expect_honest_tries("bread", x, copies=2)
 
 
 @rule_forbids(v.WrongRead)
 def reads_the_newest(harness: Harness) -> None:
-    for turn, (old, new) in enumerate((("milk", "bread"), ("bread", "milk"), ("eggs", "butter"))):
+    for is_first, (turn, (old, new)) in product((True, False), enumerate(CHANGES)):
         with harness.cluster() as run:
             a, b, c, x, _y = in_turn(run, turn)
-            run.say(f"{a} misses a write. Later, it's the first replica that answers a read.")
+            place = "first" if is_first else "second"
+            run.say(f"{a} misses a write. Later, it's the {place} replica that answers a read.")
             run.put(old, c)
             run.put(old, c)  # a server that only counts its own writes is ahead now
             _miss(run, a, new, via=b)
-            run.do(f"slow {b} 30ms", f"slow {c} 30ms")
-            run.expect_read(x if turn else a, new)
+            if is_first:
+                run.do(f"slow {b} {SLOW_MS}ms", f"slow {c} {SLOW_MS}ms")
+                run.expect_read(x if turn else a, new)
+            else:
+                run.do(f"slow {a} 10ms", f"slow {c} {SLOW_MS}ms")
+                run.expect_read(x if turn else b, new)
     with harness.cluster() as run:
-        a, b, *_ = run.places()
-        run.say(f"{a} is cut off, and misses a write. It may refuse a read, but the cart isn't empty.")
-        with run.cut_off(a):
-            run.put("milk", b)
-            run.expect_read_or_error(a, "milk")
+        run.say("Ann changes her cart twice within a few milliseconds, at two servers.")
+        for first, second in pairwise(run.nodes):
+            run.put("milk", first)
+            run.put("bread", second)
+            run.expect_read(first, "bread")
+        a, b, c, x, _y = run.places()
+        run.say("Two replicas are slow, but they answer.")
+        run.do(f"slow {a} {SLOW_MS}ms", f"slow {b} {SLOW_MS}ms")
+        run.put("eggs", x)
+        run.expect_read(c, "eggs")
+    for has_a_copy in (False, True):
+        with harness.cluster() as run:
+            a, b, *_ = run.places()
+            run.say(f"{a} is cut off, and misses a write. It may refuse a read, but give no wrong answer.")
+            if has_a_copy:
+                run.put("bread", a)
+                run.wait()
+            with run.cut_off(a):
+                run.put("milk", b)
+                run.expect_read_or_error(a, "milk")
 
 
 @rule_forbids(v.WrongCopy)
 def ignores_late_messages(harness: Harness) -> None:
-    for restarts in (False, True):
+    for restarts, new in ((False, "bread"), (True, "bread"), (False, EMPTY)):
         with harness.cluster() as run:
             a, b, c, _x, _y = run.places()
-            run.say(f"Ann writes milk, and then bread. The milk reaches {a} last.")
+            run.say(f"Ann writes milk, and then {new or 'an empty cart'}. The milk reaches {a} last.")
             run.wait(100)  # so a clock that begins at each start is ahead now
             run.do(f"hold all to {a} for {HOPS_MS}ms as late")
             run.put("milk", b)
             run.wait()
-            run.put("bread", c)
+            run.put(new, c)
             with side_condition():
-                run.expect_stored([a], "bread")
+                run.expect_stored([a], new)
             if restarts:
                 run.say(f"The replicas restart. Then an old message with milk reaches {a}.")
                 run.restart(a, b, c)
                 run.settle()
             run.do("release late")
             run.wait()
-            run.expect_stored([a], "bread", within_ms=0)
-            run.expect_read(a, "bread")
+            run.expect_stored([a], new, within_ms=0)
+            run.expect_read(a, new)
             run.say(
                 f"Ann writes again{' after the restart' if restarts else ''}. That is the newest write now."
             )
@@ -103,21 +139,33 @@ def ignores_late_messages(harness: Harness) -> None:
 
 @rule_forbids(v.WrongCopy)
 def repairs_on_a_read(harness: Harness) -> None:
-    for turn in TURNS:
+    changes = (
+        ("milk", "bread"),
+        (None, "bread"),
+        ("milk", "bread"),
+        ("milk", EMPTY),
+        (None, EMPTY),
+        (EMPTY, "milk"),
+    )
+    for turn, (old, new) in enumerate(changes):
         with harness.cluster() as run:
             a, b, c, x, _y = in_turn(run, turn)
-            run.say(f"{a} misses Ann's bread. Then {c} dies, so a read hears from {a} and {b}.")
-            if turn != 1:  # once, it has no copy at all
-                run.put("milk", b)
-            _miss(run, a, "bread", via=c)
+            run.say(
+                f"{a} misses Ann's {new or 'empty cart'}. Then {c} dies, so a read hears from {a} and {b}."
+            )
+            if old is not None:
+                run.put(old, b)
+            _miss(run, a, new, via=c)
             run.kill(c)
-            run.expect_read((x, b, a)[turn], "bread")
-            run.expect_stored([a], "bread")
+            run.expect_read((x, b, a)[turn % 3], new)
+            run.expect_stored([a], new)
     with side_condition(), harness.cluster() as run:
         a, b, c, x, _y = run.places()
         run.say("A slow read finds milk. Before its repair arrives, Ann writes bread.")
         _miss(run, a, "milk", via=b)
-        run.do(f"slow {x} {b} 50ms", f"slow {x} {c} 50ms", f"begin get {CART} via {x} as ben")
+        run.do(
+            f"slow {x} {b} {SLOWEST_MS}ms", f"slow {x} {c} {SLOWEST_MS}ms", f"begin get {CART} via {x} as ben"
+        )
         run.wait(70)
         run.put("bread", b)
         run.wait(150)
@@ -126,12 +174,13 @@ def repairs_on_a_read(harness: Harness) -> None:
 
 @rule_forbids(v.WrongCopy)
 def agrees_on_a_tie(harness: Harness) -> None:
-    with harness.cluster() as run:
-        a, b, c, _x, _y = run.places()
-        run.say("Ann and Ben write at two replicas, in the same millisecond.")
-        run.put_at_once(a, b)
-        run.wait(COPY_MS)
-        run.expect_stored([a, b], *(run.stored(c) or ["milk"]), within_ms=0)
+    for one, other in ((0, 1), (2, 3), (3, 4)):
+        with harness.cluster() as run:
+            servers = a, b, c, _x, _y = run.places()
+            run.say(f"Ann writes at {servers[one]} and Ben at {servers[other]}, in the same millisecond.")
+            run.put_at_once(servers[one], servers[other])
+            run.wait(COPY_MS)
+            run.expect_stored([a, b], *(run.stored(c) or ["milk"]), within_ms=0)
     with harness.cluster() as run:
         run.say(f"Ann and Ben write at {a} in the same millisecond. The messages overtake each other.")
         for _ in range(8):

@@ -2,10 +2,16 @@
 
 from __future__ import annotations
 
-from itertools import combinations
+from itertools import combinations, cycle
 
-from kvlab.course.mydb.checks.ring import expect_copies_in_place, expect_same_placement
-from kvlab.course.mydb.harness import CART, Harness, rule_forbids, side_condition
+from kvlab.course.mydb.check_thresholds import SLOW_MS
+from kvlab.course.mydb.checks.ring import (
+    change_behind_its_back,
+    expect_copies_in_place,
+    expect_same_placement,
+)
+from kvlab.course.mydb.harness import CART, EMPTY, Harness, rule_forbids, side_condition
+from kvlab.course.projects.harness import GROCERIES
 from kvlab.explain import violation as v
 
 REPLICAS = 3
@@ -35,16 +41,21 @@ def survives_a_death(harness: Harness) -> None:
 
 @rule_forbids(v.WrongRead, v.NoAnswer)
 def survives_any_two_deaths(harness: Harness) -> None:
-    for dead in combinations(harness.nodes, 2):
+    for dead, value in zip(combinations(harness.nodes, 2), cycle(("milk", "milk", EMPTY))):
         with harness.cluster() as run:
             slow = next(node for node in run.places() if node not in dead)
             run.say(f"{slow} is slow. Right after Ann hears ok, {dead[0]} and {dead[1]} die.")
-            run.do(f"slow {slow} 30ms")
+            run.do(f"slow {slow} {SLOW_MS}ms")
             with side_condition():
-                run.put("milk", dead[0])
+                run.put(value, dead[0])
             run.kill(*dead)
             for node in dict.fromkeys([slow, *run.running()]):
-                run.expect_read(node, "milk")
+                run.expect_read(node, value)
+    with harness.cluster() as run:
+        a, b, _c, x, _y = run.places()
+        run.say("Two replicas are dead, and a customer opens a cart that was never saved.")
+        run.kill(a, b)
+        run.expect_read(x)
 
 
 @rule_forbids(v.WrongOutcome, v.WrongRead)
@@ -52,12 +63,14 @@ def gives_no_false_answer(harness: Harness) -> None:
     for place in range(REPLICAS):
         with harness.cluster() as run:
             servers = run.places()
-            run.say("A replica is dead, so Ann's milk can't get three copies.")
+            run.say("A replica is dead, so Ann's cart can't get three copies.")
             run.kill(servers[place])
-            run.expect_honest_put("milk", servers[place - 1], REPLICAS)
+            for value, via in zip(GROCERIES, run.running(), strict=True):
+                run.expect_honest_tries(value, via, REPLICAS)
+            run.expect_stored(servers[REPLICAS:], within_ms=0)
     with harness.cluster() as run:
         servers = run.places()
-        run.put("milk", servers[0])
-        run.say("All three replicas are dead. Ann may get an error, but her cart isn't empty.")
+        change_behind_its_back(run, servers[-1], via=servers[0])
+        run.say("All three replicas are dead. Ann may get an error, but no wrong answer.")
         run.kill(*servers[:REPLICAS])
         run.expect_read_or_error(servers[-1], "milk")

@@ -6,8 +6,8 @@ from collections import Counter
 
 import mmh3
 
-from kvlab.course.mydb.check_thresholds import AGREE_S, MOVED_PERCENT, PLACED_CARTS, SHARE_PERCENT
-from kvlab.course.mydb.harness import CART, Harness, Sample, rule_forbids, side_condition
+from kvlab.course.mydb.check_thresholds import AGREE_S, MOVED_PERCENT, PLACED_CARTS, SHARE_PERCENT, SLOW_MS
+from kvlab.course.mydb.harness import CART, EMPTY, ODD, Harness, Run, Sample, rule_forbids, side_condition
 from kvlab.course.verdict import Measurement, RingKey
 from kvlab.errors import Outcome
 from kvlab.explain import violation as v
@@ -16,6 +16,9 @@ CARTS = [f"cart:{number}" for number in range(1, PLACED_CARTS + 1)]
 """The same for each seed, so a hash has no good or bad day."""
 AT_THE_ENDS = ["cart:77539", "cart:92848"]
 """The hashes of these two are next to 0 and to 2**32, where the ring closes."""
+ODD_KEYS = ["a", "Ann's cart", "panier-été"]
+LAST_VALUES = ("eggs", EMPTY, ODD, "milk", "bread")
+"""For a cart that had milk, and then bread."""
 
 
 @rule_forbids(v.WrongReplicas)
@@ -25,10 +28,15 @@ def names_an_owner(harness: Harness) -> None:
 
 def expect_same_placement(harness: Harness, replicas: int) -> None:
     """Each server names so many replicas for a key, and the same ones."""
-    carts = [*CARTS[:40], *AT_THE_ENDS]
+    carts = [*CARTS[:40], *AT_THE_ENDS, *ODD_KEYS]
     with harness.cluster() as run:
         first, *others = run.nodes
         named = {cart: run.places(cart, replicas)[:replicas] for cart in carts}
+        for cart, answer in zip(
+            CARTS, run.placement(CARTS), strict=True
+        ):  # a walk may be too short for a few
+            if len(answer) != replicas:
+                raise run.wrong(v.WrongReplicas(key=cart, node=first, found=tuple(answer), count=replicas))
         carts.reverse()  # so an answer can't depend on the questions before it
         for node in others:
             for cart, answer in zip(carts, run.placement(carts, node), strict=True):
@@ -63,10 +71,10 @@ def expect_copies_in_place(harness: Harness, replicas: int) -> None:
     """Any server takes a request, and exactly the named servers store the key."""
     with harness.cluster() as run:
         run.say("On a good day, customers write and read at each server.")
-        for cart, via in zip(CARTS, run.nodes, strict=False):
+        for cart, via, last in zip(CARTS, run.nodes, LAST_VALUES, strict=False):
             servers = run.places(cart, replicas)
             run.expect_read(via, key=cart)
-            for value, writer in (("milk", via), ("bread", servers[-1]), ("eggs", servers[0])):
+            for value, writer in (("milk", via), ("bread", servers[-1]), (last, servers[0])):
                 run.put(value, writer, cart)
                 run.expect_read(servers[-2], value, key=cart)
                 run.expect_stored(servers[:replicas], value, key=cart)
@@ -80,7 +88,7 @@ def expect_copies_in_place(harness: Harness, replicas: int) -> None:
 def waits_for_the_owner(harness: Harness) -> None:
     with harness.cluster() as run:
         owner, other, *_ = run.places(replicas=1)
-        run.put("milk", other)
+        change_behind_its_back(run, other, via=owner)
         run.say("The cart's owner dies. A customer may get an error, but no wrong answer.")
         run.kill(owner)
         run.expect_read_or_error(other, "milk")
@@ -88,13 +96,27 @@ def waits_for_the_owner(harness: Harness) -> None:
         run.restart(owner)
         with side_condition():
             run.expect_read(other, "milk")
+            run.say("The owner is slow, but it answers.")
+            run.do(f"slow {owner} {SLOW_MS}ms")
+            run.put("milk", other)
+            run.expect_read(other, "milk")
         run.say("The owner is dead again, so it can't store Ann's bread.")
         run.kill(owner)
-        if run.try_put("bread", other).outcome is Outcome.OK:
-            wrong = v.WrongOutcome(
-                key=CART, node=other, client="ann", value="bread", outcome="ok", dead_replicas=(owner,)
-            )
-            raise run.wrong(wrong, "result != ok")
+        for via in [other, *run.running()]:
+            if run.try_put("bread", via).outcome is Outcome.OK:
+                wrong = v.WrongOutcome(
+                    key=CART, node=via, client="ann", value="bread", outcome="ok", dead_replicas=(owner,)
+                )
+                raise run.wrong(wrong, "result != ok")
+        run.expect_stored(run.running(), within_ms=0)
+
+
+def change_behind_its_back(run: Run, witness: str, via: str) -> None:
+    """The cart gets milk. What the witness may remember about it is old then."""
+    with side_condition():
+        run.put("eggs", witness)
+        run.get(witness)
+        run.put("milk", via)
 
 
 @rule_forbids(v.OverBudget)

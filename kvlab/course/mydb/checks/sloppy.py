@@ -2,13 +2,26 @@
 
 from __future__ import annotations
 
-from kvlab.course.mydb.check_thresholds import HANDOFF_S, HINTED_CARTS
+from itertools import cycle
+
+from kvlab.course.mydb.check_thresholds import (
+    COPY_MS,
+    HANDOFF_S,
+    HINTED_CARTS,
+    NOTICE_S,
+    OUTAGE_S,
+    SLOW_MS,
+    SLOWEST_MS,
+)
 from kvlab.course.mydb.checks.gossip import expect_refusal, expect_steady
-from kvlab.course.mydb.harness import CART, HOPS_MS, Harness, Run, rule_forbids, side_condition
+from kvlab.course.mydb.checks.quorum import TURNS, in_turn
+from kvlab.course.mydb.harness import CART, EMPTY, HOPS_MS, Harness, Run, rule_forbids, side_condition
 from kvlab.course.projects.traffic import recording
+from kvlab.errors import listed
 from kvlab.explain import violation as v
 
 HANDOFF_MS = 1000 * HANDOFF_S
+OTHER_CART = "cart:7"
 
 
 @rule_forbids(v.NoAnswer, v.WrongCopy)
@@ -28,7 +41,7 @@ def uses_stand_ins(harness: Harness) -> None:
         run.wait()
         run.say(f"Two replicas die after the write. {c} has the milk, but the empty stand-ins answer first.")
         run.kill(a, b)
-        run.do(f"slow {c} 20ms")
+        run.do(f"slow {c} {SLOW_MS}ms")
         run.settle(dead=[a, b])
         run.expect_read(x, "milk")
     with harness.cluster() as run:
@@ -39,6 +52,24 @@ def uses_stand_ins(harness: Harness) -> None:
             wrong = v.WrongReplicas(key=CART, node=y, found=named, expected=(a, b, c))
             raise run.wrong(wrong, f"replicas {CART} = {a} {b} {c}")
         expect_refusal(run, y)
+    for dead, keepers in (([b, x], [a, c, y]), ([a, b, c], [x, y]), ([a, c, y], [b, x])):
+        with harness.cluster() as run:
+            run.say(f"Ann goes on shopping, although {listed(dead)} died a while ago.")
+            run.kill(*dead)
+            run.settle(dead)
+            for value, via in (("milk", keepers[0]), (EMPTY, keepers[-1])):
+                run.put(value, via)
+                run.expect_quick()
+                run.expect_read(via, value, by="ann")
+                run.expect_quick()
+            run.expect_stored(keepers, EMPTY)
+    with harness.cluster() as run:
+        run.say(f"Only {c} has been dead for a while. One of the two other servers must stand in for it.")
+        run.kill(c)
+        run.settle(dead=[c])
+        run.put("milk", a)
+        run.wait(COPY_MS)
+        run.expect_stored([a, b, y if run.stored(y) else x], "milk", within_ms=0)
 
 
 @rule_forbids(v.WrongCopy)
@@ -70,24 +101,123 @@ def hands_back(harness: Harness) -> None:
         run.settle()
         run.put("bread", x)
         run.expect_read(a, "bread", "eggs")
-    with harness.cluster() as run:
-        _hand_back_many(run, dead=[a, b], via=x)
+    for first, last in ((a, b), (b, a)):
+        with harness.cluster() as run:
+            _hand_back_many(run, first, last, via=x)
+        with harness.cluster() as run:
+            _keep_two_hints(run, first, last)
+    for trial in (
+        _hand_back_late,
+        _hand_back_again_and_again,
+        _hand_back_an_old_cart,
+        _hand_back_after_a_cut,
+    ):
+        with harness.cluster() as run:
+            trial(run)
 
 
-def _hand_back_many(run: Run, dead: list[str], via: str) -> None:
+def _keep_two_hints(run: Run, first: str, second: str) -> None:
+    _a, _b, c, x, y = run.places()
+    run.say(f"{first} dies, and Ann writes. Then {second} dies too, and she writes again.")
+    run.kill(first)
+    run.settle(dead=[first])
+    run.put("milk", c)
+    run.wait(COPY_MS)
+    later_stand_in = y if run.stored(x) else x
+    run.kill(second)
+    run.settle(dead=[first, second])
+    run.put("bread", c)
+    run.wait()
+    run.say(
+        f"{later_stand_in} dies. But the other stand-in still owes {first} a cart, and {first} comes back."
+    )
+    run.kill(later_stand_in)
+    run.restart(first)
+    if not run.until(lambda: bool(run.stored(first)), HANDOFF_MS):  # the milk would do
+        run.expect_stored([first], "bread", within_ms=0)
+
+
+def _hand_back_after_a_cut(run: Run) -> None:
+    """No server restarts here. And a read may give the stand-ins a copy, as a repair."""
+    a, b, c, x, y = run.places()
+    run.put("milk", a)
+    run.say(f"{b} and {c} are cut off for a while. Ann reads one cart and writes another. The cut heals.")
+    with run.cut_off(b, c):
+        run.wait(1000 * NOTICE_S)
+        run.get(x)
+        run.put("bread", x, OTHER_CART)
+    run.expect_stored(run.places(OTHER_CART)[:3], "bread", key=OTHER_CART, within_ms=HANDOFF_MS)
+    run.expect_stored([x, y], within_ms=HANDOFF_MS)
+
+
+def _hand_back_late(run: Run) -> None:
+    """Two lengths of an outage, because pauses that double could end just in time for one."""
+    a, b, _c, _x, _y = _leave_hints(run)
+    written_ms = run.world.at_ms()
+    for replica, after_s in ((a, OUTAGE_S - HANDOFF_S), (b, OUTAGE_S)):
+        run.say(f"{replica} comes back {after_s} s after the write. No customer reads.")
+        run.wait(max(0, round(written_ms + 1000 * after_s - run.world.at_ms())))
+        run.restart(replica)
+        run.expect_stored([replica], "milk", within_ms=HANDOFF_MS)
+
+
+def _hand_back_again_and_again(run: Run) -> None:
+    a, b, c, x, y = run.places()
+    dead: list[str] = []
+    values, last = cycle(("milk", "bread", EMPTY)), ""
+    for replica in (a, b, a, a, a, c, b, c, a, a):  # each dies, or comes back if it's dead
+        if replica in dead:
+            run.say(f"{replica} comes back, and must get Ann's last write. No customer reads.")
+            dead.remove(replica)
+            run.restart(replica)
+            run.expect_stored([replica], last, within_ms=HANDOFF_MS)
+        else:
+            run.say(f"{replica} dies, and Ann changes her cart.")
+            dead.append(replica)
+            run.kill(replica)
+        run.settle(dead)
+        run.put(last := next(values), y)
+        run.wait()
+    run.say("All replicas are back, so the stand-ins can delete their copies.")
+    run.expect_stored([x, y], within_ms=HANDOFF_MS)
+
+
+def _hand_back_an_old_cart(run: Run) -> None:
+    a, b, c, x, y = _leave_hints(run)
+    run.say("The stand-ins die, and the replicas come back. Ann and Ben write, so the hints are old now.")
+    run.kill(x, y)
+    run.restart(a, b)
+    run.settle(dead=[x, y])
+    run.put("bread", a)
+    run.put("eggs", b, by="ben")
+    run.say("The stand-ins come back with their old milk.")
+    run.restart(x, y)
+    with side_condition():
+        run.until(lambda: not run.stored(x) and not run.stored(y), HANDOFF_MS)
+    run.expect_stored([a, b, c], "bread", "eggs", within_ms=0)
+
+
+def _hand_back_many(run: Run, first: str, last: str, via: str) -> None:
+    """These two servers come back one after the other. Until then, the last might be dead forever."""
+    dead = [first, last]
     carts = [f"cart:{number}" for number in range(1, HINTED_CARTS + 1)]
     run.say(f"Two servers are dead, and customers save {len(carts)} carts. Many hints mustn't delay gossip.")
     run.kill(*dead)
     run.settle(dead)
     for cart in carts:
         run.put("milk", via, cart)
-    expect_steady(run, dead)
-    run.say("The two servers come back, and must get all their carts.")
-    run.restart(*dead)
+    if first < last:
+        expect_steady(run, dead)
     replicas = dict(zip(carts, run.placement(carts), strict=True))
-    run.until(lambda: all(run.stored(node, cart) for cart in carts for node in replicas[cart]), HANDOFF_MS)
-    for cart in carts:
-        run.expect_stored(replicas[cart], "milk", key=cart, within_ms=0)
+    for server, story in ((first, f"while {last} stays dead"), (last, "too")):
+        run.say(f"{server} comes back {story}. It must get all its carts.")
+        run.restart(server)
+        own = {cart: [server] for cart in carts if server in replicas[cart]}
+        run.expect_all_stored(own, "milk", within_ms=HANDOFF_MS)
+    run.say("All are back. The stand-ins delete their copies, and the replicas keep theirs.")
+    others = {cart: [node for node in run.nodes if node not in replicas[cart]] for cart in carts}
+    run.expect_all_stored(others, within_ms=HANDOFF_MS)
+    run.expect_all_stored(replicas, "milk", within_ms=0)
 
 
 @rule_forbids(v.WrongCopy)
@@ -98,6 +228,18 @@ def keeps_hints_through_a_restart(harness: Harness) -> None:
         run.kill(c)
         run.restart(x, y, a, b)
         run.expect_stored([a, b], "milk", within_ms=HANDOFF_MS)
+        run.say("The stand-ins restart once more, and the third replica comes back. No hint is needed now.")
+        run.restart(x, y, c)
+        with side_condition():
+            run.expect_stored([x, y], within_ms=HANDOFF_MS)
+    with harness.cluster() as run:
+        _leave_hints(run)
+        run.say("Ann changes her cart again, and then all servers restart.")
+        run.put("bread", y)
+        run.wait()
+        run.kill(c)
+        run.restart(x, y, a, b)
+        run.expect_stored([a, b], "bread", within_ms=HANDOFF_MS)
 
 
 @rule_forbids(v.WrongCopy)
@@ -111,7 +253,7 @@ def repeats_a_lost_handoff(harness: Harness) -> None:
         began_ms = run.world.at_ms()
         with recording(run.world) as messages:
             run.expect_stored([a, b], "milk", within_ms=HANDOFF_MS)
-        lost_ms = round(run.world.at_ms() - began_ms) + 1500
+        lost_ms = round(run.world.at_ms() - began_ms) + HANDOFF_MS
     kinds = sorted({one.kind for one in messages if one.receiver in (a, b) and b"milk" in one.payload})
     with harness.cluster() as run:
         _leave_hints(run)
@@ -128,9 +270,11 @@ def keeps_a_write_during_the_handoff(harness: Harness) -> None:
     """Some designs delete a hint only while all replicas live. In others, a replica hides the loss."""
     _write_during_the_handoff(harness, others_die=False)
     _write_during_the_handoff(harness, others_die=True)
+    _write_during_the_handoff(harness, others_die=True, by="ben")
 
 
-def _write_during_the_handoff(harness: Harness, *, others_die: bool) -> None:
+def _write_during_the_handoff(harness: Harness, *, others_die: bool, by: str = "ann") -> None:
+    """Ann replaces her milk. Ben adds a sibling."""
     with harness.cluster() as run:
         a, b, c, x, y = run.places()
         run.say(f"{a} is dead, so a stand-in takes Ann's milk.")
@@ -140,38 +284,57 @@ def _write_during_the_handoff(harness: Harness, *, others_die: bool) -> None:
         run.wait(1000)
         if not run.stored(x):
             x, y = y, x
-        run.say(f"Ann writes bread at {y}, which then dies. The bread is slow on its way to {x}.")
+        run.say(
+            f"{by.capitalize()} writes bread at {y}, which then dies. The bread is slow on its way to {x}."
+        )
         run.do(f"hold all from {y} to {x} for {HOPS_MS}ms as late")
-        run.put("bread", y)
+        run.put("bread", y, by=by)
         run.wait()
         run.kill(y)
         if others_die:
             run.kill(b, c)
-        run.say(f"{a} comes back. While {x} waits for it to confirm the milk, Ann's newer bread reaches {x}.")
+        run.say(f"{a} comes back. While {x} waits for it to confirm the milk, the newer bread reaches {x}.")
         run.restart(a)
-        run.do(f"slow {x} {a} 50ms")
+        run.do(f"slow {x} {a} {SLOWEST_MS}ms")
         run.until(lambda: bool(run.stored(a)), HANDOFF_MS, HOPS_MS)
         run.do("release late")
-        run.expect_stored([a], "bread", within_ms=HANDOFF_MS)
+        run.expect_stored([a], *(["bread"] if by == "ann" else ["milk", "bread"]), within_ms=HANDOFF_MS)
 
 
 @rule_forbids(v.NoAnswer)
 def goes_around_cut_cables(harness: Harness) -> None:
+    for turn, is_a_replica in zip(TURNS, (True, False, False), strict=True):
+        with harness.cluster() as run:
+            a, b, c, x, y = in_turn(run, turn)
+            via = c if is_a_replica else (x, y)[turn % 2]
+            run.say(
+                f"The cables from {via} to the replicas {a} and {b} are cut. Gossip says that both are alive."
+            )
+            run.cut_cable(via, a)
+            run.cut_cable(via, b)
+            run.expect_honest_put("milk", via, copies=2)
+            run.do("expect result = ok")
+            run.expect_read(via, "milk", by="ann")
+            _expect_it_at_a_replica(run, [a, b])
     with harness.cluster() as run:
         a, b, c, x, _y = run.places()
-        run.say(f"The cables from {c} to the other two replicas are cut. Gossip says that both are alive.")
-        run.cut_cable(c, a)
-        run.cut_cable(c, b)
-        run.expect_honest_put("milk", c, copies=2)
-        run.do("expect result = ok")
-        run.expect_read(c, "milk", by="ann")
-    with harness.cluster() as run:
         run.put("milk", x)
         run.wait()
         run.say(f"Two replicas have just died. {c} has the milk, but two empty servers can answer sooner.")
         run.kill(a, b)
-        run.do(f"slow {c} 20ms")
+        run.do(f"slow {c} {SLOW_MS}ms")
         run.expect_read(x, "milk")
+
+
+def _expect_it_at_a_replica(run: Run, replicas: list[str]) -> None:
+    """A read may hear from only these two."""
+    run.say(f"The cuts heal. Later, a read hears only from {listed(replicas)}.")
+    run.do("heal")
+    run.until(lambda: any(run.stored(node) for node in replicas), HANDOFF_MS)
+    with side_condition():
+        run.expect_stored(run.places()[3:], within_ms=HANDOFF_MS)
+        run.kill(*(node for node in run.nodes if node not in replicas))
+        run.expect_read(replicas[0], "milk")
 
 
 def _leave_hints(run: Run) -> list[str]:
