@@ -30,7 +30,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterable, Sequence
 from random import Random
-from typing import TYPE_CHECKING, ClassVar, TypeVar, TypeVarTuple
+from typing import TYPE_CHECKING, Any, ClassVar, TypeVar, TypeVarTuple
 
 import mmh3
 
@@ -45,7 +45,8 @@ T = TypeVar("T")
 class _Caller:
     """A property that, unlike Python's, gives way to an attribute of yours with the same name."""
 
-    def __get__(self, node: Node | None, owner: type | None = None) -> str | None:
+    def __get__(self, node: Node | None, owner: type | None = None) -> str | Any:
+        """With None in place of Any, a type checker would demand a test in methods that only nodes call."""
         calls: Calls | None = getattr(node, "_Node__calls", None)
         return None if calls is None else calls.tasks.caller
 
@@ -82,8 +83,8 @@ class Node:
     """All names, in the same order on every node."""
     peers: list[str]
     """The names of the other nodes."""
-    store: dict[str, str]
-    """My copies of the clients' values. The picture shows them, and checks judge them."""
+    store: dict[str, Any]
+    """My copies of the clients' values: each a str, or a tuple of siblings. Pictures and checks use them."""
     disk: NodeDisk
     """A dict for whatever else must survive a restart. `disk.log` is a list that does."""
     random: Random
@@ -96,16 +97,17 @@ class Node:
         store, disk = _Lasting(), _Lasting()
 
     # -- what you write --------------------------------------------------------------------------
+    # To a type checker, `*_: Any, **__: Any` means that yours may take more: the context.
 
-    async def put(self, key: str, value: str) -> None:
+    async def put(self, key: str, value: str, *_: Any, **__: Any) -> Any:
         """A client asks me to write. Returning means ok. Otherwise, raise Failed or Unknown."""
         raise NotImplementedError
 
-    async def get(self, key: str) -> str | None:
-        """A client asks me to read. Return None if the key has no value."""
+    async def get(self, key: str) -> str | tuple[Sequence[str], Any] | None:
+        """A client asks me to read. Return the value or None. With siblings, return them and a context."""
         raise NotImplementedError
 
-    async def delete(self, key: str) -> bool:
+    async def delete(self, key: str, *_: Any, **__: Any) -> bool:
         """Optional: delete, and return whether the key had a value."""
         raise NotImplementedError
 

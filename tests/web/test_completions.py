@@ -17,3 +17,8 @@ def test_each_public_name_is_offered_with_one_line_of_help() -> None:
 def test_entry_shows_how_to_call_a_method() -> None:
     sleep = {"name": "sleep", "help": "Wait this many milliseconds.", "usage": "await self.sleep(ms)"}
     assert sleep in completions()["node"]
+
+
+def test_usage_leaves_out_what_is_only_there_for_type_checkers():
+    usages = {one["name"]: one["usage"] for one in completions()["node"]}
+    assert usages["put"] == "await self.put(key, value)"

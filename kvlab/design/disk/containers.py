@@ -173,7 +173,7 @@ class Values(_SavedDict):
 class NodeDisk(_SavedDict):
     """`Node.disk`: a dict that survives a restart."""
 
-    log: DiskLog
+    log: list[Any]
     """A list that survives a restart."""
     _packer: Packer
     _changeable: set[Hashable]

@@ -36,7 +36,8 @@ def usage(name: str) -> str:
     """Return a call of this method of Node, such as `await self.sleep(ms)`."""
     method = getattr(Node, name)
     _, *parameters = inspect.signature(method).parameters.values()
-    untyped = inspect.Signature([one.replace(annotation=one.empty) for one in parameters])
+    public = [one for one in parameters if not one.name.startswith("_")]
+    untyped = inspect.Signature([one.replace(annotation=one.empty) for one in public])
     call = f"self.{name}{untyped}"
     return f"await {call}" if inspect.iscoroutinefunction(method) else call
 

@@ -1,0 +1,45 @@
+"""A type checker accepts our designs and a typed one, and still finds wrong calls."""
+
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from kvlab.course.mydb.task import task
+from kvlab.course.projects.project import CheckKind
+from kvlab.course.projects.run_checks import run_checks
+from kvlab.design.examples import example
+
+TYPED = Path(__file__).with_name("typed")
+OURS = sorted(example("dynamo").parent.glob("*.py"))
+
+
+@pytest.fixture(scope="module")
+def mypy(tmp_path_factory):
+    """Run mypy as a reader does: in another folder, without our settings."""
+    folder = tmp_path_factory.mktemp("mypy")
+
+    def run(*arguments):
+        command = [sys.executable, "-m", "mypy", "--config-file=", *arguments]
+        return subprocess.run(command, cwd=folder, capture_output=True, text=True).stdout.strip()
+
+    return run
+
+
+@pytest.mark.processes
+def test_our_designs_have_no_type_errors(mypy):
+    assert mypy(*OURS) == f"Success: no issues found in {len(OURS)} source files"
+
+
+@pytest.mark.processes
+def test_typed_designs_have_only_their_marked_errors_in_strict_mode(mypy):
+    assert mypy("--strict", *TYPED.glob("*.py")) == "Success: no issues found in 2 source files"
+
+
+@pytest.mark.long
+def test_typed_chapter_6_passes_its_checks():
+    """The fuzzer's check is left out, because it takes seconds."""
+    names = [check.name for check in task(6).checks if check.trial is not CheckKind.RANDOM]
+    checks = run_checks(task(6), TYPED / "chapter_6.py", only=names)
+    assert [check.name for check in checks if check.passed] == names
