@@ -30,9 +30,11 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterable, Sequence
 from random import Random
-from typing import TYPE_CHECKING, Any, ClassVar, TypeVar, TypeVarTuple
+from typing import TYPE_CHECKING, Any, ClassVar, NoReturn, Self, TypeVar, TypeVarTuple
 
 import mmh3
+
+from kvlab.design.outside_a_cluster import Missing, made_by_hand, say_what_to_type
 
 if TYPE_CHECKING:
     from kvlab.design.disk.containers import NodeDisk
@@ -49,6 +51,15 @@ class _Caller:
         """With None in place of Any, a type checker would demand a test in methods that only nodes call."""
         calls: Calls | None = getattr(node, "_Node__calls", None)
         return None if calls is None else calls.tasks.caller
+
+
+class _Given:
+    """An attribute that a cluster gives to each node. Python asks this only about a node that lacks it."""
+
+    def __get__(self, node: Node | None, owner: type) -> NoReturn:
+        if node is None:
+            raise AttributeError(f"only a running node has this, not the class {owner.__name__}. Use `self`")
+        raise made_by_hand(owner)
 
 
 class _Lasting:
@@ -95,6 +106,16 @@ class Node:
     __calls: Calls
     if not TYPE_CHECKING:
         store, disk = _Lasting(), _Lasting()
+        me = nodes = peers = random = __calls = _Given()
+
+        def __new__(cls, *_: object, **__: object) -> Self:
+            node = super().__new__(cls)
+            vars(node).update(store=Missing(cls), disk=Missing(cls))  # until `started` replaces them
+            return node
+
+    def __init_subclass__(cls, **options: Any) -> None:
+        super().__init_subclass__(**options)
+        say_what_to_type(cls)
 
     # -- what you write --------------------------------------------------------------------------
     # To a type checker, `*_: Any, **__: Any` means that yours may take more: the context.
