@@ -21,7 +21,15 @@ from types import FunctionType, NoneType
 from typing import Any
 
 from kvlab.design.disk import serialize
-from kvlab.design.disk.object_layout import WORD, is_a, is_named_tuple, is_plain, is_yours, layout_of
+from kvlab.design.disk.object_layout import (
+    FROZEN_DICTS,
+    WORD,
+    is_a,
+    is_named_tuple,
+    is_plain,
+    is_yours,
+    layout_of,
+)
 from kvlab.design.disk.serialize import Default, Packer
 from kvlab.design.node import Node
 
@@ -30,7 +38,7 @@ ARGUMENTS_MAX = 32
 _SIGNATURES: dict[type, list[tuple[type, ...]]] = {
     **{kind: [(kind,)] for kind in (int, float, str, bytes)},
     **{kind: [(list,), (tuple,)] for kind in (list, tuple, set, frozenset)},
-    **{kind: [(list,), (dict,)] for kind in (dict, OrderedDict, Counter, defaultdict)},
+    **{kind: [(list,), (dict,)] for kind in (dict, OrderedDict, Counter, defaultdict, *FROZEN_DICTS)},
     bytearray: [(bytes,), (bytearray,)],
     complex: [(float, float)],
     deque: [(list,), (tuple, int), (list, int), (list, NoneType)],

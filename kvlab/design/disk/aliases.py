@@ -17,7 +17,7 @@ from functools import lru_cache, partial
 from types import FunctionType, NoneType
 from typing import Any
 
-from kvlab.design.disk.object_layout import attributes, is_plain, is_yours, layout_of
+from kvlab.design.disk.object_layout import FROZEN_DICTS, attributes, is_plain, is_yours, layout_of
 
 ATOMS = frozenset({str, int, float, bool, NoneType, bytes})
 _CONTAINERS = frozenset({dict, list, set})
@@ -63,6 +63,8 @@ def _fixed_parts(kind: Any, frozen_is_fixed: bool) -> Callable[[Any], Iterable[A
     layout = layout_of(kind)
     if layout.base in (tuple, frozenset) and not kind.__dictoffset__ and not layout.slots:
         return lambda thing: layout.base.__iter__(thing)
+    if kind in FROZEN_DICTS:
+        return lambda thing: (*thing, *thing.values())
     is_frozen = getattr(vars(kind).get("__dataclass_params__"), "frozen", False)
     if is_frozen and frozen_is_fixed and layout.base is object:
         return lambda thing: attributes(thing).values()
@@ -112,8 +114,9 @@ def _inside(part: Any) -> list[object]:
     if type(part) in (list, tuple, set):
         return [*part]
     found: list[object] = []
-    if isinstance(part, dict):
-        found += [*dict.keys(part), *dict.values(part)]
+    for base in (dict, *FROZEN_DICTS):
+        if isinstance(part, base):
+            found += [*base.keys(part), *base.values(part)]
     for base in (list, tuple, set, frozenset, deque):
         if isinstance(part, base):
             found += base.__iter__(part)  # type: ignore[arg-type]

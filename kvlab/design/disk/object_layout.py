@@ -7,6 +7,7 @@ Invariant: taking an object apart and putting it together calls none of your met
 
 from __future__ import annotations
 
+import builtins
 import dataclasses
 import inspect
 from collections import ChainMap, Counter, OrderedDict, defaultdict, deque
@@ -25,7 +26,8 @@ WORD = "kvlab_packed"
 PLAIN = {
     name: module
     for module, names in {
-        "builtins": "int float complex str bytes bytearray bool list tuple dict set frozenset range",
+        "builtins": "int float complex str bytes bytearray bool list tuple dict set frozenset range "
+        "frozendict",
         "collections": "deque defaultdict Counter OrderedDict ChainMap",
         "decimal": "Decimal",
         "fractions": "Fraction",
@@ -39,7 +41,10 @@ PLAIN = {
 }
 """What bytes may name besides your file, each with its module. Disks have these names, so they must stay."""
 
-FIXED_BASES = (tuple, frozenset, str, bytes, int, float, complex)
+FROZEN_DICTS: tuple[Any, ...] = (vars(builtins)["frozendict"],) if "frozendict" in vars(builtins) else ()
+"""Python has `frozendict` from 3.15 on."""
+
+FIXED_BASES = (tuple, frozenset, str, bytes, int, float, complex, *FROZEN_DICTS)
 """These get their contents in `__new__`, and keep them."""
 
 _CONTENTS: dict[type, Callable[[Any], tuple[Any, ...]]] = {
