@@ -11,7 +11,7 @@ from kvlab.copies import NOTHING, Context, Item, Key, Siblings
 from kvlab.design.class_checks import takes_a_context
 from kvlab.design.contexts.encoding import opened, sealed
 from kvlab.design.decorators import ALIVE, REPLICAS, marked, wrong_with
-from kvlab.design.disk.serialize import Packer, text_of
+from kvlab.design.disk.serialize import DEPTH_CERTAIN, Packer, text_of
 from kvlab.design.node import Node
 from kvlab.design.siblings import siblings_of
 from kvlab.env import Work
@@ -109,6 +109,9 @@ class Requests(ABC):
             return sealed(context, key, self._packer)
         except (TypeError, ValueError) as error:
             raise self.host.mistake(getattr(self.yours, method), f"its context: {error}") from None
+        except RecursionError:
+            said = f"its context is nested too deeply to be sent. Use at most {DEPTH_CERTAIN} levels"
+            raise self.host.mistake(getattr(self.yours, method), said) from None
 
     async def write(self, write: Write) -> Decided:
         if write.value is None or write.only_if is None or write.returns_old:

@@ -127,6 +127,13 @@ def test_context_of_one_node_works_at_another_and_so_does_the_next_one(world, ke
         "note",
         "SimpleNamespace(get=note)",
         "Seen(bytearray)",
+        "(note, 1)",
+        "(bytearray, 1)",
+        "Seen(Noting)",
+        "Seen([Noting])",
+        "Dot(Noting, 1)",
+        "(Noting, SimpleNamespace(get=Noting))",
+        "Call(rebuild, (Noting,), 1)",
         "Cached(note)",
         "Dot(note, 1)",
         "MyList([note])",
@@ -156,6 +163,53 @@ def test_context_that_is_more_than_data_is_refused_before_any_call(packer, value
     with pytest.raises(BadContext, match="Nothing was written"):
         opened(context, b"k", packer)
     assert packer.module.calls == []
+
+
+@pytest.mark.parametrize("value", ["Noting", "(Noting, 1)", "[{Noting: Seen}, {Role}, Dot('n1', 1)]"])
+def test_class_of_the_design_may_be_an_item_as_in_0_7_0(packer, value):
+    context = eval(value, vars(packer.module))
+    assert opened(sealed(context, b"k", packer), b"k", packer) == context
+    assert packer.module.calls == []
+
+
+def test_dict_with_a_class_cannot_become_the_attributes_of_its_own_item(packer):
+    attributes = {"get": packer.module.Noting}
+    attributes["item"] = Call(SimpleNamespace, more=[attributes])
+    with pytest.raises(BadContext, match="the class `Noting` can only be in a tuple, list, set or dict"):
+        opened(sealed(attributes, b"k", packer), b"k", packer)
+
+
+NESTING = """
+    async def get(self, key):
+        context = None
+        for _ in range(int(key)):
+            context = Level(context)
+        return [], context
+
+    async def put(self, key, value, context):
+        self.disk[key] = await self.call("n2", self.echo, context)
+
+    async def echo(self, context):
+        return context
+"""
+LEVEL = """
+class Level(list):
+    def __init__(self, inner):
+        self.inner = inner
+"""
+
+
+def test_context_with_the_documented_depth_can_be_returned_sent_and_saved(start):
+    cluster, key = start(NESTING, LEVEL), str(serialize.DEPTH_CERTAIN)
+    assert cluster.get(key, via="n1").ok
+    assert cluster.put(key, "milk", via="n1").ok
+
+
+@pytest.mark.long
+def test_context_that_python_cannot_pack_is_told_its_limit(simulate):
+    world, _ = simulate(NESTING, LEVEL)
+    result = world.run(world.get(b"100000", via="n1"))
+    assert "its context is nested too deeply to be sent. Use at most 100 levels" in result.text
 
 
 def test_defaultdict_with_its_own_rule_for_pickle_keeps_its_default(packer):

@@ -2,7 +2,8 @@
 
 Invariant: the design chooses which of its functions can run, and the client doesn't. These are what its
     classes tell pickle to call, and the defaults of its defaultdicts.
-Invariant: no class or function arrives as a value. As an attribute, it could take the place of a method.
+Invariant: no function arrives as a value, and no class inside an object. As an attribute, either could take
+    the place of a method. A class of the design may be an item, as in `(Put, 1)`.
 Deviation: a class's own rules for pickle get the client's data, and we can't tell what they make of it.
 """
 
@@ -78,8 +79,13 @@ class Outline:
         """Pickle calls methods such as `append`. Packing fills a design's ordinary objects without them."""
         return self.is_open and not (is_yours(self.kind) and layout_of(self.kind).is_known)
 
-    def require_data(self) -> None:
-        if self.kind in (FunctionType, partial):
+    def require_data(self, *, is_in_an_object: bool) -> None:
+        if self.is_function and is_a(self.value, type) and is_yours(self.value):
+            if is_in_an_object:
+                raise ValueError(
+                    f"the class `{self.value.__name__}` can only be in a tuple, list, set or dict"
+                )
+        elif self.kind in (FunctionType, partial):
             raise ValueError(f"a context can only have data, but it has `{self.value.__name__}`")
 
 

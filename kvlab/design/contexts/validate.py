@@ -61,10 +61,11 @@ def require_data(packed: bytes, packer: Packer) -> None:
     for name, argument in _instructions(packed):
         reader.follow(name, argument)
     require(len(reader.stack) == 1 and not reader.below_marks)
-    for part in _all_parts([*reader.stack, *reader.dropped], reader.taken):
-        part.require_data()
-        calls.filled.discard(part)
-    require(not calls.filled)
+    parts = dict.fromkeys(_all_parts([*reader.stack, *reader.dropped], reader.taken))
+    in_objects = _reachable_from([part for part in parts if not part.is_literal])
+    for part in parts:
+        part.require_data(is_in_an_object=part in in_objects)
+    require(calls.filled <= parts.keys())
 
 
 def _instructions(packed: bytes) -> Iterator[tuple[str, Any]]:
@@ -152,6 +153,15 @@ def _all_parts(roots: list[Outline], longest: int) -> Iterator[Outline]:
             path[part] = iter(part.parts)
         if len(path) > DEPTH_MAX:
             raise ValueError(f"it has more than {DEPTH_MAX:,} levels")
+
+
+def _reachable_from(waiting: list[Outline]) -> set[Outline]:
+    found = set()
+    while waiting:
+        if (part := waiting.pop()) not in found:
+            found.add(part)
+            waiting += part.parts
+    return found
 
 
 def _parts_in(value: object) -> int:

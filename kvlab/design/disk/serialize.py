@@ -50,6 +50,9 @@ _NAMING = re.compile(b"[%s]" % (pickle.GLOBAL + pickle.STACK_GLOBAL + pickle.INS
 _REUSED_BYTES_MAX = 4096
 """After a longer result, a pickler's memo is so large that a new one is faster than clearing it."""
 
+DEPTH_CERTAIN = 100
+"""Levels of a value that every Python can pack. Beyond them, pickle may reach the recursion limit."""
+
 _ADVICE = "Use Python's collections and simple classes, and keep an object out of its own sets and keys"
 
 

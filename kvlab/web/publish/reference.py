@@ -22,6 +22,7 @@ from kvlab.course.chapters import chapters
 from kvlab.course.exercise_interface import our_cases, our_mydb, our_projects
 from kvlab.design import node_host, rpc, tasks
 from kvlab.design.contexts import validate
+from kvlab.design.disk import serialize
 from kvlab.design.examples import AFTER_CHAPTER, UNFINISHED
 from kvlab.design.examples import EXAMPLES as EXAMPLE_DESIGNS
 from kvlab.errors import listed
@@ -369,6 +370,11 @@ def code_limits() -> Iterator[str]:
             _bytes(rpc.PACKED_BYTES_MAX),
             "the message isn't sent",
         ),
+        (
+            "nesting depth of a value that you send, save or return as a context",
+            f"{serialize.DEPTH_CERTAIN}",
+            "you may get an error, depending on your version of Python",
+        ),
         ("messages plus spawned tasks, per node and second (simulator)", f"{tasks.BUSY_MAX:,}", stops),
         ("messages plus spawned tasks, per node and second (processes)", f"{tasks.BUSY_MAX_REAL:,}", stops),
     )
@@ -382,10 +388,10 @@ def code_limits() -> Iterator[str]:
     )
     yield (
         "In a design with [siblings](node.md#replicas-and-siblings), a client sends a *context* with each "
-        "write, such as a version vector. A context has two limits:"
+        "write, such as a version vector. A node checks each context that it gets:"
     )
     yield limits_table(
-        ("nesting depth", f"{validate.DEPTH_MAX:,}", _REJECTS),
+        ("nesting depth, even if your Python can send more", f"{validate.DEPTH_MAX:,}", _REJECTS),
         ("number of elements", f"{validate.PARTS_MAX:,}", _REJECTS),
     )
     yield "kvlab counts the elements like this:"
