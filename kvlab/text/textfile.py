@@ -25,6 +25,14 @@ _MARKED = {codecs.BOM_UTF8: "utf-8", codecs.BOM_UTF16_LE: "utf-16-le", codecs.BO
 """The marks that a file can begin with, and what they mean."""
 
 
+class Unreadable(OSError):
+    """A file is there, but we can't read it. A plain OSError doesn't tell a read from a write."""
+
+    @property
+    def advice(self) -> str:
+        return "Make it smaller" if self.errno == errno.EFBIG else "Put a file there that you may read"
+
+
 def unmarked(data: bytes) -> bytes:
     """Return a text without its mark, in UTF-8. If it has no mark, it stays as it is."""
     for mark, encoding in _MARKED.items():
@@ -48,10 +56,13 @@ def text_of(data: bytes) -> str:
 
 def read_data(path: Path) -> bytes:
     """Read a text file, without decoding it. Raises OSError, also if it's too large for a text."""
-    with source_of(path).open("rb") as file:
-        data = file.read(TEXT_BYTES_MAX + 1)
+    try:
+        with source_of(path).open("rb") as file:
+            data = file.read(TEXT_BYTES_MAX + 1)
+    except (PermissionError, IsADirectoryError) as error:
+        raise Unreadable(error.errno, error.strerror, str(path)) from None
     if len(data) > TEXT_BYTES_MAX:
-        raise OSError(errno.EFBIG, f"it's larger than {TEXT_BYTES_MAX // 1_000_000} MB", str(path))
+        raise Unreadable(errno.EFBIG, f"it's larger than {TEXT_BYTES_MAX // 1_000_000} MB", str(path))
     return data
 
 

@@ -10,6 +10,7 @@ from typing import Any
 import click
 
 from kvlab.errors import KvlabError, UserError
+from kvlab.text.textfile import Unreadable
 from kvlab.text.wrapping import sentences, width
 
 
@@ -41,7 +42,11 @@ def no_piece(context: click.Context, argument: click.Parameter, typed: str | Non
 
 def wrapped_error(error: click.ClickException | KvlabError | OSError) -> click.ClickException:
     """Return an error that click prints, with its text wrapped for the terminal."""
-    before, said = "Error: ", not_written(error) if isinstance(error, OSError) else str(error)
+    before, said = "Error: ", str(error)
+    if isinstance(error, Unreadable):
+        said = f"can't read {error.filename}: {error.strerror}. {error.advice}, and try again"
+    elif isinstance(error, OSError):
+        said = not_written(error)
     if isinstance(error, click.ClickException):
         said = error.format_message()
     if isinstance(error, click.BadParameter) and error.ctx and isinstance(error.param, click.Argument):
