@@ -258,7 +258,7 @@ def showing_progress(of: Exercise, only: Sequence[str] = ()) -> Iterator[Report]
 
     def report(done: Sequence[Check]) -> None:
         lines = [line for check in done for line in list_line(check, width())]
-        lines.append((f"  {len(done)} of {len(only) or of.points} checks are done ...", "bright_black"))
+        lines.append((f"  {len(done)} of {len(only) or of.points} checks are done ...", "dim"))
         live.update(Text("\n").join(Text(*line) for line in lines[1 - live.console.height :]), refresh=True)
 
     with Live(console=Console(stderr=True), auto_refresh=False, transient=True) as live:

@@ -12,6 +12,7 @@ import msgspec
 
 from kvlab import stages
 from kvlab.check.stage_guarantees import promises_of, table
+from kvlab.cli.terminal.output import styled
 from kvlab.errors import UserError
 from kvlab.promises import LEGEND
 from kvlab.text.wrapping import width, wrapped
@@ -87,4 +88,4 @@ def _print_diff(old: Path | None, new: Path | None) -> None:
     )
     for line in difflib.unified_diff(before[1], after[1], before[0], after[0], lineterm="", n=2):
         color = {"+": "green", "-": "red", "@": "cyan"}.get(line[:1])
-        click.echo(click.style(line, fg=color) if color else line)
+        click.echo(styled(line, fg=color) if color else line)

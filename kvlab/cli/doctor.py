@@ -28,6 +28,7 @@ from typing import TYPE_CHECKING
 import click
 from packaging.requirements import Requirement
 
+from kvlab.cli.terminal.output import styled
 from kvlab.config import NODES_MAX
 from kvlab.text.wrapping import wrapped
 from kvlab.version import exact_version
@@ -411,7 +412,7 @@ def print_findings(findings: Iterable[Diagnosis]) -> None:
     for finding in findings:
         said = wrapped(finding.says, f"{finding.verdict:7}  {finding.check:13}  ")
         mark = len(finding.verdict)
-        click.echo(click.style(said[:mark], fg=COLORS[finding.verdict]) + said[mark:])
+        click.echo(styled(said[:mark], fg=COLORS[finding.verdict]) + said[mark:])
         if finding.fix:
             click.echo(wrapped(finding.fix, f"{'':24} -> "))
 

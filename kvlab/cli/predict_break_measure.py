@@ -14,7 +14,7 @@ import click
 from kvlab.cli.options import FILE
 from kvlab.cli.progress.find_workspace import reader_in, your_workspace
 from kvlab.cli.progress.next_step import way_after
-from kvlab.cli.terminal.output import no_piece, say, show_lines
+from kvlab.cli.terminal.output import no_piece, say, show_lines, styled
 from kvlab.course.breaking import Became, Broken, report_lines
 from kvlab.course.exercise_interface import Exercise, ProjectExercise, chapter_with, exercise
 from kvlab.course.measuring import as_csv, as_lines, explained, measured
@@ -78,7 +78,7 @@ def predict_command(chapter: str, answers: str | None) -> None:
         return int(click.prompt(prompt, value_proc=partial(_choice, question)))
 
     def tell(answered: Answered) -> None:
-        click.echo(click.style(f"   {answered.sentence}", fg="green" if answered.correct else "red"))
+        click.echo(styled(f"   {answered.sentence}", fg="green" if answered.correct else "red"))
 
     found = ask_all(scenario, ask, tell, lambda text: click.echo(wrapped(text, "   ")))
     correct = sum(answered.correct for answered in found)

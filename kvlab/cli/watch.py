@@ -238,7 +238,7 @@ def _without_code(you: Reader, stop: Stop) -> Stop | None:
 def _keys_line(keys: Mapping[str, str]) -> Line:
     parts = [f"{key}: {what}" for key, what in keys.items()]
     gap = "   " if len("   ".join(parts)) < width() else "  "
-    return gap.join(parts), "bright_black"
+    return gap.join(parts), ""
 
 
 def _watch(watcher: PieceWatcher) -> Stop | None:

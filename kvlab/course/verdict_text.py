@@ -23,7 +23,7 @@ from kvlab.text.wrapping import WIDTH_MAX, rewrapped, sentences, with_command, w
 from kvlab.world.print_capture import Prints
 
 MARKS = {CheckOutcome.PASSED: "ok", CheckOutcome.TO_DO: "..", CheckOutcome.NOT_TRIED: "--"}
-COLORS = {CheckOutcome.PASSED: "green", CheckOutcome.TO_DO: "yellow", CheckOutcome.NOT_TRIED: "bright_black"}
+COLORS = {CheckOutcome.PASSED: "green", CheckOutcome.TO_DO: "yellow", CheckOutcome.NOT_TRIED: "dim"}
 
 HEADINGS = {
     CallLogKind.CALLS: "the shortest way to see it",

@@ -11,7 +11,7 @@ import click
 from kvlab.cli.progress.choose_track import choose, track_option
 from kvlab.cli.progress.find_workspace import reader_in, your_workspace
 from kvlab.cli.progress.next_step import command_for, way_lines
-from kvlab.cli.terminal.output import say, show_lines
+from kvlab.cli.terminal.output import say, show_lines, styled
 from kvlab.course import workspace
 from kvlab.course.curriculum import FINALE, STEPS, Step, Stop, Track, path, steps_of
 from kvlab.course.exercise_interface import (
@@ -167,5 +167,5 @@ def _drawn(yours: Collection[int]) -> Iterator[str]:
         cells = []
         for number in numbers:
             name = f"{known[number].module:^{widest}}"
-            cells.append(click.style(f"[ {name} ]", "green", bold=True) if number in yours else f"  {name}  ")
+            cells.append(styled(f"[ {name} ]", "green", bold=True) if number in yours else f"  {name}  ")
         yield f"  {does:<{max(map(len, ROWS))}}  {' '.join(cells)}".rstrip()

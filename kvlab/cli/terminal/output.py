@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import errno
+import os
 import sys
 from collections.abc import Iterable
 from typing import Any
@@ -13,17 +14,25 @@ from kvlab.errors import KvlabError, UserError
 from kvlab.text.textfile import Unreadable
 from kvlab.text.wrapping import sentences, width
 
+_EMPHASIS: dict[str, dict[str, Any]] = {"bold": {"bold": True}, "dim": {"dim": True}}
+"""What a line can have in place of a color. Bright black isn't safe: it's the background of some themes."""
+
+
+def styled(text: str, fg: str | None = None, **style: Any) -> str:
+    """Do what `click.style` does, but without the color if NO_COLOR is set: see no-color.org."""
+    return click.style(text, fg=None if os.environ.get("NO_COLOR") else fg, **style)
+
 
 def say(text: str = "", *, err: bool = False, **style: Any) -> None:
     """Print sentences, wrapped for the terminal. `style` is click's."""
     lines = sentences(text, width(sys.stderr if err else sys.stdout))
-    click.echo(click.style(lines, **style) if style else lines, err=err)
+    click.echo(styled(lines, **style) if style else lines, err=err)
 
 
 def show_lines(lines: Iterable[tuple[str, str]]) -> None:
     """Print lines in their colors. They have the right width already."""
     for line, color in lines:
-        click.echo(click.style(line, bold=True) if color == "bold" else click.style(line, fg=color or None))
+        click.echo(styled(line, **_EMPHASIS.get(color, {"fg": color or None})))
 
 
 def not_written(error: OSError) -> str:

@@ -49,7 +49,7 @@ class PageRows(NamedTuple):
 def console(theme: Theme) -> Console:
     """Return what knows the styles by name. The names of colors are those that a verdict uses."""
     colors = {"accent": ACCENT, "dim": DIM, "faint": FAINT, "green": GOOD, "red": BAD, "yellow": ACCENT}
-    colors |= {"bright_black": DIM, "cyan": PALETTE[0], "code": PALETTE[0]}
+    colors |= {"cyan": PALETTE[0], "code": PALETTE[0]}
     styles = {
         name: Style(color=color) if theme.color else Style(dim=color in (DIM, FAINT) or None)
         for name, color in colors.items()
