@@ -1,10 +1,12 @@
 """Read a workspace from a zip, made by the site's "Download my work" or by any program that zips.
 
-Invariant: a zip is read as a whole before anything is written, and nothing is ever overwritten.
+Invariant: a zip is read and tried out as a whole before anything is written, and nothing is ever overwritten.
 """
 
 from __future__ import annotations
 
+import os
+import tempfile
 import zipfile
 import zlib
 from pathlib import Path, PurePosixPath
@@ -67,7 +69,24 @@ def unpack(path: Path, folder: Path) -> Workspace:
     Lessons and scripts that came with kvlab stay as they are in the new workspace.
     """
     files = read(path)
-    mine = begin(folder)
+    with tempfile.TemporaryDirectory(prefix="kvlab-import-") as trial:
+        empty = begin(Path(trial))
+        try:
+            tried = _fill(empty, files)
+            tried.handed_out()
+            for of in exercises().values():
+                tried.version(of)  # this reads the reader's file, as the next command will
+        except OSError as error:
+            if error.filename is None:  # the disk is full
+                raise
+            raise UserError(
+                f"can't import {os.path.relpath(error.filename, trial)} from {path.name}: {error.strerror}. "
+                "Nothing was written. Take that file out of the zip, and try again"
+            ) from None
+    return _fill(begin(folder), files)
+
+
+def _fill(mine: Workspace, files: dict[str, bytes]) -> Workspace:
     yours = {PROGRESS, *RULES, "break.scenario", *(of.piece for of in exercises().values())}
     for name, data in files.items():
         target = mine.folder / name

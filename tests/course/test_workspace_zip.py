@@ -14,8 +14,10 @@ from kvlab.course.pieces import loader
 from kvlab.course.workspace_zip import unpack
 from kvlab.design.examples import example
 from kvlab.grade.load_class import gather
+from kvlab.text.textfile import TEXT_BYTES_MAX
 
 RING = loader.chapter(3)
+TOO_LARGE = "#" * (TEXT_BYTES_MAX + 1)
 
 
 def make_zip(path: Path, files: dict[str, str]) -> Path:
@@ -81,6 +83,30 @@ def test_zip_that_is_not_a_workspace_is_refused_and_writes_nothing(
     assert done.exit_code == 2
     assert said in done.output
     assert [path.name for path in tmp_path.iterdir()] == ["work.zip"]
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("name", "why"),
+    [
+        ("mydb/mydb-1/mydb_1.py", "it's larger than"),
+        ("mydb/mydb-1/letter.md", "it's larger than"),
+        ("chapters/03_ring/ring.py", "it's larger than"),
+        ("chapters/03_ring/lesson.md/notes", ""),
+    ],
+)
+def test_zip_with_a_file_that_cannot_be_imported_writes_nothing(name: str, why: str, tmp_path: Path) -> None:
+    done = init(make_zip(tmp_path / "work.zip", {"kvlab.txt": "", name: TOO_LARGE}), tmp_path / "kv")
+    said = " ".join(done.output.split())
+    assert f"can't import {name.removesuffix('/notes')} from work.zip: {why}" in said
+    assert (done.exit_code, "Nothing was written" in said) == (2, True)
+    assert [path.name for path in tmp_path.iterdir()] == ["work.zip"]
+
+
+@pytest.mark.long
+def test_large_file_that_kvlab_never_reads_is_imported(tmp_path: Path) -> None:
+    packed = make_zip(tmp_path / "work.zip", {"kvlab.txt": "", "notes.txt": TOO_LARGE})
+    assert (unpack(packed, tmp_path / "kv").folder / "notes.txt").stat().st_size == len(TOO_LARGE)
 
 
 def test_file_that_is_not_a_zip_is_refused(tmp_path: Path) -> None:
