@@ -160,7 +160,7 @@ def grader_version() -> tuple[str, str]:
 def _saved(path: Path) -> PieceVerdict | None:
     try:
         return msgspec.json.decode(path.read_bytes(), type=PieceVerdict)
-    except (OSError, msgspec.MsgspecError):
+    except (OSError, msgspec.MsgspecError, RecursionError):
         return None
 
 

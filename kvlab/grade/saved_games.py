@@ -118,7 +118,7 @@ def _name_of(scenario: bytes, of: Exercise) -> str:
 
 
 def _ruling(win: Win, path: Path, limits: Limits) -> Ruling:
-    with suppress(OSError, msgspec.MsgspecError):
+    with suppress(OSError, msgspec.MsgspecError, RecursionError):
         return msgspec.json.decode(path.read_bytes(), type=Ruling)
     assert win.of is not None
     ruling = _replay(win.handed_in.file.content, win.of, limits)

@@ -234,7 +234,12 @@ def test_defense_that_the_level_no_longer_has_begins_again(change):
 
 @pytest.mark.parametrize(
     ("old", "new", "why"),
-    [('"format":1', '"format":2', "newer kvlab"), ("}", "", "damaged"), ("deliver", "lose", "its move 2")],
+    [
+        ('"format":1', '"format":2', "newer kvlab"),
+        ("}", "", "damaged"),
+        ("deliver", "lose", "its move 2"),
+        pytest.param("{", '{"x":' + "[" * 200_000, "damaged", id="deep"),
+    ],
 )
 def test_checkpoint_that_does_not_fit_leaves_a_new_game(old, new, why):
     play = GameController(level("5"))

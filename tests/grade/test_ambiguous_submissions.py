@@ -403,6 +403,13 @@ def test_accident_of_the_machine_is_tried_again_and_never_saved(accidents, expec
     assert (grade({"ann/store.py": GOOD}).exit_code, points()) == (0, {"ann": "16"})
 
 
+def test_saved_verdict_that_is_nested_too_deeply_is_graded_again(grade):
+    grade({"ann/store.py": GOOD})
+    (saved,) = (file for file in Path().rglob("*") if file.is_file() and b'"checks":[' in file.read_bytes())
+    saved.write_text('{"x":' + "[" * 200_000)
+    assert (grade({"ann/store.py": GOOD}).exit_code, points()) == (0, {"ann": "16"})
+
+
 def test_verdict_is_saved_under_the_exact_grader_and_checks(tmp_path, monkeypatch):
     other = msgspec.structs.replace(STORE, folder=tmp_path)
     other.checks.write_bytes(STORE.checks.read_bytes())

@@ -46,5 +46,5 @@ class Checkpoint(Versioned, frozen=True):
             if msgspec.json.decode(text, type=Versioned).format > FORMAT:
                 raise UserError("a newer kvlab has stored it")
             return msgspec.json.decode(text, type=cls)
-        except (msgspec.DecodeError, UnicodeError) as error:
+        except (msgspec.DecodeError, UnicodeError, RecursionError) as error:
             raise UserError("what was stored is damaged") from error
