@@ -15,8 +15,8 @@ from kvlab.text.script_words import OPERATORS, Misread, Word, quoted, to_bytes
 
 DURATION_MAX_MS = 24 * 3_600_000
 
-_UNIT_MS = {"ms": 1, "s": 1000, "m": 60_000}
-_DURATION = re.compile(r"([0-9]{1,9}(?:\.[0-9]{1,3})?)(ms|s|m)")
+_UNIT_MS = {"ms": 1, "s": 1000, "m": 60_000, "h": 3_600_000}
+_DURATION = re.compile(r"([0-9]{1,9}(?:\.[0-9]{1,3})?)(ms|s|m|h)")
 _SIZE = re.compile(r"([0-9]{1,12})\s*([kmg]?)b?")
 _NUMBER = re.compile(r"[0-9]{1,12}")
 _PERCENT = re.compile(r"([0-9]{1,3}(?:\.[0-9]{1,2})?)%")
@@ -191,8 +191,8 @@ class Reader:
             hint = ". The unit is missing" if _NUMBER.fullmatch(text) else ""
             self.wrong(f"a duration, such as 2s, 80ms or 1m{hint}", word)
         if ms.denominator != 1 or not low <= ms <= DURATION_MAX_MS:
-            longest = DURATION_MAX_MS // 60_000
-            self.wrong(f"a duration of whole milliseconds, {low}ms to {longest}m", word)
+            longest = DURATION_MAX_MS // _UNIT_MS["h"]
+            self.wrong(f"a duration of whole milliseconds, {low}ms to {longest}h", word)
         return int(ms)
 
     def size(self) -> int:

@@ -54,6 +54,11 @@ def refused(text: str) -> str:
     return str(caught.value)
 
 
+def test_a_duration_may_be_in_hours_up_to_its_limit() -> None:
+    assert parse_line("wait 24h") == parse_line("wait 1440m")
+    assert parse_line("skew n1 -1.5h") == parse_line("skew n1 -90m")
+
+
 def test_a_scenario_becomes_a_list_of_commands() -> None:
     first, third = ReplicaOf(b"cart:42", 1), ReplicaOf(b"cart:42", 3)
     commands = parse(A_SCENARIO).commands
@@ -169,6 +174,7 @@ def test_mistake_is_shown_with_its_line_a_mark_and_the_usage() -> None:
         ("put k v\\", 7, "backslash"),
         ("wait 5", 5, "The unit is missing"),
         ("wait 0.5ms", 5, "whole milliseconds"),
+        ("wait 25h", 5, "1ms to 24h"),
         ("wait untill get k = v", 5, "or `until`"),
         ("wait until get k = v withing 5s", None, ""),
         ("wait until result = ok 5s", 23, "within"),
