@@ -5,6 +5,7 @@ import runpy
 import sys
 import traceback
 from importlib.util import module_from_spec, spec_from_file_location
+from types import SimpleNamespace
 
 import pytest
 
@@ -112,6 +113,12 @@ def test_python_on_another_design_names_the_lab_once(save, python, name):
 )
 def test_file_with_its_own_program_prints_only_what_that_prints(save, python, program):
     assert python(save("mydb/mydb-1/mydb_1.py", f"{STARTER}\n{program}\n")) == "mine\n"
+
+
+def test_program_whose_file_is_gone_still_defines_its_class(tmp_path, monkeypatch, capsys):
+    monkeypatch.setitem(sys.modules, "__main__", SimpleNamespace(__file__=str(tmp_path / "gone.py")))
+    type("Dynamo", (kvlab.Node,), {"__module__": "__main__"})
+    assert capsys.readouterr() == ("", "")
 
 
 def test_importing_a_design_prints_nothing(save, imported, capsys):

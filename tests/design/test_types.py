@@ -11,7 +11,8 @@ from kvlab.course.projects.project import CheckKind
 from kvlab.course.projects.run_checks import run_checks
 from kvlab.design.examples import example
 
-TYPED = Path(__file__).with_name("typed")
+CHAPTER_6 = Path(__file__).parent / "right" / "typed_chapter_6.py"
+FORMS = Path(__file__).with_name("typed_forms.txt")  # only for mypy: it's no design that runs
 OURS = sorted(example("dynamo").parent.glob("*.py"))
 
 
@@ -34,12 +35,12 @@ def test_our_designs_have_no_type_errors(mypy):
 
 @pytest.mark.processes
 def test_typed_designs_have_only_their_marked_errors_in_strict_mode(mypy):
-    assert mypy("--strict", *TYPED.glob("*.py")) == "Success: no issues found in 2 source files"
+    assert mypy("--strict", CHAPTER_6, FORMS) == "Success: no issues found in 2 source files"
 
 
 @pytest.mark.long
 def test_typed_chapter_6_passes_its_checks():
     """The fuzzer's check is left out, because it takes seconds."""
     names = [check.name for check in task(6).checks if check.trial is not CheckKind.RANDOM]
-    checks = run_checks(task(6), TYPED / "chapter_6.py", only=names)
+    checks = run_checks(task(6), CHAPTER_6, only=names)
     assert [check.name for check in checks if check.passed] == names
