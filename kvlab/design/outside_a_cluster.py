@@ -31,7 +31,8 @@ def made_by_hand(node_class: type) -> AttributeError:
         f"`{node_class.__name__}()` makes a node outside a cluster, so it has no store, disk, peers or "
         f"clock. To try your class, start it with kvlab.Cluster({file.name!r})"
     )
-    if file.parent.parent.name == "mydb" and (tests := file.with_name(f"test_{file.name}")).is_file():
+    tests = file.with_name(f"test_{file.name}")
+    if tests.is_file() and "Cluster(" in read_text(tests):  # in an older workspace, it only runs checks
         said += f". For an example, see {tests}"
     return AttributeError(said, name=None)  # without a name, Python suggests no other spelling
 

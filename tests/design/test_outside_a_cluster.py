@@ -66,15 +66,14 @@ def test_node_that_was_made_by_hand_points_to_a_cluster(save, imported, line):
 
 
 @pytest.mark.parametrize(
-    ("folder", "has_tests", "is_named"),
-    [("mydb/mydb-5", True, True), ("mydb/mydb-5", False, False), ("elsewhere", True, False)],
+    ("tests", "is_named"), [("kvlab.Cluster('mydb_5.py')", True), ("check('mydb-5')", False), (None, False)]
 )
-def test_error_names_the_tests_only_if_the_chapter_has_them(save, imported, folder, has_tests, is_named):
-    if has_tests:
-        save(f"{folder}/test_mydb_5.py", "")
+def test_error_names_the_tests_only_if_they_have_an_example(save, imported, tests, is_named):
+    if tests:
+        save("mydb/mydb-5/test_mydb_5.py", tests)
     with pytest.raises(AttributeError) as raised:
-        imported(save(f"{folder}/mydb_5.py")).Dynamo().store.get("cart")
-    assert str(raised.value).endswith(f"{folder}/test_mydb_5.py") == is_named
+        imported(save("mydb/mydb-5/mydb_5.py")).Dynamo().store.get("cart")
+    assert str(raised.value).endswith("mydb/mydb-5/test_mydb_5.py") == is_named
 
 
 def test_node_that_was_made_by_hand_still_runs_methods_that_need_no_cluster():
