@@ -16,13 +16,13 @@ import re
 from collections.abc import Iterable, Iterator
 from fnmatch import fnmatch
 from functools import lru_cache
-from hashlib import sha256
 from pathlib import Path
 from textwrap import dedent
 
 import msgspec
 
 from kvlab.course.chapters import read_toml
+from kvlab.course.digests import code_digest, digest, same_code
 from kvlab.course.exercise_interface import LETTER, Exercise, ProjectExercise, exercises
 from kvlab.course.projects.project import CASES
 from kvlab.errors import UserError
@@ -47,6 +47,8 @@ class Released(msgspec.Struct, forbid_unknown_fields=True):
 
     texts: list[str] = []
     """Digests of the docstrings in its starters."""
+    starters: list[str] = []
+    """Digests of the code in its starters, which a formatter doesn't change."""
     files: dict[str, list[str]] = {}
     """Digests of each file that went into a workspace, by its name."""
     checks: dict[str, str] = {}
@@ -65,11 +67,6 @@ def released(chapter: Exercise) -> Released:
     path = _file_of(chapter)
     found: Released = read_toml(path, Released) if path.exists() else Released()
     return found
-
-
-def digest(text: str) -> str:
-    """Return the digest of a text. It's the same for all line ends and encodings."""
-    return sha256(text.encode()).hexdigest()[:12]
 
 
 # -- files ---------------------------------------------------------------------------------------
@@ -125,11 +122,20 @@ def with_includes(lesson: str) -> str:
 
 def is_given(chapter: Exercise, name: str, text: str) -> bool:
     """Return whether this file is still as kvlab wrote it, in this version or a released one."""
-    if isinstance(chapter, ProjectExercise) or name == chapter.tests:
+    if name == chapter.piece:
+        today: str | None = chapter.starter_text
+    elif isinstance(chapter, ProjectExercise) or name == chapter.tests:
         today = dict(given_files(chapter)).get(name)
     else:
         today = read_text(chapter.file(name))
     return text == today or digest(text) in released(chapter).files.get(name, ())
+
+
+def is_starter(chapter: Exercise, text: str) -> bool:
+    """Return whether this piece has the code of a starter, in any layout and with any comments."""
+    if is_given(chapter, chapter.piece, text) or same_code(text, chapter.starter_text):
+        return True
+    return code_digest(text) in released(chapter).starters
 
 
 def is_older(chapter: Exercise, text: str) -> bool:
@@ -178,12 +184,14 @@ def main() -> None:
     for chapter in exercises().values():
         before = released(chapter)
         texts = {*before.texts, *_docstrings(chapter.starter_text)}
+        starters = {*before.starters, code_digest(chapter.starter_text)}
         files = {name: {*digests} for name, digests in before.files.items()}
         for name, text in given_files(chapter):
             files.setdefault(name, set()).add(digest(text))
         lines = [
             "# What released versions had: see kvlab/course/released_files.py. Only add to this file.",
             f"texts = {json.dumps(sorted(texts))}",  # TOML writes a list of texts as JSON does
+            f"starters = {json.dumps(sorted(starters))}",
             "",
             "[files]",
             *(f'"{name}" = {json.dumps(sorted(files[name]))}' for name in sorted(files)),

@@ -13,6 +13,7 @@ from pathlib import Path, PurePosixPath
 
 from kvlab.course.curriculum import AT
 from kvlab.course.exercise_interface import exercises, our_mydb
+from kvlab.course.progress.edits import EDITS, edits_in
 from kvlab.course.progress.file import PROGRESS, done_in
 from kvlab.course.progress.git_merge_rules import RULES, add_git_rules
 from kvlab.course.workspace import Updated, Workspace, begin
@@ -87,7 +88,7 @@ def unpack(path: Path, folder: Path) -> Workspace:
 
 
 def _fill(mine: Workspace, files: dict[str, bytes]) -> Workspace:
-    yours = {PROGRESS, *RULES, "break.scenario", *(of.piece for of in exercises().values())}
+    yours = {PROGRESS, EDITS, *RULES, "break.scenario", *(of.piece for of in exercises().values())}
     for name, data in files.items():
         target = mine.folder / name
         if target.name in yours or not target.exists():
@@ -97,6 +98,6 @@ def _fill(mine: Workspace, files: dict[str, bytes]) -> Workspace:
         if mine.chapter_folder(of).is_dir():
             mine.give(of, Updated())
     add_git_rules(mine.folder)
-    if any(word == AT for _, word in mine.noted()):
-        (mine.folder / PROGRESS).touch()  # it says where the reader is, whichever piece was written last
+    if EDITS not in files and any(word == AT for _, word in mine.noted()):
+        edits_in(mine.folder).save_all()  # the progress says where the reader is, whatever they have begun
     return mine

@@ -11,7 +11,7 @@ from functools import cache
 
 from kvlab.course.exercise_interface import Exercise, ProjectExercise
 from kvlab.course.projects.project import MYDB
-from kvlab.course.released_files import digest, released
+from kvlab.course.released_files import is_starter
 from kvlab.design.examples import AFTER_CHAPTER, example
 from kvlab.text.textfile import text_of
 
@@ -24,7 +24,7 @@ REPAIR_LINES_MAX = 10
 
 def is_begun(text: bytes, chapter: Exercise) -> bool:
     """Return whether a piece has code in it that isn't the starter's, of this version or a released one."""
-    if digest(text_of(text)) in released(chapter).files.get(chapter.piece, ()):
+    if is_starter(chapter, text_of(text)):
         return False
     if _has_a_starter(chapter):  # a repair may change only a constant
         return _lines_of(text) not in (_lines_of(chapter.starter_text.encode()), [])

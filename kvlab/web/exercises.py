@@ -17,13 +17,14 @@ import msgspec
 from kvlab.course import breaking, measuring, predict, workspace_zip
 from kvlab.course.chapters import ExerciseHint, rule_and_likely
 from kvlab.course.curriculum import Noted
+from kvlab.course.digests import names_code
 from kvlab.course.exercise_interface import Exercise, ProjectExercise, exercise, exercises, our_mydb
 from kvlab.course.mydb.task import Task, task
 from kvlab.course.pieces import loader
 from kvlab.course.progress.file import FROM, PROGRESS, done_in
 from kvlab.course.projects.project import MYDB
 from kvlab.course.projects.step_budget import METER
-from kvlab.course.released_files import digest, is_given
+from kvlab.course.released_files import is_given, is_starter
 from kvlab.course.runner import piece_checker
 from kvlab.course.runner.choose_hint import hints_for
 from kvlab.course.runner.project_checker import grade_project
@@ -256,8 +257,13 @@ class Exercises:
 
 def _is_work(of: Exercise, name: str, text: str, noted: Noted) -> bool:
     """Return whether the reader has written this file. A page makes its own copies for mydb."""
-    is_a_copy = f"file={digest(text)}" in noted.get((of.key, FROM), "").split()
-    return not is_given(of, name, text) and (not is_a_copy or (of.key, "build") in noted)
+    if name != of.piece:
+        return not is_given(of, name, text)
+    is_a_copy = names_code(noted.get((of.key, FROM), ""), text)
+    if is_given(of, name, text) or (is_a_copy and (of.key, "build") not in noted):
+        return False
+    has_own_words = not set(re.findall(r"\w+", text)) <= set(re.findall(r"\w+", of.starter_text))
+    return has_own_words or not is_starter(of, text)  # a formatter adds no word, but a comment does
 
 
 def _task(name: str) -> Task:

@@ -279,6 +279,12 @@ def test_update_renews_a_corrected_starter_only_if_it_is_untouched():
     teachers(starter=f"# second\n{STARTER}")
     kvlab("init --update .")
     assert piece.read_text().startswith("# second")
+    piece.write_text(commented := f"# mine\n{STARTER}")
+    kvlab("init --update .")
+    assert piece.read_text() == commented
+    teachers(starter=f"{STARTER}\nROOM = 3\n")
+    kvlab("init --update .")
+    assert ("ROOM" in piece.read_text(), piece.with_name("seats.1.bak").read_text()) == (True, commented)
     piece.write_text(SOLUTION)
     teachers(starter=f"# third\n{STARTER}")
     kvlab("init --update .")

@@ -1,11 +1,9 @@
 """`kvlab progress` lists all that you work on, and never sends you to something that is done."""
 
 import json
-import os
 
 import pytest
 
-from kvlab.course import workspace
 from kvlab.course.progress import current_exercise
 from kvlab.course.progress.file import EXERCISES
 from tests.cases.fixtures import CACHE, SOLUTION, WITH_LEVEL, kvlab, put, teachers
@@ -23,7 +21,6 @@ def passes(mine, of):
 def test_case_is_next_until_it_passes(mine, monkeypatch, folder):
     monkeypatch.chdir(folder)
     mine.piece(CACHE).write_text(SOLUTION)
-    os.utime(mine.folder / workspace.PROGRESS, (0, 0))  # the clock of files may be too coarse to tell
     assert "Next: Repair (Chapter 1, step 4 of 4): kvlab watch stale-cache" in said(kvlab("progress"))
     passes(mine, CACHE)
     assert "Next: Learn (Chapter 2, step 1 of 4)" in said(kvlab("progress"))

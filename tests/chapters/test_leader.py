@@ -1,7 +1,6 @@
 """Chapter 10 can be written one part at a time, and the first nine chapters are a whole book without it."""
 
 import json
-import os
 import re
 import shutil
 import tarfile
@@ -108,7 +107,6 @@ def test_chapter_10_counts_for_a_reader_only_once_it_is_begun(finished):
     assert list(json.loads(kvlab("progress", "--json"))["chapters"]) == list(map(str, NINE))
     assert current_exercise.next_after(finished, 9) is None
     finished.piece(LEADER).write_text(written_until("take"))
-    os.utime(finished.piece(LEADER), (2**32, 2**32))  # the clock of files may be too coarse to tell
     assert "27 of 30 steps are done" in kvlab("progress")
     assert "Next: Build (Chapter 10, step 3 of 3): kvlab watch 10" in kvlab("progress")
 

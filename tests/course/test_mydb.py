@@ -71,12 +71,12 @@ def test_new_reader_gets_no_file_of_ours_and_hears_of_no_pieces(mine):
 
 
 def test_piece_that_you_try_changes_neither_your_track_nor_your_place(mine):
-    write(mine, mydb(1), "# mine\n")
+    write(mine, mydb(1), "mine = 1\n")
     mine.note_checked(mydb(1), "", False)
     write(mine, chapter(3), "ROOM = 3\n")
     assert (mine.track(), Reader(mine).way().on) == (Track.MYDB, Stop(1, Step.BUILD))
     assert current_exercise.chosen(mine, None).key == 3
-    write(mine, mydb(1), "# again\n")
+    write(mine, mydb(1), "again = 1\n")
     assert current_exercise.chosen(mine, None).key == "mydb-1"
 
 
@@ -122,9 +122,9 @@ def test_merge_keeps_the_newest_track_and_all_tips():
 
 @pytest.mark.parametrize("passes", [True, False])
 def test_chapter_begins_with_your_file_and_says_if_it_has_not_passed(mine, passes):
-    write(mine, mydb(1), "# mine\n", passes=passes)
+    write(mine, mydb(1), "mine = 1\n", passes=passes)
     assert current_exercise.chosen(mine, None).key == ("mydb-2" if passes else "mydb-1")
-    assert begun_with(mine, 2) == "# mine\n"
+    assert begun_with(mine, 2) == "mine = 1\n"
     said = starting_file.origin(mine, mydb(2))
     assert ("your mydb_1.py" in said, "hasn't passed" in said) == (True, not passes)
     assert begun_with(mine, 3) == mydb(3).starter_text, "an unchanged copy is no file of yours"
@@ -134,31 +134,31 @@ def test_chapter_begins_with_your_file_and_says_if_it_has_not_passed(mine, passe
 
 def test_copy_that_you_only_looked_at_follows_your_file_once_that_passes(mine):
     assert begun_with(mine, 2) == OURS
-    write(mine, mydb(1), "# half\n")
+    write(mine, mydb(1), "half = 1\n")
     assert begun_with(mine, 2) == OURS
-    write(mine, mydb(1), "# whole\n", passes=True)
-    assert begun_with(mine, 2) == "# whole\n"
+    write(mine, mydb(1), "whole = 1\n", passes=True)
+    assert begun_with(mine, 2) == "whole = 1\n"
     assert not starting_file.begin(mine, mydb(2))
 
 
 @pytest.mark.parametrize("how", ["changed", "passed", "chosen"])
 def test_file_that_you_have_made_yours_stays(mine, how):
-    code = "# two\n" if how == "changed" else OURS
+    code = "two = 1\n" if how == "changed" else OURS
     write(mine, mydb(2), code, passes=how == "passed")
     if how == "chosen":
         assert "as you chose" in kvlab("reset mydb-2 --ours")
-    write(mine, mydb(1), "# one\n", passes=True)
+    write(mine, mydb(1), "one = 1\n", passes=True)
     mine.update()
     assert begun_with(mine, 2) == code
 
 
 def test_reset_takes_your_file_or_ours_and_keeps_each_old_one(mine):
-    write(mine, mydb(1), "# one\n")
-    write(mine, mydb(2), "# two\n")
+    write(mine, mydb(1), "one = 1\n")
+    write(mine, mydb(2), "two = 1\n")
     assert "`kvlab reset mydb-2 --ours`" in kvlab("reset mydb-2")
     assert "`kvlab reset mydb-2`" in kvlab("reset mydb-2 --ours")
     files = sorted(mine.chapter_folder(mydb(2)).glob("mydb_2.*"))
-    assert [file.read_text() for file in files] == ["# two\n", "# one\n", OURS]
+    assert [file.read_text() for file in files] == ["two = 1\n", "one = 1\n", OURS]
     assert "--ours is for" in kvlab("reset 2 --ours")
 
 
@@ -170,19 +170,19 @@ def test_of_several_windows_only_one_makes_the_file(mine):
 def test_file_from_a_zip_gets_its_task_and_is_carried_on(tmp_path):
     with zipfile.ZipFile(tmp_path / "work.zip", "w") as packed:
         packed.writestr("kvlab.txt", "")
-        packed.writestr("mydb/mydb-1/mydb_1.py", "# one\n")
+        packed.writestr("mydb/mydb-1/mydb_1.py", "one = 1\n")
     moved = unpack(tmp_path / "work.zip", tmp_path / "new")
     assert moved.piece(mydb(1)).with_name("letter.md").is_file()
-    assert (begun_with(moved, 1), begun_with(moved, 2)) == ("# one\n", "# one\n")
+    assert (begun_with(moved, 1), begun_with(moved, 2)) == ("one = 1\n", "one = 1\n")
 
 
 def test_progress_reports_mydb_apart_from_the_pieces_and_leads_to_the_finale(mine):
-    write(mine, mydb(9), "# nine\n", passes=True)
+    write(mine, mydb(9), "nine = 1\n", passes=True)
     mine.go_to(FINALE)
     report = json.loads(kvlab("progress --json"))
     assert (report["mydb"]["mydb-9"]["build"], report["chapters"]["9"]["build"]) == (True, False)
     assert "Next: Finale (After chapter 9): kvlab fuzz mydb-9" in kvlab("progress")
-    write(mine, mydb(9), "# changed\n")
+    write(mine, mydb(9), "changed = 1\n")
     assert "Check it again: `kvlab check mydb-9`" in kvlab("progress")
 
 

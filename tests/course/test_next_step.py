@@ -1,7 +1,6 @@
 """The path through the book: where a reader is, what comes next, and how the commands say it."""
 
 import json
-import os
 import re
 import subprocess
 import sys
@@ -116,16 +115,6 @@ def test_way_begins_at_the_work_that_you_have_begun(lines, here, on, skip):
 def test_only_a_case_and_the_first_step_of_chapter_10_are_called_optional():
     told = [stop for stop in path() if "optional" in stop.advice]
     assert told == [*(stop for stop in path()[4:] if stop.step is Step.REPAIR), Stop(10, Step.LEARN)]
-
-
-def test_piece_that_was_saved_after_the_last_note_is_your_place(mine):
-    mine.note(3, "at", "learn")
-    mine.note(5, "at", "break")
-    piece, noted_ns = mine.piece(chapter(3)), (mine.folder / "kvlab.txt").stat().st_mtime_ns
-    piece.write_text(piece.read_text() + "\nROOM = 3\n")
-    for later_ns, here in ((-(10**9), Stop(5, Step.BREAK)), (10**9, Stop(3, Step.BUILD))):
-        os.utime(piece, ns=(noted_ns + later_ns,) * 2)
-        assert Reader(mine).way().here == here
 
 
 def test_progress_file_names_the_oldest_format_that_can_hold_it(mine):
@@ -277,8 +266,6 @@ def test_zip_keeps_your_place_although_it_has_other_code(mine, tmp_path):
         packed.write("kvlab.txt")
         packed.write("chapters/03_ring/ring.py")
     moved = unpack(tmp_path / "work.zip", tmp_path / "new")
-    written_ns = [file.stat().st_mtime_ns for file in (moved.piece(chapter(3)), moved.folder / "kvlab.txt")]
-    assert written_ns == sorted(written_ns)
     assert Reader(moved).way().on == Stop(5, Step.BREAK)
 
 

@@ -5,6 +5,7 @@ import os
 import shlex
 import shutil
 import subprocess
+import sys
 import zipfile
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import chdir, contextmanager
@@ -17,7 +18,8 @@ from kvlab.cli import main
 from kvlab.course import paste, workspace
 from kvlab.course.chapters import chapter
 from kvlab.course.curriculum import Step, Stop
-from kvlab.course.progress import user_state
+from kvlab.course.progress import current_exercise, user_state
+from kvlab.course.progress.edits import EDITS
 from kvlab.lab.book.pages.create_workspace import make_or_use
 from kvlab.lab.progress.reader_progress import Reader
 from tests.lab.game.playing import digits
@@ -69,7 +71,7 @@ def done(word):
 
 def write(number, *, solves=False):
     mine, of = user_state.reader_workspace(), chapter(number)
-    for file in (mine.folder / "kvlab.txt", *mine.begun().values()):  # the clock of files is coarse
+    for file in mine.begun().values():  # the clock of files is coarse
         os.utime(file, ns=(file.stat().st_mtime_ns - 10**9,) * 2)
     piece = mine.piece(of)
     piece.write_text(of.file("solution.py").read_text() if solves else piece.read_text() + "ROOM = 3\n")
@@ -86,6 +88,29 @@ def on_the_laptop():
         yield
 
 
+def run_formatters(folder):
+    ruff = [sys.executable, "-m", "ruff"]
+    options = ["--quiet", "--no-cache", "--config", "format.quote-style='single'", folder]
+    subprocess.run([*ruff, "check", "--select", "I,F401", "--fix-only", *options], check=True)
+    subprocess.run([*ruff, "format", *options], check=True)
+
+
+def save_as_on_windows(folder):
+    for file in Path(folder).rglob("*"):
+        if file.suffix == ".py" or file.name in ("kvlab.txt", EDITS):
+            file.write_text(file.read_text(encoding="utf-8-sig"), encoding="utf-8-sig", newline="\r\n")
+
+
+def restore_from_a_backup(folder):
+    """Give the files new times: the progress is the oldest, and then come the last chapters."""
+    files = [Path(folder, "kvlab.txt"), *sorted(Path(folder).rglob("*.py"), reverse=True)]
+    for hour, file in enumerate(files):
+        os.utime(file, (3600 * hour,) * 2)
+
+
+TOOLS = (restore_from_a_backup, run_formatters, save_as_on_windows)
+
+
 @pytest.mark.processes
 def test_term_loses_nothing_and_the_place_is_right_each_time():
     win(1)
@@ -94,6 +119,10 @@ def test_term_loses_nothing_and_the_place_is_right_each_time():
     write(1, solves=True)
     kvlab("check")
     assert next_step() == "1 repair"
+    write(2)
+    Reader(user_state.reader_workspace()).go_to(Stop(3, Step.LEARN))  # Ann is stuck, and skips it
+    restore_from_a_backup("ann")
+    assert next_step() == "3 learn"
     write(3)
     assert next_step() == "3 build"
 
@@ -121,8 +150,13 @@ def test_term_loses_nothing_and_the_place_is_right_each_time():
     whole = ([1, 2, 10], [1, 3], "4 build")
     assert (done("break"), done("build"), next_step()) == whole
 
+    for tool in TOOLS:
+        tool("ann")
+        assert (done("break"), done("build"), next_step()) == whole
+        assert current_exercise.chosen(user_state.reader_workspace(), None).key == 4
+
     Path("ann/chapters/05_quorum/quorum.py").unlink()
-    assert "new files: 1," in " ".join(kvlab("init --update ann").stdout.split())
+    assert "new files: 1, renewed: 0" in " ".join(kvlab("init --update ann").stdout.split())
     assert (done("break"), done("build"), next_step()) == whole
 
     shutil.make_archive("class/ann", "zip", "ann")
@@ -252,7 +286,6 @@ def test_code_that_has_passed_moves_no_place_when_you_change_and_check_it(mine):
 
 def test_repair_that_follows_a_first_win_holds_the_place(mine):
     mine.note("zombie", "break")
-    os.utime("kvlab.txt", (0, 0))
     Path("cases/zombie/zombie.py").write_text("ROOM = 3\n")
     mine.note(10, "break")
     assert Reader(mine).way().here == Stop(9, Step.REPAIR)

@@ -116,7 +116,7 @@ def test_check_goes_on_with_the_piece_that_was_saved_last(mine: workspace.Worksp
     mine.choose_track(Track.PIECES)
     ring = loader.chapter(3)
     assert "chapter 1: " in kvlab("check").output
-    mine.piece(ring).write_text(ring.starter.read_text() + "\n")
+    mine.piece(ring).write_text(ring.starter.read_text() + "ROOM = 3\n")
     assert "chapter 3: " in kvlab("check").output
     shutil.copyfile(ring.file("solution.py"), mine.piece(ring))
     assert "hand in chapters/03_ring/ring.py" in kvlab("check").output

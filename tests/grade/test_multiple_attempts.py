@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
+from kvlab.course import released_files
+from kvlab.course.digests import code_digest
 from kvlab.course.exercise_interface import exercise
 from kvlab.course.pieces import loader
-from kvlab.course.released_files import Released, digest
-from kvlab.grade import similarity
 from kvlab.grade.load_class import gather
 from kvlab.grade.submissions import Submission
 from kvlab.grade.uploads.piece_names import is_design
@@ -46,8 +46,9 @@ def test_later_attempt_without_work_replaces_no_work(nothing, options, grade):
 
 def test_starter_of_an_earlier_version_replaces_no_work(grade, monkeypatch):
     old = "class Store:\n    pass\n"
-    monkeypatch.setattr(similarity, "released", lambda _: Released(files={"store.py": [digest(old)]}))
-    grade({on(1, "store.py"): GOOD, on(2, "store.py"): old})
+    before = released_files.Released(starters=[code_digest(old)])
+    monkeypatch.setattr(released_files, "released", lambda _: before)
+    grade({on(1, "store.py"): GOOD, on(2, "store.py"): old.replace("    ", "\t")})
     assert points() == {"Nora Vale": "16"}
 
 

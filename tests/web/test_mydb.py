@@ -160,9 +160,13 @@ def test_copy_that_a_reader_only_looked_at_in_a_terminal_is_not_loaded(exercises
     starting_file.begin(mine, mydb(1))
     mine.piece(mydb(1)).write_text(FORGETFUL)
     starting_file.begin(mine, mydb(2))
+    for file in (mine.piece(mydb(2)), mine.folder / "chapters/03_ring/ring.py"):  # as a formatter does
+        file.write_text(file.read_text().replace("\nclass ", "\n\nclass "))
     found = loaded()
     assert [(one["number"], one["text"]) for one in found["chapters"]] == [("mydb-1", FORGETFUL)]
     assert "build with mydb" in found["progress"]
     assert not [line for line in found["progress"] if " from " in line]
     mine.note("mydb-2", "build")
     assert [one["number"] for one in loaded()["chapters"]] == ["mydb-1", "mydb-2"]
+    file.write_text(file.read_text() + "# Ask Ben on Monday\n")
+    assert [one["number"] for one in loaded()["chapters"]] == [3, "mydb-1", "mydb-2"]

@@ -3,8 +3,8 @@
 That happens when the chapter's Build begins, because only then is the file before it finished. A line of the
 progress file says where the copy came from:
 
-    mydb-5 from yours file=0a1b2c3d4e5f
-    mydb-6 from ours chosen file=6a7b8c9d0e1f
+    mydb-5 from yours file=0a1b2c3d4e5f code=1b2c3d4e5f6a
+    mydb-6 from ours chosen file=6a7b8c9d0e1f code=7b8c9d0e1f2a
 
 Invariant: a file is only replaced after it has become a backup.
 """
@@ -13,16 +13,18 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from kvlab.course.digests import names_code, names_text, same_code, version_of
 from kvlab.course.exercise_interface import Exercise, mydb
 from kvlab.course.progress.file import FROM
 from kvlab.course.progress.locking import locked
 from kvlab.course.projects.project import MYDB
-from kvlab.course.released_files import digest
 from kvlab.course.workspace import Updated, Workspace, free_name
 from kvlab.errors import UserError
 from kvlab.text.textfile import read_text, text_of
 
 YOURS, OURS, CHOSEN = "yours", "ours", "chosen"
+BACKUP = "backup="
+"""What begins the word that names the backup of an early copy, if the reader had changed its text."""
 
 
 def begin(mine: Workspace, of: Exercise) -> bool:
@@ -37,7 +39,7 @@ def begin(mine: Workspace, of: Exercise) -> bool:
     with locked(folder):
         is_new = not (folder / of.piece).exists() or _was_copied_too_early(mine, of)
         if is_new:
-            _copy(mine, of, ours=False)
+            _copy(mine, of, ours=False, is_unasked=True)
     return is_new
 
 
@@ -70,7 +72,9 @@ def origin(mine: Workspace, of: Exercise) -> str:
     copy = f"{of.piece} begins as a copy of"
     if YOURS in words:
         warning = "" if _passes(mine, before) else ", which hasn't passed its checks"
-        return f"{copy} your {before.piece}{warning}."
+        backups = [word.removeprefix(BACKUP) for word in words if word.startswith(BACKUP)]
+        kept = f" Your earlier copy is now {backups[0]}." if backups else ""
+        return f"{copy} your {before.piece}{warning}.{kept}"
     why = "as you chose" if CHOSEN in words else "because you hadn't written one"
     return f"{copy} our {before.piece}, {why}."
 
@@ -102,13 +106,15 @@ def _passes(mine: Workspace, of: Exercise) -> bool:
 def _was_copied_too_early(mine: Workspace, of: Exercise) -> bool:
     """Return whether the reader only had a look at this step, and has finished the one before since."""
     words, before = _origin_words(mine, of), step_before(of)
-    is_unchanged = f"file={mine.version(of)}" in words
-    if before is None or not is_unchanged or CHOSEN in words or (of.key, "build") in mine.noted():
+    if before is None or not words or CHOSEN in words or (of.key, "build") in mine.noted():
         return False
-    return _passes(mine, before) and mine.version(before) != mine.version(of)
+    copy = read_text(mine.piece(of))
+    if not names_code(" ".join(words), copy) or not _passes(mine, before):
+        return False
+    return not same_code(copy, read_text(mine.piece(before)))
 
 
-def _copy(mine: Workspace, of: Exercise, *, ours: bool) -> Path | None:
+def _copy(mine: Workspace, of: Exercise, *, ours: bool, is_unasked: bool = False) -> Path | None:
     target = mine.chapter_folder(of) / of.piece
     if not ours and (before := yours_before(mine, of)):
         code, source = mine.piece(before).read_bytes(), YOURS
@@ -116,8 +122,10 @@ def _copy(mine: Workspace, of: Exercise, *, ours: bool) -> Path | None:
         code, source = of.starter_text.encode(), f"{OURS} {CHOSEN}" if ours else OURS
     mine.give(of, Updated())
     kept = target.rename(free_name(target)) if target.exists() else None
+    if kept and is_unasked and not names_text(" ".join(_origin_words(mine, of)), read_text(kept)):
+        source += f" {BACKUP}{kept.name}"
     # The note comes first. Without it, the copy would look like new work, and move the reader's place.
-    mine.note(of.key, FROM, f"{source} file={digest(text_of(code))}")
+    mine.note(of.key, FROM, f"{source} {version_of(text_of(code))}")
     with target.open("xb") as file:
         file.write(code)
     return kept

@@ -9,6 +9,7 @@ from kvlab.course.exercise_interface import PROJECT_ENDING, Exercise, exercise, 
 from kvlab.course.pieces import loader
 from kvlab.course.pieces.loader import Chapter
 from kvlab.course.progress import user_state
+from kvlab.course.progress.edits import edits_in
 from kvlab.course.projects import workspace_files
 from kvlab.course.projects.project import MYDB, OURS
 from kvlab.course.verdict import Key
@@ -66,11 +67,11 @@ def _is_beside_the_place(workspace: Workspace, of: Exercise) -> bool:
         return True
     if stop.key_on(workspace.track()) == of.key or (of.key, "build") in workspace.noted():
         return False
-    # The other track counts only until the reader's own one has a newer file.
+    # The other track counts only until the reader's own one has a newer edit.
     own = way(workspace.progress())
     at_place = exercise(own.here.key_on(own.track))
-    file = workspace.chapter_folder(at_place) / at_place.piece
-    return file.is_file() and file.stat().st_mtime_ns < workspace.piece(of).stat().st_mtime_ns
+    file, edited = workspace.chapter_folder(at_place) / at_place.piece, edits_in(workspace.folder).in_order
+    return file in edited and workspace.piece(of) in edited[edited.index(file) :]
 
 
 def _in_current_folder(workspace: Workspace) -> Exercise | None:
@@ -84,26 +85,23 @@ def _in_current_folder(workspace: Workspace) -> Exercise | None:
 
 
 def _saved_last(workspace: Workspace) -> Exercise | None:
-    """Return the exercise whose piece the reader has changed last."""
-
-    def saved_ns(of: Exercise) -> int:
-        return workspace.piece(of).stat().st_mtime_ns
-
-    begun = list(filter(workspace.has_begun, exercises().values()))
-    last_ns = max(map(saved_ns, begun), default=0)
-    for folder in workspace_files.folders(workspace.folder):
-        # Reading a teacher's file can fail, so read it only if there's newer code in its folder.
-        code = [file for file in folder.glob("*.py") if not file.name.startswith("test_")]
-        if any(file.stat().st_mtime_ns > last_ns for file in code):
-            begun += filter(workspace.has_begun, [project_in(folder)])
-    return max(begun, key=saved_ns, default=None)
+    """Return the exercise whose code the reader has changed last."""
+    ours = {workspace.chapter_folder(of): of for of in exercises().values()}
+    teachers = workspace_files.folders(workspace.folder)
+    for file in reversed(edits_in(workspace.folder).in_order):
+        # Reading a teacher's file can fail, so read it only if no other exercise has newer code.
+        of = project_in(file.parent) if file.parent in teachers else ours.get(file.parent)
+        if of is not None and file.name == of.piece and workspace.has_begun(of):
+            return of
+    return None
 
 
 def current(workspace: Workspace) -> int:
-    """Return the chapter whose piece the reader saved last. If it passes, return the next one to do."""
-    saved = {path.stat().st_mtime_ns: number for number, path in workspace.begun().items()}
+    """Return the chapter whose piece the reader changed last. If it passes, return the next one to do."""
+    begun = {path: number for number, path in workspace.begun().items()}
+    edited = [begun[file] for file in edits_in(workspace.folder).in_order if file in begun]
     first, *_, last = workspace.course()
-    now = saved[max(saved)] if saved else first
+    now = edited[-1] if edited else first
     return now if (now, "build") not in workspace.done() else next_after(workspace, now) or last
 
 

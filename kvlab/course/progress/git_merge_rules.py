@@ -4,12 +4,18 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from kvlab.course.progress.edits import EDITS
 from kvlab.course.progress.file import PROGRESS
 from kvlab.course.projects.workspace_files import SOURCES
 
 RULES = {
     # "union" keeps the lines of both sides. A mix of two wins is no win, so "binary" keeps one of them whole.
-    ".gitattributes": (f"{PROGRESS} merge=union", f"{SOURCES} merge=union", "break.scenario merge=binary"),
+    ".gitattributes": (
+        f"{PROGRESS} merge=union",
+        f"{SOURCES} merge=union",
+        f"{EDITS} merge=union",
+        "break.scenario merge=binary",
+    ),
     # Each computer writes these by itself.
     ".gitignore": ("__pycache__/", ".hypothesis/", "/failures/"),
 }

@@ -17,6 +17,7 @@ from msgspec.structs import replace
 
 from kvlab.config import ClusterConfig
 from kvlab.config_check import checked
+from kvlab.course.digests import digest
 from kvlab.course.mydb.checks import run_check
 from kvlab.course.mydb.harness import Harness
 from kvlab.course.mydb.task import Task
@@ -27,7 +28,6 @@ from kvlab.course.projects.fuzz_checks import random_runs
 from kvlab.course.projects.harness import CheckFailed, Visit
 from kvlab.course.projects.project import CheckKind, CheckSpec, Project
 from kvlab.course.projects.step_budget import METER, run_counted
-from kvlab.course.released_files import digest
 from kvlab.course.verdict import Check, CheckOutcome
 from kvlab.design.loader import of_node
 from kvlab.errors import UserError

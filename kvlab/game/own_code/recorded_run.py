@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from kvlab.config import ClusterConfig
-from kvlab.course.released_files import digest
+from kvlab.course.digests import digest
 from kvlab.course.verdict import Check, PieceVerdict
 from kvlab.errors import UserError
 from kvlab.explain.analysis.classify import crash_of, violation_of
