@@ -15,7 +15,7 @@ from kvlab.course.curriculum import AT
 from kvlab.course.exercise_interface import exercises, our_mydb
 from kvlab.course.progress.edits import EDITS, edits_in
 from kvlab.course.progress.file import PROGRESS, done_in
-from kvlab.course.progress.git_merge_rules import RULES, add_git_rules
+from kvlab.course.progress.git_merge_rules import RULES, add_lines
 from kvlab.course.workspace import Updated, Workspace, begin
 from kvlab.errors import UserError
 from kvlab.text.textfile import text_of
@@ -88,16 +88,17 @@ def unpack(path: Path, folder: Path) -> Workspace:
 
 
 def _fill(mine: Workspace, files: dict[str, bytes]) -> Workspace:
-    yours = {PROGRESS, EDITS, *RULES, "break.scenario", *(of.piece for of in exercises().values())}
+    yours = {PROGRESS, EDITS, "break.scenario", *(of.piece for of in exercises().values())}
     for name, data in files.items():
         target = mine.folder / name
-        if target.name in yours or not target.exists():
+        if name in RULES:  # a class's template may have brought rules too
+            add_lines(target, data.splitlines())
+        elif target.name in yours or not target.exists():
             target.parent.mkdir(parents=True, exist_ok=True)
             target.write_bytes(data)
     for of in our_mydb().values():
         if mine.chapter_folder(of).is_dir():
             mine.give(of, Updated())
-    add_git_rules(mine.folder)
     if EDITS not in files and any(word == AT for _, word in mine.noted()):
         edits_in(mine.folder).save_all()  # the progress says where the reader is, whatever they have begun
     return mine

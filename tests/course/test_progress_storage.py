@@ -350,3 +350,28 @@ def test_empty_repository_can_become_a_workspace():
     Path("kv/.git").mkdir(parents=True)
     kvlab("init kv")
     assert next_step() == "1 learn"
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("options", ["", "--from work.zip"])
+def test_repository_from_a_class_template_becomes_a_workspace_and_keeps_its_files(options):
+    kvlab("grade --autograder github --chapter mydb-1 --out hw")
+    for name in ("README.md", "LICENSE", ".gitignore"):
+        Path("hw", name).write_text("teacher\n")
+    before = {file: file.read_bytes() for file in Path("hw").rglob("*") if file.is_file()}
+    with zipfile.ZipFile("work.zip", "w") as packed:
+        for name in ("kvlab.txt", "README.md", ".gitignore"):
+            packed.writestr(name, "# student\n")
+    kvlab(f"init hw {options}")
+    assert next_step() == "1 learn"
+    assert all(file.read_bytes().startswith(data) for file, data in before.items())
+    rules = Path("hw/.gitignore").read_text().splitlines()
+    assert ("/failures/" in rules, "# student" in rules) == (True, bool(options))
+
+
+@pytest.mark.parametrize("names", [("README.md",), (".git", "thesis.txt")])
+def test_folder_with_other_work_is_no_template(names):
+    for name in names:
+        Path("kv", name).mkdir(parents=True)
+    assert "isn't empty" in CliRunner().invoke(main, ["init", "kv"]).output
+    assert {path.name for path in Path("kv").iterdir()} == set(names)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from pathlib import Path
 
 from kvlab.course.progress.edits import EDITS
@@ -24,7 +25,11 @@ RULES = {
 def add_git_rules(folder: Path) -> None:
     """Add the rules that this workspace lacks. The reader's own rules stay."""
     for name, rules in RULES.items():
-        path = folder / name
-        lines = path.read_bytes().splitlines() if path.exists() else []
-        if missing := [rule for rule in map(str.encode, rules) if rule not in lines]:
-            path.write_bytes(b"\n".join([*lines, *missing, b""]))
+        add_lines(folder / name, map(str.encode, rules))
+
+
+def add_lines(path: Path, wanted: Iterable[bytes]) -> None:
+    """Add the lines that this file of rules lacks."""
+    lines = path.read_bytes().splitlines() if path.exists() else []
+    if missing := [line for line in wanted if line not in lines]:
+        path.write_bytes(b"\n".join([*lines, *missing, b""]))
