@@ -24,7 +24,7 @@ import msgspec
 from kvlab.course.chapters import read_toml
 from kvlab.course.digests import code_digest, digest, same_code
 from kvlab.course.exercise_interface import LETTER, Exercise, ProjectExercise, exercises
-from kvlab.course.projects.project import CASES
+from kvlab.course.projects.project import CASES, MYDB
 from kvlab.errors import UserError
 from kvlab.script.find_demos import chapters_folder
 from kvlab.text.textfile import read_text
@@ -33,6 +33,8 @@ FILE = "released.toml"
 LEFT_OUT = ("check_*.py", "solution.py", "measure.py", "predict.scenario", "break_solution.scenario",
             "hints.md", "*.toml")  # fmt: skip
 """Files of a chapter that don't go into a workspace: the checks, and everything with answers."""
+
+_IMPORT_CHECK = "from kvlab.course.as_test import check\n"
 
 PACKAGE = Path(__file__).parents[1]
 INCLUDE = re.compile(r'^--8<-- "(kvlab|chapters|docs)/([^":]+)(?::(\d+):(\d+))?"$', re.MULTILINE)
@@ -91,12 +93,26 @@ def tests_text(chapter: Exercise) -> str:
     head = (
         f'"""The checks of {chapter.label} as tests, for pytest and for your editor\'s buttons.\n\n'
         f"They check the {chapter.piece} next to this file. Only `kvlab check {chapter.key}` notes your "
-        f'progress.\n"""\n\nfrom kvlab.course.as_test import check\n'
+        f'progress.\n"""\n\n{_IMPORT_CHECK}'
     )
+    if chapter.key in MYDB:
+        head = _first_test(chapter)
     names = [name.removeprefix("check_") for name in chapter.check_names]
     which = json.dumps(chapter.key, ensure_ascii=False)
     return head + "".join(
         f'\n\ndef test_{name}():\n    check({which}, "{name}", __file__)\n' for name in names
+    )
+
+
+def _first_test(of: Exercise) -> str:
+    """Return the top of a test file of mydb: a test with `kvlab.Cluster` for the reader to begin from."""
+    code = read_text(chapters_folder() / "mydb" / of.tests)
+    return (
+        f'"""Tests of your {of.piece}. Type `pytest` in this folder.\n\n'
+        "The first test is yours: change it, or copy it to try a bad day of your own.\n"
+        f'Only `kvlab check {of.key}` notes your progress.\n"""\n\n'
+        + code.replace("import kvlab\n", f"import kvlab\n{_IMPORT_CHECK}", 1)
+        + "\n\n# The other tests are kvlab's checks of this chapter.\n"
     )
 
 
