@@ -119,7 +119,7 @@ def _updated(mine: Workspace) -> Iterator[str]:
         yield f"\nYou have changed these, so they stay. To get the new ones, rename yours: {names}"
     if done.backups:
         names = " ".join(str(path.relative_to(mine.folder)) for path in done.backups)
-        yield f"\nYou had changed only comments or layout in some old starters. Your files are now: {names}"
+        yield f"\nSome renewed files had your comments or layout. Your copies are now: {names}"
     if done.older:
         names = " ".join(path.name for path in done.older)
         yield (

@@ -36,6 +36,13 @@ def code_digest(text: str) -> str:
         return digest(" ".join(text.split()))
 
 
+def content_digest(name: str, text: str) -> str:
+    """Return the digest of a file without its layout. ruff also formats the code blocks of a lesson."""
+    if name.endswith(".py"):
+        return code_digest(text)
+    return digest(" ".join(re.findall(r"\w+", text)) if name.endswith(".md") else text)
+
+
 def same_code(text: str, other: str) -> bool:
     return text == other or code_digest(text) == code_digest(other)
 

@@ -22,7 +22,7 @@ from textwrap import dedent
 import msgspec
 
 from kvlab.course.chapters import read_toml
-from kvlab.course.digests import code_digest, digest, same_code
+from kvlab.course.digests import content_digest, digest, same_code
 from kvlab.course.exercise_interface import LETTER, Exercise, ProjectExercise, exercises
 from kvlab.course.projects.project import CASES, MYDB
 from kvlab.errors import UserError
@@ -49,10 +49,10 @@ class Released(msgspec.Struct, forbid_unknown_fields=True):
 
     texts: list[str] = []
     """Digests of the docstrings in its starters."""
-    starters: list[str] = []
-    """Digests of the code in its starters, which a formatter doesn't change."""
     files: dict[str, list[str]] = {}
     """Digests of each file that went into a workspace, by its name."""
+    contents: dict[str, list[str]] = {}
+    """Digests that a formatter doesn't change, for those files that it formats."""
     checks: dict[str, str] = {}
     """The old names of checks, and what they are called now."""
 
@@ -151,7 +151,12 @@ def is_starter(chapter: Exercise, text: str) -> bool:
     """Return whether this piece has the code of a starter, in any layout and with any comments."""
     if is_given(chapter, chapter.piece, text) or same_code(text, chapter.starter_text):
         return True
-    return code_digest(text) in released(chapter).starters
+    return has_released_content(chapter, chapter.piece, text)
+
+
+def has_released_content(chapter: Exercise, name: str, text: str) -> bool:
+    """Return whether a released version gave this file, maybe in another layout or with other comments."""
+    return content_digest(name, text) in released(chapter).contents.get(name, ())
 
 
 def is_older(chapter: Exercise, text: str) -> bool:
@@ -200,17 +205,21 @@ def main() -> None:
     for chapter in exercises().values():
         before = released(chapter)
         texts = {*before.texts, *_docstrings(chapter.starter_text)}
-        starters = {*before.starters, code_digest(chapter.starter_text)}
         files = {name: {*digests} for name, digests in before.files.items()}
+        contents = {name: {*digests} for name, digests in before.contents.items()}
         for name, text in given_files(chapter):
             files.setdefault(name, set()).add(digest(text))
+            if name.endswith((".py", ".md")) and name != chapter.tests:  # tests are the reader's once edited
+                contents.setdefault(name, set()).add(content_digest(name, text))
         lines = [
             "# What released versions had: see kvlab/course/released_files.py. Only add to this file.",
             f"texts = {json.dumps(sorted(texts))}",  # TOML writes a list of texts as JSON does
-            f"starters = {json.dumps(sorted(starters))}",
             "",
             "[files]",
             *(f'"{name}" = {json.dumps(sorted(files[name]))}' for name in sorted(files)),
+            "",
+            "[contents]",
+            *(f'"{name}" = {json.dumps(sorted(contents[name]))}' for name in sorted(contents)),
             "",
             "[checks]",
             *(f'{old} = "{new}"' for old, new in before.checks.items()),

@@ -151,6 +151,20 @@ def test_old_starter_with_a_comment_is_no_work_and_is_renewed_with_a_backup(tmp_
     assert mine.piece(of).with_name("handoff.1.bak").read_bytes() == before
 
 
+def test_formatted_lesson_is_renewed_only_if_it_is_old_and_a_test_with_a_comment_never(mine, tmp_path):
+    old = released_workspace("bb8ca54e", tmp_path / "old")
+    tests = old.folder / "mydb/mydb-5/test_mydb_5.py"
+    tests.write_text(commented := tests.read_text() + COMMENT)
+    older = released_workspace("2070343", tmp_path / "older")
+    for one, backups in ((mine, []), (older, ["lesson.1.bak"])):
+        lesson = one.chapter_folder(chapter(3)) / "lesson.md"
+        lesson.write_text(lesson.read_text().replace('"', "'").replace("\n\n", "\n\n\n"))
+        done = one.update()
+        assert ([file.name for file in done.backups], lesson in done.kept) == (backups, False)
+    assert tests in old.update().kept
+    assert tests.read_text() == commented
+
+
 def test_old_passes_and_copies_outlast_a_formatter_after_the_first_note(tmp_path):
     mine = released_workspace("bb8ca54e", tmp_path)
 

@@ -46,7 +46,7 @@ def test_later_attempt_without_work_replaces_no_work(nothing, options, grade):
 
 def test_starter_of_an_earlier_version_replaces_no_work(grade, monkeypatch):
     old = "class Store:\n    pass\n"
-    before = released_files.Released(starters=[code_digest(old)])
+    before = released_files.Released(contents={"store.py": [code_digest(old)]})
     monkeypatch.setattr(released_files, "released", lambda _: before)
     grade({on(1, "store.py"): GOOD, on(2, "store.py"): old.replace("    ", "\t")})
     assert points() == {"Nora Vale": "16"}

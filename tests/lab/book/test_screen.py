@@ -558,7 +558,7 @@ def test_save_of_your_database_leads_to_its_failure_its_tips_and_a_fresh_start(t
 
     async def build(pilot, app):
         await shows(pilot, app, "Watch the bad day")
-        mine.piece(of).write_text(f"{of.starter_text}# mine\n")
+        mine.piece(of).write_text(f"{of.starter_text}ROOM = 3\n")
         for key, words in (("w", "Next marked line"), ("h", "Tip 1 of"), ("t", "Esc back")):
             await shows(pilot, app, "Watch it go wrong")
             await pilot.press(key)
