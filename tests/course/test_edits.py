@@ -140,15 +140,16 @@ def test_update_leaves_your_comments_in_a_starter_of_today(mine):
 # -- workspaces of earlier versions ----------------------------------------------------------------
 
 
-def test_old_starter_with_a_comment_is_no_work_and_is_renewed_with_a_backup(tmp_path):
-    mine, of = released_workspace("2070343", tmp_path), chapter(8)
+@pytest.mark.parametrize(("commit", "number"), [("2070343", 8), ("61bfbb8", 3)], ids=["code", "docstrings"])
+def test_old_starter_with_a_comment_is_no_work_and_is_renewed_with_a_backup(tmp_path, commit, number):
+    mine, of = released_workspace(commit, tmp_path), chapter(number)
     add(mine, of, COMMENT)
     before = mine.piece(of).read_bytes()
     assert (mine.has_begun(of), is_begun(before, of)) == (False, False)
     said = CliRunner().invoke(main, ["init", "--update", str(mine.folder)]).output
-    assert "handoff.1.bak" in said
+    assert f"{of.module}.1.bak" in said
     assert mine.piece(of).read_text() == of.starter_text
-    assert mine.piece(of).with_name("handoff.1.bak").read_bytes() == before
+    assert mine.piece(of).with_suffix(".1.bak").read_bytes() == before
 
 
 def test_formatted_lesson_is_renewed_only_if_it_is_old_and_a_test_with_a_comment_never(mine, tmp_path):
