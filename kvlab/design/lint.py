@@ -59,7 +59,7 @@ def _is_async(called: ast.Attribute, node: type | None) -> bool:
             member: Any = inspect.getattr_static(node, called.attr, None)
             return is_async(member.__func__ if is_a(member, staticmethod, classmethod) else member)
         case "asyncio":
-            return called.attr in ("sleep", "gather")
+            return called.attr in ("sleep", "wait", "wait_for")
     return called.attr in _MESSAGES
 
 

@@ -92,7 +92,7 @@ class AsStage(Requests):
         """Whatever the method says, the client hears it only if the save has worked."""
         self.host.require_room()
         try:
-            result = await self.tasks.run(method(*args))
+            result = await self.tasks.run_method(method(*args))
         except (Failed, Unknown) as error:
             self.host.save()
             if isinstance(error, Failed) and came_from_a_call(error):  # it may have worked, and come twice

@@ -238,7 +238,7 @@ class Calls:
 
     def _invoked(self, sender: NodeId, request: Invoke) -> Any:
         work = getattr(self.node, request.called)(*self._packer.unpack(request.packed))
-        return self.tasks.run(work, sender)
+        return self.tasks.run_method(work, sender)
 
 
 def came_from_a_call(error: Exception) -> bool:

@@ -17,16 +17,18 @@ import random
 import sys
 import time
 import uuid
-from collections.abc import Callable, Coroutine
+from collections.abc import Callable
 from enum import Enum
-from functools import lru_cache
+from functools import lru_cache, partial
 from types import CodeType, ModuleType
 from typing import Any, NoReturn
 
 import mmh3
 
+from kvlab.design import asyncio_shim
 from kvlab.design.disk.containers import DiskLog
 from kvlab.design.disk.serialize import MODULE
+from kvlab.design.event_loop import NOT_OFFERED, NodeLoop
 from kvlab.design.tasks import Tasks
 from kvlab.usercode.loop_guard import Endless
 
@@ -42,11 +44,9 @@ REFUSED = {
 }
 """Modules that a node can't import, and why."""
 
-_ENDS = "__kvlab_ends__"
+_ENDS, _LIVES = "__kvlab_ends__", "__kvlab_lives__"
 _ENDINGS = (GeneratorExit, KeyboardInterrupt, Endless)
-_REPLACED = ("time", "random", "heapq", "uuid", "asyncio", "contextlib")
-_WITHOUT_TASKS = ("Event", "Lock", "Queue", "Condition", "Semaphore", "Future")
-_ERRORS = ("QueueEmpty", "QueueFull", "TimeoutError", "CancelledError")
+_REPLACED = ("time", "random", "heapq", "uuid", "contextlib")
 
 
 def builtins_for(tasks: Tasks | None) -> dict[str, object]:
@@ -61,12 +61,17 @@ def builtins_for(tasks: Tasks | None) -> dict[str, object]:
             raise ImportError(f"a node can't use {top}. {REFUSED[top]}")
         if top not in sys.stdlib_module_names and top not in ("kvlab", "mmh3"):
             raise ImportError(f"a design is one file, so it can't import {name}. Copy what you need from it")
-        if top in _REPLACED and not modules:
+        if top in _REPLACED and top not in modules:
             modules.update(_modules(tasks))
+        if top == "asyncio" and top not in modules:
+            modules[top] = _asyncio(tasks)
         return modules.get(top) or __import__(name, *rest, **more)
 
+    def lives() -> bool:
+        return tasks is None or not tasks.host.dead
+
     own = {"__import__": imported, "hash": stable_hash, "open": _refusing("open", _FILES)}
-    ends = {"exit": sys.exit, "quit": sys.exit, _ENDS: _ENDINGS}
+    ends = {"exit": sys.exit, "quit": sys.exit, _ENDS: _ENDINGS, _LIVES: lives}
     return vars(builtins) | own | ends  # Python's own `exit` would close the keyboard
 
 
@@ -79,7 +84,27 @@ def parsed(text: str, path: str) -> ast.Module:
             if last.type is None or ast.unparse(last.type) == "BaseException":
                 passing = ast.ExceptHandler(ast.Name(_ENDS, ast.Load()), None, [ast.Raise()])
                 found.handlers.insert(-1, ast.copy_location(passing, last))
+    if "asyncio" in text and any(map(_imports_asyncio, ast.walk(tree))):
+        _prepare_for_tasks(tree)
     return ast.fix_missing_locations(tree)
+
+
+def _imports_asyncio(part: ast.AST) -> bool:
+    if isinstance(part, ast.Import):
+        return any(alias.name.partition(".")[0] == "asyncio" for alias in part.names)
+    return isinstance(part, ast.ImportFrom) and (part.module or "").partition(".")[0] == "asyncio"
+
+
+def _prepare_for_tasks(tree: ast.Module) -> None:
+    """Import asyncio before any method begins, so each is a task. And skip each `finally` after a kill.
+
+    The garbage collector would run it at some later time. Cleaning up after a `cancel`, it often awaits.
+    """
+    for found in ast.walk(tree):
+        if isinstance(found, ast.Try | ast.TryStar) and found.finalbody:
+            if_alive = ast.If(ast.Call(ast.Name(_LIVES, ast.Load()), [], []), found.finalbody, [])
+            found.finalbody = [ast.copy_location(if_alive, found.finalbody[0])]
+    tree.body += ast.parse("__import__('asyncio')").body
 
 
 @lru_cache(maxsize=16)
@@ -115,14 +140,6 @@ def _modules(tasks: Tasks | None) -> dict[str, ModuleType]:
     def dated(convert: Callable[[float], Any]) -> Callable[..., Any]:
         return lambda seconds=None: convert(now() / 1000 if seconds is None else seconds)
 
-    async def sleep(seconds: float) -> None:
-        assert tasks is not None
-        await tasks.sleep(seconds * 1000)
-
-    async def gather(*works: Coroutine[Any, Any, Any], return_exceptions: bool = False) -> list[Any]:
-        assert tasks is not None
-        return await tasks.gather(works, return_exceptions)
-
     def clock_s(clock: int) -> float:
         return (now() if clock == time.CLOCK_REALTIME else uptime()) / 1000
 
@@ -157,13 +174,6 @@ def _modules(tasks: Tasks | None) -> dict[str, ModuleType]:
             {"uuid4": lambda: uuid.UUID(int=chance.getrandbits(128), version=4)}
             | {name: _refusing(name, _CHANCE) for name in ("uuid1", "uuid6", "uuid7", "uuid8")},
         ),
-        "asyncio": _standing_in(
-            asyncio,
-            {name: getattr(asyncio, name) for name in (*_WITHOUT_TASKS, *_ERRORS)}
-            | {"sleep": sleep, "gather": gather},
-            "A task of asyncio would outlive a kill. Use self.spawn(...) for the background, and "
-            "self.until(...) or timeout_ms= to limit a wait",
-        ),
     }
 
 
@@ -172,16 +182,30 @@ def _also_for_a_log(change: Callable[..., Any]) -> Callable[..., Any]:
     return lambda heap, *rest: heap.rewrite(change, *rest) if type(heap) is DiskLog else change(heap, *rest)
 
 
-def _standing_in(real: ModuleType, own: dict[str, Any], otherwise: str = "") -> ModuleType:
-    """Return a module with these names. It has the others of `real` too, unless `otherwise` says why not."""
+def _asyncio(tasks: Tasks | None) -> ModuleType:
+    names = {name: getattr(asyncio, name) for name in asyncio_shim.UNCHANGED if hasattr(asyncio, name)}
+    if tasks is None:
+        names |= {name: getattr(asyncio, name) for name in asyncio_shim.CLASSES}
+        for name in asyncio_shim.FUNCTIONS:
+            names[name] = _refusing(f"asyncio.{name} while its file loads", "Move this into a method")
+    else:
+        own = asyncio_shim.Asyncio(loop := NodeLoop(tasks))
+        names |= {name: getattr(own, name) for name in (*asyncio_shim.CLASSES, *asyncio_shim.FUNCTIONS)}
 
     def other(name: str) -> object:
-        if otherwise and name in real.__all__:
-            _refusing(f"{real.__name__}.{name}", otherwise)()
-        return getattr(real, name)
+        if name in asyncio.__all__:
+            if tasks is not None:
+                loop.refuse(f"asyncio.{name}")
+            _refusing(f"asyncio.{name}", NOT_OFFERED)()
+        return getattr(asyncio, name)
 
+    return _standing_in(asyncio, names | {"__all__": [*names], "__getattr__": other})
+
+
+def _standing_in(real: ModuleType, own: dict[str, Any]) -> ModuleType:
+    """Return a module with these names, and the others of `real`."""
     module = ModuleType(real.__name__)
-    vars(module).update(own, __getattr__=other)
+    vars(module).update({"__getattr__": partial(getattr, real)} | own)
     return module
 
 

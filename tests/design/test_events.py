@@ -82,22 +82,6 @@ def test_a_bug_in_a_called_method_is_reported_and_its_caller_hears_unknown(simul
 
 
 @pytest.mark.parametrize(
-    ("error", "bugs"), [("KeyError", ["mine.py, line 16: KeyError"]), ("kvlab.Failed", [])]
-)
-def test_gather_may_return_a_refusal_but_hides_no_bug(simulate, error, bugs):
-    body = f"""
-    async def put(self, key, value):
-        await asyncio.gather(self.odd(), return_exceptions=True)
-
-    async def odd(self):
-        raise {error}
-    """
-    world, told = simulate(body, "import asyncio")
-    assert world.run(world.put(b"k", b"v")).outcome == "ok"
-    assert faults(told) == bugs
-
-
-@pytest.mark.parametrize(
     ("line", "outcome"),
     [
         ("pass", "failed"),

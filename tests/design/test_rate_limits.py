@@ -23,7 +23,7 @@ def repeat(simulate, monkeypatch):
         async def idle(self):
             pass
         """
-        world, told = simulate(body)
+        world, told = simulate(body, "import asyncio" if "asyncio" in line else "")
         outcome = world.run(world.put(b"k", b"v", via="n1")).outcome
         return outcome, world.up(), [event.error for event in told if isinstance(event, NodeFault)]
 
@@ -38,6 +38,10 @@ def repeat(simulate, monkeypatch):
         ("await self.call('n1', self.idle)", ALLOWED),
         ("await self.each(self.nodes, self.idle)", ALLOWED // 2),
         ("await self.sleep(1 / 2)", ALLOWED),
+        ("asyncio.create_task(self.idle())", ALLOWED),
+        ("await asyncio.gather(self.idle(), self.idle())", ALLOWED // 2),
+        ("asyncio.get_running_loop().call_soon(int)", ALLOWED),
+        ("await asyncio.wait([asyncio.Future()], timeout=0)", ALLOWED),
     ],
 )
 def test_a_flood_begins_right_after_the_limit_is_reported_once_and_stops_only_its_node(repeat, line, most):
