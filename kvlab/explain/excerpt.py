@@ -13,7 +13,7 @@ from kvlab.explain.analysis.line_ranking import Earlier, Pick, block_of, familia
 from kvlab.explain.analysis.slicing_criterion import slice_of
 from kvlab.explain.counterexample import Note, NoteKind, SceneEvent, ShownCall, ShownLine
 from kvlab.explain.recording.record import Record
-from kvlab.explain.recording.source_index import SourceStatement
+from kvlab.explain.recording.source_index import SourceStatement, StatementKind
 from kvlab.explain.recording.steps import Execution, NodeStep, StepKind
 from kvlab.explain.text import notes
 from kvlab.explain.text.client_names import OF_AN_OPERATION
@@ -71,6 +71,10 @@ def _notes(
         yield notes.about_missing_await(missing), missing.execution
     for caught in anomalies.caught_errors(record.log):
         yield notes.about_caught_error(caught), caught.raised_in
+    for lost in {one.statement: one for one in anomalies.lost_errors(record.log)}.values():
+        is_the_crash = has_crashed and failure is not None and lost.statement is failure.statement
+        if not is_the_crash and lost.statement.kind is not StatementKind.RAISE:
+            yield notes.about_lost_error(lost), lost
     for sharing in anomalies.shared_values(record, distances):
         yield notes.about_shared_value(sharing), sharing
     if isinstance(violation, v.OverBudget):

@@ -2,6 +2,7 @@
 
 from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.pipeline import replay_of
+from kvlab.explain.text.report import report_rows
 from kvlab.explain.text.words import name_of, short
 
 COPIES = """
@@ -23,3 +24,13 @@ def at_the_end(scenario, node):
     """Return a node's variables at the failure, as an explanation would write them."""
     findings = Findings(replay_of(scenario))
     return {name_of(variable): short(value) for variable, value in findings.state(findings.end)[node].items()}
+
+
+def shown(found):
+    """Return the lines that have room in a report, by their code."""
+    text = "\n".join(row.text for row in report_rows(found))
+    return {line.code[0]: line for call in found.calls for line in call.lines if line.code[0] in text}
+
+
+def values(line):
+    return {value.name: value.text for value in line.values}

@@ -6,17 +6,12 @@ import msgspec
 import pytest
 
 from kvlab.explain import violation as v
-from kvlab.explain.analysis.classify import crash_of, violation_of
 from kvlab.explain.analysis.line_ranking import Earlier
 from kvlab.explain.counterexample import Counterexample, NoteKind
-from kvlab.explain.pipeline import counterexample_of
 from kvlab.explain.recording import record, replay
-from kvlab.explain.recording.replay import run_world
 from kvlab.explain.text.report import report_rows
-from kvlab.script.run import config_of
 from kvlab.world.print_capture import without_await_warnings
-from kvlab.world.sim import SimWorld
-from tests.explain.small import COPIES, STALE
+from tests.explain.small import COPIES, STALE, shown, values
 
 PLAIN = """
     async def put(self, key, value):
@@ -24,30 +19,6 @@ PLAIN = """
     async def get(self, key):
         return self.store.get(key)
 """
-
-
-@pytest.fixture
-def found_in(scenario_of):
-    def run(methods, lines, before="", **more):
-        scenario = scenario_of(methods, lines, before)
-        world = SimWorld(config := config_of(scenario))
-        failure = run_world(scenario, world).report.failure
-        violation = crash_of(world.fault) if world.fault else violation_of(failure)
-        found = counterexample_of(violation, scenario, config, **more)
-        assert found.no_steps is None
-        return found
-
-    return run
-
-
-def shown(found):
-    """Return the lines that have room in a report, by their code."""
-    text = "\n".join(row.text for row in report_rows(found))
-    return {line.code[0]: line for call in found.calls for line in call.lines if line.code[0] in text}
-
-
-def values(line):
-    return {value.name: value.text for value in line.values}
 
 
 def test_a_wrong_read_leads_into_the_helper_that_chose_its_value(found_in):

@@ -17,7 +17,7 @@ from kvlab.explain.recording.source_index import Function, SourceStatement, Stat
 from kvlab.explain.recording.steps import CallEnd, Execution
 from kvlab.explain.recording.value_snapshots import MISSING, Foreign, leaves
 
-_OUR_COROUTINES = ("call", "each", "majority", "sleep", "until", "gather")
+_OUR_COROUTINES = ("call", "each", "majority", "sleep", "until", "wait_for")
 _CALLED_BY_KVLAB = ("put", "get", "delete", "cas", "__init__")
 _CATCH_ALL = ("Exception", "BaseException")
 _EMPTY_CONTAINERS = ("{}", "[]", "dict()", "list()", "set()")
@@ -77,12 +77,24 @@ def caught_errors(log: ExecutionLog) -> list[CaughtError]:
     last: dict[SourceStatement, tuple[Execution, SourceStatement]] = {}
     counts: Counter[SourceStatement] = Counter()
     for execution in log.executions:
-        if execution.raised is not MISSING and hasattr(builtins, getattr(execution.raised, "kind", "")):
+        if _has_a_builtin_error(execution):
             handler, source = handler_of(execution), innermost(execution)
             if handler is not None and (_catches_all(handler) or _catches_a_refusal(handler, source)):
                 last[source.statement] = source, handler
                 counts[source.statement] += 1
     return [CaughtError(*found, counts[statement]) for statement, found in last.items()]
+
+
+def lost_errors(log: ExecutionLog) -> list[Execution]:
+    """Return where the errors began that have ended a task, and that no `await` has raised again."""
+    awaited = {execution.raised_by_task for execution in log.executions} if log.task_errors else set()
+    return [innermost(one) for one in log.task_errors if one not in awaited and _has_a_builtin_error(one)]
+
+
+def _has_a_builtin_error(execution: Execution) -> bool:
+    """The TimeoutError of `wait_for` doesn't count. Like kvlab.Unknown, it's to be expected."""
+    kind = getattr(execution.raised, "kind", "")
+    return hasattr(builtins, kind) and kind != "TimeoutError"
 
 
 def handler_of(execution: Execution) -> SourceStatement | None:
@@ -101,11 +113,12 @@ def handler_of(execution: Execution) -> SourceStatement | None:
 
 def innermost(execution: Execution) -> Execution:
     """Return the statement in which this execution's error began."""
-    while execution.callees and execution.callees[-1].end is CallEnd.RAISED:
+    if execution.raised_by_task is not None:
+        return innermost(execution.raised_by_task)
+    if execution.callees and execution.callees[-1].end is CallEnd.RAISED:
         raising = [one for one in execution.callees[-1].executions if one.raised is not MISSING]
-        if not raising:
-            break
-        execution = raising[-1]
+        if raising and getattr(raising[-1].raised, "kind", "") != "CancelledError":
+            return innermost(raising[-1])
     return execution
 
 

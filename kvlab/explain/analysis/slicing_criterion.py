@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from kvlab.check.history import Operation
 from kvlab.design.disk.serialize import text_of
 from kvlab.explain import violation as v
+from kvlab.explain.analysis.anomalies import innermost
 from kvlab.explain.analysis.dynamic_slice import POTENTIAL, Dependence, Slicer
 from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.analysis.potential_dependence import Subject
@@ -165,13 +166,19 @@ def _crashed(record: Record, crash: v.Crash) -> Execution | None:
     source = record.log.source
     function, statement = source.functions.get(crash.line), source.at.get(crash.line)
     fault = next((order for order, event in record.events if isinstance(event, events.NodeFault)), None)
-    for execution in reversed(record.log.executions):
+    # The error of a task may be reported later, when its line has run again without one.
+    of_tasks = [one for one in map(innermost, record.log.task_errors) if _fits(one, crash)]
+    for execution in reversed(record.log.executions + of_tasks):
         is_in_time = fault is None or execution.step.index <= fault.step
         is_on_the_node = crash.node in ("", execution.node)
         is_the_line = execution.statement is statement or execution.call.function is function
         if is_in_time and is_on_the_node and is_the_line:
             return execution
     return None
+
+
+def _fits(execution: Execution, crash: v.Crash) -> bool:
+    return crash.error.partition(":")[0] == getattr(execution.raised, "kind", "")
 
 
 def _of_a_missing_key(record: Record, crash: Execution) -> Iterator[Dependence]:

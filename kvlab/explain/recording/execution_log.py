@@ -43,6 +43,9 @@ class ExecutionLog:
         """How often a function has begun or gone on without being followed."""
         self.skipped: set[Function] = set()
         """Those functions."""
+        self.task_errors: list[Execution] = []
+        """The statements whose error has ended a task."""
+        self._unawaited: dict[int, Execution] = {}  # the same, by the id of the error, until a line gets it
         self._suspended: dict[int, Call] = {}  # by the id of the frame. The frame would keep its values alive
         self._long_calls: Counter[Function | None] = Counter()
         self._impure: set[Function] = set()
@@ -112,6 +115,9 @@ class ExecutionLog:
             return
         execution = call.executions[-1]
         execution.raised = copied(error)
+        source = self._unawaited.pop(id(error), None)
+        if source is not None and source.raised == execution.raised:  # a new error may have the same id
+            execution.raised_by_task = source
         last_error, inner = self._raising
         if inner is not None and last_error == id(error) and inner.step is call.step and _is_orphan(inner):
             inner.caller = execution  # we have joined both only at this error
@@ -138,6 +144,10 @@ class ExecutionLog:
         if call.end is CallEnd.RETURNED:
             call.result = self._copy(value).value
             self._note_length(call)
+        elif step.origin is not None and call.caller is step.origin and self._raising[1] is call:
+            raising = next(one for one in reversed(call.executions) if one.raised is not MISSING)
+            self.task_errors.append(raising)
+            self._unawaited[self._raising[0]] = raising
 
     def is_long_and_pure(self, frame: FrameType) -> bool:
         """Return whether we have seen several long calls of this function, and none that changed anything."""

@@ -63,8 +63,8 @@ class RecordedTasks(Tasks):
 
     def run(self, work: Any, caller: str | None = None) -> Any:
         (kind, cause), self._next = self._next, (StepKind.CALLED, None)
-        is_gathered = kind is StepKind.CALLED and cause is None
-        origin = self.host.record.execution if is_gathered else None
+        is_of_asyncio = kind is StepKind.CALLED and cause is None
+        origin = self.host.record.execution if is_of_asyncio else None
         return super().run(self._in_steps(work, kind, cause, origin), caller)
 
     @types.coroutine

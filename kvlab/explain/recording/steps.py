@@ -76,7 +76,7 @@ class NodeStep:
     cause: Effect | None = None
     """That message, or the `spawn` that has begun the method."""
     origin: Execution | None = None
-    """The statement that waits for this work, if it's a part of `asyncio.gather`."""
+    """The statement that has started this work, if it's a task or a callback of asyncio."""
     is_repeat: bool = False
     """That message had arrived before."""
     earlier: NodeStep | None = None
@@ -269,6 +269,8 @@ class Execution:
     enters: bool | None = None
     """Whether a header's body runs next. None: it's no header, or we don't know."""
     raised: Any = MISSING
+    raised_by_task: Execution | None = None
+    """If it has got that error from a task, the statement with which the task has ended."""
     end_index: int | None = None
     """How many executions had begun when it ended. None: it still waits."""
     end_step: NodeStep | None = None

@@ -26,6 +26,11 @@ def about_caught_error(caught: CaughtError) -> Note:
     return Note(NoteKind.CAUGHT_ERROR, line, text)
 
 
+def about_lost_error(raised_in: Execution) -> Note:
+    line, error = raised_in.statement.line, short(raised_in.raised, ERROR_ROOM)
+    return Note(NoteKind.CAUGHT_ERROR, line, f"A task ends with an error: line {line} raises {error}.")
+
+
 def about_shared_value(execution: Execution) -> Note:
     line = execution.statement.line
     text = f"All entries that line {line} makes are one object, so a change of one changes all."
