@@ -70,9 +70,15 @@ def builtins_for(tasks: Tasks | None) -> dict[str, object]:
     def lives() -> bool:
         return tasks is None or not tasks.host.dead
 
-    own = {"__import__": imported, "hash": stable_hash, "open": _refusing("open", _FILES)}
+    imports = {"__import__": imported, "__lazy_import__": _import_now}
+    own = {"hash": stable_hash, "open": _refusing("open", _FILES)}
     ends = {"exit": sys.exit, "quit": sys.exit, _ENDS: _ENDINGS, _LIVES: lives}
-    return vars(builtins) | own | ends  # Python's own `exit` would close the keyboard
+    return vars(builtins) | imports | own | ends  # Python's own `exit` would close the keyboard
+
+
+def _import_now(name: str, file_globals: dict[str, Any], *rest: Any) -> Any:
+    """Do a `lazy` import of Python 3.15 at once. Python would take its names from the real module."""
+    return file_globals["__builtins__"]["__import__"](name, file_globals, *rest)
 
 
 def parsed(text: str, path: str) -> ast.Module:

@@ -1,6 +1,7 @@
 """Time, chance and work in the background belong to the node, also where it asks Python for them."""
 
 import signal
+import sys
 
 import pytest
 
@@ -198,3 +199,16 @@ def test_ctrl_c_in_your_code_ends_the_run_and_is_no_bug_of_the_node(simulate, bo
             use()
     finally:
         signal.signal(signal.SIGINT, before)
+
+
+@pytest.mark.skipif(sys.version_info < (3, 15), reason="lazy imports are new in Python 3.15")
+@pytest.mark.parametrize(
+    "top",
+    [
+        "lazy from time import time\nlazy from asyncio import sleep",
+        "__lazy_modules__ = ['time', 'asyncio']\nfrom time import time\nfrom asyncio import sleep",
+    ],
+)
+def test_a_lazy_import_gets_the_nodes_clock(start, top):
+    body = "async def get(self, key):\n    return await sleep(0.1, str(round(time() * 1000 - self.now())))"
+    assert start(body, top).get("k").value == "0"
