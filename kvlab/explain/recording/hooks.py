@@ -65,6 +65,8 @@ class RecordedTasks(Tasks):
         (kind, cause), self._next = self._next, (StepKind.CALLED, None)
         is_of_asyncio = kind is StepKind.CALLED and cause is None
         origin = self.host.record.execution if is_of_asyncio else None
+        if origin is not None and (step := self.host.record.step) is not None:
+            step.spawns = True
         return super().run(self._in_steps(work, kind, cause, origin), caller)
 
     @types.coroutine
