@@ -117,7 +117,7 @@ def innermost(execution: Execution) -> Execution:
         return innermost(execution.raised_by_task)
     if execution.callees and execution.callees[-1].end is CallEnd.RAISED:
         raising = [one for one in execution.callees[-1].executions if one.raised is not MISSING]
-        if raising and getattr(raising[-1].raised, "kind", "") != "CancelledError":
+        if raising:
             return innermost(raising[-1])
     return execution
 
