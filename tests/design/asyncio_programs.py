@@ -269,7 +269,9 @@ async def wait_for_cancels_what_is_late(say):
 @program
 async def wait_for_passes_on_what_is_in_time(say):
     task = asyncio.create_task(after(1, "in time"))
-    say([await asyncio.wait_for(task, limit) for limit in (NEVER, None, 0)])
+    say([await asyncio.wait_for(task, limit) for limit in (NEVER, None)])
+    asyncio.get_running_loop().call_soon(say, "a later turn")
+    say(await asyncio.wait_for(task, 0))
     say(await outcome(asyncio.wait_for(after(1, KeyError()), NEVER)))
 
 

@@ -51,6 +51,7 @@ NO_EXPLANATION = {
     ("shards", "fits_on_the_disks"): "a budget",
 }
 RIGHT = ["docs/designs/abd.py", "docs/designs/chain.py", "bench/one_ballot.py"]
+RIGHT += ["tests/design/asyncio_programs.py"]
 RIGHT += [f"docs/designs/{name}.py" for name in {*STEPS, *AFTER_CHAPTER}]
 """The right designs that aren't in a folder called right."""
 

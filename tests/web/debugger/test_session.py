@@ -177,3 +177,21 @@ def test_run_that_passes_has_no_marks_and_an_earlier_run_is_refused():
     assert not any(row["is_wrong"] for row in passed.rows)
     with pytest.raises(UserError, match="no longer has this run"):
         failed.frame(0)
+
+
+def test_slider_goes_through_the_lines_of_tasks_also_of_a_canceled_one():
+    with_tasks = """import asyncio
+        async def copy(peer):
+            await self.sleep({"n2": 1, "n3": 900}[peer])
+            await self.call(peer, self.keep, key, value)
+        tasks = [asyncio.create_task(copy(peer)) for peer in self.peers]
+        try:
+            await asyncio.wait_for(asyncio.gather(*tasks), 0.1)
+        except TimeoutError:
+            pass"""
+    run = Run.of("put cart bread via n1\nexpect get cart via n3 = bread\n", edits={SENDS: with_tasks})
+    frames = run.frames()
+    lines = {frame["line"] for frame in frames}
+    assert {run.line("self.call(peer"), run.line("except TimeoutError")} <= lines
+    assert "CancelledError" in str([frame["values"] for frame in frames if frame["line"] == run.line("900")])
+    assert run.row("keep('cart', 'bread')")["cells"][0]["node"] == "n2"
