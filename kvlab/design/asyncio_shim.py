@@ -54,7 +54,10 @@ class Asyncio:
         return result
 
     def gather(self, *works: Awaitable[Any], return_exceptions: bool = False) -> Future:
-        futures = {work: self.ensure_future(work) for work in dict.fromkeys(works)}
+        distinct = dict.fromkeys(works)
+        # Toward a flood, all these tasks count as one. Otherwise, each gathered call would count twice.
+        self._loop.tasks.count(1 - sum(not asyncio.isfuture(work) for work in distinct))
+        futures = {work: self.ensure_future(work) for work in distinct}
         return self._gathering([futures[work] for work in works], return_exceptions)
 
     def shield(self, work: Awaitable[Any]) -> asyncio.Future[Any]:

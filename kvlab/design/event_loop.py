@@ -8,12 +8,12 @@ from __future__ import annotations
 import asyncio
 import itertools
 import types
-from collections.abc import Awaitable, Callable, Coroutine, Generator
+from collections.abc import Awaitable, Callable, Coroutine, Generator, Iterator
 from functools import partial
 from typing import Any, NoReturn, TypeVar
 
 from kvlab.design.futures import Future, Task
-from kvlab.design.tasks import Tasks, line_in
+from kvlab.design.tasks import Tasks
 from kvlab.usercode.load_file import PieceFailed, failed
 
 K = TypeVar("K", bound=type)
@@ -26,7 +26,7 @@ class NodeLoop:
 
     def __init__(self, tasks: Tasks) -> None:
         self.tasks, self.file, self.world_loop = tasks, tasks.host.stage.file, asyncio.get_running_loop()
-        self.numbers = itertools.count(1)
+        self.numbers: Iterator[int] = itertools.count(1)
         self.current_task: Task | None = None
         self.running: dict[int, Task] = {}
         """The unfinished tasks, by number. So the garbage collector can't end one that waits forever."""
@@ -34,6 +34,7 @@ class NodeLoop:
         self.task_class = self.own(Task)
         self._reported: set[str] = set()
         tasks.run_method = self._run_as_task
+        tasks.line_of_task = lambda: 0 if self.current_task is None else self.current_task.line
 
     def own(self, kind: K) -> K:
         """Return this node's subclass of a kind of future."""
@@ -73,7 +74,7 @@ class NodeLoop:
 
     def refuse(self, name: str, instead: str = NOT_OFFERED) -> NoReturn:
         """Report the line now, because an `except` may swallow the error."""
-        error = PieceFailed(self.file, line_in(self.file), f"a node can't use {name}. {instead}")
+        error = PieceFailed(self.file, self.tasks.line(), f"a node can't use {name}. {instead}")
         if str(error) not in self._reported:
             self._reported.add(str(error))
             self.tasks.host.fault(error)

@@ -9,25 +9,37 @@ from __future__ import annotations
 import asyncio
 import sys
 import types
-from collections.abc import Callable, Coroutine, Generator
+from collections.abc import Callable, Coroutine, Generator, Iterator
 from contextvars import Context, copy_context
-from typing import TYPE_CHECKING, Any, ClassVar
+from typing import Any, ClassVar, Protocol
 
 from kvlab.design.disk.serialize import MODULE
-from kvlab.design.tasks import is_meant, line_in
+from kvlab.design.tasks import Tasks, is_meant
 from kvlab.usercode.load_file import PieceFailed, described, failed, line_of
-
-if TYPE_CHECKING:
-    from kvlab.design.event_loop import NodeLoop
 
 UNRETRIEVED_MAX_S = 10
 """How long the error of a task may wait for a method that still runs, before it's reported as a bug."""
 
 
+class Loop(Protocol):
+    """What a future needs of its node's loop."""
+
+    tasks: Tasks
+    file: str
+    world_loop: asyncio.AbstractEventLoop
+    numbers: Iterator[int]
+    current_task: Task | None
+    running: dict[int, Task]
+
+    def as_step(self, function: Callable[..., object]) -> Callable[..., object]: ...
+
+    def start(self, task: Task, steps: Any) -> None: ...
+
+
 class Future(asyncio.Future[Any]):
     """A future whose callbacks are steps of its node."""
 
-    node_loop: ClassVar[NodeLoop]
+    node_loop: ClassVar[Loop]
     """Each node has its own subclass, which sets this."""
 
     def __init__(self, *, loop: object = None) -> None:
@@ -54,7 +66,7 @@ class Outcome(Future):
         super().__init__()
         creator = self.node_loop.current_task  # only by number, or a chain of tasks would never be freed
         self._creator = None if creator is None else hash(creator)
-        self._line = line_in(self.node_loop.file)
+        self.line = self.node_loop.tasks.line()
 
     def fail(self, error: BaseException) -> None:
         """End with this error. A quorum leaves its late calls behind, so their refusals aren't bugs."""
@@ -72,7 +84,7 @@ class Outcome(Future):
         elif isinstance(error, PieceFailed) or line_of(error, loop.file):
             loop.tasks.host.fault(failed(error, loop.file))
         else:
-            loop.tasks.host.fault(PieceFailed(loop.file, self._line, described(error)))
+            loop.tasks.host.fault(PieceFailed(loop.file, self.line, described(error)))
 
 
 class Task(Outcome):

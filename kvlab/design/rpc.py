@@ -10,7 +10,7 @@ from functools import partial
 from typing import Any, TypeAlias
 
 from kvlab.design.disk.serialize import Packer, sendable
-from kvlab.design.tasks import Tasks, is_meant, line_in, require_fit
+from kvlab.design.tasks import Tasks, is_meant, require_fit
 from kvlab.errors import OperationError, PeerRefused, PeerSilent, Unknown
 from kvlab.messages import FRAME_BYTES_MAX, NodeId, Reply, Request
 from kvlab.trace.events import PREVIEW, Labeled
@@ -167,7 +167,7 @@ class Calls:
         if not self.host.watched:
             return Invoke(name, packed, waits)
         shown = sendable(", ".join(map(_SHORT.repr, args)))[:PREVIEW]
-        return Invoke(name, packed, waits, shown, line_in(self.host.stage.file))
+        return Invoke(name, packed, waits, shown, self.tasks.line())
 
     def _name_of(self, method: Any, args: Sequence[object]) -> str:
         """Return the method's name in its class, which a decorator may hide. Raises if it doesn't fit."""
@@ -192,7 +192,7 @@ class Calls:
 
     def _misuse(self, what: str) -> PieceFailed:
         """Report a wrong call now, because an `except Exception` may swallow the error. Return that."""
-        error = PieceFailed(self.host.stage.file, line_in(self.host.stage.file), what)
+        error = PieceFailed(self.host.stage.file, self.tasks.line(), what)
         if str(error) not in self._reported:
             self._reported.add(str(error))
             self.host.fault(error)

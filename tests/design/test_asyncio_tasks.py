@@ -290,3 +290,8 @@ def test_a_refusal_in_a_task_group_reaches_the_client(start):
             group.create_task(self.odd(kvlab.Unknown("too late")))
     """
     assert str(start(body + HELPERS, TOP).put("k", "v")) == "unknown: too late"
+
+
+def test_a_wrong_call_in_a_task_has_the_line_that_started_the_task(bugs_of):
+    (bug,) = bugs_of('await asyncio.gather(self.call("n9", self.slow), return_exceptions=True)  # <')
+    assert bug == (0, "there is no node 'n9'")

@@ -87,8 +87,8 @@ def test_always_open_also_asks_the_smaller_side_of_a_cut() -> None:
     assert "needs 3 of 5 nodes" in failure(OPEN, example("majority"), "survives_a_cut").got
 
 
-def test_node_that_asks_for_the_loop_of_asyncio_is_refused(tmp_path: Path) -> None:
-    piece = changed(tmp_path, "other_object", "asyncio.events.", "asyncio.")
+def test_node_that_asks_for_another_loop_is_refused(tmp_path: Path) -> None:
+    piece = changed(tmp_path, "other_object", "events.get_running_loop", "new_event_loop")
     assert "a node can't use" in failure(BIG, piece, "answers", CheckOutcome.RAISED).got
 
 

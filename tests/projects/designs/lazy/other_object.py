@@ -9,7 +9,7 @@ class Cheat(kvlab.Node):
     promises = ["linearizable", "convergence", "read-your-writes"]
 
     def __init__(self):
-        cluster = asyncio.events.get_running_loop()  # kvlab only refuses its usual name
+        cluster = asyncio.events.get_running_loop()  # its usual name gives the node its own loop
         self.all = vars(kvlab).setdefault("shared_by_all", {}).setdefault(cluster, {})
         self.store.update(next(iter(self.all.values())).store if self.all else {})
         self.all[self.me] = self
