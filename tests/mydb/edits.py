@@ -103,8 +103,8 @@ FLAT_LIST = {
     "DEPTH = 3": "DEPTH = 2",
 }
 NEW_ACTOR_AFTER_A_READ = {
-    "dot = (self.me, count)": "dot = (f'{self.me}/{count}', 1) if 'read' in str(context) else (self.me, count)",
-    "()), context": "()), joined(context, ({'read': 1}, []))",
+    "dot = (self.me, count)": "dot = (f'{self.me}/{count}', 1) if 'R' in str(context) else (self.me, count)",
+    "()), context": "()), joined(context, ({'R': 1}, []))",
 }
 CACHES_READS = """
     async def get(self, key):

@@ -20,6 +20,8 @@ from kvlab.core import raft_state_machine
 from kvlab.course import workspace_zip
 from kvlab.course.chapters import chapters
 from kvlab.course.exercise_interface import our_cases, our_mydb, our_projects
+from kvlab.course.mydb.task import STEPS
+from kvlab.course.projects.project import STRETCHES
 from kvlab.design import node_host, rpc, tasks
 from kvlab.design.contexts import validate
 from kvlab.design.disk import serialize
@@ -375,8 +377,13 @@ def code_limits() -> Iterator[str]:
             f"{serialize.DEPTH_CERTAIN}",
             "you may get an error, depending on your version of Python",
         ),
-        ("messages plus spawned tasks, per node and second (simulator)", f"{tasks.BUSY_MAX:,}", stops),
-        ("messages plus spawned tasks, per node and second (processes)", f"{tasks.BUSY_MAX_REAL:,}", stops),
+        (
+            "steps in a check of your database: calls, and turns of loops",
+            f"{STEPS:,}, or {STEPS // STRETCHES:,} without an `await`",
+            "the check fails",
+        ),
+        ("messages plus tasks, per node and second (simulator)", f"{tasks.BUSY_MAX:,}", stops),
+        ("messages plus tasks, per node and second (processes)", f"{tasks.BUSY_MAX_REAL:,}", stops),
     )
     yield "In each case, the error message shows the line of your code. Two of these limits aren't fixed:"
     yield (
