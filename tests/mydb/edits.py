@@ -119,6 +119,10 @@ CACHES_READS = """
 KEEPS_ONLY_FULL_CARTS = {
     "self.disk[key] = m": "if '' in copy[0].values(): return\n        self.disk[key] = m"
 }
+KEEPS_THE_OLD_HINT = {
+    "self.store[key] = t": "if self.store.get(key) == (*siblings.values(),): return\n"
+    "        self.store[key] = t"
+}
 
 WRONG = {
     (1, "finds_a_cart"): [
@@ -208,6 +212,7 @@ WRONG = {
     (6, "merges_different_copies"): [
         {"        return context\n": "        return {}, [dot]\n"},
         {"max(count, clock.get(node, 0))": "count"},
+        {"answer != newest": "[*answer[0].values()] != [*newest[0].values()]"},
         {"merged(*answers.values())": "max(answers.values(), key=repr)"},
         {"values()), context": "values()), (context[0] | dict(context[1]), [])"},
     ],
@@ -260,6 +265,7 @@ WRONG = {
         {"await self.hand_back(peer)": "pass"},
         {"if not self.hints[key]": "if False"},
         {"if peer in owed:": "if not all(map(self.alive, owed)): break\n            if peer in owed:"},
+        KEEPS_THE_OLD_HINT,
         {"self.hints[key] = set(replicas)": "self.hints.setdefault(key, set(replicas))"},
         {"if not self.hints[key]": "if len(owed) < N"},
         {"if not self.hints[key]": "if len(owed) < 2"},

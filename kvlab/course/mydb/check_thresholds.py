@@ -37,6 +37,8 @@ FEW_SERVERS, MANY_SERVERS = 4, 12
 
 HANDOFF_S = 10
 """The time from a replica's return until it has its hints. It includes the time to notice the return."""
+RETRY_S = 60
+"""The time for a handoff after a long loss. Pauses that double have grown to half of it by then."""
 HINTED_CARTS = 50
 """The carts that customers save during one outage."""
 

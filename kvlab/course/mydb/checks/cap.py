@@ -112,6 +112,7 @@ def _write_on_three_sides(harness: Harness) -> None:
 
 def _write_during_the_recovery(harness: Harness) -> None:
     with harness.cluster() as run:
+        run.say("n2 is dead, and n3 misses Ann's milk.")
         run.kill("n2")
         with run.cut_off("n3"):
             run.try_put("milk", "n1")

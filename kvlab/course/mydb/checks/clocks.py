@@ -106,6 +106,12 @@ def tells_writers_at_one_server_apart(harness: Harness) -> None:
         for name in NAMES[:CUSTOMERS]:
             customers.put(name, f"milk for {name.capitalize()}", via)
         customers.get(None, via)
+    with harness.cluster() as run:
+        run.say(f"Ann writes milk at {via}. Then Ben writes there {MANY_WRITES} times, and never sees it.")
+        run.put("milk", via)
+        for _ in range(MANY_WRITES):
+            run.put("bread", via, by="ben")
+        run.expect_read(via, "milk", "bread")
 
 
 def merges_different_copies(harness: Harness) -> None:
@@ -139,8 +145,25 @@ def merges_different_copies(harness: Harness) -> None:
         run.do("release late")
         run.wait(2 * HOPS_MS)
         run.expect_read(b, *sorted({"milk", "eggs"} - set(seen)))
+    with harness.cluster() as run:
+        run.put("milk", x)
+        run.expect_read(x, "milk", by="ben")
+        run.say(f"Ann saves her milk again, and {a} misses that. Then {c} dies, and a read must repair {a}.")
+        with run.cut_off(a):
+            run.put("milk", x)
+        run.kill(c)
+        run.expect_read(x, "milk")
+        run.wait(COPY_MS)
+        expect_the_new_milk(run, a)
     for number in range(6):
         _shop_at_random(harness, Random(number), servers=(1, 2, 5)[number % 3], has_cuts=number >= 3)
+
+
+def expect_the_new_milk(run: Run, replica: str) -> None:
+    """Two writes of milk look the same in `store`. A customer who has seen only one tells them apart."""
+    run.say(f"Ben has seen only the first milk, and writes eggs. So {replica} must keep the second milk.")
+    run.put("eggs", replica, by="ben")
+    run.expect_stored([replica], "milk", "eggs", within_ms=HOPS_MS)
 
 
 def _shop_at_random(harness: Harness, chance: Random, servers: int, *, has_cuts: bool) -> None:
@@ -148,7 +171,7 @@ def _shop_at_random(harness: Harness, chance: Random, servers: int, *, has_cuts:
     with harness.cluster() as run:
         places, customers = run.places(), Customers(run)
         used = places[-servers:]
-        missed = " One replica misses each write." if has_cuts else ""
+        missed = " A replica misses some writes." if has_cuts else ""
         run.say(f"Three customers change one cart, and don't always read it first.{missed}")
         for _ in range(WRITES):
             via, behind = chance.choice(used), chance.choice(places[:3])

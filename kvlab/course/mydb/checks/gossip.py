@@ -139,7 +139,7 @@ def refuses_at_once(harness: Harness) -> None:
         run.say("Two of the cart's replicas have been dead for a while. Ann must get a clear answer.")
         run.kill(a, b)
         run.settle(dead=[a, b])
-        expect_refusal(run, x)
+        _expect_refusal(run, x)
         run.say("One of two dead replicas comes back. Two replicas are enough.")
         run.restart(a)
         run.settle(dead=[b])
@@ -149,11 +149,11 @@ def refuses_at_once(harness: Harness) -> None:
         run.say("Two replicas have been dead for a while, and Ann asks the third.")
         run.kill(b, c)
         run.settle(dead=[b, c])
-        expect_refusal(run, a)
+        _expect_refusal(run, a)
         run.say("All three replicas have been dead for a while.")
         run.kill(a)
         run.settle(dead=[a, b, c])
-        expect_refusal(run, y)
+        _expect_refusal(run, y)
     with harness.cluster() as run:
         run.say("Three servers have been dead for a while, but only one of them is a replica of the cart.")
         run.kill(b, x, y)
@@ -164,14 +164,18 @@ def refuses_at_once(harness: Harness) -> None:
         run.say("Two other replicas have been dead for a while.")
         run.kill(a, c)
         run.settle(dead=[a, c])
-        expect_refusal(run, y)
+        _expect_refusal(run, y)
 
 
-def expect_refusal(run: Run, via: str) -> None:
-    """A write fails at once and leaves no copy. A read fails at once too."""
+def expect_refused_write(run: Run, via: str) -> None:
+    """It fails at once, and leaves no copy."""
     _expect_failed(run, run.try_put("bread", via))
     run.wait()
     run.expect_stored(run.running(), within_ms=0)
+
+
+def _expect_refusal(run: Run, via: str) -> None:
+    expect_refused_write(run, via)
     _expect_failed(run, run.try_get(via, by="ann"))
 
 

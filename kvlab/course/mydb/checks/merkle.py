@@ -18,6 +18,7 @@ from kvlab.course.mydb.check_thresholds import (
     REPAIR_S,
     SLOWEST_MS,
 )
+from kvlab.course.mydb.checks.clocks import expect_the_new_milk
 from kvlab.course.mydb.checks.quorum import TURNS, in_turn
 from kvlab.course.mydb.harness import CART, EMPTY, HOPS_MS, Harness, Run, Sample, rule_forbids, side_condition
 from kvlab.course.projects.harness import CALM, CheckFailed
@@ -91,14 +92,14 @@ def _repair_from_one_replica(run: Run, behind: int, dead: int) -> None:
 
 
 def _write_during_a_repair(run: Run) -> None:
-    a, b, c, x, _y = run.places()
+    a, b, c, x, y = run.places()
     run.say(f"{a} gets the milk that it had missed. Before the others hear that, it misses Ann's bread.")
     _miss(run, a, "milk", via=x)
     run.do(f"slow {a} {SLOWEST_MS}ms")
     run.until(lambda: bool(run.stored(a)), REPAIR_MS, HOPS_MS)
-    run.do(*(f"cut from {node} to {a}" for node in (b, c, x)))
-    run.put("bread", x)
-    run.restart(x)
+    run.do(*(f"cut from {node} to {a}" for node in (b, c, y)))
+    run.put("bread", y)
+    run.restart(y)
     run.do("wait 1s", "heal")
     run.expect_stored([a], "bread", within_ms=REPAIR_MS)
 
@@ -123,11 +124,10 @@ def _repair_odd_changes(run: Run) -> None:
     run.say(f"Ann saves her milk again, and {a} misses that. It's a new write, which Ben hasn't seen.")
     _miss(run, a, "milk", via=x)
     run.wait(REPAIR_MS)
-    run.say(f"The other two replicas die. Ben's eggs replace only the old milk, so {a} keeps the new one.")
+    run.say("The other two replicas die.")
     run.kill(b, c)
     run.settle(dead=[b, c])
-    run.put("eggs", a, by="ben")
-    run.expect_stored([a], "milk", "eggs")
+    expect_the_new_milk(run, a)
 
 
 def _repair_after_failed_tries(run: Run) -> None:
@@ -259,7 +259,7 @@ def repairs_with_few_bytes(harness: Harness) -> None:
         run.fill(CARTS[:-1])
         idle_kb, _ = _idle_kb(run)
         repairs = [_repair_kb(run, CARTS[100 * turn], turn, idle_kb) for turn in TURNS]
-        repairs.append(_repair_kb(run, CARTS[-1], 0, idle_kb))  # a new cart
+        repairs.append(_repair_kb(run, CARTS[-1], 0, idle_kb, meanwhile=CARTS[:-1]))  # a new cart
     bars = tuple((f"repair {number}", kb) for number, (kb, _) in enumerate(repairs, 1))
     most_kb, sample = max(repairs, key=lambda repair: repair[0])
     what = f"the traffic to repair one cart among {MANY_CARTS}"
@@ -292,11 +292,20 @@ def _calm_kb(run: Run, goal_kb: float) -> tuple[float, list[Message]]:
     return (kb, messages) if kb <= goal_kb else _idle_kb(run)
 
 
-def _repair_kb(run: Run, cart: str, place: int, idle_kb: float) -> tuple[float, Sample]:
-    """Let one replica miss a write. Return the traffic until it has it, beyond that of an idle cluster."""
+def _repair_kb(
+    run: Run, cart: str, place: int, idle_kb: float, meanwhile: Sequence[str] = ()
+) -> tuple[float, Sample]:
+    """Let one replica miss a write. Return the traffic until it has it, beyond that of an idle cluster.
+
+    A cart of `meanwhile` with the same replicas is written afterward. So the missed write isn't the last one.
+    """
     servers = run.places(cart)
     replica = servers[place]
+    placed = zip(meanwhile, run.placement(meanwhile), strict=True)
+    neighbor = next((other for other, replicas in placed if set(replicas) == set(servers[:3])), None)
     _miss(run, replica, "bread", servers[-1], cart)
+    if neighbor is not None:
+        run.put("eggs", replica, neighbor)
     began_ms = run.world.at_ms()
     with recording(run.world) as messages:
         run.shop.situation = f"{replica} has missed a write of one cart among {MANY_CARTS}"
