@@ -89,7 +89,10 @@ def notices_a_return(harness: Harness) -> None:
         run.say("n3 starts again, after a long time.")
         run.restart("n3")
         run.settle()
-        run.say("n5 has run for a long time. It restarts so quickly that no other server has missed it.")
+        run.say(
+            "n5 has run for a long time, lately with a fast clock. It restarts at once, with the right time."
+        )
+        run.do(f"skew n5 +{SKEW_S}s", "wait 1s")
         run.restart("n5")
         run.wait(1000 * NOTICE_S)
         run.expect_right_beliefs(about=["n5"], waited_ms=1000 * NOTICE_S)

@@ -80,7 +80,7 @@ def repairs_again_and_again(harness: Harness) -> None:
         _repair_many(run)
         took_ms = _repair_a_few(run, SMALL_STORE)
     if took_ms * LARGE_STORE / SMALL_STORE > REPAIR_MS:  # else even a walk through all carts would be in time
-        _repair_in_a_large_store(harness)
+        _repair_in_a_large_store(harness, took_ms)
 
 
 def _repair_from_one_replica(run: Run, behind: int, dead: int) -> None:
@@ -157,11 +157,11 @@ def _repair_many(run: Run) -> None:
     run.expect_all_stored({cart: [BEHIND] for cart in own}, "bread", within_ms=0)
 
 
-def _repair_a_few(run: Run, carts: int) -> float:
+def _repair_a_few(run: Run, carts: int, before: str = "") -> float:
     """Change some carts from all parts of the store. Return the time until they are repaired."""
     own, _ = _carts_of(run, BEHIND, carts)
     missed = own[:: len(own) // 10 + 1]
-    run.say(f"The servers have {carts} carts, and {BEHIND} misses a write of {len(missed)} of them.")
+    run.say(f"The servers have {carts} carts, and {BEHIND} misses a write of {len(missed)} of them.{before}")
     run.settle()
     for cart in missed:
         run.get("n2", cart, by="ann")
@@ -171,7 +171,7 @@ def _repair_a_few(run: Run, carts: int) -> float:
     return run.world.at_ms() - began_ms
 
 
-def _repair_in_a_large_store(harness: Harness) -> None:
+def _repair_in_a_large_store(harness: Harness, small_ms: float) -> None:
     """The task allows slow code. So running out of steps ends this run, but doesn't fail it."""
     with METER.apart():
         try:
@@ -179,7 +179,9 @@ def _repair_in_a_large_store(harness: Harness) -> None:
                 run.say(f"Customers save {LARGE_STORE} carts.")
                 run.do(f"load {LARGE_STORE // 2}/s for 2s fill=cart: value=milk")
                 run.wait(2500)
-                _repair_a_few(run, LARGE_STORE)
+                _repair_a_few(
+                    run, LARGE_STORE, f" Among {SMALL_STORE} carts, the repair took {small_ms / 1000:.1f} s."
+                )
         except CheckFailed:
             if METER.error is None:
                 raise
