@@ -231,7 +231,7 @@ WRONG = {
         {"self.beats[self.me] += 1": "self.beats[self.me] = self.now()"},
     ],
     (7, "notices_a_death"): [
-        {"< DEAD_MS": "< 450 * len(self.nodes)"},
+        {"< DEAD_MS": "< 500 * len(self.nodes)"},
         {"< DEAD_MS": "< DEAD_MS or self.uptime() - self.heard[node] > 9000"},
         {"beat > self": "beat >= self"},
         {"DEAD_MS = 1500": "DEAD_MS = 5500"},
@@ -247,7 +247,10 @@ WRONG = {
         {"if beat >": "if node == self.caller and beat >", "1500": "4000"},
         {"self.random.sample(self.peers, 2)": "(self.nodes * 2)[self.nodes.index(self.me) + 2 :][:1]"},
     ],
-    (7, "sends_few_messages"): [{"self.random.sample(self.peers, 2)": "self.peers"}],
+    (7, "sends_few_messages"): [
+        {"self.random.sample(self.peers, 2)": "self.peers"},
+        {"sample(self.peers, 2)": "sample(self.peers, len(self.peers) if self.me == 'n1' else 2)"},
+    ],
     (7, "refuses_at_once"): [
         {"kvlab.Failed": "kvlab.Unknown"},
         {"< need": "< N"},

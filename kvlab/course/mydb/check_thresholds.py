@@ -34,6 +34,8 @@ GROWTH = 1.5
 NOTICE_S = 5
 """The time to notice a death or a return."""
 FEW_SERVERS, MANY_SERVERS = 4, 12
+NOTICE_AMONG_MANY_S = 6
+"""News needs a round or two more to reach so many."""
 
 HANDOFF_S = 10
 """The time from a replica's return until it has its hints. It includes the time to notice the return."""

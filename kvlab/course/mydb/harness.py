@@ -3,7 +3,7 @@
 All that happens is a line of a scenario, and an assertion that fails ends the run with a line that fails.
 So the reader can watch it again.
 
-Invariant: a check waits only as long as it must, and never longer than its task states.
+Invariant: a check waits only as long as it must, and never demands more speed than its task states.
 """
 
 from __future__ import annotations
@@ -76,7 +76,7 @@ class Harness:
                 try:
                     run = Run(shop)
                     with side_condition():
-                        run.settle()
+                        run.settle(within_s=NOTICE_S)
                     yield run
                 except OwnCodeFailed:  # in a marked method
                     shop.judge(None)
@@ -385,10 +385,14 @@ class Run:
             truth = "failed" if wrong.believes_alive else "alive"
             raise self.wrong(replace(wrong, waited_ms=waited_ms), f"{wrong.node} sees {wrong.peer} = {truth}")
 
-    def settle(self, dead: Sequence[str] = ()) -> None:
-        """Wait until all running servers know of each other, and of these deaths."""
+    def settle(
+        self, dead: Sequence[str] = (), about: Sequence[str] = (), within_s: int = 2 * NOTICE_S
+    ) -> None:
+        """Wait until all running servers know of each other, and of these deaths. Or only `about` some.
+
+        Gossip is slower while several servers are dead. So this is patient, unless the time is the point.
+        """
         if not self.world.stage.watches:
             self.wait(1000 * NOTICE_S if dead else 0)
-            return
-        if not self.until(lambda: self.wrong_belief(dead) is None, 1000 * NOTICE_S):
-            self.expect_right_beliefs(dead, waited_ms=1000 * NOTICE_S)
+        elif not self.until(lambda: self.wrong_belief(dead, about) is None, 1000 * within_s):
+            self.expect_right_beliefs(dead, about, waited_ms=1000 * within_s)

@@ -17,6 +17,7 @@ from kvlab.world.sim import SimWorld
 
 class Message(NamedTuple):
     at_ms: float
+    sender: str
     receiver: str
     frame: Frame
 
@@ -39,8 +40,8 @@ def recording(world: SimWorld) -> Iterator[list[Message]]:
     """Collect the messages that arrive during this block, with those that a `hold` takes."""
     messages: list[Message] = []
 
-    def note(_sender: str, receiver: str, frame: Frame) -> None:
-        messages.append(Message(world.loop.now * 1000, receiver, frame))
+    def note(sender: str, receiver: str, frame: Frame) -> None:
+        messages.append(Message(world.loop.now * 1000, sender, receiver, frame))
 
     world.network.on_arrival = note
     try:

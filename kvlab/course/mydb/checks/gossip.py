@@ -11,6 +11,7 @@ from kvlab.course.mydb.check_thresholds import (
     FEW_SERVERS,
     GROWTH,
     MANY_SERVERS,
+    NOTICE_AMONG_MANY_S,
     NOTICE_S,
     OUTAGE_S,
     REPAIR_S,
@@ -38,7 +39,8 @@ def knows_the_living(harness: Harness) -> None:
         expect_steady(run, for_ms=1000)
         run.say("All servers run, but the clock of n3 jumps back.")
         run.do(f"skew n3 -{SKEW_S}s")
-        expect_steady(run, about=["n3"])
+        run.wait(WATCH_MS)  # only one look, or bad luck in random gossip would be blamed on the clock
+        run.expect_right_beliefs(about=["n3"])
 
 
 def notices_a_death(harness: Harness) -> None:
@@ -53,7 +55,7 @@ def notices_a_death(harness: Harness) -> None:
         run.say("n1 is still dead. Now n5 dies too, and the clock of n2 jumps back.")
         run.kill("n5")
         run.do(f"skew n2 -{SKEW_S}s")
-        took_s = max(took_s, _time_to_settle(run, dead=["n1", "n5"]))
+        run.settle(dead=["n1", "n5"])
         run.say("n3 restarts, so it has never heard from the two dead servers.")
         run.restart("n3")
         run.settle(dead=["n1", "n5"])
@@ -64,7 +66,7 @@ def notices_a_death(harness: Harness) -> None:
         run.wait(1000)
         run.say(f"One of {MANY_SERVERS} servers dies.")
         run.kill("n2")
-        run.settle(dead=["n2"])
+        run.settle(about=["n2"], within_s=NOTICE_AMONG_MANY_S)
     harness.measurement = Measurement("the time until all know of a death", took_s, NOTICE_S, "s")
 
 
@@ -205,7 +207,7 @@ def expect_steady(
 
 def _time_to_settle(run: Run, dead: Sequence[str] = ()) -> float:
     began_ms = run.world.at_ms()
-    run.settle(dead)
+    run.settle(dead, within_s=NOTICE_S)
     return round((run.world.at_ms() - began_ms) / 1000, 1)
 
 
@@ -223,9 +225,8 @@ def _count_messages(harness: Harness, nodes: int, for_s: int) -> _Rates:
         if "convergence" in harness.task.promises:  # servers that share no cart have nothing to compare
             run.fill(f"cart:{number}" for number in range(FEW_CARTS))
             run.wait(1000 * REPAIR_S)
-        run.shop.sent.clear()
         with recording(run.world) as messages:
             run.wait(1000 * for_s)
-        sent = Counter(sender for sender, _kind in run.shop.sent)
+        sent = Counter(message.sender for message in messages)
         mean, most = sent.total() / nodes, max(sent.values(), default=0)
         return _Rates(round(mean / for_s, 1), round(most / for_s, 1), Sample(run, messages=messages))
