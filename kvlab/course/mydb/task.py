@@ -133,4 +133,6 @@ def _name_of(part: ast.stmt) -> str:
             return part.names[0].name
         case ast.Assign(targets=[ast.Name(name) | ast.Tuple([ast.Name(name), *_])]):
             return name
+        case ast.AnnAssign(target=ast.Name(name)):
+            return name
     return ""
