@@ -21,7 +21,7 @@ function drawBars(bars, goal, unit, ours) {
     return [element("span", "", label), element("span", "kv-measured-amount", amount(number, unit)), element("span", "kv-measured-track", bar)];
   };
   const rows = bars.flatMap(([label, number]) => row(label, number, number > goal ? "kv-is-over" : "kv-is-within"));
-  const made = element("div", "kv-measured-bars", ...rows, ...row("goal", goal, "kv-is-goal"), ...ours.flatMap(([label, number]) => row(label, number, "kv-is-goal")));
+  const made = element("div", "kv-measured-bars", ...rows, ...row("goal", goal, "kv-is-goal"), ...ours.flatMap(([label, number]) => row(label, number, "kv-is-ours")));
   made.style.setProperty("--kv-goal-at", share(goal));
   return made;
 }
