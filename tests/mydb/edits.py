@@ -283,7 +283,6 @@ WRONG = {
         {"key, siblings)": "key, key)"},
         {"key, siblings)": "key, sorted(siblings.values()))"},
         {"sorted(children.items())": "sorted(set(children.values()))", "DEPTH = 3": "DEPTH = 1"},
-        {"": SWEEP},
         {"sorted(children.items())": "sorted(children)"},
         {"for peer in replicas": "for peer in self.peers"},
         {"in cycle(self.peers)": "in self.peers"},

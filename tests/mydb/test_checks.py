@@ -13,7 +13,7 @@ from kvlab.course.verdict import CheckOutcome
 from kvlab.explain.violation import Leftovers
 from tests.cases.fixtures import kvlab
 from tests.helpers.seeds import FIRST, each_seed
-from tests.mydb.edits import FLAT_LIST, MODULO, RIGHT, WRONG, edited
+from tests.mydb.edits import FLAT_LIST, MODULO, RIGHT, SWEEP, WRONG, edited
 
 pytestmark = pytest.mark.long
 each_chapter = pytest.mark.parametrize("chapter", range(1, 10))
@@ -113,6 +113,13 @@ def test_flat_list_of_hashes_passes_but_shows_what_it_costs(tmp_path):
     assert check.passed
     assert check.measurement.value > 2 * check.measurement.ours[1]
     assert measurement_lines(check.measurement, 80)[-1][0].split()[:4] == ["our", "tree", "3.7", "kB"]
+
+
+def test_sending_one_cart_after_another_fails_in_the_large_store(tmp_path):
+    """Not in WRONG, because the report of its replay takes half a minute."""
+    failure = checked(9, edited(9, {"": SWEEP}, tmp_path), "repairs_again_and_again").failure
+    assert failure.why.startswith("The servers have 2000 carts")
+    assert "Among 250 carts, the repair took" in failure.why
 
 
 def test_slow_code_loses_nothing_in_the_large_store(tmp_path, monkeypatch):
