@@ -3,7 +3,7 @@
 import pytest
 
 from kvlab.course.mydb import check_thresholds
-from kvlab.course.mydb.task import definitions, task
+from kvlab.course.mydb.task import EARLIER, definitions, task
 
 TASKS = [task(chapter) for chapter in range(1, 10)]
 each_task = pytest.mark.parametrize("of", TASKS, ids=lambda of: of.name)
@@ -30,6 +30,17 @@ def test_last_tips_have_each_line_that_our_step_adds(of):
     only_for_kvlab_fuzz = ("promises", "survives", '"restart"')
     assert [line for line in added if not line.strip().startswith(("#", *only_for_kvlab_fuzz))] == []
     assert [name for check in of.checks for name in check.lines if not definitions(ours, [name])] == []
+
+
+def test_chapter_8_has_one_line_for_each_check():
+    numbers = [line.partition(".")[0] for line in task(8).letter.splitlines() if line[:1].isdigit()]
+    assert numbers == [str(number) for number in range(1, len(task(8).checks) + 1)]
+
+
+def test_a_slow_read_in_chapter_8_gets_a_tip_about_get():
+    *words, lines = (tip.text for tip in task(8).tips(EARLIER))
+    assert "`get`" in "".join(words)
+    assert "async def get" in lines
 
 
 def test_definitions_keep_their_class_and_their_marks():
