@@ -7,8 +7,8 @@ from heapq import nlargest
 from random import Random
 
 from kvlab.course.mydb.check_thresholds import COPY_MS, CUSTOMERS, FEW_WRITES, GROWTH, MANY_WRITES, SKEW_S
-from kvlab.course.mydb.customers import NAMES, Customers
 from kvlab.course.mydb.harness import CART, EMPTY, HOPS_MS, Harness, Run, Sample, rule_forbids, to_do
+from kvlab.course.mydb.sibling_model import NAMES, Customers
 from kvlab.course.projects.traffic import Message, recording
 from kvlab.course.verdict import Measurement
 from kvlab.explain import violation as v
