@@ -10,6 +10,8 @@ from kvlab.course.mydb.harness import EMPTY, Run
 NAMES = ("ann", "ben", "cleo", "dan", "eva", "finn")
 VALUES = ("milk", "bread", "eggs", EMPTY)
 """So few that two siblings are often equal."""
+READS_FIRST = 0.3
+"""The chance that a customer reads before a write. That write replaces all siblings, so it's low."""
 
 
 class Customers:
@@ -33,6 +35,6 @@ class Customers:
     def shop(self, chance: Random, names: Sequence[str], via: str) -> None:
         """One of these customers writes, and may have opened the cart first."""
         name = chance.choice(names)
-        if chance.random() < 0.3:
+        if chance.random() < READS_FIRST:
             self.get(name, via)
         self.put(name, chance.choice(VALUES), via)
