@@ -113,11 +113,11 @@ def hears_around_a_cut_cable(harness: Harness) -> None:
             run.do("heal")
             run.cut_cable("n1", other)
             run.wait(1000 * NOTICE_S)
-            run.expect_right_beliefs()
+            run.expect_right_beliefs(about=["n1", other])
         run.say("That cable is still cut, and n1 restarts. So news of its start must go around the cut too.")
         run.restart("n1")
         run.wait(1000 * NOTICE_S)
-        run.expect_right_beliefs(waited_ms=1000 * NOTICE_S)
+        run.expect_right_beliefs(about=["n1"], waited_ms=1000 * NOTICE_S)
 
 
 @rule_forbids(v.OverBudget)
