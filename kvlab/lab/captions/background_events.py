@@ -6,6 +6,7 @@ from kvlab.config_check import waits_for_disk
 from kvlab.facts.ring import last_moves
 from kvlab.facts.server_phrases import names, they
 from kvlab.facts.stale_replicas import copies_of, replicas_of, values_on
+from kvlab.lab.cable_faults import fault_of
 from kvlab.lab.captions import design_calls
 from kvlab.lab.captions.gossip import of_gossip
 from kvlab.lab.captions.own_code_errors import raised
@@ -230,9 +231,14 @@ def _links(model: Model, last: e.LinkChanged) -> str:
     hubs = [
         end for end in (last.to, last.node) if peers > 1 and sum(end in pair for pair in alike) == 2 * peers
     ]
-    where = f"to or from {hubs[0]}" if hubs else f"between {names([last.node, last.to])}"
+    if not fault_of(last, model.links).both_ways:
+        where = f"from {last.node} to {last.to}"
+    elif hubs:
+        where = f"to or from {hubs[0]}"
+    else:
+        where = f"between {names([last.node, last.to])}"
     if last.loss >= 1:
-        return f"From now on, every message {where} is lost."
+        return f"From now on, every message {where} is lost.{_way_back(model, last)}"
     effects = {
         f"take {last.delay_ms:g} ms longer": last.delay_ms,
         f"get lost {last.loss:.0%} of the time": last.loss,
@@ -240,6 +246,15 @@ def _links(model: Model, last: e.LinkChanged) -> str:
     }
     said = " and ".join(effect for effect, amount in effects.items() if amount)
     return f"From now on, messages {where} {said or 'take an uneven time'}."
+
+
+def _way_back(model: Model, cut: e.LinkChanged) -> str:
+    """Say that the other direction of a cut link works, if it does."""
+    back = model.links.get((cut.to, cut.node))
+    is_partitioned = any((cut.node in group) != (cut.to in group) for group in model.groups)
+    if is_partitioned or (back is not None and back.loss >= 1):
+        return ""
+    return f" The way from {cut.to} to {cut.node} isn't cut."
 
 
 def _locked(model: Model) -> str:

@@ -115,7 +115,8 @@ class _Telling:
         """
         same = type(event) is type(self.unfinished) and isinstance(event, e.LinkChanged | e.RingChanged)
         # A sentence must be made before the next fault or operation changes what it describes.
-        lines = self.finish() if isinstance(event, NEWS) and not same else []
+        ends_links = isinstance(event, e.ScriptLine) and isinstance(self.unfinished, e.LinkChanged)
+        lines = self.finish() if ends_links or (isinstance(event, NEWS) and not same) else []
         self._film.show(event)
         if isinstance(event, e.ScriptLine):
             self._command = event.line.encode(errors="replace").split()

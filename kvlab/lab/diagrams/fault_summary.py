@@ -4,8 +4,12 @@ from __future__ import annotations
 
 from itertools import groupby
 
+from kvlab.lab.cable_faults import cable_faults
 from kvlab.lab.drawing.format_values import counted
 from kvlab.lab.picture.scene import Scene
+
+NAMED_MAX = 3
+"""One-way faults to name. More are only counted."""
 
 
 def faults_of(scene: Scene) -> str:
@@ -22,6 +26,20 @@ def faults_of(scene: Scene) -> str:
     sides = [" ".join(one.name for one in side) for _, side in groupby(scene.servers, lambda one: one.side)]
     if len(sides) > 1:
         said.append(f"Cut: {' | '.join(sides)}.")
-    if scene.cut:
-        said.append(f"{counted(len(scene.cut), 'cable')} cut.")
-    return " ".join(said)
+    return " ".join((*said, *(f"{phrase}." for phrase in faulty_cables(scene))))
+
+
+def faulty_cables(scene: Scene) -> list[str]:
+    """Return a phrase for each kind of faulty cable. The cables of a slow server are its own fault."""
+    slow = {one.name for one in scene.servers if one.slow}
+    faults = cable_faults(scene.links)
+    cut = [one for one in faults if one.is_cut]
+    others = [one for one in faults if not one.is_cut and (one.link.loss or not one.pair & slow)]
+    phrases = []
+    for word, found in (("cut", cut), ("slow or faulty", others)):
+        if both := [one for one in found if one.both_ways]:
+            phrases.append(f"{counted(len(both), 'cable')} {word}")
+        if one_way := [one.arrow for one in found if not one.both_ways]:
+            which = " ".join(one_way) if len(one_way) <= NAMED_MAX else counted(len(one_way), "cable")
+            phrases.append(f"{which} {word} one way")
+    return phrases

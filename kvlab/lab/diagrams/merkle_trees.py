@@ -9,6 +9,7 @@ from collections.abc import Iterator, Sequence
 from itertools import pairwise
 
 from kvlab.facts.merkle_exchange import Level, TreeComparison, levels_shown
+from kvlab.lab.cable_faults import cut_between
 from kvlab.lab.diagrams import merkle_panels as panels
 from kvlab.lab.diagrams.merkle_rows import Detail, Grid, level_rows, top_rows
 from kvlab.lab.drawing.canvas import Canvas
@@ -68,8 +69,11 @@ def _now(scene: Scene, comparison: TreeComparison) -> Line:
     pair = [server for server in scene.servers if server.name in comparison.nodes]
     if away := [f"{server.name} is {STATES[server.state]}" for server in pair if server.state in STATES]:
         return [Span(f"   Now {' and '.join(away)}", BAD, bold=True)]
-    if len({server.side for server in pair}) > 1 or frozenset(comparison.nodes) in scene.cut:
+    cut = cut_between(scene.links, frozenset(comparison.nodes))
+    if len({server.side for server in pair}) > 1 or (cut and cut.both_ways):
         return [Span("   Now they are cut apart", BAD, bold=True)]
+    if cut:
+        return [Span(f"   Now {cut.arrow} is cut", BAD, bold=True)]
     if comparison.equal_since and scene.shown.part in ("", "count"):
         return [Span("   Repaired later", GOOD)]
     return []

@@ -9,6 +9,7 @@ from kvlab.copies import Actor
 from kvlab.core.clocks import node_of
 from kvlab.errors import listed
 from kvlab.facts.version_clocks import Clocked, Versions, actors_of, count_text, leads, side_by_side, sign
+from kvlab.lab.diagrams.fault_summary import faulty_cables
 from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import printable
@@ -46,8 +47,9 @@ def _what_happened(canvas: Canvas, scene: Scene) -> None:
         line += [Span(f"{scene.client} ", PHONE, bold=True), *asked, Span(" "), *heard]
     faults = [f"{listed(away)} {word}" for state, word in AWAY if (away := scene.in_state(state))]
     faults += [f"{server.name}'s clock is wrong" for server in scene.servers if server.node.skew_ms]
-    if scene.cut or len({server.side for server in scene.servers}) > 1:
+    if len({server.side for server in scene.servers}) > 1:
         faults.append("network cut")
+    faults += faulty_cables(scene)
     if faults:
         text = first_that_fits(canvas.width - length(line), f"   {', '.join(faults)}", "   faults")
         line.append(Span(text, BAD, bold=True))

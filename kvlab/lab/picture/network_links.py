@@ -5,6 +5,7 @@ from __future__ import annotations
 from itertools import combinations, pairwise
 from typing import TypeAlias
 
+from kvlab.lab.cable_faults import CableFault, cable_faults, cut_between
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.spans import Line, Span, length
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, FAINT
@@ -21,6 +22,7 @@ Cables: TypeAlias = dict[Pair, list[Point]]
 
 MESH_MAX = 5
 """With more servers, all cables at once are a tangle."""
+CABLE, DASHED_CABLE = "─│╰╯", "╌╎╰╯"
 BRICK, MORTAR = "#8f3a33", "#e9a79c"
 
 
@@ -79,7 +81,8 @@ def way_of(flight: Flight, cables: Cables, layout: Layout, scene: Scene) -> list
     hit = next(
         (i for i, (x, _) in enumerate(way) if any(0 <= x - wall < WALL for wall in layout.walls)), None
     )
-    if hit is None and (pair in scene.cut or flight.lost in ("loss", "by hand")):
+    link = scene.links.get((flight.sender, flight.to))
+    if hit is None and ((link and link.loss >= 1) or flight.lost in ("loss", "by hand")):
         hit = len(way) // 2
     if hit is None:  # it dies at the last bend before its receiver
         hit = way.index((way[-1][0], _lane(way))) + 1
@@ -98,9 +101,14 @@ def draw(canvas: Canvas, scene: Scene, layout: Layout, cables: Cables, pointed: 
     """Draw all cables thin. Then draw thick how far each message of this scene has come."""
     dead, now_s = set(scene.in_state("down")), scene.now_s
     for pair, path in cables.items():
-        click = _click(pair, scene)
-        glyphs = "╌╎╰╯" if pair & dead or pair in scene.cut else "─│╰╯"
-        _line(canvas, path, path, glyphs, ACCENT if click == pointed else FAINT, click)
+        click, cut = _click(pair, scene), cut_between(scene.links, pair)
+        color = ACCENT if click == pointed else FAINT
+        is_broken = pair & dead or (cut and cut.both_ways)
+        _line(canvas, path, path, DASHED_CABLE if is_broken else CABLE, color, click)
+        if cut and not is_broken:  # only the half that its messages don't reach
+            half = len(path) // 2
+            beyond = path[half:] if _goes_right(cut, layout) else path[:half]
+            _line(canvas, path, beyond, DASHED_CABLE, color, click)
     for flight in scene.between_servers():
         if way := way_of(flight, cables, layout, scene):
             pair, done = frozenset((flight.sender, flight.to)), flight.progress(now_s)
@@ -148,11 +156,16 @@ def draw_chatter(labels: Labels, scene: Scene, layout: Layout, cables: Cables) -
 def _wordings(pair: Pair, scene: Scene, layout: Layout) -> list[Line]:
     """Return what a cable can say, the longest first. While a message is on it, that's nothing."""
     flights = [flight for flight in scene.between_servers() if {flight.sender, flight.to} == pair]
+    cut = cut_between(scene.links, pair)
+    if cut and not cut.both_ways:  # a lost message doesn't show that the other direction works
+        return [[Span(text, BACKGROUND, BAD, True)] for text in _directed(cut, layout, "cut", "✗")]
     if any(flight.lost for flight in flights):
         return []
-    if pair in scene.cut:
+    if cut:
         return [[Span(" cut ", BACKGROUND, BAD, True)], [Span("✗", BAD)]]
-    if not flights or any(flight.progress(scene.now_s) < 1 for flight in flights):
+    if not flights:
+        return _slow_or_lossy(pair, scene, layout)
+    if any(flight.progress(scene.now_s) < 1 for flight in flights):
         return []
     last = next((flight for flight in reversed(flights) if is_telling(flight)), flights[-1])
     right, color = layout.cards[last.sender].x < layout.cards[last.to].x, color_of(last)
@@ -161,6 +174,32 @@ def _wordings(pair: Pair, scene: Scene, layout: Layout) -> list[Line]:
     if layout.roomy and last.sent_ms and last.ended_ms:
         wordings.insert(0, [*wordings[0], Span(f"{duration(last.ended_ms - last.sent_ms)} ")])
     return wordings
+
+
+def _slow_or_lossy(pair: Pair, scene: Scene, layout: Layout) -> list[Line]:
+    """Return the wordings of a cable's fault. A slow server's card says that for all of its cables."""
+    faults = [fault for fault in cable_faults(scene.links) if fault.pair == pair]
+    if not faults:
+        return []
+    fault = max(faults, key=lambda one: one.link.loss)
+    if fault.link.loss:
+        word, sign = f"{fault.link.loss:.0%} lost", f"{fault.link.loss:.0%}"
+    elif fault.link.delay_ms and not any(one.slow and one.name in pair for one in scene.servers):
+        word, sign = f"+{duration(fault.link.delay_ms)}", "slow"
+    else:
+        return []
+    texts = (f" {word} ", sign) if fault.both_ways else _directed(fault, layout, word, sign)
+    return [[Span(text, ACCENT)] for text in texts]
+
+
+def _directed(fault: CableFault, layout: Layout, word: str, sign: str) -> tuple[str, ...]:
+    """Return the wordings of a one-way fault, the longest first. Each shows its direction."""
+    short = (f"{word} ▶", f"{sign}▶") if _goes_right(fault, layout) else (f"◀ {word}", f"◀{sign}")
+    return f" {fault.arrow} {word} ", *short
+
+
+def _goes_right(fault: CableFault, layout: Layout) -> bool:
+    return layout.cards[fault.link.node].x < layout.cards[fault.link.to].x
 
 
 def draw_walls(canvas: Canvas, layout: Layout, pointed: str) -> None:

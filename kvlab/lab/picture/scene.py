@@ -63,7 +63,8 @@ class Scene(msgspec.Struct, frozen=True, kw_only=True):
     overlap: Overlap | None  # while the quorums are shown
     trees: TreeComparison | None  # while they are shown
     versions: Versions  # with their vector clocks, in the stage whose idea those are
-    cut: frozenset[frozenset[NodeId]]  # single cables
+    cut: frozenset[frozenset[NodeId]]  # single cables, in one direction or in both
+    links: dict[tuple[NodeId, NodeId], e.LinkChanged]  # that are faulty, by sender and receiver
     now_s: float
     busy: bool  # there is something left to watch
     crowded: bool  # too many clients for slow motion
@@ -129,6 +130,7 @@ def scene_of(film: Film) -> Scene:
         trees=comparison_of(model, model.shown) if model.shown.what == "trees" else None,
         versions=versions_of(model, key, clocked),
         cut=cut_cables(model),
+        links=dict(model.links),
         now_s=film.now_s,
         busy=film.busy,
         crowded=film.crowded,

@@ -5,6 +5,7 @@ from __future__ import annotations
 from rich.cells import cell_len
 
 from kvlab.facts.server_status import Server
+from kvlab.lab.cable_faults import cable_faults
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import fit, size_of
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DEAD, DIM, GOOD, TEXT, node_color
@@ -89,21 +90,30 @@ def network(view: View) -> list[str]:
     """Return a line for the cut, and a line for each group of slow or lossy links."""
     lines = ["CUT   " + " | ".join(" ".join(group) for group in view.groups)] if view.groups else []
     by_trouble: dict[str, list[set[NodeId]]] = {}
-    for link in view.model.links.values():
+    one_way: dict[str, list[str]] = {}
+    for fault in cable_faults(view.model.links):
+        link = fault.link
         trouble = f"{link.delay_ms:g} ms" if link.delay_ms else ""
         trouble += f" +-{link.jitter_ms:g}" if link.jitter_ms else ""
         trouble += f" {link.loss:.0%} lost" if link.loss else ""
         trouble += f" {link.duplication:.0%} twice" if link.duplication else ""
-        by_trouble.setdefault(trouble.strip(), []).append({link.node, link.to})
-    return lines + [f"LINKS {_link_names(pairs)}: {trouble}" for trouble, pairs in by_trouble.items()]
+        if fault.both_ways:
+            by_trouble.setdefault(trouble.strip(), []).append({link.node, link.to})
+        else:
+            one_way.setdefault(trouble.strip(), []).append(fault.arrow)
+    lines += [f"LINKS {_link_names(pairs)}: {trouble}" for trouble, pairs in by_trouble.items()]
+    return lines + [f"ONE WAY {_first_of(arrows)}: {trouble}" for trouble, arrows in one_way.items()]
 
 
 def _link_names(pairs: list[set[NodeId]]) -> str:
     """Name these links: "of n1" if all are n1's, or else the pairs."""
     if common := set.intersection(*pairs):
         return "of " + " and ".join(sorted(common))
-    unordered = sorted({"-".join(sorted(pair)) for pair in pairs})
-    return " ".join(unordered[:4]) + (f" and {len(unordered) - 4} more" if len(unordered) > 4 else "")
+    return _first_of(sorted({"-".join(sorted(pair)) for pair in pairs}))
+
+
+def _first_of(names: list[str]) -> str:
+    return " ".join(names[:4]) + (f" and {len(names) - 4} more" if len(names) > 4 else "")
 
 
 # -- the script ----------------------------------------------------------------------------------

@@ -249,7 +249,7 @@ def linked(f, hub, a, b, field, amount):
     peers = f.in_state("up", "paused", "down", "starting") - {hub}
     pairs = [pair for peer in peers for pair in ((hub, peer), (peer, hub))] if hub else [(a, b), (b, a)]
     found = [getattr(f.links.get(pair), field, 0) == amount for pair in pairs]
-    return all(found) if hub else any(found)  # the two directions change in the same moment
+    return all(found)
 
 
 def faulty_links(f):
@@ -484,6 +484,12 @@ RULES = {
     rf"From now on, messages {LINK} take (\d+) ms longer":
         lambda f, hub, a, b, ms: linked(f, hub, a, b, "delay_ms", int(ms)),
     rf"From now on, every message {LINK} is lost": lambda f, hub, a, b: linked(f, hub, a, b, "loss", 1),
+    rf"From now on, messages from {NODE} to {NODE} take (\d+) ms longer":
+        lambda f, a, b, ms: f.links[a, b].delay_ms == int(ms),
+    rf"From now on, every message from {NODE} to {NODE} is lost": lambda f, a, b: f.links[a, b].loss == 1,
+    rf"The way from {NODE} to {NODE} isn't cut":
+        lambda f, a, b: getattr(f.links.get((a, b)), "loss", 0) < 1
+        and all((a in group) == (b in group) for group in f.groups),
     r"The network is fast again": lambda f: not faulty_links(f),
     rf"(\d+) cables? {BE} still slow or faulty": lambda f, count: int(count) == len(faulty_links(f)),
     rf"{NODES} {HAS} lost touch with a server\. With CP, that means no writes":

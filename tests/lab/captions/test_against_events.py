@@ -205,7 +205,7 @@ def random_line(reader, random, number):
         f"partition {' '.join(members[:cut])} | {' '.join(members[cut:])}": 2 * (len(members) > 1),
         "heal": 3,
         f"slow {one} {random.choice([0, 500, 900])}ms": 1,
-        f"lose {one} {other} 100%": 1 * (one != other),
+        random.choice([f"lose {one} {other} 100%", f"cut from {one} to {other}"]): 1 * (one != other),
         f"skew {one} {random.choice(['-10m', '+5s', '+0ms'])}": 1,
         f"add n{len(nodes) + 1}": 0.5,
         f"remove {one}": 0.5,
@@ -411,7 +411,7 @@ def test_each_sentence_about_a_design_agrees_with_the_events(name, nodes, monkey
         for number in range(20):
             reader.begin(random_line(reader, random, number), random.choice([3, 100, 100, 2000]))
     assert len(set(reader.said)) > 10
-    assert not re.search(r"replica|ring\b|quorum|Stage|timestamp", " ".join(reader.said))
+    assert not re.search(r"replica|\bring\b|quorum|Stage|timestamp", " ".join(reader.said))
 
 
 def screens(file):

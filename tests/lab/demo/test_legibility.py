@@ -152,7 +152,7 @@ def test_the_large_clocks_show_a_gap_and_what_you_have_just_done():
     lines = "put cart:42 milk via n3", "get cart:42 as ben", "put cart:42 bread via n3"
     rows = drawn(clocks_after(*lines, "kill n1", "cut from n5 to n2", "put cart:42 eggs via n3 as ben"))
     assert counts_in(rows) == ["n3 2 ≠ 1 + 3"]
-    assert re.search(r"Ben wrote +eggs +✓ saved .* n1 dead, network cut", rows[0])
+    assert re.search(r"Ben wrote +eggs +✓ saved .* n1 dead, n5→n2 cut one way", rows[0])
 
 
 @pytest.mark.long
