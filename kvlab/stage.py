@@ -85,7 +85,7 @@ class Stage(msgspec.Struct, frozen=True, kw_only=True):
     gossip = Feature()  # nodes tell each other which are alive
     hints = Feature()  # a node keeps writes for replicas that are away
     trees = Feature()  # replicas compare hashes, and forget old tombstones
-    fixed_members = Feature()  # no node joins or leaves, any may store any key, and there is no n, r or w
+    fixed_members = Feature()  # no node sees a join, any may store any key, and there is no n, r or w
     elections = Feature()  # nodes have terms and roles, and elect a leader
     journal = Feature()  # the disk has a log of all writes, in place of the copies. Its node awaits `synced`
     syncs = Feature()  # a node waits for the disk itself, unless the setting `sync` says otherwise
@@ -128,6 +128,16 @@ class Stage(msgspec.Struct, frozen=True, kw_only=True):
         """Whether its contexts are kvlab's own vector clocks. Those of a design mean nothing to us."""
         return self.contexts and not self.calls
 
+    @property
+    def restarts_to_resize(self) -> bool:
+        """Whether it's a design whose members can change. For that, kvlab restarts all its nodes."""
+        return self.calls and self.places
+
+    @property
+    def resizes(self) -> bool:
+        """Whether `add` and `remove` work. If not, `require_ring` says why."""
+        return self.ring or self.restarts_to_resize
+
     def has(self, feature: Feature) -> bool:
         return feature.__get__(self, Stage)
 
@@ -152,6 +162,13 @@ class Stage(msgspec.Struct, frozen=True, kw_only=True):
 
     def require_ring(self, to: str) -> None:
         """Raise NotInThisStage unless a node can join or leave, as `to` says."""
+        if self.restarts_to_resize:
+            return
+        if self.calls:
+            raise NotInThisStage(
+                f"no server can {to} {self.title}: it has no method marked @kvlab.replicas. So every server "
+                f"is expected to have every key, and a majority of them would change. {NAME_REPLICAS}"
+            )
         if self.elections:
             raise NotInThisStage(
                 f"in {self.title}, no node can {to}: while some nodes count the old members and some the "
@@ -159,6 +176,14 @@ class Stage(msgspec.Struct, frozen=True, kw_only=True):
                 "To replace a node, restart it empty"
             )
         self.require(Stage.ring, f"ring to {to}")
+
+    def require_plain_member(self, zone: str | None, weight: int | None) -> None:
+        """Raise NotInThisStage if a design's new server gets what only our ring knows."""
+        if self.calls and (zone is not None or weight not in (None, 1)):
+            raise NotInThisStage(
+                f"{self.title}, gets only the names of its servers, and places keys by itself. Leave out "
+                "zone= and weight="
+            )
 
     def load(self, registers: bool = False) -> type[Any]:
         """Import the class of its node. With `registers`, the one that writes back what it reads."""

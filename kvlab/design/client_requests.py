@@ -28,7 +28,7 @@ class Requests(ABC):
 
     def __init__(self, host: OwnHost, yours: Node, packer: Packer) -> None:
         self.host, self.yours, self._packer = host, yours, packer
-        self._nodes = [member.node for member in host.config.members()]
+        self._nodes = [member.node for member in host.ring.members]
         self._placing = next(iter(marked(type(yours), REPLICAS)), "")
         self._believing = next(iter(marked(type(yours), ALIVE)), "")
         if (takes_a_context(type(yours)), bool(self._placing)) != (host.stage.contexts, host.stage.places):

@@ -65,7 +65,7 @@ class Calls:
     ) -> None:
         """`post` sends a request, and expects no reply."""
         self.host, self.tasks, self._packer, self._post = host, tasks, packer, post
-        self.nodes: list[str] = [member.node for member in host.config.members()]
+        self.nodes: list[str] = [member.node for member in host.ring.members]
         self._loop = asyncio.get_running_loop()
         self._label = ""
         self._reported: set[str] = set()

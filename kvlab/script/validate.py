@@ -224,8 +224,9 @@ class Validator:
                 raise UserError("an empty disk has no backup. Write `empty` or `backup`, not both")
             case commands.Show(what="ring" | "servers"):
                 _check_ring_or_servers(command)
-            case commands.Add(NodeName(name)):
+            case commands.Add(NodeName(name), zone, weight):
                 self.stage.require_ring("join")
+                self.stage.require_plain_member(zone, weight)
                 if name in self.certain:
                     raise UserError(f"{name} exists already")
                 if name not in self.possible:

@@ -23,7 +23,7 @@ from typing import Any, ClassVar, Literal, TypeAlias, TypeVar
 
 import msgspec
 
-from kvlab.config import ClusterConfig
+from kvlab.config import ClusterConfig, with_members
 from kvlab.copies import Copy
 from kvlab.messages import HEARTBEATS, NodeId, OpId, RingSpec
 from kvlab.trace import events as e
@@ -142,8 +142,8 @@ class Model:
     def __init__(self, config: ClusterConfig) -> None:
         """Start with the ring of a checked `config`."""
         self.config = config
-        calls = not isinstance(config.stage, int) and config.stage.calls
-        self.heartbeats: frozenset[str] = frozenset() if calls else HEARTBEATS
+        self.is_design = not isinstance(config.stage, int) and config.stage.calls
+        self.heartbeats: frozenset[str] = frozenset() if self.is_design else HEARTBEATS
         """The kinds of messages that only say that a node is alive. A call is none, whatever its name."""
         self.at_ms = 0.0
         self.count = 0
@@ -155,6 +155,8 @@ class Model:
         """The phase of the current ring change. "" if there is none."""
         self.ring_change: RingChange | None = None
         """The last one that began, unless it was aborted."""
+        self.member_change: e.MembersChanged | None = None
+        """The last news of a server that joins or leaves a design."""
         self.groups: tuple[tuple[NodeId, ...], ...] = ()
         """The sides of the partition. () if there is none."""
         self.links: dict[tuple[NodeId, NodeId], e.LinkChanged] = {}
@@ -234,7 +236,16 @@ class Model:
         if change := self._CHANGES[kind]:
             change(self, event)
         if kind in ALWAYS_NEWS or (kind in SOMETIMES_NEWS and _is_news(event, self.latest)):
-            self.latest = event
+            self.latest = self.member_change if self.is_part_of_restart(event) else event
+
+    @property
+    def restarting(self) -> bool:
+        """Whether kvlab is restarting all servers of a design, to add or remove one."""
+        return self.member_change is not None and self.member_change.phase != "done"
+
+    def is_part_of_restart(self, event: object) -> bool:
+        """Return whether this event, which has just been applied, is only a detail of such a restart."""
+        return self.restarting and isinstance(event, e.NodeReady | e.NodeLeft | e.Partitioned | e.LinkChanged)
 
     # -- messages and operations -----------------------------------------------------------------
 
@@ -431,6 +442,10 @@ class Model:
         self._forget_data(name)
         if state == "down":
             self.had[name] = had
+        self._end_operations(name)
+
+    def _end_operations(self, name: NodeId) -> None:
+        """The node's process has ended, so its running operations are unknown."""
         self.used.pop(name, None)
         for operation in self.operations.values():
             if operation.via == name and not operation.outcome:
@@ -463,7 +478,25 @@ class Model:
         elif event.ring.epoch >= self.ring.epoch:
             if event.ring.epoch > self.ring.epoch:  # the same replicas have other keys now
                 self.exchanges, self.found = {}, {}
-            self.ring, self.phase = event.ring, ""
+            self._install(event.ring)
+            self.phase = ""
+
+    def _install(self, ring: RingSpec) -> None:
+        if self.is_design:
+            self.config = with_members(self.config, ring)
+        self.ring = ring
+
+    def _members_changed(self, event: e.MembersChanged) -> None:
+        """A planned stop is no death: the nodes count as starting, and their disks keep what they have."""
+        self.member_change = event
+        if event.phase == "done":
+            return
+        for name in event.stopped:  # in both phases: a process may report an operation until it's gone
+            self._change(name, state="starting", pid=0, beliefs={}, believed_ms={})
+            self._end_operations(name)
+        if event.ring != self.ring:
+            self.placed = {}
+            self._install(event.ring)
 
     def _partitioned(self, event: e.Partitioned) -> None:
         self.groups = event.groups if len(event.groups) > 1 else ()
@@ -501,6 +534,7 @@ class Model:
         e.TimerSet: lambda self, event: self._change_running(event, timer=event),
         **dict.fromkeys((e.Logged, e.LogCut, e.Committed, e.Applied, e.Snapshotted), _log_changed),
         e.RingChanged: _ring_changed,
+        e.MembersChanged: _members_changed,
         e.Partitioned: _partitioned,
         e.LinkChanged: _link_changed,
         **dict.fromkeys((e.ScriptLine, e.Said), lambda self, event: self.log.append(event)),
@@ -568,7 +602,7 @@ def summary_events(model: Model) -> Iterator[e.AnyEvent]:
 ALWAYS_NEWS = {
     e.NodeReady, e.NodeKilled, e.NodeDied, e.NodePaused, e.NodeResumed, e.NodeLeft, e.NodeFault, e.OpStarted,
     e.OpEnded, e.RingChanged, e.Locked, e.Overwritten, e.Partitioned, e.LinkChanged, e.ClockSkewed, e.Labeled,
-    e.Said, e.EventsLost,
+    e.Said, e.EventsLost, e.MembersChanged,
 }  # fmt: skip
 """Events that a person wants to hear of, whatever happened before."""
 SOMETIMES_NEWS = {e.Believed, e.Hinted, e.Repaired, e.Exchanged, e.RoleChanged, e.MessageDropped}

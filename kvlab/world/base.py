@@ -9,7 +9,7 @@ import asyncio
 from abc import ABC, abstractmethod
 from collections.abc import Callable
 from enum import StrEnum
-from typing import ClassVar, Literal, TypeVar
+from typing import Any, ClassVar, Literal, TypeVar
 
 import msgspec
 
@@ -26,6 +26,8 @@ from kvlab.world.message_faults import Faults
 
 T = TypeVar("T")
 Watcher = Callable[[AnyEvent], None]
+
+RESTARTING = "kvlab is restarting all servers, to add or remove one"
 
 
 class NodeState(StrEnum):
@@ -71,6 +73,7 @@ class BaseWorld(ABC):
         self.nodes: dict[NodeId, NodeInfo] = {}
         self._joining: set[NodeId] = set()
         self._leaving: set[NodeId] = set()
+        self._change: asyncio.Task[Any] | None = None  # the last change of a design's members
         self.faults = Faults()
         self.ring = RingSpec(0, self.config.members(), config.vnodes)
         self.call_timeout_ms = 4.0 * self.config.timeout_ms
@@ -158,8 +161,18 @@ class BaseWorld(ABC):
             raise UserError(f"cannot {doing} {node}: it is {info.state.word}, not {allowed}")
         return info
 
+    @property
+    def is_changing_members(self) -> bool:
+        """Whether kvlab is restarting all nodes of a design, to add or remove one."""
+        return self._change is not None and not self._change.done()
+
+    def _require_steady_members(self) -> None:
+        if self.is_changing_members:
+            raise UserError(f"{RESTARTING}. Wait until that's done")
+
     def _any_up(self) -> NodeId:
         if not (running := self.up()):
+            self._require_steady_members()
             raise UserError("no node is up. Restart one first")
         return running[0]
 

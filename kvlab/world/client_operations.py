@@ -9,12 +9,13 @@ import msgspec
 from kvlab.copies import Key
 from kvlab.env import Work
 from kvlab.errors import (
+    NodeDown,
     OperationError,
     Outcome,
 )
-from kvlab.messages import OpId, Refused
+from kvlab.messages import NodeId, OpId, Refused
 from kvlab.world import node_calls
-from kvlab.world.base import BaseWorld
+from kvlab.world.base import RESTARTING, BaseWorld
 from kvlab.world.control_messages import Result
 
 NO_NAME = OpId("")
@@ -81,6 +82,10 @@ class Operations(BaseWorld):
         """Delete through a coordinator. Without a context, it deletes what the coordinator finds."""
         return await self._operate(node_calls.delete, key, via, op, client, w, context)
 
+    def _coordinator(self) -> NodeId:
+        """Return the first node that is up. While all restart, a request fails as it would for a client."""
+        return self.members()[0] if self.is_changing_members and not self.up() else self._any_up()
+
     async def _operate(
         self,
         operation: Callable[..., Work[Result]],
@@ -91,9 +96,11 @@ class Operations(BaseWorld):
         within_ms: int | None = None,
     ) -> Result:
         """Let `via` coordinate the operation. If it can't answer any more, make the Result here."""
-        node = self.info(via).node if via is not None else self._any_up()
+        node = self.info(via).node if via is not None else self._coordinator()
         started = self.at_ms()
         try:
+            if self.is_changing_members and node not in self.up():
+                raise NodeDown(f"{node} is not running: {RESTARTING}")
             response = await self.call(node, node_calls.call(operation, key, op, *arguments), within_ms)
         except OperationError as error:
             outcome, name, text = error.outcome, type(error).__name__, str(error)

@@ -6,11 +6,12 @@ On the disk, the stage and its services have their own tables. The table `store`
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
-from typing import Protocol, TypeAlias
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import Any, Protocol, TypeAlias
 
 import msgspec
 
+from kvlab.copies import Copy, Key
 from kvlab.env import Change
 from kvlab.messages import NodeId, RingSpec
 
@@ -69,6 +70,21 @@ def last_ring(disk: Disk, ring: RingSpec, past: Past) -> RingSpec:
     """Return the newer of this ring and the one on disk. Write it to disk together with `past`."""
     if (found := disk.kept("node").get(b"ring")) is not None:
         ring = max(ring, msgspec.msgpack.decode(found, type=RingSpec), key=lambda known: known.epoch)
-    disk.keep("node", b"past", msgspec.msgpack.encode(past))
-    disk.keep("node", b"ring", msgspec.msgpack.encode(ring))
+    for row in ring_rows(ring, past):
+        disk.keep(*row)
     return ring
+
+
+def ring_rows(ring: RingSpec, past: Past) -> list[Change]:
+    """Return the rows by which a disk knows its cluster's members."""
+    return [("node", b"past", msgspec.msgpack.encode(past)), ("node", b"ring", msgspec.msgpack.encode(ring))]
+
+
+def values_only_in(store: Mapping[Key, bytes], others: Iterable[Mapping[Key, bytes]]) -> list[Key]:
+    """Return the keys of which this table `store` has a value that none of the other tables has."""
+    decoder: msgspec.msgpack.Decoder[Any] = msgspec.msgpack.Decoder(Copy)
+    alone = {key: set(decoder.decode(data).values) for key, data in store.items()}
+    for other in others:
+        for key in alone.keys() & other.keys():
+            alone[key] -= set(decoder.decode(other[key]).values)
+    return sorted(key for key, values in alone.items() if values)

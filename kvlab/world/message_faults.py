@@ -63,6 +63,15 @@ class Faults:
         self.groups = ()
         self.links.clear()
 
+    def forget(self, node: NodeId) -> list[tuple[NodeId, NodeId]]:
+        """Take a node out of the partition and the links. Return the links that it had."""
+        groups = [rest for group in self.groups if (rest := [one for one in group if one != node])]
+        self.partition(groups if len(groups) > 1 else ())
+        ended = [ends for ends in self.links if node in ends]
+        for ends in ended:
+            del self.links[ends]
+        return ended
+
     def set(self, sender: NodeId, receiver: NodeId, **ailments: float) -> Link:
         """Change this about one link, and leave the rest as it is. Return the link."""
         link = msgspec.structs.replace(self.links.get((sender, receiver), CLEAR), **ailments)

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import cache
+from itertools import islice
 from typing import Any, TypeVar, cast, get_type_hints
 
 import msgspec
@@ -110,6 +111,12 @@ async def peek(host: Host, key: Key) -> tuple[bytes, ...]:
 async def replicas(host: Host, key: Key) -> tuple[NodeId, ...]:
     """Return the nodes that store the key, by this node's ring, in preference order."""
     return tuple(host.replicas(key))
+
+
+async def place_any_key(host: Host) -> None:
+    """Find the replicas of one key that this node stores, to see whether its design can."""
+    for key in islice(host.node.store.living(host.now_ms()), 1):
+        host.replicas(key)
 
 
 async def count(host: Host) -> Counted:

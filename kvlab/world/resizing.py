@@ -1,4 +1,4 @@
-"""Let nodes join and leave the ring of a running world."""
+"""Let nodes join and leave the ring of a running world. For a design, member_restart.py does the work."""
 
 from __future__ import annotations
 
@@ -14,13 +14,14 @@ from kvlab.errors import (
 from kvlab.messages import Member, NodeId
 from kvlab.trace import events
 from kvlab.world import node_calls
-from kvlab.world.base import BaseWorld, NodeInfo, NodeState
+from kvlab.world.base import NodeInfo, NodeState
 from kvlab.world.control_messages import Changed
+from kvlab.world.member_restart import MemberRestart
 
 ZONE_NAMES_MAX = 20
 
 
-class ResizeCommands(BaseWorld):
+class ResizeCommands(MemberRestart):
     """The commands of a `World` that change its members."""
 
     async def add(self, node: str, *, zone: str | None = None, weight: int = 1) -> Changed:
@@ -32,6 +33,9 @@ class ResizeCommands(BaseWorld):
         if name in self.members():
             raise UserError(f"there already is a node {node}. The next free name is {self.next_name()}")
         check_range("the number of nodes", len(self.members()) + 1, 1, NODES_MAX, "one machine, one screen")
+        if self.stage.restarts_to_resize:
+            self.stage.require_plain_member(zone, weight)
+            return await self._restart_with(NodeInfo(Member(name, "z1")), joins=True)
         check_range("a weight", weight, 1, 16, "a node of weight 2 gets twice the keys")
         if zone is not None and not (zone.isalnum() and len(zone) <= ZONE_NAMES_MAX):
             raise UserError(f"a zone is a short word such as z1, not {zone!r}")
@@ -76,6 +80,10 @@ class ResizeCommands(BaseWorld):
         """Let a node hand over its keys and leave. If it is down, the others remove it from the ring."""
         info = self.info(node)
         self.stage.require_ring("leave")
+        if self.stage.restarts_to_resize:
+            if len(self.members()) == 1:
+                raise UserError(f"{node} is the last server, so it can't leave. Add another one first")
+            return await self._restart_with(info, joins=False)
         if info.state is NodeState.PAUSED:
             raise UserError(f"{node} is paused and can't hand over its keys. Resume it or kill it first")
         if info.state is NodeState.STARTING or info.node in self._joining:

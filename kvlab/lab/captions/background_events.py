@@ -12,7 +12,7 @@ from kvlab.lab.captions.gossip import of_gossip
 from kvlab.lab.captions.own_code_errors import raised
 from kvlab.lab.captions.quorum import numbers
 from kvlab.lab.captions.raft import erased, new_role
-from kvlab.lab.captions.ring import moved, ring_shown
+from kvlab.lab.captions.ring import members_changed, moved, ring_shown
 from kvlab.lab.captions.words import bracketed, contents, safe, thing, took
 from kvlab.lab.drawing.format_values import counted
 from kvlab.lab.picture.animation import Film
@@ -26,6 +26,8 @@ from kvlab.trace.cluster_state import Model
 def news(film: Film, what: e.AnyEvent | Flight | None) -> str:
     """Describe this event, or this message in the background, on the cluster that the film shows."""
     model = film.model
+    if said := members_changed(model, what):
+        return said
     if film.stage.calls and (said := design_calls.news(film, what)):
         return said
     if said := of_gossip(model, what):

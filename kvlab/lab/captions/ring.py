@@ -1,17 +1,18 @@
-"""Say what the large picture of the ring shows."""
+"""Say what the large picture of the ring shows, and how a design's members change."""
 
 from __future__ import annotations
 
 from kvlab.copies import Key
 from kvlab.errors import listed
 from kvlab.facts.ring import Moves, last_moves, place_of, shares_of, walk_of, with_one_token
-from kvlab.facts.server_phrases import names
+from kvlab.facts.server_phrases import names, they
 from kvlab.lab.captions.words import fitted
 from kvlab.lab.drawing.format_values import counted, printable
 from kvlab.lab.picture.animation import Film
 from kvlab.lab.picture.ring_focus import part_of
 from kvlab.messages import RingSpec
-from kvlab.trace.events import Shown
+from kvlab.trace.cluster_state import Model
+from kvlab.trace.events import MembersChanged, RingChanged, Shown
 
 
 def ring_shown(film: Film, shown: Shown) -> str:
@@ -34,6 +35,29 @@ def moved(moves: Moves) -> str:
         f"{moves.node} {change}, so {len(moves.moved)} of {keys} {verb} to move. Without a ring "
         f"(hash % n), it would be {moves.modulo}."
     )
+
+
+def members_changed(model: Model, what: object) -> str:
+    """Describe an event of the restart by which a design's members change. For any other, return ""."""
+    members = [member.node for member in model.ring.members]
+    if isinstance(what, RingChanged) and model.is_design:  # a data folder has remembered them
+        return f"This cluster's servers are {names(members)}."
+    change = model.member_change if model.is_part_of_restart(what) else what
+    if not isinstance(change, MembersChanged):
+        return ""
+    node, how = change.node, "with" if change.joins else "without"
+    if change.undone:
+        again = "The members stay as they were" if change.phase == "done" else "kvlab starts the old members"
+        return f"The servers can't start {how} {node}. {again}."
+    if change.phase != "done":
+        if set(change.stopped) <= {node}:
+            return f"kvlab {'starts' if change.joins else 'removes'} {node}. No other server is running."
+        return f"kvlab stops all servers, and starts them {how} {node}."
+    said = f"{node} {'is a member now' if change.joins else 'is no longer a member'}."
+    if dead := [name for name in members if model.nodes[name].state == "down"]:
+        said += f" {they(dead, 'is', 'are')} dead."
+    restarted = f"kvlab has restarted the servers {how} {node}." if change.stopped and not dead else said
+    return f"{restarted} Moving the copies is your design's job."
 
 
 def _walk(film: Film, key: Key) -> str:

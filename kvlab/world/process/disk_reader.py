@@ -26,9 +26,10 @@ from typing import BinaryIO, NamedTuple
 
 from kvlab.errors import UserError
 
-FORMAT = 4
+FORMAT = 5
 """The version of what kvlab stores. Formats 0 and 1 have no label: see disk_identity.py. Formats 2 and 3 have
-the objects of a design in other forms: see design/disk/old_formats.py."""
+the objects of a design in other forms: see design/disk/old_formats.py. Up to format 4, a design's
+members were always n1, n2, ... without a gap, so an older kvlab would start the wrong ones."""
 
 LOCK_WAIT_S = 0.5
 """How long to wait for a cluster that is just ending."""

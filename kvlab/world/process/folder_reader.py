@@ -71,12 +71,18 @@ class Earlier(NamedTuple):
     @property
     def remains(self) -> Remains:
         whole = [file.node for file in self.files if not file.is_recovering]
-        return Remains(self.members, [node for node in self.members if node not in whole], self.files[0].n)
+        newest = max(self.files, key=lambda file: file.ring.epoch)
+        return Remains(self.members, [node for node in self.members if node not in whole], newest.n)
 
 
 def design_of(stage: Stage) -> str:
     """Return the text by which a folder knows what wrote its data."""
     return str(stage.number) if stage.number else stage.name
+
+
+def file_of(folder: Path, node: NodeId) -> Path:
+    """Return where this node's data is."""
+    return folder / f"{node}.sqlite"
 
 
 def node_files(folder: Path) -> list[Path]:
@@ -172,7 +178,8 @@ def _by_cluster(files: list[NodeFile]) -> list[list[NodeFile]]:
     clusters: dict[tuple[str, str, int], list[NodeFile]] = {}
     for file in files:
         cluster = unfinished if file.label is None else file.label.cluster
-        clusters.setdefault((cluster, file.design, file.n), []).append(file)
+        n = file.n if file.design.isdecimal() else 0  # that of a design changes with its members
+        clusters.setdefault((cluster, file.design, n), []).append(file)
     return list(clusters.values())
 
 
