@@ -18,15 +18,11 @@ from kvlab.trace.events import OpStarted, Removed, Stored
 
 OPERATIONS_MAX = 12
 """How many operations on the key to look back for earlier copies."""
+SHOWN = 3
+"""Versions that stand side by side, unless there is room for more."""
 
 SIGNS = {(True, False): ">", (False, True): "<", (False, False): "=", (True, True): "≠"}
 """By whether the left version is ahead, and whether the right one is."""
-VERDICTS = {  # by how many versions stay, and how many are shown
-    (2, 2): ("neither dominates", "Each has a write that the other hasn't seen."),
-    (3, 3): ("none dominates", "Each has a write that the others haven't seen."),
-    (1, 2): ("the new one dominates", "It has seen every write of the old one."),
-    (1, 3): ("dominates both", "The new one has seen every write of both."),
-}
 LEGEND = "", "A row counts the writes that one server numbered."
 
 
@@ -58,17 +54,17 @@ class Versions(NamedTuple):
     replaced: Sequence[Clocked] = ()  # by the one that stays, if it's only one
 
 
-def versions_of(model: Model, key: Key, copies: Sequence[Copy | None], most: int = 3) -> Versions:
-    """Return the versions in these copies of the key. Each list has `most` of them at most."""
+def versions_of(model: Model, key: Key, copies: Sequence[Copy | None]) -> Versions:
+    """Return the versions in these copies of the key."""
     present = [copy for copy in copies if isinstance(copy, Siblings)]
     if not present:
         return Versions()
     known = clocks_of(model, key, present)
-    stay = [known[one.dot] for one in reduce(clocks.merged, present).siblings[-most:]]
+    stay = [known[one.dot] for one in reduce(clocks.merged, present).siblings]
     if len(stay) != 1:
         return Versions(stay)
     older = [one for one in known.values() if stay[0].dominates(one)]
-    return Versions(stay, [one for one in older if not any(other.dominates(one) for other in older)][-most:])
+    return Versions(stay, [one for one in older if not any(other.dominates(one) for other in older)])
 
 
 def clocks_of(model: Model, key: Key, copies: Sequence[Siblings]) -> dict[Dot, Clocked]:
@@ -115,14 +111,29 @@ def _alone(sibling: Sibling, copy: Siblings) -> Context:
 # -- comparing them --------------------------------------------------------------------------------
 
 
-def side_by_side(found: Versions) -> list[Clocked]:
-    """Return the versions to show. A merged one stands between the two that it replaced."""
-    return [*found.replaced[:1], *found.stay, *found.replaced[1:2]]
+def side_by_side(found: Versions, most: int = SHOWN) -> list[Clocked]:
+    """Return `most` versions to show, at most. A merged one stands after the first one that it replaced."""
+    replaced = found.replaced[1 - most :]
+    return [*replaced[:1], *found.stay[-most:], *replaced[1:]]
 
 
-def verdict_on(found: Versions) -> tuple[str, str]:
-    """Return the verdict, and the reason."""
-    return VERDICTS.get((len(found.stay), len(side_by_side(found))), LEGEND)
+def verdict_on(found: Versions, most: int = SHOWN) -> tuple[str, str]:
+    """Return the verdict, and the reason. If versions aren't shown, the verdict says so."""
+    siblings, replaced = len(found.stay), len(found.replaced)
+    if siblings > most:
+        return f"{most} of {siblings} siblings shown", "None dominates another, so all of them stay."
+    if siblings > 2:
+        return "none dominates", "Each has a write that the others haven't seen."
+    if siblings == 2:
+        return "neither dominates", "Each has a write that the other hasn't seen."
+    if replaced > 2:
+        verdict = f"dominates {replaced}, {most - 1} shown" if replaced >= most else "dominates all"
+        return verdict, f"The new one has seen every write of all {replaced}."
+    if replaced == 2:
+        return "dominates both", "The new one has seen every write of both."
+    if replaced == 1:
+        return "the new one dominates", "It has seen every write of the old one."
+    return LEGEND
 
 
 def actors_of(versions: Sequence[Clocked]) -> list[Actor]:
@@ -140,3 +151,13 @@ def leads(version: Clocked, actor: Actor, rivals: Sequence[Clocked]) -> bool:
 def count_text(version: Clocked, actor: Actor) -> str:
     """Return a count. `1 +3` means the first write and the third."""
     return " +".join(map(str, version.counts(actor)))
+
+
+def gap_legend(versions: Sequence[Clocked]) -> str:
+    """Explain the first count that has a gap, or return "" if none has."""
+    for version in versions:
+        for actor in version.actors():
+            count, *later = version.counts(actor)
+            if later:
+                return f"+{later[0]}: saw write {later[0]}, but not {count + 1}"
+    return ""

@@ -122,7 +122,7 @@ def _large(texts: tuple[str, ...], width: int, height: int, theme: Theme) -> lis
             drawn = [large_font.large_value(line, width) for line in split]
             if all(drawn) and sum(map(len, drawn)) <= height:
                 return [row for rows in drawn for row in rows]
-    return [row for text in texts for row in wrapped(text, width)][:height]
+    return shortened([row for text in texts for row in wrapped(text, width)], height, width)
 
 
 def _others(canvas: Canvas, y: int, view: View) -> None:

@@ -8,19 +8,29 @@ from itertools import pairwise
 from kvlab.copies import Actor
 from kvlab.core.clocks import node_of
 from kvlab.errors import listed
-from kvlab.facts.version_clocks import Clocked, Versions, actors_of, count_text, leads, side_by_side, sign
+from kvlab.facts.version_clocks import (
+    SHOWN,
+    Clocked,
+    Versions,
+    actors_of,
+    count_text,
+    gap_legend,
+    leads,
+    side_by_side,
+    sign,
+)
 from kvlab.lab.diagrams.fault_summary import faulty_cables
 from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import printable
 from kvlab.lab.drawing.spans import Line, Span, length
-from kvlab.lab.drawing.theme import BACKGROUND, BAD, GOOD, TEXT, node_color
+from kvlab.lab.drawing.theme import BACKGROUND, BAD, DIM, GOOD, TEXT, node_color
 from kvlab.lab.picture import clients, vector_clocks
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.picture.shapes import PHONE, Box, center, center_lines, first_that_fits, items_of, tint
 from kvlab.trace.cluster_state import State
 
-NAME_COLUMNS, SIGN_COLUMNS, VERSION_COLUMNS_MAX = 10, 5, 36
+NAME_COLUMNS, SIGN_COLUMNS, VERSION_COLUMNS_MIN, VERSION_COLUMNS_MAX = 10, 5, 10, 36
 SMALL_ROWS = 2
 """Rows below the large ones: what becomes of each version, and the verdict."""
 AWAY: tuple[tuple[State, str], ...] = (("down", "dead"), ("paused", "paused"))
@@ -33,10 +43,17 @@ def draw(canvas: Canvas, scene: Scene) -> None:
     versions = side_by_side(scene.versions)
     if not versions:
         center_lines(canvas, room, [(0, [Span(f"No server has a version of {printable(scene.key, 20)}.")])])
-    elif canvas.theme.blocks and (lines := large_table(scene.versions, room)):
+    elif canvas.theme.blocks and (lines := large_table(scene.versions, room, _columns(room))):
         center_lines(canvas, room, ((0, line) for line in lines))
     else:
-        center_lines(canvas, room, vector_clocks.small(scene.versions, room.width, explained=True))
+        center_lines(
+            canvas, room, vector_clocks.small(scene.versions, room.width, room.height, explained=True)
+        )
+
+
+def _columns(room: Box) -> int:
+    """Return how many versions can stand side by side."""
+    return max(SHOWN, (room.width - NAME_COLUMNS + SIGN_COLUMNS) // (VERSION_COLUMNS_MIN + SIGN_COLUMNS))
 
 
 def _what_happened(canvas: Canvas, scene: Scene) -> None:
@@ -56,14 +73,15 @@ def _what_happened(canvas: Canvas, scene: Scene) -> None:
     center(canvas, Box(0, 0, canvas.width, 1), 0, line)
 
 
-def large_table(found: Versions, room: Box) -> list[Line]:
+def large_table(found: Versions, room: Box, most: int = SHOWN) -> list[Line]:
     """Return all rows, or none if the counts can't be large. If it's tight, the values are small."""
-    versions = side_by_side(found)
+    versions = side_by_side(found, most)
+    legend = [[Span(text, DIM)]] if (text := gap_legend(versions)) else []
     stay, actors = found.stay, actors_of(versions)
     spare = room.width - NAME_COLUMNS - SIGN_COLUMNS * (len(versions) - 1)
     width = min(VERSION_COLUMNS_MAX, spare // len(versions))
     counts = [_counts(versions, stay, actor, width) for actor in actors]
-    rows_left = room.height - SMALL_ROWS - large_font.ROWS * len(actors)
+    rows_left = room.height - SMALL_ROWS - len(legend) - large_font.ROWS * len(actors)
     if rows_left < 1 or not all(counts):
         return []
     values = [_value(version, width, large=True) for version in versions]
@@ -72,9 +90,9 @@ def large_table(found: Versions, room: Box) -> list[Line]:
     lines = [*_rows([], values, [], width), *(line for rows in counts for line in rows)]
     if len(versions) > 1:
         lines += _rows([], [[vector_clocks.fate(version, stay)] for version in versions], [], width)
-    verdict, color, why = vector_clocks.colored_verdict(found)
+    verdict, color, why = vector_clocks.colored_verdict(found, most)
     said = [Span(f" {verdict} ", BACKGROUND, color, True)] if verdict else []
-    return [*lines, [*said, Span(first_that_fits(room.width - length(said), f" {why}"), TEXT)]]
+    return [*lines, *legend, [*said, Span(first_that_fits(room.width - length(said), f" {why}"), TEXT)]]
 
 
 def _value(version: Clocked, width: int, *, large: bool) -> list[Span]:

@@ -87,7 +87,8 @@ def _for_the_back_row(server: Server, scene: Scene, inside: Box) -> tuple[list[R
         return None
     notes, brief = _notes(server, scene, inside.width), _notes(server, scene, inside.width - NAME_COLUMNS)
     ranked = [*((0, line) for line in lines), *notes[:room], *_keys(server, scene, inside.width)]
-    if len(notes) == len(brief) == room + 1 and server.state != "paused":  # so no note takes two lines
+    can_spill = server.state not in ("paused", "down")  # a dead server's notes are one sentence
+    if can_spill and len(notes) == len(brief) == room + 1:  # so no note takes two lines
         return ranked, brief[room][1][0]
     return None if any(rank <= URGENT for rank, _ in notes[room:]) else (ranked, None)
 

@@ -119,10 +119,15 @@ def ring_order(
             return Span(f" {name} ", BACKGROUND, NOTE, True)
         return Span(f" {name} ", node_color(name), bold=True)
 
+    def first(names: Sequence[str], most: int) -> list[Span]:
+        if len(names) <= most:
+            return [*map(chip, names)]
+        return [*map(chip, names[: most - 1]), Span(f" +{len(names) - most + 1}", DIM)]
+
     return [
         [Span("In the order of the ring:", DIM)],
-        [Span("replicas  ", TEXT), *map(chip, replicas[:6])],
-        [Span("stand-ins ", TEXT), *map(chip, others[:5])],
+        [Span("replicas  ", TEXT), *first(replicas, 6)],
+        [Span("stand-ins ", TEXT), *first(others, 5)],
     ]
 
 

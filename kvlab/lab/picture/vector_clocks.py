@@ -8,10 +8,12 @@ from itertools import pairwise
 from kvlab.copies import Actor
 from kvlab.core.clocks import node_of
 from kvlab.facts.version_clocks import (
+    SHOWN,
     Clocked,
     Versions,
     actors_of,
     count_text,
+    gap_legend,
     leads,
     side_by_side,
     sign,
@@ -19,7 +21,7 @@ from kvlab.facts.version_clocks import (
 )
 from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.canvas import Canvas, Size
-from kvlab.lab.drawing.format_values import fit, printable, wrapped
+from kvlab.lab.drawing.format_values import counted, fit, printable, wrapped
 from kvlab.lab.drawing.spans import Line, Span, length
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, BAR, DIM, GOOD, TEXT, node_color
 from kvlab.lab.picture.scene import Scene
@@ -27,6 +29,8 @@ from kvlab.lab.picture.shapes import Box, Ranked, center_lines, duration, items_
 from kvlab.trace.operation import TracedOperation
 
 NO_NAME = Span("")
+VERSION_COLUMNS = 10
+"""Columns of a version in the small table, if it has the room."""
 
 
 def columns_beside(size: Size, servers: int) -> int:
@@ -45,7 +49,7 @@ def draw(canvas: Canvas, box: Box, scene: Scene) -> None:
     if scene.op is not None and scene.op.outcome not in ("", "ok"):
         center_lines(canvas, box, _waited(scene.client, scene.op, box, large=canvas.theme.blocks))
     else:
-        center_lines(canvas, box, small(scene.versions, box.width, explained=not on_top))
+        center_lines(canvas, box, small(scene.versions, box.width, box.height, explained=not on_top))
 
 
 def _waited(client: str, op: TracedOperation, box: Box, *, large: bool) -> Iterator[Ranked]:
@@ -56,21 +60,25 @@ def _waited(client: str, op: TracedOperation, box: Box, *, large: bool) -> Itera
     yield 0, [Span("and got no ok." if op.kind != "get" else "and got an error.", TEXT, bold=True)]
 
 
-def small(found: Versions, width: int, *, explained: bool) -> list[Ranked]:
+def small(found: Versions, width: int, rows: int, *, explained: bool) -> list[Ranked]:
     """Return the table in small letters, with its verdict."""
-    verdict, color, why = colored_verdict(found)
-    lines: list[Ranked] = [(3, [Span("vector clocks", TEXT, bold=True)]), (5, [])]
-    lines += [*_table(side_by_side(found), found.stay, width), (5, [])]
+    most = max(SHOWN, (width - 2) // (VERSION_COLUMNS + 1))
+    versions = side_by_side(found, most)
+    verdict, color, why = colored_verdict(found, most)
+    below = [[Span(text, DIM)] for text in wrapped(gap_legend(versions), width) if text]
     if verdict:
-        lines.append((0, [Span(f" {verdict} ", BACKGROUND, color, True)]))
+        below.append([Span(f" {verdict} ", BACKGROUND, color, True)])
+    lines: list[Ranked] = [(3, [Span("vector clocks", TEXT, bold=True)]), (5, [])]
+    lines += [*_table(versions, found.stay, width, rows - len(below)), (5, [])]
+    lines += [(0, line) for line in below]
     if explained:
         lines += [(4, [Span(text)]) for text in wrapped(why, min(25, width))]
     return lines
 
 
-def colored_verdict(found: Versions) -> tuple[str, str, str]:
+def colored_verdict(found: Versions, most: int = SHOWN) -> tuple[str, str, str]:
     """Return the verdict, its color, and the reason."""
-    verdict, why = verdict_on(found)
+    verdict, why = verdict_on(found, most)
     if not verdict:
         return verdict, DIM, why
     return verdict, ACCENT if len(found.stay) > 1 else GOOD, why
@@ -80,9 +88,12 @@ def fate(version: Clocked, stay: Sequence[Clocked]) -> Span:
     return Span("✓ stays", GOOD) if version in stay else Span("✗ goes")
 
 
-def _table(versions: Sequence[Clocked], stay: Sequence[Clocked], width: int) -> Iterator[Ranked]:
-    """Yield a column for each version: its items, its counts, and what becomes of it."""
-    wide = min(10, (width - 2) // max(1, len(versions)) - 1)
+def _table(versions: Sequence[Clocked], stay: Sequence[Clocked], width: int, rows: int) -> Iterator[Ranked]:
+    """Yield a column for each version: its items, its counts, and what becomes of it.
+
+    The lines of rank 0 fit into `rows`. They say how many items or counts they leave out.
+    """
+    wide = min(VERSION_COLUMNS, (width - 2) // max(1, len(versions)) - 1)
 
     def row(cells: Sequence[Span], name: Span = NO_NAME, signs: Sequence[str] = ()) -> Line:
         line = [name._replace(text=name.text.ljust(3))]
@@ -94,17 +105,38 @@ def _table(versions: Sequence[Clocked], stay: Sequence[Clocked], width: int) -> 
     def chip(item: bytes) -> Span:
         return Span(printable(item, wide).center(min(7, wide)), BACKGROUND, tint(item), True)
 
-    carts = [[b"deleted"] if one.value is None else items_of(one.value) for one in versions]
+    def cart(version: Clocked, most: int) -> list[Span]:
+        items = [b"deleted"] if version.value is None else items_of(version.value)
+        if len(items) <= most:
+            return [chip(item) for item in items]
+        if most == 1:
+            return [Span(fit(f"{len(items)} items", wide), TEXT)]
+        return [Span(fit(f"{len(items) - most + 1} more", wide), TEXT), *map(chip, items[1 - most :])]
+
+    counts, left_out = _rows_of_counts(versions, rows - 1)
+    carts = [cart(one, max(1, rows - len(counts) - bool(left_out))) for one in versions]
     for height in range(max(map(len, carts), default=0), 0, -1):
-        yield 1, row([chip(cart[-height]) if height <= len(cart) else Span("") for cart in carts])
+        yield 0, row([cells[-height] if height <= len(cells) else Span("") for cells in carts])
     yield 4, []
-    for actor in actors_of(versions):
+    for actor in counts:
         signs = [sign(a, b, actor) for a, b in pairwise(versions)]
         name = Span(node_of(actor), node_color(node_of(actor)), bold=True)
         cells = [_count(one, actor, versions if one in stay else ()) for one in versions]
-        yield 2 if set(signs) == {"="} else 0, row(cells, name, signs)
+        yield 0, row(cells, name, signs)
+    if left_out:
+        yield 0, [Span(f"and {counted(left_out, 'more row')}", DIM)]
     if len(versions) > 1:
         yield 2, row([fate(version, stay) for version in versions])
+
+
+def _rows_of_counts(versions: Sequence[Clocked], rows: int) -> tuple[list[Actor], int]:
+    """Return the actors that get a row, and how many don't. Those whose counts are equal go first."""
+    actors = actors_of(versions)
+    if len(actors) <= rows:
+        return actors, 0
+    by_interest = sorted(actors, key=lambda actor: len({one.counts(actor) for one in versions}) == 1)
+    kept = sorted(by_interest[: max(1, rows - 1)])
+    return kept, len(actors) - len(kept)
 
 
 def _count(version: Clocked, actor: Actor, rivals: Sequence[Clocked]) -> Span:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from kvlab.facts.stale_replicas import KeyCopies, Standing
+from kvlab.facts.stale_replicas import KEYS_MAX, KeyCopies, Standing
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import counted, fit, printable
 from kvlab.lab.drawing.theme import ACCENT, BAD, DIM, TEXT, node_color
@@ -56,7 +56,9 @@ def keys(canvas: Canvas, view: View) -> None:
     conflicts = sum(row.has_siblings for row in view.keys)
     out_of_sync = sum(row.out_of_sync for row in view.keys)
     x = canvas.put(1, 0, "KEYS", ACCENT, bold=True)
-    x = canvas.put(x + 2, 0, counted(len(view.keys), "key"), DIM)
+    listed = counted(len(view.keys), "key")
+    is_all = all(node.keys <= len(view.keys) for node in view.nodes) and len(view.keys) < KEYS_MAX
+    x = canvas.put(x + 2, 0, listed if is_all else f"{listed} listed", DIM)
     for count, what in ((conflicts, "with siblings"), (out_of_sync, "out of sync")):
         if count:
             x = canvas.put(x, 0, f", {count} {what}", ACCENT)

@@ -188,7 +188,10 @@ def matrix(canvas: Canvas, view: View) -> None:
     for i, node in enumerate(view.nodes):
         color = node_color(node.node, node.state)
         canvas.put(OBSERVER + 1 + step * i, 1, node.node[1:] if step < 4 else node.node, color, bold=True)
-    for y, observer in enumerate(view.nodes[: height - 2], start=2):
+    observers = view.nodes if len(view.nodes) <= height - 2 else view.nodes[: max(0, height - 3)]
+    if left_out := len(view.nodes) - len(observers):
+        canvas.put(1, 2 + len(observers), f"… and {left_out} more", DIM)
+    for y, observer in enumerate(observers, start=2):
         color = node_color(observer.node, observer.state)
         canvas.put(1, y, f"{observer.node:>3} ", BACKGROUND, color, bold=True)
         if observer.state not in ("up", "paused"):

@@ -17,12 +17,14 @@ from kvlab.facts.version_clocks import versions_of
 from kvlab.lab.drivers.live import LiveDriver
 from kvlab.lab.picture.animation import Film
 from kvlab.lab.picture.scene import scene_of
+from kvlab.lab.picture.shapes import most_important
+from kvlab.lab.picture.vector_clocks import small
 from kvlab.lab.tours.tour import Tour
 from kvlab.script.parse import parse_line
 from kvlab.trace.cluster_state import Model
 from kvlab.world.process.supervisor import ProcessWorld
 from tests.helpers.worlds import next_ports, until
-from tests.lab.filming import painted, picture
+from tests.lab.filming import filmed, painted, picture
 from tests.lab.headless_lab import DEMO, Reader, demo_steps
 from tests.lab.legible import DemoProofreader
 from tests.lab.sample_events import config
@@ -113,7 +115,41 @@ def test_the_clocks_of_all_siblings_merge_into_what_the_replica_stores(seed):
         client, actor = random.randrange(4), random.choice(["n1", "n2"])
         seen = copy.context if copy and random.random() < 0.2 else contexts[client]
         copy, contexts[client] = clocks.written(copy, seen, actor, b"%d" % i, 0)
-        versions, _ = versions_of(Model(config(6, 3)), b"k", [copy], most=9)
+        versions, _ = versions_of(Model(config(6, 3)), b"k", [copy])
         alone = [Siblings(one.clock, (its,)) for one, its in zip(versions, copy.siblings, strict=True)]
         assert reduce(clocks.merged, alone) == copy
         assert all(clocks.sound(one.clock) for one in versions)
+
+
+FOUR = [f"put p {value} as c{n} via n{n}" for n, value in enumerate(("ham", "corn", "figs", "tuna"), 1)]
+
+
+def test_four_siblings_are_all_shown_or_the_verdict_counts_them():
+    assert picture(6, *FOUR, "show clocks").count("✓ stays") == 4
+    for tight in (picture(6, *FOUR), picture(6, *FOUR, "show clocks", size=(60, 19))):
+        assert tight.count("✓ stays") == 3
+        assert "3 of 4 siblings shown" in tight
+
+
+def test_a_version_that_replaces_four_does_not_say_both():
+    merge = *FOUR, "get p", "put p all"
+    assert "dominates 4, 2 shown" in picture(6, *merge)
+    assert picture(6, *merge, "show clocks", size=(120, 30)).count("✗ goes") == 4
+
+
+@pytest.mark.parametrize("shown", ["servers", "clocks"])
+def test_a_count_with_a_gap_has_a_legend(shown):
+    first = f"show {shown}", "put p a via n2"
+    assert "+2: saw write 2, but not 1" in picture(6, *first, "put p b as ben via n2")
+    assert "saw write" not in picture(6, *first, "put p b via n2")
+
+
+def test_a_low_table_says_what_it_leaves_out():
+    film = filmed(6, *FOUR, "put p milk,bread,eggs,butter as c5 via n4")[0]
+
+    def table(rows):
+        lines = most_important(small(scene_of(film).versions, 38, rows, explained=True), 38, rows)
+        return "\n".join("".join(span.text for span in line) for line in lines)
+
+    assert re.search(r"(?s)2 more.*eggs.*butter.*n3.*n4.*siblings shown", table(7))
+    assert re.search(r"(?s)4 items.*and 1 more row.*siblings shown", table(4))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from kvlab.facts.version_clocks import gap_legend, side_by_side
 from kvlab.game.diagrams import Clocks
 from kvlab.game.view_model import Card
 from kvlab.lab.diagrams.vector_clocks import NAME_COLUMNS, SIGN_COLUMNS, large_table
@@ -40,7 +41,7 @@ def board(sketch: Clocks, cards: Sequence[Card], room: Room) -> list[Line]:
 
 
 def _table(sketch: Clocks, room: Room) -> list[Line]:
-    small = vector_clocks.small(sketch.facts, room.width, explained=False)
+    small = vector_clocks.small(sketch.facts, room.width, room.height, explained=False)
     lines = _large(sketch, room) or most_important(small, room.width, room.height)
     return [centered(line, room.width) for line in lines]
 
@@ -55,6 +56,7 @@ def _large(sketch: Clocks, room: Room) -> list[Line]:
     ):
         return []
     width = min(room.width, NAME_COLUMNS + count * (longest + 2 * SIGN_COLUMNS))
-    rows = min(room.height, OTHER_ROWS + large_font.ROWS * len(sketch.names))
+    legend_rows = 1 if gap_legend(side_by_side(sketch.facts)) else 0
+    rows = min(room.height, OTHER_ROWS + legend_rows + large_font.ROWS * len(sketch.names))
     lines = [list(line) for line in large_table(sketch.facts, Box(0, 0, width, rows))]
     return [[TITLE], *lines] if 0 < len(lines) < room.height else lines
