@@ -13,10 +13,10 @@ DAYS = range(1, 8)
 """The scenarios that `kvlab new --from dynamo_0` writes: a bad day for each of the chapters 3 to 9."""
 UNFINISHED = tuple(f"dynamo_{day - 1}" for day in DAYS)
 """Our file before each day. The first one is a dictionary."""
-STEPS = (*UNFINISHED, "dynamo")
+STEPS = (*UNFINISHED, "dynamo_7")
 
-AFTER_CHAPTER = ("dynamo_empty", "dynamo_cache", "dynamo_copies", *STEPS[1:])
-"""Our database after each chapter, by its number. Before chapter 1, it's an empty class."""
+AFTER_CHAPTER = ("dynamo_empty", "dynamo_cache", "dynamo_copies", *STEPS[1:], "dynamo")
+"""Our database after each chapter, by its number. It begins as an empty class. Number 10 is the finale's."""
 
 
 def example(name: str) -> Path:

@@ -24,7 +24,7 @@ MISTAKES = {
     "replicas: one too few": Mistake("return self.walk(key)[:N]", "return self.walk(key)[: N - 1]", 2),
     "quorum: a read takes the first answer": Mistake("self.ask(R,", "self.ask(1,", 3),
     "quorum: no read repair": Mistake("if answer != newest:", "if False:", 3),
-    "quorum: a write waits for one": Mistake("self.ask(W,", "self.ask(1,", 3),
+    "quorum: a write waits for one": Mistake("(W, self.keep, key, ({dot", "(1, self.keep, key, ({dot", 3),
     "clocks: a gap counts as seen": Mistake(
         "count == clock.get(node, 0) + 1", "count > clock.get(node, 0)", 4
     ),
@@ -36,7 +36,7 @@ MISTAKES = {
     "hints: never deleted": Mistake("if not self.hints[key]:", "if False:", 6),
     "hints: a restart forgets them": Mistake("for key in self.store:", "for key in []:", 6),
     "trees: a restart forgets them": Mistake("for key in self.store:", "for key in []:", 7),
-    "trees: only keys are hashed": Mistake("leaf, key, siblings)", "leaf, key, key)", 7),
+    "trees: only keys are hashed": Mistake("leaf, key, content)", "leaf, key, key)", 7),
     "trees: a parent keeps its hash": Mistake(
         "path, sorted(children.items()))", "path, sorted(children))", 7
     ),

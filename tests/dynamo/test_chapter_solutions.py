@@ -25,8 +25,8 @@ FAILS_AT = {
 }
 
 
-def test_page_has_at_most_220_lines_and_imports_only_kvlab_itself():
-    assert len(PAGE.splitlines()) <= 220
+def test_page_has_at_most_230_lines_and_imports_only_kvlab_itself():
+    assert len(PAGE.splitlines()) <= 230
     assert re.findall(r"^(?:from|import) (kvlab\S*)", PAGE, re.MULTILINE) == ["kvlab"]
 
 
@@ -54,7 +54,7 @@ def test_step_still_passes_all_earlier_days(step, seed):
 
 @pytest.mark.long
 @each_seed(2, fixed=())
-@pytest.mark.parametrize("name", STEPS[:-1])
+@pytest.mark.parametrize("name", STEPS)
 def test_step_keeps_its_own_promises(name, seed):
     runs = search(hurried(declared(example(name)), {"nodes": 5}), [seed], sizes=())
     assert not [run.headline for run in runs if run.failed]

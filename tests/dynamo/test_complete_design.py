@@ -1,5 +1,6 @@
 """The whole page: it keeps its promises, and a mistake in any of its ideas is noticed."""
 
+import asyncio
 import shutil
 import subprocess
 from itertools import islice, pairwise
@@ -7,6 +8,8 @@ from itertools import islice, pairwise
 import pytest
 
 import kvlab
+from kvlab.config import ClusterConfig
+from kvlab.config_check import checked
 from kvlab.design.examples import example
 from kvlab.design.loader import declared
 from kvlab.explain.explanation import ROWS
@@ -15,8 +18,10 @@ from kvlab.fuzz.pipeline import find_counterexample
 from kvlab.fuzz.search import RUNS_WITH_MORE, hurried, search
 from kvlab.promises import LOST, SAME, SIBLINGS
 from kvlab.script.commands import Get, Put
+from kvlab.world.process.supervisor import ProcessWorld
 from tests.dynamo.lesson_scenarios import failure_of
 from tests.dynamo.planted_bugs import MISTAKES
+from tests.helpers.operations import ok
 from tests.helpers.seeds import FIRST, each_seed
 
 pytestmark = pytest.mark.long
@@ -73,14 +78,28 @@ def test_write_goes_on_to_other_servers_when_two_cables_are_cut():
         assert cluster.put("cart:42", "milk", via=via).ok
 
 
-def test_lost_disk_breaks_it_as_the_page_says():
-    with kvlab.Cluster(example("dynamo"), nodes=5) as cluster:
+@pytest.mark.parametrize(("name", "kept"), [("dynamo_7", []), ("dynamo", ["eggs"])])
+def test_write_through_a_new_disk_stays_on_the_page_but_not_after_chapter_9(name, kept):
+    with kvlab.Cluster(example(name), nodes=5) as cluster:
         assert cluster.put("cart:42", "milk", via="n1", client="ann").ok
         assert cluster.put("cart:42", "milk, bread", via="n1", client="ann").ok
         cluster.kill("n1")
         cluster.restart("n1", empty=True)
         assert cluster.put("cart:42", "eggs", via="n1", client="ben").ok
-        assert cluster.get("cart:42").values == ["milk, bread"]
+        assert sorted(cluster.get("cart:42").values) == [*kept, "milk, bread"]
+
+
+@pytest.mark.processes
+def test_next_cluster_on_a_data_folder_reuses_no_dot_although_its_seed_is_the_same(tmp_path):
+    config = checked(ClusterConfig(stage=declared(example("dynamo")), nodes=3, timeout_ms=10_000))
+
+    async def write(value):
+        async with ProcessWorld(config, data_dir=tmp_path) as world:
+            ok(await world.put(b"cart:42", value, via="n1"))
+            return sorted(ok(await world.get(b"cart:42")))
+
+    assert asyncio.run(write(b"milk")) == [b"milk"]
+    assert asyncio.run(write(b"eggs")) == [b"eggs", b"milk"]
 
 
 def test_stand_in_keeps_its_hint_through_a_restart_and_drops_it_once_all_replicas_have_it():

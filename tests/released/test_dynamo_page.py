@@ -1,11 +1,14 @@
 """The Dynamo page of a release was killed. Its rows and siblings open whole, and its contexts still work."""
 
 import json
+import shutil
 from pathlib import Path
 
 import pytest
 
+from kvlab.design.examples import example
 from kvlab.design.loader import declared
+from kvlab.world.process.disk import erase
 from tests.helpers.archives import unpacked_data
 from tests.helpers.data_folder import opened
 from tests.helpers.operations import ok
@@ -20,9 +23,9 @@ def then(request, tmp_path, monkeypatch):
     return json.loads(Path(__file__).with_name(f"expected-{request.param}.json").read_bytes())["dynamo"]
 
 
-def on_the_killed_page(design, body):
+def on_the_killed_page(design, body, notes=0):
     world, said = opened(Path("dynamo"), declared(design), nodes=5)
-    assert not said
+    assert len(said) == notes
 
     async def run():
         async with world:
@@ -41,7 +44,12 @@ def test_each_node_of_the_killed_page_has_its_own_rows(then):
     on_the_killed_page("designs/look/shop.py", look)
 
 
-def test_killed_page_has_its_siblings_and_takes_a_context_from_before(then):
+@pytest.mark.parametrize(
+    ("then", "is_updated"), [("41dd21f1", False), ("bb8ca54e", False), ("bb8ca54e", True)], indirect=["then"]
+)
+def test_killed_page_has_its_siblings_and_takes_a_context_from_before(then, is_updated):
+    if is_updated:
+        shutil.copy(example("dynamo"), "designs/shop.py")
     carts = then["values"]
     contexts = then.get("contexts") or [(*then["context"], ["merged"])]  # 41dd21f1 has only one
 
@@ -58,3 +66,20 @@ def test_killed_page_has_its_siblings_and_takes_a_context_from_before(then):
 
     on_the_killed_page("designs/shop.py", read_and_merge)
     on_the_killed_page("designs/shop.py", read)
+
+
+@pytest.mark.parametrize("then", ["bb8ca54e"], indirect=True)
+def test_todays_page_loses_no_write_when_a_disk_of_the_killed_page_is_wiped(then):
+    shutil.copy(example("dynamo"), "designs/shop.py")
+    erase(Path("dynamo/n1.sqlite"))
+
+    async def write_at_once(world):
+        for key in then["values"]:
+            ok(await world.put(key.encode(), b"new", via="n1"))
+        await world.sleep(10)
+        for key, values in then["values"].items():
+            for node in then["where"][key]:
+                stored = await world.peek(node, key.encode())
+                assert sorted(map(bytes.decode, stored)) == sorted([*values, "new"])
+
+    on_the_killed_page("designs/shop.py", write_at_once, notes=1)

@@ -1,4 +1,4 @@
-"""Write our files for the chapters 1 to 9 from one source, so they can't drift apart."""
+"""Write our files for the chapters 1 to 9 and the finale from one source, so they can't drift apart."""
 
 from __future__ import annotations
 
@@ -7,11 +7,11 @@ from collections.abc import Iterator
 
 from kvlab.design.examples import growth_folder
 
-_LINE = re.compile(r"(?P<first>\d)(?:-(?P<last>\d))? *\|(?P<text>.*)")
+_LINE = re.compile(r"(?P<first>\d+)(?:-(?P<last>\d+))? *\|(?P<text>.*)")
 
 
 def step_text(number: int) -> str:
-    """Return the file as it is after this chapter."""
+    """Return the file as it is after this chapter. 10 is the finale."""
     _, _, source = (growth_folder() / "source.txt").read_text(encoding="utf-8").partition("\n\n")
     lines = []
     for line in source.splitlines():
