@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Callable, Sequence
+from functools import partial
 
 from kvlab.config import ClusterConfig
 from kvlab.lab.animation_clock import Player, SimulationStopped
@@ -139,9 +140,8 @@ class Runner:
         self.player.film.scripted = False
         self.lines_begun += 1
         line = self.notices.next_line()
-        done = await do_line(
-            text, self.driver, lambda notice: self.say(notice, line), self.why_not_do(), result
-        )
+        say, failed = partial(self.say, line=line), self.notices.mark_as_failure
+        done = await do_line(text, self.driver, say, self.why_not_do(), result, failed)
         self.dirty = True
         await self._do_early()
         return done

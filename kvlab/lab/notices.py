@@ -4,10 +4,14 @@ from __future__ import annotations
 
 from collections import deque
 
+from kvlab.trace import events as e
+
 STAYS_S = 3.0
 """Seconds that a notice stays at least."""
 KEPT = 8
 """Notices that can be read again."""
+BACKGROUND = (e.Believed, e.Hinted, e.Repaired, e.Exchanged, e.RingChanged, e.RoleChanged, e.Labeled, e.Said)
+"""News that the servers make by themselves."""
 
 
 class Notices:
@@ -15,6 +19,7 @@ class Notices:
 
     Results of slow commands come late. One about an older line than the notice on the screen waits: what
     the reader just did matters more. A notice leaves when time is up and something newer has happened.
+    The reason for a failure outlasts what the servers do by themselves, until the reader's next line.
     """
 
     def __init__(self) -> None:
@@ -22,6 +27,7 @@ class Notices:
         self.is_result = False  # of a line, so it would give away the end of that line's film
         self.kept: deque[str] = deque(maxlen=KEPT)  # the last notices, newest first
         self._since_s = 0.0
+        self._failure = ""  # the notice that says why the last line has failed
         self._latest: object = None
         self._line = self._lines = 0
         self._waiting: deque[str] = deque()
@@ -29,6 +35,7 @@ class Notices:
     def next_line(self) -> int:
         """Number a line that begins, for `say`."""
         self._lines += 1
+        self._failure = ""
         return self._lines
 
     def say(self, text: str, now_s: float, latest: object, line: int | None = None) -> None:
@@ -45,12 +52,18 @@ class Notices:
         self.is_result = line is not None
         self._show(text, now_s, latest)
 
+    def mark_as_failure(self, text: str) -> None:
+        """Let this notice stay, because no picture shows why a line has failed."""
+        self._failure = text
+
     def tick(self, now_s: float, latest: object) -> bool:
         """Replace a notice whose time is up. Returns whether the screen changes."""
         if self.text and now_s <= self._since_s + STAYS_S:
             return False
         if self._waiting:
             self._show(self._waiting.popleft(), now_s, latest)
+        elif self.text == self._failure and isinstance(latest, BACKGROUND):
+            return False
         elif self.text and latest is not self._latest:
             self.say("", now_s, latest)
         else:

@@ -17,8 +17,13 @@ from kvlab.script.validate import Validator
 
 
 @contextmanager
-def explained(text: str, say: Callable[[str], None]) -> Iterator[None]:
-    """If this line can't be done, say what is wrong with it, and what would be right."""
+def explained(
+    text: str, say: Callable[[str], None], failed: Callable[[str], None] | None = None
+) -> Iterator[None]:
+    """If this line can't be done, say what is wrong with it, and what would be right.
+
+    `failed` hears the reason too, unless it's only a typo.
+    """
     try:
         yield
     except ScriptError as error:
@@ -26,6 +31,8 @@ def explained(text: str, say: Callable[[str], None]) -> Iterator[None]:
         say(f"{text}: {_ended(problem.message)}" + (f" Usage: {problem.usage}" if problem.usage else ""))
     except KvlabError as error:
         say(_ended(str(error)))
+        if failed is not None:
+            failed(_ended(str(error)))
 
 
 def _ended(sentence: str) -> str:
@@ -42,8 +49,8 @@ def result_of(step: Step) -> str:
 
 
 def failure_of(step: Step) -> str:
-    """Return the result of a command only if it's a failure. For a key or a tour, only that is news."""
-    return result_of(step) if step.failure is not None else ""
+    """Return the result of a command only if it's a failure or a warning. For a key, only that is news."""
+    return result_of(step) if step.trouble or step.warns else ""
 
 
 async def do_line(
@@ -52,22 +59,27 @@ async def do_line(
     say: Callable[[str], None],
     why_not: str = "",
     result: Callable[[Step], str] = result_of,
+    failed: Callable[[str], None] = lambda reason: None,
 ) -> bool:
     """Run a command of the scenario language, or `save FILE`. Say the result, or what is wrong.
 
     Returns whether it was possible. A `cluster` line replaces the cluster by a fresh one.
 
     `why_not` says why the cluster takes no commands now, if it doesn't. `result` puts a step into words.
+    `failed` also hears what was said about a line that has failed.
     """
     done = False
-    with explained(text, say):
+    with explained(text, say, failed):
         first, _, rest = text.partition(" ")
         if first in ("save", "save!"):
             words = _save(rest.strip(), driver, overwrite=first == "save!")
         elif first == "cluster":
             words = await driver.renew(checked(changed_config(driver.config, text)))
         else:
-            words = result(await _do_command(text, driver, say, why_not))
+            step = await _do_command(text, driver, say, why_not)
+            words = result(step)
+            if step.trouble:
+                failed(words)
         if words:
             say(words)
         done = True

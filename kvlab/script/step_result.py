@@ -59,6 +59,7 @@ class Step(msgspec.Struct, frozen=True):
     error: str = ""
     op: OpId = OpId("")
     skipped: bool = False  # it was set for later, and made no sense by then
+    warns: bool = False  # its text says what became of some data, and no event does
 
     @property
     def trouble(self) -> str:

@@ -3,6 +3,10 @@
 from __future__ import annotations
 
 from kvlab.lab.notices import KEPT, STAYS_S, Notices
+from kvlab.lab.typed_commands import failure_of
+from kvlab.messages import NodeId
+from kvlab.trace.events import Believed
+from tests.lab.headless_lab import Reader
 
 
 def test_a_notice_stays_until_something_newer_happens() -> None:
@@ -38,3 +42,20 @@ def test_the_last_notices_can_be_read_again() -> None:
         notices.say(str(number), 0.0, None)
         notices.say("", 0.0, None)
     assert list(notices.kept) == [str(number) for number in range(KEPT + 1, 1, -1)]
+
+
+def test_the_reason_for_a_failure_outlasts_gossip_until_the_next_line() -> None:
+    notices, gossip = Notices(), Believed(0, NodeId("n1"), NodeId("n2"), "failed")
+    notices.say("n2 didn't answer", 10.0, None, notices.next_line())
+    notices.mark_as_failure("n2 didn't answer")
+    assert not notices.tick(60.0, gossip)
+    notices.next_line()
+    assert notices.tick(60.0, gossip)
+
+
+def test_a_key_that_fails_says_why() -> None:
+    with Reader(9) as reader:
+        assert failure_of(reader.do("add n6")) == ""
+        reader.do("kill n2")
+        assert failure_of(reader.do("add n7")).startswith("add n7: failed: n2 didn't answer")
+        assert failure_of(reader.do("remove n1")).startswith("remove n1: failed: n2 didn't answer")
