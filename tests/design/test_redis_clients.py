@@ -22,7 +22,7 @@ REFUSED = {
     "INCR a": "can't do INCR",
     "EXPIRE a 5": "has no time to live",
     "KV.WHERE a": "only your design knows",
-    "KV.RING": "no ring that kvlab knows",
+    "KV.RING": "places keys by itself",
     "KV.GET a R 10": "chooses its own quorums",
     "KV.PUT a 1 W 0": "chooses its own quorums",
 }

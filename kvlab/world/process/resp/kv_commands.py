@@ -83,7 +83,7 @@ async def kv_where(session: RedisSession, args: Request) -> bytes:
 async def kv_ring(session: RedisSession, args: Request) -> bytes:
     host = session.host
     if host.stage.calls:
-        raise ErrorReply(f"ERR {host.stage.title}, has no ring that kvlab knows. KV.MEMBERS lists the nodes")
+        raise ErrorReply(f"ERR {host.stage.title}, places keys by itself. KV.MEMBERS lists the nodes")
     if not host.stage.ring:
         raise ErrorReply(f"ERR {host.stage.title}, has no ring: every node stores every key. Stage 3 adds it")
     ring = Ring(host.ring)
