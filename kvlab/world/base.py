@@ -79,6 +79,8 @@ class BaseWorld(ABC):
         self.call_timeout_ms = 4.0 * self.config.timeout_ms
         if self.stage.elections:
             self.call_timeout_ms += self.config.patience_ms
+        self.notes: list[str] = []
+        """What the start has to say about a data folder."""
         self.bug = self.stop = ""
         self.fault: NodeFault | None = None
         """The first error of a node. `bug` has it in words."""

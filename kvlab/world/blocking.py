@@ -109,10 +109,11 @@ def _ctrl_c_postponed(wind_up: Callable[[], object]) -> Iterator[None]:
 class BlockingProcesses:
     """A world of processes. A thread looks after them, also between two calls."""
 
-    def __init__(self, config: ClusterConfig) -> None:
+    def __init__(self, config: ClusterConfig, **options: Any) -> None:
+        """`options` are those of ProcessWorld."""
         from kvlab.world.process.supervisor import ProcessWorld
 
-        self.world = ProcessWorld(config)
+        self.world = ProcessWorld(config, **options)
         self.closed = False
         self._pid = os.getpid()
         self._loop = asyncio.new_event_loop()

@@ -15,7 +15,7 @@ from abc import abstractmethod
 from collections.abc import Sequence
 from contextlib import AbstractAsyncContextManager
 
-from kvlab.config import with_members
+from kvlab.config import ClusterConfig, with_members
 from kvlab.copies import Key
 from kvlab.errors import KvlabError, RingChangeFailed, UserError, listed
 from kvlab.messages import Member, NodeId, RingSpec
@@ -38,6 +38,10 @@ class Restarted(Changed, frozen=True):
 
 class MemberRestart(BaseWorld):
     """The part of a `World` that adds a server to a design, or removes one."""
+
+    def _config_now(self) -> ClusterConfig:
+        """Return the settings for a node that starts. `config` stays as it was, so a run can be repeated."""
+        return with_members(self.config, self.ring) if self.stage.restarts_to_resize else self.config
 
     # -- what each world does in its own way -----------------------------------------------------
 
@@ -133,7 +137,7 @@ class MemberRestart(BaseWorld):
             unchanged = f"The members are still {listed(self.members())}, with all their data"
             raise RingChangeFailed(". ".join([cause.rstrip("."), unchanged, *failures])) from error
 
-        self.ring, self.config = ring, with_members(self.config, ring)
+        self.ring = ring
         report("starting")
         notes = self._let_in(info) if joins else self._let_out(info)
         dead = [node for node in self.members() if node not in starting]

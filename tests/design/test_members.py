@@ -260,3 +260,9 @@ def test_captions_say_what_kvlab_does(simulate):
         "kvlab stops all servers, and starts them without n2.",
         "n2 is no longer a member. n3 is dead. Moving the copies is your design's job.",
     ]
+
+
+def test_run_with_a_change_can_be_repeated_from_its_settings(simulate):
+    world, _ = simulate(LOCAL, nodes=3)
+    world.run(world.add("n4"))
+    assert (world.config.nodes, world.host("n1").config.nodes) == (3, 4)
