@@ -124,7 +124,7 @@ def _table(versions: Sequence[Clocked], stay: Sequence[Clocked], width: int, row
         cells = [_count(one, actor, versions if one in stay else ()) for one in versions]
         yield 0, row(cells, name, signs)
     if left_out:
-        yield 0, [Span(f"and {counted(left_out, 'more row')}", DIM)]
+        yield 0, [Span(f"{counted(left_out, 'row')} not shown", DIM)]
     if len(versions) > 1:
         yield 2, row([fate(version, stay) for version in versions])
 
@@ -135,7 +135,7 @@ def _rows_of_counts(versions: Sequence[Clocked], rows: int) -> tuple[list[Actor]
     if len(actors) <= rows:
         return actors, 0
     by_interest = sorted(actors, key=lambda actor: len({one.counts(actor) for one in versions}) == 1)
-    kept = sorted(by_interest[: max(1, rows - 1)])
+    kept = sorted(by_interest[: max(0, rows - 1)])
     return kept, len(actors) - len(kept)
 
 

@@ -152,4 +152,4 @@ def test_a_low_table_says_what_it_leaves_out():
         return "\n".join("".join(span.text for span in line) for line in lines)
 
     assert re.search(r"(?s)2 more.*eggs.*butter.*n3.*n4.*siblings shown", table(7))
-    assert re.search(r"(?s)4 items.*and 1 more row.*siblings shown", table(4))
+    assert re.search(r"(?s)4 items.*2 rows not shown.*siblings shown", table(4))
