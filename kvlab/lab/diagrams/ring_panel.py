@@ -6,10 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import zip_longest
 from typing import NamedTuple
 
-from msgspec.structs import replace
-
-from kvlab.config import ClusterConfig
-from kvlab.facts.ring import Moves, Stop, owner_at, shares_of, token_before, with_one_token, zones_used
+from kvlab.facts.ring import Moves, Stop, shares_of, token_before, with_one_token, zones_used
 from kvlab.lab.diagrams.fault_summary import faults_of
 from kvlab.lab.diagrams.ring_walk import Walking
 from kvlab.lab.drawing import large_font
@@ -121,17 +118,6 @@ def _to_replicas(scene: Scene, walk: Walking, key: str, width: int) -> Iterator[
     yield GAP
     names = [span for stop in walk.stops if stop.copy for span in (Span(" "), _name(stop.node))][1:]
     yield _large(names, width, rank=3, indent=0)._replace(small=(), hidden=walk.reached != walk.stops)
-    if not zoned and (other := _with_usual_tokens(scene.ring, walk)):
-        yield Block(_text(other, width, DIM), rank=1, hidden=not walk.reached)
-
-
-def _with_usual_tokens(ring: RingSpec, walk: Walking) -> str:
-    """Say why the key had another server in stage 3, where the lab keeps the usual number of tokens."""
-    usual = ClusterConfig(stage=3).vnodes
-    owner = owner_at(replace(ring, vnodes=usual), walk.way.start)
-    if owner == walk.stops[0].node:
-        return ""
-    return f"Tokens per server: {ring.vnodes}. With {usual}, as in chapter 3, {owner} would be first."
 
 
 def _stop(scene: Scene, walk: Walking, stop: Stop, width: int, *, zoned: bool) -> Line:

@@ -499,7 +499,5 @@ def test_the_small_ring_has_its_0_at_the_top_and_the_key_at_its_place(stage):
     assert atan2(x - zero_x, 2 * (middle_y - y)) / tau == pytest.approx(place(b"cart:42"), abs=0.03)
 
 
-def test_stage_4_says_why_the_cart_had_another_server_in_stage_3():
-    owner = re.search(r"belongs to (n\d)", words("show ring", vnodes=default_config(3).vnodes))[1]
-    assert f"With 16, as in chapter 3, {owner} would be first" in words("show ring", stage=4)
-    assert "chapter 3" not in words("show ring", stage=4, vnodes=16)
+def test_a_newcomers_first_ring_does_not_speak_of_another_chapter():
+    assert "chapter" not in words("show ring", stage=4)
