@@ -17,7 +17,6 @@ from kvlab.config_check import checked
 from kvlab.lab.demo.narration import TEXT_ROWS, narration
 from kvlab.lab.demo.screen import compose
 from kvlab.lab.demo.state_machine import CHECKS, Presenter, steps_of
-from kvlab.lab.drawing.large_font import large_lines
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.tabs.view_model import Narration
 from kvlab.script.commands import Delete, Get, Put
@@ -30,7 +29,7 @@ from kvlab.world.process.supervisor import ProcessWorld
 from kvlab.world.sim import SimWorld
 from kvlab.world.world import World
 from tests.helpers.worlds import failures_on_processes, next_ports, run_in, why
-from tests.lab.demo.texts import is_large, narrations
+from tests.lab.demo.texts import is_written, narrations
 from tests.lab.headless_lab import demo_steps
 from tests.lab.legible import DemoProofreader
 from tests.lab.sample_events import births, panel, view
@@ -124,28 +123,12 @@ def test_a_demo_passes_if_you_talk_between_the_steps(stage: int) -> None:
 # -- what the class sees -------------------------------------------------------------------------
 
 
-@pytest.mark.parametrize("window", [(80, 9), (60, TEXT_ROWS[0])])
+@pytest.mark.parametrize("window", [(60, TEXT_ROWS[0]), (120, TEXT_ROWS[1])])
 @pytest.mark.parametrize("stage", STAGES)
-def test_all_text_fits_into_small_windows(stage: int, window: tuple[int, int]) -> None:
+def test_all_text_fits_in_ordinary_letters(stage: int, window: tuple[int, int]) -> None:
     for one in narrations(stage):
         rows = panel(narration, window, one)
-        words = " ".join(" ".join(rows).split())
-        for text in filter(None, (*one.texts, one.question, one.answer)):
-            large = (text, f"→ {text}")
-            assert text in words or any(is_large(shown, rows, window[0]) for shown in large), text
-
-
-@pytest.mark.long
-@pytest.mark.parametrize("stage", STAGES)
-def test_all_text_is_in_large_letters_in_a_large_window(stage: int) -> None:
-    """There, the font is too small for the last row."""
-    width = 100
-    for one in narrations(stage):
-        rows = panel(narration, (width, TEXT_ROWS[1]), one)
-        answer = [f"→ {one.answer}"] if one.answer else []
-        for text in (*one.texts, *([one.question] if one.question else []), *answer):
-            assert large_lines(text, width - 2), f"letters.py can't draw all of this: {text}"
-            assert is_large(text, rows, width), text
+        assert [text for text in (*one.texts, one.question, one.answer) if not is_written(text, rows)] == []
 
 
 @pytest.mark.parametrize("stage", STAGES)

@@ -1,18 +1,13 @@
-"""The text of a demo, at the top: what the teacher says and asks. At the bottom is the key that comes next.
-
-The class must be able to read it from the last row. We can't change the font. So the text is in large letters
-if it fits. If not, at least the last part is: the question, and then its answer.
-"""
+"""The text of a demo, at the top: what the teacher says and asks. At the bottom is the next key."""
 
 from __future__ import annotations
 
-from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.canvas import Canvas
-from kvlab.lab.drawing.format_values import CUT, fit, wrapped
+from kvlab.lab.drawing.format_values import CUT, fit, shortened, wrapped
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, BAR, GOOD, TEXT, Theme
 from kvlab.lab.tabs.view_model import Narration
 
-TEXT_ROWS = (5, 20)
+TEXT_ROWS = (5, 7)
 """Rows of the text in the smallest and in a large window."""
 
 
@@ -20,28 +15,17 @@ def narration(canvas: Canvas, step: Narration) -> None:
     width, height = canvas.size
     for y in range(height):
         canvas.fill(y, BAR)
-    paragraphs, large = _paragraphs(step), not canvas.theme.ascii
-    drawn: list[list[str]] = []
-    # How many paragraphs have small letters. With -1, all have wide ones.
-    for small in range(-1, len(paragraphs) + 1):
-        drawn = [
-            list(large_font.large_lines(text, width - 2, wide=small < 0))
-            if large and i >= small
-            else wrapped(text, width - 2)
-            for i, (text, _) in enumerate(paragraphs)
-        ]
-        if all(drawn) and sum(map(len, drawn)) <= height:
-            break
-    gap = 1 if sum(map(len, drawn)) + len(drawn) <= height else 0
-    y = gap if height < TEXT_ROWS[1] else 0
-    for lines, (_, color) in zip(drawn, paragraphs, strict=True):
+    paragraphs = _paragraphs(step)
+    gap = 1 if rows_of(step, width) + len(paragraphs) <= height else 0
+    y = gap
+    for text, color in paragraphs:
+        lines = shortened(wrapped(text, width - 2), height - y, width - 2, "…")
         y = canvas.write(1, y, lines, color, BAR, bold=True) + gap
 
 
-def rows_to_ask(step: Narration, width: int) -> int:
-    """Return the fewest rows in which the question has large letters."""
-    small = sum(len(wrapped(text, width - 2)) for text in step.texts)
-    return small + len(large_font.large_lines(step.question, width - 2))
+def rows_of(step: Narration, width: int) -> int:
+    """Return the rows that the text needs, without gaps."""
+    return sum(len(wrapped(text, width - 2)) for text, _ in _paragraphs(step))
 
 
 def _paragraphs(step: Narration) -> list[tuple[str, str]]:

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from kvlab.lab import diagrams
 from kvlab.lab.demo import replica_table
-from kvlab.lab.demo.narration import TEXT_ROWS, narration, rows_to_ask, status
-from kvlab.lab.demo.voting_view import VOTE_ROWS, draw_vote
+from kvlab.lab.demo.narration import TEXT_ROWS, narration, rows_of, status
+from kvlab.lab.demo.voting_view import draw_vote
 from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.theme import Theme
@@ -16,10 +16,8 @@ from kvlab.lab.tabs.view_model import Narration, View
 
 PICTURE_ROWS = 16
 """Rows that the picture needs, and so does any other tab."""
-MECHANISM_ROWS = 28
-"""Rows that the picture of a mechanism can use. It comes before large letters for the text."""
-LOW_PICTURES = ("servers", "quorum", "clocks")
-"""The pictures that have large letters in PICTURE_ROWS already."""
+PICTURE_ROWS_MIN = 9
+"""Rows that even a long text leaves for the picture."""
 STATUS_COLUMNS = 24
 """Columns of the last row for the number of the step and for the next key."""
 VALUES_ROWS = 1 + large_font.ROWS
@@ -36,42 +34,31 @@ def _with_step(canvas: Canvas, view: View, scene: Scene | None) -> None:
     if step is None:
         lab_screen.with_caption(canvas, view, scene)
         return
-    rows, (least, most) = canvas.height - 1, TEXT_ROWS
+    rows = canvas.height - 1
     notice = view.prompt or click_hint(view.pointed) or view.notice
     status(canvas, rows, step, notice or _said(view, step, canvas.width))
-    if step.voting and scene is not None and view.tab in ("cluster", "servers"):
-        _question(canvas.part(0, 0, height=rows), view, step, scene)
-        return
-    wanted = replica_table.ROWS if view.tab == "servers" else PICTURE_ROWS
-    if tab is None and scene is not None and scene.shown.what not in LOW_PICTURES:
-        wanted = MECHANISM_ROWS
-    tall = rows >= PICTURE_ROWS + VALUES_ROWS + 2 * large_font.ROWS
-    of_servers = scene is not None and scene.shown.what == "servers"
-    values = VALUES_ROWS if tall and tab is None and of_servers else 0
-    text = max(least, min(most, rows - wanted - values))
+    text = _text_rows(step, canvas.width, rows)
     narration(canvas.part(0, 0, height=text), step)
     below = canvas.part(0, text, height=rows - text)
-    if view.tab == "servers" or (tab is None and scene is None):
+    if step.voting and scene is not None and view.tab == "cluster":
+        draw_vote(below, view, scene, step.key or scene.key)
+    elif view.tab == "servers" or (tab is None and scene is None):
         replica_table.draw(below, view)
     elif tab is not None:
         tab(below, view)
     elif scene is not None:
+        is_tall = rows >= TEXT_ROWS[1] + PICTURE_ROWS + VALUES_ROWS
+        values = VALUES_ROWS if is_tall and scene.shown.what == "servers" else 0
         diagrams.draw(below.part(0, 0, height=below.height - values), scene, view.pointed, large=True)
         if values:  # of the film, or they would give its end away
             replica_table.values(below.part(0, below.height - values), scene)
 
 
-def _question(canvas: Canvas, view: View, step: Narration, scene: Scene) -> None:
-    """Draw an open question. Its large letters come first, and the servers get the other rows."""
-    (least, most), asking = VOTE_ROWS, rows_to_ask(step, canvas.width)
-    text = max(TEXT_ROWS[0], min(TEXT_ROWS[1], canvas.height - most))
-    if text < asking <= canvas.height - least and not canvas.theme.ascii:
-        text = asking
-    narration(canvas.part(0, 0, height=text), step)
-    if view.tab == "servers":
-        replica_table.draw(canvas.part(0, text), view)
-    else:
-        draw_vote(canvas.part(0, text), view, scene, step.key or scene.key)
+def _text_rows(step: Narration, width: int, rows: int) -> int:
+    """Return the rows of the text. They're the same for all but very long steps, so the picture stays put."""
+    least, most = TEXT_ROWS
+    usual = max(least, min(most, rows - PICTURE_ROWS))
+    return max(usual, min(rows_of(step, width), rows - PICTURE_ROWS_MIN))
 
 
 def _said(view: View, step: Narration, width: int) -> str:

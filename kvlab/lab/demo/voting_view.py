@@ -22,8 +22,8 @@ from kvlab.lab.picture.shapes import DASHED, Box, center, first_that_fits, frame
 from kvlab.lab.tabs.servers_panels import network
 from kvlab.lab.tabs.view_model import View
 
-VOTE_ROWS = (9, 13)
-"""Rows that the picture needs, and rows that it can use."""
+VOTE_ROWS = 13
+"""Rows that the picture can use."""
 
 
 def draw_vote(canvas: Canvas, view: View, scene: Scene, key: Key) -> None:
@@ -31,7 +31,7 @@ def draw_vote(canvas: Canvas, view: View, scene: Scene, key: Key) -> None:
     scene = _at_rest(scene, view, key)
     if not scene.servers:
         return
-    rows = min(canvas.height, VOTE_ROWS[1])
+    rows = min(canvas.height, VOTE_ROWS)
     canvas = canvas.part(0, (canvas.height - rows) // 2, height=rows)
     _title(canvas, view, key)
     layout = _layout(scene, canvas)

@@ -1,6 +1,7 @@
-"""Large letters, four rows high: the class can read them from the last row.
+"""Large letters for short values, four rows high: the class can read them from the last row.
 
-They are drawn with half-blocks, or at half the width with quarter-blocks if the text is long.
+They are drawn with half-blocks, or at half the width with quarter-blocks if the room is tight. Don't use them
+for a sentence: that is easier to read in ordinary letters.
 """
 
 from __future__ import annotations
@@ -27,15 +28,15 @@ a    b    c    d    e    f   g    h    i  j   k    l  m      n    o
 ###  ###  ###  ###  ###  #.  ..#  #.#  #  .#  #.#  #  #.#.#  #.#  ###
 ...  ...  ...  ...  ...  ..  ###  ...  .  ##  ...  .  .....  ...  ...
 
-p    q    r   s    t   u    v    w      x    y    z    +    -    .  :
-...  ...  ..  ...  #.  ...  ...  .....  ...  ...  ...  ...  ...  .  .
-...  ...  ..  ...  #.  ...  ...  .....  ...  ...  ...  ...  ...  .  .
-###  ###  ##  ###  ##  #.#  #.#  #.#.#  #.#  #.#  ###  .#.  ...  .  #
-#.#  #.#  #.  #..  #.  #.#  #.#  #.#.#  #.#  #.#  ..#  .#.  ...  .  .
-#.#  #.#  #.  ###  #.  #.#  #.#  #.#.#  .#.  #.#  ###  ###  ###  .  .
-###  ###  #.  ..#  #.  #.#  #.#  #.#.#  #.#  ###  #..  .#.  ...  .  #
-#..  ..#  #.  ###  ##  ###  .#.  #####  #.#  ..#  ###  .#.  ...  #  .
-#..  ..#  ..  ...  ..  ...  ...  .....  ...  ###  ...  ...  ...  .  .
+p    q    r   s    t   u    v      w      x    y    z    +    -    .  :
+...  ...  ..  ...  #.  ...  .....  .....  ...  ...  ...  ...  ...  .  .
+...  ...  ..  ...  #.  ...  .....  .....  ...  ...  ...  ...  ...  .  .
+###  ###  ##  ###  ##  #.#  #...#  #.#.#  #.#  #.#  ###  .#.  ...  .  #
+#.#  #.#  #.  #..  #.  #.#  #...#  #.#.#  #.#  #.#  ..#  .#.  ...  .  .
+#.#  #.#  #.  ###  #.  #.#  .#.#.  #.#.#  .#.  #.#  ###  ###  ###  .  .
+###  ###  #.  ..#  #.  #.#  .#.#.  #.#.#  #.#  .#.  #..  .#.  ...  .  #
+#..  ..#  #.  ###  ##  ###  ..#..  #####  #.#  .#.  ###  .#.  ...  #  .
+#..  ..#  ..  ...  ..  ...  .....  .....  ...  #..  ...  ...  ...  .  .
 
 0    1    2    3    4    5    6    7    8    9    $    '  _    ,   /
 ###  ##.  ###  ###  #.#  ###  ###  ###  ###  ###  .#.  #  ...  ..  ..#
@@ -57,15 +58,15 @@ A    B    C    D    E    F    G    H    I    J    K    L    M
 #.#  ###  ###  ##.  ###  #..  ###  #.#  ###  ###  #.#  ###  #...#
 ...  ...  ...  ...  ...  ...  ...  ...  ...  ...  ...  ...  .....
 
-N     O    P    Q    R    S    T    U    V    W      X    Y    Z
-#..#  ###  ###  ###  ###  ###  ###  #.#  #.#  #...#  #.#  #.#  ###
-##.#  #.#  #.#  #.#  #.#  #..  .#.  #.#  #.#  #...#  #.#  #.#  ..#
-##.#  #.#  #.#  #.#  #.#  #..  .#.  #.#  #.#  #...#  #.#  #.#  ..#
-#.##  #.#  ###  #.#  ##.  ###  .#.  #.#  #.#  #.#.#  .#.  ###  .#.
-#.##  #.#  #..  #.#  #.#  ..#  .#.  #.#  #.#  #.#.#  #.#  .#.  #..
-#..#  #.#  #..  ###  #.#  ..#  .#.  #.#  #.#  ##.##  #.#  .#.  #..
-#..#  ###  #..  ..#  #.#  ###  .#.  ###  .#.  #...#  #.#  .#.  ###
-....  ...  ...  ...  ...  ...  ...  ...  ...  .....  ...  ...  ...
+N     O    P    Q    R    S    T    U    V      W      X    Y    Z
+#..#  ###  ###  ###  ###  ###  ###  #.#  #...#  #...#  #.#  #.#  ###
+##.#  #.#  #.#  #.#  #.#  #..  .#.  #.#  #...#  #...#  #.#  #.#  ..#
+##.#  #.#  #.#  #.#  #.#  #..  .#.  #.#  #...#  #...#  #.#  #.#  ..#
+#.##  #.#  ###  #.#  ##.  ###  .#.  #.#  .#.#.  #.#.#  .#.  ###  .#.
+#.##  #.#  #..  #.#  #.#  ..#  .#.  #.#  .#.#.  #.#.#  #.#  .#.  #..
+#..#  #.#  #..  ###  #.#  ..#  .#.  #.#  .#.#.  ##.##  #.#  .#.  #..
+#..#  ###  #..  ..#  #.#  ###  .#.  ###  ..#..  #...#  #.#  .#.  ###
+....  ...  ...  ...  ...  ...  ...  ...  .....  .....  ...  ...  ...
 
 ?    !  %    =    (   )   "    →
 ###  #  #.#  ...  .#  #.  #.#  .....
@@ -122,21 +123,12 @@ def large_value(value: str, width: int) -> tuple[str, ...]:
     return large(value, width) if is_short(value) else ()
 
 
-@lru_cache(maxsize=64)
-def large_lines(text: str, width: int, *, wide: bool = False) -> tuple[str, ...]:
-    """Return the text in large letters, wrapped to this width, or () if we can't draw a character.
-
-    The letters are narrow, unless you ask for wide ones.
-    """
-    lines = [""]
-    for word in text.split():
-        longer = f"{lines[-1]} {word}".lstrip()
-        if _fits(longer, width // 2 if wide else width):
-            lines[-1] = longer
-        else:
-            lines.append(word)
-    drawn = [large(line, width) if wide else _narrow(_pixels(line)) for line in lines]
-    return tuple(row for rows in drawn for row in rows) if all(drawn) else ()
+def at_size(text: str, *, wide: bool) -> tuple[str, ...]:
+    """Return the text in wide or in narrow letters, or () if we can't draw a character."""
+    pixels = _pixels(text)
+    if not pixels:
+        return ()
+    return _packed(pixels, 1, HALVES) if wide else _narrow(pixels)
 
 
 def _fits(text: str, width: int) -> bool:

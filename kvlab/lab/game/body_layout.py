@@ -113,9 +113,9 @@ class Body:
 
     def _goal(self) -> list[Line]:
         view, room = self._view, self._room
-        if room.theme.blocks and room.height > BELOW_LARGE_GOAL + large_font.ROWS:
-            large = text_panel.large_goal(view, room.width)
-            if large and room.height - len(large) - len(self._verdict) >= BELOW_LARGE_GOAL:
+        if view.phase == "won" and room.theme.blocks and room.height > BELOW_LARGE_GOAL + large_font.ROWS:
+            large = text_panel.won_goal(view, room.width)
+            if room.height - len(large) - len(self._verdict) >= BELOW_LARGE_GOAL:
                 return large
         return text_panel.goal(view, room.width)
 

@@ -36,8 +36,6 @@ from kvlab.lab.picture.shapes import (
 
 FRAME_COLUMNS = 4
 """Columns that a frame and its margins take."""
-UNLIMITED = 10_000
-"""A width in which no headline wraps."""
 HIDDEN = Span("?", DIM, bold=True)
 
 
@@ -158,7 +156,7 @@ def largest_letters(group: Sequence[Card], width: int) -> Letters:
 
 def _large(text: str, letters: Letters) -> tuple[str, ...]:
     """Return one line of large letters, or () if we can't draw them."""
-    return large_font.large_lines(text, UNLIMITED, wide=letters is Letters.WIDE)
+    return large_font.at_size(text, wide=letters is Letters.WIDE)
 
 
 def inside(card: Card, width: int, letters: Letters) -> list[Line]:

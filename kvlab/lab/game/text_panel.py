@@ -42,11 +42,10 @@ def goal(view: View, width: int) -> list[Line]:
     return band(beside([[label]], text, len(label.text)), width)
 
 
-def large_goal(view: View, width: int) -> list[Line]:
-    """Return the goal in large letters, or after a win that news. [] if we can't draw it."""
-    text, color = (WON, GOOD) if view.phase == "won" else (view.goal, ACCENT)
-    large = band(([Span(row, color)] for row in large_font.large_lines(text, width, wide=True)), width)
-    return [*large, *goal(view, width)] if view.phase == "won" else large
+def won_goal(view: View, width: int) -> list[Line]:
+    """Return the goal below the news of a win, which is in large letters."""
+    large = band(([Span(row, GOOD)] for row in large_font.large(WON, width)), width)
+    return [*large, *goal(view, width)]
 
 
 def rule(view: View, width: int) -> list[Line]:

@@ -6,6 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from kvlab.lab.demo.controller import narration_of
+from kvlab.lab.demo.narration import TEXT_ROWS
 from kvlab.lab.demo.screen import compose
 from kvlab.lab.demo.state_machine import Presenter, steps_of
 from kvlab.lab.drawing.theme import Theme
@@ -15,7 +16,7 @@ from kvlab.script.find_demos import demos
 from kvlab.script.parse import parse
 from kvlab.script.run import config_of
 from kvlab.script.validate import read_scenario
-from tests.lab.demo.texts import is_large
+from tests.lab.demo.texts import is_written
 from tests.lab.headless_lab import Reader
 
 WINDOWS = [(80, 24), (100, 28), (120, 40)]
@@ -53,15 +54,15 @@ def votes(scenario):
 
 @pytest.mark.long
 @pytest.mark.parametrize("stage", demos())
-def test_each_vote_has_a_large_question_above_nothing_but_the_servers(stage):
+def test_each_vote_has_its_question_above_nothing_but_the_servers(stage):
     scenario, asked = read_scenario(demos()[stage]), []
     for seen, scene in votes(scenario):
         asked.append(seen.narration.question)
         for size in WINDOWS:
             rows = compose(seen, size, Theme(), scene).text()
-            shown = "\n".join(rows[1:-2])
+            shown = "\n".join(rows[1 + TEXT_ROWS[0] : -2])
             assert not re.search(f"{RULES}|{STEP_BEFORE}", shown), shown
-            assert is_large(asked[-1], rows, size[0]), shown
+            assert is_written(asked[-1], rows), shown
             assert re.findall(r"[│╎] (n\d)  ", shown) == [server.name for server in scene.servers], shown
     assert asked == [step.question for step in steps_of(scenario) if step.question]
 
@@ -69,7 +70,7 @@ def test_each_vote_has_a_large_question_above_nothing_but_the_servers(stage):
 def test_a_teachers_own_vote_shows_the_key_of_its_lines_with_the_zones_and_the_cut():
     [(seen, scene)] = votes(parse(OWN))
     rows = compose(seen, (80, 24), Theme(ascii=True), scene).text()
-    assert rows[9:22] == [
+    assert rows[7:20] == [
         "                    cart:42 until now   CUT   n1 | n2 n3 n4",
         "  + zone z1 .......+   + zone z1 .......+  + zone z2 ........................+",
         "  :.--------------.:_|_:.--------------.:  :.--------------. .--------------.:",
@@ -86,7 +87,7 @@ def test_a_teachers_own_vote_shows_the_key_of_its_lines_with_the_zones_and_the_c
     ]
     for tab in ("cluster", "servers"):
         rows = compose(replace(seen, tab=tab), (80, 24), Theme(), scene).text()
-        assert is_large(seen.narration.question, rows, 80)
+        assert is_written(seen.narration.question, rows)
         assert ("until now" in "".join(rows)) == (tab == "cluster")
 
 
@@ -108,4 +109,4 @@ def test_a_vote_shows_a_wrong_clock_and_can_begin_before_its_servers():
     [(seen, scene)] = votes(parse(OWN.replace("show    ring", "skew n2 -60m")))
     assert "wrong clock" in "".join(compose(seen, (80, 24), Theme(), scene).text())
     rows = compose(seen, (80, 24), Theme(), replace(scene, servers=())).text()
-    assert is_large(seen.narration.question, rows, 80)
+    assert is_written(seen.narration.question, rows)

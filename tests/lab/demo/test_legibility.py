@@ -2,24 +2,24 @@
 
 import re
 from functools import cache
+from itertools import zip_longest
 
 import pytest
 
 from kvlab.lab import diagrams
-from kvlab.lab.demo.narration import narration
 from kvlab.lab.demo.screen import compose
 from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import printable
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.picture.scene import scene_of
-from tests.lab.demo.texts import is_large, narrations
+from tests.lab.demo.texts import is_written, narrations
 from tests.lab.filming import filmed
 from tests.lab.headless_lab import demo_steps
-from tests.lab.sample_events import births, panel, view
+from tests.lab.sample_events import births, view
 
-TEXT, PICTURE = (100, 9), (100, 16)
-"""How a demo divides a window of 100x28."""
+PICTURE = (100, 16)
+"""The least room that a demo gives its picture in a window that is 100 columns wide."""
 
 
 def drawn(scene, size=PICTURE, theme=None):
@@ -56,11 +56,11 @@ def end_of(stage, words):
     return scene
 
 
-@pytest.mark.parametrize("stage", [1, 2, 5, 6, 8, 10])
-def test_the_newest_text_of_each_step_is_large(stage):
-    for step in narrations(stage):
-        newest = f"→ {step.answer}" if step.answer else step.question or step.texts[-1]
-        assert is_large(newest, panel(narration, TEXT, step), TEXT[0]), newest
+@pytest.mark.parametrize("pair", ["yg", "vu", "VU"])
+def test_letters_that_are_easily_confused_differ_in_many_pixels(pair):
+    a, b = (large_font.LETTERS[letter] for letter in pair)
+    rows = (zip_longest(one, other, fillvalue=".") for one, other in zip(a, b, strict=True))
+    assert sum(one != other for row in rows for one, other in row) >= 6
 
 
 @pytest.mark.long
@@ -138,11 +138,11 @@ def test_a_card_never_shows_only_a_part_of_a_clock():
     assert not re.search(r"n\d:\d", "\n".join(rows))
 
 
-def test_the_text_stays_large_above_the_clocks():
+def test_the_text_stands_in_ordinary_letters_above_the_large_clocks():
     seen = view(births(), stage=6, tab="cluster", narration=narrations(6)[0])
     rows = compose(seen, (100, 28), Theme(), clocks_after("put cart:42 milk")).text()
-    assert is_large(seen.narration.texts[0], rows, 100)
-    assert places_of("milk", [row.ljust(100) for row in rows[10:]])
+    assert is_written(seen.narration.texts[0], rows)
+    assert places_of("milk", [row.ljust(100) for row in rows[8:]])
 
 
 def clocks_after(*lines, stage=6):

@@ -2,7 +2,6 @@
 
 from kvlab.lab.demo.controller import narration_of
 from kvlab.lab.demo.state_machine import Presenter, steps_of
-from kvlab.lab.drawing.large_font import large_lines
 from kvlab.lab.tabs.view_model import Narration
 from kvlab.script.find_demos import demo
 from kvlab.script.validate import read_scenario
@@ -20,8 +19,6 @@ def narrations(stage: int) -> list[Narration]:
         presenter.next()
 
 
-def is_large(text: str, rows: list[str], width: int) -> bool:
-    """Return whether the rows have this text in large letters."""
-    sizes = [large_lines(text, width - 2, wide=wide) for wide in (True, False)]
-    seen = "\n".join(rows)
-    return any(lines and "\n".join(f" {line}".rstrip() for line in lines) in seen for lines in sizes)
+def is_written(text: str, rows: list[str]) -> bool:
+    """Return whether the rows have this text in ordinary letters."""
+    return text in " ".join(" ".join(rows).split())

@@ -61,7 +61,7 @@ def clickable(drawn, offer):
 def is_large(text, drawn):
     """Return whether the screen has this text in large letters, wide or narrow."""
     screen = "\n".join(map("".join, drawn.canvas.chars))
-    sizes = (large_font.large_lines(text, 1000, wide=wide) for wide in (True, False))
+    sizes = (large_font.at_size(text, wide=wide) for wide in (True, False))
     return any(rows and all(row in screen for row in rows) for rows in sizes)
 
 
@@ -76,7 +76,7 @@ def check_whole(view, size, theme=None):
     assert picture.sketch is None or re.search(SIGNS_OF[type(picture.sketch)], screen), screen
     title = view.title if view.title in rows[0] else short_title(view.title)
     prose = [title, view.whose, view.banner, view.text, view.saved, view.notice, view.hint]
-    prose += [] if drawn.canvas.theme.blocks and size != SMALLEST else [view.goal]
+    prose.append(view.goal)
     if not (view.banner or view.hint or view.notice):
         prose.append(view.rule)
     prose += [model.words for model in view.fault_models]

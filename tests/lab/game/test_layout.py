@@ -79,7 +79,8 @@ def test_it_needs_neither_color_nor_unicode(size):
 def test_a_projector_gets_large_letters():
     view = solved_views(5, True)[0]
     assert is_large("milk", draw(view, (100, 28)))
-    assert all(is_large(text, draw(view, (120, 40))) for text in ("milk", "Make Ben read bread"))
+    assert is_large("milk", draw(view, (120, 40)))
+    assert not is_large("Make Ben read bread", draw(view, (120, 40)))
 
 
 @pytest.mark.long

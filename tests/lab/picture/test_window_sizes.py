@@ -320,14 +320,22 @@ def test_all_other_keys_are_one_key_further(size: tuple[int, int], pages: int) -
 
 
 @pytest.mark.parametrize("size", SIZES, ids=str)
-def test_a_question_of_a_demo_leaves_the_picture_and_is_large_if_there_is_room(size: tuple[int, int]) -> None:
+def test_a_question_of_a_demo_is_in_ordinary_letters_above_the_picture(size: tuple[int, int]) -> None:
     question = "One of its three replicas dies. Is the milk gone?"
     seen = view(births(), put(), tab="cluster", narration=Narration(place=2, of=9, question=question))
     drawn = "\n".join(compose(seen, size, Theme(), picture_of(seen)).text())
-    sizes = [large_font.large_lines(question, size[0] - 2, wide=wide) for wide in (True, False)]
     assert " Ann " in drawn, "the picture"
-    if size[1] == 24:
-        assert question in drawn
-    else:
-        assert any(all(row.rstrip() in drawn for row in rows) for rows in sizes)
+    assert question in drawn
+    if size[1] > 24:
         assert all(drawn.count(row.strip()) >= 3 for row in large_font.large("milk", 20))
+
+
+def test_a_long_text_of_a_demo_takes_rows_from_the_picture_and_says_if_it_is_cut() -> None:
+    def drawn(words: int) -> str:
+        seen = view(
+            births(), tab="cluster", narration=Narration(place=1, of=9, texts=("word " * words + "end",))
+        )
+        return "\n".join(compose(seen, (80, 24), Theme(), picture_of(seen)).text())
+
+    assert "word end" in drawn(140)
+    assert "…" in drawn(400)
