@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import sys
 from collections.abc import Callable
-from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -17,10 +16,10 @@ from kvlab.cli.options import mine_of, mine_options, port_option, require_ports,
 from kvlab.cli.terminal.output import say
 from kvlab.config_check import checked
 from kvlab.errors import KvlabError
-from kvlab.script.find_demos import about, demo, demos
+from kvlab.lab.demo.scripts import scripts_of
+from kvlab.script.find_demos import about, demos
 from kvlab.script.parse import Scenario
 from kvlab.script.run import config_of
-from kvlab.script.validate import read_scenario
 
 if TYPE_CHECKING:
     from kvlab.lab.drivers.base import WorldDriver
@@ -71,24 +70,26 @@ def demo_command(
         say("\n`kvlab demo N` presents one of them.")
         return
     require_ports(world_name, port)
-    scenario = read_scenario(demo(stage))
-    config = checked(replace(config_of(scenario), own_code=mine_of(stage, mine, piece)))
-    make_driver = partial(driver_for, config, world_name, port=port)
+    scripts, own_code = scripts_of(stage), mine_of(stage, mine, piece)
+
+    def make_driver(script: Scenario) -> WorldDriver[Any]:
+        return driver_for(checked(replace(config_of(script), own_code=own_code)), world_name, port=port)
+
     if plain:
-        sys.exit(0 if asyncio.run(_printed(scenario, make_driver)) else 1)
+        sys.exit(0 if asyncio.run(_printed(scripts, make_driver)) else 1)
     if not (sys.stdin.isatty() and sys.stdout.isatty()):
         raise KvlabError("a demo needs a terminal. `kvlab demo N --plain` also works in a pipe")
     from kvlab.lab.demo.controller import Talk  # --list doesn't wait for the lab's imports
 
-    talk = Talk(scenario, make_driver)
+    talk = Talk(scripts, make_driver)
     asyncio.run(on_screen(talk.driver, ascii_only, no_animation, talk=talk))
 
 
-async def _printed(scenario: Scenario, make_driver: Callable[[], WorldDriver[Any]]) -> bool:
+async def _printed(scripts: list[Scenario], make_driver: Callable[[Scenario], WorldDriver[Any]]) -> bool:
     """Print the demo step by step. Returns whether every check passed."""
     from kvlab.lab.demo.plain import PlainDemo
     from kvlab.lab.plain_text import run_plain
 
-    demo = PlainDemo(scenario, make_driver, sys.stdin, sys.stdout)
+    demo = PlainDemo(scripts, make_driver, sys.stdin, sys.stdout)
     await run_plain(demo)
     return demo.passed

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from functools import cache
+from functools import cache, partial
 from itertools import pairwise
 from pathlib import Path
 
@@ -16,17 +16,18 @@ from kvlab.cli import main
 from kvlab.config_check import checked
 from kvlab.lab.demo.narration import TEXT_ROWS, narration
 from kvlab.lab.demo.screen import compose
+from kvlab.lab.demo.scripts import scripts_of
 from kvlab.lab.demo.state_machine import CHECKS, Presenter, steps_of
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.tabs.view_model import Narration
 from kvlab.script.commands import Delete, Get, Put
 from kvlab.script.find_demos import about, chapters_folder, demo, demos
-from kvlab.script.run import Report, config_of, play, run_scenario
+from kvlab.script.parse import Scenario
+from kvlab.script.run import config_of, play, run_scenario
 from kvlab.script.session import ScriptSession
 from kvlab.script.validate import read_scenario
 from kvlab.web.publish.demo_pages import page
 from kvlab.world.process.supervisor import ProcessWorld
-from kvlab.world.sim import SimWorld
 from kvlab.world.world import World
 from tests.helpers.worlds import failures_on_processes, next_ports, run_in, why
 from tests.lab.demo.texts import is_written, narrations
@@ -67,12 +68,8 @@ def test_the_board_shows_what_the_step_is_about_as_the_picture_does(stage: int, 
 @pytest.mark.long
 @pytest.mark.parametrize("stage", STAGES)
 def test_a_demo_passes_in_the_simulator(stage: int) -> None:
-    scenario = read_scenario(demo(stage))
-
-    async def body(world: World) -> Report:
-        return await run_scenario(scenario, world)
-
-    assert why(run_in("sim", config_of(scenario), body)) == ""
+    for script in scripts_of(stage):
+        assert why(run_in("sim", config_of(script), partial(run_scenario, script))) == ""
 
 
 @pytest.mark.parametrize("stage", STAGES)
@@ -91,12 +88,13 @@ def test_a_demo_says_when_a_request_needs_fewer_replicas_than_usual(stage: int) 
 @pytest.mark.processes
 @pytest.mark.parametrize("some", [STAGES[first::3] for first in range(3)])
 def test_the_demos_pass_on_real_processes(some: list[int]) -> None:
-    assert failures_on_processes({f"stage {stage}": read_scenario(demo(stage)) for stage in some}) == {}
+    scripts = {f"stage {stage}, script {i}": one for stage in some for i, one in enumerate(scripts_of(stage))}
+    assert failures_on_processes(scripts) == {}
 
 
-async def failure(stage: int, world: World) -> str:
+async def failure(script: Scenario, world: World) -> str:
     """Present a demo, with a pause before each key. Return the line that failed, or ""."""
-    presenter, session = Presenter(steps_of(read_scenario(demo(stage)))), ScriptSession(world)
+    presenter, session = Presenter(steps_of(script)), ScriptSession(world)
     while True:
         async for played in play(presenter.groups(), lambda line: session.do(line.command, line.number)):
             if played.failure is not None:
@@ -111,13 +109,8 @@ async def failure(stage: int, world: World) -> str:
 @pytest.mark.long
 @pytest.mark.parametrize("stage", STAGES)
 def test_a_demo_passes_if_you_talk_between_the_steps(stage: int) -> None:
-    world = SimWorld(checked(config_of(read_scenario(demo(stage)))))
-
-    async def body() -> str:
-        async with world:
-            return await failure(stage, world)
-
-    assert world.run(body()) == ""
+    for script in scripts_of(stage):
+        assert run_in("sim", config_of(script), partial(failure, script)) == ""
 
 
 # -- what the class sees -------------------------------------------------------------------------
@@ -133,7 +126,7 @@ def test_all_text_fits_in_ordinary_letters(stage: int, window: tuple[int, int]) 
 
 @pytest.mark.parametrize("stage", STAGES)
 def test_a_demo_has_6_to_12_steps_and_at_least_2_questions(stage: int) -> None:
-    found = steps_of(read_scenario(demo(stage)))
+    found = steps_of(*scripts_of(stage))
     assert 6 <= len(found) <= 12
     assert sum(bool(step.question) for step in found) >= 2
     assert not found[-1].groups
@@ -145,7 +138,7 @@ def test_a_demo_has_6_to_12_steps_and_at_least_2_questions(stage: int) -> None:
 @pytest.mark.parametrize("stage", STAGES)
 def test_each_request_of_a_demo_is_checked_before_the_next_one(stage: int) -> None:
     """A request can time out on a busy machine. Then the demo must stop, or it tells a wrong story."""
-    for step in steps_of(read_scenario(demo(stage))):
+    for step in steps_of(*scripts_of(stage)):
         for group, after in pairwise((*step.groups, ())):
             if any(isinstance(line.command, Put | Get | Delete) for line in group):
                 assert after, f"unchecked: {group[-1].text}"
@@ -163,6 +156,14 @@ def test_demo_5_shows_that_the_eggs_are_ok_and_then_that_they_are_gone() -> None
     assert last[eggs + 1] == "expect get cart:42 via cart:42#1 = butter"
 
 
+def test_demo_2_makes_the_same_two_payments_with_cp_and_with_ap() -> None:
+    done = CliRunner().invoke(main, ["demo", "2", "--plain", "--world", "sim"])
+    cp, ap = (step for step in done.output.split("QUESTION: ") if "Which payment goes through?" in step)
+    for step, outcome in ((cp, "WritesLocked"), (ap, "ok")):
+        assert step.partition("ANSWER")[0].count(f"expect result = {outcome}") == 2
+    assert done.exit_code == 0
+
+
 def test_the_footer_of_a_demo_is_one_row_in_the_smallest_window() -> None:
     seen = view(births(), stage=5, tab="cluster", narration=Narration(place=1, of=9))
     rows = compose(seen, (80, 24), Theme()).text()
@@ -176,7 +177,7 @@ def test_the_page_of_a_demo_has_all_texts_in_their_order(stage: int) -> None:
     shown = "\n".join(demo_page(stage))
     texts = [
         text
-        for step in steps_of(read_scenario(demo(stage)))
+        for step in steps_of(*scripts_of(stage))
         for text in (*step.texts, step.question, step.answer)
         if text
     ]

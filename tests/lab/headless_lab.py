@@ -4,15 +4,14 @@ from kvlab.config import ClusterConfig
 from kvlab.config_check import checked
 from kvlab.lab.captions.scene_caption import sentence
 from kvlab.lab.defaults import defaults_for
+from kvlab.lab.demo.scripts import scripts_of
 from kvlab.lab.demo.state_machine import steps_of
 from kvlab.lab.drivers.base import Run
 from kvlab.lab.picture.animation import Film
 from kvlab.lab.picture.scene import scene_of
 from kvlab.lab.tours.tour import Tour
-from kvlab.script.find_demos import demo
 from kvlab.script.parse import changed_config, parse_line
 from kvlab.script.run import config_of, play
-from kvlab.script.validate import read_scenario
 from kvlab.trace.cluster_state import Model
 from kvlab.world.sim import SimWorld
 
@@ -102,9 +101,9 @@ class Reader:
 
 def demo_steps(stage, reader=Reader):
     """Yield what each step of a demo says, and the scene in which it ends."""
-    scenario = read_scenario(demo(stage))
     with reader(stage) as watching:
-        watching.start(config_of(scenario))
-        for step in steps_of(scenario):
-            watching.play(step.groups)
-            yield " ".join((*step.texts, step.question, step.answer)), scene_of(watching.film)
+        for scenario in scripts_of(stage):
+            watching.start(config_of(scenario))
+            for step in steps_of(scenario):
+                watching.play(step.groups)
+                yield " ".join((*step.texts, step.question, step.answer)), scene_of(watching.film)

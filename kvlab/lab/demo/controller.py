@@ -13,7 +13,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import Any
 
 from msgspec.structs import replace
@@ -44,10 +44,14 @@ class Talk:
     controls: Controls
 
     def __init__(
-        self, scenario: Scenario, make_driver: Callable[[], WorldDriver[Any]], *, pace: float = 1.0
+        self,
+        scripts: Sequence[Scenario],
+        make_driver: Callable[[Scenario], WorldDriver[Any]],
+        *,
+        pace: float = 1.0,
     ) -> None:
         """`pace` is a factor for the pauses between lines. 0 means no pauses."""
-        self.presenter = Presenter(steps_of(scenario))
+        self.scripts, self.presenter = scripts, Presenter(steps_of(*scripts))
         self.make_driver, self.pace = make_driver, pace
         self.driver = self._new_driver()
         self._task: asyncio.Task[None] | None = None
@@ -57,7 +61,7 @@ class Talk:
         self._checkpoint: Checkpoint | None = None  # how the last step left the cluster
 
     def _new_driver(self) -> WorldDriver[Any]:
-        driver = self.make_driver()
+        driver = self.make_driver(self.scripts[self.presenter.step.script])
         driver.fixed = FIXED
         return driver
 

@@ -6,7 +6,7 @@ itself.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Any, TextIO
 
@@ -30,11 +30,15 @@ class PlainDemo(Plain):
     """A talk on clusters from `make_driver`: one to begin with, and a new one to repeat steps."""
 
     def __init__(
-        self, scenario: Scenario, make_driver: Callable[[], WorldDriver[Any]], source: TextIO, sink: TextIO
+        self,
+        scripts: Sequence[Scenario],
+        make_driver: Callable[[Scenario], WorldDriver[Any]],
+        source: TextIO,
+        sink: TextIO,
     ) -> None:
-        super().__init__(make_driver(), source, sink)
+        super().__init__(make_driver(scripts[0]), source, sink)
         self.driver.fixed = FIXED
-        self.make_driver, self.presenter = make_driver, Presenter(steps_of(scenario))
+        self.scripts, self.make_driver, self.presenter = scripts, make_driver, Presenter(steps_of(*scripts))
         self.passed = True  # every line so far
         self._introduced = -1  # the last step whose text was printed
         self._introduced_ms = 0.0
@@ -115,11 +119,12 @@ class PlainDemo(Plain):
 
     async def _begin_again(self) -> None:
         """End this cluster, and start a new one."""
-        self.print(f"\n  {self.presenter.restarting}")
+        if self.presenter.restarting:
+            self.print(f"\n  {self.presenter.restarting}")
         self._introduced = -1
         await self.driver.close()
         self.crash = self.crash or self.driver.world.crash
-        self.driver = self.make_driver()
+        self.driver = self.make_driver(self.scripts[self.presenter.step.script])
         self.driver.fixed = FIXED
         await self.driver.start()
 

@@ -10,6 +10,8 @@ the lines run at once. With a question, they wait until the class has voted, and
 You can't undo lines. So to go back, you start a new cluster and repeat all steps before the one you want.
 Their texts and questions stay hidden until then. The same happens if you have changed what the next step is
 about.
+
+A talk can have several scripts, such as one for CP and one for AP. Each begins with a new cluster.
 """
 
 from __future__ import annotations
@@ -49,6 +51,7 @@ class DemoStep(msgspec.Struct, frozen=True):
     question: str = ""
     answer: str = ""
     groups: tuple[Group, ...] = ()
+    script: int = 0  # which script of the talk it's from
 
     @property
     def key(self) -> Key | None:
@@ -62,13 +65,17 @@ def _key_of(line: Line) -> Key | None:
     return getattr(command.condition if isinstance(command, Expect | WaitUntil) else command, "key", None)
 
 
-def steps_of(scenario: Scenario) -> tuple[DemoStep, ...]:
-    """Split a scenario into steps. After a command, the next `say` or `predict` starts a new step."""
-    found = [DemoStep()]
+def steps_of(*scripts: Scenario) -> tuple[DemoStep, ...]:
+    """Split scripts into steps. After a command, the next `say` or `predict` starts a new step."""
+    return tuple(step for number, script in enumerate(scripts) for step in _steps(script, number))
+
+
+def _steps(scenario: Scenario, number: int) -> list[DemoStep]:
+    found = [DemoStep(script=number)]
     for lines in together(scenario.lines):
         command = lines[0].command
         if isinstance(command, Say | Predict) and (found[-1].groups or found[-1].question):
-            found.append(DemoStep())
+            found.append(DemoStep(script=number))
         last = found[-1]
         match command:
             case Say(text):
@@ -77,7 +84,7 @@ def steps_of(scenario: Scenario) -> tuple[DemoStep, ...]:
                 found[-1] = msgspec.structs.replace(last, question=question, answer=answer)
             case _:
                 found[-1] = msgspec.structs.replace(last, groups=(*last.groups, tuple(lines)))
-    return tuple(found)
+    return found
 
 
 class Presenter:
@@ -175,7 +182,7 @@ class Presenter:
         asked = self.phase == "asked"
         if self.why_not_next():
             return False
-        if changes:
+        if changes or (not asked and self.steps[self.at + 1].script != self.step.script):
             return self.go_to(self.at if asked else self.at + 1, changes, voted=asked)
         self._voted = asked
         if not asked:
@@ -188,15 +195,18 @@ class Presenter:
             self.played()
 
     def go_to(self, step: int, changes: Sequence[str] = (), *, voted: bool = False) -> bool:
-        """Go to any step. All lines before it are due then. Return whether that needs a new cluster.
+        """Go to any step. The lines before it in its script are due. Return whether that needs a new cluster.
 
         If the class has `voted` on the step's question, its lines are due, too.
         """
         step = min(max(0, step), len(self.steps) - 1)
-        again = bool(changes) or step <= self.at or self.phase in ("doing", "failed")
+        script = self.steps[step].script
+        is_ahead = step > self.at and script == self.step.script
+        again = bool(changes) or not is_ahead or self.phase in ("doing", "failed")
         if again:
             changed = f"{listed(changes)} changed. " if changes else ""
-            self.at, self._group, self.failure, self.restarting = 0, 0, None, f"{changed}{REPEATS}"
+            first = next(i for i, one in enumerate(self.steps) if one.script == script)
+            self.at, self._group, self.failure, self.restarting = first, 0, None, f"{changed}{REPEATS}"
         self.target, self._voted = step, voted
         self._approach()
         return again

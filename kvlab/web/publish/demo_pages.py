@@ -19,6 +19,7 @@ from kvlab.lab.captions.quorum import last_request
 from kvlab.lab.captions.ring import ring_shown
 from kvlab.lab.demo.controller import PACE_S, READ_S, narration_of
 from kvlab.lab.demo.replica_table import ServerColumn, columns, others, outcome, request
+from kvlab.lab.demo.scripts import scripts_of
 from kvlab.lab.demo.state_machine import DemoStep, Presenter, steps_of
 from kvlab.lab.drawing.format_values import counted
 from kvlab.lab.drivers.base import Run
@@ -28,8 +29,8 @@ from kvlab.lab.tabs.event_rows import title
 from kvlab.lab.tabs.servers_panels import network
 from kvlab.lab.tabs.view_model import View
 from kvlab.script.find_demos import about, demo
+from kvlab.script.parse import Scenario
 from kvlab.script.run import config_of, play
-from kvlab.script.validate import read_scenario
 from kvlab.world.sim import SimWorld
 
 WORDS_A_MINUTE = 120
@@ -55,7 +56,10 @@ class Shown(msgspec.Struct, frozen=True):
 
 def validated(stage: int) -> list[Shown]:
     """Run the demo of this stage in the simulator. Raises AssertionError if a line fails."""
-    scenario = read_scenario(demo(stage))
+    return [shown for script in scripts_of(stage) for shown in _played(script)]
+
+
+def _played(scenario: Scenario) -> list[Shown]:
     world, presenter = SimWorld(checked(config_of(scenario))), Presenter(steps_of(scenario))
     run, shown = Run(world), list[Shown]()
 

@@ -15,6 +15,7 @@ from textual.pilot import Pilot
 from kvlab.lab.app import LabApp
 from kvlab.lab.demo.controller import PACE_S, Talk
 from kvlab.lab.demo.plain import PlainDemo
+from kvlab.lab.demo.scripts import scripts_of
 from kvlab.lab.demo.state_machine import REPEATS
 from kvlab.lab.demo.step_result import Checkpoint
 from kvlab.lab.drawing.theme import Theme
@@ -26,7 +27,7 @@ from kvlab.script.run import config_of
 from kvlab.world.process.supervisor import ProcessWorld
 from kvlab.world.sim import SimWorld
 from tests.helpers.worlds import next_ports
-from tests.lab.pilot import ended, shows, text, type_line, until
+from tests.lab.pilot import ended, lines_done, shows, text, type_line, until, view_in
 
 pytestmark = pytest.mark.long
 
@@ -49,6 +50,11 @@ def sim(scenario: Scenario) -> WorldDriver[Any]:
     return SimDriver(SimWorld(config_of(scenario)))
 
 
+def scripts_in(talk: str) -> list[Scenario]:
+    """Parse a talk, in which a line of dashes begins another script."""
+    return [parse(script) for script in talk.split("\n---\n")]
+
+
 def app_of(talk: Talk, *, animate: bool = False) -> LabApp:
     return LabApp(talk.driver, Theme(ascii=True), animate=animate, talk=talk)
 
@@ -60,14 +66,11 @@ def demo(
     size: tuple[int, int] = (80, 24),
     animate: bool = False,
 ) -> None:
-    """Run this test on a talk without pauses. Afterward, end all nodes.
-
-    The text is in ASCII, because a test can't read the large letters.
-    """
-    scenario = parse(talk)
+    """Run this test on a talk without pauses. Afterward, end all nodes."""
+    scripts = scripts_in(talk)
 
     async def run() -> None:
-        app = app_of(Talk(scenario, lambda: make(scenario), pace=0), animate=animate)
+        app = app_of(Talk(scripts, make, pace=0), animate=animate)
         try:
             async with app.run_test(size=size) as pilot:
                 await test(pilot, app)
@@ -326,7 +329,7 @@ put     third v
     scenario = parse(talk)
 
     async def run() -> list[str]:
-        app = app_of(Unhurried(scenario, lambda: sim(scenario)))
+        app = app_of(Unhurried([scenario], sim))
         try:
             async with app.run_test(size=(80, 24)) as pilot:
                 await shows(pilot, app, "this was the last step")
@@ -383,14 +386,47 @@ def test_real_processes_run_a_demo_and_all_end() -> None:
     assert not [pid for pid in pids if psutil.pid_exists(pid)]
 
 
+TWO_SCRIPTS = """
+cluster stage=2 choice=cp
+say "First."
+put card:7 100
+say "Second."
+put card:7 90
+---
+cluster stage=2 choice=ap
+say "Third."
+put card:8 50
+say "Fourth."
+put card:8 40
+"""
+
+
+def test_each_script_of_a_talk_has_its_own_cluster_whichever_way_you_get_there() -> None:
+    async def test(pilot: Pilot[None], app: LabApp) -> None:
+        for keys, said, choice, lines in (
+            ((), "First.", "cp", ["put card:7 100"]),
+            (("j", "4"), "Fourth.", "ap", ["put card:8 50", "put card:8 40"]),
+            (("left",), "Third.", "ap", ["put card:8 50"]),
+            (("left",), "Second.", "cp", ["put card:7 100", "put card:7 90"]),
+            (("right",), "Third.", "ap", ["put card:8 50"]),
+        ):
+            await pilot.press(*keys)
+            await until(pilot, app, lambda lines=lines: lines_done(app) == lines, str(lines))
+            await until(pilot, app, lambda: not view_in(app).narration.busy, "the end of the step")
+            await shows(pilot, app, said)
+            assert app.driver.config.choice == choice
+
+    demo(test, TWO_SCRIPTS)
+
+
 # -- without a screen ----------------------------------------------------------------------------
 
 
 def printed(talk: str, *lines: str) -> tuple[bool, str]:
     """Present a talk in the simulator, with this input. Returns whether it passed, and the output."""
-    scenario, sink = parse(talk), io.StringIO()
+    scripts, sink = scripts_in(talk), io.StringIO()
     typed = io.StringIO("".join(f"{line}\n" for line in lines))
-    demo = PlainDemo(scenario, lambda: sim(scenario), typed, sink)
+    demo = PlainDemo(scripts, sim, typed, sink)
     asyncio.run(demo.run())
     return demo.passed, sink.getvalue()
 
@@ -479,15 +515,13 @@ class Slowly(Talk):
     "path", sorted(Path("chapters").glob("*/demo.scenario")), ids=lambda path: path.parent.name
 )
 def test_every_demo_still_works_with_its_pauses(path: Path) -> None:
-    scenario = parse(path.read_text(encoding="utf-8"))
-
-    def fast() -> WorldDriver[Any]:
+    def fast(scenario: Scenario) -> WorldDriver[Any]:
         driver = Hurried(SimWorld(config_of(scenario)))
         driver.change_speed(+len(SPEEDS))
         return driver
 
     async def run() -> None:
-        app = app_of(Slowly(scenario, fast))
+        app = app_of(Slowly(scripts_of(int(path.parent.name[:2])), fast))
         try:
             async with app.run_test(size=(80, 24)) as pilot:
                 while True:

@@ -1,15 +1,14 @@
 """The texts of a demo, as the class sees them."""
 
 from kvlab.lab.demo.controller import narration_of
+from kvlab.lab.demo.scripts import scripts_of
 from kvlab.lab.demo.state_machine import Presenter, steps_of
 from kvlab.lab.tabs.view_model import Narration
-from kvlab.script.find_demos import demo
-from kvlab.script.validate import read_scenario
 
 
 def narrations(stage: int) -> list[Narration]:
     """Return everything that the narration pane shows, with all answers."""
-    presenter, shown = Presenter(steps_of(read_scenario(demo(stage)))), []
+    presenter, shown = Presenter(steps_of(*scripts_of(stage))), []
     while True:
         while presenter.due:
             presenter.played()
