@@ -7,6 +7,7 @@ Source: the first 64 bits of MurmurHash3 x64 128 (Austin Appleby). Cassandra's p
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TypeAlias
 
 import mmh3
@@ -15,6 +16,9 @@ Token: TypeAlias = int
 """A point on the ring: 0 <= token < RING_SIZE."""
 
 RING_SIZE = 2**64
+
+hash32 = partial(mmh3.hash, signed=False)
+"""What `self.hash` computes for a design. Its ring has 2**32 points."""
 
 
 def token(data: bytes) -> Token:

@@ -32,8 +32,7 @@ from collections.abc import Awaitable, Callable, Iterable, Sequence
 from random import Random
 from typing import TYPE_CHECKING, Any, ClassVar, NoReturn, Self, TypeVar, TypeVarTuple
 
-import mmh3
-
+from kvlab.core.hashing import hash32
 from kvlab.design.outside_a_cluster import Missing, made_by_hand, say_what_to_type
 
 if TYPE_CHECKING:
@@ -208,7 +207,7 @@ class Node:
         """Return a number below 2**32 for this text: the same on every node, and on every machine."""
         if not isinstance(text, str):
             raise TypeError(f"expected a str, not {text!r}. Write self.hash(str(...))")
-        return mmh3.hash(text.encode(errors="surrogateescape"), signed=False)
+        return hash32(text.encode(errors="surrogateescape"))
 
     def show(self, label: str) -> None:
         """Write a word or two on my card in the picture, such as "primary"."""

@@ -116,7 +116,8 @@ class NodeHost(OwnHost):
     request, until a save has worked.
     """
 
-    tasks_class, calls_class, store_class, disk_class = Tasks, Calls, Values, NodeDisk
+    tasks_class, store_class, disk_class = Tasks, Values, NodeDisk
+    calls_class: type[Calls] = Calls
     """To watch a node's steps, explain/recording/hooks.py puts subclasses here."""
 
     def __init__(self, *arguments: Any, **more: Any) -> None:

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import asyncio
 import inspect
-import reprlib
 from collections.abc import Callable, Coroutine, Iterable, Sequence
 from functools import partial
 from typing import Any, TypeAlias
 
 from kvlab.design.disk.serialize import Packer, sendable
+from kvlab.design.previews import briefly
 from kvlab.design.tasks import Tasks, is_meant, require_fit
 from kvlab.errors import OperationError, PeerRefused, PeerSilent, Unknown
 from kvlab.messages import FRAME_BYTES_MAX, NodeId, Reply, Request
@@ -40,6 +40,9 @@ class Invoke(Request[Invoked], frozen=True):
     shown: str = ""
     line: int = 0
 
+
+Question: TypeAlias = Callable[[NodeId], Coroutine[Any, Any, Invoked]]
+"""Sends one call to a node, and returns its answer."""
 
 NO_REPLY = Invoked("", b"")
 """What answers a request whose sender doesn't wait. It's never sent."""
@@ -81,8 +84,9 @@ class Calls:
     async def one(self, node: str, method: Method, args: Sequence[object], timeout_ms: float | None) -> Any:
         request = self._request(method, args)
         self.tasks.count()
+        peer = self._named(node)
         try:
-            reply = await self._ask(request, _limit(timeout_ms), self._named(node))
+            reply = await self._question(request, timeout_ms, [peer], None)(peer)
         except OperationError as error:
             raise Unknown(_reason(error)) from None
         if reply.raised:
@@ -108,7 +112,7 @@ class Calls:
         reasons: list[str] = []
         results: dict[str, Any] = {}
         self.tasks.count(len(peers))
-        answers = self.host.each(peers, partial(self._ask, request, _limit(timeout_ms)))
+        answers = self.host.each(peers, self._question(request, timeout_ms, peers, need))
         while len(results) != need and len(results) + len(reasons) < len(peers):
             node, answer = await anext(answers)
             if isinstance(answer, OperationError):
@@ -129,6 +133,12 @@ class Calls:
             self._loop.call_soon(lambda: self.host.later(self.unanswered(peer, request)))
         else:
             self._post(peer, request)
+
+    def _question(
+        self, request: Invoke, timeout_ms: float | None, peers: Sequence[NodeId], need: int | None
+    ) -> Question:
+        """Return what asks one of the `peers`. probes/calls.py also reports who is asked."""
+        return partial(self._ask, request, _limit(timeout_ms))
 
     def _ask(self, request: Invoke, limit_ms: int | None, peer: NodeId) -> Coroutine[Any, Any, Invoked]:
         ask = self._ask_here if peer == self.host.me else self.host.ask
@@ -166,8 +176,7 @@ class Calls:
             raise self._misuse(str(error)) from None
         if not self.host.watched:
             return Invoke(name, packed, waits)
-        shown = sendable(", ".join(map(_SHORT.repr, args)))[:PREVIEW]
-        return Invoke(name, packed, waits, shown, self.tasks.line())
+        return Invoke(name, packed, waits, briefly(*args), self.tasks.line())
 
     def _name_of(self, method: Any, args: Sequence[object]) -> str:
         """Return the method's name in its class, which a decorator may hide. Raises if it doesn't fit."""
@@ -226,8 +235,8 @@ class Calls:
             packed = self._packed(result)
         except (TypeError, ValueError) as error:
             raise self.host.mistake(getattr(self.node, request.called), f"its result: {error}") from None
-        shown = sendable(_SHORT.repr(result)) if self.host.watched and result is not None else ""
-        return Invoked(f"{request.called}_ok", packed, shown[:PREVIEW])
+        shown = briefly(result) if self.host.watched and result is not None else ""
+        return Invoked(f"{request.called}_ok", packed, shown)
 
     async def unanswered(self, sender: NodeId, request: Invoke) -> None:
         try:
@@ -259,15 +268,3 @@ def _limit(timeout_ms: float | None) -> int | None:
 def _settle(answer: asyncio.Future[Invoked | OperationError], reply: Invoked | OperationError) -> None:
     if not answer.done():
         answer.set_result(reply)
-
-
-class _Short(reprlib.Repr):
-    def repr_int(self, number: int, level: int) -> str:
-        try:
-            return super().repr_int(number, level)
-        except ValueError:  # Python refuses to write thousands of digits
-            return "<int>"
-
-
-_SHORT = _Short()
-_SHORT.maxother = 60

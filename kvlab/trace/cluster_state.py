@@ -27,6 +27,7 @@ from kvlab.config import ClusterConfig, with_members
 from kvlab.copies import Copy
 from kvlab.messages import HEARTBEATS, NodeId, OpId, RingSpec
 from kvlab.trace import events as e
+from kvlab.trace.design_state import DesignState
 from kvlab.trace.heartbeat_tables import Tables
 from kvlab.trace.operation import TracedOperation
 from kvlab.trace.raft_logs import NodeLog
@@ -145,6 +146,8 @@ class Model:
         self.is_design = not isinstance(config.stage, int) and config.stage.calls
         self.heartbeats: frozenset[str] = frozenset() if self.is_design else HEARTBEATS
         """The kinds of messages that only say that a node is alive. A call is none, whatever its name."""
+        self.design = DesignState()
+        """Stays empty in the ten stages."""
         self.at_ms = 0.0
         self.count = 0
         self.lost = 0
@@ -235,6 +238,8 @@ class Model:
         kind = type(event)
         if change := self._CHANGES[kind]:
             change(self, event)
+        if self.is_design:
+            self.design.apply(event)
         if kind in ALWAYS_NEWS or (kind in SOMETIMES_NEWS and _is_news(event, self.latest)):
             self.latest = self.member_change if self.is_part_of_restart(event) else event
 
@@ -304,6 +309,8 @@ class Model:
                 _remember(self._forgotten, oldest, None, FORGOTTEN_MAX)
         if type(event) is e.AnsweredItself:
             operation.own_answers += (event,)
+        elif isinstance(event, e.Asked | e.Answered | e.ContextPassed):
+            operation.probed = (*operation.probed, event)[:OPERATION_EVENTS_MAX]
         elif len(operation.events) < OPERATION_EVENTS_MAX:
             operation.events.append(event)
         else:
@@ -496,6 +503,7 @@ class Model:
             self._end_operations(name)
         if event.ring != self.ring:
             self.placed = {}
+            self.design.change_members(undone=event.undone)
             self._install(event.ring)
 
     def _partitioned(self, event: e.Partitioned) -> None:
@@ -543,6 +551,7 @@ class Model:
         e.QuorumChosen: lambda self, event: setattr(self, "quorum", event),
         e.EventsLost: _events_lost,
         **dict.fromkeys((e.AnsweredItself, e.Overwritten, e.Repaired), None),
+        **dict.fromkeys((e.Placed, e.Asked, e.Answered, e.ContextPassed, e.Saved, e.Updated), None),
     }
     """What each type of event changes, besides its operation and the news."""
 
@@ -552,7 +561,9 @@ def _copied(value: Any) -> Any:
     if isinstance(value, dict):  # all of its values are of one type
         deep = isinstance(next(iter(value.values()), None), dict | deque | TracedOperation)
         return {key: _copied(one) for key, one in value.items()} if deep else value.copy()
-    return value.copy() if isinstance(value, deque | TracedOperation | Series | Tables) else value
+    return (
+        value.copy() if isinstance(value, deque | TracedOperation | Series | Tables | DesignState) else value
+    )
 
 
 def summary_events(model: Model) -> Iterator[e.AnyEvent]:
@@ -571,6 +582,9 @@ def summary_events(model: Model) -> Iterator[e.AnyEvent]:
             copy, counts = held.copies.get(key), (held.keys, node.bytes)
             stored = e.Stored(at_ms, name, key, value, *counts, copy=copy, tombstones=node.tombstones)
             yield msgspec.structs.replace(stored, replicas=model.placed.get(key, ()))
+        yield from model.design.rows.get(name, {}).values()
+        if name in model.design.placements:
+            yield model.design.placements[name]
         if node.missing:
             yield e.Locked(at_ms, name, node.missing)
         if node.role or node.term:

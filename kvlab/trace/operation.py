@@ -7,7 +7,7 @@ from collections.abc import Sequence
 import msgspec
 
 from kvlab.messages import NodeId, OpId, Write
-from kvlab.trace.events import AnsweredItself, AnyEvent, Repaired, Stored
+from kvlab.trace.events import Answered, AnsweredItself, AnyEvent, Asked, ContextPassed, Repaired, Stored
 
 
 class TracedOperation(msgspec.Struct, eq=False):
@@ -35,6 +35,8 @@ class TracedOperation(msgspec.Struct, eq=False):
     """What nodes answered to their own requests. These aren't in `events`, because nothing traveled."""
     write: Write | None = None
     """As in OpStarted."""
+    probed: tuple[Asked | Answered | ContextPassed, ...] = ()
+    """What the probes of a design say about it. These aren't in `events`, because they only repeat others."""
 
     def copy(self) -> TracedOperation:
         """Return a copy that doesn't get this one's later events."""

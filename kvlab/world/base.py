@@ -86,6 +86,8 @@ class BaseWorld(ABC):
         """The first error of a node. `bug` has it in words."""
         """The first error that a node's code has raised, and why the first node stopped by itself."""
         self._watchers: list[Watcher] = []
+        self.probed = False
+        """Whether a design's nodes report what the pictures need (design/probes/). Set it before a start."""
         self._traced_by: list[Watcher] = []  # the watchers that want the nodes' own events
 
     # -- what each world does in its own way -----------------------------------------------------

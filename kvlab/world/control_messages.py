@@ -98,6 +98,7 @@ class Begin(msgspec.Struct, frozen=True, tag=True):
     """What Redis clients must know. "": the node serves only the clients of this user."""
     cluster: str = ""
     """The cluster that the label in its file must name."""
+    probed: bool = False
 
 
 class Returned(Reply, frozen=True):
