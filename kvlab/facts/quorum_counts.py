@@ -18,7 +18,7 @@ class Count(msgspec.Struct, frozen=True):
     at: NodeId
     got: tuple[NodeId, ...]
     of: int
-    needs: int
+    needs: int  # 0: a design names no number
     what: str  # confirmed, answered, voted or logged it
 
 

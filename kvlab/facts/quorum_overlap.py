@@ -14,12 +14,12 @@ from msgspec.structs import replace
 
 from kvlab.config import ClusterConfig
 from kvlab.copies import Key
-from kvlab.facts.operation_requests import CONFIRMS, FINDS, RoundTrip, answers_to, requests_of
+from kvlab.facts.operation_requests import CONFIRMS, FINDS, RoundTrip, answers_to, end_of, requests_of
 from kvlab.facts.quorum_counts import answers_needed
 from kvlab.facts.stale_replicas import replicas_of
 from kvlab.messages import NodeId
 from kvlab.trace.cluster_state import Model
-from kvlab.trace.events import Sent
+from kvlab.trace.events import Sent, Stored
 from kvlab.trace.operation import TracedOperation
 
 Consistency: TypeAlias = Literal["weak", "eventual", "overlap", "strong"]
@@ -46,6 +46,24 @@ class Group(msgspec.Struct, frozen=True):
     counted: tuple[NodeId, ...]
     late: tuple[NodeId, ...]  # the coordinator had enough answers already, or had given up
     values: dict[NodeId, tuple[bytes, ...]]  # in each answer to a read
+    # Only a design has these:
+    by: NodeId = NodeId("")  # the server that asks
+    method: str = ""
+    asked: tuple[NodeId, ...] = ()
+    raised: tuple[NodeId, ...] = ()
+    shown: dict[NodeId, str] = {}  # each result that has counted, as Python
+
+    @property
+    def stored_itself(self) -> bool:
+        """Whether the server that asks has stored a write without a call, before the client heard."""
+        op = self.op
+        own = (one for one in op.events if isinstance(one, Stored) and one.node == self.by)
+        in_time = any(not op.outcome or one.at_ms <= end_of(op) for one in own)
+        return in_time and op.kind != "get" and self.by not in self.asked
+
+    @property
+    def took_part(self) -> tuple[NodeId, ...]:
+        return (self.by, *self.counted) if self.stored_itself else self.counted
 
 
 class Overlap(msgspec.Struct, frozen=True):
@@ -58,11 +76,15 @@ class Overlap(msgspec.Struct, frozen=True):
 
     @property
     def both(self) -> tuple[NodeId, ...] | None:
-        """The replicas that counted for the write and for the read. None until both have got an ok."""
+        """The replicas that counted for the write and for the read. None until both have got an ok.
+
+        A design's server may read its own copy without a call. If only that could meet the write: None.
+        """
         write, read = self.write, self.read
         if write is None or read is None or (write.op.outcome, read.op.outcome) != ("ok", "ok"):
             return None
-        return tuple(node for node in read.counted if node in write.counted)
+        both = tuple(node for node in read.counted if node in write.took_part)
+        return None if not both and read.by in write.took_part and read.by not in read.asked else both
 
 
 def quorums_of(model: Model) -> Quorums:

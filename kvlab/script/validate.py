@@ -129,6 +129,19 @@ def _refuse_code(cluster: StartCluster) -> None:
         )
 
 
+def _require_design_picture(stage: Stage, show: commands.Show) -> None:
+    """Say what kvlab needs for a picture. The design may well have a ring or gossip without that."""
+    if show.what == "ring" and not stage.places:
+        raise NotInThisStage(f"kvlab can't see where {stage.short} puts its keys. {NAME_REPLICAS}")
+    if show.what == "gossip" and not stage.watches:
+        raise NotInThisStage(
+            f"kvlab can't see which servers {stage.short} believes alive. If one of its methods says that, "
+            "mark it with @kvlab.alive"
+        )
+    if show.what == "trees" and (show.about, show.part) != (None, None):
+        raise UserError(f"kvlab sees the repair of {stage.short} only from outside. Write only: show trees")
+
+
 def _check_ring_or_servers(show: commands.Show) -> None:
     """Refuse an `of` or a `part=` that the picture can't show."""
     if show.what == "servers" and (show.about, show.part) != (None, None):
@@ -248,9 +261,9 @@ class Validator:
                 self.stage.require(Stage.elections, "elections")
             case commands.Check(guarantee="exact-trees"):
                 self.stage.require(Stage.trees, "Merkle trees")
+            case commands.Show() if self.stage.calls:
+                _require_design_picture(self.stage, command)
             case commands.Show(what=what) if what in _SHOWN:
-                if self.stage.calls and what == "clocks":
-                    raise NotInThisStage(f"{self.stage.title}, has no vector clocks that kvlab can draw")
                 self.stage.require(*_SHOWN[what])
             case commands.Put(blind=blind, ttl=ttl, only_if=only_if):
                 if only_if is not None:
@@ -289,7 +302,7 @@ class Validator:
             self._may_exist(NodeName(NodeId(show.about.decode())))
 
     def _quorum_shown(self, show: commands.Show) -> None:
-        if self.stage.contexts:
+        if self.stage.has_clocks:
             raise NotInThisStage(
                 f"only stage 5 has the picture of the quorums, and this is {self.stage.title}"
             )

@@ -126,11 +126,6 @@ def test_lab_shows_siblings_in_any_order_as_equal_and_no_clock_of_ours(simulate)
     assert verdict(model, copies) == [("The siblings milk and eggs are in the store of n1 and n2.", False)]
 
 
-def test_kvlab_can_t_draw_the_clocks_of_a_design(start):
-    with pytest.raises(kvlab.UserError, match="no vector clocks that kvlab can draw"):
-        start(CARTS).run("show clocks")
-
-
 def test_siblings_are_no_way_around_linearizable(start):
     cluster = start(CARTS)
     cluster.run("put k milk as ann\nget k\ncheck linearizable\nput k eggs as ben\nget k")

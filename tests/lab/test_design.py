@@ -59,10 +59,11 @@ def source(name):
 
 @pytest.mark.long
 def test_cards_have_labels_and_calls_have_names():
-    seen = frames(declared(example("primary_backup")), "put cart:42 milk", "wait 3s", nodes=3)
+    seen = frames(declared(example("primary_backup")), "wait 3s", "put cart:42 milk", "wait 15s", nodes=3)
     assert re.search(r"primary .* backup .* backup .*\n.* milk .* milk .* milk", seen[-1])
     assert "keep milk ▶" in seen[-1]
     assert any("● ping" in frame for frame in seen)
+    assert not any("● ping" in frame for frame in seen if "keep milk" in frame)
     assert "ping" not in "".join(seen[:4])
     assert all(frame.count("ping") <= 2 for frame in seen), "one caller at a time"
 

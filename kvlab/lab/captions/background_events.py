@@ -30,7 +30,7 @@ def news(film: Film, what: e.AnyEvent | Flight | None) -> str:
         return said
     if film.stage.calls and (said := design_calls.news(film, what)):
         return said
-    if said := of_gossip(model, what):
+    if not film.stage.calls and (said := of_gossip(model, what)):
         return said
     match what:
         case Flight():

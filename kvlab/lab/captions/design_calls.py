@@ -4,9 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from kvlab import stages
 from kvlab.copies import Key
+from kvlab.facts.design.placement import extra_copies
+from kvlab.facts.design.sentences import of_extra_copies
 from kvlab.facts.server_phrases import names, they
-from kvlab.facts.stale_replicas import values_on
+from kvlab.facts.stale_replicas import copies_of, values_on
+from kvlab.lab.captions.design_pictures import after_request
 from kvlab.lab.captions.own_code_errors import trouble_of
 from kvlab.lab.captions.words import client, contents, fitted, safe, thing, took, written
 from kvlab.lab.drawing.format_values import counted
@@ -87,13 +91,17 @@ def ended(model: Model, op: TracedOperation) -> str:
     who = client(op)
     if op.outcome != "ok":
         return _error(model, op)
+    if said := after_request(model, op):
+        return said
     when = f"in {took(op.took_ms)}" if op.took_ms else "at once"
     if op.kind == "get":
         return f"{who} gets {contents(op.values)} from {op.via} {when}."
     if op.value is None:
         return f"{who} hears ok for {written(op)} {when}."
     have = [name for name in model.nodes if op.value in values_on(model, name, op.key)]
-    return f"{who} hears ok {when}." + (f" Now {they(have, 'has', 'have')} {written(op)}." if have else "")
+    said = f"{who} hears ok {when}." + (f" Now {they(have, 'has', 'have')} {written(op)}." if have else "")
+    extra = extra_copies(copies_of(model, op.key), watches=stages.find(model.config.stage).watches)
+    return fitted(f"{said} {of_extra_copies(extra)}".rstrip(), said)
 
 
 def _error(model: Model, op: TracedOperation) -> str:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from kvlab.facts.operation_requests import requests_of
 from kvlab.facts.server_phrases import names, they
-from kvlab.lab.captions import design_calls, quorum
+from kvlab.lab.captions import design_calls, design_pictures, quorum
 from kvlab.lab.captions.background_events import news
 from kvlab.lab.captions.merkle_trees import is_of_trees, trees_shown
 from kvlab.lab.captions.outcome import outcome
@@ -45,13 +45,15 @@ def about(film: Film, what: e.AnyEvent | Flight | None) -> str:
     op = film.op if isinstance(what, e.NodeFault) else None
     if op is not None and trouble_of(film.model, op):
         return outcome(film.model, op)
+    if film.stage.calls and (said := design_pictures.news(film, what)):
+        return said
     if film.model.shown.what == "trees" and is_of_trees(what):
         return trees_shown(film.model)
     if not isinstance(what, e.OpStarted | e.OpEnded):
         return fitted(news(film, what))
     if (op := film.model.operations.get(what.op)) is None:
         return f"{what.node} works on {thing(what.key)}."
-    if op.outcome and film.model.shown.what == "quorum":
+    if op.outcome and film.model.shown.what == "quorum" and not film.stage.calls:
         return fitted(quorum.counted(film.model, op))
     if op.outcome:
         return fitted(outcome(film.model, op))

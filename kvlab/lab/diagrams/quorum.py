@@ -22,6 +22,7 @@ from kvlab.lab.picture import clients
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.picture.shapes import (
     HEAVY,
+    NOTE,
     ROUND,
     Box,
     center,
@@ -45,6 +46,7 @@ class Row(NamedTuple):
     y: int
     side: Side
     group: Group | None
+    missing: str  # its words without a group
 
 
 class Heights(NamedTuple):
@@ -67,7 +69,10 @@ def draw(canvas: Canvas, scene: Scene, *, large: bool = False) -> None:
     large = large and canvas.theme.blocks and canvas.height > 1 + LARGE.rows + large_font.ROWS
     heights = LARGE if large else USUAL
     spare = canvas.height - 1 - heights.rows
-    rule = quorum_rule.lines(scene.config, overlap.quorums, canvas, spare, large=large)
+    if scene.design is None:
+        rule = quorum_rule.lines(scene.config, overlap.quorums, canvas, spare, large=large)
+    else:
+        rule = quorum_rule.lines_of_a_design(overlap, canvas.width)
     table = Box(0, 1 + max(0, spare - len(rule)) // 2, canvas.width, heights.rows)
     center(canvas, table, table.y - 1, [Span(fit(faults_of(scene), canvas.width), BAD, bold=True)])
     _table(canvas, table, scene, overlap, heights)
@@ -76,12 +81,16 @@ def draw(canvas: Canvas, scene: Scene, *, large: bool = False) -> None:
 
 
 def _table(canvas: Canvas, box: Box, scene: Scene, overlap: Overlap, heights: Heights) -> None:
-    writing, reading = quorum_marks.sides(overlap.quorums)
-    written = Row(box.y + heights.write, writing, overlap.write)
-    read = Row(box.y + heights.read, reading, overlap.read)
+    writing, reading = (
+        quorum_marks.sides_of_a_design(overlap) if scene.design else quorum_marks.sides(overlap.quorums)
+    )
+    missing = "no calls seen" if scene.design else "none yet"
+    written = Row(box.y + heights.write, writing, overlap.write, missing)
+    read = Row(box.y + heights.read, reading, overlap.read, missing)
     servers = sorted((one for one in scene.servers if one.name in overlap.replicas), key=_number)
+    servers = servers or sorted(scene.servers, key=_number)  # a design may not have asked any
     labels = min(max(LABEL_COLUMNS[0], box.width // 4), LABEL_COLUMNS[1])
-    width = min(COLUMN_MAX, (box.width - labels - 1) // len(overlap.replicas))
+    width = min(COLUMN_MAX, (box.width - labels - 1) // len(servers))
     if width < COLUMN_MIN:
         center_lines(canvas, box, ((0, line) for line in _listed((written, read), overlap)))
         return
@@ -109,7 +118,7 @@ def _label(row: Row, width: int) -> Iterator[Line]:
     """Yield the name of a row, and what its client asked and heard."""
     yield row.side.label
     if row.group is None:
-        yield [Span("none yet")]
+        yield [Span(row.missing)]
         return
     yield clients.request(row.group.op, width, TEXT)
     yield clients.result(row.group.op, width)
@@ -141,6 +150,10 @@ def _stored(server: Server, box: Box) -> list[Line]:
 
 def _note(scene: Scene, server: Server, width: int) -> Line:
     """Say that a replica is behind, or what has just happened to it."""
+    if scene.design is not None and server.name in scene.design.extra.nodes:
+        return [
+            Span(first_that_fits(width, "stand-in" if scene.design.extra.stand_in else "no replica"), NOTE)
+        ]
     if server.old:
         return [Span(first_that_fits(width, "old copy", "old"), BAD)]
     mark = "" if server.state == "down" else scene.marks.get(server.name, "")
@@ -158,14 +171,29 @@ def _cell(row: Row, node: NodeId, width: int) -> Iterator[Line]:
         return
     if node in group.counted:
         yield quorum_marks.counted(row.side, width)
-        if group.op.kind == "get":
+        if node in group.shown and group.op.kind == "get":
+            yield [Span(printable((group.shown[node] or "None").encode(errors="replace"), width), TEXT)]
+        elif group.op.kind == "get":
             yield _values(group.values[node], width)
+    elif group.method and node not in group.asked:
+        yield _not_asked(row.side, group, node, width)
+    elif node in group.raised and node not in group.late:
+        yield [Span(first_that_fits(width, "✗ raised", "✗"), BAD)]
     elif node in group.late:
         yield [Span(first_that_fits(width, f"{row.side.did} late", "too late", "late"))]
     elif group.op.outcome:
         yield [Span(first_that_fits(width, "✗ no answer", "✗"), BAD)]
     else:
         yield [Span(first_that_fits(width, "○ not yet", "○"))]
+
+
+def _not_asked(side: Side, group: Group, node: NodeId, width: int) -> Line:
+    """A design's server needs no call to use its own copy."""
+    if node != group.by:
+        return [Span(first_that_fits(width, "not asked", "-"))]
+    if group.stored_itself:
+        return quorum_marks.counted(side._replace(did="stored it"), width)
+    return [Span(first_that_fits(width, "asked the others", "asked", "?"))]
 
 
 def _listed(rows: tuple[Row, Row], overlap: Overlap) -> Iterator[Line]:

@@ -5,10 +5,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from kvlab.facts.quorum_overlap import Quorums
+from kvlab.facts.quorum_overlap import Overlap, Quorums
+from kvlab.lab.drawing.format_values import printable
 from kvlab.lab.drawing.spans import Line, Span
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, GOOD
 from kvlab.lab.picture.shapes import PHONE, first_that_fits
+
+METHOD_COLUMNS = 10
 
 
 class Side(NamedTuple):
@@ -28,6 +31,15 @@ def sides(quorums: Quorums) -> tuple[Side, Side]:
     return Side(f"Write, W = {quorums.w}", "confirmed", GOOD), Side(
         f"Read, R = {quorums.r}", "answered", PHONE
     )
+
+
+def sides_of_a_design(overlap: Overlap) -> tuple[Side, Side]:
+    """Return the write and the read, each with the method that it has called."""
+    write, read = (
+        f"{name}: {printable(group.method.encode(errors='replace'), METHOD_COLUMNS)}" if group else name
+        for name, group in (("Write", overlap.write), ("Read", overlap.read))
+    )
+    return Side(write, "answered", GOOD), Side(read, "answered", PHONE)
 
 
 def counted(side: Side, width: int) -> Line:

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from kvlab.config import ClusterConfig
-from kvlab.facts.quorum_overlap import Consistency, Quorums, consistency_of
+from kvlab.facts.design.sentences import of_answers
+from kvlab.facts.quorum_overlap import Consistency, Overlap, Quorums, consistency_of
 from kvlab.lab.drawing import large_font
 from kvlab.lab.drawing.canvas import Canvas
+from kvlab.lab.drawing.format_values import printable
 from kvlab.lab.drawing.spans import Line, Span
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, DIM, GOOD, TEXT
 from kvlab.lab.picture.shapes import Ranked, first_that_fits
@@ -44,6 +46,19 @@ def lines(config: ClusterConfig, quorums: Quorums, canvas: Canvas, rows: int, *,
         least = max(rank for rank, _ in ranked)
         ranked = [one for one in ranked if one[0] < least]
     return [line for _, line in ranked]
+
+
+def lines_of_a_design(overlap: Overlap, width: int) -> list[Line]:
+    """Count the answers. The rule follows only if both requests name a number, and ask the same servers."""
+    said: list[Line] = [[]]
+    for title, group in (("Write", overlap.write), ("Read", overlap.read)):
+        if group is not None:
+            said.append(
+                [Span(printable(f"{title}: {of_answers(group)}".encode(errors="replace"), width), TEXT)]
+            )
+    if all(overlap.quorums):
+        said += [[], [QUESTION, answer(overlap.quorums)], [Span(_why(overlap.quorums, width), TEXT)]]
+    return said
 
 
 def answer(quorums: Quorums) -> Span:

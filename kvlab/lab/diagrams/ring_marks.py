@@ -12,9 +12,9 @@ from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.spans import Line, Span, length
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, TEXT, faded, node_color
 from kvlab.lab.picture import ring_circle
-from kvlab.lab.picture.ring_circle import Circle
+from kvlab.lab.picture.ring_circle import Circle, Ring
 from kvlab.lab.picture.shapes import Labels
-from kvlab.messages import NodeId, RingSpec
+from kvlab.messages import NodeId
 
 NAMED_MAX = 16
 """With more tokens than this, only those have a name that the picture is about."""
@@ -32,9 +32,7 @@ Token: TypeAlias = tuple[float, NodeId]
 """Its place, and its server."""
 
 
-def band(
-    canvas: Canvas, ring: Circle, spec: RingSpec, dead: frozenset[NodeId], lit: tuple[Arc, ...]
-) -> Labels:
+def band(canvas: Canvas, ring: Circle, spec: Ring, dead: frozenset[NodeId], lit: tuple[Arc, ...]) -> Labels:
     """Draw the arcs and their 0. Return the writer of all other marks, so none covers another."""
     ring_circle.draw(canvas, ring, spec, dead, lit)
     labels = Labels(canvas, [])

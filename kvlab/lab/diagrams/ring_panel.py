@@ -47,7 +47,7 @@ GAP = Block([[]], rank=2)
 
 def draw(canvas: Canvas, box: Box, scene: Scene, blocks: Iterable[Block]) -> None:
     """Draw the blocks below each other, and what is wrong with the cluster below them."""
-    faults = _text(faults_of(scene), box.width, BAD) if faults_of(scene) else []
+    faults = text_lines(faults_of(scene), box.width, BAD) if faults_of(scene) else []
     kept = [*blocks, *([GAP, Block(faults)] if faults else [])]
     if canvas.theme.ascii:
         kept = [Block(one.small, hidden=one.hidden) if one.large else one for one in kept]
@@ -72,19 +72,19 @@ def of_walk(scene: Scene, walk: Walking, width: int) -> Iterator[Block]:
     yield Block([_step(1, Span("Hash ", TEXT), Span(key, ACCENT, bold=True), Span(scale, TEXT))])
     yield _large([Span(f"{walk.way.start:.3f}", ACCENT, bold=True)], width, rank=3)
     place, node = token_before(scene.ring, walk.key)
-    after = [Span("    That's after ", TEXT), _name(node), Span(f"'s {place:.3f}.", TEXT)]
+    after = [Span("    That's after ", TEXT), server_name(node), Span(f"'s {place:.3f}.", TEXT)]
     if length(after) <= width:
         yield Block([after, *_wrap(place, walk.way.start, width)], rank=4, hidden=not walk.landed)
     yield GAP
     clockwise = first_that_fits(width - 4, "Go clockwise to the next token", "Go to the next token")
     yield Block([_step(2, Span(clockwise, TEXT))], hidden=not walk.landed)
-    token = [Span("    It's ", TEXT), _name(stop.node), Span(f"'s, at {stop.place:.3f}.", TEXT)]
+    token = [Span("    It's ", TEXT), server_name(stop.node), Span(f"'s, at {stop.place:.3f}.", TEXT)]
     yield Block([*_wrap(walk.way.start, stop.place, width), token], hidden=waits)
     yield GAP
     yield Block([_step(3, Span("So the key belongs to", TEXT))], hidden=waits)
-    yield _large([_name(stop.node)], width, rank=1)._replace(hidden=waits)
-    has = _has(scene, stop.node, width - 12)
-    yield Block([[Span("    "), _name(stop.node), Span(" ", TEXT), *has]], hidden=waits)
+    yield _large([server_name(stop.node)], width, rank=1)._replace(hidden=waits)
+    has = what_it_has(scene, stop.node, width - 12)
+    yield Block([[Span("    "), server_name(stop.node), Span(" ", TEXT), *has]], hidden=waits)
 
 
 def _wrap(start: float, end: float, width: int) -> list[Line]:
@@ -105,7 +105,7 @@ def _rule(ring: RingSpec, copies: int) -> str:
 
 def _to_replicas(scene: Scene, walk: Walking, key: str, width: int) -> Iterator[Block]:
     zoned, n = any(one.zone for one in scene.servers), len([stop for stop in walk.stops if stop.copy])
-    yield Block(_text(_rule(scene.ring, n), width, TEXT), rank=1)
+    yield Block(text_lines(_rule(scene.ring, n), width, TEXT), rank=1)
     yield GAP
     yield Block([[Span(f"◆ {key}", ACCENT, bold=True), Span(f" hash {walk.way.start:.3f}", TEXT)]])
     listed = walk.stops if len(walk.stops) <= STOPS_MAX else [stop for stop in walk.stops if stop.copy]
@@ -116,18 +116,18 @@ def _to_replicas(scene: Scene, walk: Walking, key: str, width: int) -> Iterator[
         said = f"It skips {counted(skipped, 'token')}."
         yield Block([[Span(said, TEXT)]], hidden=walk.reached != walk.stops)
     yield GAP
-    names = [span for stop in walk.stops if stop.copy for span in (Span(" "), _name(stop.node))][1:]
+    names = [span for stop in walk.stops if stop.copy for span in (Span(" "), server_name(stop.node))][1:]
     yield _large(names, width, rank=3, indent=0)._replace(small=(), hidden=walk.reached != walk.stops)
 
 
 def _stop(scene: Scene, walk: Walking, stop: Stop, width: int, *, zoned: bool) -> Line:
     """Say what happens at one token."""
     where = f" in {stop.zone}" if zoned else ""
-    line = [Span("● ", TEXT), _name(stop.node), Span(f"{where}: ", TEXT)]
+    line = [Span("● ", TEXT), server_name(stop.node), Span(f"{where}: ", TEXT)]
     room = width - length(line)
     if stop.copy:
         copy = Span(f"✓ copy {stop.copy} ", GOOD, bold=True)
-        has = _has(scene, stop.node, max(VALUE_MIN, room - len(f"{copy.text}has ")))
+        has = what_it_has(scene, stop.node, max(VALUE_MIN, room - len(f"{copy.text}has ")))
         return [*line, copy, *(has if length(has) <= room - len(copy.text) else [])]
     if stop.skipped == "zone":
         why = first_that_fits(room, f"skip, {stop.zone} has a copy", f"skip, has {stop.zone}", "skip")
@@ -139,7 +139,7 @@ def _stop(scene: Scene, walk: Walking, stop: Stop, width: int, *, zoned: bool) -
     return [*line, Span(why, ACCENT, bold=True)]
 
 
-def _has(scene: Scene, node: NodeId, width: int) -> Line:
+def what_it_has(scene: Scene, node: NodeId, width: int) -> Line:
     """Say what this server really has under the key."""
     server = next((one for one in scene.servers if one.name == node), None)
     if server is None or not server.known:
@@ -157,18 +157,23 @@ def _step(number: int, *words: Span) -> Line:
 
 
 def of_no_change(width: int) -> Iterator[Block]:
-    yield Block(_text("Which of the keys have to move if a server joins?", width, TEXT))
+    yield Block(text_lines("Which of the keys have to move if a server joins?", width, TEXT))
 
 
 def of_moves(scene: Scene, moves: Moves, width: int) -> Iterator[Block]:
     arcs = "the bright arc" if len(moves.arcs) == 1 else "the bright arcs"
     does = f"joins, and takes {arcs}." if moves.joins else f"leaves, and gives up {arcs}."
-    yield Block(_text(f"{moves.node} {does} Only the keys there move.", width, TEXT))
+    yield Block(text_lines(f"{moves.node} {does} Only the keys there move.", width, TEXT))
     listed = moves.moved if len(moves.moved) <= NAMED_MAX else moves.moved[: NAMED_MAX - 1]
     names = [printable(move.key, KEY_COLUMNS) for move in listed]
     widest = max(map(len, names), default=0)
     lines: list[Line] = [
-        [Span(f"◆ {name:<{widest}}  ", ACCENT), _name(move.source), Span(" → ", TEXT), _name(move.to)]
+        [
+            Span(f"◆ {name:<{widest}}  ", ACCENT),
+            server_name(move.source),
+            Span(" → ", TEXT),
+            server_name(move.to),
+        ]
         for name, move in zip(names, listed, strict=True)
     ]
     if more := len(moves.moved) - len(listed):
@@ -181,9 +186,9 @@ def of_moves(scene: Scene, moves: Moves, width: int) -> Iterator[Block]:
     counts = [Span(str(len(moves.moved)), ACCENT, bold=True), Span(str(moves.modulo), BAD, bold=True)]
     yield _columns([_large([count], half - 1, rank=1, indent=0) for count in counts], half)
     if len(moves.keys) < FEW_KEYS:
-        yield Block(_text("For more keys, start a load in tab 5.", width, TEXT), rank=3)
+        yield Block(text_lines("For more keys, start a load in tab 5.", width, TEXT), rank=3)
     elif not moves.complete:
-        yield Block(_text(f"That's a sample: {ITEMS_MAX} keys of each server at most.", width, TEXT))
+        yield Block(text_lines(f"That's a sample: {ITEMS_MAX} keys of each server at most.", width, TEXT))
 
 
 # -- the shares ----------------------------------------------------------------------------------
@@ -205,9 +210,9 @@ def of_shares(scene: Scene, width: int) -> Iterator[Block]:
     heads = [_head(spec, column - 1, equal=equal) for spec in specs]
     yield Block([[Span(" " * NAME_COLUMNS), *(Span(head.ljust(column), TEXT, bold=True) for head in heads)]])
     for member in ring.members:
-        line = [_name(member.node), Span(" " * (NAME_COLUMNS - len(member.node)))]
+        line = [server_name(member.node), Span(" " * (NAME_COLUMNS - len(member.node)))]
         for spec in specs:
-            line += _bar(member.node, shares_of(spec)[member.node], largest, column)
+            line += share_bar(member.node, shares_of(spec)[member.node], largest, column)
         thicker = [span if span.text.startswith(BARS) else Span(" " * len(span.text)) for span in line]
         yield Block([[]], rank=4)
         yield Block([line])
@@ -219,7 +224,7 @@ def _head(spec: RingSpec, width: int, *, equal: bool) -> str:
     return first_that_fits(width, f"{tokens} each" if equal else f"{tokens} per weight", tokens)
 
 
-def _bar(node: NodeId, share: float, largest: float, width: int) -> list[Span]:
+def share_bar(node: NodeId, share: float, largest: float, width: int) -> list[Span]:
     halves = max(1, round(2 * share / largest * (width - PERCENT_COLUMNS - 1)))
     bar = FULL * (halves // 2) + HALF * (halves % 2)
     return [Span(bar, node_color(node)), Span(f" {share:.0%}".ljust(width - len(bar)), TEXT)]
@@ -228,11 +233,11 @@ def _bar(node: NodeId, share: float, largest: float, width: int) -> list[Span]:
 # -- text ----------------------------------------------------------------------------------------
 
 
-def _name(node: NodeId) -> Span:
+def server_name(node: NodeId) -> Span:
     return Span(node, node_color(node), bold=True)
 
 
-def _text(text: str, width: int, color: str) -> list[Line]:
+def text_lines(text: str, width: int, color: str) -> list[Line]:
     return [[Span(fit(line, width), color)] for line in wrapped(text, width)]
 
 

@@ -31,6 +31,8 @@ BEHIND_S_MAX = 15.0
 """If the film would lag more than this, there is too much going on for slow motion."""
 GLANCE_S = 2.0
 """Seconds between two pictures of gossip at rest. At its true pace, you couldn't read a number."""
+DESIGN_GLANCE_S, DESIGN_UNREST_MS = 0.25, 8000.0
+"""The same for a design's beliefs and repair, for so long after a fault. Their bars grow with the time."""
 RESULT_S = 4.0
 """Seconds to see the result of an operation, before the picture of gossip or of the trees returns."""
 REMIND_S = 10.0
@@ -79,6 +81,7 @@ class Film:
         self.news: e.AnyEvent | Flight | None = None
         self.news_s = 0.0  # when it was shown
         self.gone: list[Gone] = []
+        self.deleted: tuple[bytes, ...] = ()  # the values of the key that a server has removed last
         self.lives_ms: dict[Key, int] = {}  # of the keys that expire
         self.joined = NodeId("")  # the server that the last change of the ring added
         self.marks: dict[NodeId, str] = {}  # what has just happened to a server: restarted, repaired
@@ -149,9 +152,13 @@ class Film:
     def shown(self) -> e.Shown:
         """What the picture is about. Gossip and the trees make way for an operation."""
         shown = self.model.shown
-        operates = self.op is not None and (not self.op.outcome or self.now_s < self._result_s)
-        makes_way = shown.what in ("gossip", "trees") and operates
+        makes_way = shown.what in ("gossip", "trees") and self._operates
         return e.Shown(shown.at_ms, shown.node, "servers") if makes_way else shown
+
+    @property
+    def _operates(self) -> bool:
+        """Whether an operation runs, or its result is still new."""
+        return self.op is not None and (not self.op.outcome or self.now_s < self._result_s)
 
     def waited(self, node: TracedNode) -> float | None:
         """Return how far a node's election timer has run down, from 0 to 1, or None if it has none.
@@ -196,9 +203,16 @@ class Film:
             else:
                 self.show(shown)
             changed = changed or not _is_routine(shown, self.model)
-        if self.model.shown.what == "gossip" and (changed or self.busy or self.now_s >= self._glance_s):
-            changed, self._glance_s = True, self.now_s + GLANCE_S
+        if (glance_s := self._between_glances_s()) and (changed or self.busy or self.now_s >= self._glance_s):
+            changed, self._glance_s = True, self.now_s + glance_s
         return changed
+
+    def _between_glances_s(self) -> float:
+        """Return how often to draw a picture that routine messages change. 0: they don't change this one."""
+        model, subject = self.model, self.model.shown.what
+        if not self.stage.calls or subject not in ("gossip", "trees"):
+            return GLANCE_S if subject == "gossip" else 0.0
+        return DESIGN_GLANCE_S if model.at_ms < model.design.fault_ms + DESIGN_UNREST_MS else GLANCE_S
 
     def skip(self) -> bool:
         """Jump to the present. Return whether the picture may have changed."""
@@ -255,10 +269,14 @@ class Film:
     def _ask(self, op: TracedOperation) -> None:
         self.asked.pop(self.client, None)
         others = sorted(self.asked.items(), key=lambda one: not one[1].outcome)  # waiting ones last
+        self.chatter = []
         self.op, self.key, self.asked = op, op.key, dict([*others[-1:], (self.client, op)])
 
     def _chat(self, event: e.Sent | e.MessageDropped) -> None:
-        """Show a call in the background, at the side: for each method, one caller at a time."""
+        """Show a call in the background, at the side: for each method, one caller at a time.
+
+        A request has the picture to itself until its result has been seen, and then still its own cables.
+        """
         call = event.node, event.to, event.kind
         alike = [one for one in self.chatter if one.kind == event.kind]
         if isinstance(event, e.MessageDropped):
@@ -268,7 +286,8 @@ class Film:
             return
         crowded = any(one.sender != event.node for one in alike) or len(self.chatter) >= FLIGHTS_MAX
         due = self.now_s >= self._chatted_s.get(call, -REMIND_S) + REMIND_S
-        if due and not (event.op or event.answers or crowded or self.busy):
+        is_taken = any({one.sender, one.to} == {event.node, event.to} for one in self.flights if one.op)
+        if due and not (event.op or event.answers or crowded or self.busy or self._operates or is_taken):
             self._chatted_s[call] = self.now_s
             self.chatter.append(Flight(*call, self.now_s, ends_s=self.now_s + 2 * FLIGHT_S, shown=""))
 
@@ -285,6 +304,8 @@ class Film:
             case e.Removed(why="expired" | "evicted"):
                 value = self.model.items.get(event.node, {}).get(event.key, b"")
                 self._note_gone(Gone(event.node, event.key, value, event.why))
+            case e.Removed() if event.key == self.key:
+                self.deleted = self.model.holdings(event.node).values(event.key)
             case e.Overwritten() if event.values:
                 self._note_gone(Gone(event.node, event.key, event.values[0], "overwritten"))
             case e.OpStarted():
@@ -344,8 +365,21 @@ class Film:
         """Return whether the news is a lost write. The repair that follows mustn't push it aside."""
         return isinstance(self.news, e.Overwritten)
 
+    def _is_news_of_a_design(self, event: e.Shown | e.Placed | e.Updated | e.Believed) -> bool:
+        subject = self.model.shown.what
+        match event:
+            case e.Placed():
+                return subject == "ring" and self.op is None
+            case e.Updated():
+                return subject == "trees" or (event.key == self.key and not event.values)
+            case e.Believed() if self.model.nodes[event.node].state == "up":  # not its first belief
+                return subject == "gossip" or (subject == "servers" and self._faulty and not self.tried)
+        return isinstance(event, e.Shown) and subject != "servers"
+
     def _is_news(self, event: e.AnyEvent, led: bool) -> bool:
         match event:
+            case e.Shown() | e.Placed() | e.Updated() | e.Believed() if self.stage.calls:
+                return self._is_news_of_a_design(event)
             case e.Hinted():
                 return not event.op
             case e.MessageDropped():

@@ -114,10 +114,10 @@ def draw_count(labels: Labels, scene: Scene, layout: Layout) -> None:
         return
     box, got = layout.cards[count.at], len(count.got)
     too_few = BAD if op is not None and op.outcome else TEXT
-    color = GOOD if got >= count.needs else too_few
+    color = too_few if got < count.needs else GOOD if count.needs or got == count.of else TEXT
     marks = " ".join("✓" * got + "○" * (count.of - got))
     line = [Span(f" {marks}  {got} of {count.of} {count.what} ", BACKGROUND, color, True)]
-    line.append(Span(f" ({count.needs} needed)"))
+    line.append(Span(f" ({count.needs} needed)" if count.needs else ""))
     end = layout.inset.x if layout.inset.below > box.y else labels.canvas.width  # the ring may stand there
     x = max(0, min(box.x + min(3, box.width // 2) + 2, end - 1 - length(line)))
     labels.write([(x, box.y - (2 if layout.zones else 1), line)])

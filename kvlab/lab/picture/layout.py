@@ -123,7 +123,9 @@ def _row(scene: Scene, row: Box, most: int) -> tuple[dict[NodeId, Box], list[int
 
 def _widths(scene: Scene, room: int, most: int) -> list[int]:
     """Divide these columns among the cards. If it's tight, those without the key get narrow."""
-    full = [one.replica or bool(one.hints) for one in scene.servers]
+    full = [
+        one.replica or bool(one.hints) or (scene.stage.calls and bool(one.values)) for one in scene.servers
+    ]
     n, others = full.count(True), full.count(False)
     equal, least = min(room // len(full), most), CARD_SIBLINGS if scene.stage.contexts else CARD_MIN
     if equal < least and scene.stage.replicated and n and others:

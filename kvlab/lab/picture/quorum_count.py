@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from kvlab.facts.design import quorums as design_quorums
 from kvlab.facts.quorum_counts import Count, copies_of_entry, count_of, votes_for
 from kvlab.lab.picture.animation import Film
 from kvlab.trace.events import Sent
@@ -11,6 +12,8 @@ def count_shown(film: Film) -> Count | None:
     op, stage = film.op, film.stage
     if stage.elections:
         return _of_last_round(film)
+    if stage.calls:
+        return None if op is None else design_quorums.count_of(op)
     if op is None or not stage.replicated or (op.kind == "get" and not stage.quorum):
         return None
     count = count_of(film.model, op)

@@ -4,17 +4,21 @@ from __future__ import annotations
 
 from functools import cache, lru_cache
 from math import atan2, cos, hypot, sin, tau
-from typing import NamedTuple
+from typing import NamedTuple, TypeAlias
 
+from kvlab.facts.design.placement import NO_OWNER, Sample
 from kvlab.facts.ring import Arc, owner_at
 from kvlab.lab.drawing.canvas import Canvas
-from kvlab.lab.drawing.theme import BACKGROUND, DIM, Theme, faded, node_color
+from kvlab.lab.drawing.theme import BACKGROUND, BAD, DIM, Theme, faded, node_color
 from kvlab.lab.picture.shapes import Box, Point
 from kvlab.messages import NodeId, RingSpec
 
 WHOLE = (Arc(0.0, 1.0),)
 ZERO = "0 →"
 """What stands above each ring: places count clockwise from the top."""
+
+Ring: TypeAlias = RingSpec | Sample
+"""That of a stage, or what a design has answered."""
 
 
 class Circle(NamedTuple):
@@ -45,7 +49,7 @@ class Circle(NamedTuple):
 
 
 def draw(
-    canvas: Canvas, circle: Circle, ring: RingSpec, dead: frozenset[NodeId], lit: tuple[Arc, ...] = WHOLE
+    canvas: Canvas, circle: Circle, ring: Ring, dead: frozenset[NodeId], lit: tuple[Arc, ...] = WHOLE
 ) -> None:
     """Draw the arcs. All but the `lit` ones step back."""
     box = circle.box
@@ -54,9 +58,7 @@ def draw(
 
 
 @lru_cache(maxsize=8)
-def _arcs(
-    circle: Circle, ring: RingSpec, dead: frozenset[NodeId], lit: tuple[Arc, ...], theme: Theme
-) -> Canvas:
+def _arcs(circle: Circle, ring: Ring, dead: frozenset[NodeId], lit: tuple[Arc, ...], theme: Theme) -> Canvas:
     """Return a picture of the arcs. It takes a third of a frame's time, and seldom changes."""
     canvas, across = Canvas((circle.box.width, circle.box.height), theme), circle.box.width
 
@@ -64,10 +66,12 @@ def _arcs(
         return any(arc.has(place) for arc in lit)
 
     def color(place: float) -> str:
-        return color_of(owner_at(ring, place), is_lit(place))
+        return color_of(_owner_at(ring, place), is_lit(place))
 
     @cache
     def color_of(owner: NodeId, is_bright: bool) -> str:
+        if owner == NO_OWNER:
+            return BAD
         full = node_color(owner, "down" if owner in dead else "up")
         return full if is_bright and owner not in dead else faded(full)
 
@@ -85,16 +89,24 @@ def _arcs(
     places = [i / (4 * across) for i in reversed(range(4 * across))]
     for place in sorted(places, key=is_lit):
         if is_lit(place):
-            canvas.put(*circle.at(place, 0.5), f"{int(owner_at(ring, place)[1:]):X}"[-1], color(place))
+            canvas.put(*circle.at(place, 0.5), _digit(_owner_at(ring, place)), color(place))
         else:
             canvas.put(*circle.at(place, 0.5), "·", DIM)
     return canvas
 
 
+def _owner_at(ring: Ring, place: float) -> NodeId:
+    return ring.owner_at(place) if isinstance(ring, Sample) else owner_at(ring, place)
+
+
+def _digit(owner: NodeId) -> str:
+    return "!" if owner == NO_OWNER else f"{int(owner[1:]):X}"[-1]
+
+
 @lru_cache(maxsize=8)
-def _owners(ring: RingSpec, width: int) -> dict[Point, NodeId]:
+def _owners(ring: Ring, width: int) -> dict[Point, NodeId]:
     """Return the server of each half cell. A death doesn't change that."""
-    return {at: owner_at(ring, place) for at, place in _pixels(width).items()}
+    return {at: _owner_at(ring, place) for at, place in _pixels(width).items()}
 
 
 @lru_cache(maxsize=8)

@@ -12,6 +12,7 @@ from msgspec.structs import replace
 
 from kvlab.config import ClusterConfig
 from kvlab.copies import Key
+from kvlab.facts.design import quorums as design_quorums
 from kvlab.facts.gossip import Rumor, in_question, rumor_of
 from kvlab.facts.merkle_exchange import TreeComparison, comparison_of
 from kvlab.facts.quorum_counts import Count
@@ -20,6 +21,7 @@ from kvlab.facts.server_status import Server, cut_cables, servers_of
 from kvlab.facts.stale_replicas import copies_of
 from kvlab.facts.version_clocks import Versions, versions_of
 from kvlab.lab.picture.animation import ANN, Film, Gone
+from kvlab.lab.picture.design_facts import DesignFacts, design_facts
 from kvlab.lab.picture.gift_card import GiftCard
 from kvlab.lab.picture.in_flight_message import CLIENT, Flight
 from kvlab.lab.picture.quorum_count import count_shown
@@ -79,6 +81,7 @@ class Scene(msgspec.Struct, frozen=True, kw_only=True):
     erased: dict[NodeId, tuple[e.LogEntry, ...]]  # from logs, since the last operation began
     lives_ms: dict[Key, int]  # of the keys that expire
     gift_card: GiftCard
+    design: DesignFacts | None  # in place of `ring_focus`, `trees`, `versions` and `rumor`
 
     def gone_from(self, server: Server) -> list[Gone]:
         return [one for one in self.gone if one.node == server.name]
@@ -110,7 +113,10 @@ def scene_of(film: Film) -> Scene:
     settled = not film.busy and (film.op is None or bool(film.op.outcome))
     if not settled or copies.version is None:  # a copy is on its way, or no server could tell which is old
         servers = tuple(replace(one, old=False) for one in servers)
-    with_clocks = model.shown.what == "clocks" or (film.stage.has_clocks and not film.stage.gossip)
+    design = design_facts(film, copies)
+    subject = "servers" if design else model.shown.what
+    with_clocks = subject == "clocks" or (film.stage.has_clocks and not film.stage.gossip)
+    find_overlap = design_quorums.overlap_of if design else overlap_of
     clocked = [one.copy for one in servers if with_clocks]
     return Scene(
         stage=film.stage,
@@ -118,7 +124,7 @@ def scene_of(film: Film) -> Scene:
         ring=model.ring,
         key=key,
         shown=film.shown,
-        ring_focus=ring_focus(film),
+        ring_focus=None if design else ring_focus(film),
         servers=tuple(sorted(servers, key=lambda one: (one.side, one.zone, int(one.name[1:])))),
         replicas=copies.replicas or tuple(one.name for one in servers),
         phones=_phones(film),
@@ -126,8 +132,8 @@ def scene_of(film: Film) -> Scene:
         op=film.op,
         count=count_shown(film),
         quorums=quorums_of(model),
-        overlap=overlap_of(model, key) if model.shown.what == "quorum" else None,
-        trees=comparison_of(model, model.shown) if model.shown.what == "trees" else None,
+        overlap=find_overlap(model, key) if model.shown.what == "quorum" else None,
+        trees=comparison_of(model, model.shown) if subject == "trees" else None,
         versions=versions_of(model, key, clocked),
         cut=cut_cables(model),
         links=dict(model.links),
@@ -136,7 +142,7 @@ def scene_of(film: Film) -> Scene:
         crowded=film.crowded,
         flights=tuple(film.flights),
         chatter=tuple(film.chatter),
-        rumor=rumor_of(model, about) if (about := in_question(model)) else None,
+        rumor=rumor_of(model, about) if not design and (about := in_question(model)) else None,
         passing=film.passing if film.passing and film.passing.progress(film.now_s) < 1 else None,
         timers={one.name: film.waited(one.node) for one in servers},
         marks=film.marks,
@@ -145,6 +151,7 @@ def scene_of(film: Film) -> Scene:
         erased=film.erased,
         lives_ms=film.lives_ms,
         gift_card=film.gift_card,
+        design=design,
     )
 
 

@@ -118,7 +118,12 @@ def _notes(server: Server, scene: Scene, width: int) -> list[Ranked]:
     """Return the lines that go with a headline, the most urgent first."""
     if server.state == "down":
         return _as_notes(_lost(server, scene, width))
-    notes = (*_label(server, width), *_troubles(server, scene, width), *_versions(server, scene, width))
+    notes = (
+        *_label(server, width),
+        *_extra_copy(server, scene, width),
+        *_troubles(server, scene, width),
+        *_versions(server, scene, width),
+    )
     return sorted(notes, key=itemgetter(0))
 
 
@@ -194,7 +199,7 @@ def _as_notes(lost: list[str]) -> list[Ranked]:
 def _alive(server: Server, scene: Scene, width: int, rows: int, blocks: bool) -> Iterator[Ranked]:
     others = [*_hints(server, scene, width), *_troubles(server, scene, width)]
     versions = list(_versions(server, scene, width))
-    label = list(_label(server, width))
+    label = [*_label(server, width), *_extra_copy(server, scene, width)]
     room = rows - len(label) - len(others) - sum(rank < 3 for rank, _ in versions)
     yield from label
     if server.values:
@@ -230,6 +235,13 @@ def _keys(server: Server, scene: Scene, width: int) -> Iterator[Ranked]:
 def _label(server: Server, width: int) -> Iterator[Ranked]:
     if label := server.node.label:
         yield 0, [Span(printable(label.encode(errors="replace"), width), GOLD, bold=True)]
+
+
+def _extra_copy(server: Server, scene: Scene, width: int) -> Iterator[Ranked]:
+    """Yield a yellow note, like a hint's, if a design's server has the key but is no replica."""
+    if scene.design is not None and server.name in scene.design.extra.nodes:
+        words = "stand-in" if scene.design.extra.stand_in else "no replica"
+        yield 0, [Span(first_that_fits(width, f" {words} ", words, "extra", "!"), BACKGROUND, NOTE)]
 
 
 def _values(server: Server, width: int, rows: int, blocks: bool) -> Iterator[Ranked]:

@@ -11,7 +11,7 @@ from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.format_values import counted, fit
 from kvlab.lab.drawing.spans import Line, Span
 from kvlab.lab.drawing.theme import ACCENT, BACKGROUND, BAD, BAR, DIM, FAINT, GOOD, TEXT, node_color
-from kvlab.lab.picture import ring, vector_clocks
+from kvlab.lab.picture import design_inset, ring, vector_clocks
 from kvlab.lab.picture.raft_logs import PENCIL
 from kvlab.lab.picture.scene import Scene
 from kvlab.lab.picture.shapes import (
@@ -170,8 +170,12 @@ INSETS = {
 
 
 def inset_of(scene: Scene) -> Inset | None:
-    if scene.stage.calls:  # only its author knows how a design works
-        return None
+    if scene.stage.calls:
+        return (
+            Inset(design_inset.WIDTHS, design_inset.draw)
+            if scene.stage.places or scene.stage.watches
+            else None
+        )
     usual = next((inset for feature, inset in INSETS.items() if scene.stage.has(feature)), None)
     card = scene.gift_card
     if usual is None or card.key != scene.key:

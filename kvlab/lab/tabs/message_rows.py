@@ -12,10 +12,11 @@ from collections.abc import Sequence
 import msgspec
 from msgspec.structs import replace
 
-from kvlab.facts.message_labels import with_type
+from kvlab.facts.message_labels import is_call, with_type
 from kvlab.messages import NodeId
 from kvlab.trace.cluster_state import Model
-from kvlab.trace.events import Delivered, MessageDropped, Sent
+from kvlab.trace.events import AnyEvent, Delivered, MessageDropped, Sent
+from kvlab.trace.operation import causal_order
 from kvlab.world.sim.network import InFlight
 
 AGE_MS_MAX = 8000
@@ -46,9 +47,18 @@ class MessageRow(msgspec.Struct, frozen=True):
 
 
 def arrived(model: Model) -> tuple[MessageRow, ...]:
-    """Return the last messages that have arrived, without heartbeats, newest first."""
-    rows = _Rows(model)
-    return tuple(rows.of(event, event.at_ms) for event in reversed(model.arrived))
+    """Return the last messages that have arrived, without heartbeats, newest first.
+
+    kvlab can't tell which calls of a design are heartbeats. So those of the last request come first.
+    """
+    rows, own = _Rows(model), [one for one in _of_last_request(model) if isinstance(one, Delivered)]
+    events = [*(one for one in model.arrived if one not in own), *own]
+    return tuple(rows.of(event, event.at_ms) for event in reversed(events))
+
+
+def _of_last_request(model: Model) -> list[AnyEvent]:
+    last = next(reversed(model.operations.values()), None)
+    return causal_order(last.events) if last is not None and is_call(model) else []
 
 
 def lost(model: Model, dropped: Sequence[MessageDropped]) -> tuple[MessageRow, ...]:
@@ -96,7 +106,8 @@ class _Rows:
     def __init__(self, model: Model) -> None:
         self._model = model
         self._places = {op: place for place, op in enumerate(model.operations, start=1)}
-        self.sent = {sent.msg: sent for sent in model.sent} | model.in_flight
+        own = [one for one in _of_last_request(model) if isinstance(one, Sent)]
+        self.sent = {sent.msg: sent for sent in (*own, *model.sent)} | model.in_flight
 
     def of(self, message: Sent | Delivered | MessageDropped | InFlight, at_ms: float | None) -> MessageRow:
         """Number the operation as its tab does, and take the key from it if the message has none."""

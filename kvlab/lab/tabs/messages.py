@@ -32,7 +32,8 @@ def draw(canvas: Canvas, view: View) -> None:
     _table(canvas.part(0, 0, height=left - below), _in_flight(view), view.wire_shown, view, _how_to(view))
     # Without delays, the messages that arrived last are the only ones to see.
     last = canvas.part(0, left - below, height=below - 1)
-    _table(last, f"LAST ARRIVED{', without heartbeats' if model.heartbeats else ''}", arrived(model), view)
+    which = "without heartbeats" if model.heartbeats else "the last request's first"
+    _table(last, f"LAST ARRIVED, {which}", arrived(model), view)
     what, dropped = "messages", model.dropped
     if view.heartbeats and model.heartbeats:
         what, dropped = "heartbeats", model.dropped_heartbeats

@@ -1,0 +1,103 @@
+"""Which answers a design's request has waited for, and which servers were in both a write and a read.
+
+A request may call several methods: a write can read first, and a read can write back. So a read's quorum is
+that of its first method, and a write's that of its last one. Each fact names the method.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+import msgspec
+
+from kvlab.copies import Key
+from kvlab.facts.operation_requests import end_of
+from kvlab.facts.quorum_counts import Count
+from kvlab.facts.quorum_overlap import Group, Overlap, Quorums
+from kvlab.facts.stale_replicas import replicas_of
+from kvlab.messages import NodeId
+from kvlab.trace import events as e
+from kvlab.trace.cluster_state import Model
+from kvlab.trace.operation import TracedOperation
+
+
+class Round(msgspec.Struct):
+    """One server's calls of one method. A call with a `need` begins anew, and one without adds to it."""
+
+    by: NodeId
+    method: str
+    need: int | None
+    asked: dict[NodeId, None] = {}
+    calls: set[int] = set()
+
+
+def group_of(op: TracedOperation) -> Group | None:
+    """Return which answers have counted so far. None: it has waited for no group of servers."""
+    rounds = _rounds(op)
+    groups = [one for one in rounds if len(one.asked) > 1] or [one for one in rounds if one.need]
+    if not groups:
+        return None
+    chosen = groups[0 if op.kind == "get" else -1]
+    answers = [
+        one
+        for one in op.probed
+        if isinstance(one, e.Answered) and one.node == chosen.by and one.call in chosen.calls
+    ]
+    counted = {one.peer: one for one in answers if one.how == "counted" and _is_in_time(one, op)}
+    late = {one.peer: one for one in answers if one.how != "raised" and one.peer not in counted}
+    return Group(
+        op,
+        chosen.need or 0,
+        tuple(counted),
+        tuple(late),
+        {},
+        by=chosen.by,
+        method=chosen.method,
+        asked=tuple(chosen.asked),
+        raised=tuple(one.peer for one in answers if one.how == "raised"),
+        shown={node: one.shown for node, one in counted.items()},
+    )
+
+
+def count_of(op: TracedOperation) -> Count | None:
+    """Count the answers that the request has waited for."""
+    if (group := group_of(op)) is None:
+        return None
+    return Count(group.by, group.counted, len(group.asked), group.needs, "answered")
+
+
+def overlap_of(model: Model, key: Key) -> Overlap:
+    """Return the key's last write, and the last read after it. A number is 0 if the design names none."""
+    last_write = last_read = None
+    for op in sorted(model.operations.values(), key=lambda op: op.started_ms):
+        if op.key == key and op.kind == "get":
+            last_read = op
+        elif op.key == key:
+            last_write, last_read = op, None
+    write, read = (group_of(op) if op else None for op in (last_write, last_read))
+    involved = [node for group in (write, read) if group for node in _involved(group)]
+    servers = tuple(dict.fromkeys([*replicas_of(model, key), *involved]))
+    alike = write is not None and read is not None and set(write.asked) == set(read.asked)
+    n = len(write.asked) if write and alike else 0
+    return Overlap(servers, Quorums(n, read.needs if read else 0, write.needs if write else 0), write, read)
+
+
+def _involved(group: Group) -> Iterable[NodeId]:
+    return (*group.asked, group.by) if group.stored_itself else group.asked
+
+
+def _rounds(op: TracedOperation) -> list[Round]:
+    rounds: dict[tuple[NodeId, str], Round] = {}
+    for call in sorted(op.probed, key=lambda event: event.at_ms):
+        if not (isinstance(call, e.Asked) and _is_in_time(call, op)):
+            continue
+        name = call.node, call.method
+        if name not in rounds or call.need is not None:
+            rounds[name] = Round(call.node, call.method, call.need)
+        rounds[name].asked |= dict.fromkeys(call.nodes)
+        rounds[name].calls.add(call.call)
+    return [*rounds.values()]
+
+
+def _is_in_time(event: e.Asked | e.Answered, op: TracedOperation) -> bool:
+    return not op.outcome or event.at_ms <= end_of(op)

@@ -1,0 +1,76 @@
+"""Which replicas of a design differ, and what their last repair has cost.
+
+kvlab can't know which method compares replicas. So it counts all calls in the background, by method.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import NamedTuple
+
+import msgspec
+
+from kvlab import stages
+from kvlab.copies import Key
+from kvlab.messages import NodeId
+from kvlab.trace.cluster_state import Model
+from kvlab.trace.design_state import Repair, Traffic
+
+
+class Difference(NamedTuple):
+    """A key, and what each of its replicas has. A dead one's values are on its disk."""
+
+    key: Key
+    values: dict[NodeId, tuple[bytes, ...]]
+
+
+class Cost(NamedTuple):
+    """The calls in the background and their answers, by method. The largest comes first."""
+
+    since_ms: float
+    until_ms: float
+    by_method: dict[str, Traffic]
+
+    @property
+    def total(self) -> Traffic:
+        each = self.by_method.values()
+        return Traffic(sum(one.messages for one in each), sum(one.size for one in each))
+
+
+class ReplicaRepair(msgspec.Struct, frozen=True):
+    differences: tuple[Difference, ...]
+    compared: int  # how many keys
+    complete: bool  # False: the servers have more keys than the model remembers
+    repair: Repair | None  # the last one, unless there was a write or a fault since
+    cost: Cost  # of that repair, between the servers that took part. Without one, of all until now
+
+
+def repair_of(model: Model, first: Key) -> ReplicaRepair:
+    """Compare the replicas of each key that the model knows. The key `first` comes first."""
+    members = [name for name, node in model.nodes.items() if node.state != "left"]
+    held = {name: model.holdings(name) for name in members}
+    everywhere = () if stages.find(model.config.stage).places else members
+    keys = dict.fromkeys(key for one in held.values() for key in one.items)
+    differences, compared, complete = [], 0, all(one.complete for one in held.values())
+    for key in sorted(keys, key=lambda key: key != first):
+        replicas = [name for name in model.placed.get(key, everywhere) if name in held]
+        known = [name for name in replicas if held[name].complete or key in held[name].items]
+        values = {name: held[name].values(key) for name in known}
+        differs = len({tuple(sorted(one)) for one in values.values()}) > 1
+        differences += [Difference(key, values)] if differs else []
+        compared += differs or 0 < len(known) == len(replicas)
+    design = model.design
+    repair = design.repair if design.repair and design.repair.since_ms == design.since_ms else None
+    if repair is None or not repair.pairs:
+        cost = _cost(design.since_ms, model.at_ms, design.traffic)
+    else:
+        traffic = {way: one for way, one in repair.traffic.items() if way[0] in repair.pairs}
+        cost = _cost(repair.since_ms, repair.last[-1].at_ms, traffic)
+    return ReplicaRepair(tuple(differences), compared, complete and compared == len(keys), repair, cost)
+
+
+def _cost(since_ms: float, until_ms: float, traffic: Mapping[tuple[frozenset[NodeId], str], Traffic]) -> Cost:
+    by_method: dict[str, Traffic] = {}
+    for (_, method), one in traffic.items():
+        by_method[method] = by_method.get(method, Traffic()).plus(one)
+    return Cost(since_ms, until_ms, dict(sorted(by_method.items(), key=lambda one: -one[1].size)))

@@ -1,0 +1,71 @@
+"""Say what the picture of a design shows: its ring, quorums, siblings, beliefs or repair."""
+
+from __future__ import annotations
+
+from kvlab.facts.design import quorums, sentences
+from kvlab.facts.design.beliefs import beliefs_of
+from kvlab.facts.design.placement import placement_of
+from kvlab.facts.design.repair import repair_of
+from kvlab.facts.design.versions import saved_versions
+from kvlab.facts.gossip import in_question
+from kvlab.facts.stale_replicas import copies_of, replicas_of
+from kvlab.lab.captions.words import client, contents, fitted, safe
+from kvlab.lab.picture.animation import Film
+from kvlab.lab.picture.in_flight_message import Flight
+from kvlab.trace import events as e
+from kvlab.trace.cluster_state import Model
+from kvlab.trace.operation import TracedOperation
+
+
+def news(film: Film, what: object) -> str:
+    """Describe what the probes have reported, or a picture that has just opened. Otherwise, return ""."""
+    model, subject = film.model, film.model.shown.what
+    match what:
+        case e.Shown() | e.Placed():
+            return _both(*_picture(film, subject))
+        case e.Updated() | Flight() if subject == "trees":
+            return _both(*_picture(film, subject))
+        case e.Updated(node=node, key=key, values=()):
+            return safe(sentences.of_removal(node, film.deleted, copies_of(model, key)))
+        case e.Believed(peer=peer) if peer in (beliefs := beliefs_of(model)).nodes:
+            return sentences.of_beliefs(beliefs, peer)
+    return ""
+
+
+def after_request(model: Model, op: TracedOperation) -> str:
+    """Describe a request that has got an ok, if the picture shows more than its result. Otherwise, ""."""
+    result = f"{client(op)} gets {contents(op.values)}." if op.kind == "get" else f"{client(op)} hears ok."
+    if model.shown.what == "quorum" and (group := quorums.group_of(op)) is not None:
+        overlap = sentences.of_overlap(quorums.overlap_of(model, op.key)) if op.kind == "get" else ""
+        return _both(result, overlap or sentences.of_answers(group))
+    if model.shown.what == "clocks":
+        return _both(result, sentences.of_versions(op.key, saved_versions(model, copies_of(model, op.key))))
+    return ""
+
+
+def _picture(film: Film, subject: e.Subject) -> tuple[str, str]:
+    """Return the most important sentence about a picture, and one that may follow."""
+    model, key = film.model, film.key
+    match subject:
+        case "ring":
+            replicas = sentences.of_replicas(key, replicas_of(model, key))
+            if (placement := placement_of(model, film.op.via if film.op else None)) is None:
+                return replicas or "No server has named any replicas yet.", ""
+            return replicas, sentences.of_placement(placement, [*beliefs_of(model).nodes])
+        case "quorum":
+            overlap = quorums.overlap_of(model, key)
+            if (group := overlap.read or overlap.write) is None:
+                return "Write and read a key. This picture shows which answers each request waits for.", ""
+            return sentences.of_overlap(overlap) or sentences.of_answers(group), ""
+        case "clocks":
+            return sentences.of_versions(key, saved_versions(model, copies_of(model, key))), ""
+        case "gossip" if (about := in_question(model)) in (beliefs := beliefs_of(model)).nodes and about:
+            return sentences.of_beliefs(beliefs, about), ""
+        case "trees":
+            found = repair_of(model, key)
+            return sentences.of_repair(found), sentences.of_differences(found)
+    return "", ""
+
+
+def _both(first: str, second: str) -> str:
+    return fitted(safe(f"{first} {second}"), safe(first or second))
