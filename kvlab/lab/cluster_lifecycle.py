@@ -140,8 +140,8 @@ class Runner:
         self.player.film.scripted = False
         self.lines_begun += 1
         line = self.notices.next_line()
-        say, failed = partial(self.say, line=line), self.notices.mark_as_failure
-        done = await do_line(text, self.driver, say, self.why_not_do(), result, failed)
+        say, mark = partial(self.say, line=line), self.notices.mark_urgent
+        done = await do_line(text, self.driver, say, self.why_not_do(), result, mark)
         self.dirty = True
         await self._do_early()
         return done

@@ -8,6 +8,8 @@ from kvlab.trace import events as e
 
 STAYS_S = 3.0
 """Seconds that a notice stays at least."""
+URGENT_S = 10.0
+"""The same for a failure or a warning, which has more words."""
 KEPT = 8
 """Notices that can be read again."""
 BACKGROUND = (e.Believed, e.Hinted, e.Repaired, e.Exchanged, e.RingChanged, e.RoleChanged, e.Labeled, e.Said)
@@ -24,18 +26,24 @@ class Notices:
 
     def __init__(self) -> None:
         self.text = ""  # the notice on the screen, or "" if there is none
-        self.is_result = False  # of a line, so it would give away the end of that line's film
+        self._is_of_a_line = False
         self.kept: deque[str] = deque(maxlen=KEPT)  # the last notices, newest first
         self._since_s = 0.0
-        self._failure = ""  # the notice that says why the last line has failed
+        self._urgent = ""  # a result that no picture shows
+        self._stays = False  # it says why the last line has failed
         self._latest: object = None
         self._line = self._lines = 0
         self._waiting: deque[str] = deque()
 
+    @property
+    def is_result(self) -> bool:
+        """Whether the notice would give away the end of its line's film, so it should wait for that."""
+        return self._is_of_a_line and self.text != self._urgent
+
     def next_line(self) -> int:
         """Number a line that begins, for `say`."""
         self._lines += 1
-        self._failure = ""
+        self._stays = False
         return self._lines
 
     def say(self, text: str, now_s: float, latest: object, line: int | None = None) -> None:
@@ -49,20 +57,21 @@ class Notices:
             self._waiting.append(text)
             return
         self._line = self._lines if line is None else line
-        self.is_result = line is not None
+        self._is_of_a_line = line is not None
         self._show(text, now_s, latest)
 
-    def mark_as_failure(self, text: str) -> None:
-        """Let this notice stay, because no picture shows why a line has failed."""
-        self._failure = text
+    def mark_urgent(self, text: str, is_failure: bool) -> None:
+        """Show this result at once, and for longer: it's the reason for a failure, or a warning."""
+        self._urgent, self._stays = text, is_failure
 
     def tick(self, now_s: float, latest: object) -> bool:
         """Replace a notice whose time is up. Returns whether the screen changes."""
-        if self.text and now_s <= self._since_s + STAYS_S:
+        is_urgent = self.text == self._urgent
+        if self.text and now_s <= self._since_s + (URGENT_S if is_urgent else STAYS_S):
             return False
         if self._waiting:
             self._show(self._waiting.popleft(), now_s, latest)
-        elif self.text == self._failure and isinstance(latest, BACKGROUND):
+        elif is_urgent and self._stays and isinstance(latest, BACKGROUND):
             return False
         elif self.text and latest is not self._latest:
             self.say("", now_s, latest)

@@ -15,15 +15,17 @@ from kvlab.script.parse import ScriptError, changed_config, parse_line
 from kvlab.script.step_result import Step
 from kvlab.script.validate import Validator
 
+MarkUrgent = Callable[[str, bool], None]
+"""Hears a notice that no picture can replace, and whether it's the reason for a failure."""
+
+
+def _ignore(notice: str, is_failure: bool) -> None:
+    """In plain text, no notice replaces another."""
+
 
 @contextmanager
-def explained(
-    text: str, say: Callable[[str], None], failed: Callable[[str], None] | None = None
-) -> Iterator[None]:
-    """If this line can't be done, say what is wrong with it, and what would be right.
-
-    `failed` hears the reason too, unless it's only a typo.
-    """
+def explained(text: str, say: Callable[[str], None], mark: MarkUrgent = _ignore) -> Iterator[None]:
+    """If this line can't be done, say what is wrong with it, and what would be right."""
     try:
         yield
     except ScriptError as error:
@@ -31,8 +33,7 @@ def explained(
         say(f"{text}: {_ended(problem.message)}" + (f" Usage: {problem.usage}" if problem.usage else ""))
     except KvlabError as error:
         say(_ended(str(error)))
-        if failed is not None:
-            failed(_ended(str(error)))
+        mark(_ended(str(error)), True)
 
 
 def _ended(sentence: str) -> str:
@@ -59,17 +60,16 @@ async def do_line(
     say: Callable[[str], None],
     why_not: str = "",
     result: Callable[[Step], str] = result_of,
-    failed: Callable[[str], None] = lambda reason: None,
+    mark: MarkUrgent = _ignore,
 ) -> bool:
     """Run a command of the scenario language, or `save FILE`. Say the result, or what is wrong.
 
     Returns whether it was possible. A `cluster` line replaces the cluster by a fresh one.
 
     `why_not` says why the cluster takes no commands now, if it doesn't. `result` puts a step into words.
-    `failed` also hears what was said about a line that has failed.
     """
     done = False
-    with explained(text, say, failed):
+    with explained(text, say, mark):
         first, _, rest = text.partition(" ")
         if first in ("save", "save!"):
             words = _save(rest.strip(), driver, overwrite=first == "save!")
@@ -78,8 +78,8 @@ async def do_line(
         else:
             step = await _do_command(text, driver, say, why_not)
             words = result(step)
-            if step.trouble:
-                failed(words)
+            if step.trouble or step.warns:
+                mark(words, bool(step.trouble))
         if words:
             say(words)
         done = True

@@ -59,7 +59,7 @@ class Step(msgspec.Struct, frozen=True):
     error: str = ""
     op: OpId = OpId("")
     skipped: bool = False  # it was set for later, and made no sense by then
-    warns: bool = False  # its text says what became of some data, and no event does
+    warns: bool = False  # its text says what no event does, such as what became of some data
 
     @property
     def trouble(self) -> str:

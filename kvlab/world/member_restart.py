@@ -17,7 +17,7 @@ from contextlib import AbstractAsyncContextManager
 
 from kvlab.config import ClusterConfig, with_members
 from kvlab.copies import Key
-from kvlab.errors import KvlabError, RingChangeFailed, UserError, listed
+from kvlab.errors import KvlabError, OperationError, RingChangeFailed, UserError, listed
 from kvlab.messages import Member, NodeId, RingSpec
 from kvlab.text.script_words import quoted
 from kvlab.trace import events
@@ -34,6 +34,8 @@ class Restarted(Changed, frozen=True):
     """The members after a change, and what happened. `moved` is 0."""
 
     text: str
+    warns: bool
+    """The text says something about data or the network that you might not expect."""
 
 
 class MemberRestart(BaseWorld):
@@ -62,8 +64,8 @@ class MemberRestart(BaseWorld):
         """Give each new member an empty disk, and save the ring. Raises KvlabError or OSError."""
 
     @abstractmethod
-    def _retire(self, info: NodeInfo) -> str:
-        """Put away the disk of a node that has left, and say where."""
+    def _retire(self, info: NodeInfo) -> list[str]:
+        """Put away the disk of a node that has left. If it had a file, say where that is."""
 
     def _reserve(self, info: NodeInfo) -> None:
         """Get what a new node needs, before any node stops. Raises UserError."""
@@ -97,10 +99,13 @@ class MemberRestart(BaseWorld):
 
     async def _require_copies_elsewhere(self, node: NodeId) -> None:
         """Refuse to remove a running node that may still hand over a key which no other one has."""
-        alone = set(await self.at(node, node_calls.keys))
-        for other in self.up():
-            if alone and other != node:
-                alone -= set(await self.at(other, node_calls.keys))
+        try:
+            alone = set(await self.at(node, node_calls.keys))
+            for other in self.up():
+                if alone and other != node:
+                    alone -= set(await self.at(other, node_calls.keys))
+        except OperationError as error:
+            raise RingChangeFailed(f"{error}, so {node} stays: it may have the only copy of a key") from error
         if alone:
             raise RingChangeFailed(
                 f"{node} is the only running server that has {_keys(sorted(alone))}, so it stays. Wait until "
@@ -146,7 +151,7 @@ class MemberRestart(BaseWorld):
         text = ". ".join([_summary(info.node, joins, stopped, starting), *notes, *_still_dead(dead)])
         if failures:
             raise RingChangeFailed(". ".join([text, *failures]))
-        return Restarted(ring, 0, text)
+        return Restarted(ring, 0, text, warns=bool(notes))
 
     async def _stop_all(self) -> None:
         infos = [self.nodes[node] for node in self.members()]
@@ -173,9 +178,11 @@ class MemberRestart(BaseWorld):
         reasons: dict[NodeId, str] = {}
         try:
             await self._launch_all(infos)
-        except KvlabError:  # it's the reason of only one node, and others may not have had their turn
+        except (
+            KvlabError,
+            OSError,
+        ):  # it's about one node, and others may not have had their turn
             reasons = await self._start_each([info for info in infos if info.state is NodeState.STARTING])
-        await self._push_faults()
         if not reasons:
             return []
         first = next(iter(reasons.values()))
@@ -189,7 +196,7 @@ class MemberRestart(BaseWorld):
         for info in infos:
             try:
                 await self._launch(info)
-            except KvlabError as error:
+            except (KvlabError, OSError) as error:
                 await self._end(info)
                 info.state, reasons[info.node] = NodeState.DOWN, str(error).partition("\n")[0]
                 self.tell(events.NodeDied(self.at_ms(), info.node, reasons[info.node]))
@@ -219,10 +226,10 @@ class MemberRestart(BaseWorld):
         try:
             others = (self._saved_store(node) for node in self.members())
             alone = values_only_in(self._saved_store(info.node), others)
-            notes = [f"Only {info.node} had its value of {_keys(alone)}"] if alone else []
+            notes = [f"No remaining server has {info.node}'s value of {_keys(alone)}"] if alone else []
         except UserError as error:
             notes = [f"kvlab can't tell whether the others have all values of {info.node}: {error}"]
-        return [*notes, self._retire(info)]
+        return [*notes, *self._retire(info)]
 
     def _end_faults_of(self, node: NodeId) -> None:
         """Take a node out of the partition and the faulty links, so a new one doesn't inherit them."""

@@ -56,8 +56,7 @@ def test_all_servers_get_the_new_members_in_the_order_of_their_numbers(start):
     cluster = start(LOCAL)
     assert cluster.run("add n10\nremove n2\nadd n4") == [
         "add n10: ok, kvlab stopped all servers, and started them with n10",
-        "remove n2: ok, kvlab stopped all servers, and started them without n2. "
-        "In the simulator, n2 has no file to keep",
+        "remove n2: ok, kvlab stopped all servers, and started them without n2",
         "add n4: ok, kvlab stopped all servers, and started them with n4",
     ]
     assert cluster.nodes == ["n1", "n3", "n4", "n10"]
@@ -113,13 +112,13 @@ def test_running_server_with_the_only_copy_stays_until_it_is_killed(start):
     cluster.put("a", "milk", via="n3")
     with pytest.raises(kvlab.NotDone, match="only running server that has b, c, d and 2 more keys, so it st"):
         cluster.remove("n2")
-    assert "Only n2 had its value of b, c, d and 2 more keys." in cluster.run("kill n2\nremove n2")[1]
+    assert "has n2's value of b, c, d and 2 more keys" in cluster.run("kill n2\nremove n2")[1]
 
 
 def test_removal_names_a_value_that_differs_from_all_others(start):
     cluster = start(LOCAL)
     cluster.run("put cart milk via n1\nput cart eggs via n2")
-    assert "Only n2 had its value of cart." in cluster.run("remove n2")[0]
+    assert "No remaining server has n2's value of cart" in cluster.run("remove n2")[0]
     assert cluster.run("add n2")[0].endswith("n2 starts empty, without the data that it once had")
     assert cluster.stored("cart", at="n2") == []
 

@@ -159,7 +159,7 @@ def test_real_servers_keep_their_ports_and_the_folder_keeps_its_members(design, 
         cluster.add("n3")
         assert views(cluster) == {"n2": "n1 n2 n3", "n3": "n1 n2 n3"}
         kept = data / "removed-1/n1.sqlite"
-        assert cluster.remove("n1").endswith(f"Only n1 had its value of cart. Its file is kept in {kept}")
+        assert cluster.remove("n1").endswith(f"has n1's value of cart. n1's file is kept in {kept}")
         with redis.Redis(port=ports["n2"]) as client:
             assert client.get("cart") == b"eggs"
     with pytest.warns(UserWarning, match="has nodes=2, so --nodes 5 has no effect. To add or remove nodes"):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from kvlab.lab.notices import KEPT, STAYS_S, Notices
+from kvlab.lab.notices import KEPT, STAYS_S, URGENT_S, Notices
 from kvlab.lab.typed_commands import failure_of
 from kvlab.messages import NodeId
 from kvlab.trace.events import Believed
@@ -47,10 +47,19 @@ def test_the_last_notices_can_be_read_again() -> None:
 def test_the_reason_for_a_failure_outlasts_gossip_until_the_next_line() -> None:
     notices, gossip = Notices(), Believed(0, NodeId("n1"), NodeId("n2"), "failed")
     notices.say("n2 didn't answer", 10.0, None, notices.next_line())
-    notices.mark_as_failure("n2 didn't answer")
+    notices.mark_urgent("n2 didn't answer", is_failure=True)
+    assert not notices.is_result  # so no film hides it
     assert not notices.tick(60.0, gossip)
     notices.next_line()
     assert notices.tick(60.0, gossip)
+
+
+def test_a_warning_stays_long_enough_to_be_read() -> None:
+    notices, gossip = Notices(), Believed(0, NodeId("n1"), NodeId("n2"), "failed")
+    notices.mark_urgent("n2's file is kept", is_failure=False)
+    notices.say("n2's file is kept", 0.0, None, notices.next_line())
+    assert not notices.tick(URGENT_S, gossip)
+    assert notices.tick(URGENT_S + 1, gossip)
 
 
 def test_a_key_that_fails_says_why() -> None:
