@@ -25,3 +25,20 @@ def test_only_many_faults_of_a_kind_are_counted():
 
 def test_no_fault_needs_no_sentence():
     assert in_brief([]) == ""
+
+
+def test_report_tells_that_the_members_have_changed(found_in):
+    methods = """
+    @kvlab.replicas
+    def owners(self, key):
+        return self.nodes
+    async def put(self, key, value):
+        self.store[key] = value
+    async def get(self, key):
+        return self.store.get(key)
+"""
+    lines = "put k v via n2; wait 9ms; add n4; wait 9ms; kill n2; remove n2; wait 9ms; check no-lost-writes"
+    explanation = found_in(methods, lines).explanation
+    assert "n4 joins, so kvlab restarts the running servers." in repr(explanation)
+    assert "n2 is removed, so" in repr(explanation)
+    assert explanation.ending[0] == ("At the end", "n1", "n2 (removed)", "n3", "n4")

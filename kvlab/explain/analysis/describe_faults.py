@@ -82,6 +82,7 @@ def fault_spans(
     for transit in transits:
         if transit.lost and transit.lost.why == "by hand" and transit.lost.at_ms <= end_ms:
             yield _one_is_lost(transit, value)
+    yield from _member_changes(lines)
     moves_ms, ends_ms = _moves_ms(lines), _ends_ms(lines)
 
     def what_they_share(index: int) -> tuple[float, float, Harm | None, str]:
@@ -109,6 +110,14 @@ def fault_spans(
             text = f"{_subject(commands, spares_some)} {words}{until}."
             line, detail = indexes[0] if begin_ms == ms else None, _hit_with_the_value(hit, value, begin_ms)
             yield FaultSpan(begin_ms, "", harm.plural, text, hit, line, detail=detail)
+
+
+def _member_changes(lines: Sequence[Step]) -> Iterator[FaultSpan]:
+    for index, line in enumerate(lines):
+        if isinstance(line.command, c.Add | c.Remove) and not line.trouble:
+            node, joins = str(line.command.node), isinstance(line.command, c.Add)
+            text = f"{node} {'joins' if joins else 'is removed'}, so kvlab restarts the running servers."
+            yield FaultSpan(line.at_ms, node, "joins" if joins else "removals", text, line=index)
 
 
 def in_brief(faults: Iterable[FaultSpan]) -> str:

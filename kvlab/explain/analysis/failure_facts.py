@@ -54,7 +54,7 @@ ROUTINE_FROM = 20
 _AT_WORK = (StepKind.CALLED, StepKind.BACKGROUND)
 
 Variables = dict[Variable, Any]
-Stop = events.NodeKilled | events.NodeDied
+Stop = events.NodeKilled | events.NodeDied | events.NodeLeft
 
 
 class Served(NamedTuple):

@@ -58,10 +58,10 @@ DEPTH_MAX = 50
 ENDLESS_LINES = 2000
 """How many lines we follow of a step that is known to be endless."""
 
-_STOPS = (events.NodeKilled, events.NodeDied)
+_STOPS = (events.NodeKilled, events.NodeDied, events.NodeLeft)
 _KEPT_EVENTS = (
     *(events.OpStarted, events.OpEnded, events.ScriptLine),
-    *(events.NodePaused, events.Partitioned),
+    *(events.NodePaused, events.Partitioned, events.NodeLeft),
     *(events.NodeStarting, events.NodeResumed, events.NodeKilled, events.NodeDied, events.NodeFault),
 )
 

@@ -8,6 +8,7 @@ from kvlab.explain.explanation import fits_whole
 from kvlab.explain.recording.steps import LABEL, LOG, StepKind, Variable
 from kvlab.explain.recording.value_snapshots import MISSING, UNSEEN, contains
 from kvlab.explain.text.words import name_of, short
+from kvlab.trace.events import NodeLeft
 
 NOTHING, UNKNOWN = "-", "?"
 OWN_ROWS_MAX = 3
@@ -33,13 +34,19 @@ def ending_of(findings: Findings) -> tuple[tuple[str, ...], ...]:
         cells = []
     if len(set(cells)) > 1:
         rows.append((name_of(LOG), *cells))
-    heading = ("At the end", *(f"{node} (dead)" if node in down else node for node in state))
+    heading = ("At the end", *(_titled(node, down.get(node)) for node in state))
     rows_max = len(rows) + OWN_ROWS_MAX
     for variable in _of_the_reader(findings):
         row = (name_of(variable), *(_cell(own.get(variable, MISSING)) for own in state.values()))
         if (findings.kept and findings.kept.variable == variable) or fits_whole([heading, *rows, row]):
             rows.append(row)
     return (heading, *rows[:rows_max]) if rows else ()
+
+
+def _titled(node: str, stop: object) -> str:
+    if stop is None:
+        return node
+    return f"{node} ({'removed' if isinstance(stop, NodeLeft) else 'dead'})"
 
 
 def _of_the_reader(findings: Findings) -> list[Variable]:

@@ -111,7 +111,7 @@ def troubles_at(record: Record, position: Position) -> dict[str, str]:
     cut_off: dict[str, str] = {}
     for _, event in record.events[: position.events]:
         match event:
-            case events.NodeKilled() | events.NodeDied():
+            case events.NodeKilled() | events.NodeDied() | events.NodeLeft():
                 stopped[event.node] = "dead"
             case events.NodePaused():
                 stopped[event.node] = "paused"
