@@ -6,6 +6,7 @@ import asyncio
 from math import inf
 
 from kvlab.lab.drivers.base import Driver
+from kvlab.lab.instant_replay import InstantReplay
 from kvlab.lab.picture.animation import Film
 
 FRAME_S_MAX = 0.25
@@ -26,6 +27,7 @@ class Player:
         self.hidden = False  # you can't see the picture, so there's nothing to wait for
         self.hurried = False  # what happens now only prepares a scene
         self.rate = 1.0  # seconds of film per second
+        self.replay: InstantReplay | None = None  # it covers the film, which goes on
         self._idle_s = self._unread_s = 0.0
         self._ticked = asyncio.Event()
         self.show(driver)
@@ -33,6 +35,7 @@ class Player:
     def show(self, driver: Driver, since: int | None = None) -> None:
         """Show this driver as it is now. With `since`, first play its log from that place, as a script."""
         self.driver, self._log, self._stopped = driver, driver.timeline, False
+        self.replay = None
         if since is None:
             self.film = Film.still(self._log)
             return
@@ -40,6 +43,10 @@ class Player:
         self.film = Film(self._log.model_at(since), since)
         self.film.scripted = True
         self.film.read(self._log, self._log.at)
+
+    @property
+    def on_screen(self) -> Film:
+        return self.film if self.replay is None else self.replay.film
 
     @property
     def slow_motion(self) -> bool:
@@ -55,7 +62,8 @@ class Player:
         """Let this many seconds pass for the cluster and its film. Returns whether the picture changes."""
         driver, replay = self.driver, self.driver.mode == "replay"
         running, changed = not driver.paused, False
-        if not (replay and self.playing):  # a recording can wait for its film, and a cluster can't
+        waits = replay and (self.playing or self.replay is not None)  # a recording can, and a cluster can't
+        if not waits:
             changed = self._run(elapsed_s) and (replay or not running)  # then the header shows the time
         self._unread_s += elapsed_s
         due = not self.film.crowded or self._unread_s >= CROWD_S or driver.paused
@@ -65,9 +73,23 @@ class Player:
         if not (self._stopped and driver.paused):
             changed |= self._play(min(elapsed_s, FRAME_S_MAX) * (driver.speed if replay else self.rate))
             self._idle_s = 0.0 if self.film.busy else self._idle_s + elapsed_s
+        changed |= self._play_again(min(elapsed_s, FRAME_S_MAX) * self.rate)
         self._ticked.set()
         self._ticked.clear()
         return changed
+
+    def play_again(self) -> None:
+        """Begin an instant replay of the last request. Raises UserError if its events are gone."""
+        self.skip()
+        self.replay = InstantReplay(self._log)
+
+    def _play_again(self, seconds: float) -> bool:
+        if (replay := self.replay) is None or replay.paused:
+            return False
+        replay.advance(seconds)
+        if replay.is_over:
+            self.replay = None
+        return True
 
     def _read(self) -> None:
         self._unread_s = 0.0
@@ -94,7 +116,7 @@ class Player:
         log = self.driver.timeline
         jumped = log.at < self.film.place or (self.driver.paused and log.at != self.film.place)
         if jumped or log is not self._log:
-            self.film, self._log = Film.still(log), log
+            self.film, self._log, self.replay = Film.still(log), log, None
             return True
         return False
 
@@ -114,6 +136,7 @@ class Player:
         if not self.follow_cursor():
             self._read()
         self.film.skip()
+        self.replay = None
         self._idle_s = self._unread_s = inf
 
     async def watched(self, read_s: float) -> None:

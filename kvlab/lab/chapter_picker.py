@@ -32,17 +32,25 @@ class StartScreen(Screen[int | None]):
     ]
 
     def __init__(
-        self, known: Known, theme: Theme, running: int | None = None, *, played_with: bool = False
+        self,
+        known: Known,
+        theme: Theme,
+        running: int | None = None,
+        *,
+        played_with: bool = False,
+        is_own_file: bool = False,
     ) -> None:
         """`running` is the stage of the cluster behind this screen, or the row of the open project.
 
-        If the reader has played with it, ask before another chapter ends it.
+        If the reader has played with it, ask before another chapter ends it. If it runs the reader's own
+        file, its own chapter ends it too.
         """
         super().__init__()
         self.known, self.look, self.running = known, theme, running
         self._numbers = chapter_list.rows()
         self.at = running if running in self._numbers else chapter_list.next_chapter(known)
         self._typed, self._played_with, self._asking = "", played_with, False
+        self._is_own_file = is_own_file
         self._canvas = LabCanvas()
 
     def compose(self) -> ComposeResult:
@@ -86,7 +94,7 @@ class StartScreen(Screen[int | None]):
         stays = self.at == self.running or (
             self.at in chapter_list.lesson_rows() and self.running in chapters()
         )
-        stays = stays or self.at in chapter_list.project_rows()
+        stays = (stays and not self._is_own_file) or self.at in chapter_list.project_rows()
         if self._played_with and not stays:
             self._asking = True
             self._draw()

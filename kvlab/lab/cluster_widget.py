@@ -35,6 +35,13 @@ REST_S_MAX = 0.25
 """Seconds without a new picture, at most."""
 
 
+async def _keys_taken(widget: Widget) -> None:
+    """Wait until the widget has taken the keys in its queue: on a busy machine, they all arrive at once."""
+    taken = asyncio.Event()
+    widget.call_later(taken.set)
+    await taken.wait()
+
+
 class ClusterPane(Widget, can_focus=True):
     """The header, the open tab, the caption and the footer, with the command line above them."""
 
@@ -47,9 +54,9 @@ class ClusterPane(Widget, can_focus=True):
     """
     BINDINGS: ClassVar[list[BindingType]] = [
         # These run before all keys that wait in a queue: the next key already belongs to the other widget.
-        Binding("colon", "open_line('command')", priority=True),
+        Binding("colon", "open_line('command', ':')", priority=True),
         Binding("ctrl+s", "open_line('save')", priority=True),
-        Binding("slash", "open_line('go_to')", priority=True),
+        Binding("slash", "open_line('go_to', '/')", priority=True),
         Binding("escape", "leave_line(False)", priority=True),
         Binding("enter,ctrl+j", "leave_line(True)", priority=True),
     ]
@@ -103,7 +110,7 @@ class ClusterPane(Widget, can_focus=True):
         if player.hidden or driver.paused:  # the other tabs show every event, and the header counts them
             runner.dirty |= driver.timeline.end != self._drawn or self.controls.counts_time
         smooth = player.slow_motion and player.film.moves and not player.film.crowded
-        if runner.dirty and (smooth or now_s >= self._rests_until_s):
+        if runner.dirty and (smooth or player.replay or now_s >= self._rests_until_s):
             self.draw()
             took_s = time.monotonic() - now_s
             self._rests_until_s = now_s + min(took_s / DRAWING_SHARE, REST_S_MAX)
@@ -125,7 +132,7 @@ class ClusterPane(Widget, can_focus=True):
         """Take the lab's keys. The others go on to the screen."""
         if self._line.display and self.app.focused is self._line and not self._typed_before(event):
             return
-        if self.controls.press(event.key):
+        if self.controls.press(event.key, event.character or ""):
             event.stop()
             event.prevent_default()
             self.draw()
@@ -161,17 +168,22 @@ class ClusterPane(Widget, can_focus=True):
         """In the open command line, `:` is only a character, and Enter runs the line."""
         return self._line.display == (action == "leave_line")
 
-    def action_open_line(self, name: str) -> None:
-        self.act(name)
+    async def action_open_line(self, name: str, character: str = "") -> None:
+        """Open the command line, unless the keys before this one have begun a text, such as `cart:7`."""
+        await _keys_taken(self)
+        if character and self.controls.takes_text:
+            self._type(character)
+        else:
+            self.act(name)
+
+    def _type(self, text: str) -> None:
+        for character in text:
+            self.controls.press(character, character)
+        self.draw()
 
     async def action_leave_line(self, do: bool) -> None:
-        """Close the command line, and do what it says.
-
-        It first takes the keys that came before this one: on a busy machine, they all arrive at once.
-        """
-        taken = asyncio.Event()
-        self._line.call_later(taken.set)
-        await taken.wait()
+        """Close the command line, and do what it says."""
+        await _keys_taken(self._line)
         self._line.display = False
         self.screen.set_focus(self)
         if do:
@@ -183,10 +195,13 @@ class ClusterPane(Widget, can_focus=True):
             self._line.display = False
 
     def on_paste(self, event: ui.Paste) -> None:
-        """Open the command line for pasted text."""
+        """Open the command line for pasted text, unless a question takes it."""
         event.stop()
-        self._line.open()
-        self._line.paste(event.text)
+        if self.controls.takes_text:
+            self._type("".join(filter(str.isprintable, event.text)))
+        else:
+            self._line.open()
+            self._line.paste(event.text)
 
     def on_command_line_entered(self, entered: CommandLine.Entered) -> None:
         self.controls.begin(self.controls.do_typed(entered.lines))

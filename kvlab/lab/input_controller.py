@@ -19,14 +19,17 @@ from kvlab.course.progress import user_state
 from kvlab.facts.stale_replicas import all_keys
 from kvlab.lab import actions
 from kvlab.lab.actions import Action, load_line, load_rate
+from kvlab.lab.captions.scene_caption import sentence
 from kvlab.lab.choose_caption import caption_of
 from kvlab.lab.cluster_lifecycle import Runner
 from kvlab.lab.defaults import default_config
+from kvlab.lab.dialogs import Dialog, OpenDialog
 from kvlab.lab.drawing.canvas import Canvas, Size
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.drivers.base import Driver
 from kvlab.lab.node_picker import NumberPrompt
 from kvlab.lab.picture.scene import Scene, scene_of
+from kvlab.lab.prompts import TextPrompt
 from kvlab.lab.screen import help_pages
 from kvlab.lab.screen.compose import compose, page_size
 from kvlab.lab.screen.recent_notices import full_text
@@ -34,7 +37,7 @@ from kvlab.lab.selection import Selection
 from kvlab.lab.tabs.build_view import view_of
 from kvlab.lab.tabs.message_rows import in_flight
 from kvlab.lab.tabs.source_lines import Source, source_of
-from kvlab.lab.tabs.view_model import Tab, View
+from kvlab.lab.tabs.view_model import Caption, Tab, View
 from kvlab.lab.tour_runner import TourRunner
 from kvlab.lab.tours.tour import check_command, next_tour
 from kvlab.lab.typed_commands import explained, failure_of
@@ -58,7 +61,7 @@ class Controls:
         self.size: Size = (0, 0)
         self.tab: Tab = "cluster"
         self.pointed = ""  # what a click would do at the place of the mouse
-        self.question: NumberPrompt | None = None
+        self.dialog: OpenDialog | None = None  # its result is an action
         self.selection = Selection()
         self.keys: list[Action] = list(actions.ACTIONS)  # the first one that fits a key counts
         self.view_filters: list[Callable[[View], View]] = []  # others' last word on each view
@@ -77,7 +80,8 @@ class Controls:
             "open_stage": lambda number: begin(self.open(default_config(int(number)))),
             "next_tour": self._next_tour,
             "come_back": lambda: begin(runner.come_back()),
-            "tour": lambda: begin(self.touring.take()),
+            "tour": self._take_step,
+            "again": self._play_again,
             "check_piece": lambda number: self.name_check(int(number)),
             "help": self._turn_help,
             "maximize": lambda: self.open_tab("operation" if self.tab != "operation" else self._tab_before),
@@ -131,7 +135,7 @@ class Controls:
     def draw(self) -> Canvas:
         """Draw the lab in `size`."""
         self.runner.dirty = False
-        scene = scene_of(self.runner.player.film)
+        scene = scene_of(self.runner.player.on_screen)
         return self.compose(self.view(captioned=True), self.size, self.theme, scene)
 
     def view(self, *, captioned: bool = False) -> View:
@@ -151,6 +155,8 @@ class Controls:
         view = replace(
             view,
             simulated=driver.kind == "sim",
+            has_data_dir=driver.has_data_dir,
+            replaying=runner.player.replay is not None,
             ready=runner.ready and not starting,
             moment=driver.moment(),
             slow_motion=runner.player.playing,
@@ -169,7 +175,7 @@ class Controls:
             loading=str(load.load) if load is not None else "",
             load_left_ms=load.load.ms - (view.now_ms - load.since_ms) if load is not None else 0.0,
             load_rate=self._load_rate,
-            prompt=self.question.prompt if self.question else prompt,
+            prompt=self.dialog.question.prompt if self.dialog else prompt,
         )
         if self.tab == "messages":
             chosen.keep_row(view)
@@ -178,21 +184,31 @@ class Controls:
             view = replace(view, caption=caption_of(view, film, self.touring))
         for changed in self.view_filters:
             view = changed(view)
+        if captioned and (replay := runner.player.replay) is not None:
+            aside = "space: go on" if replay.paused else "space: stop"
+            view = replace(
+                view, caption=Caption(sentence(replay.film), "End the replay.", "skip_film", aside)
+            )
         return view if self._page is None else replace(view, page=self._page(view))
 
     # -- keys and clicks -----------------------------------------------------------------------------
 
-    def press(self, key: str) -> bool:
+    @property
+    def takes_text(self) -> bool:
+        """Whether each character is part of an answer, and so no key of the lab."""
+        return self.dialog is not None and isinstance(self.dialog.question, TextPrompt)
+
+    def press(self, key: str, character: str = "") -> bool:
         """Do what this key does, named as Textual names it. Returns whether it does anything here."""
         key = "enter" if key == "ctrl+j" else key  # as it comes if you type before the lab has the terminal
         if self._confirm is not None:
             (_, do), self._confirm, self.runner.dirty = self._confirm, None, True
             if key == "y":
                 do()
-            if key in ("y", "escape"):
+            if key in ("y", "n", "escape"):
                 return True
-        if self.question is not None and self.question.takes(key):
-            self._answer(self.question, key)
+        if self.dialog is not None and self.dialog.question.takes(key, character):
+            self._answer(self.dialog, key, character)
             return True
         if key == "escape":
             return self._cancel()
@@ -204,9 +220,11 @@ class Controls:
     def act(self, name: str) -> None:
         """Do an action. If it doesn't work now, say why."""
         self.runner.dirty, self._confirm = True, None
-        question, self.question = self.question, None
+        dialog, self.dialog = self.dialog, None
         page, self._page = self._page, None  # any key closes the page
-        if name == "quit" and question is not None:  # q leaves the question, not the lab
+        if name == "quit" and dialog is not None:  # q leaves the question, not the lab
+            return
+        if self._during_replay(name):
             return
         if name == "full_text":
             self._page = None if page else full_text
@@ -218,18 +236,41 @@ class Controls:
             self._help = 0
         self.say("")
         with explained(name, self.say):
-            if name.startswith("!"):
-                self.pointed = ""
-                self.begin(self.runner.do_lines(name[1:].splitlines(), failure_of))
+            if name.startswith("!cluster "):
+                self.ask_before_replacing(
+                    f"start one with {name.partition(' ')[2]}", partial(self._run, name)
+                )
+            elif name.startswith("!"):
+                self._run(name)
             elif action := next((action for action in self.keys if action.name == name), None):
                 self._do(action)
             else:
                 handler, *arguments = name.split()
                 self.handlers[handler](*arguments)
 
+    def _run(self, action: str) -> None:
+        self.pointed = ""
+        self.begin(self.runner.do_lines(action.removeprefix("!").splitlines(), failure_of))
+
     def confirm(self, question: str, do: Callable[[], object]) -> None:
         """Ask this question, and `do` it if the next key is y."""
         self._confirm, self.runner.dirty = (question, do), True
+
+    def ask_before_replacing(self, instead: str, do: Callable[[], object]) -> None:
+        """`do` what ends the cluster. If you have done something of your own with it, ask first."""
+        if self.touring.has_left and not self.driver.fixed:
+            self.confirm(f"End this cluster, and {instead}? (y/n)", do)
+        else:
+            do()
+
+    def _during_replay(self, name: str) -> bool:
+        """Space stops an instant replay, and any other action ends it. Returns whether that was all."""
+        player = self.runner.player
+        if player.replay is not None and name == "pause_view":
+            player.replay.paused = not player.replay.paused
+            return True
+        replay, player.replay = player.replay, None
+        return replay is not None and name in ("go_on", "next")
 
     def _do(self, action: Action) -> None:
         view = self.view()
@@ -237,7 +278,11 @@ class Controls:
             key = self.theme.key(action.shown_key or action.key)
             self.say(f"{key} ({action.label}) doesn't work now: {refusal}.")
         elif action.nodes is not None:
-            self.question = NumberPrompt(action, action.nodes(view))
+            self.dialog = OpenDialog(self._which_node(action, action.nodes(view)))
+        elif action.dialog is not None:
+            self.dialog = OpenDialog(self._for_the_cluster(action.dialog(self.view)))
+        elif action.replaces_for:
+            self.ask_before_replacing(action.replaces_for, self.handlers[action.name])
         elif action.tab is not None:
             self.open_tab(action.tab)
         elif action.line is not None:
@@ -245,23 +290,33 @@ class Controls:
         else:
             self.handlers[action.name]()
 
-    def _answer(self, question: NumberPrompt, key: str) -> None:
-        self.question, self.runner.dirty = None, True  # a wrong answer ends it, too
+    def _which_node(self, action: Action, names: Sequence[str]) -> Dialog:
+        name = yield NumberPrompt(action.label, names, action.asks)
+        return f"{action.name} {name}" if action.line is None else f"!{action.line(self.view(), name)}"
+
+    @staticmethod
+    def _for_the_cluster(dialog: Dialog) -> Dialog:
+        return f"!{(yield from dialog)}"
+
+    def _answer(self, dialog: OpenDialog, key: str, character: str) -> None:
+        self.dialog, self.runner.dirty = None, True  # a wrong answer ends it, too
         with explained("", self.say):
-            name, line = question.press(key), question.action.line
-            if name is None:
-                self.question = question
+            action = dialog.press(key, character)
+            if action is None:
+                self.dialog = dialog
             else:
-                self.act(f"{question.action.name} {name}" if line is None else f"!{line(self.view(), name)}")
+                self.act(action)
 
     def close_prompts(self) -> None:
         """Close all that waits for a key: a question, the help, or a page."""
-        self._help, self._page, self.question, self._confirm = 0, None, None, None
+        self._help, self._page, self.dialog, self._confirm = 0, None, None, None
 
     def _cancel(self) -> bool:
         """Go back by one: close what is open, or else leave the tab. Returns whether there was anything."""
-        if self.question is not None or self._help or self._page is not None:
+        if self.dialog is not None or self._help or self._page is not None:
             self.close_prompts()
+        elif self.runner.player.replay is not None:
+            self.runner.player.skip()
         elif self.driver.leave_branch():
             return True
         elif not self.runner.notices.text:
@@ -280,7 +335,8 @@ class Controls:
 
     async def do_typed(self, lines: Sequence[str]) -> None:
         """Do lines one after the other. Each is for the lab, or else for the cluster."""
-        self._help, self._page = 0, None
+        self.close_prompts()
+        self.runner.player.replay = None
         self.say("")
         for line in lines:
             text = line.removeprefix(":").strip()
@@ -302,11 +358,26 @@ class Controls:
         if do := self.view(captioned=True).caption.do:
             self.act(do)
 
+    def _take_step(self) -> None:
+        """Take the tour's next step. If that replaces a cluster that isn't the tour's own, ask first."""
+
+        def take() -> None:
+            self.begin(self.touring.take())
+
+        if self.touring.offer().replaces_yours and not self.driver.fixed:
+            self.confirm("End this cluster, and go on with the tour on a fresh one? (y/n)", take)
+        else:
+            take()
+
+    def _play_again(self) -> None:
+        self.open_tab("cluster")
+        self.runner.player.play_again()
+
     def _next_tour(self) -> None:
-        """Open the next stage. If that ends a tour that isn't over, ask first."""
+        """Open the next stage. If that ends a tour that isn't over, or your own play, ask first."""
         number = next_tour(self.driver.config.number)
         go = partial(self.act, f"open_stage {number}")
-        if self.touring.offer().over:
+        if self.touring.offer().over and not self.touring.has_left:
             go()
         else:
             self.confirm(f"End this cluster, and begin the tour of chapter {number}? (y/n)", go)

@@ -1,45 +1,88 @@
-"""Ask which node an action is for, or which step of a demo. Pure: it takes keys, and returns a name."""
+"""Prompts for nodes: one of them, or the two sides of a cut. The steps of a demo have numbers too."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 
 from kvlab.errors import UserError
-from kvlab.lab.actions import Action
-from kvlab.messages import NodeId
 
 
 class NumberPrompt:
-    """Asks for the number of one of these nodes, digit by digit."""
+    """Asks for one of these names by its number, digit by digit: a node, or a step of a demo."""
 
-    def __init__(self, action: Action, names: Sequence[NodeId]) -> None:
-        self.action, self.names = action, names
+    def __init__(self, verb: str, names: Sequence[str], asks: str = "which node") -> None:
+        self.verb, self.names, self.asks = verb, names, asks
         self.numbers = " ".join(name.removeprefix("n") for name in names)
         self.typed = ""
 
     @property
     def prompt(self) -> str:
-        """The question, its possible answers, and what was typed so far."""
-        return f"{self.action.label} {self.action.asks}? {self.numbers}   (Esc or q: none) {self.typed}"
+        return f"{self.verb} {self.asks}? {self.numbers}   (Esc or q: none) {self.typed}"
 
-    @staticmethod
-    def takes(key: str) -> bool:
-        """Return whether this key is part of an answer."""
+    def takes(self, key: str, character: str = "") -> bool:
         return key.isdecimal() or key in ("enter", "backspace")
 
-    def press(self, key: str) -> NodeId | None:
-        """Take a digit, enter or backspace. Returns the node as soon as it's clear which one is meant.
+    def press(self, key: str, character: str = "") -> str | None:
+        """Return the name as soon as it's clear which one is meant.
 
-        Enter ends a number that could go on, such as 1 if there's also n10. Raises UserError if none fits.
+        Enter ends a number that could go on, such as 1 if there's also n10.
         """
         if key == "backspace":
             self.typed = self.typed[:-1]
             return None
         self.typed += key if key != "enter" else ""
-        name = NodeId(self.action.name_of(self.typed))
+        name = f"n{self.typed}" if self.asks == "which node" else self.typed
         longer = any(other.startswith(name) and other != name for other in self.names)
         if name in self.names and (key == "enter" or not longer):
             return name
         if name not in self.names and not longer:
-            raise UserError(f"{self.action.label} {name}: that's not possible. Choose one of {self.numbers}")
+            raise UserError(f"{self.verb} {name}: that's not possible. Choose one of {self.numbers}")
         return None
+
+
+class SidesPrompt:
+    """Asks for the two sides of a cut. A node's number moves it to the other side, and Enter ends."""
+
+    def __init__(self, names: Sequence[str]) -> None:
+        self.names = names
+        self._left: list[str] = []
+        self._number = NumberPrompt("move", names)
+
+    @property
+    def sides(self) -> str:
+        """The sides as `partition` takes them."""
+        left = [name for name in self.names if name in self._left]
+        right = [name for name in self.names if name not in self._left]
+        return " ".join((*left, "|", *right))
+
+    @property
+    def _has_two_sides(self) -> bool:
+        return 0 < len(self._left) < len(self.names)
+
+    @property
+    def prompt(self) -> str:
+        if self._number.typed:
+            keys = f"{self._number.typed}: a digit, or Enter"
+        else:
+            keys = "Enter cuts" if self._has_two_sides else "a number moves a node"
+        return f"cut {self.sides}   ({keys}, Esc: none)"
+
+    def takes(self, key: str, character: str = "") -> bool:
+        return self._number.takes(key)
+
+    def press(self, key: str, character: str = "") -> str | None:
+        if self._number.typed or key.isdecimal():
+            if name := self._number.press(key):
+                self._move(name)
+        elif key == "backspace":
+            del self._left[-1:]
+        elif self._has_two_sides:
+            return self.sides
+        return None
+
+    def _move(self, name: str) -> None:
+        self._number.typed = ""
+        if name in self._left:
+            self._left.remove(name)
+        else:
+            self._left.append(name)

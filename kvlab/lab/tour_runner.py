@@ -40,6 +40,14 @@ class TourRunner:
         return self.runner.lines_begun == self._lines_begun + in_step
 
     @property
+    def has_left(self) -> bool:
+        """Whether your cluster has changes that the tour didn't make, also those of a Redis client."""
+        if self.runner.visiting or self.busy:
+            return self.runner.played_with and not self.is_alone
+        self.offer()  # it notices a cluster of another stage
+        return self._tour.has_left(self.runner.driver.model)
+
+    @property
     def waiting(self) -> str:
         """What the step waits for, if that takes longer than usual."""
         return self._stepper.waiting if self._stepper else ""

@@ -69,7 +69,7 @@ def test_one_key_shows_the_mechanism_of_the_stage_and_the_servers_again(stage: i
 
 def test_each_action_has_its_own_word_to_type() -> None:
     for action in ACTIONS:
-        if action.line is None and action.name not in ("command", "save"):
+        if not action.is_command and action.name not in ("command", "save"):
             assert find_word(action.word) is action
             if find_word(action.word, shown="ring") is action:
                 with pytest.raises(ScriptError):

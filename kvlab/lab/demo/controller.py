@@ -192,6 +192,8 @@ class Talk:
             step = replace(step, answer="", busy=True)
         if step.busy and self.presenter.target is None:
             step = replace(step, why_not_next="")
+        if view.replaying:
+            step = replace(step, voting=False)
         if step.voting and self.presenter.target is None and self._checkpoint is not None:
             step = replace(step, voting=not (past or self._checkpoint.asked_to_see()))
         return replace(view, narration=replace(step, past=past, before=None if past else self._before))

@@ -45,16 +45,19 @@ def _paragraphs(step: Narration) -> list[tuple[str, str]]:
     return paragraphs
 
 
-def status(canvas: Canvas, y: int, step: Narration, notice: str) -> None:
-    """Draw a row: the number of the step, a notice if there is one, and the next key on the right."""
+def status(canvas: Canvas, y: int, step: Narration, notice: str, keys: str | None = None) -> None:
+    """Draw a row: the number of the step, a notice if there is one, and these keys or the next one."""
     canvas.fill(y)
     x = canvas.put(1, y, f" {step.place} of {step.of} ", BACKGROUND, ACCENT, bold=True) + 1
-    keys = "r: try again, c: skip" if step.failed is not None else _next_key(step, canvas.theme)
+    if keys is None:
+        keys = _next_key(step, canvas.theme)
     canvas.put(canvas.width - len(keys) - 1, y, keys, ACCENT, bold=True)
     canvas.put(x, y, fit(notice or step.again, canvas.width - x - len(keys) - 3, CUT), ACCENT)
 
 
 def _next_key(step: Narration, theme: Theme) -> str:
+    if step.failed is not None:
+        return "r: try again, c: skip"
     if step.past:
         return "End: back to the present"
     if step.busy:

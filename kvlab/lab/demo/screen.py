@@ -36,7 +36,7 @@ def _with_step(canvas: Canvas, view: View, scene: Scene | None) -> None:
         return
     rows = canvas.height - 1
     notice = view.prompt or click_hint(view.pointed) or view.notice
-    status(canvas, rows, step, notice or _said(view, step, canvas.width))
+    status(canvas, rows, step, notice or _said(view, step, canvas.width), _keys(view))
     text = _text_rows(step, canvas.width, rows)
     narration(canvas.part(0, 0, height=text), step)
     below = canvas.part(0, text, height=rows - text)
@@ -61,7 +61,15 @@ def _text_rows(step: Narration, width: int, rows: int) -> int:
     return max(usual, min(rows_of(step, width), rows - PICTURE_ROWS_MIN))
 
 
+def _keys(view: View) -> str | None:
+    """Return the keys for the last row, if they aren't those of the step. A prompt names its own."""
+    if view.prompt:
+        return ""
+    return "Esc: end replay" if view.replaying else None
+
+
 def _said(view: View, step: Narration, width: int) -> str:
     """Return the lab's sentence while something travels, if it fits. Afterward, the teacher speaks."""
     said = view.caption.sentence
-    return said if view.slow_motion and not step.again and len(said) <= width - STATUS_COLUMNS else ""
+    is_moving = view.slow_motion or view.replaying
+    return said if is_moving and not step.again and len(said) <= width - STATUS_COLUMNS else ""

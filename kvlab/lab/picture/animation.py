@@ -99,14 +99,15 @@ class Film:
         self._faulty = False  # something was cut or killed
 
     @classmethod
-    def still(cls, timeline: Timeline) -> Film:
-        """Return the picture at the cursor of the log, without playing anything."""
-        first = max(timeline.first, timeline.at - STILL_EVENTS_MAX)
-        starts = (at for at in range(timeline.at - 1, first, -1) if type(timeline.event(at)) is e.OpStarted)
+    def still(cls, timeline: Timeline, place: int | None = None) -> Film:
+        """Return the picture at this place of the log, or at its cursor, without playing anything."""
+        place = timeline.at if place is None else place
+        first = max(timeline.first, place - STILL_EVENTS_MAX)
+        starts = (at for at in range(place - 1, first, -1) if type(timeline.event(at)) is e.OpStarted)
         for begun in list(islice(starts, 2)):  # one for each client
             first = begun - 1
         film = cls(timeline.model_at(first), first)
-        film.read(timeline, timeline.at)
+        film.read(timeline, place)
         film.skip()
         if film.news is not None and not isinstance(film.news, Flight):
             film._result_s -= (film.model.at_ms - film.news.at_ms) / 1000  # it may be long ago

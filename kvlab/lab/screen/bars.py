@@ -27,8 +27,9 @@ def header(canvas: Canvas, view: View, up: int, *, with_tabs: bool) -> None:
     """Draw the stage, how many nodes are up, and where in time the screen is. Your own files come first."""
     canvas.fill(0, BAR)
     moment = view.moment
-    plain = moment.kind != "replay" and not moment.paused
+    plain = moment.kind != "replay" and not moment.paused and not view.replaying
     badge = "slow motion" if plain and view.slow_motion else moment.badge
+    badge = "INSTANT REPLAY" if view.replaying else badge
     end = canvas.width - len(badge) - 1
     if plain:
         canvas.put(end, 0, badge, ACCENT if view.slow_motion else DIM, BAR)

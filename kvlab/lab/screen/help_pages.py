@@ -18,7 +18,13 @@ MOUSE = (
     ("", "a gap to build a wall, the wall to heal it."),
 )
 TABS = ("2 to 7", "Look inside: messages, data, the code that runs.")
+AGAIN = ("A", "Play the last request again, slowly.")
+MORE_FAULTS = ("P C D", "Choose a cut's sides. Cut one way. Wipe a disk.")
+IN_A_DEMO = (("K G", "Write any key. Read any key."), MORE_FAULTS, AGAIN, *MOUSE)
+RESIZE = ("a x", "Add a server. Remove a server.")
 IN_THE_LAB = (
+    MORE_FAULTS,
+    AGAIN,
     ("Enter", "Take the step below the picture."),
     *MOUSE,
     ("o", "See the ring, quorum, clocks, gossip or trees."),
@@ -32,7 +38,12 @@ WITH_A_DESIGN = (
     ("f", "Each save runs the fuzzer. Watch the run that it found."),
     ("u", "Load your edit into a fresh cluster."),
 )
-IN_A_REPLAY = (("< >", "Jump to the news before, or after."), ("/", "Go to a time, such as 12.4s."), TABS)
+IN_A_REPLAY = (
+    ("< >", "Jump to the news before, or after."),
+    ("/", "Go to a time, such as 12.4s."),
+    AGAIN,
+    TABS,
+)
 OF_ONE_KEY = {
     "step": "Go one step on.",
     "step_back": "Go one step back.",
@@ -63,15 +74,18 @@ def _first(canvas: Canvas, view: View) -> None:
     shown = actions.main_keys(view)
     rows = [(canvas.theme.key(one.shown_key or one.key), one.label, _explained(one, view)) for one in shown]
     also: tuple[tuple[str, str], ...]
-    also = MOUSE if view.narration else IN_A_REPLAY if view.moment.kind == "replay" else IN_THE_LAB
+    also = IN_A_DEMO if view.narration else IN_A_REPLAY if view.moment.kind == "replay" else IN_THE_LAB
     also = also if view.design is None else WITH_A_DESIGN
-    top = int(canvas.height > len(rows) + len(also) + 2)
+    also = (RESIZE, *also) if view.design is not None and view.stage.resizes else also
+    spare = canvas.height - 1 - len(rows) - len(also)
+    top, gap = int(spare > 1), int(spare > 0)
+    also = also[: canvas.height - 1 - len(rows)]  # the next page has all keys
     left = max(1, (canvas.width - 72) // 2)
     for y, (key, label, text) in enumerate(rows, start=top):
         canvas.put(left, y, f"{key:>6}", ACCENT, bold=True)
         canvas.put(left + 8, y, label, bold=True)
         canvas.put(left + 17, y, fit(text, canvas.width - left - 17))
-    for y, (key, text) in enumerate(also, start=top + len(rows) + 1):
+    for y, (key, text) in enumerate(also, start=top + len(rows) + gap):
         canvas.put(left, y, f"{key:>6}", ACCENT, bold=True)
         canvas.put(left + 8, y, text)
 
@@ -80,6 +94,10 @@ def _explained(action: actions.Action, view: View) -> str:
     """Return the help of a key as a sentence, with what the list of all keys has no room for."""
     text = f"{action.help[0].upper()}{action.help[1:]}."
     match action.name:
+        case "put":
+            return f"{text} K: any key."
+        case "get":
+            return f"{text} G: any key."
         case "kill":
             return f"{text} Then type its number."
         case "restart":

@@ -82,6 +82,7 @@ class View(msgspec.Struct, frozen=True, kw_only=True):
     stage: Stage
     mine: tuple[str, ...] = ()  # the reader's own files, if they run
     simulated: bool = False
+    has_data_dir: bool = False  # its data outlasts the lab
     ready: bool = True
     nodes: tuple[TracedNode, ...] = ()
     groups: tuple[tuple[NodeId, ...], ...] = ()  # sides of a cut
@@ -116,6 +117,7 @@ class View(msgspec.Struct, frozen=True, kw_only=True):
     tab: Tab = "cluster"
     caption: Caption = Caption()
     slow_motion: bool = False  # the picture is still showing what happened
+    replaying: bool = False  # the picture shows the last request again, and not the present
     pointed: str = ""  # what a click would do at the place of the mouse
     title: str = ""  # for the header, in place of the stage
     more_keys: tuple[str, ...] = ()  # names of actions that the footer must show

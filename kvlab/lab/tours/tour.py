@@ -62,6 +62,7 @@ class Offer(msgspec.Struct, frozen=True, kw_only=True):
     then: TourPoint
     setup: tuple[str, ...] = ()  # to run first, at full speed
     lines: tuple[str, ...] = ()  # to watch
+    replaces_yours: bool = False  # the setup ends a cluster that isn't only the tour's
     over: bool = False
     ending: str = ""  # two lines, to show instead of the sentence
     next_stage: int | None = None
@@ -113,7 +114,8 @@ class Tour:
         if step is SUMMARY:
             return self._step(progress)
         if step.fresh:
-            return self._step(replace(progress, config=self._fitting(progress.config)))
+            offer = self._step(replace(progress, config=self._fitting(progress.config)))
+            return replace(offer, replaces_yours=self._strayed(model, log, progress, begun))
         if progress.config != (fitting := self._fitting(progress.config)):
             start = TourPoint(fitting, 1, self._step(TourPoint(fitting)).lines)
             return self._repeat(start, "The tour needs other settings. Start a fresh cluster.")
@@ -125,6 +127,20 @@ class Tour:
         waits = list(takewhile(lambda line: not _without([line], WAITS), reversed(owed)))[::-1]
         offer = self._step(progress)
         return replace(offer, setup=(*(() if begun else waits), *offer.setup), lines=offer.lines[begun:])
+
+    def has_left(self, model: Model) -> bool:
+        """Return whether you have changed the cluster in another way than the tour does."""
+        log = _commands(model)
+        is_written = any(op.kind != "get" for op in model.operations.values())
+        if not (is_written or _without(log, HARMLESS)):
+            return False
+        if self._stopped is not None:
+            return self.offer(model).replaces_yours
+        if self._progress is None:
+            return True
+        if self._progress.number > self._last or model.config.own_code:
+            return self._strayed(model, log, self._progress, 0)
+        return self._strayed(model, log, *self._by_hand(self._progress, log[len(self._log) :]))
 
     def done(self, offer: Offer, model: Model) -> None:
         """Note that the lines of this offer have run. `model` is the cluster after them."""
@@ -160,7 +176,8 @@ class Tour:
         # Even a read can change a step: it repairs a copy, or gives its client a newer context.
         ours = Counter(self._step(progress).then.lines) | Counter(progress.lines)
         alone = Counter(_without(log, ("cluster",))) <= ours
-        return replace(again, stopped=mismatch, check=_suspect(model) if alone else None)
+        check = _suspect(model) if alone else None
+        return replace(again, stopped=mismatch, check=check, replaces_yours=not alone)
 
     def _step(self, progress: TourPoint) -> Offer:
         step, config, before = self._steps[progress.number], progress.config, progress.lines
@@ -185,7 +202,9 @@ class Tour:
 
     def _repeat(self, progress: TourPoint, text: str) -> Offer:
         setup = (str(StartCluster.of(progress.config)), *progress.lines)
-        return Offer(text=text, number=progress.number, of=self._last, then=progress, setup=setup)
+        return Offer(
+            text=text, number=progress.number, of=self._last, then=progress, setup=setup, replaces_yours=True
+        )
 
     def _end(self, progress: TourPoint, *, quiet: bool) -> Offer:
         result = NO_MISTAKE if progress.config.own_code else f"Fixed: {self.plan.fixed}"
@@ -226,7 +245,8 @@ class Tour:
 
     def _strayed(self, model: Model, log: list[str], progress: TourPoint, begun: int) -> bool:
         """Return whether anything but the tour has changed the cluster."""
-        tour = _without([*progress.lines, *self._step(progress).lines[:begun]], HARMLESS)
+        of_this_step = self._step(progress).lines[:begun] if begun else ()
+        tour = _without([*progress.lines, *of_this_step], HARMLESS)
         if self._spoiled or StartCluster.of(model.config) != StartCluster.of(progress.config):
             return True
         # A Redis client and a crash leave no command in the log.
