@@ -10,8 +10,6 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any, TypeVar, cast
 
-from msgspec.structs import replace
-
 from kvlab import messages
 from kvlab.config import ClusterConfig
 from kvlab.copies import Copy, Item, Key, Siblings
@@ -221,10 +219,15 @@ class NodeHost(OwnHost):
         except Exception:
             return ()
 
-    def detailed(self, sent: events.Sent, message: object) -> events.Sent:
-        if isinstance(message, Invoke):
-            return replace(sent, shown=message.shown, line=message.line)
-        return replace(sent, shown=message.shown) if isinstance(message, Invoked) else sent
+    def sent_event(self, msg: str, to: NodeId, frame: Frame, size: int, question: str) -> events.Sent:
+        """A call says itself what it carries, and from which line it comes."""
+        call: object = frame.body
+        if not isinstance(call, (Invoke, Invoked)):
+            return super().sent_event(msg, to, frame, size, question)
+        line = call.line if type(call) is Invoke else 0
+        return events.Sent(
+            self.at_ms(), self.me, msg, to, call.called, size, frame.op, question, line=line, shown=call.shown
+        )
 
     def keep(self, table: str, key: bytes, data: bytes | None) -> None:
         self._unsaved[table, key] = data

@@ -48,6 +48,14 @@ def briefly(*values: object) -> str:
     return sendable(", ".join(map(_SHORT.repr, values)))[:PREVIEW]
 
 
+def quickly(*values: object) -> str:
+    """Do the same for small values, but faster. The order of a set may differ from run to run."""
+    try:
+        return sendable(", ".join(map(repr, values)))[:PREVIEW]
+    except Exception:  # of the design's own `__repr__`
+        return briefly(*values)
+
+
 def in_detail(value: object) -> str:
     """Write a saved value, or a context."""
     text = sendable(_DETAILED.repr(value))

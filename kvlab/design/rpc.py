@@ -9,13 +9,14 @@ from functools import partial
 from typing import Any, TypeAlias
 
 from kvlab.design.disk.serialize import Packer, sendable
-from kvlab.design.previews import briefly
+from kvlab.design.previews import briefly, quickly
 from kvlab.design.tasks import Tasks, is_meant, require_fit
 from kvlab.errors import OperationError, PeerRefused, PeerSilent, Unknown
 from kvlab.messages import FRAME_BYTES_MAX, NodeId, Reply, Request
 from kvlab.trace.events import PREVIEW, Labeled
 from kvlab.usercode.host import OwnHost
 from kvlab.usercode.load_file import PieceFailed
+from kvlab.world.event_emitter import current_op
 
 Method: TypeAlias = Callable[..., Any]
 
@@ -176,7 +177,13 @@ class Calls:
             raise self._misuse(str(error)) from None
         if not self.host.watched:
             return Invoke(name, packed, waits)
+        if self._is_routine(packed):
+            return Invoke(name, packed, waits, quickly(*args))
         return Invoke(name, packed, waits, briefly(*args), self.tasks.line())
+
+    def _is_routine(self, packed: bytes) -> bool:
+        """Return whether an idle process sends such messages all the time. Their events must be cheap."""
+        return len(packed) < PREVIEW and not (self.host.simulated or current_op.get())
 
     def _name_of(self, method: Any, args: Sequence[object]) -> str:
         """Return the method's name in its class, which a decorator may hide. Raises if it doesn't fit."""
@@ -235,8 +242,10 @@ class Calls:
             packed = self._packed(result)
         except (TypeError, ValueError) as error:
             raise self.host.mistake(getattr(self.node, request.called), f"its result: {error}") from None
-        shown = briefly(result) if self.host.watched and result is not None else ""
-        return Invoked(f"{request.called}_ok", packed, shown)
+        if result is None or not self.host.watched:
+            return Invoked(f"{request.called}_ok", packed)
+        write = quickly if self._is_routine(packed) else briefly
+        return Invoked(f"{request.called}_ok", packed, write(result))
 
     async def unanswered(self, sender: NodeId, request: Invoke) -> None:
         try:

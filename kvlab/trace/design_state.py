@@ -5,7 +5,7 @@ Memory is bounded: the last 256 rows of each disk, 200 changes of beliefs, and 8
 
 from __future__ import annotations
 
-from typing import NamedTuple
+from typing import NamedTuple, TypeAlias
 
 import msgspec
 from msgspec.structs import replace
@@ -20,8 +20,13 @@ NEW_CONDITIONS = (e.NodeReady, e.NodeResumed, e.Partitioned, e.LinkChanged)
 """After one of these, replicas may differ, or be able to talk again."""
 FAULTS = (*NEW_CONDITIONS, e.NodeKilled, e.NodeDied, e.NodePaused)
 
+Way: TypeAlias = tuple[frozenset[NodeId], str]
+"""A pair of nodes, and a method."""
+
 
 class Traffic(NamedTuple):
+    """Calls and their answers."""
+
     messages: int = 0
     size: int = 0
 
@@ -38,8 +43,7 @@ class Repair(msgspec.Struct, frozen=True):
     removed: int
     pairs: frozenset[frozenset[NodeId]]
     """Each node that has stored something, with the sender of the message before that."""
-    traffic: dict[tuple[frozenset[NodeId], str], Traffic]
-    """Calls and their answers, by pair of nodes and method."""
+    traffic: dict[Way, Traffic]
 
 
 class DesignState(msgspec.Struct):
@@ -54,7 +58,7 @@ class DesignState(msgspec.Struct):
     """When a server last stopped or started, or the network changed."""
     since_ms: float = 0.0
     """The last write, restart or change of the network."""
-    traffic: dict[tuple[frozenset[NodeId], str], Traffic] = {}
+    traffic: dict[Way, Traffic] = {}
     """In the background since then."""
     repair: Repair | None = None
 
@@ -67,8 +71,7 @@ class DesignState(msgspec.Struct):
             self.fault_ms = event.at_ms
         match event:
             case e.Sent(op=""):
-                way = frozenset((event.node, event.to)), method_of(event)
-                self.traffic[way] = self.traffic.get(way, Traffic()).plus(Traffic(1, event.size))
+                self._sent(event)
             case e.Believed():
                 self.beliefs = (*self.beliefs, event)[-BELIEFS_MAX:]
             case e.Saved():
@@ -89,6 +92,15 @@ class DesignState(msgspec.Struct):
         """Forget where keys belong, but keep one sample to compare with."""
         self.placed_before = None if undone else next(iter(self.placements.values()), None)
         self.placements = {}
+
+    def _sent(self, event: e.Sent) -> None:
+        """The event of a real process can come after the change that its message has caused."""
+        if event.at_ms >= self.since_ms:
+            _count(self.traffic, event)
+        repair = self.repair
+        if repair is not None and repair.since_ms <= event.at_ms < repair.last[-1].at_ms:
+            self.repair = replace(repair, traffic=repair.traffic.copy())
+            _count(self.repair.traffic, event)
 
     def _saved(self, event: e.Saved) -> None:
         rows = self.rows.setdefault(event.node, {})
@@ -113,6 +125,8 @@ class DesignState(msgspec.Struct):
         )
 
 
-def method_of(sent: e.Sent) -> str:
-    """Return the method that a message calls, or whose result it brings."""
-    return sent.kind.rpartition("_")[0] or sent.kind if sent.answers else sent.kind
+def _count(traffic: dict[Way, Traffic], sent: e.Sent) -> None:
+    """An answer, such as `keep_ok`, counts for the method that was called."""
+    method = (sent.answers and sent.kind.rpartition("_")[0]) or sent.kind
+    way = frozenset((sent.node, sent.to)), method
+    traffic[way] = traffic.get(way, Traffic()).plus(Traffic(1, sent.size))

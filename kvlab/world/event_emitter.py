@@ -74,7 +74,16 @@ class Observer:
 
     def note_sent(self, to: NodeId, frame: Frame, size: int, question: str) -> Callable[[str], None]:
         """Report a message. Return a function to call, with the reason, if the message is lost."""
-        msg, name = f"{self.me}.{self.generation}.{frame.id}", kind(frame.body)
+        sent = self.sent_event(f"{self.me}.{self.generation}.{frame.id}", to, frame, size, question)
+        self._tell(sent)
+
+        def dropped(why: str) -> None:
+            self._tell(events.MessageDropped(self.at_ms(), self.me, sent.msg, to, sent.kind, why, frame.op))
+
+        return dropped
+
+    def sent_event(self, msg: str, to: NodeId, frame: Frame, size: int, question: str) -> events.Sent:
+        name = kind(frame.body)
         key, copy = getattr(frame.body, "key", None), getattr(frame.body, "copy", None)
         in_stage = frame.op and not question  # an answer is sent after the stage returned
         where = self._line() if in_stage else (0, "")
@@ -86,14 +95,9 @@ class Observer:
             self.at_ms(), self.me, msg, to, name, size, frame.op, question, key, *where, values, len(copies),
             getattr(frame.body, "owner", NodeId("")), copy.timestamp_ms if type(copy) is Version else 0.0,
         )  # fmt: skip
-        self._tell(self.detailed(sent, frame.body))
+        return self._detailed(sent, frame.body)
 
-        def dropped(why: str) -> None:
-            self._tell(events.MessageDropped(self.at_ms(), self.me, msg, to, name, why, frame.op))
-
-        return dropped
-
-    def detailed(self, sent: events.Sent, message: object) -> events.Sent:
+    def _detailed(self, sent: events.Sent, message: object) -> events.Sent:
         """Add what only some messages say."""
         if sent.kind in RAFT_KINDS:
             return replace(sent, raft=described(message), copies=len(getattr(message, "entries", ())))

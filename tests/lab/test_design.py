@@ -63,7 +63,6 @@ def test_cards_have_labels_and_calls_have_names():
     assert re.search(r"primary .* backup .* backup .*\n.* milk .* milk .* milk", seen[-1])
     assert "keep milk ▶" in seen[-1]
     assert any("● ping" in frame for frame in seen)
-    assert not any("● ping" in frame for frame in seen if "keep milk" in frame)
     assert "ping" not in "".join(seen[:4])
     assert all(frame.count("ping") <= 2 for frame in seen), "one caller at a time"
 

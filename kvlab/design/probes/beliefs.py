@@ -1,4 +1,7 @@
-"""Ask @kvlab.alive about each peer, and report each change of its mind."""
+"""Ask @kvlab.alive about each peer, and report each change of its mind.
+
+To wake an idle process costs more than the question. So a real node is mostly asked while it's awake anyway.
+"""
 
 from __future__ import annotations
 
@@ -11,7 +14,10 @@ from kvlab.usercode.load_file import PieceFailed
 from kvlab.usercode.loop_guard import Endless
 from kvlab.world.host import Host
 
-ASK_EVERY_MS = 100
+SIMULATED_MS = 100
+"""The time between two questions in the simulator."""
+AWAKE_MS, ASLEEP_MS = 250, 1000
+"""The same for a real node that gets messages or wakes up by itself, and for one that doesn't."""
 NO_SENDER = NodeId("")
 
 
@@ -21,20 +27,29 @@ class BeliefProbe:
     def __init__(self, host: Host, belief: Callable[[NodeId], str], peers: list[NodeId]) -> None:
         self._host, self._belief, self._peers = host, belief, peers
         self._reported: dict[NodeId, str] = {}
-        self._is_stuck = False
+        self._due_ms, self._is_stuck = 0.0, False
+        self.follows_messages = host.simulated
+        """Whether to ask before and after each message. A real node does while it doubts a peer."""
 
     async def run(self) -> None:
         while True:
             self.ask()
-            await self._host.sleep(ASK_EVERY_MS)
+            await self._host.sleep(SIMULATED_MS if self._host.simulated else ASLEEP_MS)
+
+    def ask_if_due(self) -> None:
+        if self._host.at_ms() >= self._due_ms:
+            self.ask()
 
     def ask(self, told_by: NodeId = NO_SENDER) -> None:
         """`told_by`: all that has happened since the last question is a message of that node."""
-        beliefs = unnoticed(self._host, self._beliefs)
+        self._due_ms = self._host.at_ms() + AWAKE_MS
+        if (beliefs := unnoticed(self._host, self._beliefs)) == self._reported:
+            return
         for peer, belief in beliefs.items():
             if belief != self._reported.get(peer):
                 self._host.note(Believed, peer, belief, told_by)
         self._reported = beliefs
+        self.follows_messages = self._host.simulated or "failed" in beliefs.values()
 
     def _beliefs(self) -> dict[NodeId, str]:
         return {peer: self._about(peer) for peer in self._peers}

@@ -65,11 +65,21 @@ class ProbedHost(NodeHost):
         return cast("type[StageNode]", ProbedStage)
 
     def receive(self, sender: NodeId, sender_generation: int, data: bytes | memoryview | Frame) -> None:
-        if self._beliefs is None or self.dead:
-            return super().receive(sender, sender_generation, data)
-        self._beliefs.ask()
+        beliefs = None if self.dead else self._beliefs
+        if beliefs is not None and beliefs.follows_messages:
+            beliefs.ask()
+            super().receive(sender, sender_generation, data)
+            beliefs.ask(told_by=sender)
+            return
         super().receive(sender, sender_generation, data)
-        self._beliefs.ask(told_by=sender)
+        if beliefs is not None:
+            beliefs.ask_if_due()
+
+    async def sleep(self, ms: float) -> None:
+        """A node that is cut off gets no message, but its loops still wake up."""
+        await super().sleep(ms)
+        if self._beliefs is not None and not self.simulated:
+            self._beliefs.ask_if_due()
 
     def keep_all(self, changes: Sequence[Change]) -> None:
         super().keep_all(changes)

@@ -12,11 +12,19 @@ from kvlab.world.host import Host
 T = TypeVar("T")
 
 
+class _Nowhere(io.TextIOBase):
+    def write(self, text: str) -> int:
+        return len(text)
+
+
+_NOWHERE = _Nowhere()
+
+
 def unnoticed(host: Host, question: Callable[[], T]) -> T:
     """Call this. What it prints is dropped, and a simulated node's next random numbers stay the same."""
     streams = sys.stdout, sys.stderr
     chance = host.random.getstate() if host.simulated else None
-    sys.stdout = sys.stderr = io.StringIO()
+    sys.stdout = sys.stderr = _NOWHERE
     try:
         return question()
     finally:

@@ -14,7 +14,7 @@ from kvlab import stages
 from kvlab.copies import Key
 from kvlab.messages import NodeId
 from kvlab.trace.cluster_state import Model
-from kvlab.trace.design_state import Repair, Traffic
+from kvlab.trace.design_state import Repair, Traffic, Way
 
 
 class Difference(NamedTuple):
@@ -69,7 +69,7 @@ def repair_of(model: Model, first: Key) -> ReplicaRepair:
     return ReplicaRepair(tuple(differences), compared, complete and compared == len(keys), repair, cost)
 
 
-def _cost(since_ms: float, until_ms: float, traffic: Mapping[tuple[frozenset[NodeId], str], Traffic]) -> Cost:
+def _cost(since_ms: float, until_ms: float, traffic: Mapping[Way, Traffic]) -> Cost:
     by_method: dict[str, Traffic] = {}
     for (_, method), one in traffic.items():
         by_method[method] = by_method.get(method, Traffic()).plus(one)

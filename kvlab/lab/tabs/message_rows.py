@@ -15,7 +15,7 @@ from msgspec.structs import replace
 from kvlab.facts.message_labels import is_call, with_type
 from kvlab.messages import NodeId
 from kvlab.trace.cluster_state import Model
-from kvlab.trace.events import AnyEvent, Delivered, MessageDropped, Sent
+from kvlab.trace.events import BATCH_MS, AnyEvent, Delivered, MessageDropped, Sent
 from kvlab.trace.operation import causal_order
 from kvlab.world.sim.network import InFlight
 
@@ -72,12 +72,17 @@ def in_flight(model: Model, now_ms: float, known: Sequence[InFlight] | None) -> 
     rows = _Rows(model)
     if known is None:
         awaited = (sent for sent in model.in_flight.values() if now_ms <= _given_up_ms(model, sent))
-        found = [rows.of(sent, sent.at_ms) for sent in awaited]
+        found = [rows.of(sent, sent.at_ms) for sent in awaited if not _may_have_arrived(model, sent, now_ms)]
     else:
         found = _by_simulator(rows, known)
     turns = {name: turn for turn, name in enumerate(rows.sent)}  # while time stands still, only these differ
     found.sort(key=lambda row: (row.kind in model.heartbeats, row.at_ms or 0.0, turns.get(row.name, 0)))
     return tuple(found)
+
+
+def _may_have_arrived(model: Model, sent: Sent, now_ms: float) -> bool:
+    """A design's real process reports its background messages a little later."""
+    return model.is_design and not sent.op and now_ms < sent.at_ms + 2 * BATCH_MS
 
 
 def _given_up_ms(model: Model, sent: Sent) -> float:
