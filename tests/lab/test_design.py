@@ -59,7 +59,7 @@ def source(name):
 
 @pytest.mark.long
 def test_cards_have_labels_and_calls_have_names():
-    seen = frames(declared(example("primary_backup")), "wait 3s", "put cart:42 milk", "wait 15s", nodes=3)
+    seen = frames(declared(example("primary_backup")), "put cart:42 milk", "wait 15s", nodes=3)
     assert re.search(r"primary .* backup .* backup .*\n.* milk .* milk .* milk", seen[-1])
     assert "keep milk ▶" in seen[-1]
     assert any("● ping" in frame for frame in seen)

@@ -11,7 +11,7 @@ from kvlab.trace import events as e
 from kvlab.trace.cluster_state import Model
 from kvlab.trace.operation import TracedOperation
 
-SEPARATORS = b":/|#_- "
+SEPARATORS = (b":", b"/", b"|", b"#", b"_", b"-", b" ")
 """What may join a key and a word in the name of a row, as in "clock:cart:42"."""
 
 
@@ -54,16 +54,17 @@ def saved_versions(model: Model, copies: KeyCopies) -> SavedVersions:
 
 
 def _rows(model: Model, node: NodeId, key: Key) -> tuple[tuple[str, str], ...]:
-    """A row whose name is another key that the server stores isn't about this one."""
-    others = model.holdings(node).items
-    rows = [
-        (row.name, row.shown)
-        for row in model.design.rows.get(node, {}).values()
-        if any(text == key or (_has_word(text, key) and text not in others) for text in row.about)
-    ]
+    """A name that also fits a longer key is about that one: "clock:cart:42" isn't about the key "42"."""
+    longer = [other for other in model.holdings(node).items if key in other and other != key]
+
+    def is_about(text: bytes) -> bool:
+        return _names(text, key) and not any(_names(text, other) for other in longer)
+
+    saved = model.design.rows.get(node, {}).values()
+    rows = [(row.name, row.shown) for row in saved if any(map(is_about, row.about))]
     return tuple(sorted(rows, key=lambda row: (len(row[0]), row[0])))
 
 
-def _has_word(text: bytes, key: Key) -> bool:
-    ends, begins = text.removesuffix(key), text.removeprefix(key)
-    return (ends != text and ends[-1:] in SEPARATORS) or (begins != text and begins[:1] in SEPARATORS)
+def _names(text: bytes, key: Key) -> bool:
+    """Return whether the text is the key, maybe with a word before or after it."""
+    return text == key or any(text.endswith(sign + key) or text.startswith(key + sign) for sign in SEPARATORS)

@@ -193,7 +193,7 @@ def _not_asked(side: Side, group: Group, node: NodeId, width: int) -> Line:
         return [Span(first_that_fits(width, "not asked", "-"))]
     if group.stored_itself:
         return quorum_marks.counted(side._replace(did="stored it"), width)
-    return [Span(first_that_fits(width, "asked the others", "asked", "?"))]
+    return [Span(first_that_fits(width, "asked the others", "the asker", "?"))]
 
 
 def _listed(rows: tuple[Row, Row], overlap: Overlap) -> Iterator[Line]:

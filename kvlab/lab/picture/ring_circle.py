@@ -87,11 +87,11 @@ def _arcs(circle: Circle, ring: Ring, dead: frozenset[NodeId], lit: tuple[Arc, .
         return canvas
     # Without color, an arc is made of its server's number. One that steps back is dotted.
     places = [i / (4 * across) for i in reversed(range(4 * across))]
-    for place in sorted(places, key=is_lit):
+    for cell, place in {circle.at(place, 0.5): place for place in sorted(places, key=is_lit)}.items():
         if is_lit(place):
-            canvas.put(*circle.at(place, 0.5), _digit(_owner_at(ring, place)), color(place))
+            canvas.put(*cell, _digit(_owner_at(ring, place)), color(place))
         else:
-            canvas.put(*circle.at(place, 0.5), "·", DIM)
+            canvas.put(*cell, "·", DIM)
     return canvas
 
 

@@ -1,0 +1,294 @@
+"""What a design's nodes report for the pictures is what they answer and do, and asking changes nothing."""
+
+from contextlib import ExitStack
+
+import pytest
+
+from kvlab.config import ClusterConfig
+from kvlab.design.examples import example
+from kvlab.design.loader import declared
+from kvlab.facts.design import quorums
+from kvlab.facts.design.repair import repair_of
+from kvlab.facts.design.versions import saved_versions
+from kvlab.facts.stale_replicas import copies_of
+from kvlab.script.parse import parse_line
+from kvlab.script.session import ScriptSession
+from kvlab.trace import events as e
+from kvlab.trace.cluster_state import Model, summary_events
+from kvlab.world.sim import SimWorld
+
+PROBES = (e.Placed, e.Asked, e.Answered, e.ContextPassed, e.Saved, e.Updated, e.Believed)
+
+
+@pytest.fixture
+def play(design):
+    """Run these lines on a design, or on a node with these methods. Return the model and the events."""
+    with ExitStack() as ends:
+
+        def played(body, *lines, top="", nodes=3, probed=True):
+            stage = declared(design(body, top) if isinstance(body, str) else body)
+            config = ClusterConfig(stage=stage, nodes=nodes, n=nodes, durable=True, timeout_ms=200)
+            world, model, told = SimWorld(config), Model(config), []
+            world.probed = probed
+            world.watch(told.append)
+            world.watch(model.apply)
+            world.run(world.start())
+            ends.callback(lambda: world.run(world.close()))
+            session = ScriptSession(world)
+            for line in (*lines, "wait 10ms"):
+                world.run(session.do(parse_line(line)))
+            return model, told
+
+        yield played
+
+
+def rows_of(model, key=b"k"):
+    copies = saved_versions(model, copies_of(model, key)).copies
+    return {node: dict(copy.rows) for copy in copies for node in copy.nodes}
+
+
+def last_group(model):
+    return quorums.group_of([*model.operations.values()][-1])
+
+
+@pytest.mark.long
+def test_questions_that_print_and_draw_random_numbers_leave_the_run_as_it_is(play, tmp_path):
+    text = example("dynamo").read_text(encoding="utf-8").replace("@kvlab.alive", "")
+    noisy = """
+    @kvlab.alive
+    def noisy(self, node):
+        print("asked")
+        return self.random.random() >= 0 and self.alive(node)
+"""
+    (path := tmp_path / "noisy.py").write_text(text + noisy, encoding="utf-8")
+    lines = "put k milk", "kill k#1", "wait 2s", "put k eggs via k#2", "restart k#1", "wait 2s"
+
+    def run(probed):
+        _, told = play(path, *lines, nodes=5, probed=probed)
+        return [event for event in told if not isinstance(event, (*PROBES, e.Stored))]
+
+    assert run(probed=True) == run(probed=False)
+
+
+def test_a_world_has_no_probes_unless_it_asks(play):
+    _, told = play(example("dynamo"), "put k milk", probed=False)
+    assert not [event for event in told if isinstance(event, PROBES)]
+
+
+# -- beliefs ---------------------------------------------------------------------------------------
+
+PINGS = """
+def __init__(self):
+    self.heard = dict.fromkeys(self.peers, 0)
+
+async def run(self):
+    while True:
+        for peer in self.peers:
+            self.send(peer, self.ping)
+        await self.sleep(300)
+
+async def ping(self):
+    self.heard[self.caller] = self.uptime()
+
+@kvlab.alive
+def alive(self, node):
+    return self.uptime() - self.heard[node] < 1000
+"""
+
+
+def test_a_belief_changes_by_the_clock_or_by_a_message(play):
+    _, told = play(PINGS, "kill n3", "wait 2s", "restart n3", "wait 1s")
+    mind = [one for one in told if isinstance(one, e.Believed) and (one.node, one.peer) == ("n1", "n3")]
+    assert [(one.belief, one.told_by) for one in mind] == [("alive", ""), ("failed", ""), ("alive", "n3")]
+    assert 1000 <= mind[1].at_ms <= 1110
+
+
+@pytest.mark.parametrize("answer", ["1 / 0", "None"])
+def test_a_method_that_gives_no_answer_has_no_belief(play, answer):
+    model, _ = play(f"@kvlab.alive\ndef alive(self, node):\n    return node == 'n2' or {answer}")
+    assert model.nodes["n1"].beliefs == {"n2": "alive", "n3": "unknown"}
+
+
+# -- quorums ---------------------------------------------------------------------------------------
+
+KEEP = """
+async def keep(self, key, value):
+    if self.me == value:
+        raise kvlab.Failed("full")
+    self.store[key] = value
+
+async def put(self, key, value):
+    {}
+"""
+TWO_OF_ALL = "await self.each(self.nodes, self.keep, key, value, need=2)"
+
+
+@pytest.mark.parametrize(
+    ("put", "lines", "needs", "counted", "late", "raised"),
+    [
+        (TWO_OF_ALL, ["slow n2 50ms", "put k v", "wait 1s"], 2, "n1 n3", "n2", ""),
+        (TWO_OF_ALL, ["put k n1"], 2, "n2 n3", "", "n1"),
+        (TWO_OF_ALL, ["kill n2", "kill n3", "put k v"], 2, "n1", "", ""),
+        (TWO_OF_ALL.replace("=2", "=3"), ["put k n1"], 3, "", "n2 n3", "n1"),
+        ("await self.majority(self.keep, key, value)", ["kill n3", "put k v"], 2, "n1 n2", "", ""),
+        ("await self.each(self.nodes, self.keep, key, value)", ["kill n3", "put k v"], 0, "n1 n2", "", ""),
+        (
+            "for node in self.nodes: await self.call(node, self.keep, key, value)",
+            ["put k v"],
+            0,
+            "n1 n2 n3",
+            "",
+            "",
+        ),
+    ],
+)
+def test_the_answers_count_as_they_do_for_the_design(play, put, lines, needs, counted, late, raised):
+    group = last_group(play(KEEP.format(put), *lines)[0])
+    assert (group.method, group.needs, group.asked) == ("keep", needs, ("n1", "n2", "n3"))
+    assert [" ".join(sorted(nodes)) for nodes in (group.counted, group.late, group.raised)] == [
+        counted,
+        late,
+        raised,
+    ]
+
+
+def test_answers_after_the_ok_are_late_whatever_the_call_needs(play):
+    put = "asyncio.create_task(self.each(self.peers, self.keep, key, value, need=2)); await self.sleep(1)"
+    group = last_group(play(KEEP.format(put), "slow n1 20ms", "put k v", "wait 1s", top="import asyncio")[0])
+    assert (group.counted, sorted(group.late)) == ((), ["n2", "n3"])
+
+
+def test_a_second_attempt_replaces_the_first(play):
+    put = "await self.each(['n1', 'n2'], self.keep, key, value); " + TWO_OF_ALL
+    group = last_group(play(KEEP.format(put), "slow n2 20ms", "put k v", "wait 1s")[0])
+    assert (group.counted, group.late) == (("n1", "n3"), ("n2",))
+
+
+def test_a_write_counts_by_its_last_method_and_a_read_by_its_first(play):
+    both = "await self.majority(self.look); await self.majority(self.keep, key, 'v')"
+    body = KEEP.format(both) + f"\nasync def look(self): ...\n\nasync def get(self, key):\n    {both}"
+    overlap = quorums.overlap_of(play(body, "put k v", "get k")[0], b"k")
+    assert (overlap.write.method, overlap.read.method, overlap.quorums) == ("keep", "look", (3, 2, 2))
+
+
+OWN_COPY_FIRST = KEEP.format(
+    "self.store[key] = value; await self.each(self.peers, self.keep, key, value, need=1)"
+)
+OWN_COPY_FIRST += """
+async def get(self, key):
+    await self.each(self.peers, self.look, need=1)
+
+async def look(self): ...
+"""
+
+
+@pytest.mark.parametrize(
+    ("lines", "both"),
+    [
+        (["kill n2", "get k via n3"], ("n1",)),
+        (["kill n1", "restart n3", "get k via n2"], None),
+    ],
+)
+def test_a_server_that_uses_its_own_copy_without_a_call_is_never_said_to_miss_the_write(play, lines, both):
+    first = "kill n3" if both is None else "slow n3 20ms"
+    model, _ = play(OWN_COPY_FIRST, first, "put k v via n1", *lines)
+    assert quorums.overlap_of(model, b"k").both == both
+
+
+# -- saved rows and contexts -----------------------------------------------------------------------
+
+SAVES = """
+async def put(self, key, value):
+    self.store[key] = value
+    {}
+"""
+
+
+@pytest.mark.parametrize(
+    ("line", "name", "shown"),
+    [
+        ("self.disk[key] = (1, value)", "disk['k']", "(1, 'v')"),
+        ("self.disk['count', key] = 7", "disk['count', 'k']", "7"),
+        ("self.disk[f'clock:{key}'] = Counter(n1=2)", "disk['clock:k']", "{'n1': 2}"),
+        ("self.disk.setdefault('all', {})[key] = Old(value)", "disk['all']['k']", "Old(value='v')"),
+        ("self.disk.setdefault('owed', {'n2': {}})['n2'][key] = {value}", "disk['owed']['n2']['k']", "{'v'}"),
+    ],
+)
+def test_the_rows_about_a_key_are_found_under_any_name_also_after_a_restart(play, line, name, shown):
+    top = "from collections import Counter\nclass Old:\n    def __init__(self, value): self.value = value"
+    lines = "put k v", "put kk w", "put other:k w"
+    for more in ([], ["kill n1", "restart n1"]):
+        assert rows_of(play(SAVES.format(line), *lines, *more, top=top)[0])["n1"] == {name: shown}
+
+
+@pytest.mark.parametrize("table", ["self.disk", "self.disk.setdefault('all', {})"])
+def test_a_row_that_is_gone_is_no_longer_shown(play, table):
+    body = SAVES.format(f"{table}[key] = value\n    if value == 'gone': del {table}[key]")
+    assert rows_of(play(body, "put k v", "put k gone")[0])["n1"] == {}
+    assert rows_of(play(body, "put k v", "kill n1", "restart n1 empty")[0])["n1"] == {}
+
+
+def test_an_entry_that_is_no_longer_followed_is_left_out_instead_of_old(play):
+    body = SAVES.format(
+        "all = self.disk.setdefault('all', {}); all.update(dict.fromkeys([*all, key], value))"
+    )
+    assert rows_of(play(body, "put k v", *(f"put other{i} w" for i in range(5)))[0])["n1"] == {}
+
+
+def test_the_contexts_are_the_designs_own_values(play):
+    body = "async def put(self, key, value, context):\n    return [*(context or []), value]\n"
+    body += "async def get(self, key):\n    return [], None"
+    model, _ = play(body, "put k milk as ann", "put k eggs as ann")
+    versions = saved_versions(model, copies_of(model, b"k"))
+    assert (versions.sent, versions.returned) == ("['milk']", "['milk', 'eggs']")
+
+
+# -- repair ----------------------------------------------------------------------------------------
+
+PUSHES = """
+async def run(self):
+    while self.me == "n1":
+        await self.sleep(100)
+        for key, value in self.store.items():
+            await self.each(self.peers, self.keep, key, value)
+
+async def keep(self, key, value):
+    self.store[key] = value
+"""
+
+
+def test_only_a_real_change_is_a_repair_and_its_cost_is_that_of_its_cable(play):
+    model, told = play(PUSHES, "kill n3", "put k v via n1", "wait 1s")
+    found = repair_of(model, b"k")
+    assert [(one.node, one.sender, one.method) for one in found.repair.last] == [("n2", "n1", "keep")]
+    assert [one.node for one in told if isinstance(one, e.Stored)] == ["n1", "n2"]
+    first = next(one for one in told if isinstance(one, e.Sent) and one.to == "n2")
+    assert found.cost.by_method == {"keep": (1, first.size)}
+    assert found.differences == ((b"k", {"n1": (b"v",), "n2": (b"v",), "n3": ()}),)
+
+
+def test_a_message_that_is_reported_after_its_change_still_counts(play):
+    model, told = play(PUSHES, "put k v via n1", "wait 150ms")
+    late = Model(model.config)
+    for event in sorted(told, key=lambda event: isinstance(event, e.Sent)):
+        late.apply(event)
+    assert repair_of(late, b"k").cost == repair_of(model, b"k").cost
+
+
+def test_a_copy_that_kvlab_lets_decay_is_no_repair(play):
+    model, _ = play("pass", "put k v via n1", "rot k at n1")
+    assert model.design.repair is None
+
+
+def test_keys_that_the_model_has_forgotten_are_not_said_to_differ(play):
+    model, _ = play(PUSHES, *(f"put k{i} v via n1" for i in range(70)), "wait 2s")
+    found = repair_of(model, b"k0")
+    assert (found.differences, found.complete) == ((), False)
+
+
+def test_a_recording_that_begins_in_the_middle_has_the_sample_and_the_rows(play):
+    model, _ = play(example("dynamo"), "put k milk")
+    again = Model(model.config)
+    for event in summary_events(model):
+        again.apply(event)
+    assert (again.design.placements, rows_of(again)) == (model.design.placements, rows_of(model))
