@@ -114,6 +114,11 @@ class Plain:
     async def _next_step(self, tour: Tour) -> None:
         """Take the tour's next step, and announce the one after it."""
         offer = tour.offer(self.driver.model)
+        if offer.replaces_yours and self.source.isatty() and not self.driver.fixed:
+            self.print("End this cluster, and go on with the tour on a fresh one? Type y or n")
+            if await self.line() != "y":
+                self.print("Your cluster stays.")
+                return
         if not offer.over:
             self.print(offer.text)
             await _InText(self).take(tour, offer)
