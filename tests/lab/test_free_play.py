@@ -1,5 +1,7 @@
 """What an instructor does in front of a class, with keys alone, in a window of 80x24."""
 
+import asyncio
+import io
 from pathlib import Path
 
 import pytest
@@ -11,8 +13,10 @@ from kvlab.lab.actions import find, help_order
 from kvlab.lab.defaults import default_config
 from kvlab.lab.design import background_fuzz
 from kvlab.lab.drivers.event_log import CHUNK, Timeline
+from kvlab.lab.drivers.piped_input import ScriptedDriver
 from kvlab.lab.drivers.simulated import SimDriver
 from kvlab.lab.instant_replay import InstantReplay
+from kvlab.lab.plain_text import Plain
 from kvlab.lab.tours.definitions import TOURS
 from kvlab.trace.events import Said
 from kvlab.world.sim import SimWorld
@@ -140,6 +144,8 @@ def test_a_design_with_replicas_is_offered_another_server(name, resizes, design)
 def test_a_replay_shows_the_cluster_of_then_sends_nothing_and_returns_to_the_present():
     async def test(pilot, app):
         player = app.controls.runner.player
+        await pilot.press("a")
+        await shows(pilot, app, "n6 has joined")
         await pilot.press("k", "3")
         await shows(pilot, app, "n3 is dead")
         await pilot.press("A", "space")
@@ -152,11 +158,11 @@ def test_a_replay_shows_the_cluster_of_then_sends_nothing_and_returns_to_the_pre
         assert any("sends milk" in one for one in said)
         assert said[-5:] == [said[-1]] * 5
         assert said[-1].startswith("Saved")
-        await shows(pilot, app, "n3 is dead", "4/5 up")
+        await shows(pilot, app, "n3 is dead", "5/6 up")
         for key in ("enter", "escape", "question_mark"):
             await pilot.press("A", key)
             assert player.replay is None
-        assert (len(lines_done(app)), len(app.driver.model.operations)) == (2, 1)
+        assert (len(lines_done(app)), len(app.driver.model.operations)) == (3, 1)
         assert not view_in(app).prompt
 
     play(test)
@@ -221,3 +227,29 @@ def test_only_a_y_ends_a_cluster_that_you_have_changed(how, design):
         await until(pilot, app, lambda: app.driver.timeline is not yours, "a fresh cluster")
 
     play(test, design("majority.py") if how == "load_edit" else sim(2, 3))
+
+
+@pytest.mark.long
+def test_the_way_from_a_tour_to_another_chapter_asks_too():
+    async def test(pilot, app):
+        await pilot.press("k", "1")
+        await until(pilot, app, lambda: view_in(app).in_state("down"), "the kill")
+        await pilot.press("S")
+        await shows(pilot, app, f"{ASKS}open chapter 1?")
+        await pilot.press("y")
+        await until(pilot, app, lambda: app.driver.config.number == 1, "chapter 1")
+
+    play(test, with_book=True)
+
+
+@pytest.mark.parametrize(("is_terminal", "stays"), [(True, True), (False, False)])
+def test_plain_text_asks_a_person_but_not_a_pipe(is_terminal, stays):
+    class Typed(io.StringIO):
+        def isatty(self):
+            return is_terminal
+
+    sink = io.StringIO()
+    plain = Plain(ScriptedDriver(SimWorld(config())), Typed("next\nkill n1\nnext\n\n"), sink)
+    asyncio.run(plain.run())
+    assert ("Your cluster stays." in sink.getvalue()) == stays
+    assert (plain.driver.model.nodes["n1"].state == "down") == stays

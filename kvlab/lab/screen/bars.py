@@ -23,7 +23,7 @@ FUZZER = {
 """What the header says about a design, by what the fuzzer has found."""
 
 
-def header(canvas: Canvas, view: View, up: int, *, with_tabs: bool) -> None:
+def header(canvas: Canvas, view: View, up: int, of: int, *, with_tabs: bool) -> None:
     """Draw the stage, how many nodes are up, and where in time the screen is. Your own files come first."""
     canvas.fill(0, BAR)
     moment = view.moment
@@ -37,14 +37,14 @@ def header(canvas: Canvas, view: View, up: int, *, with_tabs: bool) -> None:
         canvas.put(end - 1, 0, f" {badge} ", BACKGROUND, ACCENT, bold=True)
     x = canvas.put(1, 0, "kvlab", ACCENT, BAR, bold=True)
     x = canvas.put(x + 2, 0, _title(view, end - x - 4), TEXT, BAR, bold=True)
-    alive, mine, name = f"{up}/{len(view.nodes)} up", _mine(view), f" · {view.stage.name}"
+    alive, mine, name = f"{up}/{of} up", _mine(view), f" · {view.stage.name}"
     gap = min(3, end - x - len(alive + mine) - 5) if mine else 3  # narrower, if the names then fit
     if gap < 2:
         mine, gap = "your code", 3
     if not (view.title or view.stage.file) and x + len(name + alive + mine) + 7 < end:
         x = canvas.put(x, 0, name, TEXT, BAR, bold=True)
     if x + len(alive) + 4 < end:
-        x = canvas.put(x + gap, 0, alive, GOOD if up == len(view.nodes) else BAD, BAR)
+        x = canvas.put(x + gap, 0, alive, GOOD if up == of else BAD, BAR)
     lost = f"{view.model.lost} events lost" if view.model.lost else ""
     inside = "" if with_tabs or view.narration is not None else INSIDE
     notes = [(mine, ACCENT, ""), (lost, BAD, ""), (inside, DIM, "show_operation")]

@@ -48,7 +48,8 @@ def compose(
     reading = view.page is not None or bool(view.help)
     with_tabs = not reading and (not pictured or (height >= TABS_HEIGHT and view.narration is None))
     up = scene.in_state("up") if scene is not None else view.in_state("up")
-    bars.header(canvas, view, len(up), with_tabs=with_tabs)
+    servers = scene.servers if scene is not None and scene.servers else view.nodes
+    bars.header(canvas, view, len(up), len(servers), with_tabs=with_tabs)
     if with_tabs:
         bars.tabs(canvas, 1, view)
     bars.footer(canvas, height - 1, view)

@@ -35,6 +35,7 @@ IN_THE_LAB = (
 )
 WITH_A_DESIGN = (
     *(row for row in IN_THE_LAB if row[0] not in ("o", "Tab", "Esc")),
+    ("o", "See how your code works."),
     ("f", "Each save runs the fuzzer. Watch the run that it found."),
     ("u", "Load your edit into a fresh cluster."),
 )
