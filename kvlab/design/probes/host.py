@@ -107,5 +107,4 @@ class ProbedHost(NodeHost):
         heard = cast(ProbedCalls, self._design.calls).last_heard
         if heard is None or self.at_ms() > heard.at_ms + CAUSE_MS:
             return None
-        answers_an_earlier_call = self._design.tasks.caller not in (None, self.me, heard.sender)
-        return None if answers_an_earlier_call and not heard.is_result else heard
+        return heard if heard.is_result or self._design.tasks.caller in (self.me, heard.sender) else None

@@ -10,7 +10,7 @@ from bisect import bisect_left
 from collections import Counter
 from collections.abc import Sequence
 from functools import lru_cache
-from itertools import pairwise, takewhile
+from itertools import pairwise
 from math import sqrt
 from typing import NamedTuple
 
@@ -52,10 +52,16 @@ class Sample(msgspec.Struct, frozen=True, eq=False):
         return self.keys[bisect_left(self.keys, (place % 1,)) % len(self.keys)].owner
 
     def way(self, start: float, replicas: tuple[NodeId, ...]) -> list[SampleKey]:
-        """Return where each replica's next arc begins. One that is too short for the sample is left out."""
+        """Return where each replica's next arc begins. If they aren't the next ones, only the first's.
+
+        An arc can be too short to have a key of the sample. Then it lies just before the next one that has.
+        """
         wanted = replicas if self.is_clockwise else replicas[:1]
-        ahead = _next_arcs(self.keys, bisect_left(self.keys, (start,)), len(wanted))
-        return [*takewhile(lambda key: key.owner in wanted, ahead)]
+        ahead, stops = _next_arcs(self.keys, bisect_left(self.keys, (start,)), len(wanted)), []
+        for number, replica in enumerate(wanted):
+            following = [key.place for key in ahead if key.owner not in wanted[:number]]
+            stops += [SampleKey(place, (replica,)) for place in following[:1]]
+        return stops
 
 
 class Placement(msgspec.Struct, frozen=True):
@@ -66,6 +72,14 @@ class Placement(msgspec.Struct, frozen=True):
     """How many copies of the sample the last change of the members gives to each server."""
     moved: tuple[float, ...]
     """The places of those keys."""
+
+    def replicas(self, key: Key, named: tuple[NodeId, ...]) -> tuple[NodeId, ...]:
+        """Return those of `sample.node`, or () if that's unknown. Some server has `named` these last."""
+        if named and not self.disagreeing:
+            return named
+        if key not in SAMPLE_KEYS:
+            return ()
+        return self.sample.keys[bisect_left(self.sample.keys, (place_of(key),))].replicas
 
 
 class ExtraCopies(NamedTuple):

@@ -39,6 +39,7 @@ class Cost(NamedTuple):
 
 class ReplicaRepair(msgspec.Struct, frozen=True):
     differences: tuple[Difference, ...]
+    agreed: tuple[Difference, ...]  # the key that was asked for, if its replicas have the same
     compared: int  # how many keys
     complete: bool  # False: the servers have more keys than the model remembers
     repair: Repair | None  # the last one, unless there was a write or a fault since
@@ -51,13 +52,16 @@ def repair_of(model: Model, first: Key) -> ReplicaRepair:
     held = {name: model.holdings(name) for name in members}
     everywhere = () if stages.find(model.config.stage).places else members
     keys = dict.fromkeys(key for one in held.values() for key in one.items)
-    differences, compared, complete = [], 0, all(one.complete for one in held.values())
+    differences, agreed, compared, complete = [], [], 0, all(one.complete for one in held.values())
     for key in sorted(keys, key=lambda key: key != first):
         replicas = [name for name in model.placed.get(key, everywhere) if name in held]
         known = [name for name in replicas if held[name].complete or key in held[name].items]
         values = {name: held[name].values(key) for name in known}
         differs = len({tuple(sorted(one)) for one in values.values()}) > 1
-        differences += [Difference(key, values)] if differs else []
+        if differs:
+            differences.append(Difference(key, values))
+        elif key == first:
+            agreed.append(Difference(key, values))
         compared += differs or 0 < len(known) == len(replicas)
     design = model.design
     repair = design.repair if design.repair and design.repair.since_ms == design.since_ms else None
@@ -66,7 +70,8 @@ def repair_of(model: Model, first: Key) -> ReplicaRepair:
     else:
         traffic = {way: one for way, one in repair.traffic.items() if way[0] in repair.pairs}
         cost = _cost(repair.since_ms, repair.last[-1].at_ms, traffic)
-    return ReplicaRepair(tuple(differences), compared, complete and compared == len(keys), repair, cost)
+    complete = complete and compared == len(keys)
+    return ReplicaRepair(tuple(differences), tuple(agreed), compared, complete, repair, cost)
 
 
 def _cost(since_ms: float, until_ms: float, traffic: Mapping[Way, Traffic]) -> Cost:

@@ -25,6 +25,8 @@ def news(film: Film, what: object) -> str:
             return _both(*_picture(film, subject))
         case e.Updated() | Flight() if subject == "trees":
             return _both(*_picture(film, subject))
+        case e.Believed() if subject == "gossip":
+            return _both(*_picture(film, subject))
         case e.Updated(node=node, key=key, values=()):
             return safe(sentences.of_removal(node, film.deleted, copies_of(model, key)))
         case e.Believed(peer=peer) if peer in (beliefs := beliefs_of(model)).nodes:
@@ -48,9 +50,10 @@ def _picture(film: Film, subject: e.Subject) -> tuple[str, str]:
     model, key = film.model, film.key
     match subject:
         case "ring":
-            replicas = sentences.of_replicas(key, replicas_of(model, key))
+            named = replicas_of(model, key)
             if (placement := placement_of(model, film.op.via if film.op else None)) is None:
-                return replicas or "No server has named any replicas yet.", ""
+                return sentences.of_replicas(key, named) or "No server has named any replicas yet.", ""
+            replicas = "" if placement.disagreeing else sentences.of_replicas(key, named)
             return replicas, sentences.of_placement(placement, [*beliefs_of(model).nodes])
         case "quorum":
             overlap = quorums.overlap_of(model, key)

@@ -84,7 +84,7 @@ def _table(canvas: Canvas, box: Box, scene: Scene, overlap: Overlap, heights: He
     writing, reading = (
         quorum_marks.sides_of_a_design(overlap) if scene.design else quorum_marks.sides(overlap.quorums)
     )
-    missing = "no calls seen" if scene.design else "none yet"
+    missing = "none seen yet" if scene.design else "none yet"
     written = Row(box.y + heights.write, writing, overlap.write, missing)
     read = Row(box.y + heights.read, reading, overlap.read, missing)
     servers = sorted((one for one in scene.servers if one.name in overlap.replicas), key=_number)

@@ -33,7 +33,7 @@ def design_facts(film: Film, copies: KeyCopies) -> DesignFacts | None:
         extra_copies(copies, watches=film.stage.watches),
         beliefs_of(model) if any(node.beliefs for node in model.nodes.values()) else None,
         in_question(model),
-        placement_of(model, film.op.via if film.op else None) if subject == "ring" else None,
+        placement_of(model, film.op.via if film.op else None),
         saved_versions(model, copies) if subject == "clocks" else None,
         repair_of(model, film.key) if subject == "trees" else None,
     )

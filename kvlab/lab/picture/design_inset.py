@@ -32,6 +32,8 @@ def _lines(scene: Scene, facts: DesignFacts, width: int) -> Iterator[Ranked]:
             for name in facts.replicas
         ]
         yield 0, [Span("replicas  ", TEXT), *names]
+    if facts.placement is not None and facts.placement.disagreeing:
+        yield 0, [Span("The servers disagree on those.", BAD)]
     if facts.extra.nodes:
         title = Span("stand-ins " if facts.extra.stand_in else "also on   ", TEXT)
         yield 0, [title, *(Span(f" {name} ", BACKGROUND, NOTE, True) for name in facts.extra.nodes)]

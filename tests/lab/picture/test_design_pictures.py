@@ -42,6 +42,7 @@ def shown(tmp_path):
 def test_the_ring_has_the_replicas_and_the_shares(shown):
     picture, said = shown(4, MILK, "show ring")
     assert "0 →" in picture
+    assert [picture.count(f" {node} ") for node in ("n1", "n2", "n4", "n5")] == [1, 3, 3, 3]
     assert re.findall(r"(n\d) replica \d has  milk", picture) == ["n2", "n4", "n5"]
     assert re.search(r"n3  █+ 71% +0\n", picture)
     assert said == "Your code puts cart:42 on n2, n4 and n5. Of 1,000 sample carts, a server gets 50% to 71%."
@@ -81,9 +82,14 @@ def test_a_method_that_fails_at_the_end_of_the_ring_is_drawn_so(shown):
 
 
 def test_servers_with_different_rings_are_named(shown):
-    picture, said = shown(4, "show ring", edits={'f"{node}#{i}"': "f\"{node}#{i}{self.me == 'n3'}\""})
+    edits = {'f"{node}#{i}"': "f\"{node}#{i}{self.me == 'n3'}\""}
+    picture, said = shown(4, "show ring", edits=edits)
     assert re.fullmatch(r"n1 and n3 name different replicas for \d+ of 1,000 sample carts\.", said)
     assert re.search(r"n1's answers(?s:.*)n3\.", picture)
+    n1 = shown.film.model.design.placements["n1"].answers[42]
+    picture, _ = shown(4, f"{MILK} via n3", "kill n5", "show ring", edits=edits)
+    assert re.findall(r"(n\d) replica", picture) == list(shown.film.model.design.placements["n1"].lists[n1])
+    assert "The servers disagree on those." in shown(4, MILK, edits=edits)[0]
 
 
 def test_a_sixth_server_takes_its_share_and_the_copies_move(shown):

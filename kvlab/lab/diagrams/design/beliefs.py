@@ -80,7 +80,7 @@ def _verdict(changes: list[Believed], fault_ms: float) -> Line:
         return [Span("no answer")]
     last = changes[-1]
     line = [believed(f" {WORDS[last.belief]} ", last.belief)]
-    if last.at_ms <= fault_ms or len(changes) < 2:
+    if last.at_ms <= fault_ms:
         return line
     told = f", told by {last.told_by}" if last.told_by else ""
     since = f" at {seconds(last.at_ms - fault_ms)}"

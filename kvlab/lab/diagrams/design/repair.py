@@ -39,7 +39,7 @@ def draw(canvas: Canvas, scene: Scene, facts: DesignFacts) -> None:
         lines: list[Line] = [line for part in map(list, parts) if part for line in ([], *part)][1:]
         if len(lines) <= height:
             break
-    for y, line in enumerate(lines, start=1 + min(2, max(0, height - len(lines)) // 2)):
+    for y, line in enumerate(lines, start=1 + min(height // 6, max(0, height - len(lines)) // 2)):
         write(canvas, (canvas.width - width) // 2, y, line)
 
 
@@ -55,7 +55,7 @@ def _differences(scene: Scene, found: ReplicaRepair, width: int, rows: int) -> I
     yield row(Span(""), ([_name(server)] for server in servers))
     counts = (server.had_keys if server.state == "down" else server.node.keys for server in servers)
     yield row(Span("keys"), ([Span(f"{count:,}", TEXT)] for count in counts))
-    for difference in found.differences[:rows]:
+    for difference in (found.differences or found.agreed)[:rows]:
         key = Span(printable(difference.key, KEY_COLUMNS - 1), TEXT, bold=True)
         yield row(key, (_values(difference, server, column - 1) for server in servers))
 
@@ -119,7 +119,7 @@ def _cost(found: ReplicaRepair, width: int, rows: int) -> Iterator[Line]:
     for method, traffic in listed:
         words = f"{_method(method):<{METHOD_COLUMNS}}{amount(traffic.messages, 'message'):>16}"
         words += f"{size_of(traffic.size):>9}  "
-        bar = "█" * max(1, round((width - len(words)) * traffic.size / largest))
+        bar = "━" * max(1, round((width - len(words)) * traffic.size / largest))
         yield [Span(words, TEXT), Span(bar, PHONE)]
 
 

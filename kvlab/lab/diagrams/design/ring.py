@@ -24,6 +24,8 @@ from kvlab.messages import NodeId
 PANEL_COLUMNS = 60
 """Without a circle next to it."""
 NAME_COLUMNS, KEYS_COLUMNS = 4, 7
+WAY_MIN = 0.1
+"""A shorter way would leave nearly all of the ring dark."""
 MOVED_ARC = 0.002
 """How much of the ring lights up for a key that moves."""
 
@@ -34,13 +36,17 @@ def draw(canvas: Canvas, scene: Scene, facts: DesignFacts) -> None:
         waiting = [Span(f"No server has named the replicas of the {sentences.SAMPLE} yet.")]
         center_lines(canvas, Box(0, 0, *canvas.size), [(0, waiting)])
         return
+    replicas = placement.replicas(scene.key, facts.replicas)
     if placement.sample.is_ring:
         around, panel = our_ring.layout(canvas)
-        _circle(canvas, Circle(around), scene, facts.replicas, placement)
+        _circle(canvas, Circle(around), scene, replicas, placement)
     else:
         width = min(PANEL_COLUMNS, canvas.width - 2)
         panel = Box((canvas.width - width) // 2, 0, width, canvas.height)
-    blocks = [*_replicas(scene, facts, panel.width), *_shares(scene, placement, panel.width)]
+    blocks = [
+        *_replicas(scene, replicas, placement.sample, panel.width),
+        *_shares(scene, placement, panel.width),
+    ]
     ring_panel.draw(canvas, panel, scene, [*blocks, *_remarks(placement, panel.width)])
 
 
@@ -55,7 +61,7 @@ def _circle(
     lit: tuple[Arc, ...] = WHOLE
     if shows_moves:
         lit = tuple(Arc(place - MOVED_ARC, MOVED_ARC) for place in placement.moved)
-    elif way is not None and len(stops) > 1:
+    elif way is not None and way.length > WAY_MIN:
         lit = (way,)
     labels = ring_marks.band(canvas, ring, sample, dead, lit)
     for stop in stops:
@@ -70,21 +76,20 @@ def _circle(
     ring_marks.middle(labels, ring, [[Span(text)] for text in words], lower=2 if key_is_high else -2)
 
 
-def _replicas(scene: Scene, facts: DesignFacts, width: int) -> Iterator[Block]:
-    if not facts.replicas:
+def _replicas(scene: Scene, replicas: tuple[NodeId, ...], sample: Sample, width: int) -> Iterator[Block]:
+    if not replicas:
         return
     key = Span(f"◆ {printable(scene.key, ring_panel.KEY_COLUMNS)}", ACCENT, bold=True)
-    on_a_ring = facts.placement is not None and facts.placement.sample.is_ring
-    title = [key, Span(f" hash {place_of(scene.key):.3f}" if on_a_ring else "", TEXT)]
+    title = [key, Span(f" hash {place_of(scene.key):.3f}" if sample.is_ring else "", TEXT)]
     lines = [
         [
             server_name(node),
             Span(f" replica {number} ", GOOD, bold=True),
             *what_it_has(scene, node, width - len(f"{node} replica {number} has ")),
         ]
-        for number, node in enumerate(facts.replicas, start=1)
+        for number, node in enumerate(replicas, start=1)
     ]
-    in_a_row = [key, *(span for node in facts.replicas for span in (Span(" "), server_name(node)))]
+    in_a_row = [key, *(span for node in replicas for span in (Span(" "), server_name(node)))]
     yield Block([title, *lines], [in_a_row], rank=1)
     yield GAP
 
@@ -93,9 +98,9 @@ def _shares(scene: Scene, placement: Placement, width: int) -> Iterator[Block]:
     """Yield a bar for each server, and how many keys it really stores."""
     sample, column = placement.sample, width - NAME_COLUMNS - KEYS_COLUMNS
     title = first_that_fits(
-        width - KEYS_COLUMNS, f"Its share of {sentences.SAMPLE}", f"Of {sentences.SAMPLE}"
+        width - KEYS_COLUMNS - 2, f"Share of {sentences.SAMPLE}", f"Of {sentences.SAMPLE}"
     )
-    head = (title or "Its share").ljust(width - KEYS_COLUMNS) + "stores".rjust(KEYS_COLUMNS)
+    head = (title or "Share").ljust(width - KEYS_COLUMNS) + "stores".rjust(KEYS_COLUMNS)
     yield Block([[Span(head, TEXT, bold=True)]])
     largest = max(_share(sample, server.name) for server in scene.servers) or 1.0
     for server in sorted(scene.servers, key=lambda one: int(one.name[1:])):

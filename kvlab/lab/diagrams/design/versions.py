@@ -18,7 +18,7 @@ from kvlab.lab.picture.shapes import PHONE, Box, center, in_a_row, items_of, tin
 
 WIDTH_MAX = 110
 INDENT = 2
-ROWS_OF_A_VALUE = (4, 2, 1)
+ROWS_OF_A_VALUE = (6, 4, 3, 2, 1)
 """How many rows a long Python value may take, the best first."""
 
 
