@@ -55,6 +55,8 @@ class Deliveries:
 
     def follow(self, event: e.AnyEvent) -> None:
         """Take the next event."""
+        if isinstance(event, e.NodeStarting):  # what it reports now comes from its disk
+            self._last.pop(event.node, None)
         if not isinstance(event, e.Sent | e.Delivered) or event.op or event.kind in self._ignored:
             return
         if isinstance(event, e.Delivered):  # its payload stays, because it may arrive twice

@@ -264,7 +264,7 @@ def test_only_a_real_change_is_a_repair_and_its_cost_is_that_of_its_cable(play):
     assert [one.node for one in told if isinstance(one, e.Stored)] == ["n1", "n2"]
     first = next(one for one in told if isinstance(one, e.Sent) and one.to == "n2")
     assert found.cost.by_method == {"keep": (1, first.size)}
-    assert found.differences == ((b"k", {"n1": (b"v",), "n2": (b"v",), "n3": ()}),)
+    assert found.differences == ((b"k", {"n1": (b"v",), "n2": (b"v",), "n3": ()}, ()),)
 
 
 def test_a_message_that_is_reported_after_its_change_still_counts(play):

@@ -22,6 +22,7 @@ class Difference(NamedTuple):
 
     key: Key
     values: dict[NodeId, tuple[bytes, ...]]
+    unknown: tuple[NodeId, ...]  # the replicas that have more keys than the model remembers
 
 
 class Cost(NamedTuple):
@@ -58,10 +59,11 @@ def repair_of(model: Model, first: Key) -> ReplicaRepair:
         known = [name for name in replicas if held[name].complete or key in held[name].items]
         values = {name: held[name].values(key) for name in known}
         differs = len({tuple(sorted(one)) for one in values.values()}) > 1
+        found = Difference(key, values, tuple(name for name in replicas if name not in known))
         if differs:
-            differences.append(Difference(key, values))
+            differences.append(found)
         elif key == first:
-            agreed.append(Difference(key, values))
+            agreed.append(found)
         compared += differs or 0 < len(known) == len(replicas)
     design = model.design
     repair = design.repair if design.repair and design.repair.since_ms == design.since_ms else None

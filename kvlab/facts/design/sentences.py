@@ -54,8 +54,8 @@ def of_overlap(overlap: Overlap) -> str:
     write, read, both = overlap.write, overlap.read, overlap.both
     if write is None or read is None or both is None:
         return ""
-    groups = f"The write counted {names(write.took_part)}, and the read {names(read.counted)}"
-    return f"{groups}: {they(both, 'is', 'are') if both else 'no server is'} in both."
+    groups = f"The write counted {names(write.took_part)}. The read counted {names(read.counted)}"
+    return f"{groups}. {they(both, 'is', 'are') if both else 'No server is'} in both."
 
 
 def of_versions(key: Key, versions: SavedVersions) -> str:

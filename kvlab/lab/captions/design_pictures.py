@@ -28,7 +28,8 @@ def news(film: Film, what: object) -> str:
         case e.Believed() if subject == "gossip":
             return _both(*_picture(film, subject))
         case e.Updated(node=node, key=key, values=()):
-            return safe(sentences.of_removal(node, film.deleted, copies_of(model, key)))
+            deleted = film.deleted if key == film.key else ()
+            return safe(sentences.of_removal(node, deleted, copies_of(model, key)))
         case e.Believed(peer=peer) if peer in (beliefs := beliefs_of(model)).nodes:
             return sentences.of_beliefs(beliefs, peer)
     return ""

@@ -3,7 +3,9 @@
 import re
 
 import pytest
+from click.testing import CliRunner
 
+from kvlab.cli import main
 from kvlab.design.examples import example
 from kvlab.design.loader import declared
 from kvlab.errors import KvlabError
@@ -42,7 +44,7 @@ def shown(tmp_path):
 def test_the_ring_has_the_replicas_and_the_shares(shown):
     picture, said = shown(4, MILK, "show ring")
     assert "0 →" in picture
-    assert [picture.count(f" {node} ") for node in ("n1", "n2", "n4", "n5")] == [1, 3, 3, 3]
+    assert [picture.count(node) for node in ("n1", "n2", "n4", "n5")] == [1, 3, 3, 3]
     assert re.findall(r"(n\d) replica \d has  milk", picture) == ["n2", "n4", "n5"]
     assert re.search(r"n3  █+ 71% +0\n", picture)
     assert said == "Your code puts cart:42 on n2, n4 and n5. Of 1,000 sample carts, a server gets 50% to 71%."
@@ -119,14 +121,14 @@ def test_the_servers_picture_counts_the_answers(shown):
 
 def test_a_read_meets_the_write(shown):
     picture, said = shown(5, *APART)
-    assert said == "Ann gets milk. The write counted n2 and n4, and the read n4 and n5: n4 is in both."
+    assert said == "Ann gets milk. The write counted n2 and n4. The read counted n4 and n5. n4 is in both."
     assert picture.count("in both") == 1
     assert "Yes: 2 + 2 > 3" in picture
 
 
 def test_a_read_with_too_few_answers_misses_it(shown):
     picture, said = shown(5, *APART, edits={"3, 2, 2": "3, 1, 2"})
-    assert said == "Ann gets nothing. The write counted n2 and n4, and the read n5: no server is in both."
+    assert said == "Ann gets nothing. The write counted n2 and n4. The read counted n5. No server is in both."
     assert "in both" not in picture
     assert "No: 1 + 2 = 3" in picture
 
@@ -256,3 +258,18 @@ def test_each_picture_fits_any_window(nodes):
                     text = "".join(painted(scene_of(film), size, theme).text())
                 assert text.isprintable()
                 assert not theme.ascii or text.isascii()
+
+
+def test_a_recording_has_the_same_pictures(tmp_path):
+    (scenario := tmp_path / "day.scenario").write_text(
+        "\n".join([f"cluster stage={edited(9, {}, tmp_path).name} nodes=5", *MISSED, "show ring", "add n6"])
+    )
+    recording = str(tmp_path / "day.kvlab")
+    assert (
+        CliRunner().invoke(main, ["run", str(scenario), "--world", "sim", "--record", recording]).exit_code
+        == 0
+    )
+    said = CliRunner().invoke(main, ["replay", recording, "--plain"]).output
+    assert "The replicas differ in 1 of 1 key." in said
+    assert "Your code puts cart:42 on n2, n4 and n5." in said
+    assert "gets keep" not in said, "what a server finds on its disk came with no message"

@@ -68,7 +68,7 @@ def _name(server: Server) -> Span:
 
 def _values(difference: Difference, server: Server, width: int) -> Line:
     if server.name not in difference.values:
-        return [Span("·", DIM)]
+        return [Span("?" if server.name in difference.unknown else "·", DIM)]
     values = difference.values[server.name]
     return in_a_row(values, width) or [Span(first_that_fits(width, "nothing", "none", "-"), BAD)]
 
