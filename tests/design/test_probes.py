@@ -1,20 +1,25 @@
 """What a design's nodes report for the pictures is what they answer and do, and asking changes nothing."""
 
+import asyncio
 from contextlib import ExitStack
 
 import pytest
 
 from kvlab.config import ClusterConfig
+from kvlab.config_check import checked
 from kvlab.design.examples import example
 from kvlab.design.loader import declared
 from kvlab.facts.design import quorums
+from kvlab.facts.design.placement import placement_of
 from kvlab.facts.design.repair import repair_of
+from kvlab.facts.design.sentences import of_repair
 from kvlab.facts.design.versions import saved_versions
 from kvlab.facts.stale_replicas import copies_of
 from kvlab.script.parse import parse_line
 from kvlab.script.session import ScriptSession
 from kvlab.trace import events as e
 from kvlab.trace.cluster_state import Model, summary_events
+from kvlab.world.process.supervisor import ProcessWorld
 from kvlab.world.sim import SimWorld
 
 PROBES = (e.Placed, e.Asked, e.Answered, e.ContextPassed, e.Saved, e.Updated, e.Believed)
@@ -109,18 +114,58 @@ def test_a_method_that_gives_no_answer_has_no_belief(play, answer):
     assert model.nodes["n1"].beliefs == {"n2": "alive", "n3": "unknown"}
 
 
+@pytest.mark.long
+@pytest.mark.parametrize("mark", ["alive", "replicas"])
+def test_a_method_that_never_returns_is_reported_once_and_not_asked_again(play, mark):
+    _, told = play(
+        f"@kvlab.{mark}\ndef endless(self, name):\n    while self.me == 'n1': pass", "wait 1s", nodes=2
+    )
+    assert ["never returns" in one.error for one in told if isinstance(one, e.NodeFault)] == [True]
+
+
+@pytest.mark.processes
+def test_real_processes_report_their_ring_their_beliefs_and_their_background_calls():
+    async def run():
+        world = ProcessWorld(checked(ClusterConfig(stage=declared(example("dynamo")), nodes=4)))
+        world.probed, model, changed = True, Model(world.config), asyncio.Event()
+        world.watch(model.apply)
+        world.watch(lambda _: changed.set())
+
+        async def until(condition):
+            while not condition():
+                changed.clear()
+                await changed.wait()
+
+        try:
+            await world.start()
+            await until(lambda: len(model.design.placements) == 4 and model.design.traffic)
+            await world.kill("n3")
+            await until(lambda: model.nodes["n1"].beliefs["n3"] == "failed")
+            await world.restart("n3")
+            await until(lambda: model.nodes["n1"].beliefs["n3"] == "alive")
+        finally:
+            await world.close()
+        return model
+
+    model = asyncio.run(asyncio.wait_for(run(), 60))
+    assert placement_of(model).sample.is_ring
+    assert any(one.told_by for one in model.design.beliefs if (one.node, one.peer) == ("n1", "n3"))
+
+
 # -- quorums ---------------------------------------------------------------------------------------
 
 KEEP = """
 async def keep(self, key, value):
     if self.me == value:
         raise kvlab.Failed("full")
+    assert (self.me, value) != ("n3", "bug")
     self.store[key] = value
 
 async def put(self, key, value):
     {}
 """
 TWO_OF_ALL = "await self.each(self.nodes, self.keep, key, value, need=2)"
+GIVES_UP = f"try: {TWO_OF_ALL.replace('=2', '=3')}\n    except kvlab.Unknown: await self.sleep(100)"
 
 
 @pytest.mark.parametrize(
@@ -130,6 +175,7 @@ TWO_OF_ALL = "await self.each(self.nodes, self.keep, key, value, need=2)"
         (TWO_OF_ALL, ["put k n1"], 2, "n2 n3", "", "n1"),
         (TWO_OF_ALL, ["kill n2", "kill n3", "put k v"], 2, "n1", "", ""),
         (TWO_OF_ALL.replace("=2", "=3"), ["put k n1"], 3, "", "n2 n3", "n1"),
+        (GIVES_UP, ["slow n2 20ms", "put k bug", "wait 1s"], 3, "n1", "n2", ""),
         ("await self.majority(self.keep, key, value)", ["kill n3", "put k v"], 2, "n1 n2", "", ""),
         ("await self.each(self.nodes, self.keep, key, value)", ["kill n3", "put k v"], 0, "n1 n2", "", ""),
         (
@@ -284,6 +330,15 @@ def test_keys_that_the_model_has_forgotten_are_not_said_to_differ(play):
     model, _ = play(PUSHES, *(f"put k{i} v via n1" for i in range(70)), "wait 2s")
     found = repair_of(model, b"k0")
     assert (found.differences, found.complete) == ((), False)
+    assert repair_of(model, b"k69").agreed == ((b"k69", dict.fromkeys(model.nodes, (b"v",)), ()),)
+
+
+def test_a_deletion_alone_is_not_told_as_a_copy_that_changed(play):
+    model, _ = play(
+        "async def run(self):\n    await self.sleep(50)\n    self.store.clear()", "put k v", "wait 1s"
+    )
+    found = repair_of(model, b"k")
+    assert (found.repair.removed, of_repair(found)) == (1, "")
 
 
 def test_a_recording_that_begins_in_the_middle_has_the_sample_and_the_rows(play):
