@@ -78,7 +78,6 @@ class MemberRestart(BaseWorld):
     async def _restart_with(self, info: NodeInfo, *, joins: bool) -> Restarted:
         """Add or remove this node. If the caller is canceled, the change goes on, or all would stay down."""
         self._require_steady_members()
-        self._require_no_pause_or_start()
         self._change = asyncio.ensure_future(self._change_members(info, joins))
         self._change.add_done_callback(lambda task: task.cancelled() or task.exception())
         return await asyncio.shield(self._change)
@@ -118,7 +117,7 @@ class MemberRestart(BaseWorld):
     async def _change_members(self, info: NodeInfo, joins: bool) -> Restarted:
         if not joins and info.state is NodeState.UP:
             await self._require_copies_elsewhere(info.node)
-        self._require_no_pause_or_start()  # again: time has passed
+        self._require_no_pause_or_start()
         if joins:
             self._reserve(info)
         ring, stopped = _changed(self.ring, info.member, joins), tuple(self.up())

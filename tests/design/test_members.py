@@ -178,6 +178,12 @@ def test_during_a_change_requests_fail_and_other_changes_are_refused(simulate):
 
     async def main():
         await world.kill("n3")
+        restarting = asyncio.ensure_future(world.restart("n3"))
+        await world.sleep(0.001)
+        with pytest.raises(UserError, match="n3 is still starting"):
+            await world.add("n4")
+        await restarting
+        await world.kill("n3")
         adding = asyncio.ensure_future(world.add("n4"))
         await world.sleep(0.001)
         for refused in (world.add("n5"), world.remove("n3"), world.restart("n3")):
@@ -226,6 +232,8 @@ def test_events_tell_one_restart_and_no_death(simulate):
             assert {model.nodes[name].state for name in event.stopped} == {"starting"}
             assert not model.placed
     assert states == {"starting", "up", "left"}
+    starts = [event.node for event in told if isinstance(event, events.NodeStarting)]
+    assert " ".join(starts) == "n1 n2 n3 n1 n2 n3 n4 n2 n3 n4"
     again = Model(model.config)
     for event in summary_events(model):
         again.apply(event)

@@ -47,6 +47,7 @@ def test_the_last_notices_can_be_read_again() -> None:
 def test_the_reason_for_a_failure_outlasts_gossip_until_the_next_line() -> None:
     notices, gossip = Notices(), Believed(0, NodeId("n1"), NodeId("n2"), "failed")
     notices.say("n2 didn't answer", 10.0, None, notices.next_line())
+    assert notices.is_result
     notices.mark_urgent("n2 didn't answer", is_failure=True)
     assert not notices.is_result  # so no film hides it
     assert not notices.tick(60.0, gossip)
