@@ -10,16 +10,7 @@ from kvlab.lab.captions.scene_caption import about
 from kvlab.lab.picture.animation import Film
 from kvlab.trace import events
 from kvlab.trace.cluster_state import Model, summary_events
-
-LOCAL = """
-@kvlab.replicas
-def owners(self, key):
-    return self.nodes[-2:]
-
-async def get(self, key):
-    return " ".join(self.nodes) if key == "nodes" else self.store.get(key)
-"""
-"""Each server stores what it's given, and tells its `self.nodes`."""
+from tests.design.members import LOCAL, views
 
 MOVING = """
 @kvlab.replicas
@@ -46,10 +37,6 @@ async def run(self):
             del self.store[key]
 """
 """The last two servers keep all keys. After a start, each server passes on what it has."""
-
-
-def views(cluster):
-    return {node: cluster.get("nodes", via=node).value for node in cluster.up}
 
 
 def test_all_servers_get_the_new_members_in_the_order_of_their_numbers(start):

@@ -17,7 +17,7 @@ from kvlab.world.process import data_folder, folder_reader, member_files
 from kvlab.world.process.disk import SqliteDisk
 from kvlab.world.process.disk_reader import log_of, reading
 from kvlab.world.process.supervisor import ProcessWorld
-from tests.design.test_members import LOCAL, views
+from tests.design.members import LOCAL, views
 
 
 def ring(epoch, *nodes):
