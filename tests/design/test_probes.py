@@ -1,7 +1,8 @@
 """What a design's nodes report for the pictures is what they answer and do, and asking changes nothing."""
 
 import asyncio
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
+from random import Random
 
 import pytest
 
@@ -9,8 +10,12 @@ from kvlab.config import ClusterConfig
 from kvlab.config_check import checked
 from kvlab.design.examples import example
 from kvlab.design.loader import declared
+from kvlab.design.previews import in_detail
+from kvlab.design.probes.beliefs import SIMULATED_MS
+from kvlab.errors import KvlabError
 from kvlab.facts.design import quorums
-from kvlab.facts.design.placement import placement_of
+from kvlab.facts.design.beliefs import beliefs_of
+from kvlab.facts.design.placement import extra_copies, placement_of
 from kvlab.facts.design.repair import repair_of
 from kvlab.facts.design.sentences import of_repair
 from kvlab.facts.design.versions import saved_versions
@@ -21,6 +26,7 @@ from kvlab.trace import events as e
 from kvlab.trace.cluster_state import Model, summary_events
 from kvlab.world.process.supervisor import ProcessWorld
 from kvlab.world.sim import SimWorld
+from tests.helpers.seeds import each_seed
 
 PROBES = (e.Placed, e.Asked, e.Answered, e.ContextPassed, e.Saved, e.Updated, e.Believed)
 
@@ -39,9 +45,9 @@ def play(design):
             world.watch(model.apply)
             world.run(world.start())
             ends.callback(lambda: world.run(world.close()))
-            session = ScriptSession(world)
+            played.world, played.session = world, ScriptSession(world)
             for line in (*lines, "wait 10ms"):
-                world.run(session.do(parse_line(line)))
+                world.run(played.session.do(parse_line(line)))
             return model, told
 
         yield played
@@ -347,3 +353,56 @@ def test_a_recording_that_begins_in_the_middle_has_the_sample_and_the_rows(play)
     for event in summary_events(model):
         again.apply(event)
     assert (again.design.placements, rows_of(again)) == (model.design.placements, rows_of(model))
+
+
+# -- against the nodes themselves ------------------------------------------------------------------
+
+
+def random_line(chance, world):
+    up, down = world.up(), [name for name in world.members() if name not in world.up()]
+    key, node = chance.choice(["a", "b", "cart:1"]), chance.choice(up)
+    lines = [f"put {key} v{chance.randrange(99)} via {node} as {chance.choice(['ann', 'ben'])}"] * 4
+    lines += [
+        f"get {key} via {node} as ann",
+        f"del {key} via {node}",
+        "wait 2s",
+        "heal",
+        f"partition {node} | others",
+    ]
+    lines += [f"restart {name}{chance.choice(['', ' empty'])}" for name in down]
+    if len(up) > 3:
+        lines += [
+            f"kill {node}",
+            f"add {world.next_name()}" if len(world.members()) < 6 else f"remove {node}",
+        ]
+    return chance.choice(lines)
+
+
+@pytest.mark.long
+@each_seed(60)
+def test_the_facts_are_what_the_nodes_have_and_answer(play, seed):
+    chance, (model, _) = Random(seed), play(example("dynamo"), nodes=5)
+    world, session = play.world, play.session
+    for _ in range(25):
+        with suppress(KvlabError):  # a removal may be refused
+            world.run(session.do(parse_line(random_line(chance, world))))
+        world.run(world.sleep(0.12))
+        nodes = {name: world.host(name).node.yours for name in world.up()}
+        for key in ("a", "b", "cart:1"):
+            replicas = next(iter(nodes.values())).replicas(key)
+            stores = {name: node.store.get(key, ()) for name, node in nodes.items()}
+            extra = extra_copies(copies_of(model, key.encode()), watches=True).nodes
+            assert set(extra) == {name for name in nodes if stores[name] and name not in replicas}
+            rows = rows_of(model, key.encode())
+            for name, node in nodes.items():
+                saved = {f"disk[{key!r}]": in_detail(node.disk[key])} if key in node.disk else {}
+                assert rows.get(name, {}) == saved
+            if set(replicas) <= nodes.keys():
+                differing = {one.key for one in repair_of(model, b"a").differences}
+                assert (key.encode() in differing) == (len({stores[name] for name in replicas}) > 1)
+        said = {(name, peer): nodes[name].alive(peer) for name in nodes for peer in nodes[name].peers}
+        world.run(world.sleep(SIMULATED_MS / 1000))
+        beliefs = beliefs_of(model)
+        for (name, peer), is_alive in said.items():
+            if is_alive == nodes[name].alive(peer):
+                assert beliefs.of(name, peer) == ("alive" if is_alive else "failed")

@@ -54,7 +54,7 @@ class ProbedHost(NodeHost):
                 super().note_held(self.node.store, key, copy, "put", 0)
             self.later(report_placement(self))
         if self.stage.watches:
-            peers = [member.node for member in self.config.members() if member.node != self.me]
+            peers = [member.node for member in self.ring.members if member.node != self.me]
             self._beliefs = BeliefProbe(self, self._design.belief, peers)
             self.later(self._beliefs.run())
         self._rows = SavedRowsProbe(self, yours.disk, yours.store)

@@ -335,7 +335,7 @@ RULES = {
     rf"([\d.]+) s {MESSAGE}": listed_as_arrived,
     rf"{LOST} (\w+)([^✗]*…)(?= [\d.]+ s |$)": listed_as_lost_and_cut,
     rf"{LOST} {LETTER}": listed_as_lost,
-    r"LAST ARRIVED(, without heartbeats)?( none yet)?":
+    r"LAST ARRIVED, (?:(without heartbeats)|the last request's first)( none yet)?":
         lambda f, without, none: bool(without) != f.stage.calls and bool(none) == none_landed(f, e.Delivered),
     r"LOST: messages that never arrive( none yet)?":
         lambda f, none: bool(none) == none_landed(f, e.MessageDropped),

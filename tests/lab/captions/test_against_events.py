@@ -53,7 +53,7 @@ from tests.lab.headless_lab import Reader
 from tests.lab.sample_events import panel
 
 ACTIONS = 25 if seeds.FIRST else 12
-MESSAGES = e.Sent | e.Delivered | e.MessageDropped | e.AnsweredItself
+MESSAGES = e.Sent | e.Delivered | e.MessageDropped | e.AnsweredItself | e.Asked | e.Answered | e.ContextPassed
 ELEVENTH = declared(Path(__file__).parents[2] / "stages" / "eleventh.py")
 CUT_OFF = ["elect n2", "put cart:42 milk", "wait 1s", "partition n1 | n2 n3", "put cart:42 bread via n2"]
 source_once = cache(source_of)
