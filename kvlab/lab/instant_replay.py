@@ -35,6 +35,5 @@ class InstantReplay:
         return self._rested_s >= RESULT_S
 
     def advance(self, seconds: float) -> None:
-        if not self.paused:
-            self.film.advance(seconds * RATE)
-            self._rested_s = 0.0 if self.film.busy else self._rested_s + seconds * RATE
+        self.film.advance(seconds * RATE)
+        self._rested_s = 0.0 if self.film.busy else self._rested_s + seconds * RATE

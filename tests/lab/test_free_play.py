@@ -10,6 +10,7 @@ from textual import events as ui
 from kvlab.design.loader import declared
 from kvlab.errors import UserError
 from kvlab.lab.actions import find, help_order
+from kvlab.lab.chapter_picker import StartScreen
 from kvlab.lab.defaults import default_config
 from kvlab.lab.design import background_fuzz
 from kvlab.lab.drivers.event_log import CHUNK, Timeline
@@ -17,6 +18,7 @@ from kvlab.lab.drivers.piped_input import ScriptedDriver
 from kvlab.lab.drivers.simulated import SimDriver
 from kvlab.lab.instant_replay import InstantReplay
 from kvlab.lab.plain_text import Plain
+from kvlab.lab.screen.chapter_list import Known
 from kvlab.lab.tours.definitions import TOURS
 from kvlab.trace.events import Said
 from kvlab.world.sim import SimWorld
@@ -150,6 +152,9 @@ def test_a_replay_shows_the_cluster_of_then_sends_nothing_and_returns_to_the_pre
         await shows(pilot, app, "n3 is dead")
         await pilot.press("A", "space")
         await shows(pilot, app, "INSTANT REPLAY", "5/5 up", "space: go on")
+        stopped_s = player.on_screen.now_s
+        app.controls.runner.tick(0.2)
+        assert player.on_screen.now_s == stopped_s
         await pilot.press("space")
         said = []
         while player.replay is not None:
@@ -253,3 +258,15 @@ def test_plain_text_asks_a_person_but_not_a_pipe(is_terminal, stays):
     asyncio.run(plain.run())
     assert ("Your cluster stays." in sink.getvalue()) == stays
     assert (plain.driver.model.nodes["n1"].state == "down") == stays
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("is_own_file", [True, False])
+def test_the_list_asks_before_the_open_chapter_ends_a_cluster_of_your_file(is_own_file):
+    async def test(pilot, app):
+        screen = StartScreen(Known(), app.look, 4, played_with=True, is_own_file=is_own_file)
+        await app.push_screen(screen)
+        await pilot.press("enter")
+        assert (app.screen is screen) == is_own_file
+
+    play(test)

@@ -61,6 +61,17 @@ def test_a_cut_needs_a_node_on_each_side(nodes: int, keys: str, sides: str | Non
     assert answer(SidesPrompt([f"n{i + 1}" for i in range(nodes)]), keys) == sides
 
 
+def test_the_sides_say_what_enter_does_now() -> None:
+    asked = SidesPrompt([f"n{i + 1}" for i in range(10)])
+    for keys, said in (
+        ("enter", "a number moves a node"),
+        ("1", "1: a digit, or Enter"),
+        ("0", "Enter cuts"),
+    ):
+        answer(asked, keys)
+        assert said in asked.prompt
+
+
 def test_a_text_can_be_corrected_and_shows_its_end() -> None:
     assert answer(TextPrompt("key", "cart:42"), "a b backspace c enter") == "ac"
     long = TextPrompt("key", "cart:42")
