@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
+from kvlab.facts.server_phrases import number_of
 from kvlab.messages import NodeId, Row
 from kvlab.trace.cluster_state import Model, State, TracedNode
 from kvlab.trace.heartbeat_tables import Told
@@ -91,17 +92,13 @@ def in_question(model: Model) -> NodeId | None:
     if not stopped_ms and model.groups:
         return min(model.groups, key=len)[0]
     if not stopped_ms and model.links:
-        return max(next(reversed(model.links)), key=_number)
+        return max(next(reversed(model.links)), key=number_of)
     return max(changed_ms, key=changed_ms.__getitem__, default=members[len(members) // 2].node)
-
-
-def _number(name: NodeId) -> int:
-    return int(name[1:])
 
 
 def _members(model: Model) -> list[TracedNode]:
     return [
-        model.nodes[name] for name in sorted(model.nodes, key=_number) if model.nodes[name].state != "left"
+        model.nodes[name] for name in sorted(model.nodes, key=number_of) if model.nodes[name].state != "left"
     ]
 
 
@@ -128,9 +125,11 @@ def _opinion(model: Model, node: TracedNode, about: NodeId) -> Opinion:
         name=name,
         state=node.state,
         belief=belief,
-        row=msgspec.structs.replace(known.row, age_ms=age_ms, accusers=tuple(sorted(accusers, key=_number))),
+        row=msgspec.structs.replace(
+            known.row, age_ms=age_ms, accusers=tuple(sorted(accusers, key=number_of))
+        ),
         brought_by=known.brought.sender if known.brought else NodeId(""),
         changed=known.changed,
-        missing=tuple(sorted(set(living) - accusers, key=_number)),
+        missing=tuple(sorted(set(living) - accusers, key=number_of)),
         failed_at_ms=known.failed_at_ms if belief == "failed" else None,
     )

@@ -10,6 +10,11 @@ NAMES_MAX = 5
 """More servers than this are counted instead of named."""
 
 
+def number_of(node: str) -> int:
+    """Return what sorts n9 before n10."""
+    return int(node[1:])
+
+
 def names(nodes: Iterable[str]) -> str:
     """Return `no server`, `n1`, `n1 and n2`, or `7 servers`."""
     ordered = sorted(set(nodes), key=lambda name: (len(name), name))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
+from kvlab.facts.server_phrases import number_of
 from kvlab.messages import NodeId
 from kvlab.trace.cluster_state import Model, TracedNode
 from kvlab.trace.events import UNKNOWN_BELIEF, Believed
@@ -48,10 +49,6 @@ class Beliefs(msgspec.Struct, frozen=True):
 
 
 def beliefs_of(model: Model) -> Beliefs:
-    members = sorted((name for name, node in model.nodes.items() if node.state != "left"), key=_number)
+    members = sorted((name for name, node in model.nodes.items() if node.state != "left"), key=number_of)
     nodes = {name: model.nodes[name] for name in members}
     return Beliefs(nodes, model.design.beliefs, model.design.fault_ms, model.at_ms)
-
-
-def _number(name: NodeId) -> int:
-    return int(name[1:])

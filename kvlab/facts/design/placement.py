@@ -18,6 +18,7 @@ import msgspec
 
 from kvlab.copies import Key
 from kvlab.core.hashing import hash32
+from kvlab.facts.server_phrases import number_of
 from kvlab.facts.stale_replicas import KeyCopies
 from kvlab.messages import NodeId
 from kvlab.trace.cluster_state import Model
@@ -100,7 +101,7 @@ def placement_of(model: Model, preferred: NodeId | None = None) -> Placement | N
     placements = model.design.placements
     if not placements:
         return None
-    placed = placements[preferred if preferred in placements else min(placements, key=_number)]
+    placed = placements[preferred if preferred in placements else min(placements, key=number_of)]
     others = {node: len(_differing(placed, other)) for node, other in sorted(placements.items())}
     disagreeing = {node: count for node, count in others.items() if count}
     if (before := model.design.placed_before) is None:
@@ -169,7 +170,3 @@ def _differing(one: Placed, other: Placed) -> dict[float, set[NodeId]]:
 @lru_cache(maxsize=1)
 def _places() -> list[float]:
     return [place_of(key) for key in SAMPLE_KEYS]
-
-
-def _number(name: NodeId) -> int:
-    return int(name[1:])

@@ -13,7 +13,7 @@ import msgspec
 from kvlab import stages
 from kvlab.copies import Key
 from kvlab.messages import NodeId
-from kvlab.trace.cluster_state import Model
+from kvlab.trace.cluster_state import Holdings, Model
 from kvlab.trace.design_state import Repair, Traffic, Way
 
 
@@ -23,6 +23,10 @@ class Difference(NamedTuple):
     key: Key
     values: dict[NodeId, tuple[bytes, ...]]
     unknown: tuple[NodeId, ...]  # the replicas that have more keys than the model remembers
+
+    @property
+    def differ(self) -> bool:
+        return len({tuple(sorted(values)) for values in self.values.values()}) > 1
 
 
 class Cost(NamedTuple):
@@ -49,31 +53,36 @@ class ReplicaRepair(msgspec.Struct, frozen=True):
 
 def repair_of(model: Model, first: Key) -> ReplicaRepair:
     """Compare the replicas of each key that the model knows. The key `first` comes first."""
-    members = [name for name, node in model.nodes.items() if node.state != "left"]
-    held = {name: model.holdings(name) for name in members}
-    everywhere = () if stages.find(model.config.stage).places else members
-    keys = dict.fromkeys(key for one in held.values() for key in one.items)
-    differences, agreed, compared, complete = [], [], 0, all(one.complete for one in held.values())
-    for key in sorted(keys, key=lambda key: key != first):
-        replicas = [name for name in model.placed.get(key, everywhere) if name in held]
-        known = [name for name in replicas if held[name].complete or key in held[name].items]
-        values = {name: held[name].values(key) for name in known}
-        differs = len({tuple(sorted(one)) for one in values.values()}) > 1
-        found = Difference(key, values, tuple(name for name in replicas if name not in known))
-        if differs:
-            differences.append(found)
-        elif key == first:
-            agreed.append(found)
-        compared += differs or 0 < len(known) == len(replicas)
+    held = {name: model.holdings(name) for name, node in model.nodes.items() if node.state != "left"}
+    everywhere = () if stages.find(model.config.stage).places else tuple(held)
+    known = dict.fromkeys(key for one in held.values() for key in one.items)
+    keys = sorted(known, key=lambda key: key != first)
+    each = [_replicas(key, model.placed.get(key, everywhere), held) for key in keys]
+    compared = [one for one in each if one.differ or (one.values and not one.unknown)]
+    repair, cost = _last_repair(model)
+    return ReplicaRepair(
+        differences=tuple(one for one in each if one.differ),
+        agreed=tuple(one for one in each if one.key == first and not one.differ),
+        compared=len(compared),
+        complete=len(compared) == len(keys) and all(one.complete for one in held.values()),
+        repair=repair,
+        cost=cost,
+    )
+
+
+def _replicas(key: Key, replicas: tuple[NodeId, ...], held: Mapping[NodeId, Holdings]) -> Difference:
+    members = [name for name in replicas if name in held]
+    unknown = tuple(name for name in members if not held[name].complete and key not in held[name].items)
+    return Difference(key, {name: held[name].values(key) for name in members if name not in unknown}, unknown)
+
+
+def _last_repair(model: Model) -> tuple[Repair | None, Cost]:
     design = model.design
     repair = design.repair if design.repair and design.repair.since_ms == design.since_ms else None
     if repair is None or not repair.pairs:
-        cost = _cost(design.since_ms, model.at_ms, design.traffic)
-    else:
-        traffic = {way: one for way, one in repair.traffic.items() if way[0] in repair.pairs}
-        cost = _cost(repair.since_ms, repair.last[-1].at_ms, traffic)
-    complete = complete and compared == len(keys)
-    return ReplicaRepair(tuple(differences), tuple(agreed), compared, complete, repair, cost)
+        return repair, _cost(design.since_ms, model.at_ms, design.traffic)
+    traffic = {(pair, method): one for (pair, method), one in repair.traffic.items() if pair in repair.pairs}
+    return repair, _cost(repair.since_ms, repair.last[-1].at_ms, traffic)
 
 
 def _cost(since_ms: float, until_ms: float, traffic: Mapping[Way, Traffic]) -> Cost:

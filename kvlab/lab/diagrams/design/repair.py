@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from kvlab.facts.design import sentences
 from kvlab.facts.design.repair import Difference, ReplicaRepair
 from kvlab.facts.design.sentences import seconds
-from kvlab.facts.server_phrases import names
+from kvlab.facts.server_phrases import names, number_of
 from kvlab.facts.server_status import Server
 from kvlab.lab.diagrams.fault_summary import faults_of
 from kvlab.lab.drawing.canvas import Canvas
@@ -31,12 +31,11 @@ def draw(canvas: Canvas, scene: Scene, facts: DesignFacts) -> None:
     width, height = min(WIDTH_MAX, canvas.width - 2), canvas.height - 1
     center(canvas, Box(0, 0, *canvas.size), 0, [Span(fit(faults_of(scene), width), BAD, bold=True)])
     for rows in LIST_ROWS:
-        parts = (
-            _differences(scene, found, width, rows),
-            _updates(found, width, rows),
-            _cost(found, width, rows),
-        )
-        lines: list[Line] = [line for part in map(list, parts) if part for line in ([], *part)][1:]
+        lines = [
+            *_differences(scene, found, width, rows),
+            *_updates(found, width, rows),
+            *_cost(found, width, rows),
+        ]
         if len(lines) <= height:
             break
     for y, line in enumerate(lines, start=1 + min(height // 6, max(0, height - len(lines)) // 2)):
@@ -44,7 +43,7 @@ def draw(canvas: Canvas, scene: Scene, facts: DesignFacts) -> None:
 
 
 def _differences(scene: Scene, found: ReplicaRepair, width: int, rows: int) -> Iterator[Line]:
-    servers = sorted(scene.servers, key=lambda one: int(one.name[1:]))
+    servers = sorted(scene.servers, key=lambda one: number_of(one.name))
     column = min(COLUMN_MAX, (width - KEY_COLUMNS) // len(servers))
 
     def row(label: Span, cells: Iterator[Line]) -> Line:
@@ -76,14 +75,12 @@ def _values(difference: Difference, server: Server, width: int) -> Line:
 def _updates(found: ReplicaRepair, width: int, rows: int) -> Iterator[Line]:
     if (repair := found.repair) is None:
         return
-    counts = [f"{repair.stored:,} stored"] * bool(repair.stored) + [f"{repair.removed:,} deleted"] * bool(
-        repair.removed
-    )
+    counts = {"stored": repair.stored, "deleted": repair.removed}
+    changes = ", ".join(f"{count:,} {how}" for how, count in counts.items() if count)
     last = repair.last[-rows:]
     more = f" The last {len(last)}:" if len(last) < repair.stored + repair.removed else ""
-    yield [
-        Span(fit(f"Copies that changed with no request: {', '.join(counts)}.{more}", width), TEXT, bold=True)
-    ]
+    yield []
+    yield [Span(fit(f"Copies that changed with no request: {changes}.{more}", width), TEXT, bold=True)]
     yield from (_update(one, width) for one in last)
 
 
@@ -107,6 +104,7 @@ def _cost(found: ReplicaRepair, width: int, rows: int) -> Iterator[Line]:
     where = f"on their {amount(len(pairs), 'cable')}" if pairs else "on all cables"
     if len(pairs) == 1:
         where = f"between {names(*pairs)}"
+    yield []
     when = f"from {seconds(cost.since_ms)} to {seconds(cost.until_ms)}"
     yield [
         Span(first_that_fits(width, f"Background calls {where}, {when}:", f"Calls {when}:"), TEXT, bold=True)

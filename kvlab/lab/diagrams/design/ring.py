@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from kvlab.facts.design import sentences
 from kvlab.facts.design.placement import Placement, Sample, place_of
 from kvlab.facts.ring import Arc
+from kvlab.facts.server_phrases import number_of
 from kvlab.lab.diagrams import ring as our_ring
 from kvlab.lab.diagrams import ring_marks, ring_panel
 from kvlab.lab.diagrams.ring_marks import FOLLOWED, LANES
@@ -103,7 +104,7 @@ def _shares(scene: Scene, placement: Placement, width: int) -> Iterator[Block]:
     head = (title or "Share").ljust(width - KEYS_COLUMNS) + "stores".rjust(KEYS_COLUMNS)
     yield Block([[Span(head, TEXT, bold=True)]])
     largest = max(_share(sample, server.name) for server in scene.servers) or 1.0
-    for server in sorted(scene.servers, key=lambda one: int(one.name[1:])):
+    for server in sorted(scene.servers, key=lambda one: number_of(one.name)):
         name = [server_name(server.name), Span(" " * (NAME_COLUMNS - len(server.name)))]
         share = _share(sample, server.name)
         bar = share_bar(server.name, share, largest, column) if share else [Span("0%".ljust(column), TEXT)]
