@@ -15,6 +15,7 @@ from itertools import takewhile
 from kvlab.course.chapters import Part, chapter
 from kvlab.course.counterexample_text import counterexample_lines, in_color
 from kvlab.course.exercise_interface import Exercise, ProjectExercise, label
+from kvlab.course.mydb.task import Task
 from kvlab.course.projects.measurement_text import in_words, measurement_lines
 from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, Failure, Key, PieceVerdict
 from kvlab.explain.text import report
@@ -262,7 +263,8 @@ def next_steps(of: Exercise) -> Iterator[Line]:
     if isinstance(of, ProjectExercise):
         if of.project.after:
             yield from (*colored(rewrapped(of.project.after)), ("", ""))
-        nodes = f" --nodes {of.project.nodes}" if of.project.starter else ""
+        knows_its_nodes = isinstance(of.project, Task) or not of.project.starter
+        nodes = "" if knows_its_nodes else f" --nodes {of.project.nodes}"
         yield f"See it run: kvlab lab {of.place}/{of.piece}{nodes}", "bold"
     else:
         yield f"See it run: kvlab lab {of.key} --mine", "bold"

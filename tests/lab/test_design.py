@@ -236,4 +236,4 @@ def test_picture_of_the_page_has_siblings_and_none_of_our_clocks():
 
 def test_step_of_mydb_is_not_judged_by_the_promises_in_its_class(mine):
     (found,) = background_fuzz.searching(mine.rename(mine.with_name("mydb_6.py")))
-    assert (found.kind, found.sentence.endswith("kvlab check mydb-6")) == ("skipped", True)
+    assert found == background_fuzz.FuzzResult("skipped", "")

@@ -141,7 +141,7 @@ def _show_mydb(mine: Workspace) -> None:
     done = mine.done()
     if passing := [of for of in our_mydb().values() if (of.key, "build") in done]:
         file = short_path(mine.chapter_folder(passing[-1]) / passing[-1].piece)
-        run = f"kvlab lab {shlex.quote(str(file))} --nodes {passing[-1].project.nodes}"
+        run = f"kvlab lab {shlex.quote(str(file))}"
         click.echo("\n" + with_command("To run your database:", run))
 
 

@@ -20,13 +20,13 @@ from typing import Literal
 import msgspec
 
 from kvlab import stages
-from kvlab.course.projects.project import MYDB
 from kvlab.design.loader import WARNINGS, declared
 from kvlab.errors import KvlabError, listed
 from kvlab.fuzz.judge import Judged, Kind
 from kvlab.fuzz.pipeline import find_counterexample
 from kvlab.fuzz.search import hurried, search
 from kvlab.fuzz.statistics import FuzzStatistics
+from kvlab.lab.mydb_files import mydb_file
 from kvlab.script.commands import StartCluster
 from kvlab.text.wrapping import short_path
 from kvlab.world.child_imports import same_imports
@@ -51,7 +51,8 @@ def searching(path: Path, *, elsewhere: bool = False) -> Iterator[FuzzResult | N
     for found in _searching(path, elsewhere):
         if found is not None and (warnings := WARNINGS.get(path)):
             stop = "" if str(warnings[0]).endswith("?") else "."
-            yield msgspec.structs.replace(found, sentence=f"Warning: {warnings[0]}{stop} {found.sentence}")
+            sentence = f"Warning: {warnings[0]}{stop} {found.sentence}"
+            yield msgspec.structs.replace(found, sentence=sentence.rstrip())
         else:
             yield found
 
@@ -60,8 +61,8 @@ def _searching(path: Path, elsewhere: bool) -> Iterator[FuzzResult | None]:
     passed, sizes = 0, set[int]()
     try:
         config = hurried(declared(path))
-        if (step := path.stem.replace("_", "-")) in MYDB:  # its task has the promises, and its class needn't
-            yield FuzzResult("skipped", f"To check this file against its task, type: kvlab check {step}")
+        if mydb_file(path):  # its task has the promises, and its class needn't. Its tour names the checks
+            yield FuzzResult("skipped", "")
             return
         tally = FuzzStatistics(stages.find(config.stage))
         for run in find_counterexample(

@@ -114,6 +114,8 @@ class FileWatcher:
             keys = ("counterexample",)
         elif design.edited:
             keys = ("load_edit",)
+        elif view.tab == "cluster":
+            keys = ("mechanism",)
         is_live = view.ready and not view.moment.paused
         caption = self._caption(view.caption, design) if is_live else view.caption
         return replace(view, design=design, more_keys=keys, caption=caption)
@@ -123,7 +125,7 @@ class FileWatcher:
             return usual
         found, said = self.finding, usual.sentence
         if found is not None and self._found_at == self._runner.lines_begun and not self._watched:
-            said = safe(found.sentence)
+            said = safe(found.sentence) or said
         if design.has_a_run and not self._watched:
             return Caption(said, "Watch the run in which your design fails.", "counterexample")
         if found is not None and found.kind == "unusable":

@@ -26,7 +26,8 @@ from msgspec.structs import replace
 from kvlab import stages
 from kvlab.config import ClusterConfig
 from kvlab.config_check import checked
-from kvlab.lab.tours.definitions import PLAIN, SUMMARY, TOURS, TourStep
+from kvlab.lab.tours.bad_days import bad_day_of
+from kvlab.lab.tours.definitions import PLAIN, SUMMARY, TOURS, TourPlan, TourStep
 from kvlab.lab.tours.expectations import Expectation, Mismatch
 from kvlab.lab.tours.placeholders import placeholders_of
 from kvlab.script.commands import StartCluster
@@ -88,9 +89,7 @@ class Tour:
 
     def __init__(self, stage: int | stages.Stage) -> None:
         self.stage = stages.find(stage).number
-        self.plan = TOURS.get(self.stage, PLAIN)
-        self._steps = (self.plan.opening, *self.plan.steps, SUMMARY)
-        self._last = len(self._steps) - 1
+        self._follow(TOURS.get(self.stage, PLAIN))
         self._progress: TourPoint | None = None
         self._log: list[str] = []  # the cluster's commands when the last step ended
         self._done_ms = 0.0
@@ -98,6 +97,14 @@ class Tour:
         self._reached = True  # if not, the tour itself has failed, and to repeat it would be a circle
         self._refused = False  # the lab won't replace a cluster that has a data directory
         self._stopped: tuple[Mismatch, list[str]] | None = None  # with the commands up to then
+
+    def _follow(self, plan: TourPlan) -> None:
+        self.plan, self._steps = plan, (plan.opening, *plan.steps, SUMMARY)
+        self._last = len(self._steps) - 1
+
+    def _choose_for_a_design(self, model: Model) -> None:
+        if self.stage not in TOURS:
+            self._follow(bad_day_of(model) or PLAIN)
 
     def offer(self, model: Model) -> Offer:
         """Return the next step, for the cluster as it is now."""
@@ -147,6 +154,7 @@ class Tour:
         self._stopped = None
         if offer.number == 0:
             self._spoiled = _had_data(model)
+            self._choose_for_a_design(model)
         self._progress, self._log, self._done_ms = offer.then, _commands(model), model.at_ms
         needs = self._steps[min(offer.then.number, self._last)].needs
         self._reached = needs is None or bool(offer.lines) or needs(model)
@@ -163,6 +171,7 @@ class Tour:
 
     def _opening(self, model: Model) -> Offer:
         """Return the first write. It only tests a piece, and only on an empty cluster that fits."""
+        self._choose_for_a_design(model)
         config = model.config
         offer = self._step(TourPoint(config))
         foreseen = config.own_code and not _had_data(model) and config == self._fitting(config)
@@ -209,8 +218,7 @@ class Tour:
     def _end(self, progress: TourPoint, *, quiet: bool) -> Offer:
         result = NO_MISTAKE if progress.config.own_code else f"Fixed: {self.plan.fixed}"
         summary = f"{result}\nStill broken: {self.plan.broken}"
-        if self.plan is PLAIN:
-            summary = f"That was one run. Now break it yourself.\nOr type: kvlab fuzz {progress.config.stage}"
+        summary = self.plan.ending.format(stage=progress.config.stage) or summary
         return Offer(
             text="",
             number=self._last,

@@ -37,6 +37,7 @@ class MydbPage(ProjectPage):
         self._task = of.project
         self._letter = markdown.blocks_of(of.letter, of.checks.parent)
         self._bad_day = CallPage(self._watch_bad_day, label="watch")
+        self._run = CallPage(self._run_mine)
         self.keys |= {"t": ("task", self._show_task), "d": ("bad day", self._watch_bad_day)}
         try:
             starting_file.begin(mine, of)
@@ -104,11 +105,9 @@ class MydbPage(ProjectPage):
         yield said(way.sentence, "bold")
         yield Group(
             [
-                Button("Watch the bad day again", self._bad_day, "Now it ends well."),
+                Button("Run the servers with my code", self._run, "See your code in our pictures."),
                 *navigation_buttons.after_step(way),
-                Button(
-                    "Run the servers with my code", CallPage(self._run_mine), "Or press r.", optional=True
-                ),
+                Button("Watch the bad day again", self._bad_day, "In the debugger.", optional=True),
                 Button("Read our solution", CallPage(self._solution), optional=True),
             ],
             tight=True,
@@ -145,6 +144,10 @@ class MydbPage(ProjectPage):
             self._watch_bad_day()
         else:
             super()._watch_failure()
+
+    def _run_mine(self) -> None:
+        super()._run_mine()
+        self.viewport.go_past(self._run)  # so Enter leads on afterward
 
     def _watch_bad_day(self) -> None:
         self.viewport.go_past(self._bad_day)  # so Enter leads on afterward
