@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any, cast
 
 from msgspec.structs import replace
 
 from kvlab.config import usual_for
+from kvlab.design.examples import EXAMPLES, example
 from kvlab.design.loader import declared
 from kvlab.errors import Outcome
 from kvlab.facts.server_phrases import they
@@ -19,6 +20,9 @@ from kvlab.web.cluster.scene_schema import Act, DrawnFrame, DrawnScene, Sentence
 from kvlab.web.cluster.sentences import SceneNarrator, arrival, items_in
 from kvlab.web.cluster.simulation import FigureCluster
 
+if TYPE_CHECKING:
+    from kvlab.web.design_pictures.shop import ProbedCluster
+
 PHONES = (
     PhonePlan("Ann", "first", ("add", "read"), ("bread", "butter", "eggs", "milk")),
     PhonePlan("Ben", "last", ("add", "read"), ("eggs", "butter", "bread", "milk")),
@@ -28,9 +32,17 @@ FIRST_WRITE_TRIES, TRY_MS = 10, 1000
 
 
 class DesignFigure(ClusterFigure):
-    """The design in this file. Raises PieceError if it can't start."""
+    """The design in this file. Raises PieceError if it can't start.
+
+    If it's the reader's, the last frame of each scene has its pictures.
+    """
 
     def __init__(self, plan: FigurePlan, path: Path) -> None:
+        self._is_yours = path not in map(example, EXAMPLES)
+        if self._is_yours:
+            from kvlab.web.design_pictures.shop import ProbedCluster  # a lesson doesn't download it
+
+            self.cluster_class = ProbedCluster
         self._guard = Guard([path])  # in a browser, one for each step of the simulator would be slow
         with self._guard:
             stage = declared(path)
@@ -63,6 +75,12 @@ class DesignFigure(ClusterFigure):
 
     def _first(self) -> DrawnScene:
         return self._told(Act("begin"), self.shop.frame(), [Sentence(self.shop.now, self._opening)])
+
+    def _told(self, action: Act, before: DrawnFrame, said: list[Sentence]) -> DrawnScene:
+        scene = super()._told(action, before, said)
+        if self._is_yours:
+            scene.frames.append(cast("ProbedCluster", self.shop).frame_with_pictures())
+        return scene
 
     def _sentences(self, action: Act, before: DrawnFrame) -> list[Sentence]:
         return DesignNarrator(self.shop, self.phones, action, before).told()

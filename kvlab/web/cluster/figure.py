@@ -35,6 +35,8 @@ LONGEST_MS = 9000.0
 class ClusterFigure:
     """A figure with servers. The page calls `begin`, `act` and `turn`."""
 
+    cluster_class = FigureCluster
+
     def __init__(self, plan: FigurePlan) -> None:
         self.plan = plan
         self.on = bool(plan.switch and plan.switch["starts"])
@@ -96,7 +98,7 @@ class ClusterFigure:
 
     def _build(self) -> None:
         """Start the cluster, with the first value stored."""
-        self.shop = shop = FigureCluster(self.plan, self.rule())
+        self.shop = shop = self.cluster_class(self.plan, self.rule())
         self.todo = [*self.plan.steps]
         self.phones = {plan.owner: Phone(plan, shop) for plan in self.plan.phones}
         self._write_first()

@@ -112,7 +112,8 @@ class Debugger:
         run = self._run
         recording, summary = run.shown()
         view = summary if recording is None else open_session(recording, summary, run.key)
-        return {"run": view, "servers": run.servers(), "has_crashed": run.crash is not None}
+        has_crashed = run.crash is not None
+        return {"run": view, "servers": run.servers(), "has_crashed": has_crashed, "pictures": run.pictures()}
 
 
 def _without_a_violation(history: Sequence[Operation]) -> str:

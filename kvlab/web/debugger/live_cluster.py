@@ -11,6 +11,7 @@ from collections.abc import Callable, Coroutine
 from typing import Any
 
 from kvlab.config import ClusterConfig
+from kvlab.copies import Key
 from kvlab.errors import KvlabError, UserError
 from kvlab.explain.analysis.classify import crash_of
 from kvlab.explain.pipeline import Recording
@@ -26,6 +27,8 @@ from kvlab.script.session import ScriptSession
 from kvlab.script.step_result import Step
 from kvlab.usercode.load_file import PieceError
 from kvlab.usercode.loop_guard import Guard
+from kvlab.web.debugger.live_pictures import LivePictures
+from kvlab.web.design_pictures.schema import Pictures
 from kvlab.world.print_capture import Prints, without_await_warnings
 from kvlab.world.sim import SimWorld
 
@@ -52,6 +55,7 @@ class LiveCluster:
             _world_of(session).tell_prints()
         self._failed_start: Crash | None = None
         self._in_both_worlds(lambda session: session.world.start())
+        self._pictures = LivePictures(config) if self.crash is None else None
 
     def do(self, command: Command) -> Step | None:
         """Return None if a node has crashed. Raises UserError if the command makes no sense now."""
@@ -61,8 +65,15 @@ class LiveCluster:
         except UserError:
             self._commands.pop()
             raise
-        self._steps += filter(None, [step])
+        if step is not None:
+            self._steps.append(step)
+            if self._pictures is not None:
+                self._pictures.repeat(command, step)
         return step
+
+    def pictures(self, key: Key) -> Pictures | None:
+        """Return the design's pictures of this key. After a crash, there are none."""
+        return self._pictures.of(key) if self._pictures and self.crash is None else None
 
     @property
     def crash(self) -> Crash | None:

@@ -19,14 +19,17 @@ from kvlab.errors import Outcome, listed
 from kvlab.explain.pipeline import Recording, collecting_recordings, counterexample_of, without_a_step_budget
 from kvlab.explain.text.words import short, spelled
 from kvlab.explain.violation import Crash
+from kvlab.lab.defaults import DEFAULT_KEY
 from kvlab.script import commands
 from kvlab.script.noderef import NodeName, Others
+from kvlab.script.parse import parse_line
 from kvlab.script.step_result import Step
 from kvlab.text.cells import without_controls
 from kvlab.trace.events import PREVIEW
 from kvlab.web.debugger.failure_summary import summary_of
 from kvlab.web.debugger.live_cluster import LiveCluster
 from kvlab.web.debugger.schema import RunView
+from kvlab.web.design_pictures.schema import Pictures
 
 NODES, NODES_TO_PLACE = 3, 5
 """The servers of the workbench. A design that names its replicas gets more, so some are none."""
@@ -38,8 +41,9 @@ BYTES_MAX = PREVIEW
 
 
 class Action(msgspec.Struct, frozen=True):
-    do: Literal["put", "get", "kill", "restart", "cut", "join", "wait"]
+    do: Literal["put", "get", "kill", "restart", "cut", "join", "cut_cable", "fix_cable", "wait"]
     node: str = ""
+    peer: str = ""  # the other end of a cable
     client: Literal["Ann", "Ben"] = "Ann"
     key: str = ""
     value: str = ""
@@ -49,6 +53,7 @@ class LiveServer(msgspec.Struct, frozen=True):
     node: str
     is_dead: bool
     is_cut_off: bool
+    cut_cables: list[str]  # their other ends
 
 
 def config_for(file: Path, chapter: Key | None) -> ClusterConfig:
@@ -68,6 +73,7 @@ class LiveRun:
         self._nodes = [str(member.node) for member in config.members()]
         self._dead: set[str] = set()
         self._cut_off: set[str] = set()
+        self._cut_cables: set[tuple[str, str]] = set()  # in both directions
         self._count, self._headline = 0, "Your servers are running."
         self.key = ""
         """That of the last request."""
@@ -78,7 +84,18 @@ class LiveRun:
         return self._cluster.crash
 
     def servers(self) -> list[LiveServer]:
-        return [LiveServer(node, node in self._dead, node in self._cut_off) for node in self._nodes]
+        return [
+            LiveServer(
+                node,
+                node in self._dead,
+                node in self._cut_off,
+                [peer for peer in self._nodes if (node, peer) in self._cut_cables],
+            )
+            for node in self._nodes
+        ]
+
+    def pictures(self) -> Pictures | None:
+        return self._cluster.pictures(_encoded(self.key) or DEFAULT_KEY)
 
     def why_not(self, action: Action) -> str:
         """Return why this action makes no sense now, or ""."""
@@ -93,6 +110,8 @@ class LiveRun:
             return f"Here, a key or a value has at most {BYTES_MAX} bytes. Nothing was sent."
         if action.do != "wait" and action.node not in self._nodes:
             return f"There is no server {action.node}."
+        if action.do in ("cut_cable", "fix_cable") and action.peer not in {*self._nodes} - {action.node}:
+            return f"There is no cable from {action.node} to {action.peer}."
         if action.node in self._dead and (is_a_request or action.do == "kill"):
             return f"{action.node} is dead. Restart it, or choose another server."
         if action.do == "restart" and action.node not in self._dead:
@@ -120,6 +139,8 @@ class LiveRun:
                 self._headline = f"{node} is back, with what it had saved."
             case "cut" | "join":
                 self._split(self._cut_off | {node} if action.do == "cut" else self._cut_off - {node})
+            case "cut_cable" | "fix_cable":
+                self._set_cable(node, action.peer, is_cut=action.do == "cut_cable")
             case "wait":
                 self._headline = f"{WAIT_MS // 1000} seconds have passed."
         self._pass(WAIT_MS if action.do == "wait" else SETTLE_MS)
@@ -162,6 +183,16 @@ class LiveRun:
         else:
             self._cluster.do(commands.Heal())
             self._headline = "The network has healed."
+            for node, peer in sorted(self._cut_cables):  # `heal` has fixed them too
+                if node < peer:
+                    self._set_cable(node, peer, is_cut=True)
+                    self._headline = "No server is cut off, but the cables that you cut stay cut."
+
+    def _set_cable(self, node: str, peer: str, *, is_cut: bool) -> None:
+        ends = {(node, peer), (peer, node)}
+        self._cut_cables = self._cut_cables | ends if is_cut else self._cut_cables - ends
+        self._cluster.do(parse_line(f"lose {node} {peer} {100 if is_cut else 0}%"))
+        self._headline = f"You have {'cut' if is_cut else 'fixed'} the cable between {node} and {peer}."
 
     def _pass(self, ms: int) -> None:
         if self.crash is None:

@@ -68,3 +68,19 @@ def copies(frame):
 
 def variables(frame):
     return {group["title"]: group["rows"] for group in frame["variables"]["groups"]}
+
+
+def put(value, node="n1", key="cart", client="Ann"):
+    return {"do": "put", "node": node, "key": key, "value": value, "client": client}
+
+
+def get(node, key="cart", client="Ben"):
+    return {"do": "get", "node": node, "key": key, "client": client}
+
+
+def on(node, do):
+    return {"do": do, "node": node}
+
+
+def act(action):
+    return ask("act", action=action)

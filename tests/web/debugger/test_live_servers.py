@@ -5,29 +5,13 @@ import pytest
 from kvlab.course.mydb.task import task
 from kvlab.design.examples import example
 from kvlab.web.debugger import live_run
-from tests.web.debugger.runs import Run, ask, cells, copies, edited, fates
+from tests.web.debugger.runs import Run, act, ask, cells, copies, edited, fates, get, on, put
 
 KEEPS = "self.store[key] = value"
 
 
-def put(value, node="n1", key="cart", client="Ann"):
-    return {"do": "put", "node": node, "key": key, "value": value, "client": client}
-
-
-def get(node, key="cart", client="Ben"):
-    return {"do": "get", "node": node, "key": key, "client": client}
-
-
-def on(node, do):
-    return {"do": do, "node": node}
-
-
 def start(*done, edits=None, text=None, chapter=None):
     return ask("start", file="mine.py", text=text or edited(edits), actions=done, chapter=chapter)
-
-
-def act(action):
-    return ask("act", action=action)
 
 
 def test_reader_writes_cuts_kills_and_reads_with_their_own_keys():

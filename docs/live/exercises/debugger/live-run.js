@@ -1,6 +1,7 @@
 // The button Run: the reader's file on live servers, with controls to write, read, kill and cut.
 // Python carries out each action (kvlab/web/debugger/live_run.py), and the debugger shows the run so far.
 import { element } from "../../game/elements.js";
+import { DesignPictures } from "../design-pictures.js";
 
 const FIRST_ACTION = { do: "put", client: "Ann", key: "cart:42", value: "milk", node: "n1" };
 const STOPPED = "You stopped it.";
@@ -16,6 +17,7 @@ const MARKUP = `<form class="kv-live-request">
   <div class="kv-live-servers" role="group" aria-label="Faults"></div>
   <div class="kv-live-tools">
     <button type="button" class="kv-quiet kv-wait">Wait 2 seconds</button>
+    <span class="kv-live-cable"><button type="button" class="kv-quiet"></button><select aria-label="Cable"></select></span>
     <button type="button" class="kv-quiet kv-undo">Undo</button>
     <button type="button" class="kv-quiet kv-start-again">Start again</button>
     <button type="button" class="kv-quiet kv-stop" hidden>Stop</button>
@@ -29,6 +31,7 @@ export class LiveRun {
   text = null; // the code that the servers run
   turn = 0; // counts the starts. An answer for an earlier one is dropped
   queue = Promise.resolve();
+  pictures = new DesignPictures();
 
   /** `page` is a Layout. `file` is the name of the reader's file, and `chapter` that of its exercise, if any. */
   constructor(page, engine, { file, chapter }) {
@@ -44,6 +47,8 @@ export class LiveRun {
     );
     this.$(".kv-start-again").addEventListener("click", () => this.inTurn(() => this.restart([])));
     this.$(".kv-stop").addEventListener("click", () => this.stop());
+    this.$(".kv-live-cable select").addEventListener("change", () => this.offerCable());
+    this.element.append(this.pictures.element);
   }
 
   $(selector) {
@@ -152,7 +157,7 @@ export class LiveRun {
     this.page.$(".kv-room").prepend(this.element);
   }
 
-  show({ run, servers, has_crashed }) {
+  show({ run, servers, has_crashed, pictures }) {
     const { page } = this;
     if (!this.element.isConnected) this.place();
     const count = servers.length === 1 ? "one server" : `${servers.length} servers`;
@@ -160,6 +165,7 @@ export class LiveRun {
     else page.say(`Your code runs on ${count}. Try your own idea.`);
     this.element.classList.remove("kv-has-no-servers");
     this.showServers(servers);
+    this.pictures.show(pictures);
     page.showRun(run, this.text);
   }
 
@@ -170,7 +176,14 @@ export class LiveRun {
       select.replaceChildren(...servers.map(({ node }) => new Option(node)));
       const pair = () => element("div", "", element("button"), servers.length > 1 && element("button"));
       place.replaceChildren(...servers.map(pair));
+      const cables = servers.flatMap(({ node }, at) =>
+        servers.slice(at + 1).map((to) => `${node}–${to.node}`),
+      );
+      this.$(".kv-live-cable select").replaceChildren(...cables.map((ends) => new Option(ends)));
+      this.$(".kv-live-cable").hidden = !cables.length;
     }
+    this.servers = servers;
+    if (servers.length > 1) this.offerCable();
     for (const [at, { node, is_dead, is_cut_off }] of servers.entries()) {
       const [life, cable] = place.children[at].children;
       this.offer(life, is_dead ? `Restart ${node}` : `Kill ${node}`, {
@@ -183,6 +196,13 @@ export class LiveRun {
           node,
         });
     }
+  }
+
+  offerCable() {
+    const [node, peer] = this.$(".kv-live-cable select").value.split("–");
+    const isCut = this.servers.find((one) => one.node === node).cut_cables.includes(peer);
+    const action = { do: isCut ? "fix_cable" : "cut_cable", node, peer };
+    this.offer(this.$(".kv-live-cable button"), isCut ? "Fix cable" : "Cut cable", action);
   }
 
   offer(button, textContent, action) {

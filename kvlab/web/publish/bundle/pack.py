@@ -76,6 +76,7 @@ ONLY_TO_WORK = (
     *("course/mydb/checks/", "course/mydb/harness.py", "course/projects/run_checks.py"),
     *("course/as_test.py", "course/compare.py", "course/measuring.py", "course/predict.py"),
     *("course/progress/", "course/verdict_json.py", "course/workspace.py", "world/blocking.py"),
+    *("design/probes/", "facts/design/", "web/design_pictures/"),
     *("web/stdin_stub.py", "game/validate_case.py", "game/defense/author_report.py"),
 )
 """Parts that neither a figure nor the game imports, only the pages that run the reader's code."""
