@@ -25,6 +25,8 @@ from kvlab.trace.design_state import Repair
 from kvlab.web.design_pictures.schema import Answers, Cell, Picture, Pictures, Ring, Table
 
 DIFFERENCES_MAX = 6
+DOUBTS_MAX = 2
+"""Servers that get a sentence. The table has all."""
 BELIEFS = {"alive": "alive", "failed": "dead"}
 
 
@@ -155,7 +157,8 @@ def _beliefs(beliefs: Beliefs) -> Picture:
         for name, node in beliefs.nodes.items()
         if node.state == "up"
     ]
-    said = [sentences.of_beliefs(beliefs, peer) for peer in beliefs.doubted()]
+    doubted = sorted(beliefs.doubted(), key=lambda peer: -len(beliefs.believing(peer, "failed")))
+    said = [sentences.of_beliefs(beliefs, peer) for peer in doubted[:DOUBTS_MAX]]
     is_wrong = any(cell.tone == "marked" for row in rows for cell in row)
     table = Table("! marks a false belief" if is_wrong else "", head, rows)
     return Picture("gossip", "Gossip", said or ["No server has said that it believes another dead."], [table])
@@ -168,7 +171,8 @@ def _belief(beliefs: Beliefs, node: NodeId, peer: NodeId) -> Cell:
         return Cell("?", "faint")
     words = BELIEFS[belief]
     if belief == "failed":
-        words += f" for {seconds(beliefs.now_ms - beliefs.nodes[node].believed_ms[peer])}"
+        lasts = seconds(beliefs.now_ms - beliefs.nodes[node].believed_ms[peer])
+        words += " for " + lasts.replace(" ", "\N{NO-BREAK SPACE}")
     if beliefs.is_false(node, peer):
         return Cell(f"{words}!", "marked")
     return Cell(words, "bad" if belief == "failed" else "faint")
