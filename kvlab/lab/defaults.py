@@ -7,7 +7,7 @@ from typing import Any
 from kvlab import stages
 from kvlab.config import ClusterConfig, OwnCode, usual_for
 from kvlab.config_check import checked
-from kvlab.lab.mydb_files import mydb_file
+from kvlab.course.mydb.step_files import mydb_file
 from kvlab.stage import Stage
 
 DEFAULTS: dict[str, Any] = {"timeout_ms": 1500, "vnodes": 8}

@@ -6,12 +6,12 @@ import io
 import pytest
 
 from kvlab.course.exercise_interface import exercise, our_mydb
+from kvlab.course.mydb.step_files import FILES
 from kvlab.course.verdict_text import next_steps
 from kvlab.design.examples import AFTER_CHAPTER, example
 from kvlab.design.loader import declared
 from kvlab.lab.defaults import default_config
 from kvlab.lab.drivers.piped_input import ScriptedDriver
-from kvlab.lab.mydb_files import FILES
 from kvlab.lab.plain_text import Plain
 from kvlab.lab.tours.bad_days import BAD_DAYS
 from kvlab.lab.tours.definitions import PLAIN

@@ -20,13 +20,13 @@ from typing import Literal
 import msgspec
 
 from kvlab import stages
+from kvlab.course.mydb.step_files import mydb_file
 from kvlab.design.loader import WARNINGS, declared
 from kvlab.errors import KvlabError, listed
 from kvlab.fuzz.judge import Judged, Kind
 from kvlab.fuzz.pipeline import find_counterexample
 from kvlab.fuzz.search import hurried, search
 from kvlab.fuzz.statistics import FuzzStatistics
-from kvlab.lab.mydb_files import mydb_file
 from kvlab.script.commands import StartCluster
 from kvlab.text.wrapping import short_path
 from kvlab.world.child_imports import same_imports

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 
 from kvlab import stages
 from kvlab.course.mydb.check_thresholds import AGREE_S, CARTS_MAX, HANDOFF_S, NOTICE_S, REPAIR_S
-from kvlab.lab.mydb_files import MydbFile, mydb_file
+from kvlab.course.mydb.step_files import MydbFile, mydb_file
 from kvlab.lab.sample_writes import CART
 from kvlab.lab.tours.definitions import CUT_N3, OPENING, SAVED, SERVERS, TourPlan, TourStep, step
 from kvlab.trace.cluster_state import Model

@@ -7,6 +7,7 @@ from itertools import groupby
 
 from kvlab import stages
 from kvlab.copies import Key
+from kvlab.course.mydb.step_files import mydb_file
 from kvlab.facts.design import sentences
 from kvlab.facts.design.beliefs import Beliefs, beliefs_of
 from kvlab.facts.design.placement import Sample, extra_copies, place_of, placement_of
@@ -17,7 +18,6 @@ from kvlab.facts.design.versions import saved_versions
 from kvlab.facts.quorum_overlap import Group
 from kvlab.facts.server_phrases import names
 from kvlab.facts.stale_replicas import KeyCopies, copies_of
-from kvlab.lab.mydb_files import mydb_file
 from kvlab.messages import NodeId
 from kvlab.text.cells import without_controls
 from kvlab.trace.cluster_state import Model

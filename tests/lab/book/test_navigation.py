@@ -60,6 +60,7 @@ async def settle(pilot, app):
             or context.project
             or runner.visiting
             or app.driver.config.number == context.chapter.number
+            or (context.chapter.number == 1 and not app.driver.config.number)  # your own file
         )
         is_drawn = not (app.pane.display and runner.dirty)
         return is_its_stage and runner.ready and not app.controls.touring.busy and is_drawn
@@ -138,6 +139,7 @@ def test_first_start_leads_through_chapter_1_with_few_words_of_our_own():
             "· your guess",
             "Sum it up",
             "Watch the bad day again",
+            "Is Ann's milk still there?",
             "a race",
             "Plum's server is fast",
         ):

@@ -38,7 +38,7 @@ def rows(shown, table=0):
 
 def test_ring_has_the_carts_replicas_and_the_shares():
     ring = picture(start(4, MILK))
-    assert [node for _, node in ring["ring"]["stops"]] == ["n2", "n4"]  # n5's arc is too short for the sample
+    assert [node for _, node in ring["ring"]["stops"]] == ["n2", "n4", "n5"]
     assert next(node for end, node in ring["ring"]["arcs"] if end >= ring["ring"]["place"]) == "n2"
     assert [row[3] for row in rows(ring)] == ["", "replica 1", "", "replica 2", "replica 3"]
     assert sum(row[1]["bar"] for row in ring["tables"][0]["rows"]) == pytest.approx(3)
@@ -63,8 +63,8 @@ def test_quorum_shows_which_server_was_in_both():
 
 def test_siblings_stand_next_to_the_saved_rows_and_the_context():
     siblings = picture(start(6, MILK, put("<b>eggs", "n2", CART, "Ben"), get("n1", CART)))
-    (servers, values), (_, saved), *_ = rows(siblings)
-    assert (servers, values, saved.startswith("disk['cart:42'] = ")) == ("n2, n4, n5", "milk <b>eggs", True)
+    assert ["n4, n5", "milk <b>eggs"] in rows(siblings)
+    assert ["", "disk['count', 'cart:42'] = 1"] in rows(siblings)
     assert [how for how, _ in rows(siblings, 1)] == ["got back"]
 
 

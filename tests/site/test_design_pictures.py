@@ -1,0 +1,48 @@
+"""The pictures of the reader's design in a browser: next to Run, and in the finale's shop."""
+
+from playwright.sync_api import Page, expect
+
+from kvlab.design.examples import AFTER_CHAPTER, example
+from tests.site.exercise_page import PATIENCE_MS, button, headline, open_page, write
+
+RING = example(AFTER_CHAPTER[4]).read_text(encoding="utf-8")
+MARKUP = "<img src=x>"
+KEEP = "async (text) => (await import('../live/work.js')).keep('mydb-9', { text })"
+
+
+def test_run_opens_on_the_chapters_picture_and_shows_keys_as_text(page: Page) -> None:
+    open_page(page, "exercises/?chapter=mydb-4")
+    write(page, RING)
+    button(page, "Run").click()
+    pictures = page.locator(".kv-design")
+    expect(pictures).to_contain_text("puts cart:42 on n2, n4 and n5", timeout=PATIENCE_MS)
+    expect(pictures.locator(".kv-arc").first).to_be_attached()
+
+    page.get_by_label("Key").fill(MARKUP)
+    page.get_by_label("Value", exact=True).fill(MARKUP)
+    button(page, "Write").click()
+    expect(pictures.locator("svg")).to_contain_text("◆ <img src=…", timeout=PATIENCE_MS)
+    button(page, "Copies").click()
+    expect(pictures.locator(".kv-design-value")).to_have_text([MARKUP] * 3)
+    expect(pictures.locator("img")).to_have_count(0)
+    button(page, "Copies").click()
+    expect(pictures.locator("table")).to_have_count(0)
+
+    button(page, "Cut cable").click()
+    expect(headline(page)).to_contain_text("cut the cable between n1 and n2", timeout=PATIENCE_MS)
+    expect(button(page, "Fix cable")).to_be_visible()
+
+
+def test_pictures_of_the_shop_follow_its_slider(quiet_page: Page) -> None:
+    page = quiet_page
+    page.emulate_media(reduced_motion="reduce")
+    page.goto("your-database/")
+    page.evaluate(KEEP, RING)
+    page.reload()
+    button(page, "Open the shop").click()
+    shop = page.locator("[data-finale=shop]")
+    shop.get_by_role("button", name="Copies").click(timeout=PATIENCE_MS)
+    shop.locator("[data-node=n2]").click()
+    expect(shop.locator(".kv-design th").first).to_have_text("n2 (dead)", timeout=PATIENCE_MS)
+    shop.get_by_role("slider").fill("0")
+    expect(shop.locator(".kv-design th").first).to_have_text("n2")
