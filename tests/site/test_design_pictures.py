@@ -18,8 +18,8 @@ def test_run_opens_on_the_chapters_picture_and_shows_keys_as_text(page: Page) ->
     expect(pictures).to_contain_text("puts cart:42 on n2, n4 and n5", timeout=PATIENCE_MS)
     expect(pictures.locator(".kv-arc").first).to_be_attached()
 
-    page.get_by_label("Key").fill(MARKUP)
-    page.get_by_label("Value", exact=True).fill(MARKUP)
+    page.locator(".kv-live [name=key]").fill(MARKUP)
+    page.locator(".kv-live [name=value]").fill(MARKUP)
     button(page, "Write").click()
     expect(pictures.locator("svg")).to_contain_text("◆ <img src=…", timeout=PATIENCE_MS)
     button(page, "Copies").click()
