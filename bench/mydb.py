@@ -12,7 +12,7 @@ from bench.cases import checks_s
 from bench.figure import Figure, Ratio, divided
 from bench.simulator import RELEASE, ROOT, unpack_release
 from kvlab.course.mydb.task import task
-from kvlab.course.projects.project import MYDB
+from kvlab.course.projects.project import GROWS, MYDB, MYDB_STEPS
 
 ROUNDS = 3
 AT_MOST = 1.25
@@ -31,3 +31,5 @@ def measure() -> Iterator[Figure]:
                 theirs.append(checks_s(release, name, piece, seed))
             yield Ratio(f"checks of {name}, this code / last release", divided(ours, theirs), at_most=AT_MOST)
             yield Figure(f"checks of {name}", ours, "s")
+    piece = task(len(MYDB_STEPS)).solution_file  # the last release has no such step to compare with
+    yield Figure(f"checks of {GROWS}", [checks_s(ROOT, GROWS, piece, 1)], "s")

@@ -22,3 +22,7 @@ export const PROJECTS = ["always-open", "too-big", "gift-card"]; // from chapter
 export const CASES = ["stale-cache", "all-gone", "moving-day", "two-disks", "never-agree", "dropped-write", "still-down", "two-owners", "zombie"]; // from chapters/cases
 
 export const MYDB = ["mydb-1", "mydb-2", "mydb-3", "mydb-4", "mydb-5", "mydb-6", "mydb-7", "mydb-8", "mydb-9"]; // from chapters/mydb
+
+export const GROWS = "mydb-grows"; // the same: the finale's optional step
+
+export const MYDB_STEPS = [...MYDB, GROWS]; // all files of the reader's database

@@ -1,18 +1,18 @@
-// The reader's own database: one file for each chapter, which begins as a copy.
+// The reader's own database: one file for each chapter, which begins as a copy. The finale's file has the number 10.
 // A copy is stored with the first change, so a look at a later chapter leaves nothing behind.
-import { MYDB } from "./chapters.js";
+import { MYDB_STEPS } from "./chapters.js";
 import { isDone, kept } from "./work.js";
 
 /** Return the reader's file of this chapter: {chapter, key, text}. An unchanged copy is none, unless it has passed. */
 export function ownFile(chapter) {
-  const key = MYDB[chapter - 1];
+  const key = MYDB_STEPS[chapter - 1];
   if (!key) return undefined;
   const { text, origin } = kept(key), isOnlyACopy = text === origin?.text && !isDone(key, "build");
   return text === undefined || isOnlyACopy ? undefined : { chapter, key, text };
 }
 
 /** Return what this chapter would begin with now: {text, isOurs}. `ours` is our file of the chapter before. */
-export function originOf(chapter, ours, prefersOurs = kept(MYDB[chapter - 1]).prefersOurs) {
+export function originOf(chapter, ours, prefersOurs = kept(MYDB_STEPS[chapter - 1]).prefersOurs) {
   const own = prefersOurs ? undefined : ownFile(chapter - 1);
   return { text: own?.text ?? ours, isOurs: !own };
 }

@@ -1,13 +1,13 @@
 // What the reader did in the exercises. It's kept in this browser: for each chapter its work and its earlier versions,
 // and one entry for the progress.
-import { ABOUT, CASES, EXAMPLES, MYDB, PROJECTS, UNFINISHED } from "./chapters.js";
+import { ABOUT, CASES, EXAMPLES, MYDB_STEPS, PROJECTS, UNFINISHED } from "./chapters.js";
 
 const PROGRESS = "kvlab-progress", REPLACED = "kvlab-replaced";
 const entry = (chapter) => `kvlab-exercise-${chapter}`;
 const earlierEntry = (chapter) => `kvlab-earlier-${chapter}`;
 
 export const CHAPTERS = Object.keys(ABOUT).map(Number);
-export const EXERCISES = [...CHAPTERS, ...PROJECTS, ...CASES, ...MYDB]; // a name stands wherever a chapter's number does
+export const EXERCISES = [...CHAPTERS, ...PROJECTS, ...CASES, ...MYDB_STEPS]; // a name stands wherever a chapter's number does
 export const designKey = (name) => `design-${name}`; // each example of the workbench keeps its own text
 export const designOf = (key) => String(key).replace(/^design-/, "");
 export const DESIGNS = [...EXAMPLES, ...UNFINISHED].map(designKey);
@@ -271,7 +271,7 @@ export const add = ({ chapters, progress }, said) =>
     for (const line of progress.filter((line) => !done.includes(line))) {
       const [chapter, exercise, ...text] = line.split(" ");
       const hasMoreTips = exercise === "hint" && Number(noteOf(chapter, exercise)) > Number(text[0]);
-      if (exercise === "hint" && MYDB.includes(chapter)) noteTips(chapter, text.join(" "));
+      if (exercise === "hint" && MYDB_STEPS.includes(chapter)) noteTips(chapter, text.join(" "));
       else if (!hasMoreTips) note(chapter, exercise, text.join(" "));
     }
   });

@@ -20,7 +20,7 @@ from kvlab.course import verdict_json, workspace
 from kvlab.course.exercise_interface import Exercise, ProjectExercise, exercise, scenario_in
 from kvlab.course.mydb.starting_file import earlier_text
 from kvlab.course.progress import current_exercise
-from kvlab.course.projects.project import MYDB
+from kvlab.course.projects.project import MYDB_STEPS
 from kvlab.course.released_files import checks_named
 from kvlab.course.runner.child_process import Report, check_piece, ignore
 from kvlab.course.verdict import Check, PieceVerdict
@@ -182,7 +182,7 @@ def way_to_the_board(of: Exercise, verdict: PieceVerdict) -> str:
     """Return the words before the command with --play. "": it would show nothing."""
     if not has_a_board(of):
         return ""
-    if verdict.passed and of.key in MYDB:
+    if verdict.passed and of.key in MYDB_STEPS:
         return "To watch the bad day end well:" if any(check.scenario for check in verdict.checks) else ""
     if verdict.passed:
         return "Try your attack on your repair:" if isinstance(of, ProjectExercise) and of.has_level else ""

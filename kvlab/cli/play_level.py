@@ -22,7 +22,7 @@ from kvlab.config import ClusterConfig
 from kvlab.course.chapters import Chapter
 from kvlab.course.curriculum import Step
 from kvlab.course.exercise_interface import Exercise, ProjectExercise
-from kvlab.course.projects.project import MYDB
+from kvlab.course.projects.project import MYDB_STEPS
 from kvlab.course.verdict import Check, PieceVerdict
 from kvlab.course.workspace import Workspace
 from kvlab.errors import KvlabError, UserError
@@ -136,7 +136,7 @@ def play_verdict(
             checker=checker,
         )
     elif check is None:
-        to_do = " Leave out --only to see the bad day." if of.key in MYDB else ""
+        to_do = " Leave out --only to see the bad day." if of.key in MYDB_STEPS else ""
         say(f"These checks pass, and have no run to watch.{to_do}")
     else:
         recheck = checker.recheck(lambda check: player.load(text_in(piece), check))

@@ -27,7 +27,7 @@ from kvlab.course.exercise_interface import LETTER, Exercise, ProjectExercise, e
 from kvlab.course.mydb import starting_file
 from kvlab.course.mydb.task import Task
 from kvlab.course.progress import current_exercise
-from kvlab.course.projects.project import MYDB
+from kvlab.course.projects.project import MYDB_STEPS
 from kvlab.course.runner.watcher import LOOK_S, PieceWatcher
 from kvlab.course.verdict import CheckOutcome, PieceVerdict
 from kvlab.course.verdict_text import ROWS, Line, colored, next_steps, verdict_lines
@@ -55,7 +55,7 @@ class Progress(msgspec.Struct, frozen=True):
 
     @property
     def is_mydb(self) -> bool:
-        return self.chapter.key in MYDB
+        return self.chapter.key in MYDB_STEPS
 
     @property
     def untouched(self) -> bool:

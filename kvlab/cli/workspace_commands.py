@@ -32,7 +32,7 @@ from kvlab.course.mydb import starting_file
 from kvlab.course.mydb.task import Task
 from kvlab.course.progress import current_exercise, user_state
 from kvlab.course.progress.file import PROGRESS
-from kvlab.course.projects.project import CASES, MYDB, OURS, find
+from kvlab.course.projects.project import CASES, MYDB_STEPS, OURS, find
 from kvlab.course.projects.starters import copied
 from kvlab.course.verdict import Check
 from kvlab.course.workspace import Workspace
@@ -212,7 +212,7 @@ def reset_command(chapter: str, ours: bool) -> None:
     """
     mine = your_workspace()
     of = current_exercise.chosen(mine, chapter)
-    if of.key in MYDB:
+    if of.key in MYDB_STEPS:
         kept = starting_file.reset(mine, of, ours=ours)
         now = origin_and_choice(mine, of)
     elif ours:

@@ -14,7 +14,7 @@ from typing import TypeAlias
 import msgspec
 
 from kvlab.course.chapters import chapter, chapters
-from kvlab.course.projects.project import CASES, MYDB
+from kvlab.course.projects.project import CASES, GROWS, MYDB
 from kvlab.course.verdict import Key
 from kvlab.script.find_demos import chapters_folder
 
@@ -266,6 +266,8 @@ def stop_of(key: Key, word: str, noted: Noted) -> Stop | None:
     """Return the step that a line of the progress file is about. A project's line is about none."""
     if key in CASES:
         return _repair(CASES.index(key) + 1, noted)
+    if key == GROWS:
+        return FINALE if word == "build" else None
     if key in MYDB:
         return Stop(MYDB.index(key) + 1, Step.BUILD) if WORDS.get(word) is Step.BUILD else None
     for stop in path():

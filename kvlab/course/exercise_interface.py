@@ -15,7 +15,7 @@ import msgspec
 from kvlab.course.chapters import Chapter, ExerciseHint, chapter, chapters
 from kvlab.course.mydb.task import Task, task
 from kvlab.course.projects import starters
-from kvlab.course.projects.project import CASES, MYDB, OURS, Project, find, projects
+from kvlab.course.projects.project import CASES, GROWS, MYDB, MYDB_STEPS, OURS, Project, find, projects
 from kvlab.course.verdict import Failure, Key, PieceVerdict
 from kvlab.errors import UserError, listed
 from kvlab.text.script_words import quoted
@@ -63,7 +63,7 @@ class ProjectExercise(msgspec.Struct, frozen=True):
 
     @property
     def place(self) -> str:
-        if self.key in MYDB:
+        if self.key in MYDB_STEPS:
             return f"mydb/{self.name}"
         return f"cases/{self.name}" if self.key in CASES else f"projects/{self.name}"
 
@@ -94,7 +94,7 @@ class ProjectExercise(msgspec.Struct, frozen=True):
         parts = [f"# {self.title}", project.letter]
         if project.level:
             parts += ["## Make it happen", PLAYING, play]
-        if project.starter and self.key not in MYDB:
+        if project.starter and self.key not in MYDB_STEPS:
             parts += ["## Repair it", project.needs_line, repair]
             parts += ["## What the code uses", starters.explained(project.starter_text)]
         return "\n\n".join(filter(None, [*parts, project.fine_print])) + "\n"
@@ -144,13 +144,13 @@ def our_cases() -> dict[str, ProjectExercise]:
 
 
 def mydb(number: int) -> ProjectExercise:
-    """Return the step of the reader's own database in this chapter."""
-    return ProjectExercise(MYDB[number - 1], task(number))
+    """Return the step of the reader's own database in this chapter. 10 is the finale's."""
+    return ProjectExercise(MYDB_STEPS[number - 1], task(number))
 
 
 def our_mydb() -> dict[str, ProjectExercise]:
     """Return all steps of the reader's own database, by name."""
-    return {name: mydb(number) for number, name in enumerate(MYDB, 1)}
+    return {name: mydb(number) for number, name in enumerate(MYDB_STEPS, 1)}
 
 
 def case_of(number: int) -> ProjectExercise | None:
@@ -175,13 +175,13 @@ def exercise(typed: Key) -> Exercise:
             raise UserError(f"a project's file needs a name such as rush-hour.toml, not {path.name}")
         return ProjectExercise(path.name, find(path))
     name = typed.lower().replace("_", "-")
-    if name in MYDB:  # then nobody waits until all projects and cases are read
-        return mydb(MYDB.index(name) + 1)
+    if name in MYDB_STEPS:  # then nobody waits until all projects and cases are read
+        return mydb(MYDB_STEPS.index(name) + 1)
     if found := (our_projects() | our_cases()).get(name):
         return found
     raise UserError(
         f"there is nothing called {typed}. Give the number of a chapter, {MYDB[0]} to {MYDB[-1]}, "
-        f"a project ({listed(OURS, 'or')}), "
+        f"{GROWS}, a project ({listed(OURS, 'or')}), "
         f"a case ({listed(CASES, 'or')}), or a project's file, such as rush-hour{PROJECT_ENDING}"
     )
 
@@ -214,7 +214,7 @@ def label(key: Key) -> str:
     """Return what a sentence calls the exercise with this key."""
     if isinstance(key, int):
         return f"chapter {key}"
-    if key in MYDB:
+    if key in MYDB_STEPS:
         return key
     return f"case {key}" if key in CASES else f"project {key.removesuffix(PROJECT_ENDING)}"
 

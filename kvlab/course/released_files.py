@@ -24,7 +24,7 @@ import msgspec
 from kvlab.course.chapters import read_toml
 from kvlab.course.digests import content_digest, digest, same_code
 from kvlab.course.exercise_interface import LETTER, Exercise, ProjectExercise, exercises
-from kvlab.course.projects.project import CASES, MYDB
+from kvlab.course.projects.project import CASES, MYDB_STEPS
 from kvlab.errors import UserError
 from kvlab.script.find_demos import chapters_folder
 from kvlab.text.textfile import read_text
@@ -95,7 +95,7 @@ def tests_text(chapter: Exercise) -> str:
         f"They check the {chapter.piece} next to this file. Only `kvlab check {chapter.key}` notes your "
         f'progress.\n"""\n\n{_IMPORT_CHECK}'
     )
-    if chapter.key in MYDB:
+    if chapter.key in MYDB_STEPS:
         head = _first_test(chapter)
     names = [name.removeprefix("check_") for name in chapter.check_names]
     which = json.dumps(chapter.key, ensure_ascii=False)

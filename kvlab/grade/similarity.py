@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from functools import cache
 
 from kvlab.course.exercise_interface import Exercise, ProjectExercise
-from kvlab.course.projects.project import MYDB
+from kvlab.course.projects.project import MYDB_STEPS
 from kvlab.course.released_files import is_starter
 from kvlab.design.examples import AFTER_CHAPTER, example
 from kvlab.text.textfile import text_of
@@ -33,7 +33,7 @@ def is_begun(text: bytes, chapter: Exercise) -> bool:
 
 def is_small_repair(text: bytes, chapter: Exercise) -> bool:
     """Return whether a piece adds so few lines to our code that equal ones mean nothing."""
-    if chapter.key in MYDB:
+    if chapter.key in MYDB_STEPS:
         return len(own_lines(text)) <= REPAIR_LINES_MAX
     if not _has_a_starter(chapter):
         return False
@@ -42,7 +42,7 @@ def is_small_repair(text: bytes, chapter: Exercise) -> bool:
 
 def given_code(chapter: Exercise) -> str:
     """Return the code that each student may have from us. In mydb, that's our file of any chapter."""
-    return _our_mydb() if chapter.key in MYDB else chapter.starter_text
+    return _our_mydb() if chapter.key in MYDB_STEPS else chapter.starter_text
 
 
 def own_lines(text: bytes) -> list[str]:
@@ -63,7 +63,7 @@ def _our_mydb_lines() -> frozenset[str]:
 
 def may_be_for(text: bytes, project: Exercise) -> bool:
     """Return whether a design of any name can be work on this project. In a case, it has half the starter."""
-    if project.key in MYDB or not _has_a_starter(project):
+    if project.key in MYDB_STEPS or not _has_a_starter(project):
         return True
     return 2 * _lines_kept(text, project) >= len(_lines_of(project.starter_text.encode()))
 

@@ -13,7 +13,7 @@ import msgspec
 from kvlab.course.exercise_interface import PROJECT_ENDING, Exercise, ProjectExercise
 from kvlab.course.mydb.task import Task
 from kvlab.course.progress.file import PROGRESS
-from kvlab.course.projects.project import MYDB
+from kvlab.course.projects.project import MYDB_STEPS
 from kvlab.course.verdict import Key
 from kvlab.course.workspace_zip import WORKBENCH
 from kvlab.errors import UserError, listed
@@ -168,14 +168,15 @@ def _note_other_way(
 
 def _note_unchanged_mydb(mine: Submission) -> None:
     """A chapter begins with a copy of the one before. It's graded, because it may do enough already."""
-    for before, key in pairwise(MYDB):
+    for before, key in pairwise(MYDB_STEPS):
         if key in mine.versions and mine.versions[key].keys() == mine.versions.get(before, {}).keys():
             mine.notes.append(f"the file of {key} is the same as that of {before}")
 
 
 def _steps_of_mydb(named: Sequence[Exercise]) -> list[ProjectExercise]:
     """Return those that count."""
-    return [of for of in named or all_chapters() if isinstance(of, ProjectExercise) and of.key in MYDB]
+    counted = [of for of in named or all_chapters() if counts(of, named)]
+    return [of for of in counted if isinstance(of, ProjectExercise) and of.key in MYDB_STEPS]
 
 
 def _lacks_a_chapter(one: SubmittedFile, named: Sequence[Exercise]) -> bool:
@@ -201,7 +202,7 @@ def _add_mydb(
     Its code can't tell: an untouched mydb_6.py is a solution of chapter 5.
     """
     steps = _steps_of_mydb(named)
-    has_numbered_files = any(found[key] for key in MYDB)
+    has_numbered_files = any(found[key] for key in MYDB_STEPS)
     for one in (one for one in mine.files if one.result == NO_CHAPTER):
         if key := _mydb_folder(one):
             one.result = "another chapter" if named else "not begun"
@@ -215,7 +216,7 @@ def _add_mydb(
 
 def _mydb_folder(one: SubmittedFile) -> str:
     """Return the step of mydb in whose folder the student has put this file, or ""."""
-    return next((folder for folder in one.inside[-2:-1] if folder in MYDB), "")
+    return next((folder for folder in one.inside[-2:-1] if folder in MYDB_STEPS), "")
 
 
 def _add_designs(
@@ -232,11 +233,11 @@ def _add_designs(
     }
     for one in (one for one in mine.files if projects and _is_unnamed_design(one, named)):
         possible = [of for of in projects if one.file.place_in(handouts[of.key]) is None]
-        possible = [of for of in possible if of.key not in MYDB or _mydb_folder(one) in ("", of.key)]
+        possible = [of for of in possible if of.key not in MYDB_STEPS or _mydb_folder(one) in ("", of.key)]
         fitting = [of for of in possible if may_be_for(one.file.content, of)]
         without_work = [of for of in possible if (of.key, one.attempt) not in begun]
         is_the_only_choice = len(projects) == 1 or (len(fitting) == 1 and fitting[0].project.starter)
-        if any(of.key in MYDB for of in fitting):  # any design fits, also one that `kvlab new` has written
+        if any(of.key in MYDB_STEPS for of in fitting):  # any design fits, also one from `kvlab new`
             is_the_only_choice = len(projects) == 1 and bool(own_lines(one.file.content))
         is_from_the_workbench = one.file.path[-2:-1] == (WORKBENCH,)  # each download of the site has those
         left_out = f"{one.inside[-1]} isn't graded, because"

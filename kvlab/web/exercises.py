@@ -22,7 +22,7 @@ from kvlab.course.exercise_interface import Exercise, ProjectExercise, exercise,
 from kvlab.course.mydb.task import Task, task
 from kvlab.course.pieces import loader
 from kvlab.course.progress.file import FROM, PROGRESS, done_in
-from kvlab.course.projects.project import MYDB
+from kvlab.course.projects.project import MYDB_STEPS
 from kvlab.course.projects.step_budget import METER
 from kvlab.course.released_files import is_given, is_starter
 from kvlab.course.runner import piece_checker
@@ -267,7 +267,7 @@ def _is_work(of: Exercise, name: str, text: str, noted: Noted) -> bool:
 
 
 def _task(name: str) -> Task:
-    return task(MYDB.index(name) + 1)
+    return task(MYDB_STEPS.index(name) + 1)
 
 
 def _to_watch(

@@ -36,10 +36,10 @@ def _made(name: str) -> Any:
         from kvlab.web.workbench import Workbench  # it needs the part `source`, too
 
         return Workbench()
-    if name == "finale":
+    if name.partition("/")[0] == "finale":  # such as finale/mydb-grows
         from kvlab.web.finale import Finale
 
-        return Finale()
+        return Finale(*name.split("/")[1:])
     if name == "syntax":
         from kvlab.web.syntax_check import Syntax
 

@@ -165,7 +165,7 @@ def test_hints_are_noted_in_a_file_with_a_number(mine: workspace.Workspace) -> N
     assert "Tip 2 of" in kvlab("hint too-big").output
     text = Path("kvlab.txt").read_text()
     assert text.splitlines()[1:] == ["format 2", "too-big hint 2"]
-    newer = put("kvlab.txt", text.replace("format 2", "format 6")).read_bytes()
+    newer = put("kvlab.txt", text.replace("format 2", "format 7")).read_bytes()
     with pytest.raises(UserError, match="newer kvlab"):
         mine.note(1, "measure")
     assert Path("kvlab.txt").read_bytes() == newer

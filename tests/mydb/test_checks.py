@@ -16,7 +16,7 @@ from tests.helpers.seeds import FIRST, each_seed
 from tests.mydb.edits import FLAT_LIST, MODULO, RIGHT, SWEEP, WRONG, edited
 
 pytestmark = pytest.mark.long
-each_chapter = pytest.mark.parametrize("chapter", range(1, 10))
+each_chapter = pytest.mark.parametrize("chapter", range(1, 11))
 
 
 def checked(chapter, piece, name):
@@ -61,7 +61,7 @@ def test_check_catches_the_mistake_in_a_run_that_fails_again(chapter, name, edit
         assert exit_code_of(check.failure.scenario, piece) == 1
 
 
-@each_chapter
+@pytest.mark.parametrize("chapter", range(1, 10))  # the finale's are in test_grows.py
 def test_each_scripted_check_has_a_planted_mistake(chapter):
     names = {check.name for check in task(chapter).checks if check.trial is not CheckKind.RANDOM}
     assert names - {name for number, name in WRONG if number == chapter} <= {EARLIER}
@@ -75,7 +75,7 @@ def test_bad_day_fails_on_the_file_before_and_ends_well_on_ours(chapter, tmp_pat
 
 
 @pytest.mark.sweep
-@pytest.mark.parametrize("chapter", range(1, 10) if FIRST else [4])
+@pytest.mark.parametrize("chapter", range(1, 11) if FIRST else [4])
 def test_file_of_the_chapter_before_earns_no_points(chapter):
     verdict = grade_project(mydb(chapter), task(chapter).starter_file, fenced=False)
     assert (verdict.passed, verdict.score, verdict.is_grade) == (False, 0, True)

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from kvlab.cli import fuzz, main
 from kvlab.course.curriculum import FINALE
 from kvlab.course.exercise_interface import exercise, mydb
-from kvlab.course.finale import final_fuzz
+from kvlab.course.finale import final_fuzz, last_days
 from kvlab.course.workspace import PROGRESS, Workspace
 from kvlab.fuzz.search import search
 from kvlab.web import finale
@@ -20,6 +20,8 @@ from kvlab.web import finale
 pytestmark = pytest.mark.long
 
 OURS = mydb(9).project.solution_file.read_text(encoding="utf-8")
+LAST_DAYS = {"new disk": False, "sixth server": True, "delete": False}
+"""Of that file. test_grows.py runs their checks."""
 PROMISES_NOTHING = "\n    promises = survives = []\n"
 FORGETFUL = f"""
 import kvlab
@@ -44,6 +46,9 @@ def runs(tmp_path, monkeypatch):
 
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(finale, "search", short)
+    monkeypatch.setattr(finale, "SEEDS", [1])
+    monkeypatch.setattr(finale, "last_days", lambda _: LAST_DAYS)
+    monkeypatch.setattr(last_days, "last_days", lambda _: LAST_DAYS)
     monkeypatch.setattr(fuzz, "search", short)
     monkeypatch.setattr(fuzz, "on_all_cores", lambda work, seeds, _: ([*work([seed])] for seed in seeds))
     monkeypatch.setattr(fuzz, "passes_elsewhere", lambda *_: False)
@@ -83,10 +88,12 @@ def test_terminal_and_site_draw_the_same_card_from_the_runs_with_faults(runs):
     counts = [int(one.split()[0]) for one in shown if re.match(r"\d+ (server|network|clock)", one)]
     assert sorted(counts) == sorted(bad.struck.values())
     page = finale.Finale()
-    assert page.start(text) == {"seeds": [*final_fuzz.SEEDS]}
+    assert page.start(text) == {"file": "mydb_9.py"}
+    assert [page.attack(), page.attack()] == [{"days": 0, "share": 0}, {"days": 1, "share": 0}]
     assert "svg" not in page.card()
-    assert page.attack(1) == {"days": 1}
-    assert page.card() == {"svg": svg, "days": 1}
+    assert page.attack() == {"days": 1, "share": 1, "is_over": True}
+    assert page.card() == {"svg": svg, "days": 1, "last_days": LAST_DAYS}
+    assert {"new disk not yet", "sixth server survived", "delete not yet"} <= shown
 
 
 def test_wrong_file_gets_no_card_although_it_promises_nothing():
@@ -96,7 +103,7 @@ def test_wrong_file_gets_no_card_although_it_promises_nothing():
     assert not is_done()
     page = finale.Finale()
     page.start(FORGETFUL)
-    assert {"headline", "run"} <= page.attack(1).keys()
+    assert {"headline", "run"} <= page.attack().keys()
     assert "svg" not in page.card()
 
 
@@ -109,16 +116,44 @@ def test_our_file_is_called_ours_and_ends_no_reader_s_finale():
 
 @pytest.mark.parametrize("easier", ["nodes=3", "--faults=", "--check=convergence", "--world=process"])
 def test_attack_cannot_be_made_easier(easier):
-    assert "has chapter 9's cluster" in attacked(OURS, easier).output
+    assert "has its task's cluster" in attacked(OURS, easier).output
 
 
 def test_file_without_siblings_is_told_what_it_lacks():
     assert "value, context)" in finale.Finale().start(mydb(6).starter_text)["problem"]
 
 
+def test_grown_file_is_attacked_with_wiped_disks_and_the_older_command_points_to_it(runs):
+    grows = exercise("mydb-grows")
+    attacked(FORGETFUL)
+    Path(grows.place).mkdir()
+    Path(grows.place, grows.piece).write_text(grows.project.solution_file.read_text(encoding="utf-8"))
+    Workspace(Path.cwd()).note(grows.key, "build")
+    assert "type `kvlab fuzz mydb-grows`" in CliRunner().invoke(main, ["fuzz", "mydb-9"]).output
+    assert CliRunner().invoke(main, ["fuzz", "mydb-grows", "--seeds", "1", "--card", "a.svg"]).exit_code == 0
+    assert "kvlab fuzz mydb-grows --seeds 1" in texts(Path("a.svg").read_text(encoding="utf-8"))
+    assert "amnesia" in runs[-1].plan.config().stage.promises[0].under
+    assert is_done()
+    assert finale.Finale("mydb-grows").start(OURS) == {"file": "mydb_grows.py"}
+
+
+def test_site_gets_a_film_only_of_a_bad_day_and_only_one_for_each_seed(monkeypatch):
+    monkeypatch.setattr(finale, "search", search)
+    page = finale.Finale()
+    page.start(OURS)
+    answers = [page.attack(with_film=True) for _ in range(4)]
+    assert [(one["days"], "film" in one) for one in answers] == [
+        (0, False),
+        (1, True),
+        (2, False),
+        (3, False),
+    ]
+
+
 def test_site_attacks_the_pieces_too():
     page, ring = finale.Finale(), exercise(3)
     assert "problem" in page.start(pieces={"3": ring.starter_text})
     page.start(pieces={"3": ring.file("solution.py").read_text(encoding="utf-8")})
-    page.attack(1)
+    while "is_over" not in page.attack():
+        pass
     assert {"1 of 8", "kvlab fuzz 9 --mine --seeds 1"} <= texts(page.card()["svg"])

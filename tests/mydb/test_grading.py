@@ -171,3 +171,11 @@ def test_our_file_of_the_chapter_before_earns_no_points(tmp_path):
     done = one_submission.grade(tmp_path, one_submission.Settings("gradescope", ("mydb-1", "mydb-2"), 4711))
     assert done.scores == {"mydb-1": mydb(1).points, "mydb-2": 0}
     assert not any(check.scenario for check in done.verdicts["mydb-1"].checks)  # it has the secret seed
+
+
+@pytest.mark.parametrize("options", [(), only("mydb"), only("mydb-9"), only("mydb-grows")])
+@pytest.mark.parametrize("name", ["mydb_grows.py", "mydb-grows/mydb.py"])
+def test_finale_s_step_counts_only_if_it_is_named(grade, name, options):
+    done = grade({"ann/mydb_9.py": design(2), f"ann/{name}": design(3)}, "", "--json", *options)
+    graded = {"mydb-grows": 3} if "mydb-grows" in options else {"mydb-9": 2}
+    assert (done.exit_code, scores(done)) == (0, {"ann": graded})

@@ -5,7 +5,7 @@ import pytest
 from kvlab.course.mydb import check_thresholds
 from kvlab.course.mydb.task import EARLIER, definitions, task
 
-TASKS = [task(chapter) for chapter in range(1, 10)]
+TASKS = [task(chapter) for chapter in range(1, 11)]
 each_task = pytest.mark.parametrize("of", TASKS, ids=lambda of: of.name)
 
 

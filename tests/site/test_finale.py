@@ -58,7 +58,9 @@ def native_card(tmp_path, monkeypatch):
     with patch.dict(vars(finale)):
         exec(SHORTEN, {})
         native = finale.Finale()
-        native.attack(*native.start(OURS)["seeds"])
+        native.start(OURS)
+        while "is_over" not in native.attack():
+            pass
         return native.card()["svg"]
 
 
@@ -90,6 +92,9 @@ def test_only_a_file_that_survives_gets_a_card_and_the_shop_runs_on_it(quiet_pag
     button(page, "Attack my database").click()
     expect(card.get_by_role("img", name="My database survived")).to_be_visible(timeout=PATIENCE_MS)
     assert page.evaluate(IS_DONE)
+    expect(card.get_by_role("img", name="new disk: survived. sixth server: survived.")).to_be_visible()
+    expect(attack.locator("kv-film [data-node]")).to_have_count(5)
+    assert not attack.locator("kv-film").evaluate("(film) => film.playing")  # with reduced motion
     drawn = page.evaluate("drawn")
     assert unquote(drawn["picture"].partition(",")[2]) == native_card
     assert "".join(drawn["lines"]) == NAME + address

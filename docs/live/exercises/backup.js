@@ -1,5 +1,5 @@
 // "Download my work": a zip with all that the reader wrote, laid out as a workspace. And why they need one.
-import { CASES, MYDB, PROJECTS } from "../chapters.js";
+import { CASES, GROWS, MYDB, MYDB_STEPS, PROJECTS } from "../chapters.js";
 import { ownFile } from "../mydb.js";
 import { CHAPTERS, DESIGNS, designOf, earlier, kept, progress } from "../work.js";
 import { zip } from "./zip.js";
@@ -16,7 +16,7 @@ function files() {
   const found = { "kvlab.txt": [TITLE, ...format(), ...progress(), ""].join("\n") };
   /** Add a text, and its earlier versions as a workspace names them: ring.py, ring.1.bak, ring.2.bak. */
   function add(key, field, path) {
-    const work = kept(key), isOnlyACopy = MYDB.includes(key) ? !ownFile(MYDB.indexOf(key) + 1) : work.isExample;
+    const work = kept(key), isOnlyACopy = MYDB_STEPS.includes(key) ? !ownFile(MYDB_STEPS.indexOf(key) + 1) : work.isExample;
     if (work[field] !== undefined && !isOnlyACopy) found[path] = work[field];
     const versions = earlier(key).filter((version) => version.field === field);
     for (const [before, { text }] of versions.entries()) found[path.replace(/\w+$/, `${before + 1}.bak`)] = text;
@@ -28,7 +28,7 @@ function files() {
       add(key, "scenario", `${home}/${folder}/break.scenario`);
     }
   }
-  for (const key of MYDB) add(key, "text", `mydb/${key}/${key.replace("-", "_")}.py`);
+  for (const key of MYDB_STEPS) add(key, "text", `mydb/${key}/${key.replace("-", "_")}.py`);
   for (const key of DESIGNS) add(key, "text", `workbench/${designOf(key)}.py`);
   return found;
 }
@@ -36,6 +36,7 @@ function files() {
 /** Return the line with the format of the progress, if it needs one: see kvlab/course/progress/file.py. */
 function format() {
   const has = (names) => progress().some((line) => names.includes(line.split(" ")[0]));
+  if (has([GROWS])) return ["format 6"];
   if (has([...MYDB, "build"]) || progress().some((line) => line.split(" ").includes("finale"))) return ["format 5"];
   if (progress().some((line) => ["learn", "at"].includes(line.split(" ")[1]))) return ["format 4"];
   if (has(CASES)) return ["format 3"];

@@ -71,9 +71,12 @@ async function drawPng(svg) {
 }
 
 /** Show the card that `Finale.card` has returned, and the button that downloads it. */
-export async function showCard({ svg, days }) {
+export async function showCard({ svg, days, last_days }) {
   const src = URL.createObjectURL(await drawPng(svg));
-  const alt = `My database survived ${days} bad days. ${bookName()}, ${bookAddress()}`;
+  const each = Object.entries(last_days).map(
+    ([day, isSurvived]) => `${day}: ${isSurvived ? "survived" : "not yet"}. `,
+  );
+  const alt = `My database survived ${days} bad days. ${each.join("")}${bookName()}, ${bookAddress()}`;
   const image = Object.assign(element("img"), { src, alt });
   const download = Object.assign(link(src, "kv-main", "Download your card"), { download: "my-store.png" });
   const place = document.querySelector("[data-finale=card]");

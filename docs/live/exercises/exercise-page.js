@@ -1,9 +1,10 @@
 // Opens the exercise that the page's address names.
-import { CASES, MYDB, PROJECTS } from "../chapters.js";
+import { CASES, GROWS, MYDB, PROJECTS } from "../chapters.js";
 import { way } from "../path.js";
 import { buildKey } from "../track.js";
 import { EXERCISES } from "../work.js";
 import { CaseExercise } from "./case-exercise.js";
+import { GrowsExercise } from "./grows-exercise.js";
 import { MydbExercise } from "./mydb-exercise.js";
 import { opensEditor, PieceExercise } from "./piece-exercise.js";
 import { ProjectExercise } from "./project-exercise.js";
@@ -15,6 +16,7 @@ function keyInAddress() {
 }
 
 function kindOf(key) {
+  if (key === GROWS) return GrowsExercise;
   if (MYDB.includes(key)) return MydbExercise;
   if (CASES.includes(key)) return CaseExercise;
   return PROJECTS.includes(key) ? ProjectExercise : PieceExercise;

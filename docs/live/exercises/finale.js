@@ -3,20 +3,26 @@
 import { Debugger } from "./debugger/debugger.js";
 import { handOver } from "./debugger/handover.js";
 import "./own-cluster.js";
+import { BadDays } from "./bad-days.js";
 import { showCard } from "./card.js";
+import { GROWS, MYDB_STEPS } from "../chapters.js";
 import { Engine } from "../engine/engine.js";
 import { ownFile } from "../mydb.js";
 import { megabytes } from "../text.js";
 import { buildKey, track } from "../track.js";
-import { note, ownCode } from "../work.js";
+import { link } from "../ways.js";
+import { isDone, note, ownCode } from "../work.js";
 
 const CHAPTER = 9, EDITOR = `../exercises/?chapter=${buildKey(CHAPTER)}`;
 const place = (name) => document.querySelector(`[data-finale=${name}]`);
 
-/** Return what the reader has built: the `text` of their last file, their `pieces`, or nothing. Of both, their track decides. */
+/** Return the reader's newest finished file, as `newest_step` in kvlab/course/finale does. */
+const newestFile = () => (isDone(GROWS, "build") && ownFile(MYDB_STEPS.length)) || ownFile(CHAPTER);
+
+/** Return what the reader has built: the `text` and `key` of that file, their `pieces`, or nothing. Of both, their track decides. */
 function built() {
-  const file = ownFile(CHAPTER), pieces = ownCode(CHAPTER)?.pieces;
-  if (file && !(pieces && track() === "pieces")) return { text: file.text };
+  const file = newestFile(), pieces = ownCode(CHAPTER)?.pieces;
+  if (file && !(pieces && track() === "pieces")) return { text: file.text, key: file.key };
   return pieces && track() !== "mydb" ? { pieces } : undefined;
 }
 
@@ -27,8 +33,9 @@ function offer(where, label, work) {
     <p class="kv-verdict" role="status"></p><div class="kv-room"></div>`;
   const [start, stop] = where.querySelectorAll("button"), room = where.querySelector(".kv-room"), engine = new Engine({});
   const say = (text) => (where.querySelector(".kv-verdict").textContent = text);
+  let name; // of the object in Python, which knows the file's step
   const ask = async (method, details) => {
-    const answer = await engine.ask("finale", method, details);
+    const answer = await engine.ask(name, method, details);
     if (answer.problem) throw new Error(answer.problem);
     return answer;
   };
@@ -41,7 +48,9 @@ function offer(where, label, work) {
     room.replaceChildren();
     say("Your database is starting …");
     try {
-      await work({ ask, say, room, engine });
+      const { key, ...mine } = built();
+      name = key ? `finale/${key}` : "finale";
+      await work({ ask, say, room, engine, name, key, mine });
     } catch ({ message }) {
       say(message);
     }
@@ -49,30 +58,32 @@ function offer(where, label, work) {
   });
 }
 
-async function attack({ ask, say, room, engine }) {
+async function attack({ ask, say, room, engine, key, mine }) {
   showNoCard();
-  const mine = built(), { seeds } = await ask("start", mine);
-  let survived = 0;
-  for (const seed of seeds) {
-    say(`The fuzzer tries seed ${seed} of ${seeds.length}. Bad days survived so far: ${survived}.`);
-    const { days, headline, ...failure } = await ask("attack", { seed });
-    if (headline) {
-      say(failure.run ? "The fuzzer has found a bad day that your database doesn't survive." : headline);
-      showFailure(room, failure, { engine, text: mine.text });
+  const { file } = await ask("start", mine);
+  say(`The fuzzer attacks your ${file ?? "pieces"}. That can take a few minutes.`);
+  const badDays = new BadDays(room);
+  for (let isOver = false; !isOver; ) {
+    const answer = await ask("attack", { with_film: badDays.wantsFilm });
+    if (answer.headline) {
+      say(answer.run ? "The fuzzer has found a bad day that your database doesn't survive." : answer.headline);
+      room.replaceChildren();
+      showFailure(room, answer, { engine, key, text: mine.text });
       return;
     }
-    survived = days;
+    badDays.show(answer);
+    isOver = answer.is_over;
   }
+  if (file) say("For the card, your file now gets a new disk, a sixth server and a delete …");
   const card = await ask("card");
   note(CHAPTER, "finale");
   await showCard(card);
-  say(`✓ Your database has survived ${survived} bad days. That's no proof, because other days exist. Its card is below.`);
+  say(`✓ Your database has survived ${card.days} bad days. That's no proof, because other days exist. Its card is below.`);
 }
 
 /** Draw the `run`, with a link that opens it in the editor. Pieces only have a `diagram`. */
-function showFailure(room, { run, scenario, diagram }, { engine, text }) {
+function showFailure(room, { run, scenario, diagram }, { engine, key, text }) {
   if (run) {
-    const { key } = ownFile(CHAPTER);
     room.innerHTML = `<p><a href="../exercises/?chapter=${key}">Fix it in your file</a>, and attack again.</p>`;
     room.querySelector("a").addEventListener("click", () => handOver(key, scenario));
     new Debugger({ engine }).open(room, run, text);
@@ -85,14 +96,23 @@ function showNoCard() {
   place("card").innerHTML = "<p>Your card appears here when your database has survived the attack.</p>";
 }
 
-async function openShop({ ask, say, room, engine }) {
-  await ask("save", built());
+async function openShop({ ask, say, room, engine, name, mine }) {
+  await ask("save", mine);
   const picture = document.createElement("kv-own-cluster");
-  Object.assign(picture, { name: "finale", first: await ask("begin"), engine });
+  Object.assign(picture, { name, first: await ask("begin"), engine });
   say("");
   room.append(picture);
 }
 
+/** Offer the optional step. It's the main action until it has passed, or the reader has gone on without it. */
+function offerToGrow() {
+  const hasPassed = isDone(GROWS, "build"), isNext = !hasPassed && !isDone(CHAPTER, "finale") && track() === "mydb";
+  const open = link(`exercises/?chapter=${GROWS}`, isNext ? "kv-main" : "kv-reset", "Let Plum grow");
+  place("grows").classList.add("kv-ways");
+  place("grows").replaceChildren(open, hasPassed ? "✓ Your file has passed." : "");
+}
+
+offerToGrow();
 const mine = built();
 if (ownCode(CHAPTER)) document.querySelector("[data-parts]").closest("details").open = true;
 if (mine) {

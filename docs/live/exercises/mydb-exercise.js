@@ -1,5 +1,5 @@
 // <kv-exercise> for one chapter of the reader's own database, such as mydb-5.
-import { MYDB } from "../chapters.js";
+import { MYDB_STEPS } from "../chapters.js";
 import { drawMeasurement } from "../figures/measurement.js";
 import { element } from "../game/elements.js";
 import { originOf, ownFile } from "../mydb.js";
@@ -16,8 +16,14 @@ import { linksToParts } from "./piece-exercise.js";
 const sentence = (text) => Object.assign(element("p"), { innerHTML: marked(text) });
 
 export class MydbExercise extends DesignExercise {
+  words = { day: "chapter's bad day", back: "Back to the lesson" };
+
+  get labAddress() {
+    return `try/?mydb=${this.number}`;
+  }
+
   get number() {
-    return MYDB.indexOf(this.chapter) + 1;
+    return MYDB_STEPS.indexOf(this.chapter) + 1;
   }
 
   async connectedCallback() {
@@ -50,6 +56,10 @@ export class MydbExercise extends DesignExercise {
     super.layOut();
     this.$(".kv-editor").before(element("p", "kv-origin"));
     this.$(".kv-extras").before(element("div", "kv-measured"));
+    this.addLinksToParts();
+  }
+
+  addLinksToParts() {
     const further = linksToParts(this.number);
     for (const event of ["click", "auxclick"]) further.addEventListener(event, keepDefaultTrack);
     this.$(".kv-editor-foot").prepend(further);
@@ -59,17 +69,17 @@ export class MydbExercise extends DesignExercise {
     super.open();
     this.showOrigin();
     this.showTipsOf(undefined);
-    if (this.number > 1) watch(MYDB[this.number - 2], () => this.followStorage());
+    if (this.number > 1) watch(MYDB_STEPS[this.number - 2], () => this.followStorage());
   }
 
   showTask() {
     const badDay = element(
       "div",
       "kv-bad-day",
-      sentence("The chapter's bad day is about to run on this file …"),
+      sentence(`The ${this.words.day} is about to run on this file …`),
     );
     badDay.ariaLive = "polite";
-    const lesson = link(this.stop.address, "", "Back to the lesson");
+    const lesson = link(this.stop.address, "", this.words.back);
     this.task.innerHTML = this.about.task;
     this.task.prepend(badDay);
     this.task.append(element("p", "", lesson, " · ", link("node/", "", "All that a node can do")));
@@ -125,7 +135,7 @@ export class MydbExercise extends DesignExercise {
   }
 
   originInWords(origin, own) {
-    if (!origin) return `This is your file of chapter ${this.number}.`;
+    if (!origin) return `This is your file of ${this.words.file ?? `chapter ${this.number}`}.`;
     const copy = `You ${ownFile(this.number) ? "began" : "begin"} with a copy of ${origin.isOurs ? "kvlab's" : "your"} file of chapter ${this.number - 1}`;
     if (origin.isOurs) return own ? `${copy}.` : `${copy}, because yours isn't in this browser.`;
     if (own?.text !== origin.text) return `${copy}, which has changed since.`;
@@ -185,7 +195,7 @@ export class MydbExercise extends DesignExercise {
       ({ message }) => this.dayShown === showing && this.say(message),
     );
     if (!found || this.dayShown !== showing) return false;
-    if (this.live?.element.isConnected) this.say("This is the chapter's bad day.");
+    if (this.live?.element.isConnected) this.say(`This is the ${this.words.day}.`);
     this.live?.close();
     this.showRun(JSON.parse(found.run), text);
     return true;
@@ -231,7 +241,7 @@ export class MydbExercise extends DesignExercise {
 
   passed() {
     super.passed();
-    const lab = link(`try/?mydb=${this.number}`, "", "Run it in the lab");
+    const lab = link(this.labAddress, "", "Run it in the lab");
     const further = goFurther(lab);
     further.classList.add("kv-needs-width");
     if (ownFile(this.number)) this.$(".kv-extras").prepend(further);

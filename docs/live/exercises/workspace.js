@@ -1,13 +1,13 @@
 // <kv-workspace>: the reader's work as a file. "Download" makes a zip that `kvlab init --from` continues, and "Load"
 // reads such a zip, a zipped workspace, or a single piece.
-import { CASES, MYDB, PROJECTS } from "../chapters.js";
+import { CASES, MYDB_STEPS, PROJECTS } from "../chapters.js";
 import { add, CHAPTERS, DESIGNS, designOf, EXERCISES, kept, NO_ROOM, replaced, undo } from "../work.js";
 import { downloadWork, storageWarning } from "./backup.js";
 
 const listed = (items) => [items.slice(0, -1).join(", "), items.at(-1)].filter(Boolean).join(" and ");
 function inWords(keys) {
   const some = (kind, found) => (found.length ? [`${kind}${found.length > 1 ? "s" : ""} ${listed(found)}`] : []);
-  const kinds = Object.entries({ step: MYDB, chapter: CHAPTERS, project: PROJECTS, case: CASES, design: DESIGNS });
+  const kinds = Object.entries({ step: MYDB_STEPS, chapter: CHAPTERS, project: PROJECTS, case: CASES, design: DESIGNS });
   return kinds.flatMap(([kind, all]) => some(kind, keys.filter((key) => all.includes(key)).map(designOf))).join(", and ");
 }
 

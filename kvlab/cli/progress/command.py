@@ -24,7 +24,7 @@ from kvlab.course.exercise_interface import (
 )
 from kvlab.course.pieces import loader
 from kvlab.course.progress.file import EXERCISES
-from kvlab.course.projects.project import MYDB
+from kvlab.course.projects.project import GROWS, MYDB_STEPS
 from kvlab.course.workspace import Workspace
 from kvlab.errors import listed
 from kvlab.lab.progress.reader_progress import Reader
@@ -81,7 +81,7 @@ def _report(mine: Workspace, you: Reader, teachers: Sequence[ProjectExercise]) -
         "projects": built,
         "cases": cases,
         "next": following,
-        "mydb": {name: {"build": (name, "build") in done} for name in MYDB},
+        "mydb": {name: {"build": (name, "build") in done} for name in MYDB_STEPS},
         "build": mine.track(),
         "finale": FINALE.is_done(done),
     }
@@ -122,7 +122,15 @@ def _show_steps(mine: Workspace, you: Reader) -> None:
         row = "".join(f"{_cell(mine, you, Stop(number, step)):<9}" for step in steps_of(number))
         click.echo(f"{number:>3}  {of.title:<{widest}}  {row}".rstrip())
         if number == FINALE.chapter:
-            click.echo(f"{'':>3}  {FINALE.step:<{widest}}  {'done' if FINALE.is_done(you.noted) else '-'}")
+            click.echo(f"{'':>3}  {FINALE.step:<{widest}}  {_finale_row(mine, you)}".rstrip())
+
+
+def _finale_row(mine: Workspace, you: Reader) -> str:
+    """Its optional step stands in the column of the cases."""
+    state = _how_far(mine, exercise(GROWS))
+    offer = GROWS if mine.track() is Track.MYDB else ""
+    grows = offer if state == "-" else f"{GROWS}: {state}"
+    return f"{'done' if FINALE.is_done(you.noted) else '-':<{9 * (len(STEPS) - 1)}}{grows}"
 
 
 def _show_way(mine: Workspace, you: Reader) -> None:

@@ -6,9 +6,10 @@ import shlex
 from collections.abc import Iterator
 
 from kvlab.course.chapters import chapter
-from kvlab.course.curriculum import FINALE_PAGE, OWN_DESIGN, Step, Stop, Track, Way, stop_of
+from kvlab.course.curriculum import FINALE_PAGE, OWN_DESIGN, Noted, Step, Stop, Track, Way, stop_of
 from kvlab.course.finale import finale_command
 from kvlab.course.progress import user_state
+from kvlab.course.projects.project import GROWS
 from kvlab.course.verdict import Key
 from kvlab.course.verdict_text import Line
 from kvlab.course.workspace import Workspace
@@ -18,10 +19,16 @@ from kvlab.text.wrapping import WIDTH_MAX, short_path, width, with_command, wrap
 THE_END = (
     f'No step comes after that. To go further, read "{OWN_DESIGN.title}", in `kvlab lab` or on the site.'
 )
+BEFORE_THE_FUZZER = "Before that, you can try three last bad days:"
 HOW_TO_CHOOSE = (
     "You have begun the pieces, so Build leads to them. To grow a database of your own instead, type "
     "`kvlab progress --build mydb`. To stay, type `kvlab progress --build pieces`."
 )
+
+
+def _noted() -> Noted:
+    mine = user_state.reader_workspace()
+    return mine.noted() if mine else {}
 
 
 def command_for(stop: Stop, track: Track) -> str:
@@ -34,7 +41,7 @@ def command_for(stop: Stop, track: Track) -> str:
         case Step.BREAK:
             return f"kvlab break {stop.key} --play"
         case Step.FINALE:
-            return finale_command(track)
+            return finale_command(track, _noted())
         case _:
             return f"kvlab watch {stop.key_on(track)}"
 
@@ -54,6 +61,8 @@ def way_lines(found: Way, columns: int = WIDTH_MAX) -> Iterator[Line]:
             texts.append(
                 (wrapped(f'"{FINALE_PAGE.title}" in `kvlab lab` leads you through it.', columns=columns), "")
             )
+            if found.track is Track.MYDB and (GROWS, "build") not in _noted():
+                texts.append((with_command(BEFORE_THE_FUZZER, f"kvlab watch {GROWS}", columns), ""))
         if found.on.advice:
             texts.append((wrapped(found.on.advice, columns=columns), ""))
     if found.skip is not None:
@@ -84,4 +93,7 @@ def way_after(mine: Workspace, key: Key, word: str) -> list[Line]:
     if (here := stop_of(key, word, you.noted)) is None:
         return []
     found = you.way(here)
-    return [("", ""), *way_lines(found, width()), *way_back(you, found)]
+    again = []
+    if key == GROWS and found.is_done:  # the finale was done with an earlier file
+        again = with_command("For a new card:", finale_command(Track.MYDB, you.noted)).splitlines()
+    return [("", ""), *((line, "bold") for line in again), *way_lines(found, width()), *way_back(you, found)]

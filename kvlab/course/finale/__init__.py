@@ -1,10 +1,15 @@
 """The end of the course: a last fuzzing run on the reader's database, and an image of its result."""
 
-from kvlab.course.curriculum import FINALE, Track
-from kvlab.course.projects.project import MYDB
+from kvlab.course.curriculum import FINALE, Noted, Track
+from kvlab.course.projects.project import GROWS, MYDB
 
 
-def finale_command(track: Track) -> str:
+def newest_step(noted: Noted) -> str:
+    """Return the reader's newest finished file. It stays that while they fix what the fuzzer has found."""
+    return GROWS if (GROWS, "build") in noted else MYDB[-1]
+
+
+def finale_command(track: Track, noted: Noted) -> str:
     """Return what attacks the database of a reader on this track, and draws its card."""
-    store = MYDB[-1] if track is Track.MYDB else f"{FINALE.chapter} --mine --seeds 40"
+    store = newest_step(noted) if track is Track.MYDB else f"{FINALE.chapter} --mine --seeds 40"
     return f"kvlab fuzz {store} --card my-store.svg"

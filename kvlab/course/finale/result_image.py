@@ -25,6 +25,7 @@ WIDTH, HEIGHT = 1200, 630
 """The size that chats show a picture of a link in."""
 
 INK, MUTED, PAPER, GROUND, LINE = "#1d2733", "#51606f", "#ffffff", "#f7f4ee", "#b3bdc8"
+GREEN = "#1a7f4b"
 SERVERS = ("#0593d3", "#c77803", "#659577", "#5e315f", "#880810", "#0035ac", "#7a6a00", "#4b4f58")
 LETTERS = Path(__file__).with_name("inter.woff2")
 """The letters, digits and signs of Inter that a card needs. Its license, the OFL, is in the file."""
@@ -43,6 +44,7 @@ BLOWS = {
 MIDDLE_X, MIDDLE_Y, ACROSS, ALONG = 854, 304, 228, 222
 """The ring of parts: its middle, and how far it reaches."""
 PART_W, PART_H = 188, 56
+BADGE_W = 164
 
 
 class Card(msgspec.Struct, frozen=True):
@@ -58,9 +60,13 @@ class Card(msgspec.Struct, frozen=True):
     """The command that made the card."""
     middle: tuple[str, str] | None = None
     """The two lines inside the ring. Without them, it says how many parts are the reader's."""
+    last_days: Mapping[str, bool] = {}
+    """The three bad days of mydb-grows, and whether the file has survived each. Pieces have none."""
 
 
-def design_card(survived: Survived, text: str, nodes: int, command: str) -> Card:
+def design_card(
+    survived: Survived, text: str, nodes: int, command: str, last_days: Mapping[str, bool]
+) -> Card:
     """Return the card of a file. No run shows which ideas are in it, so the ring has only its servers."""
     ours = "\n".join(example(name).read_text(encoding="utf-8") for name in AFTER_CHAPTER)
     known = {line.strip() for line in ours.splitlines()}
@@ -68,7 +74,7 @@ def design_card(survived: Survived, text: str, nodes: int, command: str) -> Card
     own = len([line for line in lines if line not in known])
     whose = f"{own:,} not in the book" if own else "all from the book"
     servers = {f"server n{number}": "mine" for number in range(1, nodes + 1)}
-    return Card(survived.days, survived.struck, servers, command, (f"{len(lines):,} lines", whose))
+    return Card(survived.days, survived.struck, servers, command, (f"{len(lines):,} lines", whose), last_days)
 
 
 def parts_of(stage: int, own: OwnCode) -> dict[str, str]:
@@ -107,6 +113,7 @@ def drawn(card: Card) -> str:
             f"src: url(data:font/woff2;base64,{b64encode(LETTERS.read_bytes()).decode()}) }}</style>",
             f'<rect width="{WIDTH}" height="{HEIGHT}" fill="{GROUND}"/>',
             *_story(card),
+            *_last_days(card.last_days),
             *_ring(card.parts),
             *_middle(card),
             "</svg>\n",
@@ -131,10 +138,26 @@ def _story(card: Card) -> Iterator[str]:
     yield _text(56, 292, f"{days}.", 52, 800, letter_spacing="-1.5")
     happened = [(what, count) for what in BLOWS if (count := card.struck.get(what))]
     for row, (what, count) in enumerate(happened):
-        y = 362 + row * 44
+        y = 350 + row * 38 if card.last_days else 362 + row * 44
         yield _face(56, y - 20, what)
         yield _text(114, y, f"<tspan {BOLD}>{count:,}</tspan> {BLOWS[what][count != 1]}", 24, fill=MUTED)
     yield _text(56, 582, escape(card.command), 17, fill=MUTED, font_family="Menlo, Consolas, monospace")
+
+
+def _last_days(days: Mapping[str, bool]) -> Iterator[str]:
+    """Draw a badge for each of the three days. One that the file doesn't survive is dashed."""
+    for index, (name, is_survived) in enumerate(days.items()):
+        x, y = 56 + index * (BADGE_W + 12), 492
+        if is_survived:
+            look, said, ink = f'fill="{PAPER}" stroke="{INK}" stroke-width="2.5"', "survived", INK
+            sign = f'<path d="M{x + 14} {y + 28}l6 7 11-15" stroke="{GREEN}"'
+        else:
+            look, said, ink = f'fill="{GROUND}" stroke="{LINE}" stroke-dasharray="6 5"', "not yet", MUTED
+            sign = f'<circle cx="{x + 22}" cy="{y + 28}" r="7" stroke="{LINE}"'
+        yield f'<rect x="{x}" y="{y}" width="{BADGE_W}" height="{PART_H}" rx="12" {look}/>'
+        yield f'{sign} fill="none" stroke-width="3.5" stroke-linecap="round" stroke-linejoin="round"/>'
+        below = f'<tspan x="{x + 42}" dy="20" font-size="15" font-weight="400" fill="{MUTED}"> {said}</tspan>'
+        yield _text(x + 42, y + 24, name + below, 18, 700, fill=ink)
 
 
 def _face(x: float, y: float, state: str = "") -> str:

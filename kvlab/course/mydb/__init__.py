@@ -1,4 +1,4 @@
-"""mydb: the reader's own database. It's one `kvlab.Node` that grows in chapters 1 to 9.
+"""mydb: the reader's own database. It's one `kvlab.Node` that grows in chapters 1 to 9, and in the finale.
 
 Each chapter's step is a project, and only its behavior is judged.
 

@@ -54,3 +54,8 @@ NAME_BYTES = 800
 """The length of those carts' names. A list of them costs as much as one of many thousand short names."""
 REPAIR_KB = 40
 """The traffic to repair one of the many carts. The names that two servers share take about 70 kB."""
+
+GROWN_CARTS = 100
+"""The carts of all servers, when a disk or the members change."""
+MOVE_S = 30
+"""The time for the carts to reach their new replicas, and to leave the old ones."""

@@ -27,7 +27,7 @@ from kvlab.course.verdict import CheckOutcome, Measurement
 from kvlab.errors import Outcome, OwnCodeFailed
 from kvlab.explain import violation as v
 from kvlab.messages import NodeId
-from kvlab.script.commands import Command, Get, Put, Say
+from kvlab.script.commands import Command, Delete, Get, Put, Say
 from kvlab.script.noderef import NodeName
 from kvlab.script.parse import parse_line
 from kvlab.text.script_words import quoted
@@ -212,6 +212,30 @@ class Run:
         self.kill(*(node for node in nodes if node in self.running()))
         self.do(*(f"restart {node}" for node in nodes))
 
+    def replace_disk(self, node: str) -> None:
+        """Start this server with an empty disk. If it still runs, it's killed first."""
+        if node in self.running():
+            self.kill(node)
+        self.do(f"restart {node} empty")
+
+    def add(self, node: str) -> None:
+        self._change_members(f"add {node}")
+        self.nodes.append(node)
+
+    def remove(self, node: str) -> None:
+        self._change_members(f"remove {node}")
+        self.nodes.remove(node)
+
+    def _change_members(self, line: str) -> None:
+        self.do(line)
+        try:
+            self.do("expect result = ok")
+        except CheckFailed as complaint:
+            complaint.replays = (
+                False  # the crash was in a trial on copies of the disks, which no replay shows
+            )
+            raise
+
     @contextmanager
     def cut_off(self, *nodes: str) -> Iterator[None]:
         """Cut these servers off from the others, until the messages of this block are lost."""
@@ -235,6 +259,9 @@ class Run:
 
     def put(self, value: str, via: str, key: str = CART, by: str = "ann") -> Result:
         return self._answered(self.try_put(value, via, key, by))
+
+    def delete(self, via: str, by: str = "ann") -> None:
+        self._answered(self.shop.ask(Delete(CART.encode(), NodeName(via), name=by)))
 
     def fill(self, carts: Iterable[str]) -> None:
         """Save milk in these carts, at all servers but the first."""

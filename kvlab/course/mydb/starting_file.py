@@ -17,7 +17,7 @@ from kvlab.course.digests import names_code, names_text, same_code, version_of
 from kvlab.course.exercise_interface import Exercise, mydb
 from kvlab.course.progress.file import FROM
 from kvlab.course.progress.locking import locked
-from kvlab.course.projects.project import MYDB
+from kvlab.course.projects.project import MYDB_STEPS
 from kvlab.course.workspace import Updated, Workspace, free_name
 from kvlab.errors import UserError
 from kvlab.text.textfile import read_text, text_of
@@ -32,7 +32,7 @@ def begin(mine: Workspace, of: Exercise) -> bool:
 
     Raises UserError or OSError.
     """
-    if of.key not in MYDB:
+    if of.key not in MYDB_STEPS:
         return False
     mine.keep_track()
     (folder := mine.chapter_folder(of)).mkdir(parents=True, exist_ok=True)
@@ -52,7 +52,7 @@ def reset(mine: Workspace, of: Exercise, *, ours: bool = False) -> Path | None:
 
 
 def step_before(of: Exercise) -> Exercise | None:
-    number = MYDB.index(str(of.key))
+    number = MYDB_STEPS.index(str(of.key))
     return mydb(number) if number else None
 
 
@@ -81,7 +81,7 @@ def origin(mine: Workspace, of: Exercise) -> str:
 
 def earlier_text(mine: Workspace | None, of: Exercise) -> str:
     """Return the file that this step of mydb builds on: the one it began as. "" if there is none."""
-    if mine is None or of.key not in MYDB:
+    if mine is None or of.key not in MYDB_STEPS:
         return ""
     if OURS in _origin_words(mine, of):
         return of.starter_text

@@ -13,7 +13,7 @@ import msgspec
 
 from kvlab.course.chapters import ExerciseHint
 from kvlab.course.mydb import check_thresholds
-from kvlab.course.projects.project import MYDB, CheckKind, CheckSpec, Project, Promise
+from kvlab.course.projects.project import MYDB, MYDB_STEPS, CheckKind, CheckSpec, Project, Promise
 from kvlab.design.examples import AFTER_CHAPTER, example
 from kvlab.script.find_demos import chapters_folder
 
@@ -35,7 +35,9 @@ class TaskCheck(CheckSpec, frozen=True):
     lines: tuple[str, ...] = ()
     """The constants and functions of our file that the last tip shows."""
     until: int = 0
-    """The last chapter that checks it again. 0: none does."""
+    """The last chapter that checks it again. The finale counts as a part of chapter 9. 0: none does."""
+    day: str = ""
+    """The finale's bad day that it belongs to, as the card calls it."""
 
 
 class _TaskFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -55,6 +57,8 @@ class Task(Project, frozen=True, kw_only=True):
     """A project whose starter is our file of the chapter before."""
 
     checks: tuple[TaskCheck, ...]
+    step: int
+    """Its place in MYDB_STEPS, from 1. Only that of the finale differs from its chapter."""
     chapter: int
     bad_day: str
     """The name of the check that plays the chapter's bad day."""
@@ -63,14 +67,15 @@ class Task(Project, frozen=True, kw_only=True):
 
     @property
     def solution_file(self) -> Path:
-        return example(AFTER_CHAPTER[self.chapter])
+        return example(AFTER_CHAPTER[self.step])
 
     def tips(self, check_name: str) -> list[ExerciseHint]:
         """Return the tips of a check, the smallest first. The last one has our lines."""
         check = self.checks[self.check_names.index(check_name)]
         first, *more = check.tips
         code = definitions(self.solution_file.read_text(encoding="utf-8"), check.lines)
-        whole = f"Your names may differ. These lines are from our finished file of chapter {self.chapter}."
+        part = f"chapter {self.chapter}" if self.step == self.chapter else "the finale"
+        whole = f"Your names may differ. These lines are from our finished file of {part}."
         return [
             ExerciseHint("A nudge", first.strip()),
             *(ExerciseHint("How to do it", tip.strip()) for tip in more),
@@ -79,21 +84,23 @@ class Task(Project, frozen=True, kw_only=True):
 
 
 @cache
-def task(chapter: int) -> Task:
-    """Return the task of one of the chapters 1 to 9."""
-    path = chapters_folder() / "mydb" / f"{MYDB[chapter - 1]}.toml"
+def task(step: int) -> Task:
+    """Return the task of one of the chapters 1 to 9. Step 10 is that of the finale."""
+    name, chapter = MYDB_STEPS[step - 1], min(step, len(MYDB))
+    path = chapters_folder() / "mydb" / f"{name}.toml"
     text = Template(path.read_text(encoding="utf-8")).substitute(vars(check_thresholds))
     written = msgspec.convert(tomllib.loads(text), _TaskFile)
-    starter = example(AFTER_CHAPTER[chapter - 1])
-    before = [(number, check) for number in range(1, chapter) for check in task(number).checks]
+    starter = example(AFTER_CHAPTER[step - 1])
+    before = [(number, check) for number in range(1, step) for check in task(number).checks]
     fields = msgspec.structs.asdict(written) | {"letter": written.letter.strip()}
     fine_print = ["**The fine print.**", _TIMES if written.nodes > 1 else "", fields.pop("limits")]
     return Task(
         **fields,
+        step=step,
         chapter=chapter,
         chapters=(chapter,),
         earlier=tuple((number, check) for number, check in before if check.until >= chapter),
-        piece=f"mydb_{chapter}.py",
+        piece=f"{name.replace('-', '_')}.py",
         path=path,
         starter=starter.name,
         starter_file=starter,

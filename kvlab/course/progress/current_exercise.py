@@ -11,7 +11,7 @@ from kvlab.course.pieces.loader import Chapter
 from kvlab.course.progress import user_state
 from kvlab.course.progress.edits import edits_in
 from kvlab.course.projects import workspace_files
-from kvlab.course.projects.project import MYDB, OURS
+from kvlab.course.projects.project import MYDB, MYDB_STEPS, OURS
 from kvlab.course.verdict import Key
 from kvlab.course.workspace import Workspace, project_in
 
@@ -20,7 +20,7 @@ def resolved(typed: Key) -> Key:
     """Return what `exercise` needs. In a workspace, a teacher's project also goes by its name alone."""
     name = str(typed).lower().replace("_", "-")
     is_file = name.endswith(PROJECT_ENDING) and Path(str(typed)).is_file()
-    if is_file or name.isdecimal() or name in (*OURS, *MYDB):
+    if is_file or name.isdecimal() or name in (*OURS, *MYDB_STEPS):
         return typed
     if (mine := user_state.reader_workspace()) is None:
         return typed
@@ -49,7 +49,7 @@ def _on_track_of_mydb(workspace: Workspace, last: Exercise | None, own: Way) -> 
     """Return the code that was saved last. If that's a Build that passes, return the next Build to do."""
     done = workspace.done()
     if last is not None:
-        is_build = isinstance(last, Chapter) or last.key in MYDB
+        is_build = isinstance(last, Chapter) or last.key in MYDB_STEPS
         if not is_build or (last.key, "build") not in done:
             return last
     for stop in path()[path().index(own.here) :]:

@@ -18,7 +18,7 @@ from datetime import UTC, datetime
 
 from kvlab.course.curriculum import AT, TRACK, TRACKS
 from kvlab.course.exercise_interface import PROJECT_ENDING
-from kvlab.course.projects.project import CASES, MYDB, OURS
+from kvlab.course.projects.project import CASES, GROWS, MYDB, MYDB_STEPS, OURS
 from kvlab.course.verdict import Key
 from kvlab.errors import UserError
 
@@ -31,9 +31,9 @@ FROM = "from"
 """The word of a line that says what a file of mydb began as."""
 NOTED = (*EXERCISES, "hint", "solution", *OF_THE_PATH, FROM, "finale")
 """What the progress file can contain."""
-FORMAT = 5
-"""A progress file names the oldest format that can hold it: 5 with a time, mydb or the finale, 4 with a
-word of the path, 3 with a case, and 2 with a project. One without such a line has only chapters."""
+FORMAT = 6
+"""A progress file names the oldest format that can hold it: 6 with mydb-grows, 5 with a time, mydb or the
+finale, 4 with a word of the path, 3 with a case, and 2 with a project. Without one, it has only chapters."""
 
 _TIME = " time="
 _BASE = "|||||||"
@@ -115,7 +115,7 @@ def _words(line: str) -> list[str]:
 def _key(word: str) -> Key | None:
     if word.isdecimal():
         return int(word)
-    return word if word.endswith(PROJECT_ENDING) or word in (*OURS, *CASES, *MYDB) else None
+    return word if word.endswith(PROJECT_ENDING) or word in (*OURS, *CASES, *MYDB_STEPS) else None
 
 
 def _format_in(line: str, name: str) -> int:
@@ -151,6 +151,8 @@ def with_entry(progress: str, key: Key, word: str, note: str, name: str = PROGRE
 
 
 def _format_for(key: Key, word: str, note: str) -> int:
+    if key == GROWS:
+        return 6
     if key in MYDB or (key, word) == TRACK or "finale" in (word, note):
         return 5
     if word in OF_THE_PATH:

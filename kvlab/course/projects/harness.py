@@ -27,7 +27,7 @@ from kvlab.explain.counterexample import Counterexample
 from kvlab.explain.explanation import NoSteps
 from kvlab.messages import NodeId
 from kvlab.promises import LINEAR, SAME
-from kvlab.script.commands import At, Check, Command, Expect, Get, Partition, Put, Wait
+from kvlab.script.commands import At, Check, Command, Delete, Expect, Get, Partition, Put, Wait
 from kvlab.script.conditions import GetIs, HeldIs, ResultIs
 from kvlab.script.guarantees import named_replicas
 from kvlab.script.noderef import NodeName
@@ -267,7 +267,7 @@ class ProjectHarness:
     def insist(self, command: Put | Get) -> None:
         self.until(lambda: self.ask(command).outcome is Outcome.OK, step_ms=100)
 
-    def ask(self, command: Put | Get) -> Result:
+    def ask(self, command: Put | Get | Delete) -> Result:
         """Make a request that may fail."""
         self.do(command)
         assert isinstance(self.session.last, Result)

@@ -33,6 +33,10 @@ CASES = (
 """One for each chapter, from the first on."""
 MYDB = tuple(f"mydb-{chapter}" for chapter in range(1, 10))
 """The reader's own database after each chapter: see course/mydb/."""
+GROWS = "mydb-grows"
+"""The optional step of the finale. It belongs to no chapter's Build, and is graded only if it's named."""
+MYDB_STEPS = (*MYDB, GROWS)
+"""All files of the reader's database. Each begins as a copy of the one before."""
 
 Ms = Annotated[int, Meta(ge=1, le=10_000)]
 Seconds = Annotated[int, Meta(ge=0, le=30)]

@@ -26,7 +26,7 @@ from kvlab.course.projects.attacks.search_space import attack
 from kvlab.course.projects.failure_report import cluster_line, failure_of, joined
 from kvlab.course.projects.fuzz_checks import random_runs
 from kvlab.course.projects.harness import CheckFailed, Visit
-from kvlab.course.projects.project import CheckKind, CheckSpec, Project
+from kvlab.course.projects.project import GROWS, CheckKind, CheckSpec, Project
 from kvlab.course.projects.step_budget import METER, run_counted
 from kvlab.course.verdict import Check, CheckOutcome
 from kvlab.design.loader import of_node
@@ -138,7 +138,8 @@ def cluster_of(project: Project, piece: Path, seed: int) -> ClusterConfig:
 
 def _cluster_of_a_task(task: Task, stage: Stage) -> ClusterConfig:
     """The file may still lack what its chapter adds, and chapter 2 goes by its promises."""
-    features = tuple(feature for feature in stage.features if feature not in ("deletes", "conditions"))
+    not_asked = ("conditions",) if task.name == GROWS else ("deletes", "conditions")
+    features = tuple(feature for feature in stage.features if feature not in not_asked)
     if task.chapter < FIRST_WITH_A_RING and not stage.places:
         stage = replace(stage, replicas_min=task.nodes)  # so no checker advises @kvlab.replicas
     given = {"nodes": task.nodes, "timeout_ms": task.timeout_ms}

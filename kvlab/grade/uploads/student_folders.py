@@ -12,7 +12,7 @@ from functools import cache
 from kvlab.course.chapters import chapters
 from kvlab.course.exercise_interface import Exercise
 from kvlab.course.progress.file import PROGRESS
-from kvlab.course.projects.project import MYDB
+from kvlab.course.projects.project import MYDB_STEPS
 from kvlab.course.verdict import Key
 from kvlab.grade.roster.lookup import Names, Student, key_of
 from kvlab.grade.uploads.archives import ARCHIVE, File, Place
@@ -53,7 +53,7 @@ def read_folders(
 @cache
 def _given() -> frozenset[str]:
     """Return the names of the chapters' folders in a workspace."""
-    return frozenset(["chapters", "mydb", *MYDB, *(of.folder.name for of in chapters().values())])
+    return frozenset(["chapters", "mydb", *MYDB_STEPS, *(of.folder.name for of in chapters().values())])
 
 
 def _is_renamed_piece(file: File, named: Sequence[Exercise]) -> bool:

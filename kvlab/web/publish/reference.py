@@ -19,9 +19,9 @@ from kvlab.config import NODES_MAX, ClusterConfig
 from kvlab.core import raft_state_machine
 from kvlab.course import workspace_zip
 from kvlab.course.chapters import chapters
-from kvlab.course.exercise_interface import our_cases, our_mydb, our_projects
+from kvlab.course.exercise_interface import our_cases, our_projects
 from kvlab.course.mydb.task import STEPS
-from kvlab.course.projects.project import STRETCHES
+from kvlab.course.projects.project import GROWS, MYDB, STRETCHES
 from kvlab.design import node_host, rpc, tasks
 from kvlab.design.contexts import validate
 from kvlab.design.disk import serialize
@@ -515,7 +515,9 @@ def chapters_script() -> Iterator[str]:
     yield f"export const UNFINISHED = {json.dumps(UNFINISHED)}; // the same: the file before each bad day"
     yield f"export const PROJECTS = {json.dumps(list(our_projects()))}; // from chapters/projects"
     yield f"export const CASES = {json.dumps(list(our_cases()))}; // from chapters/cases"
-    yield f"export const MYDB = {json.dumps(list(our_mydb()))}; // from chapters/mydb"
+    yield f"export const MYDB = {json.dumps(MYDB)}; // from chapters/mydb"
+    yield f"export const GROWS = {json.dumps(GROWS)}; // the same: the finale's optional step"
+    yield "export const MYDB_STEPS = [...MYDB, GROWS]; // all files of the reader's database"
 
 
 def letter(name: str) -> Iterator[str]:

@@ -76,13 +76,19 @@ def test_finale_stands_between_chapters_9_and_10_and_can_be_skipped():
 
 
 @pytest.mark.processes
-def test_finale_s_button_runs_the_attack(tmp_path, monkeypatch):
+def test_finale_s_buttons_open_its_optional_step_and_run_the_attack(tmp_path, monkeypatch):
     (tmp_path / "kvlab.txt").touch()
     monkeypatch.chdir(tmp_path)
 
     async def attack(pilot, app):
         await shows(pilot, app, "+  The finale")
         await pilot.press("9", "down", "enter")
+        await shows(pilot, app, "Let Plum grow")
+        await pilot.press("enter")
+        await shows(pilot, app, "mydb_grows.py begins as a copy of our mydb_9.py", "Watch the bad day")
+        await pilot.press("s")
+        await shows(pilot, app, "Let Plum grow")
+        await pilot.press("enter")
         await shows(pilot, app, "Attack my database")
         await pilot.press("enter")
         await shows(pilot, app, "The fuzzer attacks your database", "Error: ", "Done")  # there is no file

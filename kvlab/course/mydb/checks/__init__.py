@@ -4,14 +4,25 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from kvlab.course.mydb.checks import cap, clocks, gossip, hashmap, merkle, quorum, replication, ring, sloppy
+from kvlab.course.mydb.checks import (
+    cap,
+    clocks,
+    gossip,
+    grows,
+    hashmap,
+    merkle,
+    quorum,
+    replication,
+    ring,
+    sloppy,
+)
 from kvlab.course.mydb.harness import Harness
 from kvlab.course.mydb.task import EARLIER
 from kvlab.course.projects.fuzz_checks import random_runs
 from kvlab.course.projects.harness import CheckFailed, Visit
 from kvlab.course.projects.project import CheckKind, CheckSpec
 
-CHAPTERS = dict(enumerate((hashmap, cap, ring, replication, quorum, clocks, gossip, sloppy, merkle), 1))
+STEPS = dict(enumerate((hashmap, cap, ring, replication, quorum, clocks, gossip, sloppy, merkle, grows), 1))
 
 
 def run_check(harness: Harness, check: CheckSpec, *, shrinks: bool) -> None:
@@ -21,13 +32,13 @@ def run_check(harness: Harness, check: CheckSpec, *, shrinks: bool) -> None:
     elif check.name == EARLIER:
         _run_earlier_checks(harness)
     else:
-        getattr(CHAPTERS[harness.task.chapter], check.name)(harness)
+        getattr(STEPS[harness.task.step], check.name)(harness)
 
 
 def _run_earlier_checks(harness: Harness) -> None:
     for chapter, check in harness.task.earlier:
         try:
-            getattr(CHAPTERS[chapter], check.name)(harness)
+            getattr(STEPS[chapter], check.name)(harness)
         except CheckFailed as complaint:
             complaint.earlier_check = chapter, check.rule
             raise

@@ -142,7 +142,8 @@ class AttackPage(CommandPage):
 
     def __init__(self, context: BookContext) -> None:
         super().__init__(context, "attack")
-        self._command = finale_command(context.reader.way().track)
+        noted = context.workspace.noted() if context.workspace else {}
+        self._command = finale_command(context.reader.way().track, noted)
         self.start()
 
     def arguments(self) -> list[str]:

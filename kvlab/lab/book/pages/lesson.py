@@ -17,10 +17,11 @@ from kvlab.course.curriculum import (
     steps_of,
 )
 from kvlab.course.finale import finale_command
+from kvlab.course.projects.project import GROWS
 from kvlab.lab.book import markdown, navigation_buttons
 from kvlab.lab.book.base_page import BookPage
 from kvlab.lab.book.blocks import Block, Button, Code, Group, GuessHere, Heading, StepHere
-from kvlab.lab.book.links import CallPage
+from kvlab.lab.book.links import CallPage, OpenPage
 from kvlab.lab.book.pages.command_output import AttackPage
 from kvlab.lab.book.pages.predict import Quiz
 from kvlab.lab.book.shared_state import BookContext
@@ -72,10 +73,19 @@ class FinalePage(LateLessonPage):
 
     def blocks(self) -> Iterator[Block]:
         for block in self.fixed:
-            if isinstance(block, Code) and block.text.startswith(f"$ {finale_command(Track.MYDB)}"):
+            command = block.text if isinstance(block, Code) else ""
+            if command.startswith(f"$ kvlab watch {GROWS}") and self._context.reader.track is Track.MYDB:
+                yield self._grows_button()
+            elif command.startswith(f"$ {finale_command(Track.MYDB, {})}"):
                 yield Button("Attack my database", CallPage(self._attack))
             yield block
         yield navigation_buttons.end_of_lesson(self._context.reader.way(FINALE))
+
+    def _grows_button(self) -> Button:
+        you = self._context.reader
+        is_done = (GROWS, "build") in you.noted
+        about = "✓ Your file has passed." if is_done else "It's optional."
+        return Button("Let Plum grow", OpenPage(GROWS), about, optional=is_done or FINALE.is_done(you.noted))
 
     def _attack(self) -> None:
         self._context.push(AttackPage(self._context))

@@ -72,7 +72,8 @@ ONLY_TO_WORK = (
         "web/terminal.py",
         "web/workbench.py",
     ),
-    *("course/finale/", "web/finale.py", "web/debugger/", "game/own_code/check_playback.py"),
+    *("course/finale/", "web/finale.py", "web/cluster/fuzz_playback.py"),
+    *("web/debugger/", "game/own_code/check_playback.py"),
     *("course/mydb/checks/", "course/mydb/harness.py", "course/projects/run_checks.py"),
     *("course/as_test.py", "course/compare.py", "course/measuring.py", "course/predict.py"),
     *("course/progress/", "course/verdict_json.py", "course/workspace.py", "world/blocking.py"),
@@ -252,8 +253,8 @@ def files_of(name: str) -> dict[str, bytes]:
         beside += [*chapters.glob("*/chapter.toml"), *chapters.glob("*/*level.toml")]  # for the game
         beside += [*chapters.glob("projects/*.toml"), *chapters.glob("cases/*/*.toml")]
         beside += chapters.glob("cases/*/*.py")
-        beside += [*chapters.glob("mydb/*.toml"), *map(example, AFTER_CHAPTER)]
     if name == "source":  # the reader's code must fit these
+        beside += [*chapters.glob("mydb/*.toml"), *map(example, AFTER_CHAPTER)]
         beside += [chapter.starter for chapter in loader.chapters().values()]
         beside += chapters.glob("projects/released/*.toml")
         found[LETTERS.relative_to(ROOT).as_posix()] = LETTERS.read_bytes()

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from msgspec.structs import replace
 
-from kvlab.course.curriculum import Step, Stop
+from kvlab.course.curriculum import Step, Stop, Way
 from kvlab.course.exercise_interface import ProjectExercise
 from kvlab.course.mydb import starting_file
 from kvlab.course.mydb.task import Task
@@ -74,9 +74,20 @@ class MydbPage(ProjectPage):
         yield Group([said(starting_file.origin(self._mine, self._of), "dim"), watch], tight=True)
         yield from task
         yield self._context.edit_button(self._watcher.piece, self._edit)
-        way = replace(self._context.reader.way(Stop(self._task.chapter, Step.BUILD)), is_done=False)
-        yield Group([*self._other_beginning(), navigation_buttons.skip_button(way)], tight=True)
+        yield Group([*self._other_beginning(), self._skip_button()], tight=True)
         yield from self._further()
+
+    def _way(self, *, is_done: bool) -> Way:
+        return replace(self._context.reader.way(Stop(self._task.chapter, Step.BUILD)), is_done=is_done)
+
+    def _skip_button(self) -> Button:
+        return navigation_buttons.skip_button(self._way(is_done=False))
+
+    def _done_sentence(self) -> str:
+        return self._way(is_done=True).sentence
+
+    def _ways_on(self) -> list[Block]:
+        return navigation_buttons.after_step(self._way(is_done=True))
 
     def _results_so_far(self) -> Iterator[Block]:
         done = self._done
@@ -99,14 +110,13 @@ class MydbPage(ProjectPage):
             yield Button(f"Start over with our {before.piece}", CallPage(self._reset_to_ours), optional=True)
 
     def _passed(self, path: str) -> Iterator[Block]:
-        way = replace(self._context.reader.way(Stop(self._task.chapter, Step.BUILD)), is_done=True)
         yield said(f"It works! Is it homework? Then hand in {path}")
         yield from markdown.blocks_of(self._task.after, self._task.path.parent)
-        yield said(way.sentence, "bold")
+        yield said(self._done_sentence(), "bold")
         yield Group(
             [
                 Button("Run the servers with my code", self._run, "See your code in our pictures."),
-                *navigation_buttons.after_step(way),
+                *self._ways_on(),
                 Button("Watch the bad day again", self._bad_day, "In the debugger.", optional=True),
                 Button("Read our solution", CallPage(self._solution), optional=True),
             ],

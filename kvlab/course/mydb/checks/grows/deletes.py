@@ -1,0 +1,183 @@
+"""A delete removes what its customer has seen, and no hint or repair brings that back."""
+
+from __future__ import annotations
+
+from kvlab.course.mydb.check_thresholds import NOTICE_S, OUTAGE_S
+from kvlab.course.mydb.checks.clocks import require_contexts
+from kvlab.course.mydb.checks.grows.new_disk import HEALED_MS
+from kvlab.course.mydb.checks.handoff import HANDOFF_MS, leave_hints
+from kvlab.course.mydb.checks.merkle import REPAIR_MS
+from kvlab.course.mydb.harness import EMPTY, Harness, Run, rule_forbids, side_condition, to_do
+from kvlab.explain import violation as v
+
+
+def _require_delete(harness: Harness) -> None:
+    require_contexts(harness)
+    if not harness.stage.deletes:
+        raise to_do("Write the method `async def delete(self, key, context)`")
+
+
+@rule_forbids(v.WrongRead, v.WrongCopy)
+def deletes_what_was_seen(harness: Harness) -> None:
+    _require_delete(harness)
+    for trial in (_delete_and_write_again, _delete_beside_a_sibling, _delete_behind_a_cut):
+        with harness.cluster() as run:
+            trial(run)
+
+
+def _delete_and_write_again(run: Run) -> None:
+    a, b, c, x, _y = run.places()
+    for value, via in (("milk", x), (EMPTY, x), ("milk", a), ("bread", a)):
+        run.say(f"Ann saves {value or 'an empty cart'} at {via}, and then deletes her cart there.")
+        run.put(value, via)
+        run.expect_read(b, value)
+        run.delete(via)
+        run.expect_read(b)
+        run.expect_stored([a, b, c])
+    run.say("Ann and Ben each save a cart. Cleo has no context, so her delete removes all that a read finds.")
+    run.put("milk", a)
+    run.put("eggs", b, by="ben")
+    run.delete(x, by="cleo")
+    run.expect_read(c)
+
+
+def _delete_beside_a_sibling(run: Run) -> None:
+    a, b, c, x, _y = run.places()
+    run.say("Ann opens the cart before it exists. Then Ben saves eggs, and Ann deletes what she has seen.")
+    run.expect_read(x, by="ann")
+    run.put("eggs", b, by="ben")
+    run.delete(x)
+    run.expect_read(c, "eggs")
+    run.say("Ann saves milk, and deletes her cart. She has never seen Ben's eggs.")
+    run.put("milk", b)
+    run.delete(a)
+    run.expect_read(x, "eggs")
+    run.expect_stored([a, b, c], "eggs")
+    run.say("Ann saves bread, opens the cart, and deletes both siblings.")
+    run.put("bread", a)
+    run.expect_read(x, "bread", "eggs", by="ann")
+    run.delete(c)
+    run.expect_read(x)
+
+
+def _delete_behind_a_cut(run: Run) -> None:
+    a, b, c, x, _y = run.places()
+    run.put("milk", a)
+    run.expect_read(b, "milk", by="ben")
+    run.say("The network is cut. On one side, Ben replaces the milk. On the other, Ann deletes it later.")
+    with run.cut_off(a, x):
+        run.wait(1000 * NOTICE_S)
+        run.put("eggs", a, by="ben")
+        run.delete(b)
+    run.expect_stored([a, b, c], "eggs", within_ms=HEALED_MS)
+
+
+@rule_forbids(v.WrongCopy, v.WrongRead)
+def keeps_a_cart_deleted(harness: Harness) -> None:
+    _require_delete(harness)
+    for trial in (
+        _repair_a_missed_delete,
+        _repair_after_a_restart,
+        _hand_back_a_delete,
+        _hand_back_a_deleted_cart,
+        _repair_a_second_delete,
+        _delete_and_replace_a_disk,
+    ):
+        with harness.cluster() as run:
+            trial(run)
+
+
+def _miss_a_delete(run: Run, replica: str, via: str) -> None:
+    """The coordinator restarts before its call times out. So it neither tries again nor leaves a hint."""
+    with side_condition():
+        run.put("milk", via)
+        run.wait()
+    with run.cut_off(replica):
+        run.delete(via)
+        run.restart(via)
+
+
+def _repair_a_missed_delete(run: Run) -> None:
+    a, b, c, x, _y = run.places()
+    run.say(f"Ann deletes her milk. {a} misses that, and gets no hint. No customer reads.")
+    _miss_a_delete(run, a, via=x)
+    run.expect_stored([a, b, c], within_ms=REPAIR_MS)
+    run.settle()
+    run.expect_read(x)
+
+
+def _repair_after_a_restart(run: Run) -> None:
+    a, b, c, x, y = run.places()
+    run.say(f"{a} misses Ann's delete, and dies. The others restart, and {a} comes back after {OUTAGE_S} s.")
+    _miss_a_delete(run, a, via=x)
+    run.kill(a)
+    run.restart(b, c, x, y)
+    run.wait(1000 * OUTAGE_S)
+    run.restart(a)
+    run.expect_stored([a, b, c], within_ms=REPAIR_MS)
+
+
+def _hand_back_a_delete(run: Run) -> None:
+    a, b, c, x, y = run.places()
+    run.put("milk", x)
+    run.wait()
+    run.say(f"{a} and {b} are dead when Ann deletes her milk, so two stand-ins take the delete.")
+    run.kill(a, b)
+    run.settle(dead=[a, b])
+    run.delete(x)
+    run.wait()
+    run.say(f"{c} dies, and the stand-ins restart. Then {a} and {b} come back with the milk.")
+    run.kill(c)
+    run.restart(x, y, a, b)
+    run.expect_stored([a, b], within_ms=HANDOFF_MS)
+
+
+def _hand_back_a_deleted_cart(run: Run) -> None:
+    a, b, c, x, y = leave_hints(run)
+    run.say("The stand-ins die, and the replicas come back. Ann deletes her milk.")
+    run.kill(x, y)
+    run.restart(a, b)
+    run.settle(dead=[x, y])
+    run.delete(a)
+    run.wait(1000 * (OUTAGE_S - 2 * NOTICE_S))
+    _expect_no_return(run, [a, b, c], stand_ins=[x, y])
+
+
+def _repair_a_second_delete(run: Run) -> None:
+    """All replicas have an empty cart, and yet one of them is behind."""
+    a, b, c, x, y = run.places()
+    run.put("milk", b)
+    run.delete(b)
+    run.wait()
+    run.say(f"Ann has deleted her cart. {a} dies, she saves bread, and the stand-ins die with their hint.")
+    run.kill(a)
+    run.settle(dead=[a])
+    run.put("bread", b)
+    run.wait()
+    run.kill(x, y)
+    run.say(f"Ann deletes the bread too. {a} comes back in time to learn of that. Then {b} and {c} die.")
+    run.delete(b)
+    run.restart(b, a)
+    run.wait(REPAIR_MS)
+    run.kill(b, c)
+    _expect_no_return(run, [a], stand_ins=[x, y])
+
+
+def _expect_no_return(run: Run, replicas: list[str], stand_ins: list[str]) -> None:
+    run.say("The stand-ins come back, and hand over the cart that Ann has deleted.")
+    run.restart(*stand_ins)
+    run.until(lambda: any(run.stored(node) for node in replicas), HANDOFF_MS)
+    run.expect_stored(replicas, within_ms=0)
+
+
+def _delete_and_replace_a_disk(run: Run) -> None:
+    a, b, c, x, _y = run.places()
+    run.say(f"{c} misses Ann's delete, and dies. {a} gets a new disk, and has time to fill it.")
+    _miss_a_delete(run, c, via=x)
+    run.kill(c)
+    run.replace_disk(a)
+    run.wait(REPAIR_MS)
+    run.say(f"{b} dies, and {c} comes back with the milk. Only {a} can know of the delete.")
+    run.kill(b)
+    run.restart(c)
+    run.expect_stored([a, c], within_ms=REPAIR_MS)

@@ -1,0 +1,138 @@
+"""A server joins, and a dead one is retired. Each cart ends up on exactly its three replicas."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from kvlab.course.mydb.check_thresholds import MOVE_S, OUTAGE_S, REPAIR_S
+from kvlab.course.mydb.checks.clocks import require_contexts
+from kvlab.course.mydb.checks.grows.new_disk import CARTS
+from kvlab.course.mydb.checks.handoff import leave_hints
+from kvlab.course.mydb.harness import CART, Harness, Run, rule_forbids, side_condition
+from kvlab.explain import violation as v
+
+MOVE_MS = 1000 * MOVE_S
+NEW, OLD = "n6", "n2"
+
+
+@rule_forbids(v.WrongCopy)
+def moves_carts_to_a_new_server(harness: Harness) -> None:
+    require_contexts(harness)
+    with harness.cluster() as run:
+        run.say(f"{NEW} joins, and must become a replica of some carts.")
+        before = run.placement(CARTS)
+        run.add(NEW)
+        cart, leaver = _a_move(run, before)
+    with harness.cluster() as run:
+        _write_during_the_move(run, cart, leaver)
+    for is_seen_alive in (False, True):
+        with harness.cluster() as run:
+            _move_the_last_copy(run, cart, leaver, is_seen_alive=is_seen_alive)
+    with harness.cluster() as run:  # last, because a report can't follow so large a run line by line
+        with side_condition():
+            run.fill(CARTS)
+        run.say(f"The servers have {len(CARTS)} carts, and {NEW} joins. No customer reads.")
+        run.add(NEW)
+        _expect_only_at_replicas(run, CARTS, "milk")
+
+
+def _a_move(run: Run, before: Sequence[Sequence[str]]) -> tuple[str, str]:
+    """Return a cart of the new server, and the server that is no longer its replica."""
+    for cart, old, new in zip(CARTS, before, run.placement(CARTS), strict=True):
+        leavers = [node for node in old if node not in new]
+        if NEW in new and leavers:
+            return cart, leavers[0]
+    raise run.wrong(v.WrongMove(key=CART, node=NEW, newcomer=NEW))
+
+
+def _write_during_the_move(run: Run, cart: str, leaver: str) -> None:
+    run.say(f"Ann and Ben each save a cart. {NEW} joins, and Ann replaces her milk there with bread.")
+    run.put("milk", leaver, cart)
+    run.put("eggs", leaver, cart, by="ben")
+    run.wait()
+    run.add(NEW)
+    run.settle()
+    run.put("bread", NEW, cart)
+    _expect_only_at_replicas(run, [cart], "bread", "eggs")
+
+
+def _move_the_last_copy(run: Run, cart: str, leaver: str, *, is_seen_alive: bool) -> None:
+    """While the other replicas live, they would repair a copy that was dropped too early."""
+    others = [node for node in run.places(cart)[:3] if node != leaver]
+    run.put("milk", leaver, cart)
+    run.wait()
+    run.say(
+        f"Two replicas die, so {leaver} has the last copy. {NEW} joins, and takes its place. "
+        f"For a while, {leaver} can't reach {NEW}."
+    )
+    run.kill(*others)
+    if is_seen_alive:
+        run.add(NEW)
+        run.cut_cable(leaver, NEW)
+    else:
+        run.do(f"partition {others[0]} | others")  # a server that joins during a cut reaches no other
+        run.add(NEW)
+    run.wait(1000 * (OUTAGE_S - REPAIR_S))
+    run.restart(leaver)
+    run.do("heal")
+    run.expect_stored([NEW], "milk", key=cart, within_ms=MOVE_MS)
+
+
+@rule_forbids(v.WrongCopy, v.WrongRead)
+def retires_a_dead_server(harness: Harness) -> None:
+    require_contexts(harness)
+    for trial in (_retire_a_writer, _retire_the_owner_of_a_hint, _retire_among_many_carts):
+        with harness.cluster() as run:
+            trial(run)
+
+
+def _retire_a_writer(run: Run) -> None:
+    retired, via, *_ = run.places()
+    run.say(f"Ann saves milk at {retired}, and Ben eggs. It dies, and is retired. Then Ann saves bread.")
+    run.put("milk", retired)
+    run.put("eggs", retired, by="ben")
+    run.wait(1000)
+    run.kill(retired)
+    run.remove(retired)
+    _expect_only_at_replicas(run, [CART], "eggs", "milk")
+    run.settle()
+    run.put("bread", via)
+    run.expect_read(via, "bread", "eggs")
+
+
+def _retire_the_owner_of_a_hint(run: Run) -> None:
+    a, b, _c, _x, _y = leave_hints(run)
+    run.say(f"{b} comes back, but {a} never does. {NEW} joins, and {a} is retired. No customer reads.")
+    run.restart(b)
+    run.add(NEW)
+    run.remove(a)
+    _expect_only_at_replicas(run, [CART], "milk")
+
+
+def _retire_among_many_carts(run: Run) -> None:
+    half = len(CARTS) // 2
+    with side_condition():
+        run.fill(CARTS[:half])
+        run.wait(1000 * REPAIR_S)
+        run.say(f"{OLD} dies, and customers save more carts. Stand-ins keep them for {OLD}.")
+        run.kill(OLD)
+        run.settle(dead=[OLD])
+        for cart in CARTS[half:]:
+            run.put("milk", "n1", cart)
+        run.wait()
+    run.say(f"The servers have {len(CARTS)} carts. {NEW} joins, and {OLD} is retired. No customer reads.")
+    run.add(NEW)
+    run.wait(1000)
+    run.remove(OLD)
+    _expect_only_at_replicas(run, CARTS, "milk")
+
+
+def _expect_only_at_replicas(run: Run, carts: Sequence[str], *values: str) -> None:
+    """Wait until each cart is on its three replicas, and then until it has left all other servers."""
+    servers = {cart: run.places(cart) for cart in carts}
+    replicas = {cart: servers[cart][:3] for cart in carts}
+    ends_ms = run.world.at_ms() + MOVE_MS
+    run.expect_all_stored(replicas, *values, within_ms=MOVE_MS)
+    others = {cart: servers[cart][3:] for cart in carts}
+    run.expect_all_stored(others, within_ms=max(0, round(ends_ms - run.world.at_ms())))
+    run.expect_all_stored(replicas, *values, within_ms=0)

@@ -1,0 +1,34 @@
+"""The finale's optional step, mydb-grows. It lies on top of the finale's page, and leads back there."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from kvlab.course.exercise_interface import ProjectExercise
+from kvlab.course.workspace import Workspace
+from kvlab.lab.book.blocks import Block, Button
+from kvlab.lab.book.links import CallPage, OpenPage
+from kvlab.lab.book.pages.mydb.page import MydbPage
+from kvlab.lab.book.shared_state import BookContext
+
+
+class GrowsPage(MydbPage):
+    def __init__(self, context: BookContext, mine: Workspace, of: ProjectExercise) -> None:
+        super().__init__(context, mine, of)
+        self.keys |= {"s": ("skip", self._leave)}  # the book's own key would skip the whole finale
+
+    def _skip_button(self) -> Button:
+        return Button("Skip it", CallPage(self._leave), "Go back to the finale.", optional=True)
+
+    def _done_sentence(self) -> str:
+        return "From now on, the finale runs this file."
+
+    def _ways_on(self) -> list[Block]:
+        return [Button("Back to the finale", CallPage(self._leave), "The fuzzer is next.")]
+
+    def _further(self) -> Iterator[Block]:
+        return iter(())  # those pages belong to a chapter
+
+    def _leave(self) -> None:
+        self._context.pop()
+        self._context.page.viewport.go_past(OpenPage(self._exercise.key))  # so Enter leads on to the fuzzer

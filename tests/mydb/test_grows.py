@@ -1,0 +1,86 @@
+"""The finale's optional step: its place in the course, what its checks catch, and the card."""
+
+from pathlib import Path
+
+import pytest
+
+from kvlab.cli.progress.next_step import way_after
+from kvlab.course.curriculum import FINALE, Step, Stop, Track, way
+from kvlab.course.exercise_interface import exercise, mydb
+from kvlab.course.finale import finale_command
+from kvlab.course.finale.last_days import last_days
+from kvlab.course.mydb import starting_file
+from kvlab.course.progress.file import PROGRESS
+from kvlab.course.projects.run_checks import run_checks
+from kvlab.course.verdict import CheckOutcome
+from kvlab.course.workspace import Workspace
+from tests.mydb.edits import edited
+from tests.mydb.grows_mistakes import BY_CHECK
+
+GROWS = exercise("mydb-grows")
+
+
+@pytest.fixture
+def mine(tmp_path, monkeypatch):
+    """A reader whose chapter 9 has passed."""
+    monkeypatch.chdir(tmp_path)
+    Path(PROGRESS).touch()
+    mine = Workspace(tmp_path)
+    starting_file.begin(mine, mydb(9))
+    mine.piece(mydb(9)).write_text("nine = 1\n")
+    mine.note_checked(mydb(9), mine.version(mydb(9)), True)
+    return mine
+
+
+def test_it_begins_with_your_chapter_9_and_only_then_needs_a_newer_kvlab(mine):
+    assert "format 5" in Path(PROGRESS).read_text()
+    starting_file.begin(mine, GROWS)
+    assert mine.piece(GROWS).read_text() == "nine = 1\n"
+    assert mine.piece(GROWS).with_name("shop.py").is_file()
+    assert "format 6" in Path(PROGRESS).read_text()
+
+
+def test_a_pass_leads_to_the_fuzzer_which_then_attacks_that_file(mine):
+    starting_file.begin(mine, GROWS)
+    mine.note_hints(GROWS.key, 1, GROWS.project.bad_day)
+    assert way(mine.progress()).on == Stop(9, Step.REPAIR)
+    assert finale_command(Track.MYDB, mine.noted()).startswith("kvlab fuzz mydb-9 ")
+    mine.note_checked(GROWS, mine.version(GROWS), True)
+    assert way(mine.progress()).on == FINALE
+    assert finale_command(Track.MYDB, mine.noted()).startswith("kvlab fuzz mydb-grows ")
+
+
+def test_a_finished_reader_stays_finished_and_is_offered_a_new_card(mine):
+    mine.note(*FINALE.marks[0])
+    starting_file.begin(mine, GROWS)
+    assert FINALE.is_done(mine.done())
+    assert "For a new card: kvlab fuzz mydb-grows" in "".join(
+        line for line, _ in way_after(mine, GROWS.key, "build")
+    )
+
+
+def test_the_terminal_offers_it_before_the_fuzzer_until_it_has_passed(mine):
+    def offered():
+        return any("kvlab watch mydb-grows" in line for line, _ in way_after(mine, "zombie", "build"))
+
+    assert offered()
+    mine.note(GROWS.key, "build")
+    assert not offered()
+
+
+@pytest.mark.long
+def test_the_card_knows_which_days_our_chapter_9_survives():
+    days = last_days(mydb(9).project.solution_file)
+    assert days == {"new disk": False, "sixth server": True, "delete": False}
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(("name", "mistake"), [(name, one) for name in BY_CHECK for one in BY_CHECK[name]])
+def test_check_catches_the_mistake(name, mistake, tmp_path):
+    piece = edited(GROWS.project.step, BY_CHECK[name][mistake], tmp_path)
+    (check,) = run_checks(GROWS.project, piece, only=[name], shrinks=False)
+    assert check.outcome is (CheckOutcome.RAISED if "crashes" in mistake else CheckOutcome.FAILED)
+
+
+def test_each_check_of_a_day_has_a_planted_mistake():
+    assert [check.name for check in GROWS.project.checks if check.day] == [*BY_CHECK]

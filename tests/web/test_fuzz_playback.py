@@ -1,0 +1,43 @@
+"""The film of a run of the fuzzer shows what happened in that run."""
+
+from itertools import islice
+
+import pytest
+from msgspec.structs import replace
+
+from kvlab.course.finale.final_fuzz import cluster_of
+from kvlab.design.examples import example
+from kvlab.fuzz.search import search
+from kvlab.script.commands import Kill
+from kvlab.web.cluster.fuzz_playback import FAULTS_SHOWN, film_of
+
+pytestmark = pytest.mark.long
+
+
+@pytest.fixture(scope="module")
+def plan():
+    runs = search(cluster_of(example("dynamo"), "mydb-grows"), [1], sizes=())
+    return next(run.plan for run in islice(runs, 10) if "killed" in run.struck)
+
+
+def test_film_has_the_first_faults_in_order_and_requests_for_one_key_between_them(plan):
+    film = film_of(plan)
+    _, *scenes = film["scenes"]
+    said = [scene["said"][0]["text"] for scene in scenes]
+    requests = [text for text in said if text.startswith(("put", "get", "del"))]
+    faults = [text.partition(":")[0] for text in said if text not in requests]
+    planned = iter(str(at.command) for at in sorted(plan.fault_lines, key=lambda at: at.ms))
+    assert all(fault in planned for fault in faults)
+    assert 1 <= len(requests) <= len(faults) <= FAULTS_SHOWN
+    assert {text.split()[1] for text in requests} == {film["key"]}
+    kills = [
+        (text.split()[1], one) for text, one in zip(said, scenes, strict=True) if text.startswith("kill")
+    ]
+    assert kills
+    assert not any(scene["frames"][0]["servers"][node]["up"] for node, scene in kills)
+
+
+def test_run_without_a_kill_or_a_cut_or_without_requests_has_no_film(plan):
+    assert any(isinstance(at.command, Kill) for at in plan.fault_lines)
+    assert film_of(replace(plan, episodes=())) is None
+    assert film_of(replace(plan, operations=())) is None
