@@ -31,6 +31,9 @@ from kvlab.web.debugger.api import problem_of
 from kvlab.web.own_code import own_code
 from kvlab.web.workbench import Workbench, view_of_fuzzing
 
+DAYS_PER_FILM = 11
+"""The fewest bad days from one film to the next, because a film costs a replay."""
+
 SHOP = FigurePlan(
     task="Plum's shop runs on your database. Kill two servers that have the cart, and go on shopping.",
     how="Click a server to kill or restart it, or a cable to cut it.",
@@ -73,7 +76,7 @@ class Finale(Workbench):
         self._tally, self._survived = FuzzStatistics(stages.find(self._config.stage)), Survived()
         self._text, self._runs = text, self._all_runs()
         self._is_over = self._has_failed = False
-        self._filmed_seed = 0
+        self._next_film_day = 1
         return {"file": self.file.name} if pieces is None else {}
 
     def _all_runs(self) -> Iterator[Judged]:
@@ -84,8 +87,7 @@ class Finale(Workbench):
         """Make one more run. Return how many bad `days` it has survived, or the `headline` of a failure.
 
         `share` is the part of the seeds that is done.
-        `with_film`: add the `film` of this run, if it's a bad day with something to draw. A film costs a
-        replay, so each seed gets at most one.
+        `with_film`: add the `film` of this run, if it's a bad day with something to draw.
         """
         with collecting_recordings() as recordings:
             run = next(self._runs, None)
@@ -97,13 +99,12 @@ class Finale(Workbench):
         before = self._survived.days
         self._tally.add(run)
         self._survived.add(run)
-        film = None
-        if with_film and self._survived.days > before and run.plan.seed != self._filmed_seed:
-            film = film_of(run.plan)
+        days = self._survived.days
+        film = film_of(run.plan) if with_film and days > before and days >= self._next_film_day else None
         if film:
-            self._filmed_seed = run.plan.seed
+            self._next_film_day = days + DAYS_PER_FILM
         share = SEEDS.index(run.plan.seed) / len(SEEDS)
-        return {"days": self._survived.days, "share": share} | ({"film": film} if film else {})
+        return {"days": days, "share": share} | ({"film": film} if film else {})
 
     def _failure(self, run: Judged, recordings: Sequence[Recording]) -> dict[str, Any]:
         """A file's failure also has its `run` and that run's `scenario`. That of pieces has a `diagram`."""

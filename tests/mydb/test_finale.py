@@ -137,8 +137,9 @@ def test_grown_file_is_attacked_with_wiped_disks_and_the_older_command_points_to
     assert finale.Finale("mydb-grows").start(OURS) == {"file": "mydb_grows.py"}
 
 
-def test_site_gets_a_film_only_of_a_bad_day_and_only_one_for_each_seed(monkeypatch):
+def test_site_gets_a_film_only_of_a_bad_day_and_not_of_each_one(monkeypatch):
     monkeypatch.setattr(finale, "search", search)
+    monkeypatch.setattr(finale, "DAYS_PER_FILM", 2)
     page = finale.Finale()
     page.start(OURS)
     answers = [page.attack(with_film=True) for _ in range(4)]
@@ -146,7 +147,7 @@ def test_site_gets_a_film_only_of_a_bad_day_and_only_one_for_each_seed(monkeypat
         (0, False),
         (1, True),
         (2, False),
-        (3, False),
+        (3, True),
     ]
 
 
