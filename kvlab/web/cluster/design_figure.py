@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, cast
 
@@ -13,7 +15,7 @@ from kvlab.design.loader import declared
 from kvlab.errors import Outcome
 from kvlab.facts.server_phrases import they
 from kvlab.trace import events as e
-from kvlab.usercode.loop_guard import Guard
+from kvlab.usercode.loop_guard import Endless, Guard
 from kvlab.web.cluster.figure import ClusterFigure
 from kvlab.web.cluster.figure_spec import FigurePlan, PhonePlan
 from kvlab.web.cluster.scene_schema import Act, DrawnFrame, DrawnScene, Sentence
@@ -43,14 +45,23 @@ class DesignFigure(ClusterFigure):
             from kvlab.web.design_pictures.shop import ProbedCluster  # a lesson doesn't download it
 
             self.cluster_class = ProbedCluster
-        self._guard = Guard([path])  # in a browser, one for each step of the simulator would be slow
-        with self._guard:
+        self._guard = Guard([path], error=Endless)  # a probe would go on after an ordinary error
+        with self._guarded():
             stage = declared(path)
             super().__init__(replace(plan, config=usual_for(stage) | plan.config | {"stage": stage}))
 
     def act(self, action: dict[str, Any], at_ms: float | None = None, done: int = 0) -> dict[str, Any]:
-        with self._guard:
+        with self._guarded():
             return super().act(action, at_ms, done)
+
+    @contextmanager
+    def _guarded(self) -> Iterator[None]:
+        """In a browser, a guard for each step of the simulator would be slow."""
+        try:
+            with self._guard:
+                yield
+        except Endless as endless:
+            raise endless.error from None
 
     def _write_first(self) -> None:
         shop, value = self.shop, self.plan.value

@@ -4,6 +4,7 @@ import msgspec
 import pytest
 
 from kvlab.design.examples import AFTER_CHAPTER, example
+from kvlab.usercode import loop_guard
 from kvlab.web import figures
 from kvlab.web.cluster.design_figure import DesignFigure
 from kvlab.web.finale import SHOP
@@ -11,6 +12,7 @@ from tests.web.debugger.runs import act, ask, get, on, put
 
 pytestmark = pytest.mark.long
 
+MARKED = "    @kvlab.replicas\n    def replicas(self, key):\n"
 CART = "cart:42"
 MILK, WAIT = put("milk", key=CART), {"do": "wait"}
 """Our files put this cart on n2, n4 and n5."""
@@ -61,6 +63,11 @@ def test_quorum_shows_which_server_was_in_both():
     assert quorum["tables"][0]["head"][3]["text"] == "n4 (dead)"
 
 
+def test_call_without_a_number_waits_for_all():
+    (write,) = picture(start(2, MILK), "quorum")["tables"][0]["rows"]
+    assert write[1]["answers"] | {"counted": 0} == {"asked": 2, "needs": 2, "counted": 0, "is_ok": True}
+
+
 def test_siblings_stand_next_to_the_saved_rows_and_the_context():
     siblings = picture(start(6, MILK, put("<b>eggs", "n2", CART, "Ben"), get("n1", CART)))
     assert ["n4, n5", "milk <b>eggs"] in rows(siblings)
@@ -84,7 +91,8 @@ def test_stand_in_has_its_copy_until_it_hands_it_back():
 def test_repair_shows_the_difference_and_then_its_cost():
     assert rows(picture(start(9, on("n2", "cut"), MILK))) == [[CART, "nothing", "milk", "milk"]]
     repair = picture([act(on("n2", "join")), act(WAIT)][-1])
-    assert rows(repair)[0][:2] == ["n2", "stored cart:42 milk"]
+    node, did, when = rows(repair)[0]
+    assert (node, did, " s ago, after n" in when) == ("n2", "stored cart:42 milk", True)
     assert f" {sum(int(row[1]) for row in rows(repair, 1))} messages" in repair["sentences"][0]
 
 
@@ -96,10 +104,9 @@ def test_file_of_no_chapter_opens_no_picture_and_gets_only_those_that_are_known(
 
 def test_questions_of_the_probes_stay_out_of_the_run():
     """This method changes its node, so the probed servers would put the cart elsewhere."""
-    marked = "    @kvlab.replicas\n    def replicas(self, key):\n"
-    counting = f"{marked}        self.disk['asked'] = self.disk.get('asked', 0) + 1\n"
+    counting = f"{MARKED}        self.disk['asked'] = self.disk.get('asked', 0) + 1\n"
     counting += "        if self.disk['asked'] > 500:\n            raise kvlab.Failed('too often')\n"
-    found = start(4, MILK, edit=(marked, counting))
+    found = start(4, MILK, edit=(MARKED, counting))
     assert found["run"]["headline"].endswith("heard ok.")
     assert (found["has_crashed"], found["pictures"]) == (False, None)
 
@@ -123,6 +130,14 @@ def test_each_scene_of_the_shop_ends_with_the_pictures(tmp_path):
     assert "n1, n3, n4 and n5 believe it dead" in picture(last, "gossip")["sentences"][0]
     *_, last = shop.act({"do": "press", "phone": "Ann", "button": "add"})["scenes"][0]["frames"]
     assert rows(picture(last, "servers"))[-1][2] == "stand-in"
+
+
+def test_shop_reports_a_method_that_loops_for_other_keys(tmp_path, monkeypatch):
+    monkeypatch.setattr(loop_guard, "TICKS_MAX", 1)
+    loops = f"{MARKED}        while key != {CART!r} and self.me == 'n1': pass\n"
+    text = example(AFTER_CHAPTER[4]).read_text(encoding="utf-8")
+    (file := tmp_path / "mydb_9.py").write_text(text.replace(MARKED, loops), encoding="utf-8")
+    assert "never returns" in DesignFigure(SHOP, file).fault.error
 
 
 def test_figure_of_a_lesson_has_no_probes():
