@@ -61,7 +61,7 @@ class TourPlan(msgspec.Struct, frozen=True, kw_only=True):
     opening: TourStep = OPENING  # it needs no Enter
     fixed: str = ""
     broken: str = ""
-    ending: str = ""  # two lines, in place of those
+    ending: str = ""  # two lines, in place of those. `{file}` names what the servers run
     settings: dict[str, object] = {}  # without these, the tour would go another way
     nodes: range = range(1, NODES_MAX + 1)
     invariants: tuple[Expectation, ...] = ()  # of all steps
@@ -140,7 +140,7 @@ PLAIN = TourPlan(
         step("Ben is on the other side. What does he see?", "get cart:42 via {a} as ben"),
         step("Heal the network. What does Ben see now?", "heal", "wait 1s", "get cart:42 via {a} as ben"),
     ),
-    ending="That was one run. Now break it yourself.\nOr type: kvlab fuzz {stage}",
+    ending="That was one run. Now break it yourself.\nOr type: kvlab fuzz {file}",
     nodes=range(2, NODES_MAX + 1),
 )
 """The tour of a stage that has none of its own."""

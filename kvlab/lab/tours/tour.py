@@ -218,7 +218,7 @@ class Tour:
     def _end(self, progress: TourPoint, *, quiet: bool) -> Offer:
         result = NO_MISTAKE if progress.config.own_code else f"Fixed: {self.plan.fixed}"
         summary = f"{result}\nStill broken: {self.plan.broken}"
-        summary = self.plan.ending.format(stage=progress.config.stage) or summary
+        summary = self.plan.ending.format(file=progress.config.stage) or summary
         return Offer(
             text="",
             number=self._last,
