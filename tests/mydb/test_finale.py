@@ -16,6 +16,7 @@ from kvlab.course.finale import final_fuzz, last_days
 from kvlab.course.workspace import PROGRESS, Workspace
 from kvlab.fuzz.search import search
 from kvlab.web import finale
+from kvlab.web.cluster import fuzz_playback, simulation
 
 pytestmark = pytest.mark.long
 
@@ -149,6 +150,22 @@ def test_site_gets_a_film_only_of_a_bad_day_and_not_of_each_one(monkeypatch):
         (2, False),
         (3, True),
     ]
+
+
+def test_film_of_the_pieces_runs_them_and_leaves_other_figures_alone(monkeypatch):
+    worlds, play = [], fuzz_playback.play
+    monkeypatch.setattr(finale, "search", search)
+    monkeypatch.setattr(finale, "SEEDS", [1, 2])
+    monkeypatch.setattr(
+        fuzz_playback,
+        "play",
+        lambda lines, world, watch: worlds.append(world) or play(lines, world, watch=watch),
+    )
+    page = finale.Finale()
+    page.start(pieces={"3": exercise(3).file("solution.py").read_text(encoding="utf-8")})
+    assert any("film" in page.attack(with_film=True) for _ in range(2))
+    assert list(worlds[0].config.own_code.files) == [3]
+    assert simulation.own_code == {}
 
 
 def test_site_attacks_the_pieces_too():

@@ -22,7 +22,8 @@ def plan():
 
 def test_film_has_the_first_faults_in_order_and_requests_for_one_key_between_them(plan):
     film = film_of(plan)
-    _, *scenes = film["scenes"]
+    first, *scenes = film["scenes"]
+    assert first["to_ms"] <= scenes[0]["from_ms"]
     said = [scene["said"][0]["text"] for scene in scenes]
     requests = [text for text in said if text.startswith(("put", "get", "del"))]
     faults = [text.partition(":")[0] for text in said if text not in requests]
