@@ -188,3 +188,13 @@ def test_world_that_closes_during_a_change_starts_nothing_more(design, tmp_path,
 
     asyncio.run(main())
     assert reopen(tmp_path / "data") == "n1 n2"
+
+
+@pytest.mark.processes
+def test_a_second_run_on_the_same_folder_gets_other_random_numbers(design, tmp_path):
+    """A name that a design makes for its writes must not come again."""
+    path, drawn = design("async def get(self, key):\n    return str(self.random.getrandbits(64))"), set()
+    for _ in range(2):
+        with kvlab.Cluster(path, nodes=1, world="process", data_dir=tmp_path / "data") as cluster:
+            drawn.add(cluster.get("k").value)
+    assert len(drawn) == 2
