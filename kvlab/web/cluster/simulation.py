@@ -20,7 +20,7 @@ from kvlab.config import ClusterConfig, OwnCode
 from kvlab.copies import Copy, Siblings, Version
 from kvlab.facts.delivered_copies import payload_of
 from kvlab.facts.quorum_counts import answers_needed, count_of
-from kvlab.facts.server_status import cut_cables, server_of
+from kvlab.facts.server_status import server_of
 from kvlab.facts.stale_replicas import KeyCopies, copies_of
 from kvlab.facts.version_clocks import Clocked, clocks_of
 from kvlab.messages import NodeId, OpId
@@ -132,10 +132,11 @@ class FigureCluster:
 
     @property
     def cuts(self) -> set[tuple[str, str]]:
-        """The cables that are cut, one by one or by a partition."""
+        """The cables that are cut, one by one or by a partition. One that works in one direction is whole."""
         side = {node: i for i, nodes in enumerate(self.model.groups) for node in nodes}
-        cut, pairs = cut_cables(self.model), combinations(sorted(self.servers), 2)
-        return {(a, b) for a, b in pairs if side.get(a) != side.get(b) or {a, b} in cut}
+        lost = {way for way, link in self.model.links.items() if link.loss >= 1}
+        pairs = combinations(sorted(self.servers), 2)
+        return {(a, b) for a, b in pairs if side.get(a) != side.get(b) or {(a, b), (b, a)} <= lost}
 
     def cart_of(self, op: OpId) -> str:
         """Return what this operation writes, or ""."""
