@@ -85,9 +85,11 @@ def of_beliefs(beliefs: Beliefs, peer: NodeId) -> str:
     said = f"{peer} is {state}, {joint} {they(dead, 'believes', 'believe')} it dead."
     if alive:
         return f"{said} {they(alive, 'believes', 'believe')} it alive."
-    waits = [beliefs.nodes[name].believed_ms[peer] - (node.gone_ms or 0.0) for name in dead]
-    if node.gone_ms is None or unknown or min(waits) < 0:
+    if node.gone_ms is None or unknown:
         return said
+    waits = [beliefs.nodes[name].believed_ms[peer] - node.gone_ms for name in dead]
+    if min(waits) < 0 or any(beliefs.nodes[name].since_ms > node.gone_ms for name in dead):
+        return said  # one had doubts before, or wasn't there to notice
     return f"{said} The last of them noticed after {seconds(max(waits))}."
 
 

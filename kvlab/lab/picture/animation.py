@@ -370,7 +370,7 @@ class Film:
         subject = self.model.shown.what
         match event:
             case e.Placed():
-                return subject == "ring" and self.op is None
+                return subject == "ring" and self.op is None and not self.model.restarting
             case e.Updated():
                 return subject == "trees" or (event.key == self.key and not event.values)
             case e.Believed() if self.model.nodes[event.node].state == "up":  # not its first belief

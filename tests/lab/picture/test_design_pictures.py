@@ -172,6 +172,11 @@ def test_a_death_is_noticed_after_a_while_and_a_return_spreads(shown):
     assert said == "n3 is running, and n1, n2, n4 and n5 believe it alive."
 
 
+def test_a_server_that_starts_later_is_not_said_to_have_noticed_late(shown):
+    _, said = shown(7, "kill n2", "kill n4", "wait 3s", "restart n2", "wait 3s", "show gossip of n4")
+    assert said == "n4 is dead, and n1, n2, n3 and n5 believe it dead."
+
+
 def test_false_beliefs_are_drawn_as_they_are(shown):
     picture, _ = shown(7, "show gossip", "kill n3", "wait 3s", edits={"< DEAD_MS": "< DEAD_MS * 100"})
     assert picture.count("alive!") == 4
@@ -272,4 +277,5 @@ def test_a_recording_has_the_same_pictures(tmp_path):
     said = CliRunner().invoke(main, ["replay", recording, "--plain"]).output
     assert "The replicas differ in 1 of 1 key." in said
     assert "Your code puts cart:42 on n2, n4 and n5." in said
+    assert said.count("kvlab stops all servers") == 1
     assert "gets keep" not in said, "what a server finds on its disk came with no message"
