@@ -349,6 +349,8 @@ class Controls:
                 elif action := actions.find_word(" ".join(text.split()), self.driver.model.shown.what):
                     self.act(action.name)
                 else:
+                    if first == "show":  # its picture is in that tab
+                        self.open_tab("cluster")
                     await self.runner.do_lines([text])
 
     # -- the actions ---------------------------------------------------------------------------------

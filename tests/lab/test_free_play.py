@@ -270,3 +270,13 @@ def test_the_list_asks_before_the_open_chapter_ends_a_cluster_of_your_file(is_ow
         assert (app.screen is screen) == is_own_file
 
     play(test)
+
+
+@pytest.mark.long
+def test_a_typed_show_opens_the_tab_of_its_picture():
+    async def test(pilot, app):
+        await pilot.press("7", "colon", *"show ring", "enter")
+        await until(pilot, app, lambda: view_in(app).model.shown.what == "ring", "the ring")
+        assert view_in(app).tab == "cluster"
+
+    play(test)
