@@ -17,7 +17,7 @@ from kvlab.facts.design import quorums
 from kvlab.facts.design.beliefs import beliefs_of
 from kvlab.facts.design.placement import extra_copies, placement_of
 from kvlab.facts.design.repair import repair_of
-from kvlab.facts.design.sentences import of_repair
+from kvlab.facts.design.sentences import of_answers, of_repair
 from kvlab.facts.design.versions import saved_versions
 from kvlab.facts.stale_replicas import copies_of
 from kvlab.script.parse import parse_line
@@ -247,6 +247,23 @@ def test_a_server_that_uses_its_own_copy_without_a_call_is_never_said_to_miss_th
     assert quorums.overlap_of(model, b"k").both == both
 
 
+def test_there_is_no_n_for_a_quorum_that_may_include_the_coordinators_own_copy(play):
+    model, _ = play(OWN_COPY_FIRST, "put k v via n1", "get k via n1")
+    assert quorums.overlap_of(model, b"k").quorums == (0, 1, 1)
+
+
+def test_a_request_with_one_call_or_none_is_shown_but_not_counted(play):
+    model, _ = play(
+        KEEP.format("await self.call('n2', self.keep, key, value)"), "put k v via n1", "get k via n3"
+    )
+    overlap = quorums.overlap_of(model, b"k")
+    assert [of_answers(overlap.write), of_answers(overlap.read)] == [
+        "1 of 1 answered `keep`.",
+        "n3 waited for no call.",
+    ]
+    assert [quorums.count_of(op) for op in model.operations.values()] == [None, None]
+
+
 # -- saved rows and contexts -----------------------------------------------------------------------
 
 SAVES = """
@@ -316,7 +333,7 @@ def test_only_a_real_change_is_a_repair_and_its_cost_is_that_of_its_cable(play):
     assert [one.node for one in told if isinstance(one, e.Stored)] == ["n1", "n2"]
     first = next(one for one in told if isinstance(one, e.Sent) and one.to == "n2")
     assert found.cost.by_method == {"keep": (1, first.size)}
-    assert found.differences == ((b"k", {"n1": (b"v",), "n2": (b"v",), "n3": ()}, ()),)
+    assert found.differences == ((b"k", {"n1": (b"v",), "n2": (b"v",), "n3": ()}, (), {}),)
 
 
 def test_a_message_that_is_reported_after_its_change_still_counts(play):
@@ -336,7 +353,7 @@ def test_keys_that_the_model_has_forgotten_are_not_said_to_differ(play):
     model, _ = play(PUSHES, *(f"put k{i} v via n1" for i in range(70)), "wait 2s")
     found = repair_of(model, b"k0")
     assert (found.differences, found.complete) == ((), False)
-    assert repair_of(model, b"k69").agreed == ((b"k69", dict.fromkeys(model.nodes, (b"v",)), ()),)
+    assert repair_of(model, b"k69").agreed == ((b"k69", dict.fromkeys(model.nodes, (b"v",)), (), {}),)
 
 
 def test_a_deletion_alone_is_not_told_as_a_copy_that_changed(play):

@@ -30,8 +30,8 @@ LAST_SENTENCES = [
     "have one value of cart:42",
     "believe it alive",
     "deletes its copy of cart:42. All replicas have it",
-    "1 copy changed",
-    "copies changed",
+    "1 copy was stored",
+    "copies were stored",
 ]
 
 

@@ -108,5 +108,5 @@ def test_anns_write_does_not_fly_from_bens_phone() -> None:
 
 def test_a_cable_that_still_works_in_one_direction_is_not_drawn_as_cut() -> None:
     text = "cluster stage=4 nodes=3\ncut from n1 to n2\ncut from n2 to n1"
-    rows = [row for row in runs.run(text, "cut.scenario")["rows"] if "scene" in row]
-    assert [[*map(list, row["scene"]["frames"][-1]["cuts"])] for row in rows[-2:]] == [[], [["n1", "n2"]]]
+    scenes = runs.run(text, "cut.scenario")["film"]["scenes"]
+    assert [[*map(list, scene["frames"][-1]["cuts"])] for scene in scenes[-2:]] == [[], [["n1", "n2"]]]

@@ -31,12 +31,10 @@ class Round(msgspec.Struct):
     calls: set[int] = set()
 
 
-def group_of(op: TracedOperation) -> Group | None:
-    """Return which answers have counted so far. None: it has waited for no group of servers."""
+def group_of(op: TracedOperation) -> Group:
+    """Return which answers have counted so far. A call of several servers comes before a call of one."""
     rounds = _rounds(op)
-    groups = [one for one in rounds if len(one.asked) > 1] or [one for one in rounds if one.need]
-    if not groups:
-        return None
+    groups = [one for one in rounds if len(one.asked) > 1] or rounds or [Round(op.via, "", None)]
     chosen = groups[0 if op.kind == "get" else -1]
     answers = [
         one
@@ -60,8 +58,9 @@ def group_of(op: TracedOperation) -> Group | None:
 
 
 def count_of(op: TracedOperation) -> Count | None:
-    """Count the answers that the request has waited for."""
-    if (group := group_of(op)) is None:
+    """Count the answers that the request has waited for. None: a plain call or none, which needs no count."""
+    group = group_of(op)
+    if len(group.asked) < 2 and not group.needs:
         return None
     return Count(group.by, group.counted, len(group.asked), group.needs, "answered")
 
@@ -74,16 +73,35 @@ def overlap_of(model: Model, key: Key) -> Overlap:
             last_read = op
         elif op.key == key:
             last_write, last_read = op, None
-    write, read = (group_of(op) if op else None for op in (last_write, last_read))
-    involved = [node for group in (write, read) if group for node in _involved(group)]
-    servers = tuple(dict.fromkeys([*replicas_of(model, key), *involved]))
-    alike = write is not None and read is not None and set(write.asked) == set(read.asked)
-    n = len(write.asked) if write and alike else 0
+    write = group_of(last_write) if last_write else None
+    read = _with_values(group_of(last_read), model) if last_read else None
+    replicas, groups = replicas_of(model, key), [group for group in (write, read) if group]
+    servers = tuple(dict.fromkeys([*replicas, *(node for group in groups for node in _involved(group))]))
+    alike = len(groups) == 2 and set(groups[0].asked) == set(groups[1].asked)
+    is_whole = not any(_may_use_own_copy(group, replicas) for group in groups)
+    n = len(groups[0].asked) if alike and is_whole else 0
     return Overlap(servers, Quorums(n, read.needs if read else 0, write.needs if write else 0), write, read)
 
 
 def _involved(group: Group) -> Iterable[NodeId]:
-    return (*group.asked, group.by) if group.stored_itself else group.asked
+    return (*group.asked, group.by) if group.stored_itself or not group.asked else group.asked
+
+
+def _may_use_own_copy(group: Group, replicas: tuple[NodeId, ...]) -> bool:
+    """Then its quorum is larger than its `need`. Without named replicas, any server may have a copy."""
+    return group.by not in group.asked and (group.stored_itself or not replicas or group.by in replicas)
+
+
+def _with_values(read: Group, model: Model) -> Group:
+    """Find the clients' values in each answer. One that is shortened may have more, so it gets none."""
+    written = dict.fromkeys(op.value for op in model.operations.values() if op.key == read.op.key)
+    texts = {value: repr(value.decode(errors="replace")) for value in written if value is not None}
+    values = {
+        node: tuple(value for value, text in texts.items() if text in shown)
+        for node, shown in read.shown.items()
+        if "..." not in shown and len(shown) < e.PREVIEW
+    }
+    return msgspec.structs.replace(read, values=values)
 
 
 def _rounds(op: TracedOperation) -> list[Round]:

@@ -23,6 +23,7 @@ class Difference(NamedTuple):
     key: Key
     values: dict[NodeId, tuple[bytes, ...]]
     unknown: tuple[NodeId, ...]  # the replicas that have more keys than the model remembers
+    extra: dict[NodeId, tuple[bytes, ...]]  # what other servers have
 
     @property
     def differ(self) -> bool:
@@ -73,7 +74,9 @@ def repair_of(model: Model, first: Key) -> ReplicaRepair:
 def _replicas(key: Key, replicas: tuple[NodeId, ...], held: Mapping[NodeId, Holdings]) -> Difference:
     members = [name for name in replicas if name in held]
     unknown = tuple(name for name in members if not held[name].complete and key not in held[name].items)
-    return Difference(key, {name: held[name].values(key) for name in members if name not in unknown}, unknown)
+    values = {name: held[name].values(key) for name in members if name not in unknown}
+    extra = {name: one.values(key) for name, one in held.items() if name not in members and key in one.items}
+    return Difference(key, values, unknown, extra if members else {})
 
 
 def _last_repair(model: Model) -> tuple[Repair | None, Cost]:

@@ -13,6 +13,7 @@ from kvlab.facts.quorum_overlap import Group, Overlap
 from kvlab.facts.server_phrases import names, they
 from kvlab.facts.stale_replicas import KeyCopies
 from kvlab.messages import NodeId
+from kvlab.trace.cluster_state import ITEMS_MAX
 from kvlab.trace.events import SAMPLE_KEYS, UNKNOWN_BELIEF
 
 SAMPLE = f"{len(SAMPLE_KEYS):,} sample carts"
@@ -45,6 +46,8 @@ def of_placement(placement: Placement, members: list[NodeId]) -> str:
 
 def of_answers(group: Group) -> str:
     """Return words such as "2 of 3 answered `keep` (2 needed)."."""
+    if not group.asked:
+        return f"{group.by} waited for no call."
     needed = f" ({group.needs} needed)" if group.needs else ""
     return f"{len(group.counted)} of {len(group.asked)} answered `{group.method}`{needed}."
 
@@ -52,7 +55,7 @@ def of_answers(group: Group) -> str:
 def of_overlap(overlap: Overlap) -> str:
     """Say which servers were in both the write and the read. "": that isn't known."""
     write, read, both = overlap.write, overlap.read, overlap.both
-    if write is None or read is None or both is None:
+    if write is None or read is None or both is None or not read.asked:
         return ""
     groups = f"The write counted {names(write.took_part)}. The read counted {names(read.counted)}"
     return f"{groups}. {they(both, 'is', 'are') if both else 'No server is'} in both."
@@ -64,11 +67,14 @@ def of_versions(key: Key, versions: SavedVersions) -> str:
         having = [name for one in versions.copies if len(one.values or ()) == count for name in one.nodes]
         return f"{they(having, 'keeps', 'keep')} {count} values of {shown(key)} side by side, as siblings."
     having = [name for one in versions.copies if one.values for name in one.nodes]
+    if any(one.values is None and one.role != "no replica" for one in versions.copies):
+        return f"kvlab remembers only each server's last {ITEMS_MAX} keys. Some copies are unknown."
     if not having:
-        return f"No server has reported a value of {shown(key)}."
+        return f"No server has a value of {shown(key)}."
     if len({one.values for one in versions.copies if one.values}) > 1:
         return f"{names(having)} each have one value of {shown(key)}, but not all the same."
-    return f"{they(having, 'has', 'have')} one value of {shown(key)}."
+    value = next(one.values[0] for one in versions.copies if one.values)
+    return f"{they(having, 'has', 'have')} one value of {shown(key)}: {shown(value)}."
 
 
 def of_beliefs(beliefs: Beliefs, peer: NodeId) -> str:
@@ -114,17 +120,21 @@ def of_removal(node: NodeId, values: tuple[bytes, ...], copies: KeyCopies) -> st
 
 def of_differences(found: ReplicaRepair) -> str:
     keys = f"{found.compared} key{'s' * (found.compared != 1)}"
-    among = keys if found.complete else f"the {keys} that the lab can compare"
+    among = keys if found.complete else f"the {keys} that kvlab remembers"
     if found.differences:
         return f"The replicas differ in {len(found.differences)} of {among}."
-    return f"The replicas agree on {among}." if found.compared else "There are no replicas to compare yet."
+    if not found.compared:
+        return "No server has a key to compare." if found.complete else "kvlab can compare no key."
+    return f"The replicas agree on {among}." + ("" if found.complete else " Others may differ.")
 
 
 def of_repair(found: ReplicaRepair) -> str:
     """Say what the servers have changed by themselves, and what they have sent until then."""
     if (repair := found.repair) is None or not repair.stored:
         return ""
-    stored = f"With no request, {repair.stored:,} {'copy' if repair.stored == 1 else 'copies'} changed"
+    stored = (
+        f"With no request, {repair.stored:,} {'copy was' if repair.stored == 1 else 'copies were'} stored"
+    )
     if not repair.pairs:
         return f"{stored}."
     messages, size = found.cost.total

@@ -38,9 +38,9 @@ def news(film: Film, what: object) -> str:
 def after_request(model: Model, op: TracedOperation) -> str:
     """Describe a request that has got an ok, if the picture shows more than its result. Otherwise, ""."""
     result = f"{client(op)} gets {contents(op.values)}." if op.kind == "get" else f"{client(op)} hears ok."
-    if model.shown.what == "quorum" and (group := quorums.group_of(op)) is not None:
+    if model.shown.what == "quorum":
         overlap = sentences.of_overlap(quorums.overlap_of(model, op.key)) if op.kind == "get" else ""
-        return _both(result, overlap or sentences.of_answers(group))
+        return _both(result, overlap or sentences.of_answers(quorums.group_of(op)))
     if model.shown.what == "clocks":
         return _both(result, sentences.of_versions(op.key, saved_versions(model, copies_of(model, op.key))))
     return ""
@@ -61,7 +61,7 @@ def _picture(film: Film, subject: e.Subject) -> tuple[str, str]:
             if (group := overlap.read or overlap.write) is None:
                 return "Write and read a key. This picture shows which answers each request waits for.", ""
             return sentences.of_overlap(overlap) or sentences.of_answers(group), ""
-        case "clocks":
+        case "clocks" | "servers":
             return sentences.of_versions(key, saved_versions(model, copies_of(model, key))), ""
         case "gossip" if (about := in_question(model)) in (beliefs := beliefs_of(model)).nodes and about:
             return sentences.of_beliefs(beliefs, about), ""
@@ -72,4 +72,4 @@ def _picture(film: Film, subject: e.Subject) -> tuple[str, str]:
 
 
 def _both(first: str, second: str) -> str:
-    return fitted(safe(f"{first} {second}"), safe(first or second))
+    return fitted(safe(f"{first} {second}".strip()), safe(first or second))

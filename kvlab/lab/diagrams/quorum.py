@@ -46,7 +46,6 @@ class Row(NamedTuple):
     y: int
     side: Side
     group: Group | None
-    missing: str  # its words without a group
 
 
 class Heights(NamedTuple):
@@ -84,9 +83,8 @@ def _table(canvas: Canvas, box: Box, scene: Scene, overlap: Overlap, heights: He
     writing, reading = (
         quorum_marks.sides_of_a_design(overlap) if scene.design else quorum_marks.sides(overlap.quorums)
     )
-    missing = "none seen yet" if scene.design else "none yet"
-    written = Row(box.y + heights.write, writing, overlap.write, missing)
-    read = Row(box.y + heights.read, reading, overlap.read, missing)
+    written = Row(box.y + heights.write, writing, overlap.write)
+    read = Row(box.y + heights.read, reading, overlap.read)
     servers = sorted((one for one in scene.servers if one.name in overlap.replicas), key=_number)
     servers = servers or sorted(scene.servers, key=_number)  # a design may not have asked any
     labels = min(max(LABEL_COLUMNS[0], box.width // 4), LABEL_COLUMNS[1])
@@ -118,7 +116,7 @@ def _label(row: Row, width: int) -> Iterator[Line]:
     """Yield the name of a row, and what its client asked and heard."""
     yield row.side.label
     if row.group is None:
-        yield [Span(row.missing)]
+        yield [Span("none yet")]
         return
     yield clients.request(row.group.op, width, TEXT)
     yield clients.result(row.group.op, width)
@@ -171,11 +169,11 @@ def _cell(row: Row, node: NodeId, width: int) -> Iterator[Line]:
         return
     if node in group.counted:
         yield quorum_marks.counted(row.side, width)
-        if node in group.shown and group.op.kind == "get":
+        if group.op.kind == "get" and node in group.shown and not group.values.get(node):
             yield [Span(printable((group.shown[node] or "None").encode(errors="replace"), width), TEXT)]
         elif group.op.kind == "get":
             yield _values(group.values[node], width)
-    elif group.method and node not in group.asked:
+    elif group.by and node not in group.asked:
         yield _not_asked(row.side, group, node, width)
     elif node in group.raised and node not in group.late:
         yield [Span(first_that_fits(width, "✗ raised", "✗"), BAD)]
@@ -193,6 +191,8 @@ def _not_asked(side: Side, group: Group, node: NodeId, width: int) -> Line:
         return [Span(first_that_fits(width, "not asked", "-"))]
     if group.stored_itself:
         return quorum_marks.counted(side._replace(did="stored it"), width)
+    if not group.asked:
+        return [Span(first_that_fits(width, "called no other", "no call", "?"))]
     return [Span(first_that_fits(width, "asked the others", "the asker", "?"))]
 
 

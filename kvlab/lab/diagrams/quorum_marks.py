@@ -36,7 +36,9 @@ def sides(quorums: Quorums) -> tuple[Side, Side]:
 def sides_of_a_design(overlap: Overlap) -> tuple[Side, Side]:
     """Return the write and the read, each with the method that it has called."""
     write, read = (
-        f"{name}: {printable(group.method.encode(errors='replace'), METHOD_COLUMNS)}" if group else name
+        f"{name}: {printable(group.method.encode(errors='replace'), METHOD_COLUMNS)}"
+        if group and group.method
+        else name
         for name, group in (("Write", overlap.write), ("Read", overlap.read))
     )
     return Side(write, "answered", GOOD), Side(read, "answered", PHONE)

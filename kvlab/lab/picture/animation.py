@@ -375,7 +375,7 @@ class Film:
                 return subject == "trees" or (event.key == self.key and not event.values)
             case e.Believed() if self.model.nodes[event.node].state == "up":  # not its first belief
                 return subject == "gossip" or (subject == "servers" and self._faulty and not self.tried)
-        return isinstance(event, e.Shown) and subject != "servers"
+        return isinstance(event, e.Shown)
 
     def _is_news(self, event: e.AnyEvent, led: bool) -> bool:
         match event:

@@ -109,7 +109,8 @@ def _quorum(model: Model, key: Key) -> Picture:
 
 
 def _answers(group: Group) -> Cell:
-    asked = len(group.asked)
+    if not (asked := len(group.asked)):
+        return Cell()
     return Cell(answers=Answers(asked, group.needs or asked, group.counted, group.op.outcome == "ok"))
 
 

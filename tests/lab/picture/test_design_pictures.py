@@ -124,6 +124,7 @@ def test_a_read_meets_the_write(shown):
     assert said == "Ann gets milk. The write counted n2 and n4. The read counted n4 and n5. n4 is in both."
     assert picture.count("in both") == 1
     assert "Yes: 2 + 2 > 3" in picture
+    assert re.search(r"got  milk +│ +│┃ +milk +┃│ +\(0, None\)", picture)
 
 
 def test_a_read_with_too_few_answers_misses_it(shown):
@@ -156,7 +157,7 @@ def test_a_file_that_drops_a_sibling_has_one_value(shown):
     edits = {"self.store[key] = tuple(siblings.values())": "self.store[key] = tuple(siblings.values())[-1:]"}
     picture, said = shown(6, MILK, "put cart:42 eggs via n4 as ben", "show clocks", edits=edits)
     assert "siblings" not in picture
-    assert said == "n2, n4 and n5 have one value of cart:42."
+    assert said == "n2, n4 and n5 have one value of cart:42: eggs."
 
 
 # -- beliefs ---------------------------------------------------------------------------------------
@@ -208,6 +209,11 @@ def test_a_stand_in_that_deletes_too_early_or_never_is_shown(shown):
     assert len(re.findall(r"│ no replica │", picture)) == 2
 
 
+def test_the_table_of_replicas_also_has_a_stand_ins_copy(shown):
+    picture, _ = shown(8, *TWO_DEAD, MILK, "show trees")
+    assert re.search(r"cart:42 +\(milk\) +nothing +\(milk\) +nothing +milk", picture)
+
+
 MISSED = MILK, "partition n2 | others", "put cart:42 bread", "wait 300ms", "show trees"
 
 
@@ -219,7 +225,7 @@ def test_a_repair_has_its_messages_and_bytes(shown):
     assert re.search(r"n2 stored cart:42 =  bread   after n[45] called keep", picture)
     counts = re.findall(r"^ (?:hear|hashes|keep) +(\d+) message", picture, re.MULTILINE)
     assert f"carried {sum(map(int, counts))} messages" in said
-    assert said.startswith("With no request, 1 copy changed.")
+    assert said.startswith("With no request, 1 copy was stored.")
     assert said.endswith("The replicas agree on 1 key.")
 
 
@@ -230,6 +236,16 @@ def test_replicas_that_never_repair_go_on_differing(shown):
 
 
 # -- all pictures ----------------------------------------------------------------------------------
+
+
+def test_back_at_the_servers_the_sentence_is_about_them(shown):
+    assert shown(5, MILK, "show ring", "show servers")[1] == "n2, n4 and n5 have one value of cart:42: milk."
+
+
+def test_what_the_lab_has_forgotten_is_not_said_to_be_missing_or_equal(shown):
+    flood = MILK, "load 400/s for 500ms fill=order:", "get cart:42"
+    assert shown(5, *flood, "show clocks")[1].startswith("kvlab remembers only each server's last 64 keys")
+    assert shown(5, *flood, "show trees")[1].endswith("that kvlab remembers. Others may differ.")
 
 
 def test_background_calls_keep_off_a_request(tmp_path):

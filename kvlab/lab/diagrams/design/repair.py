@@ -13,10 +13,10 @@ from kvlab.lab.diagrams.fault_summary import faults_of
 from kvlab.lab.drawing.canvas import Canvas
 from kvlab.lab.drawing.format_values import amount, fit, printable, size_of
 from kvlab.lab.drawing.spans import Line, Span, length
-from kvlab.lab.drawing.theme import BAD, DIM, GOOD, TEXT, node_color
+from kvlab.lab.drawing.theme import BACKGROUND, BAD, DIM, GOOD, TEXT, node_color
 from kvlab.lab.picture.design_facts import DesignFacts
 from kvlab.lab.picture.scene import Scene
-from kvlab.lab.picture.shapes import PHONE, Box, center, first_that_fits, in_a_row, write
+from kvlab.lab.picture.shapes import NOTE, PHONE, Box, center, first_that_fits, in_a_row, write
 from kvlab.trace.design_state import Traffic
 from kvlab.trace.events import Updated
 
@@ -50,13 +50,21 @@ def _differences(scene: Scene, found: ReplicaRepair, width: int, rows: int) -> I
         padded = (span for cell in cells for span in (*cell, Span(" " * (column - length(cell)))))
         return [label, Span(" " * (KEY_COLUMNS - length([label]))), *padded]
 
-    yield [Span(fit(sentences.of_differences(found), width), BAD if found.differences else GOOD, bold=True)]
+    color = BAD if found.differences else GOOD if found.complete else TEXT
+    yield [Span(fit(sentences.of_differences(found), width), color, bold=True)]
     yield row(Span(""), ([_name(server)] for server in servers))
     counts = (server.had_keys if server.state == "down" else server.node.keys for server in servers)
     yield row(Span("keys"), ([Span(f"{count:,}", TEXT)] for count in counts))
-    for difference in (found.differences or found.agreed)[:rows]:
+    listed = (found.differences or found.agreed)[:rows]
+    for difference in listed:
         key = Span(printable(difference.key, KEY_COLUMNS - 1), TEXT, bold=True)
         yield row(key, (_values(difference, server, column - 1) for server in servers))
+    if any(difference.extra for difference in listed):
+        yield [
+            Span(" " * KEY_COLUMNS),
+            Span("(...)", BACKGROUND, NOTE),
+            Span(" a copy that isn't on a replica"),
+        ]
 
 
 def _name(server: Server) -> Span:
@@ -66,6 +74,8 @@ def _name(server: Server) -> Span:
 
 
 def _values(difference: Difference, server: Server, width: int) -> Line:
+    if extra := difference.extra.get(server.name):
+        return [Span(f"({fit('|'.join(map(printable, extra)), width - 2)})", BACKGROUND, NOTE)]
     if server.name not in difference.values:
         return [Span("?" if server.name in difference.unknown else "·", DIM)]
     values = difference.values[server.name]
