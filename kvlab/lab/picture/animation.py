@@ -15,7 +15,7 @@ from kvlab.lab.defaults import DEFAULT_KEY
 from kvlab.lab.drivers.event_log import Timeline
 from kvlab.lab.picture.gift_card import GiftCard
 from kvlab.lab.picture.gossip_episode import BEGINNINGS
-from kvlab.lab.picture.in_flight_message import CLIENT, COPIES, FLIGHT_S, Flight
+from kvlab.lab.picture.in_flight_message import CLIENT, COPIES, Flight
 from kvlab.lab.picture.pace import CROWD, FAULTS, WALK_S, Pace
 from kvlab.messages import NodeId
 from kvlab.stage import Stage
@@ -35,6 +35,8 @@ DESIGN_GLANCE_S, DESIGN_UNREST_MS = 0.25, 8000.0
 """The same for a design's beliefs and repair, for so long after a fault. Their bars grow with the time."""
 RESULT_S = 4.0
 """Seconds to see the result of an operation, before the picture of gossip or of the trees returns."""
+CHATTER_S = 1.6
+"""Seconds that a call in the background stays. For such calls, the picture changes only this often."""
 REMIND_S = 10.0
 """Seconds until the same call in the background is shown again."""
 FLIGHTS_MAX = 40
@@ -93,6 +95,7 @@ class Film:
         self._pace = Pace(self.stage, self.key, lambda: self.model)
         self._glance_s = self._result_s = 0.0  # when gossip is drawn again, and until when a result stays
         self._chatted_s: dict[tuple[NodeId, NodeId, str], float] = {}  # when each call was last shown
+        self._chatter_s, self._has_chatted = 0.0, False  # when they are drawn again, and if any were then
         self._held: list[tuple[float, e.AnyEvent]] = []
         self._rushed = False  # the model has jumped since the last frame
         self._shown_s = 0.0  # when the model last moved on
@@ -143,11 +146,7 @@ class Film:
         timers = map(self.waited, self.model.nodes.values())
         if any(0 < (waited or 0) < 1 for waited in timers):
             return True
-        return (
-            self.busy
-            or bool(self.chatter)
-            or any(flight.progress(self.now_s) < 0.6 for flight in self.flights)
-        )
+        return self.busy or any(flight.progress(self.now_s) < 0.6 for flight in self.flights)
 
     @property
     def shown(self) -> e.Shown:
@@ -196,7 +195,7 @@ class Film:
         self._plan_until(self.now_s - SORT_S)
         if self.left_s > BEHIND_S_MAX and not self.scripted:
             self.now_s = self._pace.ends_s
-        changed, self._rushed = self._rushed or bool(self.chatter) or result_ends, False
+        changed, self._rushed = self._rushed or result_ends, False
         self.chatter = [flight for flight in self.chatter if flight.progress(self.now_s) < 1]
         for shown in self._pace.due(self.now_s):
             if isinstance(shown, Flight):
@@ -204,6 +203,8 @@ class Film:
             else:
                 self.show(shown)
             changed = changed or not _is_routine(shown, self.model)
+        if self.now_s >= self._chatter_s and (self.chatter or self._has_chatted):
+            changed, self._chatter_s, self._has_chatted = True, self.now_s + CHATTER_S, bool(self.chatter)
         if (glance_s := self._between_glances_s()) and (changed or self.busy or self.now_s >= self._glance_s):
             changed, self._glance_s = True, self.now_s + glance_s
         return changed
@@ -290,7 +291,7 @@ class Film:
         is_taken = any({one.sender, one.to} == {event.node, event.to} for one in self.flights if one.op)
         if due and not (event.op or event.answers or crowded or self.busy or self._operates or is_taken):
             self._chatted_s[call] = self.now_s
-            self.chatter.append(Flight(*call, self.now_s, ends_s=self.now_s + 2 * FLIGHT_S, shown=""))
+            self.chatter.append(Flight(*call, self.now_s, ends_s=self.now_s + CHATTER_S, shown=""))
 
     def _fault(self, event: e.AnyEvent) -> None:
         self.tried, self.crowded, self.fault_ms = [], False, event.at_ms

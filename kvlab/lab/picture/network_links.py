@@ -143,14 +143,16 @@ def draw_labels(labels: Labels, scene: Scene, layout: Layout, cables: Cables) ->
 
 
 def draw_chatter(labels: Labels, scene: Scene, layout: Layout, cables: Cables) -> None:
-    """Draw a design's calls in the background. Where there is no room for its name, a call is only a dot."""
+    """Draw a design's calls in the background. Where there is no room for its name, a call is only a dot.
+
+    They stand still. To move them would keep the lab drawing all the time, and its keys would be slower.
+    """
     for flight in scene.chatter:
         if way := way_of(flight, cables, layout, scene):
-            x, y = way[round(flight.progress(scene.now_s) * (len(way) - 1))]
-            sign = "✗" if flight.lost else "●"
-            labels.write(
-                [(x, y, [Span(f"{sign} {words_of(flight)} ", DIM)]), (x, y, [Span(sign, DIM)])], margin=1
-            )
+            (x, y), sign = way[len(way) // 2], "✗" if flight.lost else "●"
+            call = f"{sign} {words_of(flight)}"
+            text = f" {call} ▶ " if way[-1][0] > way[0][0] else f" ◀ {call} "
+            labels.write([(x - len(text) // 2, y, [Span(text, DIM)]), (x, y, [Span(sign, DIM)])], margin=1)
 
 
 def _wordings(pair: Pair, scene: Scene, layout: Layout) -> list[Line]:

@@ -255,6 +255,7 @@ def test_background_calls_keep_off_a_request(tmp_path):
     for scene in scenes:
         cables = {frozenset((one.sender, one.to)) for one in scene.flights}
         assert not any(scene.busy or frozenset((one.sender, one.to)) in cables for one in scene.chatter)
+    assert not film.moves, "they stand still, so an idle lab seldom draws"
     assert {row.why for row in arrived(film.model)[:6]} == {"put 1"}
 
 
