@@ -552,6 +552,7 @@ class Model:
         e.EventsLost: _events_lost,
         **dict.fromkeys((e.AnsweredItself, e.Overwritten, e.Repaired), None),
         **dict.fromkeys((e.Placed, e.Asked, e.Answered, e.ContextPassed, e.Saved, e.Updated), None),
+        e.Summed: None,
     }
     """What each type of event changes, besides its operation and the news."""
 
@@ -583,6 +584,8 @@ def summary_events(model: Model) -> Iterator[e.AnyEvent]:
             stored = e.Stored(at_ms, name, key, value, *counts, copy=copy, tombstones=node.tombstones)
             yield msgspec.structs.replace(stored, replicas=model.placed.get(key, ()))
         yield from model.design.rows.get(name, {}).values()
+        if name in model.design.sums:
+            yield model.design.sums[name]
         if name in model.design.placements:
             yield model.design.placements[name]
         if node.missing:

@@ -53,6 +53,7 @@ class DesignState(msgspec.Struct):
     """One from before the last change of the members."""
     rows: dict[NodeId, dict[str, e.Saved]] = {}
     """The last rows that each node has saved, by name. A dead node's stay, like its disk."""
+    sums: dict[NodeId, e.Summed] = {}
     beliefs: tuple[e.Believed, ...] = ()
     fault_ms: float = 0.0
     """When a server last stopped or started, or the network changed."""
@@ -64,7 +65,8 @@ class DesignState(msgspec.Struct):
 
     def copy(self) -> DesignState:
         rows = {node: rows.copy() for node, rows in self.rows.items()}
-        return replace(self, placements=self.placements.copy(), rows=rows, traffic=self.traffic.copy())
+        placements, sums, traffic = self.placements.copy(), self.sums.copy(), self.traffic.copy()
+        return replace(self, placements=placements, rows=rows, sums=sums, traffic=traffic)
 
     def apply(self, event: e.AnyEvent) -> None:
         if isinstance(event, FAULTS):
@@ -78,11 +80,14 @@ class DesignState(msgspec.Struct):
                 self._saved(event)
             case e.Updated():
                 self._updated(event)
+            case e.Summed():
+                self.sums[event.node] = event
             case e.Placed():
                 self.placements[event.node] = event
             case e.NodeStarting() | e.NodeLeft():
                 self.rows.pop(event.node, None)
                 self.placements.pop(event.node, None)
+                self.sums.pop(event.node, None)
             case e.NodeKilled() if event.unsynced:  # no event says what is left on its disk
                 self.rows.pop(event.node, None)
             case _ if isinstance(event, NEW_CONDITIONS) or (type(event) is e.OpEnded and event.kind != "get"):

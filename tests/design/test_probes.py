@@ -2,6 +2,7 @@
 
 import asyncio
 from contextlib import ExitStack, suppress
+from itertools import combinations
 from random import Random
 
 import pytest
@@ -12,6 +13,7 @@ from kvlab.design.examples import example
 from kvlab.design.loader import declared
 from kvlab.design.previews import in_detail
 from kvlab.design.probes.beliefs import SIMULATED_MS
+from kvlab.design.probes.checksums import DELAY_MS
 from kvlab.errors import KvlabError
 from kvlab.facts.design import quorums
 from kvlab.facts.design.beliefs import beliefs_of
@@ -28,7 +30,7 @@ from kvlab.world.process.supervisor import ProcessWorld
 from kvlab.world.sim import SimWorld
 from tests.helpers.seeds import each_seed
 
-PROBES = (e.Placed, e.Asked, e.Answered, e.ContextPassed, e.Saved, e.Updated, e.Believed)
+PROBES = (e.Placed, e.Asked, e.Answered, e.ContextPassed, e.Saved, e.Summed, e.Updated, e.Believed)
 
 
 @pytest.fixture
@@ -395,6 +397,18 @@ def random_line(chance, world):
     return chance.choice(lines)
 
 
+def differing_pairs(nodes):
+    def shared(node, peer):
+        return {
+            key: values
+            for key, values in node.store.items()
+            if values and {node.me, peer.me} <= {*node.replicas(key)}
+        }
+
+    pairs = combinations(sorted(nodes), 2)
+    return tuple((a, b) for a, b in pairs if shared(nodes[a], nodes[b]) != shared(nodes[b], nodes[a]))
+
+
 @pytest.mark.long
 @each_seed(60)
 def test_the_facts_are_what_the_nodes_have_and_answer(play, seed):
@@ -417,6 +431,9 @@ def test_the_facts_are_what_the_nodes_have_and_answer(play, seed):
             if set(replicas) <= nodes.keys():
                 differing = {one.key for one in repair_of(model, b"a").differences}
                 assert (key.encode() in differing) == (len({stores[name] for name in replicas}) > 1)
+        world.run(world.sleep(2 * DELAY_MS / 1000))
+        if model.design.repair is None or model.design.repair.last[-1].at_ms < world.at_ms() - DELAY_MS:
+            assert repair_of(model, b"a").differing_pairs == differing_pairs(nodes)
         said = {(name, peer): nodes[name].alive(peer) for name in nodes for peer in nodes[name].peers}
         world.run(world.sleep(SIMULATED_MS / 1000))
         beliefs = beliefs_of(model)

@@ -12,6 +12,7 @@ from kvlab.design.node_host import AsStage, NodeHost
 from kvlab.design.previews import in_detail
 from kvlab.design.probes.beliefs import BeliefProbe
 from kvlab.design.probes.calls import Heard, ProbedCalls
+from kvlab.design.probes.checksums import ChecksumProbe
 from kvlab.design.probes.placement import report_placement
 from kvlab.design.probes.saved_rows import SavedRowsProbe
 from kvlab.env import Change
@@ -44,21 +45,31 @@ class ProbedHost(NodeHost):
 
     def __init__(self, *arguments: Any, **more: Any) -> None:
         self._values: dict[Key, list[bytes]] = {}  # what `store` had before its last change
+        self._checksums: ChecksumProbe | None = None
         self._rows: SavedRowsProbe | None = None
         self._beliefs: BeliefProbe | None = None
         super().__init__(*arguments, **more)
         yours, copies = self._design.yours, [*self.node.store.items(0)]
-        self._values = {key: sorted(copy.values) for key, copy in copies}
+        self._values = {key: sorted(copy.values) for key, copy in copies if copy.values}
         if self.stage.places:
             for key, copy in copies[-DISK_EVENTS_MAX:]:  # again, because only now can it name their replicas
                 super().note_held(self.node.store, key, copy, "put", 0)
-            self.later(report_placement(self))
+        self.later(self._follow_placement())
         if self.stage.watches:
             peers = [member.node for member in self.ring.members if member.node != self.me]
             self._beliefs = BeliefProbe(self, self._design.belief, peers)
             self.later(self._beliefs.run())
         self._rows = SavedRowsProbe(self, yours.disk, yours.store)
         self._rows.begin(2 * DISK_EVENTS_MAX)
+
+    async def _follow_placement(self) -> None:
+        if self.stage.places and not await report_placement(self):
+            return
+        members = tuple(member.node for member in self.ring.members)
+        self._checksums = ChecksumProbe(
+            self, self._values, self.placed if self.stage.places else lambda _: members
+        )
+        await self._checksums.begin()
 
     def load(self) -> type[StageNode]:
         super().load()
@@ -92,6 +103,8 @@ class ProbedHost(NodeHost):
         values, before = sorted(copy.values) if copy else [], self._values.pop(key, [])
         if values:
             self._values[key] = values
+        if self._checksums is not None and values != before:
+            self._checksums.count(key)
         if self._rows is not None:
             self._rows.touch(text_of(key))
         if self.op or values != before:

@@ -16,7 +16,8 @@ KEYS_AT_ONCE = 20
 """After this many, a real node looks at its messages. A method may build its whole ring for each key."""
 
 
-async def report_placement(host: Host) -> None:
+async def report_placement(host: Host) -> bool:
+    """Return False if the method never returns."""
     answers: list[tuple[NodeId, ...]] = []
     step = len(SAMPLE_KEYS) if host.simulated else KEYS_AT_ONCE
     for start in range(0, len(SAMPLE_KEYS), step):
@@ -26,9 +27,10 @@ async def report_placement(host: Host) -> None:
             answers += unnoticed(host, partial(_answers, host, SAMPLE_KEYS[start : start + step]))
         except Endless as endless:
             host.fault(endless.error)
-            return
+            return False
     lists = {answer: number for number, answer in enumerate(dict.fromkeys(answers))}
     host.note(Placed, tuple(lists), tuple(lists[answer] for answer in answers))
+    return True
 
 
 def _answers(host: Host, keys: Sequence[Key]) -> list[tuple[NodeId, ...]]:

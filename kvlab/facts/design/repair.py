@@ -6,12 +6,14 @@ kvlab can't know which method compares replicas. So it counts all calls in the b
 from __future__ import annotations
 
 from collections.abc import Mapping
+from itertools import combinations
 from typing import NamedTuple
 
 import msgspec
 
 from kvlab import stages
 from kvlab.copies import Key
+from kvlab.facts.server_phrases import number_of
 from kvlab.messages import NodeId
 from kvlab.trace.cluster_state import Holdings, Model
 from kvlab.trace.design_state import Repair, Traffic, Way
@@ -48,6 +50,9 @@ class ReplicaRepair(msgspec.Struct, frozen=True):
     agreed: tuple[Difference, ...]  # the key that was asked for, if its replicas have the same
     compared: int  # how many keys
     complete: bool  # False: the servers have more keys than the model remembers
+    differing_pairs: (
+        tuple[tuple[NodeId, NodeId], ...] | None
+    )  # of running servers, by all keys. None: not known yet
     repair: Repair | None  # the last one, unless there was a write or a fault since
     cost: Cost  # of that repair, between the servers that took part. Without one, of all until now
 
@@ -66,6 +71,7 @@ def repair_of(model: Model, first: Key) -> ReplicaRepair:
         agreed=tuple(one for one in each if one.key == first and not one.differ),
         compared=len(compared),
         complete=len(compared) == len(keys) and all(one.complete for one in held.values()),
+        differing_pairs=_differing_pairs(model),
         repair=repair,
         cost=cost,
     )
@@ -77,6 +83,14 @@ def _replicas(key: Key, replicas: tuple[NodeId, ...], held: Mapping[NodeId, Hold
     values = {name: held[name].values(key) for name in members if name not in unknown}
     extra = {name: one.values(key) for name, one in held.items() if name not in members and key in one.items}
     return Difference(key, values, unknown, extra if members else {})
+
+
+def _differing_pairs(model: Model) -> tuple[tuple[NodeId, NodeId], ...] | None:
+    running = sorted((name for name, node in model.nodes.items() if node.state == "up"), key=number_of)
+    if len(running) < 2 or not set(running) <= model.design.sums.keys():
+        return None
+    sums = {name: dict(model.design.sums[name].sums) for name in running}
+    return tuple((a, b) for a, b in combinations(running, 2) if sums[a].get(b) != sums[b].get(a))
 
 
 def _last_repair(model: Model) -> tuple[Repair | None, Cost]:

@@ -123,9 +123,21 @@ def of_differences(found: ReplicaRepair) -> str:
     among = keys if found.complete else f"the {keys} that kvlab remembers"
     if found.differences:
         return f"The replicas differ in {len(found.differences)} of {among}."
+    if not found.complete and found.differing_pairs is not None:
+        return _of_pairs(found.differing_pairs)
     if not found.compared:
         return "No server has a key to compare." if found.complete else "kvlab can compare no key."
     return f"The replicas agree on {among}." + ("" if found.complete else " Others may differ.")
+
+
+def _of_pairs(pairs: tuple[tuple[NodeId, NodeId], ...]) -> str:
+    if not pairs:
+        return "The running replicas agree on all their keys."
+    everywhere = set.intersection(*map(set, pairs))
+    if len(everywhere) == 1:
+        others = [node for pair in pairs for node in pair if node not in everywhere]
+        return f"{names(everywhere)} differs from {names(others)}."
+    return f"{names(pairs[0])} differ." if len(pairs) == 1 else f"{len(pairs)} pairs of replicas differ."
 
 
 def of_repair(found: ReplicaRepair) -> str:

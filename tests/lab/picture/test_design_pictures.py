@@ -245,7 +245,9 @@ def test_back_at_the_servers_the_sentence_is_about_them(shown):
 def test_what_the_lab_has_forgotten_is_not_said_to_be_missing_or_equal(shown):
     flood = MILK, "load 400/s for 500ms fill=order:", "get cart:42"
     assert shown(5, *flood, "show clocks")[1].startswith("kvlab remembers only each server's last 64 keys")
-    assert shown(5, *flood, "show trees")[1].endswith("that kvlab remembers. Others may differ.")
+    assert shown(5, *flood, "show trees")[1] == "The running replicas agree on all their keys."
+    missed = "kill n4", MILK, "restart n4", flood[1], "show trees"
+    assert shown(5, *missed)[1] == "n4 differs from n2 and n5."
 
 
 def test_background_calls_keep_off_a_request(tmp_path):

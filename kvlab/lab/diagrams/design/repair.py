@@ -50,7 +50,9 @@ def _differences(scene: Scene, found: ReplicaRepair, width: int, rows: int) -> I
         padded = (span for cell in cells for span in (*cell, Span(" " * (column - length(cell)))))
         return [label, Span(" " * (KEY_COLUMNS - length([label]))), *padded]
 
-    color = BAD if found.differences else GOOD if found.complete else TEXT
+    color = GOOD if found.complete or found.differing_pairs == () else TEXT
+    if found.differences or (found.differing_pairs and not found.complete):
+        color = BAD
     yield [Span(fit(sentences.of_differences(found), width), color, bold=True)]
     yield row(Span(""), ([_name(server)] for server in servers))
     counts = (server.had_keys if server.state == "down" else server.node.keys for server in servers)
