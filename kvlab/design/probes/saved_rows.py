@@ -75,7 +75,9 @@ class SavedRowsProbe:
             if not isinstance(table := dict.get(self._disk, row), dict):
                 continue
             yield _name(row), table
-            for name, inner in table.items() if len(table) <= INNER_TABLES_MAX else ():
+            if len(table) > INNER_TABLES_MAX:
+                continue
+            for name, inner in table.items():
                 if isinstance(inner, dict):
                     yield f"{_name(row)}[{in_detail(name)}]", inner
 
