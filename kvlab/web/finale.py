@@ -14,8 +14,8 @@ from msgspec.structs import replace
 
 from kvlab import stages
 from kvlab.course.exercise_interface import exercise, mydb
+from kvlab.course.finale.check_groups import passed_groups
 from kvlab.course.finale.final_fuzz import LAST_CHAPTER, LAST_STEP, SEEDS, Survived, cluster_of
-from kvlab.course.finale.last_days import last_days
 from kvlab.course.finale.result_image import Card, design_card, drawn, parts_of
 from kvlab.errors import KvlabError, UserError
 from kvlab.explain.pipeline import Recording, collecting_recordings
@@ -118,7 +118,7 @@ class Finale(Workbench):
         return {"headline": run.headline, "run": view, "scenario": run.plan.text()}
 
     def card(self) -> dict[str, Any]:
-        """Return the card as `svg`, its number of `days`, and which of the `last_days` it has survived."""
+        """Return the card as `svg`, its number of `days`, and its badges as `passed_groups`."""
         if self._has_failed or not self._is_over:
             return {"problem": "This isn't a pass. A run has failed, or the attack isn't over."}
         if self._tally.inconclusive:
@@ -127,5 +127,5 @@ class Finale(Workbench):
         if own := self._config.own_code:
             card = Card(survived.days, survived.struck, parts_of(LAST_CHAPTER, own), command)
         else:
-            card = design_card(survived, self._text, self._config.nodes, command, last_days(self.file))
-        return {"svg": drawn(card), "days": card.survived, "last_days": card.last_days}
+            card = design_card(survived, self._text, self._config.nodes, command, passed_groups(self.file))
+        return {"svg": drawn(card), "days": card.survived, "passed_groups": card.passed_groups}

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from kvlab.cli import fuzz, main
 from kvlab.course.curriculum import FINALE
 from kvlab.course.exercise_interface import exercise, mydb
-from kvlab.course.finale import final_fuzz, last_days
+from kvlab.course.finale import check_groups, final_fuzz
 from kvlab.course.workspace import PROGRESS, Workspace
 from kvlab.fuzz.search import search
 from kvlab.web import finale
@@ -21,7 +21,7 @@ from kvlab.web.cluster import fuzz_playback, simulation
 pytestmark = pytest.mark.long
 
 OURS = mydb(9).project.solution_file.read_text(encoding="utf-8")
-LAST_DAYS = {"new disk": False, "sixth server": True, "delete": False}
+PASSED_GROUPS = {"new disk": False, "sixth server": True, "delete": False}
 """Of that file. test_grows.py runs their checks."""
 PROMISES_NOTHING = "\n    promises = survives = []\n"
 FORGETFUL = f"""
@@ -48,8 +48,8 @@ def runs(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(finale, "search", short)
     monkeypatch.setattr(finale, "SEEDS", [1])
-    monkeypatch.setattr(finale, "last_days", lambda _: LAST_DAYS)
-    monkeypatch.setattr(last_days, "last_days", lambda _: LAST_DAYS)
+    monkeypatch.setattr(finale, "passed_groups", lambda _: PASSED_GROUPS)
+    monkeypatch.setattr(check_groups, "passed_groups", lambda _: PASSED_GROUPS)
     monkeypatch.setattr(fuzz, "search", short)
     monkeypatch.setattr(fuzz, "on_all_cores", lambda work, seeds, _: ([*work([seed])] for seed in seeds))
     monkeypatch.setattr(fuzz, "passes_elsewhere", lambda *_: False)
@@ -93,7 +93,7 @@ def test_terminal_and_site_draw_the_same_card_from_the_runs_with_faults(runs):
     assert [page.attack(), page.attack()] == [{"days": 0, "share": 0}, {"days": 1, "share": 0}]
     assert "svg" not in page.card()
     assert page.attack() == {"days": 1, "share": 1, "is_over": True}
-    assert page.card() == {"svg": svg, "days": 1, "last_days": LAST_DAYS}
+    assert page.card() == {"svg": svg, "days": 1, "passed_groups": PASSED_GROUPS}
     assert {"new disk not yet", "sixth server survived", "delete not yet"} <= shown
 
 

@@ -8,7 +8,7 @@ from kvlab.cli.progress.next_step import way_after
 from kvlab.course.curriculum import FINALE, Step, Stop, Track, way
 from kvlab.course.exercise_interface import exercise, mydb
 from kvlab.course.finale import finale_command
-from kvlab.course.finale.last_days import last_days
+from kvlab.course.finale.check_groups import passed_groups
 from kvlab.course.mydb import starting_file
 from kvlab.course.progress.file import PROGRESS
 from kvlab.course.projects.run_checks import run_checks
@@ -70,7 +70,7 @@ def test_the_terminal_offers_it_before_the_fuzzer_until_it_has_passed(mine):
 
 @pytest.mark.long
 def test_the_card_knows_which_days_our_chapter_9_survives():
-    days = last_days(mydb(9).project.solution_file)
+    days = passed_groups(mydb(9).project.solution_file)
     assert days == {"new disk": False, "sixth server": True, "delete": False}
 
 
@@ -82,5 +82,5 @@ def test_check_catches_the_mistake(name, mistake, tmp_path):
     assert check.outcome is (CheckOutcome.RAISED if "crashes" in mistake else CheckOutcome.FAILED)
 
 
-def test_each_check_of_a_day_has_a_planted_mistake():
-    assert [check.name for check in GROWS.project.checks if check.day] == [*BY_CHECK]
+def test_each_check_of_a_group_has_a_planted_mistake():
+    assert [check.name for check in GROWS.project.checks if check.group] == [*BY_CHECK]

@@ -71,9 +71,9 @@ async function drawPng(svg) {
 }
 
 /** Show the card that `Finale.card` has returned, and the button that downloads it. */
-export async function showCard({ svg, days, last_days }) {
+export async function showCard({ svg, days, passed_groups }) {
   const src = URL.createObjectURL(await drawPng(svg));
-  const each = Object.entries(last_days).map(
+  const each = Object.entries(passed_groups).map(
     ([day, isSurvived]) => `${day}: ${isSurvived ? "survived" : "not yet"}. `,
   );
   const alt = `My database survived ${days} bad days. ${each.join("")}${bookName()}, ${bookAddress()}`;

@@ -4,7 +4,7 @@ import { way } from "../path.js";
 import { buildKey } from "../track.js";
 import { EXERCISES } from "../work.js";
 import { CaseExercise } from "./case-exercise.js";
-import { GrowsExercise } from "./grows-exercise.js";
+import { OptionalExercise } from "./optional-exercise.js";
 import { MydbExercise } from "./mydb-exercise.js";
 import { opensEditor, PieceExercise } from "./piece-exercise.js";
 import { ProjectExercise } from "./project-exercise.js";
@@ -16,7 +16,7 @@ function keyInAddress() {
 }
 
 function kindOf(key) {
-  if (key === GROWS) return GrowsExercise;
+  if (key === GROWS) return OptionalExercise;
   if (MYDB.includes(key)) return MydbExercise;
   if (CASES.includes(key)) return CaseExercise;
   return PROJECTS.includes(key) ? ProjectExercise : PieceExercise;

@@ -60,12 +60,12 @@ class Card(msgspec.Struct, frozen=True):
     """The command that made the card."""
     middle: tuple[str, str] | None = None
     """The two lines inside the ring. Without them, it says how many parts are the reader's."""
-    last_days: Mapping[str, bool] = {}
-    """The three bad days of mydb-grows, and whether the file has survived each. Pieces have none."""
+    passed_groups: Mapping[str, bool] = {}
+    """Each group of the checks of mydb-grows, and whether the file passes it. Pieces have none."""
 
 
 def design_card(
-    survived: Survived, text: str, nodes: int, command: str, last_days: Mapping[str, bool]
+    survived: Survived, text: str, nodes: int, command: str, passed_groups: Mapping[str, bool]
 ) -> Card:
     """Return the card of a file. No run shows which ideas are in it, so the ring has only its servers."""
     ours = "\n".join(example(name).read_text(encoding="utf-8") for name in AFTER_CHAPTER)
@@ -74,7 +74,9 @@ def design_card(
     own = len([line for line in lines if line not in known])
     whose = f"{own:,} not in the book" if own else "all from the book"
     servers = {f"server n{number}": "mine" for number in range(1, nodes + 1)}
-    return Card(survived.days, survived.struck, servers, command, (f"{len(lines):,} lines", whose), last_days)
+    return Card(
+        survived.days, survived.struck, servers, command, (f"{len(lines):,} lines", whose), passed_groups
+    )
 
 
 def parts_of(stage: int, own: OwnCode) -> dict[str, str]:
@@ -113,7 +115,7 @@ def drawn(card: Card) -> str:
             f"src: url(data:font/woff2;base64,{b64encode(LETTERS.read_bytes()).decode()}) }}</style>",
             f'<rect width="{WIDTH}" height="{HEIGHT}" fill="{GROUND}"/>',
             *_story(card),
-            *_last_days(card.last_days),
+            *_badges(card.passed_groups),
             *_ring(card.parts),
             *_middle(card),
             "</svg>\n",
@@ -138,15 +140,15 @@ def _story(card: Card) -> Iterator[str]:
     yield _text(56, 292, f"{days}.", 52, 800, letter_spacing="-1.5")
     happened = [(what, count) for what in BLOWS if (count := card.struck.get(what))]
     for row, (what, count) in enumerate(happened):
-        y = 350 + row * 38 if card.last_days else 362 + row * 44
+        y = 350 + row * 38 if card.passed_groups else 362 + row * 44
         yield _face(56, y - 20, what)
         yield _text(114, y, f"<tspan {BOLD}>{count:,}</tspan> {BLOWS[what][count != 1]}", 24, fill=MUTED)
     yield _text(56, 582, escape(card.command), 17, fill=MUTED, font_family="Menlo, Consolas, monospace")
 
 
-def _last_days(days: Mapping[str, bool]) -> Iterator[str]:
-    """Draw a badge for each of the three days. One that the file doesn't survive is dashed."""
-    for index, (name, is_survived) in enumerate(days.items()):
+def _badges(groups: Mapping[str, bool]) -> Iterator[str]:
+    """Draw a badge for each group of checks. One that the file doesn't pass is dashed."""
+    for index, (name, is_survived) in enumerate(groups.items()):
         x, y = 56 + index * (BADGE_W + 12), 492
         if is_survived:
             look, said, ink = f'fill="{PAPER}" stroke="{INK}" stroke-width="2.5"', "survived", INK

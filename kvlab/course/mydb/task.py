@@ -36,8 +36,8 @@ class TaskCheck(CheckSpec, frozen=True):
     """The constants and functions of our file that the last tip shows."""
     until: int = 0
     """The last chapter that checks it again. The finale counts as a part of chapter 9. 0: none does."""
-    day: str = ""
-    """The finale's bad day that it belongs to, as the card calls it."""
+    group: str = ""
+    """The card has a badge with this name, for a file that passes all checks of the group."""
 
 
 class _TaskFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True):

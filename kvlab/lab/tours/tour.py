@@ -26,7 +26,7 @@ from msgspec.structs import replace
 from kvlab import stages
 from kvlab.config import ClusterConfig
 from kvlab.config_check import checked
-from kvlab.lab.tours.bad_days import bad_day_of
+from kvlab.lab.tours.chapter_tours import chapter_tour_of
 from kvlab.lab.tours.definitions import PLAIN, SUMMARY, TOURS, TourPlan, TourStep
 from kvlab.lab.tours.expectations import Expectation, Mismatch
 from kvlab.lab.tours.placeholders import placeholders_of
@@ -104,7 +104,7 @@ class Tour:
 
     def _choose_for_a_design(self, model: Model) -> None:
         if self.stage not in TOURS:
-            self._follow(bad_day_of(model) or PLAIN)
+            self._follow(chapter_tour_of(model) or PLAIN)
 
     def offer(self, model: Model) -> Offer:
         """Return the next step, for the cluster as it is now."""

@@ -8,8 +8,8 @@ from kvlab.course.mydb.checks import (
     cap,
     clocks,
     gossip,
-    grows,
     hashmap,
+    lifecycle,
     merkle,
     quorum,
     replication,
@@ -22,7 +22,9 @@ from kvlab.course.projects.fuzz_checks import random_runs
 from kvlab.course.projects.harness import CheckFailed, Visit
 from kvlab.course.projects.project import CheckKind, CheckSpec
 
-STEPS = dict(enumerate((hashmap, cap, ring, replication, quorum, clocks, gossip, sloppy, merkle, grows), 1))
+STEPS = dict(
+    enumerate((hashmap, cap, ring, replication, quorum, clocks, gossip, sloppy, merkle, lifecycle), 1)
+)
 
 
 def run_check(harness: Harness, check: CheckSpec, *, shrinks: bool) -> None:

@@ -75,13 +75,13 @@ class FinalePage(LateLessonPage):
         for block in self.fixed:
             command = block.text if isinstance(block, Code) else ""
             if command.startswith(f"$ kvlab watch {GROWS}") and self._context.reader.track is Track.MYDB:
-                yield self._grows_button()
+                yield self._optional_step_button()
             elif command.startswith(f"$ {finale_command(Track.MYDB, {})}"):
                 yield Button("Attack my database", CallPage(self._attack))
             yield block
         yield navigation_buttons.end_of_lesson(self._context.reader.way(FINALE))
 
-    def _grows_button(self) -> Button:
+    def _optional_step_button(self) -> Button:
         you = self._context.reader
         is_done = (GROWS, "build") in you.noted
         about = "✓ Your file has passed." if is_done else "It's optional."

@@ -6,8 +6,8 @@ from collections.abc import Sequence
 
 from kvlab.course.mydb.check_thresholds import MOVE_S, OUTAGE_S, REPAIR_S
 from kvlab.course.mydb.checks.clocks import require_contexts
-from kvlab.course.mydb.checks.grows.new_disk import CARTS
 from kvlab.course.mydb.checks.handoff import leave_hints
+from kvlab.course.mydb.checks.lifecycle.disk_replacement import CARTS
 from kvlab.course.mydb.harness import CART, Harness, Run, rule_forbids, side_condition
 from kvlab.explain import violation as v
 

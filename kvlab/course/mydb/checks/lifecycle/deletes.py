@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from kvlab.course.mydb.check_thresholds import NOTICE_S, OUTAGE_S
 from kvlab.course.mydb.checks.clocks import require_contexts
-from kvlab.course.mydb.checks.grows.new_disk import HEALED_MS
 from kvlab.course.mydb.checks.handoff import HANDOFF_MS, leave_hints
+from kvlab.course.mydb.checks.lifecycle.disk_replacement import HEALED_MS
 from kvlab.course.mydb.checks.merkle import REPAIR_MS
 from kvlab.course.mydb.harness import EMPTY, Harness, Run, rule_forbids, side_condition, to_do
 from kvlab.explain import violation as v

@@ -12,7 +12,7 @@ from kvlab.lab.book.pages.mydb.page import MydbPage
 from kvlab.lab.book.shared_state import BookContext
 
 
-class GrowsPage(MydbPage):
+class OptionalStepPage(MydbPage):
     def __init__(self, context: BookContext, mine: Workspace, of: ProjectExercise) -> None:
         super().__init__(context, mine, of)
         self.keys |= {"s": ("skip", self._leave)}  # the book's own key would skip the whole finale

@@ -13,7 +13,7 @@ from kvlab.design.loader import declared
 from kvlab.lab.defaults import default_config
 from kvlab.lab.drivers.piped_input import ScriptedDriver
 from kvlab.lab.plain_text import Plain
-from kvlab.lab.tours.bad_days import BAD_DAYS
+from kvlab.lab.tours.chapter_tours import CHAPTER_TOURS
 from kvlab.lab.tours.definitions import PLAIN
 from kvlab.world.sim import SimWorld
 from tests.lab.headless_lab import Reader
@@ -62,7 +62,7 @@ def test_our_file_opens_on_its_picture_and_gets_through_its_bad_day(saved, step)
         assert reader.model.shown.what == PICTURES[step - 1]
         assert reader.model.placed or step < 3
         *taken, _ = reader.offers()
-        assert [one.text for one in taken] == [one.text for one in BAD_DAYS[FILES[step - 1].step].steps]
+        assert [one.text for one in taken] == [one.text for one in CHAPTER_TOURS[FILES[step - 1].step].steps]
         assert any(LAST_SENTENCES[step - 1] in sentence for sentence in reader.said[-6:]), reader.said[-6:]
         assert reader.tour.offer(reader.model).ending.endswith(f"kvlab check {FILES[step - 1].step}")
 
@@ -102,4 +102,4 @@ def test_each_step_has_a_row_and_starts_as_many_nodes_as_its_task(saved):
 
 
 def test_each_step_leaves_room_for_its_number_in_80_columns():
-    assert max(len(step.text) for day in BAD_DAYS.values() for step in day.steps) <= 60
+    assert max(len(step.text) for tour in CHAPTER_TOURS.values() for step in tour.steps) <= 60

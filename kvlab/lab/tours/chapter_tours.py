@@ -23,7 +23,7 @@ SLACK = 2
 """How many times its task's limit a wait may take, because a real machine may be slow."""
 
 
-class BadDay(msgspec.Struct, frozen=True):
+class ChapterTour(msgspec.Struct, frozen=True):
     steps: tuple[TourStep, ...]
     features: tuple[str, ...] = ()  # that its steps or its picture need
     replicas: int = 0  # how many of the cart's replicas its steps name. Then they also name one other server
@@ -43,22 +43,22 @@ CUT_OFF = f"partition {FIRST} | others"
 OTHER_CARTS = "load 100/s for 300ms fill=order: value=eggs"
 
 # fmt: off
-BAD_DAYS = {
-    "mydb-1": BadDay((
+CHAPTER_TOURS = {
+    "mydb-1": ChapterTour((
         step("Kill n1, your only server.", "kill n1"),
         step("Restart it. Is Ann's milk still there?", "restart n1", "get cart:42"),
         step(f"Ben saves {CARTS_MAX} other carts. Is there room for all?",
             *(f"put cart:{number + 1} eggs as ben" for number in range(CARTS_MAX))),
         step("Ann opens her cart again. What does she get?", "get cart:42"),
     )),
-    "mydb-2": BadDay((
+    "mydb-2": ChapterTour((
         step("Cut n3 off. Can Ann add bread at n1?", CUT_N3, "put cart:42 milk,bread via n1"),
         step("Ben is at n3. What does he see?", "get cart:42 via n3 as ben"),
         step("Can Ben add eggs there?", "put cart:42 milk,eggs via n3 as ben"),
         step(f"Heal the network, and wait {AGREE_S} s. Which cart does Ann get?",
             "heal", f"wait {AGREE_S}s", "get cart:42 via n1"),
     )),
-    "mydb-3": BadDay(features=("places",), replicas=1, steps=(
+    "mydb-3": ChapterTour(features=("places",), replicas=1, steps=(
         step("100 more customers save a cart. Which servers get them?",
             "load 200/s for 500ms fill=order: value=eggs", "show ring of cart:42"),
         step("Ben asks another server for the cart. What does he get?", f"{READ} as ben"),
@@ -66,12 +66,12 @@ BAD_DAYS = {
         TourStep("Restart it, and add a server. How many carts must move?", ("add {new}", "wait 500ms"),
             setup=(f"restart {FIRST}",)),
     )),
-    "mydb-4": BadDay(features=("places",), replicas=2, steps=(
+    "mydb-4": ChapterTour(features=("places",), replicas=2, steps=(
         step("Kill the cart's first replica. Can Ann still read it?", f"kill {FIRST}", READ),
         step("Kill the second one too. Can she read it now?", f"kill {SECOND}", READ),
         step("Restart only the second one. Can Ann add bread?", f"restart {SECOND}", BREAD),
     )),
-    "mydb-5": BadDay(features=("places",), replicas=2, steps=(
+    "mydb-5": ChapterTour(features=("places",), replicas=2, steps=(
         step("Kill the cart's first replica. Can Ann add bread?", f"kill {FIRST}", BREAD),
         step("Restart it, and kill the second. What does Ann read?",
             f"restart {FIRST}", f"kill {SECOND}", READ),
@@ -79,7 +79,7 @@ BAD_DAYS = {
         TourStep("Cut the first replica off. Can Ben add eggs there?",
             (CUT_OFF, f"put cart:42 milk,bread,eggs via {FIRST} as ben"), setup=("show quorum",)),
     )),
-    "mydb-6": BadDay((
+    "mydb-6": ChapterTour((
         step("Ben opens the cart too, at another server.", "get cart:42 via n2 as ben"),
         step("Ann adds bread. What do the servers save about it?", "put cart:42 milk,bread"),
         step("Ben adds eggs to the cart that he saw. Does the bread stay?",
@@ -87,7 +87,7 @@ BAD_DAYS = {
         step("Ann opens the cart. What does she get?", "get cart:42"),
         step("Ann saves milk, bread and eggs. What does that replace?", "put cart:42 milk,bread,eggs"),
     )),
-    "mydb-7": BadDay(features=("places", "watches"), replicas=2, steps=(
+    "mydb-7": ChapterTour(features=("places", "watches"), replicas=2, steps=(
         TourStep(f"Kill the cart's first replica. Who notices within {NOTICE_S} s?",
             (f"kill {FIRST}", NOTICE), setup=(READ,)),
         step("Kill the second one too.", f"kill {SECOND}", NOTICE),
@@ -95,7 +95,7 @@ BAD_DAYS = {
         TourStep("Restart both. Which servers notice that?",
             (f"restart {FIRST}", f"restart {SECOND}", NOTICE), setup=("show gossip",)),
     )),
-    "mydb-8": BadDay(features=("places",), replicas=2, steps=(
+    "mydb-8": ChapterTour(features=("places",), replicas=2, steps=(
         TourStep(f"Kill two of the cart's replicas, and wait {NOTICE_S} s.",
             (f"kill {FIRST}", f"kill {SECOND}", NOTICE), setup=(READ,)),
         step("Can Ann add bread? Which servers store it?", BREAD, expects=(SAVED,)),
@@ -105,7 +105,7 @@ BAD_DAYS = {
             until(f"cart:42 at {SECOND} = milk,bread", HANDOFF_S),
             until(f"cart:42 at {OTHER} = missing", HANDOFF_S)),
     )),
-    "mydb-9": BadDay(features=("places",), replicas=2, steps=(
+    "mydb-9": ChapterTour(features=("places",), replicas=2, steps=(
         step("30 more customers save a cart. Do the replicas agree?",
             OTHER_CARTS, "wait 500ms", "show trees"),
         # The write follows the cut at once. Then no server has noticed it, and a hint is unlikely.
@@ -115,7 +115,7 @@ BAD_DAYS = {
         step("Heal the network. Does it get the bread? At what cost?",
             "heal", until(f"cart:42 at {FIRST} = milk,bread", REPAIR_S)),
     )),
-    "mydb-grows": BadDay(features=("places", "deletes"), replicas=1, steps=(
+    "mydb-grows": ChapterTour(features=("places", "deletes"), replicas=1, steps=(
         TourStep("Ann adds bread through the first replica.", (f"put cart:42 milk,bread via {FIRST}",),
             setup=(OTHER_CARTS, f"get cart:42 via {FIRST}"), expects=(SAVED,)),
         step("Give that server an empty disk. Does it fill up again?",
@@ -132,7 +132,7 @@ BAD_DAYS = {
 # fmt: on
 
 
-def bad_day_of(model: Model) -> TourPlan | None:
+def chapter_tour_of(model: Model) -> TourPlan | None:
     """Return the tour of this cluster's file. None: it's no chapter's, or the tour can't run on it.
 
     Only the first write makes the file name the cart's replicas, so ask again after that.
@@ -140,10 +140,10 @@ def bad_day_of(model: Model) -> TourPlan | None:
     stage, nodes = stages.find(model.config.stage), model.config.nodes
     if not stage.calls or (file := mydb_file(stage.file)) is None or nodes != file.nodes:
         return None
-    day, named = BAD_DAYS[file.step], model.placed.get(CART)
-    if not set(day.features) <= set(stage.features):
+    tour, named = CHAPTER_TOURS[file.step], model.placed.get(CART)
+    if not set(tour.features) <= set(stage.features):
         return None
-    if day.replicas and named is not None and not day.replicas <= len(named) < nodes:
+    if tour.replicas and named is not None and not tour.replicas <= len(named) < nodes:
         return None
     return _plan(file, watches=stage.watches)
 
@@ -158,6 +158,6 @@ def _plan(file: MydbFile, *, watches: bool) -> TourPlan:
         opening = replace(opening, setup=(*heard, MILK), lines=("wait 100ms", f"show {file.picture}"))
     return TourPlan(
         opening=opening,
-        steps=BAD_DAYS[file.step].steps,
+        steps=CHAPTER_TOURS[file.step].steps,
         ending=f"That was one bad day. Now break it yourself.\nThe checks try more: kvlab check {file.step}",
     )

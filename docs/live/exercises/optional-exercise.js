@@ -3,7 +3,7 @@ import { element } from "../game/elements.js";
 import { link } from "../ways.js";
 import { MydbExercise } from "./mydb-exercise.js";
 
-export class GrowsExercise extends MydbExercise {
+export class OptionalExercise extends MydbExercise {
   isFurther = true;
   words = { file: "the finale", day: "first bad day", back: "Back to the finale" };
 

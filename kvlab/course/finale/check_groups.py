@@ -1,0 +1,22 @@
+"""Which groups of mydb-grows's checks a file passes. The checks run anew: a note of a pass doesn't count."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from kvlab.course.mydb.task import task
+from kvlab.course.projects.project import MYDB_STEPS
+from kvlab.course.projects.run_checks import run_checks
+
+
+def passed_groups(path: Path) -> dict[str, bool]:
+    """Return whether this file passes all checks of each group, by the group's name. Raises PieceError."""
+    optional_step = task(len(MYDB_STEPS))
+    checks_of: dict[str, list[str]] = {}
+    for check in optional_step.checks:
+        if check.group:
+            checks_of.setdefault(check.group, []).append(check.name)
+    return {
+        group: all(check.passed for check in run_checks(optional_step, path, only=names, shrinks=False))
+        for group, names in checks_of.items()
+    }
