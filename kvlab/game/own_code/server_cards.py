@@ -25,6 +25,8 @@ from kvlab.trace import events
 
 KEYS_NAMED = 5
 """With more keys than this, a card only counts them."""
+ENDED = ("dead", "removed")
+"""The troubles of a node that has no process."""
 
 
 class Cards:
@@ -44,11 +46,12 @@ class Cards:
         troubles, cards = troubles_at(self._findings.record, position), []
         for node, variables in state.items():
             values = siblings_in(variables.get(self._findings.place, MISSING))
+            ended = troubles[node] if troubles.get(node) in ENDED else ""
             if self._findings.record.is_partial:
-                cards.append(Card(node, troubles.get(node) != "dead", "", (), hidden=True))
-            elif troubles.get(node) == "dead":
-                notes = (f"its disk has {' and '.join(values)}",) if values else ()
-                cards.append(Card(node, False, "dead", (), notes))
+                cards.append(Card(node, not ended, ended, (), hidden=True))
+            elif ended:
+                notes = (f"its disk has {' and '.join(values)}",) if values and ended == "dead" else ()
+                cards.append(Card(node, False, ended, (), notes))
             else:
                 card = Card(node, True, self._role(node), values, trouble=troubles.get(node, ""))
                 cards.append(
@@ -106,13 +109,15 @@ class Cards:
 
 
 def troubles_at(record: Record, position: Position) -> dict[str, str]:
-    """Return which nodes are "dead", "paused" or "cut off"."""
+    """Return which nodes are "dead", "removed", "paused" or "cut off"."""
     stopped: dict[str, str] = {}
     cut_off: dict[str, str] = {}
     for _, event in record.events[: position.events]:
         match event:
-            case events.NodeKilled() | events.NodeDied() | events.NodeLeft():
+            case events.NodeKilled() | events.NodeDied():
                 stopped[event.node] = "dead"
+            case events.NodeLeft():
+                stopped[event.node] = "removed"
             case events.NodePaused():
                 stopped[event.node] = "paused"
             case events.NodeStarting() | events.NodeResumed():

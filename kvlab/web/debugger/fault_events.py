@@ -79,6 +79,9 @@ def _faults(selection: Selection) -> Iterator[_Fault]:
                 step = restarts.get((event.node, event.at_ms))
                 disk = with_which_disk(record.report, step) if step else ""
                 yield fault(f"restarts{disk}", "" if disk else "restart")
+            case events.NodeLeft():
+                has_stopped.discard(event.node)
+                yield fault("is removed", "are removed")
             case events.NodePaused():
                 yield fault("is paused", "are paused")
             case events.NodeResumed():

@@ -54,7 +54,7 @@ class Row(msgspec.Struct, frozen=True, kw_only=True):
     receivers: tuple[Receiver, ...] = ()
     cells: tuple[Cell, ...] = ()
     troubles: dict[str, str] = {}
-    """The nodes that are "dead", "paused" or "cut off"."""
+    """How to draw a node's lifeline: "dead", "paused" or "cut off". A removed node's is like a dead one's."""
     is_wrong: bool = False
 
 

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from kvlab.explain.recording.record import Record
 from kvlab.explain.text import times
-from kvlab.game.own_code.server_cards import troubles_at
+from kvlab.game.own_code.server_cards import ENDED, troubles_at
 from kvlab.text.cells import without_controls
 from kvlab.web.debugger.diagram_events import Copy, Event, sentence_of
 from kvlab.web.debugger.schema import Cell, Diagram, Row, RowKind
@@ -86,7 +86,10 @@ def _row(event: Event, key: str, record: Record, step_of: Mapping[Stop, int]) ->
         node=event.node,
         receivers=tuple(event.receivers),
         cells=tuple(_cell(copy, key, step_of[copy.stop]) for copy in event.copies),
-        troubles=troubles_at(record, position),
+        troubles={
+            node: "dead" if trouble in ENDED else trouble
+            for node, trouble in troubles_at(record, position).items()
+        },
         is_wrong=event.is_wrong,
     )
 

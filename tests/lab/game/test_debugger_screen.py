@@ -72,6 +72,16 @@ def test_first_screen_tells_the_failure_once_and_has_the_values_and_the_keys(tmp
     ]
 
 
+def test_removed_server_is_not_called_dead(tmp_path):
+    owners = "@kvlab.replicas\n    def owners(self, key):\n        return self.nodes"
+    view = Session(
+        tmp_path,
+        {"async def unused(self):\n        pass": owners},
+        STALE.replace("kill n3", "kill n3\nremove n3"),
+    ).view
+    assert any("n3 removed" in row for row in screen(view))
+
+
 def test_long_line_of_code_is_not_cut(tmp_path):
     session = Session(tmp_path, {"return found": f"return found{' or None' * 20} or 'end'"})
     assert "".join(screen(session.view)).count("None") >= 20

@@ -216,3 +216,18 @@ def test_rows_follow_the_clock_and_each_box_is_what_its_server_has_at_its_step(l
         assert frames[row["step"]]["row"] == number
         for cell in row["cells"]:
             assert copies(frames[cell["step"]])[cell["node"]] == cell["text"]
+
+
+def test_removed_server_is_not_called_dead():
+    owners = "@kvlab.replicas\n    def owners(self, key):\n        return self.nodes"
+    run = Run.of(
+        "kill n3\nwait 1ms\nremove n3\nput cart milk via n1\nexpect get cart via n1 = bread",
+        {"async def unused(self):\n        pass": owners},
+    )
+    frames = run.frames()
+    troubles = [
+        server["trouble"] for frame in frames for server in frame["servers"] if server["node"] == "n3"
+    ]
+    assert ("dead" in troubles, troubles[-1]) == (True, "removed")
+    assert run.row("n3 is removed")["troubles"] == {"n3": "dead"}, "its lifeline doesn't come back"
+    assert ": removed, with" in run.frame(len(frames) - 1, node="n3")["variables"]["title"]

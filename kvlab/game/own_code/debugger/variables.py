@@ -20,6 +20,7 @@ from kvlab.game.own_code.debugger.value_repr import full_text
 from kvlab.game.own_code.node_state import NodeState
 from kvlab.game.view_model import ServerVariables, VariableGroup
 from kvlab.text.cells import without_controls
+from kvlab.trace.events import NodeLeft
 
 BRIEF_ROOM, BRIEF_ROWS = 70, 8
 """Next to the code: about how many characters a value gets, and how many rows a group."""
@@ -41,14 +42,13 @@ class VariableLists:
 
     def of(self, node: str, place: Place, *, in_full: bool) -> ServerVariables:
         variables = self._state.at(place.moment).get(node, {})
-        is_down = node in self._state.down(place.moment)
         title = f"{node} at {place.moment.position.ms:.0f} ms"
+        if stop := self._state.down(place.moment).get(node):
+            title += f": {'removed' if isinstance(stop, NodeLeft) else 'dead'}, with what it has saved"
         groups = [*self._groups(node, place, variables, in_full)]
         if self._record.is_partial:
             groups.insert(0, VariableGroup("Note", (PARTIAL,)))
-        return ServerVariables(
-            node, f"{title}: dead, with what it has saved" if is_down else title, (*groups,)
-        )
+        return ServerVariables(node, title, (*groups,))
 
     def _groups(
         self, node: str, place: Place, variables: Variables, in_full: bool

@@ -109,7 +109,7 @@ def _server(card: Card, node: str, room: int) -> Line:
     color = node_color(card.name) if card.up else DEAD
     name = Span(f" {card.name} ", *((BACKGROUND, color) if card.name == node else (color, BACKGROUND)), True)
     has = "" if card.hidden or not card.up else fit("+".join(card.values) or "-", room)
-    trouble = card.trouble if card.up else "dead"
+    trouble = card.trouble if card.up else card.role or "dead"
     gap = " " if card.name == node else ""
     return [name, *with_foods(gap + has), Span(f"{' ' if has else ''}{trouble} " if trouble else " ", BAD)]
 
