@@ -147,14 +147,18 @@ def _stored(server: Server, box: Box) -> list[Line]:
 
 
 def _note(scene: Scene, server: Server, width: int) -> Line:
-    """Say that a replica is behind, or what has just happened to it."""
+    """Say that a replica is behind, or what has just happened to it.
+
+    A design's picture is only about the copies. A change of the members restarts all servers, and those with
+    another note would seem to be left out.
+    """
     if scene.design is not None and server.name in scene.design.extra.nodes:
         return [
             Span(first_that_fits(width, "stand-in" if scene.design.extra.stand_in else "no replica"), NOTE)
         ]
     if server.old:
         return [Span(first_that_fits(width, "old copy", "old"), BAD)]
-    mark = "" if server.state == "down" else scene.marks.get(server.name, "")
+    mark = "" if server.state == "down" or scene.design else scene.marks.get(server.name, "")
     return [Span(first_that_fits(width, mark), TEXT)]
 
 

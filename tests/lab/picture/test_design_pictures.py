@@ -140,6 +140,13 @@ def test_there_is_no_rule_for_requests_that_ask_different_servers(shown):
     assert (picture.count("not asked"), picture.count("the asker")) == (3, 1)
 
 
+def test_no_server_seems_left_out_when_all_have_restarted(shown):
+    picture, _ = shown(8, *TWO_DEAD, MILK, "show quorum", "add n6")
+    assert set(shown.film.marks) == {"n1", "n3", "n5"}
+    assert "stand-in" in picture
+    assert "restarted" not in picture
+
+
 # -- siblings --------------------------------------------------------------------------------------
 
 
