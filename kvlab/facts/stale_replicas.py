@@ -21,6 +21,7 @@ from kvlab.core.ring import Ring
 from kvlab.core.versions import newest
 from kvlab.messages import NodeId, RingSpec
 from kvlab.trace.cluster_state import KeptHint, Model
+from kvlab.trace.events import Removed, Stored
 
 Standing: TypeAlias = Literal[
     "current", "behind", "differs", "missing", "down", "unknown", "hint", "extra", "none"
@@ -43,6 +44,7 @@ class StoredCopy(msgspec.Struct):
     known: bool = True  # False: it may have the key, but hasn't reported it, or the model has forgotten it
     standing: Standing = "none"
     old: bool = False  # a later write has replaced one of its values
+    stands_in: bool = False  # in a design: it has the last write in place of a replica
 
     @property
     def nothing(self) -> bool:
@@ -149,7 +151,25 @@ def copies_of(model: Model, key: Key) -> KeyCopies:
     for one in stored:
         one.old = not set(one.values) <= set(values)
         one.standing = _standing(model, one, found, needs_one=bool(one.place) or stage.replicated)
+        one.stands_in = stage.calls and one.standing == "extra" and _stands_in(model, one, found)
     return found
+
+
+def _stands_in(model: Model, one: StoredCopy, of: KeyCopies) -> bool:
+    """A request has given the node a copy, it has the last write, and a replica is down or lacks that.
+
+    So an old hint that was never handed back doesn't count. Nor does the copy of a former replica.
+    """
+    requests = [op for op in model.operations.values() if op.key == of.key]
+    changes = [(op, event) for op in requests for event in op.events if isinstance(event, Stored | Removed)]
+    last = next((op.value for op, _ in reversed(changes) if op.kind != "get"), None)
+    was_asked = any(
+        isinstance(event, Stored) and event.node == one.node and one.node not in event.replicas
+        for _, event in changes
+    )
+    replicas = (other for other in of.stored if other.place)
+    is_owed = any(other.node in model.had or (other.known and last not in other.values) for other in replicas)
+    return was_asked and last in one.values and is_owed
 
 
 def _own_copies(model: Model, key: Key, replicas: tuple[NodeId, ...]) -> Iterator[StoredCopy]:

@@ -88,7 +88,7 @@ class ExtraCopies(NamedTuple):
 
     nodes: tuple[NodeId, ...]
     stand_in: bool
-    """The design watches for failures, and a replica doesn't have their values or is down."""
+    """The design watches for failures, and each has the last write in place of a replica."""
 
 
 def place_of(key: Key) -> float:
@@ -113,13 +113,8 @@ def placement_of(model: Model, preferred: NodeId | None = None) -> Placement | N
 
 def extra_copies(copies: KeyCopies, *, watches: bool) -> ExtraCopies:
     extra = [one for one in copies.stored if one.standing == "extra" and one.values]
-    values = {value for one in extra for value in one.values}
-    owed = (
-        one.standing == "down" or (one.known and not values <= set(one.values))
-        for one in copies.stored
-        if one.place
-    )
-    return ExtraCopies(tuple(one.node for one in extra), watches and any(owed))
+    stand_in = watches and bool(extra) and all(one.stands_in for one in extra)
+    return ExtraCopies(tuple(one.node for one in extra), stand_in)
 
 
 @lru_cache(maxsize=16)

@@ -216,6 +216,14 @@ def test_a_stand_in_that_deletes_too_early_or_never_is_shown(shown):
     assert len(re.findall(r"│ no replica │", picture)) == 2
 
 
+def test_an_old_hint_or_a_former_replica_is_no_stand_in(shown):
+    keeps_hints = {"await self.hand_back(peer)": "pass"}
+    _, said = shown(8, *TWO_DEAD, MILK, *BACK, "put cart:42 bread", edits=keeps_hints)
+    assert said.endswith("have bread. n1 and n3 have copies, but are not replicas.")
+    picture, _ = shown(7, *(f"put cart:{i} milk" for i in (0, 42)), "add n6", "get cart:0")
+    assert ("no replica" in picture, "stand-in" in picture) == (True, False)
+
+
 def test_the_table_of_replicas_also_has_a_stand_ins_copy(shown):
     picture, _ = shown(8, *TWO_DEAD, MILK, "show trees")
     assert re.search(r"cart:42 +\(milk\) +nothing +\(milk\) +nothing +milk", picture)
