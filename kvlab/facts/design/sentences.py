@@ -67,8 +67,12 @@ def of_versions(key: Key, versions: SavedVersions) -> str:
         having = [name for one in versions.copies if len(one.values or ()) == count for name in one.nodes]
         return f"{they(having, 'keeps', 'keep')} {count} values of {shown(key)} side by side, as siblings."
     having = [name for one in versions.copies if one.values for name in one.nodes]
-    if any(one.values is None and one.role != "no replica" for one in versions.copies):
+    unknown = [one for one in versions.copies if one.values is None and one.role != "no replica"]
+    if unknown and versions.forgets:
         return f"kvlab remembers only each server's last {ITEMS_MAX} keys. Some copies are unknown."
+    if unknown:  # they are starting, or have lost their power
+        nodes = [name for one in unknown for name in one.nodes]
+        return f"kvlab doesn't know what {they(nodes, 'has', 'have')} of {shown(key)}."
     if not having:
         return f"No server has a value of {shown(key)}."
     if len({one.values for one in versions.copies if one.values}) > 1:

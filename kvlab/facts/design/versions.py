@@ -8,7 +8,7 @@ from kvlab.copies import Key
 from kvlab.facts.stale_replicas import KeyCopies
 from kvlab.messages import NodeId
 from kvlab.trace import events as e
-from kvlab.trace.cluster_state import Model
+from kvlab.trace.cluster_state import ITEMS_MAX, Model
 from kvlab.trace.operation import TracedOperation
 
 SEPARATORS = (b":", b"/", b"|", b"#", b"_", b"-", b" ")
@@ -29,6 +29,7 @@ class SavedVersions(msgspec.Struct, frozen=True):
     op: TracedOperation | None
     sent: str | None  # the context that came with `op`
     returned: str | None
+    forgets: bool  # a server has more keys than the model remembers
 
     @property
     def siblings(self) -> SavedCopy | None:
@@ -50,7 +51,8 @@ def saved_versions(model: Model, copies: KeyCopies) -> SavedVersions:
     passed = [one for one in op.probed if isinstance(one, e.ContextPassed)] if op else []
     contexts = {one.by_client: one.shown for one in passed}
     found = (msgspec.structs.replace(copy, nodes=tuple(nodes)) for copy, nodes in alike.items())
-    return SavedVersions(tuple(found), op, contexts.get(True), contexts.get(False))
+    forgets = any(model.holdings(name).keys > ITEMS_MAX for name in model.nodes)
+    return SavedVersions(tuple(found), op, contexts.get(True), contexts.get(False), forgets)
 
 
 def _rows(model: Model, node: NodeId, key: Key) -> tuple[tuple[str, str], ...]:
