@@ -48,6 +48,31 @@ EXPIRES = """
             self.disk[key] = EMPTY
             self.index(key)
 """
+DISK_NUMBER_FROM_A_PEER = """
+    async def name_myself(self):
+        if ("disks", self.me) not in self.disk:
+            known = await self.each(self.peers, self.disks_of_caller, need=1)
+            self.disk["disks", self.me] = max(known.values()) + 1
+            for peer in self.peers:
+                self.send(peer, self.note_disks, self.disk["disks", self.me])
+        self.name = f"{self.me}.{self.disk['disks', self.me]}"
+
+    async def disks_of_caller(self):
+        return self.disk.get(("disks", self.caller), 0)
+
+    async def note_disks(self, number):
+        self.disk["disks", self.caller] = number
+"""
+MOVES_APART_FROM_HINTS = {
+    AT_THE_START: f"{AT_THE_START}\n        self.moving = set(self.hints) if 'n6' in self.nodes else set()",
+    "await self.call(peer, self.keep": "await self.call(peer, self.take if key in self.moving else self.keep",
+}
+TAKES_IF = """
+    async def take(self, key, copy):
+        if {}:
+            await self.keep(key, copy)
+"""
+HAD_A_VALUE = "return bool(values)"
 
 BY_CHECK = {
     "writes_through_a_new_disk": {
@@ -58,6 +83,8 @@ BY_CHECK = {
         "it asks a quorum how far it had counted": COUNTS_ON_DISK
         | {COUNT: "_, (clock, _) = await self.get(key)\n        " + COUNTS_ON.format("clock")},
         "a new name only while it has no copy": {COUNT: OLD_NAME_FROM_A_COPY + COUNT},
+        "it asks a peer how many disks it has had": COUNTS_ON_DISK
+        | {COUNT: f"await self.name_myself()\n        {COUNT}", "": DISK_NUMBER_FROM_A_PEER},
     },
     "fills_a_new_disk": {"it remembers what each peer has confirmed": {"": REMEMBERS_WHAT_A_PEER_HAS}},
     "moves_carts_to_a_new_server": {
@@ -69,6 +96,8 @@ BY_CHECK = {
             "await self.call(peer, self.keep": "self.send(peer, self.keep"
         },
         "a moved copy is never dropped": {AT_THE_START: f"{AT_THE_START}\n        self.hints = {{}}"},
+        "a replica that has the cart ignores a moved copy": MOVES_APART_FROM_HINTS
+        | {"": TAKES_IF.format("key not in self.store")},
     },
     "retires_a_dead_server": {
         "a saved hint waits for the retired server": SAVES_WHOM_IT_OWES,
@@ -80,6 +109,16 @@ BY_CHECK = {
         "an empty context counts as none": {
             "context or found": "context if context and context[0] else found"
         },
+        "no tombstone if a read finds nothing": {TOMBSTONE: f"if values:\n            {TOMBSTONE}"},
+        "a delete waits for one server": {
+            TOMBSTONE: TOMBSTONE.replace("(W,", "(1,") + "\n        await self.sleep(10)"
+        },
+        "it returns whether the coordinator had a value": {
+            "values, found =": "had = bool(self.store.get(key))\n        values, found =",
+            HAD_A_VALUE: "return had",
+        },
+        "it returns whether the customer has seen a value": {HAD_A_VALUE: "return context != NOTHING"},
+        "it returns False for an empty string": {HAD_A_VALUE: "return any(values)"},
     },
     "keeps_a_cart_deleted": {
         "no tombstone": {TOMBSTONE: "await self.ask(W, self.erase, key)", "": ERASE},
@@ -92,5 +131,6 @@ BY_CHECK = {
             "as ()\n": "as ()\n        self.spawn(self.expire, key)\n",
             "": EXPIRES,
         },
+        "tombstones don't move to a new server": MOVES_APART_FROM_HINTS | {"": TAKES_IF.format("copy[0]")},
     },
 }

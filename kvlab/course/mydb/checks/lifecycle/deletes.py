@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
-from kvlab.course.mydb.check_thresholds import NOTICE_S, OUTAGE_S
+from typing import Any
+
+from kvlab.course.mydb.check_thresholds import NOTICE_S, OUTAGE_S, SLOW_MS
 from kvlab.course.mydb.checks.clocks import require_contexts
 from kvlab.course.mydb.checks.handoff import HANDOFF_MS, leave_hints
 from kvlab.course.mydb.checks.lifecycle.disk_replacement import HEALED_MS
+from kvlab.course.mydb.checks.lifecycle.membership import MOVE_MS, NEW, find_a_move, known_only_to
 from kvlab.course.mydb.checks.merkle import REPAIR_MS
 from kvlab.course.mydb.harness import EMPTY, Harness, Run, rule_forbids, side_condition, to_do
 from kvlab.explain import violation as v
+from kvlab.messages import NodeId
 
 
 def _require_delete(harness: Harness) -> None:
@@ -17,20 +21,32 @@ def _require_delete(harness: Harness) -> None:
         raise to_do("Write the method `async def delete(self, key, context)`")
 
 
-@rule_forbids(v.WrongRead, v.WrongCopy)
+@rule_forbids(v.WrongRead, v.WrongCopy, v.FailedExpectation)
 def deletes_what_was_seen(harness: Harness) -> None:
     _require_delete(harness)
-    for trial in (_delete_and_write_again, _delete_beside_a_sibling, _delete_behind_a_cut):
+    for trial in (
+        _delete_and_write_again,
+        _delete_beside_a_sibling,
+        _delete_twice,
+        _delete_at_a_slow_server,
+        _delete_behind_a_cut,
+        _delete_what_a_read_misses,
+    ):
         with harness.cluster() as run:
             trial(run)
 
 
 def _delete_and_write_again(run: Run) -> None:
     a, b, c, x, _y = run.places()
+    past = ""
     for value, via in (("milk", x), (EMPTY, x), ("milk", a), ("bread", a)):
-        run.say(f"Ann saves {value or 'an empty cart'} at {via}, and then deletes her cart there.")
-        run.put(value, via)
-        run.expect_read(b, value)
+        saves = f"Ann saves {value or 'an empty cart'} at {via}"
+        run.say(f"{past}{saves}.")
+        with side_condition():
+            run.put(value, via)
+            run.expect_read(b, value)
+        run.say(f"{saves}, and then deletes her cart there.")
+        past = "The cart is deleted. Then "
         run.delete(via)
         run.expect_read(b)
         run.expect_stored([a, b, c])
@@ -60,6 +76,48 @@ def _delete_beside_a_sibling(run: Run) -> None:
     run.expect_read(x)
 
 
+def _delete_twice(run: Run) -> None:
+    a, _b, _c, x, _y = run.places()
+    for value, via, name in (("milk", x, "ann"), (EMPTY, a, "ann"), ("eggs", x, "cleo")):
+        deletes = f"{name.capitalize()} deletes the cart at {via}"
+        run.say(f"Ann saves {value or 'an empty string, which is a value too'}. Then {deletes}.")
+        run.put(value, a)
+        run.wait()
+        _expect_delete_to_return(run, True, via, by=name)
+        run.wait()
+        run.say(f"{deletes}, and then again. The second time, the cart has no value.")
+        _expect_delete_to_return(run, False, via, by=name)
+
+
+def _expect_delete_to_return(run: Run, expected: bool, via: str, by: str) -> None:
+    """A scenario learns only that a delete was ok. So this listens at the coordinator."""
+    host = run.world.host(NodeId(via))
+    delete, returned = host.delete, []
+
+    async def delete_and_note(*arguments: Any) -> object:
+        returned.append(await delete(*arguments))
+        return returned[0]
+
+    vars(host)["delete"] = delete_and_note
+    run.delete(via, by)
+    del vars(host)["delete"]
+    if returned != [expected]:
+        wrong = v.FailedExpectation(expected=f"{expected} from `delete` at {via}", found=str(returned[0]))
+        complaint = run.wrong(wrong)
+        complaint.replays = False  # no line of the scenario fails
+        raise complaint
+
+
+def _delete_at_a_slow_server(run: Run) -> None:
+    a, b, *_ = run.places()
+    run.say(f"{a} is slow. Ann deletes her milk there, and hears ok. So two replicas must have the delete.")
+    run.put("milk", a)
+    run.wait()
+    run.do(f"slow {a} {SLOW_MS}ms")
+    run.delete(a)
+    run.expect_read(b)
+
+
 def _delete_behind_a_cut(run: Run) -> None:
     a, b, c, x, _y = run.places()
     run.put("milk", a)
@@ -70,6 +128,20 @@ def _delete_behind_a_cut(run: Run) -> None:
         run.put("eggs", a, by="ben")
         run.delete(b)
     run.expect_stored([a, b, c], "eggs", within_ms=HEALED_MS)
+
+
+def _delete_what_a_read_misses(run: Run) -> None:
+    a, b, c, x, y = leave_hints(run)
+    run.say(
+        f"Only {c}, {x} and {y} have Ann's milk, and they die. She deletes it at {a}, "
+        "where a read finds nothing. Then they come back."
+    )
+    run.kill(c, x, y)
+    run.restart(a, b)
+    run.settle(dead=[c, x, y])
+    run.delete(a)
+    run.restart(c, x, y)
+    run.expect_stored([a, b, c], within_ms=HEALED_MS)
 
 
 @rule_forbids(v.WrongCopy, v.WrongRead)
@@ -85,6 +157,9 @@ def keeps_a_cart_deleted(harness: Harness) -> None:
     ):
         with harness.cluster() as run:
             trial(run)
+    cart, leaver = find_a_move(harness)
+    with harness.cluster() as run:
+        _move_a_missed_delete(run, cart, leaver)
 
 
 def _miss_a_delete(run: Run, replica: str, via: str) -> None:
@@ -126,7 +201,10 @@ def _hand_back_a_delete(run: Run) -> None:
     run.settle(dead=[a, b])
     run.delete(x)
     run.wait()
-    run.say(f"{c} dies, and the stand-ins restart. Then {a} and {b} come back with the milk.")
+    run.say(
+        f"{a} and {b} were dead when Ann deleted her milk. {c} dies, so only the stand-ins {x} and {y} "
+        f"can know of the delete. They restart, and {a} and {b} come back with the milk."
+    )
     run.kill(c)
     run.restart(x, y, a, b)
     run.expect_stored([a, b], within_ms=HANDOFF_MS)
@@ -181,3 +259,10 @@ def _delete_and_replace_a_disk(run: Run) -> None:
     run.kill(b)
     run.restart(c)
     run.expect_stored([a, c], within_ms=REPAIR_MS)
+
+
+def _move_a_missed_delete(run: Run, cart: str, leaver: str) -> None:
+    with known_only_to(run, cart, leaver):
+        run.do(f"del {cart} via {leaver} as ann", "expect result = ok")
+    run.say(f"{NEW} has joined, and takes the place of {leaver}. Only {leaver} knows of Ann's delete.")
+    run.expect_stored(run.places(cart)[:3], key=cart, within_ms=MOVE_MS)

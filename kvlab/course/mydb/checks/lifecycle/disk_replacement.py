@@ -21,8 +21,9 @@ def writes_through_a_new_disk(harness: Harness) -> None:
         for place in (0, -1):  # a replica, and a server that only counts the cart's writes
             with harness.cluster() as run:
                 trial(run, run.places()[place])
-    with harness.cluster() as run:
-        _write_after_an_old_copy(run)
+    for at_a_replica in (_write_after_an_old_copy, _write_behind_two_cuts):
+        with harness.cluster() as run:
+            at_a_replica(run)
 
 
 def _write_twice(run: Run, via: str) -> None:
@@ -89,6 +90,31 @@ def _write_after_an_old_copy(run: Run) -> None:
         run.wait(REPAIR_MS)
         run.put("eggs", a, by="ben")
     run.expect_stored([a, b, c], "bread", "eggs", within_ms=HEALED_MS)
+
+
+def _write_behind_two_cuts(run: Run) -> None:
+    """No peer can tell this server how many disks it has had."""
+    a, b, c, x, y = run.places()
+    run.say(f"{a} gets a new disk, and reaches only {x}. Ben saves eggs there.")
+    with side_condition():
+        run.put("milk", a)
+        run.wait()
+    run.do(f"partition {a} {x} | others")
+    run.replace_disk(a)
+    run.wait(1000 * NOTICE_S)
+    run.put("eggs", a, by="ben")
+    run.kill(a)
+    run.wait()
+    run.say(
+        f"Only {x} knows of Ben's eggs, which he saved at {a}. {a} gets its second new disk, "
+        f"and reaches only {y}. Cleo saves butter at {a}, and the cut heals."
+    )
+    run.do(f"partition {a} {y} | {x} | others")
+    run.replace_disk(a)
+    run.wait(1000 * NOTICE_S)
+    run.put("butter", a, by="cleo")
+    run.do("heal")
+    run.expect_stored([a, b, c], "butter", "eggs", "milk", within_ms=HEALED_MS)
 
 
 @rule_forbids(v.WrongCopy)

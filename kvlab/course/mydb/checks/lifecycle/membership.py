@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 
 from kvlab.course.mydb.check_thresholds import MOVE_S, OUTAGE_S, REPAIR_S
 from kvlab.course.mydb.checks.clocks import require_contexts
@@ -18,13 +19,10 @@ NEW, OLD = "n6", "n2"
 @rule_forbids(v.WrongCopy)
 def moves_carts_to_a_new_server(harness: Harness) -> None:
     require_contexts(harness)
-    with harness.cluster() as run:
-        run.say(f"{NEW} joins, and must become a replica of some carts.")
-        before = run.placement(CARTS)
-        run.add(NEW)
-        cart, leaver = _a_move(run, before)
-    with harness.cluster() as run:
-        _write_during_the_move(run, cart, leaver)
+    cart, leaver = find_a_move(harness)
+    for trial in (_write_during_the_move, _move_a_missed_write):
+        with harness.cluster() as run:
+            trial(run, cart, leaver)
     for is_seen_alive in (False, True):
         with harness.cluster() as run:
             _move_the_last_copy(run, cart, leaver, is_seen_alive=is_seen_alive)
@@ -36,13 +34,47 @@ def moves_carts_to_a_new_server(harness: Harness) -> None:
         _expect_only_at_replicas(run, CARTS, "milk")
 
 
-def _a_move(run: Run, before: Sequence[Sequence[str]]) -> tuple[str, str]:
+def find_a_move(harness: Harness) -> tuple[str, str]:
     """Return a cart of the new server, and the server that is no longer its replica."""
-    for cart, old, new in zip(CARTS, before, run.placement(CARTS), strict=True):
-        leavers = [node for node in old if node not in new]
-        if NEW in new and leavers:
-            return cart, leavers[0]
-    raise run.wrong(v.WrongMove(key=CART, node=NEW, newcomer=NEW))
+    with harness.cluster() as run:
+        run.say(f"{NEW} joins, and must become a replica of some carts.")
+        before = run.placement(CARTS)
+        run.add(NEW)
+        for cart, old, new in zip(CARTS, before, run.placement(CARTS), strict=True):
+            leavers = [node for node in old if node not in new]
+            if NEW in new and leavers:
+                return cart, leavers[0]
+        raise run.wrong(v.WrongMove(key=CART, node=NEW, newcomer=NEW))
+
+
+@contextmanager
+def known_only_to(run: Run, cart: str, leaver: str) -> Iterator[None]:
+    """Save milk, and keep this block's write from the other replicas. Then the new server gets their copy.
+
+    The leaver comes back last. The stand-ins stay dead, or their hints would do its job.
+    """
+    places = run.places(cart)
+    others = [node for node in places[:3] if node != leaver]
+    run.say(f"Ann saves milk. Then {others[0]} and {others[1]} die, and miss the next change of her cart.")
+    with side_condition():
+        run.put("milk", leaver, cart)
+        run.wait()
+        run.kill(*others)
+        run.settle(dead=others)
+        yield
+    run.wait()
+    run.kill(leaver, *places[3:])
+    run.restart(*others)
+    run.add(NEW)
+    run.until(lambda: bool(run.stored(NEW, cart)), 1000 * REPAIR_S)
+    run.restart(leaver)
+
+
+def _move_a_missed_write(run: Run, cart: str, leaver: str) -> None:
+    with known_only_to(run, cart, leaver):
+        run.put("eggs", leaver, cart, by="ben")
+    run.say(f"{NEW} has joined, and takes the place of {leaver}. Only {leaver} has Ben's eggs.")
+    run.expect_stored(run.places(cart)[:3], "eggs", "milk", key=cart, within_ms=MOVE_MS)
 
 
 def _write_during_the_move(run: Run, cart: str, leaver: str) -> None:
@@ -63,7 +95,7 @@ def _move_the_last_copy(run: Run, cart: str, leaver: str, *, is_seen_alive: bool
     run.wait()
     run.say(
         f"Two replicas die, so {leaver} has the last copy. {NEW} joins, and takes its place. "
-        f"For a while, {leaver} can't reach {NEW}."
+        f"For a while, {leaver} can't reach {NEW}. Then {leaver} restarts, and the cut heals."
     )
     run.kill(*others)
     if is_seen_alive:
@@ -78,7 +110,7 @@ def _move_the_last_copy(run: Run, cart: str, leaver: str, *, is_seen_alive: bool
     run.expect_stored([NEW], "milk", key=cart, within_ms=MOVE_MS)
 
 
-@rule_forbids(v.WrongCopy, v.WrongRead)
+@rule_forbids(v.WrongCopy)
 def retires_a_dead_server(harness: Harness) -> None:
     require_contexts(harness)
     for trial in (_retire_a_writer, _retire_the_owner_of_a_hint, _retire_among_many_carts):
@@ -88,13 +120,14 @@ def retires_a_dead_server(harness: Harness) -> None:
 
 def _retire_a_writer(run: Run) -> None:
     retired, via, *_ = run.places()
-    run.say(f"Ann saves milk at {retired}, and Ben eggs. It dies, and is retired. Then Ann saves bread.")
+    run.say(f"Ann saves milk at {retired}, and Ben saves eggs there. {retired} dies, and is retired.")
     run.put("milk", retired)
     run.put("eggs", retired, by="ben")
     run.wait(1000)
     run.kill(retired)
     run.remove(retired)
     _expect_only_at_replicas(run, [CART], "eggs", "milk")
+    run.say(f"Ann saved her milk at {retired}, which is retired now. She replaces the milk with bread.")
     run.settle()
     run.put("bread", via)
     run.expect_read(via, "bread", "eggs")
