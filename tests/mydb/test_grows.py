@@ -5,6 +5,7 @@ from pathlib import Path
 import pytest
 
 from kvlab.cli.progress.next_step import way_after
+from kvlab.course.counterexample_text import counterexample_lines
 from kvlab.course.curriculum import FINALE, Step, Stop, Track, way
 from kvlab.course.exercise_interface import exercise, mydb
 from kvlab.course.finale import finale_command
@@ -15,7 +16,7 @@ from kvlab.course.projects.run_checks import run_checks
 from kvlab.course.verdict import CheckOutcome
 from kvlab.course.workspace import Workspace
 from tests.mydb.edits import edited
-from tests.mydb.grows_mistakes import BY_CHECK
+from tests.mydb.grows_mistakes import BY_CHECK, TOMBSTONE
 
 GROWS = exercise("mydb-grows")
 
@@ -80,6 +81,16 @@ def test_check_catches_the_mistake(name, mistake, tmp_path):
     piece = edited(GROWS.project.step, BY_CHECK[name][mistake], tmp_path)
     (check,) = run_checks(GROWS.project, piece, only=[name], shrinks=False)
     assert check.outcome is (CheckOutcome.RAISED if "crashes" in mistake else CheckOutcome.FAILED)
+
+
+@pytest.mark.long
+def test_the_report_of_a_lost_empty_string_names_no_server_that_lacks_it(tmp_path):
+    reuses_a_dot = {TOMBSTONE: f"{TOMBSTONE}\n        self.counts.clear()"}
+    piece = edited(GROWS.project.step, reuses_a_dot, tmp_path)
+    (check,) = run_checks(GROWS.project, piece, only=["deletes_what_was_seen"])
+    report = " ".join(line for line, _ in counterexample_lines(check, 200, 40))
+    assert "Ann hears ok from n1 for ''." in report
+    assert "It's in `store`" not in report
 
 
 def test_each_check_of_a_group_has_a_planted_mistake():

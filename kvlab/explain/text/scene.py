@@ -9,7 +9,7 @@ from typing import NamedTuple
 from kvlab.check.history import Operation
 from kvlab.errors import listed
 from kvlab.explain import violation as v
-from kvlab.explain.analysis.contradiction import node_of
+from kvlab.explain.analysis.contradiction import node_of, value_of
 from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.recording.steps import CLOCK, StepKind, StepOrder
 from kvlab.explain.recording.value_snapshots import UNSEEN, is_stored
@@ -64,15 +64,16 @@ def _request(findings: Findings, op: Operation, order: StepOrder, client: str, w
     what = "a delete" if op.value is None else short(v.text(op.value))
     outcome = op.outcome if op.is_write or op.kind != "cas" else "no"
     said = f"{client} hears {outcome} from {node_of(op)} for {what}{f' in {key}' if with_key else ''}."
+    value = value_of(op)  # `findings.value` skips an empty string
     if (
         op != findings.missed
         or op.value is None
         or len(findings.nodes) == 1
-        or findings.is_repeated(findings.value, op.end_ms)
+        or findings.is_repeated(value, op.end_ms)
     ):
         return said
     stores = {node: variables.get(findings.place) for node, variables in findings.state(order).items()}
-    holders = [node for node, row in stores.items() if is_stored(findings.value, row)]
+    holders = [node for node, row in stores.items() if is_stored(value, row)]
     is_certain = all(row is not UNSEEN for row in stores.values())
     return f"{said} It's in `store` on {listed(holders)}." if holders and is_certain else said
 
