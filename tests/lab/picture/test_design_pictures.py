@@ -10,6 +10,7 @@ from kvlab.design.examples import example
 from kvlab.design.loader import declared
 from kvlab.errors import KvlabError
 from kvlab.facts.design.placement import placement_of
+from kvlab.facts.design.repair import repair_of
 from kvlab.lab.captions.scene_caption import sentence
 from kvlab.lab.drawing.theme import Theme
 from kvlab.lab.picture.scene import scene_of
@@ -92,6 +93,13 @@ def test_servers_with_different_rings_are_named(shown):
     picture, _ = shown(4, f"{MILK} via n3", "kill n5", "show ring", edits=edits)
     assert re.findall(r"(n\d) replica", picture) == list(shown.film.model.design.placements["n1"].lists[n1])
     assert "The servers disagree on those." in shown(4, MILK, edits=edits)[0]
+    assert shown(4, f"{MILK} via n3", "show ring", edits=edits)[1].startswith("n3 and n1 name different")
+
+
+def test_a_key_outside_the_sample_has_its_replicas_on_the_ring(shown):
+    picture, said = shown(4, "put order:1 milk", "show ring")
+    assert len(replicas := re.findall(r"(n\d) replica \d has  milk", picture)) == 3
+    assert re.findall(r"n\d", said) == replicas
 
 
 def test_a_sixth_server_takes_its_share_and_the_copies_move(shown):
@@ -261,6 +269,9 @@ def test_what_the_lab_has_forgotten_is_not_said_to_be_missing_or_equal(shown):
     flood = MILK, "load 400/s for 500ms fill=order:", "get cart:42"
     assert shown(5, *flood, "show clocks")[1].startswith("kvlab remembers only each server's last 64 keys")
     assert shown(5, *flood, "show trees")[1] == "The running replicas agree on all their keys."
+    model = shown.film.model
+    known = [key for key, nodes in model.placed.items() if all(key in model.items[node] for node in nodes)]
+    assert repair_of(model, b"cart:42").compared == len(known)
     missed = "kill n4", MILK, "restart n4", flood[1], "show trees"
     assert shown(5, *missed)[1] == "n4 differs from n2 and n5."
 
