@@ -30,6 +30,9 @@ from kvlab.errors import listed
 from kvlab.lab.progress.reader_progress import Reader
 from kvlab.text.wrapping import short_path, width, with_command
 
+STEP_COLUMNS = 9
+"""The width of a step in the table."""
+
 
 @click.command("progress")
 @click.option("--json", "as_json", is_flag=True, help="Print a JSON object.")
@@ -116,10 +119,10 @@ def _cell(mine: Workspace, you: Reader, stop: Stop) -> str:
 def _show_steps(mine: Workspace, you: Reader) -> None:
     known = mine.course()
     widest = max(len(of.title) for of in known.values())
-    head = "".join(f"{f'{number} {step}':<9}" for number, step in enumerate(STEPS, start=1))
+    head = "".join(f"{f'{number} {step}':<{STEP_COLUMNS}}" for number, step in enumerate(STEPS, start=1))
     click.echo(f"{'':<{widest + 7}}{head}(optional)")
     for number, of in known.items():
-        row = "".join(f"{_cell(mine, you, Stop(number, step)):<9}" for step in steps_of(number))
+        row = "".join(f"{_cell(mine, you, Stop(number, step)):<{STEP_COLUMNS}}" for step in steps_of(number))
         click.echo(f"{number:>3}  {of.title:<{widest}}  {row}".rstrip())
         if number == FINALE.chapter:
             click.echo(f"{'':>3}  {FINALE.step:<{widest}}  {_finale_row(mine, you)}".rstrip())
@@ -129,8 +132,9 @@ def _finale_row(mine: Workspace, you: Reader) -> str:
     """Its optional step stands in the column of the cases."""
     state = _how_far(mine, exercise(GROWS))
     offer = GROWS if mine.track() is Track.MYDB else ""
-    grows = offer if state == "-" else f"{GROWS}: {state}"
-    return f"{'done' if FINALE.is_done(you.noted) else '-':<{9 * (len(STEPS) - 1)}}{grows}"
+    optional_step = offer if state == "-" else f"{GROWS}: {state}"
+    finale = "done" if FINALE.is_done(you.noted) else "-"
+    return finale.ljust(STEP_COLUMNS * (len(STEPS) - 1)) + optional_step
 
 
 def _show_way(mine: Workspace, you: Reader) -> None:

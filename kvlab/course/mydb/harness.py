@@ -231,9 +231,8 @@ class Run:
         try:
             self.do("expect result = ok")
         except CheckFailed as complaint:
-            complaint.replays = (
-                False  # the crash was in a trial on copies of the disks, which no replay shows
-            )
+            # The crash was in a trial on copies of the disks, which no replay shows.
+            complaint.replays = False
             raise
 
     @contextmanager

@@ -171,11 +171,8 @@ INSETS = {
 
 def inset_of(scene: Scene) -> Inset | None:
     if scene.stage.calls:
-        return (
-            Inset(design_inset.WIDTHS, design_inset.draw)
-            if scene.stage.places or scene.stage.watches
-            else None
-        )
+        has_facts = scene.stage.places or scene.stage.watches
+        return Inset(design_inset.WIDTHS, design_inset.draw) if has_facts else None
     usual = next((inset for feature, inset in INSETS.items() if scene.stage.has(feature)), None)
     card = scene.gift_card
     if usual is None or card.key != scene.key:

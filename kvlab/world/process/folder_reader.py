@@ -178,7 +178,8 @@ def _by_cluster(files: list[NodeFile]) -> list[list[NodeFile]]:
     clusters: dict[tuple[str, str, int], list[NodeFile]] = {}
     for file in files:
         cluster = unfinished if file.label is None else file.label.cluster
-        n = file.n if file.design.isdecimal() else 0  # that of a design changes with its members
+        is_stage = file.design.isdecimal()
+        n = file.n if is_stage else 0  # that of a design changes with its members
         clusters.setdefault((cluster, file.design, n), []).append(file)
     return list(clusters.values())
 

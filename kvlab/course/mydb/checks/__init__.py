@@ -22,9 +22,8 @@ from kvlab.course.projects.fuzz_checks import random_runs
 from kvlab.course.projects.harness import CheckFailed, Visit
 from kvlab.course.projects.project import CheckKind, CheckSpec
 
-STEPS = dict(
-    enumerate((hashmap, cap, ring, replication, quorum, clocks, gossip, sloppy, merkle, lifecycle), 1)
-)
+_IN_ORDER = (hashmap, cap, ring, replication, quorum, clocks, gossip, sloppy, merkle, lifecycle)
+STEPS = dict(enumerate(_IN_ORDER, start=1))
 
 
 def run_check(harness: Harness, check: CheckSpec, *, shrinks: bool) -> None:
