@@ -33,7 +33,7 @@ async def find(client: Client, condition: conditions.Condition) -> Finding:
 
 async def _find(client: Client, condition: conditions.Condition) -> Finding:
     world, resolve = client.world, client.places.resolve
-    if not world.up() and not isinstance(condition, conditions.ResultIs):
+    if not world.up() and not isinstance(condition, conditions.ResultIs | conditions.Existed):
         return Finding(False, "no node is up")
     match condition:
         case conditions.GetIs(key, via, op, values):
@@ -55,6 +55,8 @@ async def _find(client: Client, condition: conditions.Condition) -> Finding:
             return Finding((leader == named) is (op == "="), f"{leader or 'no node'} leads")
         case conditions.ResultIs(op, what):
             return _result_is(client, op, what)
+        case conditions.Existed(op, answer):
+            return _existed(client, op, answer)
         case conditions.SiblingsAre(key, op, count):
             result = await client.operate(Get(key))
             if result.outcome is not Outcome.OK:
@@ -103,6 +105,16 @@ def _same_values(op: str, wanted: Sequence[bytes], found: Sequence[bytes], where
 
 def _ended(result: Result) -> str:
     return f"{result.outcome}: {result.text}"
+
+
+def _existed(client: Client, op: str, answer: str) -> Finding:
+    last = client.last
+    if not isinstance(last, Result) or last.kind != "delete":
+        raise UserError("`existed` is the answer of a `del`, but that wasn't the last operation")
+    if last.outcome is not Outcome.OK:
+        return Finding(False, f"the delete via {last.via} ended as {_ended(last)}")
+    found = "true" if last.existed else "false"
+    return Finding((found == answer) is (op == "="), found)
 
 
 def _result_is(client: Client, op: str, what: str) -> Finding:

@@ -32,6 +32,7 @@ class Result(msgspec.Struct, frozen=True):
     text: str = ""
     took_ms: float = 0.0
     context: bytes = b""
+    existed: bool = False  # a delete has found a value
 
 
 class Counted(msgspec.Struct, frozen=True):

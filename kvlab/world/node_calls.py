@@ -99,7 +99,8 @@ async def _operate(
         refused = host.refusal(raised)
         outcome, error, text = refused.outcome, refused.error, refused.text
     took_ms = round(host.at_ms() - started, 3)
-    return Result(op, kind, key, host.me, outcome, values_of(found), error, text, took_ms, context_in(found))
+    values, existed = values_of(found), kind == "delete" and bool(found)
+    return Result(op, kind, key, host.me, outcome, values, error, text, took_ms, context_in(found), existed)
 
 
 async def peek(host: Host, key: Key) -> tuple[bytes, ...]:

@@ -93,5 +93,14 @@ def test_the_report_of_a_lost_empty_string_names_no_server_that_lacks_it(tmp_pat
     assert "It's in `store`" not in report
 
 
+@pytest.mark.long
+def test_the_report_of_a_wrong_answer_of_delete_shows_its_line(tmp_path):
+    piece = edited(GROWS.project.step, {"return bool(values)": "return True"}, tmp_path)
+    (check,) = run_checks(GROWS.project, piece, only=["deletes_what_was_seen"])
+    report = " ".join(line for line, _ in counterexample_lines(check, 200, 40))
+    assert "Expected False from `delete` at n1, but found True." in report
+    assert "return True  -> True" in report
+
+
 def test_each_check_of_a_group_has_a_planted_mistake():
     assert [check.name for check in GROWS.project.checks if check.group] == [*BY_CHECK]

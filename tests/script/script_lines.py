@@ -38,6 +38,7 @@ conditions = st.one_of(
     st.builds(cond.LeaderIs, equalities, st.none() | nodes),
     st.builds(cond.TermIs, nodes, comparisons, counts),
     st.builds(cond.EntriesAre, nodes, comparisons, counts),
+    st.builds(cond.Existed, equalities, st.sampled_from(["true", "false"])),
     st.builds(cond.HeldIs, st.sampled_from([b"leader", b"term"]), nodes, equalities, value_lists),
     st.builds(cond.ResultIs, equalities, st.sampled_from(["ok", "failed", "unknown", "QuorumNotReached"])),
 )

@@ -572,3 +572,17 @@ def test_two_equal_writes_at_one_moment_count_as_two() -> None:
         check all-siblings
     """
     assert "two writes have the same value" in run(text).steps[-1].text
+
+
+@pytest.mark.parametrize("stage", [1, 4, 5, 6, 10])
+def test_existed_is_the_answer_of_the_last_delete(stage: int) -> None:
+    lines = "put k v\ndel k\nexpect existed = true\ndel k\nexpect existed != true\nexpect existed = true"
+    failure = run(f"cluster stage={stage}\n{lines}\n").failure
+    assert (failure.line, failure.found) == (7, "false")
+
+
+def test_existed_needs_a_delete_that_was_ok() -> None:
+    failure = run("cluster stage=4\nkill n1\ndel k via n1\nexpect existed = false\n").failure
+    assert failure.found.startswith("the delete via n1 ended as failed")
+    with pytest.raises(ScriptError, match="the answer of a `del`"):
+        run("cluster stage=4\nput k v\nexpect existed = false\n")

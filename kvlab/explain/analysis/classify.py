@@ -7,7 +7,7 @@ from kvlab.explain import violation as v
 from kvlab.explain.analysis.contradiction import node_of
 from kvlab.explain.analysis.failure_facts import Findings
 from kvlab.explain.recording.value_snapshots import is_whole
-from kvlab.script.conditions import GetIs, HeldIs, KeysAre, ResultIs, Sees
+from kvlab.script.conditions import Existed, GetIs, HeldIs, KeysAre, ResultIs, Sees
 from kvlab.script.noderef import NodeName
 from kvlab.script.step_result import StepFailure
 from kvlab.trace import events
@@ -44,6 +44,9 @@ def refined(violation: v.Violation, findings: Findings) -> v.Violation:
         case GetIs(op=op, values=values) if wrong is not None:
             allowed = (v.texts(values),) if op == "=" else ()
             return v.WrongRead(key=key, node=node_of(wrong), found=v.texts(wrong.found), allowed=allowed)
+        case Existed("=", answer) if wrong is not None and wrong.outcome == "ok":
+            expected = f"{answer.capitalize()} from `delete` at {node_of(wrong)}"
+            return v.FailedExpectation(expected=expected, found=violation.found.capitalize())
         case HeldIs(node=NodeName(name=node), op="=", values=values) if _runs(findings, node):
             row = findings.state(findings.end)[node].get(findings.place, ())
             found = tuple(sorted({*row})) if isinstance(row, tuple) and is_whole(row) else (row,)

@@ -8,7 +8,7 @@ from kvlab.check.durability import latest_acknowledged
 from kvlab.check.history import Operation
 from kvlab.design.disk.serialize import text_of
 from kvlab.script.commands import Expect, WaitUntil
-from kvlab.script.conditions import Condition, GetIs, ResultIs
+from kvlab.script.conditions import Condition, Existed, GetIs, ResultIs
 from kvlab.script.parse import Scenario
 from kvlab.script.run import Report
 
@@ -42,7 +42,7 @@ def contradiction_in(scenario: Scenario, report: Report) -> Contradiction:
 
 def wrong_operation(scenario: Scenario, report: Report) -> Operation | None:
     """Return the operation that a checker blames, or else the last one, if the failing line is about that."""
-    if report.failure and not isinstance(failed_condition(scenario, report), GetIs | ResultIs):
+    if report.failure and not isinstance(failed_condition(scenario, report), GetIs | ResultIs | Existed):
         return report.failure.wrong
     return report.history[-1] if report.history else None
 

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from kvlab.course.mydb.check_thresholds import NOTICE_S, OUTAGE_S, SLOW_MS
 from kvlab.course.mydb.checks.clocks import require_contexts
 from kvlab.course.mydb.checks.handoff import HANDOFF_MS, leave_hints
@@ -12,7 +10,6 @@ from kvlab.course.mydb.checks.lifecycle.membership import MOVE_MS, NEW, find_a_m
 from kvlab.course.mydb.checks.merkle import REPAIR_MS
 from kvlab.course.mydb.harness import EMPTY, Harness, Run, rule_forbids, side_condition, to_do
 from kvlab.explain import violation as v
-from kvlab.messages import NodeId
 
 
 def _require_delete(harness: Harness) -> None:
@@ -83,29 +80,12 @@ def _delete_twice(run: Run) -> None:
         run.say(f"Ann saves {value or 'an empty string, which is a value too'}. Then {deletes}.")
         run.put(value, a)
         run.wait()
-        _expect_delete_to_return(run, True, via, by=name)
+        run.delete(via, by=name)
+        run.do("expect existed = true")
         run.wait()
         run.say(f"{deletes}, and then again. The second time, the cart has no value.")
-        _expect_delete_to_return(run, False, via, by=name)
-
-
-def _expect_delete_to_return(run: Run, expected: bool, via: str, by: str) -> None:
-    """A scenario learns only that a delete was ok. So this listens at the coordinator."""
-    host = run.world.host(NodeId(via))
-    delete, returned = host.delete, []
-
-    async def delete_and_note(*arguments: Any) -> object:
-        returned.append(await delete(*arguments))
-        return returned[0]
-
-    vars(host)["delete"] = delete_and_note
-    run.delete(via, by)
-    del vars(host)["delete"]
-    if returned != [expected]:
-        wrong = v.FailedExpectation(expected=f"{expected} from `delete` at {via}", found=str(returned[0]))
-        complaint = run.wrong(wrong)
-        complaint.replays = False  # no line of the scenario fails
-        raise complaint
+        run.delete(via, by=name)
+        run.do("expect existed = false")
 
 
 def _delete_at_a_slow_server(run: Run) -> None:
