@@ -14,6 +14,7 @@ from kvlab.design.loader import declared
 from kvlab.design.previews import in_detail
 from kvlab.design.probes.beliefs import SIMULATED_MS
 from kvlab.design.probes.checksums import DELAY_MS
+from kvlab.design.probes.saved_rows import RECENT_KEYS_MAX
 from kvlab.errors import KvlabError
 from kvlab.facts.design import quorums
 from kvlab.facts.design.beliefs import beliefs_of
@@ -280,6 +281,7 @@ async def put(self, key, value):
     [
         ("self.disk[key] = (1, value)", "disk['k']", "(1, 'v')"),
         ("self.disk['count', key] = 7", "disk['count', 'k']", "7"),
+        ("self.disk[key,] = 7", "disk[('k',)]", "7"),
         ("self.disk[f'clock:{key}'] = Counter(n1=2)", "disk['clock:k']", "{'n1': 2}"),
         ("self.disk.setdefault('all', {})[key] = Old(value)", "disk['all']['k']", "Old(value='v')"),
         ("self.disk.setdefault('owed', {'n2': {}})['n2'][key] = {value}", "disk['owed']['n2']['k']", "{'v'}"),
@@ -303,7 +305,9 @@ def test_an_entry_that_is_no_longer_followed_is_left_out_instead_of_old(play):
     body = SAVES.format(
         "all = self.disk.setdefault('all', {}); all.update(dict.fromkeys([*all, key], value))"
     )
-    assert rows_of(play(body, "put k v", *(f"put other{i} w" for i in range(5)))[0])["n1"] == {}
+    lines = ["put k v", *(f"put other{i} w" for i in range(RECENT_KEYS_MAX))]
+    assert rows_of(play(body, *lines[:-1])[0])["n1"] == {"disk['all']['k']": "'w'"}
+    assert rows_of(play(body, *lines)[0])["n1"] == {}
 
 
 def test_the_contexts_are_the_designs_own_values(play):
@@ -344,6 +348,19 @@ def test_a_message_that_is_reported_after_its_change_still_counts(play):
     for event in sorted(told, key=lambda event: isinstance(event, e.Sent)):
         late.apply(event)
     assert repair_of(late, b"k").cost == repair_of(model, b"k").cost
+
+
+def test_a_change_long_after_a_message_is_not_said_to_come_from_it(play):
+    body = PUSHES.replace(
+        "    self.store[key] = value", "    await self.sleep(70)\n    self.store[key] = value"
+    )
+    model, _ = play(body, "kill n3", "put k v via n1", "wait 1s")
+    assert [(one.node, one.sender) for one in model.design.repair.last] == [("n2", "")]
+
+
+def test_checksums_depend_on_the_values_and_not_on_their_history(play):
+    model, _ = play("pass", "put k old via n1", "put k new via n1", "put k new via n2", "wait 200ms")
+    assert repair_of(model, b"k").differing_pairs == (("n1", "n3"), ("n2", "n3"))
 
 
 def test_a_copy_that_kvlab_lets_decay_is_no_repair(play):
