@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from itertools import count
-from typing import Any, NamedTuple
+from typing import Any
+
+import msgspec
 
 from kvlab.design.rpc import Calls, Invoke, Invoked, Question
 from kvlab.errors import OperationError
@@ -13,7 +15,7 @@ from kvlab.trace.events import Answered, Asked
 from kvlab.world.host import Host
 
 
-class Heard(NamedTuple):
+class Heard(msgspec.Struct, frozen=True):
     """A call or an answer that has reached this node."""
 
     sender: NodeId
