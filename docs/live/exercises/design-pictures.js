@@ -98,7 +98,7 @@ function drawTable({ caption, head, rows }) {
   );
 }
 
-function drawCell(tag, { text, tone, values = [], bar, node, answers }) {
+function drawCell(tag, { text, tone, values = [], bar, node, answers, note }) {
   const cell = element(
     tag,
     bar === undefined ? "" : "kv-has-bar",
@@ -106,6 +106,7 @@ function drawCell(tag, { text, tone, values = [], bar, node, answers }) {
     ...values.map((value) => element("span", "kv-design-value", value)),
     bar !== undefined && element("span", "kv-design-bar"),
     answers && drawAnswers(answers),
+    note && element("span", "kv-design-note", note),
   );
   if (node) cell.style.setProperty("--kv-node", colorOf(node));
   if (node && text) cell.classList.add("kv-has-node");

@@ -10,12 +10,12 @@ class OwnCluster extends customElements.get("kv-cluster") {
     this.$(".kv-controls").after(this.pictures.element);
   }
 
-  /** Only the last frame of a scene has pictures. Until it's reached, those of the scene before stay, faded. */
+  /** Only some frames have pictures: a scene's last one, and those with news of a server. In others, they fade. */
   draw() {
     super.draw();
-    const hasPictures = ({ from, value }) => from <= this.at && value.pictures;
-    const scene = this.film.scenes.findLast(({ frames }) => frames.some(hasPictures));
-    this.pictures.show(scene?.frames.at(-1).value.pictures, { isEarlier: scene !== this.film.sceneAt(this.at) });
+    const reached = this.film.scenes.flatMap(({ frames }) => frames).filter(({ from }) => from <= this.at);
+    const pictured = reached.findLast(({ value }) => value.pictures);
+    this.pictures.show(pictured?.value.pictures, { isEarlier: pictured !== reached.at(-1) });
   }
 
   progress() {}

@@ -36,7 +36,7 @@ FIRST_WRITE_TRIES, TRY_MS = 10, 1000
 class DesignFigure(ClusterFigure):
     """The design in this file. Raises PieceError if it can't start.
 
-    If it's the reader's, the last frame of each scene has its pictures.
+    If it's the reader's, the last frame of each scene has its pictures, and so do some others.
     """
 
     def __init__(self, plan: FigurePlan, path: Path) -> None:

@@ -20,7 +20,7 @@ from kvlab.facts.server_phrases import names
 from kvlab.facts.stale_replicas import KeyCopies, copies_of
 from kvlab.messages import NodeId
 from kvlab.text.cells import without_controls
-from kvlab.trace.cluster_state import Model
+from kvlab.trace.cluster_state import Model, TracedNode
 from kvlab.trace.design_state import Repair
 from kvlab.web.design_pictures.schema import Answers, Cell, Picture, Pictures, Ring, Table
 
@@ -161,8 +161,10 @@ def _beliefs(beliefs: Beliefs) -> Picture:
     doubted = sorted(beliefs.doubted(), key=lambda peer: -len(beliefs.believing(peer, "failed")))
     said = [sentences.of_beliefs(beliefs, peer) for peer in doubted[:DOUBTS_MAX]]
     is_wrong = any(cell.tone == "marked" for row in rows for cell in row)
-    table = Table("! marks a false belief" if is_wrong else "", head, rows)
-    return Picture("gossip", "Gossip", said or ["No server has said that it believes another dead."], [table])
+    table = Table("A belief with a “!” is wrong." if is_wrong else "", head, rows)
+    return Picture(
+        "gossip", "Gossip", said or ["Right now, no server says that another one is dead."], [table]
+    )
 
 
 def _belief(beliefs: Beliefs, node: NodeId, peer: NodeId) -> Cell:
@@ -171,12 +173,19 @@ def _belief(beliefs: Beliefs, node: NodeId, peer: NodeId) -> Cell:
     if (belief := beliefs.of(node, peer)) not in BELIEFS:
         return Cell("?", "faint")
     words = BELIEFS[belief]
-    if belief == "failed":
-        lasts = seconds(beliefs.now_ms - beliefs.nodes[node].believed_ms[peer])
-        words += " for " + lasts.replace(" ", "\N{NO-BREAK SPACE}")
     if beliefs.is_false(node, peer):
         return Cell(f"{words}!", "marked")
-    return Cell(words, "bad" if belief == "failed" else "faint")
+    if belief == "failed":
+        return Cell(words, "bad", note=_noticed(beliefs.nodes[node], beliefs.nodes[peer]))
+    return Cell(words, "faint")
+
+
+def _noticed(node: TracedNode, dead: TracedNode) -> str:
+    """Say how long the node took to notice a death. "": it had doubts before, or wasn't there to notice."""
+    believed_ms = node.believed_ms[dead.node]
+    if dead.gone_ms is None or not node.since_ms <= dead.gone_ms <= believed_ms:
+        return ""
+    return f"after {_time(believed_ms - dead.gone_ms)}"
 
 
 # -- repair ----------------------------------------------------------------------------------------
@@ -186,12 +195,18 @@ def _repair(model: Model, key: Key) -> Picture:
     found = repair_of(model, key)
     tables = [
         *_differences(model, found.differences),
-        *_updates(found.repair, model.at_ms),
+        *_updates(model, found.repair),
         *_cost(found.cost, found.repair),
     ]
-    return Picture(
-        "trees", "Repair", _said(sentences.of_repair(found), sentences.of_differences(found)), tables
-    )
+    return Picture("trees", "Repair", _said(sentences.of_differences(found), _stored(found.repair)), tables)
+
+
+def _stored(repair: Repair | None) -> str:
+    """Count the copies. Their cost has a table."""
+    if repair is None or not repair.stored:
+        return ""
+    copies = "1 copy" if repair.stored == 1 else f"{repair.stored:,} copies"
+    return f"Your servers stored {copies} in the background, without a customer's request."
 
 
 def _differences(model: Model, differences: tuple[Difference, ...]) -> Iterator[Table]:
@@ -205,39 +220,48 @@ def _differences(model: Model, differences: tuple[Difference, ...]) -> Iterator[
         for one in shown
     ]
     if rows:
-        caption = f"The first {len(shown)} of them" if shown != differences else ""
+        caption = "What each replica stores"
+        if shown != differences:
+            caption += f", for the first {len(shown)} of these keys"
         yield Table(caption, [Cell(), *(_server(model, node) for node in nodes)], rows)
 
 
-def _updates(repair: Repair | None, now_ms: float) -> Iterator[Table]:
+def _updates(model: Model, repair: Repair | None) -> Iterator[Table]:
     if repair is None:
         return
     rows = []
     for one in repair.last:
-        did = Cell(f"{'stored' if one.values else 'deleted'} {_text(one.key)}", values=_texts(one.values))
-        cause = f"after {one.sender} {'answered' if one.result else 'called'} {one.method}"
-        when = f"{seconds(now_ms - one.at_ms)} ago"
+        did = f"{'stored' if one.values else 'deleted its copy of'} {_text(one.key)}"
+        when = f"{_time(model.at_ms - one.at_ms)} ago"
+        if one.sender:
+            when += f", after {one.sender} {'answered' if one.result else 'called'} {one.method}()"
+        role = "" if one.node in model.placed.get(one.key, [one.node]) else "not a replica"
         rows.append(
-            [Cell(one.node, node=one.node), did, Cell(f"{when}, {cause}" if one.sender else when, "faint")]
+            [Cell(one.node, node=one.node, note=role), Cell(did, values=_texts(one.values), note=when)]
         )
     are_all = len(rows) == repair.stored + repair.removed
-    yield Table(f"{'Copies' if are_all else 'The last copies'} that changed with no request", [], rows)
+    yield Table(f"{'Changes' if are_all else 'The last changes'} in the background", [], rows)
 
 
 def _cost(cost: Cost, repair: Repair | None) -> Iterator[Table]:
     if not cost.by_method:
         return
     pairs = repair.pairs if repair else frozenset()
-    where = "on the cables in use" if pairs else "on all cables"
+    where = "between the servers that passed on copies" if pairs else "of all servers"
     if len(pairs) == 1:
         where = f"between {names(*pairs)}"
     largest = max(traffic.size for traffic in cost.by_method.values()) or 1
     rows = [
-        [Cell(method, "code"), Cell(f"{one.messages:,}"), Cell(f"{one.size:,}"), Cell(bar=one.size / largest)]
+        [
+            Cell(f"{method}()", "code"),
+            Cell(f"{one.messages:,}"),
+            Cell(f"{one.size:,}"),
+            Cell(bar=one.size / largest),
+        ]
         for method, one in cost.by_method.items()
     ]
-    head = [Cell(), Cell("messages"), Cell("bytes"), Cell()]
-    yield Table(f"Background calls {where}, in {seconds(cost.until_ms - cost.since_ms)}", head, rows)
+    head = [Cell("your method"), Cell("messages"), Cell("bytes"), Cell()]
+    yield Table(f"Background messages {where}, during {_time(cost.until_ms - cost.since_ms)}", head, rows)
 
 
 # -- cells -----------------------------------------------------------------------------------------
@@ -263,6 +287,10 @@ def _texts(values: Iterable[bytes]) -> tuple[str, ...]:
 
 def _text(data: bytes) -> str:
     return without_controls(data.decode(errors="replace"))
+
+
+def _time(ms: float) -> str:
+    return seconds(ms).replace(" ", "\N{NO-BREAK SPACE}")
 
 
 def _said(*said: str) -> list[str]:

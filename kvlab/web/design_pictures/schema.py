@@ -27,6 +27,7 @@ class Cell(Struct, frozen=True, omit_defaults=True):
     bar: float | None = None  # from 0 to 1
     node: str = ""  # whose color it has
     answers: Answers | None = None
+    note: str = ""  # in small letters, below the text
 
 
 class Table(Struct, frozen=True):

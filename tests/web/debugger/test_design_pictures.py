@@ -78,7 +78,9 @@ def test_siblings_stand_next_to_the_saved_rows_and_the_context():
 def test_false_belief_is_marked_until_the_server_notices():
     assert rows(picture(start(7, on("n2", "kill"))))[0][:4] == ["n1 believes", "", "alive!", "alive"]
     gossip = picture([act(WAIT), act(WAIT)][-1])
-    assert [row[2][:11] for row in rows(gossip)] == ["dead for 2."] * 4
+    assert [row[2] for row in rows(gossip)] == ["dead"] * 4
+    last = max(row[2]["note"] for row in gossip["tables"][0]["rows"])
+    assert gossip["sentences"][0].endswith(f"noticed {' '.join(last.split())}.")
     assert gossip["sentences"][0].startswith("n2 is dead, and n1, n3, n4 and n5 believe it dead.")
 
 
@@ -91,9 +93,10 @@ def test_stand_in_has_its_copy_until_it_hands_it_back():
 def test_repair_shows_the_difference_and_then_its_cost():
     assert rows(picture(start(9, on("n2", "cut"), MILK))) == [[CART, "nothing", "milk", "milk"]]
     repair = picture([act(on("n2", "join")), act(WAIT)][-1])
-    node, did, when = rows(repair)[0]
-    assert (node, did, " s ago, after n" in when) == ("n2", "stored cart:42 milk", True)
-    assert f" {sum(int(row[1]) for row in rows(repair, 1))} messages" in repair["sentences"][0]
+    assert rows(repair)[0] == ["n2", "stored cart:42 milk"]
+    assert "s ago, after n" in repair["tables"][0]["rows"][0][1]["note"]
+    assert repair["sentences"][0] == "The replicas agree on 1 key."
+    assert int(next(row[1] for row in rows(repair, 1) if row[0] == "keep()")) > 0
 
 
 def test_file_of_no_chapter_opens_no_picture_and_gets_only_those_that_are_known():
@@ -123,13 +126,20 @@ def test_cut_cable_stays_cut_until_you_fix_it():
     }
 
 
-def test_each_scene_of_the_shop_ends_with_the_pictures(tmp_path):
+def test_shop_has_pictures_while_the_news_spreads_and_at_the_end_of_each_scene(tmp_path):
     (file := tmp_path / "mydb_9.py").write_bytes(example(AFTER_CHAPTER[9]).read_bytes())
     shop = DesignFigure(SHOP, file)
-    *_, last = shop.act({"do": "kill", "node": "n2"})["scenes"][0]["frames"]
+    *frames, last = shop.act({"do": "kill", "node": "n2"})["scenes"][0]["frames"]
+    tables = [rows(picture(frame, "gossip")) for frame in frames if "pictures" in frame]
+    assert [[row[2] for row in table].count("dead") for table in tables] == [0, 1, 2, 3, 4]
     assert "n1, n3, n4 and n5 believe it dead" in picture(last, "gossip")["sentences"][0]
     *_, last = shop.act({"do": "press", "phone": "Ann", "button": "add"})["scenes"][0]["frames"]
-    assert rows(picture(last, "servers"))[-1][2] == "stand-in"
+    stand_in, _, role = rows(picture(last, "servers"))[-1]
+    assert role == "stand-in"
+    *_, last = shop.act({"do": "restart", "node": "n2"})["scenes"][0]["frames"]
+    server, did = picture(last, "trees")["tables"][0]["rows"][-1]
+    assert (server["text"], server["note"]) == (stand_in, "not a replica")
+    assert did["text"] == "deleted its copy of cart:42"
 
 
 def test_shop_reports_a_method_that_loops_for_other_keys(tmp_path, monkeypatch):
