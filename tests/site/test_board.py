@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
+from copy import deepcopy
 from functools import cache
 from pathlib import Path
 from typing import Any
@@ -12,8 +13,10 @@ import msgspec
 import pytest
 from playwright.sync_api import Browser, Page, expect
 
+from kvlab.copies import Actor, Context, Dot
 from kvlab.course.exercise_interface import exercise
 from kvlab.course.verdict import Key
+from kvlab.facts.version_clocks import Clocked, count_text, gap_legend
 from kvlab.game.controller import GameController
 from kvlab.game.level import level_of
 from tests.game.levels_with_other_faults import CUT, SKEW, faulty_view
@@ -183,6 +186,18 @@ def test_last_tip_leaves_room_for_the_rule(number: int, phone: Page) -> None:
     show(phone, first | {"hint": f"Tip 3 of 3: {level_of(exercise(number)).hints[-1]}"})
     expect(phone.locator(".kv-game-hint")).to_be_visible()
     assert phone.locator(".kv-scene").evaluate("scene => scene.scrollHeight - scene.clientHeight") <= 1
+
+
+def test_count_with_a_gap_has_the_legend_of_the_terminal(phone: Page) -> None:
+    view = deepcopy(views(6)[-2])
+    show(phone, view)
+    expect(phone.locator(".kv-clocks")).not_to_contain_text("saw write")
+    version = Clocked(b"milk", Context(((Actor("n1"), 1),), (Dot(Actor("n1"), 3),)))
+    view["picture"]["sketch"]["versions"][0]["counts"][0] = count_text(version, Actor("n1"))
+    show(phone, view)
+    expect(phone.locator(".kv-clocks").get_by_text(gap_legend([version]))).to_be_in_viewport()
+    assert gap_legend([version]) in phone.locator(".kv-board").aria_snapshot()
+    assert not phone.evaluate(OUT_OF_REACH)
 
 
 def test_move_keeps_the_cards_and_changes_their_marks(phone: Page) -> None:
