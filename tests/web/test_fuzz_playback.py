@@ -5,10 +5,13 @@ from itertools import islice
 import pytest
 from msgspec.structs import replace
 
+from kvlab.check.stage_guarantees import Fault
 from kvlab.course.finale.final_fuzz import cluster_of
 from kvlab.design.examples import example
+from kvlab.fuzz.fault_episodes import Episode
 from kvlab.fuzz.search import search
-from kvlab.script.commands import Kill
+from kvlab.script.commands import At, Cut, Kill
+from kvlab.script.noderef import NodeName
 from kvlab.web.cluster.fuzz_playback import FAULTS_SHOWN, film_of
 
 pytestmark = pytest.mark.long
@@ -36,6 +39,13 @@ def test_film_has_the_first_faults_in_order_and_requests_for_one_key_between_the
     ]
     assert kills
     assert not any(scene["frames"][0]["servers"][node]["up"] for node, scene in kills)
+
+
+def test_film_tells_and_draws_a_one_way_cut(plan):
+    cut = Episode(Fault.PARTITION, (At(plan.operations[0].ms, Cut(NodeName("n2"), NodeName("n1"))),))
+    _, scene, *_ = film_of(replace(plan, episodes=(cut,)))["scenes"]
+    assert scene["said"][0]["text"] == "cut from n2 to n1"
+    assert [cable["cut_from"] for cable in scene["frames"][-1]["faulty"]] == ["n2"]
 
 
 def test_run_without_a_kill_or_a_cut_or_without_requests_has_no_film(plan):

@@ -50,6 +50,55 @@ def test_a_film_shows_what_each_line_did_to_the_cart() -> None:
 def test_a_film_has_room_for_a_server_that_joins() -> None:
     scenes = run("cluster stage=3 nodes=3\nput cart:42 milk\nadd n4")["film"]["scenes"]
     assert [scene["frames"][-1]["servers"]["n4"]["up"] for scene in scenes] == [False, False, True]
+    assert scenes[0]["frames"][-1]["servers"]["n4"]["state"] == "not added"
+
+
+def last_frame(*lines: str) -> Any:
+    start = "cluster stage=5 nodes=3 durable=on", "put cart:42 milk via n1 w=3"
+    return run("\n".join([*start, *lines]))["film"]["scenes"][-1]["frames"][-1]
+
+
+def test_a_cable_that_is_cut_one_way_is_neither_whole_nor_cut() -> None:
+    frame = last_frame("cut from n2 to n1")
+    words = "is cut from n2 to n1, but works from n1 to n2"
+    assert (frame["cuts"], frame["faulty"]) == (
+        [],
+        [{"ends": ("n1", "n2"), "words": words, "cut_from": "n2"}],
+    )
+    frame = last_frame("cut from n2 to n1", "cut from n1 to n2")
+    assert (frame["cuts"], frame.get("faulty")) == ([("n1", "n2")], None)
+    assert "faulty" not in last_frame("cut from n2 to n1", "heal")
+
+
+def test_an_unreliable_cable_says_what_it_does() -> None:
+    (cable,) = last_frame("slow n1 n2 20ms", "lose n1 n2 30%")["faulty"]
+    assert cable == {"ends": ("n1", "n2"), "words": "delays messages and loses 30% of messages"}
+
+
+def test_a_hold_marks_its_cables_while_it_lasts() -> None:
+    hold = "hold all to n2 for 50ms lost"
+    assert last_frame(hold)["faulty"] == [
+        {"ends": ends, "words": "may lose messages"} for ends in (("n1", "n2"), ("n2", "n3"))
+    ]
+    assert "faulty" not in last_frame(hold, "wait 1s")
+
+
+@pytest.mark.parametrize(
+    ("lines", "marks"),
+    [
+        (["pause n2"], {"state": "paused"}),
+        (["pause n2", "resume n2"], {}),
+        (["add n4", "remove n2"], {"state": "removed"}),
+        (["skew n2 +1h"], {"skew": "1 h fast"}),
+        (["skew n2 -200ms"], {"skew": "200 ms slow"}),
+        (["blackout n2"], {"unknown": True}),
+        (["put other x w=3", "kill n2", "restart n2 empty"], {}),
+        ([*(f"put k{i} x w=3" for i in range(80)), "kill n2", "restart n2"], {"unknown": True}),
+    ],
+)
+def test_a_card_has_a_mark_for_its_fault(lines: list[str], marks: dict[str, object]) -> None:
+    card = last_frame(*lines)["servers"]["n2"]
+    assert {name: card[name] for name in ("state", "skew", "unknown") if name in card} == marks
 
 
 def test_a_wrong_line_is_explained_and_has_no_film() -> None:

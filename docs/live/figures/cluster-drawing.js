@@ -17,6 +17,7 @@ const NOTE = 54; // the height of a note
 const SHEET = 50; // the height of a cart that shows its time or its clock
 const BETWEEN = 10; // the room between two carts in a message
 const CARGO_MAX = 8; // the products of siblings that fit into a message
+const SKEW_LETTERS_MAX = 8; // that fit on a card after the word "clock"
 const APART = 24; // how far each part of a cut cluster moves, if there's a phone on both sides
 const BUBBLE = 70; // the room below a phone for what its owner says
 export const WIDE = 640; // the width that two phones need on both sides of the servers
@@ -26,6 +27,15 @@ const itemsIn = (value) => (value ? value.split(/, ?| /) : []);
 const itemList = (value) => itemsIn(value).join(", ") || "nothing";
 const row = (item, x, y, text = item) => icon(item, x, y - 14) + `<text x="${x + 24}" y="${y}">${escapeHtml(text)}</text>`;
 const icons = (items, x, y) => items.map((item, i) => icon(item, x + i * 21, y)).join("");
+
+/** Return whether a server isn't in the cluster: not yet, or no longer. */
+export const isAbsent = ({ state }) => state === "removed" || state === "not added";
+
+/** Return what a card says in red, a line for each fault. */
+function faultsOf({ up, state, skew }) {
+  const clock = skew?.length > SKEW_LETTERS_MAX ? ["clock", skew] : [`clock ${skew}`];
+  return [...(state ? [state] : []), ...(up && skew ? clock : [])];
+}
 
 /** The cables: one between each two servers. */
 export const pairs = (names) => names.flatMap((a, i) => names.slice(i + 1).map((b) => [a, b]));
@@ -102,7 +112,7 @@ export function gap(plan, group) {
 
 /** Return what a server's card shows below its header: lines of products, and lines between two carts. */
 function shelf(name, now, figure) {
-  if (figure.beliefs || (!figure.replicas.includes(name) && !now.has.length)) return [];
+  if (figure.beliefs || isAbsent(now) || (!figure.replicas.includes(name) && !now.has.length)) return [];
   if (figure.versions && now.has.length) return now.has.map((cart, i) => ({ cart: itemsIn(cart), version: now.versions[i] }));
   const carts = now.has.length ? now.has : [""];
   if (carts.flatMap(itemsIn).length > 4) return carts.map((cart) => ({ small: itemsIn(cart) })); // only the pictures fit
@@ -113,7 +123,7 @@ function shelf(name, now, figure) {
 /** Return the room that a server's card takes: its middle, width, top and bottom. `below` is free of its notes, too. */
 export function box(plan, name, now, figure) {
   const { x, y } = plan.servers[name],
-    rows = figure.beliefs ? 2.1 : shelf(name, now, figure).reduce((sum, one) => sum + (one.or ? 0.4 : one.cart ? SHEET / ROW : 1), [now.clock_h, now.label].filter(Boolean).length);
+    rows = figure.beliefs ? 2.1 + faultsOf(now).length : shelf(name, now, figure).reduce((sum, one) => sum + (one.or ? 0.4 : one.cart ? SHEET / ROW : 1), faultsOf(now).length + (now.label ? 1 : 0));
   const bottom = y - TOP + (rows ? rows * ROW + 8 : 0);
   return { x, y, w: plan.card, top: y + TOP, bottom, below: bottom + now.notes.length * NOTE };
 }
@@ -132,8 +142,9 @@ export function server(name, now, figure, plan, before = now) {
     inside += `<text x="${x + 12}" y="${line}" class="kv-bold">${escapeHtml(label)}</text>`;
     line += ROW;
   }
-  if (now.up && now.clock_h) {
-    inside += `<text x="${x + 12}" y="${line}" class="kv-downword">clock ${Math.abs(now.clock_h)} h slow</text>`;
+  if (figure.beliefs) line += 2.1 * ROW;
+  for (const fault of faultsOf(now)) {
+    inside += `<text x="${x + 12}" y="${line}" class="kv-downword">${fault}</text>`;
     line += ROW;
   }
   for (const { or, small, item, cart, version, lacks } of shelf(name, now, figure)) {
@@ -145,14 +156,14 @@ export function server(name, now, figure, plan, before = now) {
     }
     if (or) inside += `<path class="kv-or" d="M${x + 8} ${line - 10}h${w - 16}"/>`;
     else if (small) inside += icons(small, x + 11, line - 13);
-    else if (!item) inside += `<text x="${x + 12}" y="${line}" class="kv-muted">empty</text>`;
+    else if (!item) inside += `<text x="${x + 12}" y="${line}" class="kv-muted">${now.unknown ? "data: ?" : "empty"}</text>`;
     else if (lacks) inside += `<g class="kv-lacks">${row(item, x + 12, line, `no ${item}`)}</g>`;
     else inside += `<g class="${known.includes(item) ? "" : "kv-fresh"}">${row(item, x + 12, line)}</g>`;
     line += or ? 0.4 * ROW : ROW;
   }
   const notes = now.notes.map((one, i) => hintNote(one.for, w, TOP + h - 3 + i * NOTE, icons(itemsIn(one.value), x + 13, 26)));
   return (
-    serverCard(name, now.up, w, h, inside) +
+    serverCard(name, now.up || isAbsent(now), w, h, inside) +
     `${notes.join("")}${spill(now, { w, h, left: plan.servers[name].x - w / 2 > (plan.wide ? 170 : 34), size: w > 150 ? 2.4 : 1.4 })}`
   );
 }
@@ -189,17 +200,19 @@ export const namesIn = (text) => text.replace(/\bn\d\b/g, (name) => `<i class="k
 
 /** Describe a server for screen readers. */
 export function serverLabel(name, now, figure) {
-  if (!now.up) return `${name}, dead. Press Enter to restart it.`;
+  const press = figure.storm ? "" : ` Press Enter to ${now.up ? "kill" : "restart"} it.`;
+  if (isAbsent(now)) return `${name}, ${now.state}.`;
+  if (!now.up) return `${name}, dead.${press}`;
   const stores = now.has.length
     ? `stores ${now.has.map((cart, i) => itemList(cart) + (figure.versions ? `, ${figure.versions} ${now.versions[i]}` : "")).join(" and also ")}`
     : figure.replicas.includes(name)
-      ? "stores nothing"
+      ? `stores ${now.unknown ? "something unknown, or nothing" : "nothing"}`
       : "doesn't store this cart";
   const thinks = now.failed.length ? `has marked ${now.failed.join(", ")} as failed` : "has marked no server as failed";
   const notes = now.notes.map((note) => `, keeps ${itemList(note.value)} for ${note.for}`).join("");
   const lacks = now.lacks.length ? `, lacks ${now.lacks.join(", ")}` : "",
-    clock = now.clock_h ? ", its clock is an hour slow" : "";
-  return `${name}, up, ${now.label ? `${now.label}, ` : ""}${figure.beliefs ? thinks : stores}${lacks}${notes}${clock}. Press Enter to kill it.`;
+    clock = now.skew ? `, its clock is ${now.skew}` : "";
+  return `${name}, ${now.state ?? "up"}, ${now.label ? `${now.label}, ` : ""}${figure.beliefs ? thinks : stores}${lacks}${notes}${clock}.${press}`;
 }
 
 /** Draw the thread from a note to the server that should get it. */

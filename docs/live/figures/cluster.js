@@ -5,6 +5,7 @@ import { Figure } from "./figure.js";
 import { FALL_MS, falls, Film } from "./slow-motion.js";
 import { BAR, envelopes, level } from "./gossip.js";
 import * as logs from "./logs-drawing.js";
+import { oneWayCable } from "./server-drawing.js";
 import { bubble, bubbleBox, colorOf, freeSpot, look, onItsWay, receipt, SLIP } from "./shapes.js";
 import { escapeHtml } from "../text.js";
 
@@ -332,7 +333,7 @@ class Cluster extends Figure {
     const { at } = this,
       scene = this.film.sceneAt(at),
       latest = (list) => list.findLast((one) => one.from <= at) ?? list[0],
-      { servers, cuts, phones } = latest(scene.frames).value,
+      { servers, cuts, phones, faulty = [] } = latest(scene.frames).value,
       before = scene.frames[0].value.servers,
       figure = { ...this.first, replicas: this.replicas },
       cut = cuts.map(String),
@@ -340,19 +341,14 @@ class Cluster extends Figure {
       plan = this.part(scene);
     this.cuts = cuts;
     this.boxes = Object.fromEntries(this.names.map((name) => [name, this.drawing.box(plan, name, servers[name], figure)]));
-    for (const g of this.querySelectorAll("[data-cable]")) {
-      const [a, b] = g.dataset.cable.split(","),
-        broken = cut.includes(g.dataset.cable),
-        state = broken ? "cut. Press Enter to fix it" : "whole. Press Enter to cut it";
-      if (this.update(g.dataset.cable, g, this.drawing.cable(plan.servers[a], plan.servers[b], broken)))
-        g.setAttribute("aria-label", `Cable from ${a} to ${b}, ${figure.storm ? (broken ? "cut" : "whole") : `${state}. Arrow keys go to the next cable`}.`);
-      g.classList.toggle("kv-dead", !servers[a].up || !servers[b].up);
-    }
+    this.drawCables(servers, cut, faulty);
     for (const g of this.$(".kv-servers").children) {
       const name = g.dataset.node,
         { x, y } = plan.servers[name];
       g.setAttribute("transform", `translate(${x} ${y})`);
-      g.classList.toggle("kv-down", !servers[name].up);
+      g.classList.toggle("kv-down", !servers[name].up && !carts.isAbsent(servers[name]));
+      g.classList.toggle("kv-absent", carts.isAbsent(servers[name]));
+      g.classList.toggle("kv-paused", servers[name].state === "paused");
       const known = [...g.querySelectorAll("[data-once]")].map((one) => one.dataset.once);
       if (this.update(name, g, this.drawing.server(name, servers[name], figure, plan, before[name]))) {
         g.setAttribute("aria-label", this.drawing.serverLabel(name, servers[name], figure));
@@ -388,6 +384,28 @@ class Cluster extends Figure {
     this.range.setAttribute("aria-valuetext", latest(scene.said).text);
     this.$(".kv-now").textContent = at >= this.film.length || playing ? "now" : "earlier";
     this.classList.toggle("kv-past", at < this.film.length && !playing);
+  }
+
+  /** Draw each cable: whole, cut in both directions or in one, or unreliable. */
+  drawCables(servers, cut, faulty) {
+    const places = this.plan.servers;
+    for (const g of this.querySelectorAll("[data-cable]")) {
+      const name = g.dataset.cable,
+        [a, b] = name.split(","),
+        isCut = cut.includes(name),
+        fault = faulty.find(({ ends }) => String(ends) === name),
+        from = fault?.cut_from,
+        state = isCut ? "cut" : "whole",
+        keys = ` Press Enter to ${isCut || from ? "fix" : "cut"} it. Arrow keys go to the next cable.`,
+        label = `Cable from ${a} to ${b}${fault ? `. It ${fault.words}` : `, ${state}`}.${this.first.storm ? "" : keys}`;
+      const middle = onItsWay(this.boxes[a], this.boxes[b], 0.5); // of the part that no card covers
+      const drawn = from ? oneWayCable(places[from], places[from === a ? b : a], middle) : this.drawing.cable(places[a], places[b], isCut);
+      this.update(name, g, drawn);
+      if (g.ariaLabel !== label) g.setAttribute("aria-label", label);
+      g.classList.toggle("kv-unreliable", Boolean(fault) && !from);
+      g.classList.toggle("kv-dead", !servers[a].up || !servers[b].up);
+      g.classList.toggle("kv-unplugged", [servers[a], servers[b]].some(carts.isAbsent));
+    }
   }
 
   /** Let the figure's own button say what it does next. */
@@ -538,6 +556,7 @@ class Cluster extends Figure {
     const node = target.closest("[data-node]"),
       wire = target.closest("[data-cable]"),
       button = target.closest("[data-button]");
+    if (node?.classList.contains("kv-absent")) return;
     if (node && !node.classList.contains("kv-pending"))
       this.act({ do: node.classList.contains("kv-down") ? "restart" : "kill", node: node.dataset.node });
     else if (wire) this.cut([wire.dataset.cable]);
@@ -583,7 +602,8 @@ class Cluster extends Figure {
       const crossed = this.drawing
         .pairs(this.names)
         .filter(([a, b]) => points.some((p, i) => i && crosses(points[i - 1], p, this.plan.servers[a], this.plan.servers[b])));
-      if (crossed.length) this.cut(crossed.map(String));
+      const plugged = crossed.map(String).filter((name) => !this.$(`.kv-unplugged[data-cable="${name}"]`));
+      if (plugged.length) this.cut(plugged);
     };
     window.addEventListener("pointerup", done);
     window.addEventListener("pointercancel", done);
@@ -595,7 +615,7 @@ class Cluster extends Figure {
       const wire = event.target.closest("[data-cable]");
       if (!wire || !event.key.startsWith("Arrow")) return;
       event.preventDefault();
-      const all = [...this.querySelectorAll("[data-cable]")],
+      const all = [...this.querySelectorAll("[data-cable]:not(.kv-unplugged)")],
         next = all.at((all.indexOf(wire) + (/Right|Down/.test(event.key) ? 1 : -1)) % all.length);
       wire.tabIndex = -1;
       next.tabIndex = 0;

@@ -1,5 +1,6 @@
 // <kv-film>: what a scenario did to its cluster, as a film. It has the servers and phones of the other figures.
 import "./cluster.js";
+import { escapeHtml } from "../text.js";
 
 class KvFilm extends customElements.get("kv-cluster") {
   static live = "";
@@ -11,6 +12,22 @@ class KvFilm extends customElements.get("kv-cluster") {
   ready() {
     super.ready();
     this.$(".kv-again").textContent = "Play it again";
+  }
+
+  /** Below the picture, a line explains the faulty cables. All its texts take their room, so nothing jumps. */
+  load(film) {
+    const texts = new Set(film.scenes.flatMap(({ frames }) => frames.map(({ faulty }) => inWords(faulty))));
+    texts.delete("");
+    const lines = [...texts].map((text) => `<span>${escapeHtml(text)}</span>`).join("");
+    this.$(".kv-cable-faults")?.remove();
+    if (lines) this.stage.insertAdjacentHTML("afterend", `<p class="kv-cable-faults">${lines}</p>`);
+    super.load(film);
+  }
+
+  drawCables(servers, cut, faulty) {
+    super.drawCables(servers, cut, faulty);
+    const text = inWords(faulty);
+    for (const line of this.querySelectorAll(".kv-cable-faults span")) line.classList.toggle("kv-unsaid", line.textContent !== text);
   }
 
   reset() {
@@ -55,6 +72,15 @@ class KvFilm extends customElements.get("kv-cluster") {
   }
 }
 customElements.define("kv-film", KvFilm);
+
+/** Describe these faulty cables. Those with the same fault share a sentence. */
+function inWords(faulty = []) {
+  const sentence = (words) => {
+    const cables = faulty.filter((one) => one.words === words).map(({ ends }) => ends.join("–"));
+    return `${cables.length > 1 ? "Each of the cables" : "The cable"} ${cables.join(", ")} ${words}.`;
+  };
+  return [...new Set(faulty.map(({ words }) => words))].map(sentence).join(" ");
+}
 
 /** Return the element that plays this film: what kvlab/web/cluster/scenario_playback.py returned. */
 export function screen(film) {

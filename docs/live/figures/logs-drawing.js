@@ -140,7 +140,7 @@ export function left(timers, node, now) {
 }
 
 /** Draw a server. Its origin is the middle of its header. */
-export function server(name, { up, log }, figure, plan) {
+export function server(name, { up, log, state, skew }, figure, plan) {
   const w = plan.card,
     x = -w / 2,
     row = (i) => FIRST + LINE * (i + 0.5),
@@ -149,8 +149,9 @@ export function server(name, { up, log }, figure, plan) {
     dated = (line) => (figure.storm && line.owner ? { ...line, text: plan.wide ? line.text : line.owner, only_if: `term ${line.term}` } : line),
     lines = log.lines.map((line, i) => `<g transform="translate(0 ${row(i)})">${entry(dated(line), w - 14)}</g>`),
     plain = Boolean(figure.card), // a figure with the gift card is about the log, and not about elections
-    timed = up && log.role !== "leader" && !plain,
-    role = up ? log.role : "down",
+    timed = up && !state && log.role !== "leader" && !plain,
+    role = state ?? (up ? log.role : "down"),
+    absent = carts.isAbsent({ state }),
     erased = log.erased
       ? `<g class="kv-erased" data-once="erased ${log.erased.index} ${log.erased.term}" transform="translate(0 ${BOTTOM + 21}) rotate(-4)"><g>${entry({ ...log.erased, only_if: "" }, w - 14)}` +
         `<path d="M${x + 4} 0h${Math.min(w - 8, textWidth(log.erased.text) + 18)}"/>` +
@@ -160,21 +161,24 @@ export function server(name, { up, log }, figure, plan) {
     `<g class="kv-body"><rect class="kv-frame" x="${x - 5}" y="${TOP - 5}" width="${w + 10}" height="${BOTTOM - TOP + 10}" rx="15"/>` +
     votes(log, Object.keys(plan.servers).length, w, plain) +
     `<rect class="kv-card" x="${x}" y="${TOP}" width="${w}" height="${BOTTOM - TOP}" rx="10"/>` +
-    `${face(x + 6, -12, up)}${serverName(name, x + 55, 4)}` +
+    `${face(x + 6, -12, up || absent)}${serverName(name, x + 55, 4)}` +
     (timed ? timer(-x - 17) : "") +
-    `<text class="kv-role${role === "follower" ? "" : " kv-bold"}" x="${x + 8}" y="33"${w < 130 ? ` font-size="12" letter-spacing="-.4"` : ""}>${role}, term ${log.term}</text>` +
+    `<text class="kv-role${role === "follower" ? "" : " kv-bold"}" x="${x + 8}" y="33"${w < 130 ? ` font-size="12" letter-spacing="-.4"` : ""}>${absent ? role : `${role}, term ${log.term}`}</text>` +
+    (up && skew ? `<text class="kv-downword" y="${BOTTOM + 16}" text-anchor="middle">clock ${skew}</text>` : "") +
     `<path class="kv-ruled" d="${ruled.join("")}"/>${lines.join("")}</g>${erased}`
   );
 }
 
 /** Describe a server for screen readers. */
-export function serverLabel(name, { up, log }, figure) {
+export function serverLabel(name, { up, log, state, skew }, figure) {
+  if (carts.isAbsent({ state })) return `${name}, ${state}.`;
   const told = ({ term, text, ink, refused }) =>
       `${text ?? `the start of term ${term}`} in ${ink ? "ink" : "pencil"}${refused ? ", refused" : ""}`,
     voters = log.votes.length ? `, with the votes of ${log.votes.join(", ")}` : "",
     erased = log.erased ? ` It has erased ${log.erased.text}.` : "",
+    clock = up && skew ? ` Its clock is ${skew}.` : "",
     press = figure.storm ? "" : ` Press Enter to ${up ? "kill" : "restart"} it.`;
-  return `${name}, ${up ? log.role : "down"}, term ${log.term}${voters}. Its log: ${log.lines.map(told).join("; ") || "empty"}.${erased}${press}`;
+  return `${name}, ${state ? `${state}, ` : ""}${up ? log.role : "down"}, term ${log.term}${voters}. Its log: ${log.lines.map(told).join("; ") || "empty"}.${erased}${clock}${press}`;
 }
 
 /** Draw a message in flight. */

@@ -34,6 +34,20 @@ export const chip = (node, count, x, y, w) =>
   `<g class="kv-chip" transform="translate(${x} ${y})"><rect width="${w}" height="17" rx="5" stroke="${colorOf(node)}"/>` +
   `<text x="${w / 2}" y="13">${escapeHtml(node)} <tspan>${escapeHtml(count)}</tspan></text></g>`;
 
+/** Draw a cable that's cut from `a` to `b` only, as two lanes. One arrow ends at a cross, near `middle`. */
+export function oneWayCable(a, b, middle) {
+  const start = -Math.hypot(middle.x - a.x, middle.y - a.y),
+    end = Math.hypot(b.x - middle.x, b.y - middle.y),
+    angle = (Math.atan2(b.y - a.y, b.x - a.x) * 180) / Math.PI;
+  return (
+    `<g transform="translate(${middle.x} ${middle.y}) rotate(${angle})">` +
+    `<path class="kv-reach" d="M${start} 0H${end}"/>` +
+    `<path class="kv-wire kv-cut" d="M${start} 7H-6"/><path class="kv-snip" d="M2 2l10 10m0-10l-10 10"/>` +
+    `<path class="kv-arrow kv-blocked" d="M-1 7l-11 -5v10z"/>` +
+    `<path class="kv-wire" d="M${end} -7H${start}"/><path class="kv-arrow" d="M-6 -7l11 -5v10z"/></g>`
+  );
+}
+
 /** Draw the cable between two servers, whole or cut. */
 export function cable(a, b, cut) {
   const part = (from, to) =>

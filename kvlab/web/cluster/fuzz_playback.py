@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from kvlab.config import ClusterConfig
 from kvlab.fuzz.plan import Plan
-from kvlab.script.commands import At, Command, Delete, Get, Heal, Kill, Partition, Put, Restart
+from kvlab.script.commands import Add, At, Command, Cut, Delete, Get, Heal, Kill, Partition, Put, Restart
 from kvlab.script.parse import Line, Scenario
 from kvlab.script.step_result import Step
 from kvlab.web.cluster import simulation
@@ -27,7 +27,7 @@ FAULTS_SHOWN = 4
 AFTER_MS = 1000
 """How long the replay goes on after its last fault, for one more request."""
 
-DRAWN_FAULTS = Kill | Restart | Partition | Heal
+DRAWN_FAULTS = Kill | Restart | Partition | Cut | Heal
 REQUESTS = Put | Get | Delete
 
 
@@ -35,13 +35,14 @@ def film_of(plan: Plan) -> dict[str, Any] | None:
     """Return the film of a run that has passed. None: it has no fault or no request to draw."""
     timeline = sorted([*plan.operations, *plan.fault_lines], key=lambda at: at.ms)
     faults = [at for at in timeline if isinstance(at.command, DRAWN_FAULTS)][:FAULTS_SHOWN]
-    if not any(isinstance(at.command, Kill | Partition) for at in faults):
+    if not any(isinstance(at.command, Kill | Partition | Cut) for at in faults):
         return None
     beginning = [at for at in timeline if at.ms <= faults[-1].ms + AFTER_MS]
     if (key := _busiest_key([at for at in beginning if at.ms >= faults[0].ms])) is None:
         return None
+    joins = [at for at in beginning if isinstance(at.command, Add)]  # the picture needs room for them
     with _running_the_pieces(plan.config()):
-        film = ScenarioFilm(_scenario([plan.cluster, Get(key)]))
+        film = ScenarioFilm(_scenario([plan.cluster, Get(key), *joins]))
     (first,) = film.opening
     scenes, awaits_a_request = [first], False
 

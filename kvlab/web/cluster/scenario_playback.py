@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 import msgspec
+from msgspec import UNSET
 from msgspec.structs import replace
 
 from kvlab import stages
@@ -19,6 +20,7 @@ from kvlab.web.cluster.scene_schema import (
     Act,
     DrawnButton,
     DrawnFrame,
+    DrawnLog,
     DrawnPhone,
     DrawnScene,
     DrawnServer,
@@ -31,7 +33,7 @@ PHONE = "Phone"
 ANY_PHONE = "A phone"
 
 MARKS = {"Kill": "kill", "Restart": "restart", "Put": "press", "Delete": "press", "Skew": "clock"}
-MARKS |= {"Partition": "cut", "Lose": "cut", "Heal": "join"}
+MARKS |= {"Partition": "cut", "Cut": "cut", "Lose": "cut", "Heal": "join", "Blackout": "kill"}
 """What a line does to the cluster, in the words of a figure's actions. They have a mark on the slider."""
 
 SHOWN = {"ok": ("saved", "✓ ok"), "failed": ("failed", "✕ failed"), "unknown": ("unknown", "? not sure")}
@@ -43,6 +45,7 @@ class RecordedCluster(FigureCluster):
 
     def open(self, rule: dict[str, Any]) -> None:
         self.replicas = FigureCluster(self.plan, rule).replicas
+        self._drawn_holds = self.holds
         self.others: set[str] = set()  # operations on other keys
         self.shown = [(0.0, DrawnPhone(title=ANY_PHONE, via=self.replicas[0], buttons=[button("Write")]))]
         """What the phone shows, and since when. An answer takes a while to get there."""
@@ -57,6 +60,7 @@ class RecordedCluster(FigureCluster):
             self.screens[PHONE] = lambda: self.shown[-1][1]
 
     def observe(self, event: e.AnyEvent) -> None:
+        self._note_holds()
         if isinstance(event, e.OpStarted | e.OpEnded) and event.key != self.key:
             self.others.add(event.op)
         if getattr(event, "op", "") in self.others:
@@ -84,6 +88,12 @@ class RecordedCluster(FigureCluster):
                 if outcome == "ok" and kind == "get" and not values:
                     status = "nothing found"
                 self._show(event.at_ms + TRAVEL_MS, state=answer, status=status, **items)
+
+    def _note_holds(self) -> None:
+        """Keep a frame if a hold has begun or ended."""
+        if (holds := self.holds) != self._drawn_holds:
+            self._drawn_holds = holds
+            self.changed()
 
     def _title_of(self, started: e.OpStarted) -> str:
         """Return whose phone sends this. Clients with names can share a server."""
@@ -124,6 +134,7 @@ class RecordedCluster(FigureCluster):
 
     def take(self, since_ms: float) -> list[DrawnFrame]:
         """Return the frames since then, with what the phone showed in each, and forget them."""
+        self._note_holds()
         frames = self.frames or [self.frame()]
         found = []
         news = {at_ms for at_ms, _ in self.shown if at_ms >= since_ms}
@@ -147,7 +158,8 @@ class ScenarioFilm(ClusterFigure):
         self.shop: RecordedCluster = RecordedCluster(self.plan, {})
         for command in map(later, scenario.commands):
             if isinstance(command, Add):  # the picture has room for it from the beginning
-                self.shop.servers[NodeId(str(command.node))] = DrawnServer(up=False)
+                absent = DrawnServer(up=False, state="not added", log=DrawnLog() if self.shop.logs else UNSET)
+                self.shop.servers.setdefault(NodeId(str(command.node)), absent)
         self.opening: list[DrawnScene] = []
         self.cut("begin", "The cluster starts.")
 

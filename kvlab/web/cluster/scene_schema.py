@@ -59,6 +59,9 @@ class DrawnServer(Struct, frozen=True):
     clock_h: int = 0  # how many hours its clock is ahead
     log: DrawnLog | UnsetType = UNSET
     label: str | UnsetType = UNSET  # what a design has written on its card
+    state: Literal["paused", "removed", "not added"] | UnsetType = UNSET  # if it neither runs nor is dead
+    skew: str | UnsetType = UNSET  # how wrong its clock is, such as "5 s fast"
+    unknown: bool | UnsetType = UNSET  # no event says what it stores, so `has` means nothing
 
 
 class DrawnButton(Struct, frozen=True):
@@ -79,6 +82,12 @@ class DrawnPhone(Struct, frozen=True, kw_only=True):
     buttons: list[DrawnButton]
 
 
+class FaultyCable(Struct, frozen=True, omit_defaults=True):
+    ends: tuple[str, str]
+    words: str  # such as "delays messages"
+    cut_from: str = ""  # if it's cut in one direction: the server whose messages are lost
+
+
 class DrawnFrame(Struct, frozen=True):
     """The picture from the time `t` on."""
 
@@ -87,6 +96,7 @@ class DrawnFrame(Struct, frozen=True):
     cuts: list[tuple[str, str]]
     group: list[str]  # the first server and all that it can reach, if that isn't all
     phones: dict[str, DrawnPhone]
+    faulty: list[FaultyCable] | UnsetType = UNSET  # besides the `cuts`
 
 
 class RaftWords(Struct, frozen=True):

@@ -10,7 +10,7 @@ from asyncio import Future
 from collections.abc import Callable, Coroutine, Sequence
 from copy import copy
 from itertools import combinations
-from typing import Any, TypeVar
+from typing import Any, Literal, TypeVar
 
 import msgspec
 from msgspec.structs import replace
@@ -26,6 +26,7 @@ from kvlab.facts.version_clocks import Clocked, clocks_of
 from kvlab.messages import NodeId, OpId
 from kvlab.trace import events as e
 from kvlab.trace.cluster_state import Model, TracedNode
+from kvlab.web.cluster.faulty_cables import faulty_cables
 from kvlab.web.cluster.figure_spec import FigurePlan
 from kvlab.web.cluster.gossip import GossipTrail
 from kvlab.web.cluster.raft_logs import Logs, as_text
@@ -39,7 +40,9 @@ from kvlab.web.cluster.scene_schema import (
     DrawnTimer,
     Receipt,
 )
+from kvlab.web.cluster.unknown_disks import UnknownDisks
 from kvlab.world.sim import START_MS, SimWorld
+from kvlab.world.sim.held_messages import Catch
 
 T = TypeVar("T")
 
@@ -60,6 +63,9 @@ NEWS = (
     | e.Removed | e.Hinted | e.Overwritten | e.Locked | e.Repaired | e.ClockSkewed | e.Applied | e.Labeled
 )  # fmt: skip
 """Events that get a frame, even if each server looks as before."""
+
+STATES: dict[str, Literal["paused", "removed"]] = {"paused": "paused", "left": "removed"}
+"""The states that a card says in a word."""
 
 own_code: dict[int, OwnCode] = {}
 """The reader's code, by the stage that runs it. Usually there is none."""
@@ -85,6 +91,7 @@ class FigureCluster:
         """What each phone shows. The phones add themselves."""
         self.flights: dict[str, DrawnMessage] = {}
         self.spilled: dict[NodeId, tuple[str, str]] = {}  # as in DrawnServer, with the time on it
+        self.unknown = UnknownDisks(self.key)
         self.saved = ""  # the last cart that Plum said ok to
         self.receipts: dict[str, Receipt] = {}
         self.logs: Logs | None = None
@@ -132,11 +139,16 @@ class FigureCluster:
 
     @property
     def cuts(self) -> set[tuple[str, str]]:
-        """The cables that are cut, one by one or by a partition. One that works in one direction is whole."""
+        """The cables that are cut in both directions, one by one or by a partition."""
         side = {node: i for i, nodes in enumerate(self.model.groups) for node in nodes}
         lost = {way for way, link in self.model.links.items() if link.loss >= 1}
         pairs = combinations(sorted(self.servers), 2)
         return {(a, b) for a, b in pairs if side.get(a) != side.get(b) or {(a, b), (b, a)} <= lost}
+
+    @property
+    def holds(self) -> list[Catch]:
+        """The `hold` commands that are in force. They have no events."""
+        return [hold for hold in self.world.network.holds.open if self.world.network.loop.now < hold.ends_s]
 
     def cart_of(self, op: OpId) -> str:
         """Return what this operation writes, or ""."""
@@ -175,7 +187,11 @@ class FigureCluster:
         for node in self.replicas if self.plan.lacks else ():
             servers[node] = replace(servers[node], lacks=self._lacks(node))
         phones = {owner: screen() for owner, screen in self.screens.items()}
-        return DrawnFrame(self.now, servers, sorted(self.cuts), self.group(), phones)
+        cuts = self.cuts
+        members = sorted(node for node, one in servers.items() if one.state not in ("removed", "not added"))
+        uncut = (cable for cable in combinations(members, 2) if cable not in cuts)
+        faulty = [*faulty_cables(uncut, self.model, self.holds)]
+        return DrawnFrame(self.now, servers, sorted(cuts), self.group(), phones, faulty or msgspec.UNSET)
 
     def _lacks(self, node: NodeId) -> list[str]:
         """Return what this copy lacks, unless the server is down or a message is on its way to it."""
@@ -224,6 +240,7 @@ class FigureCluster:
 
     def fold(self, event: e.AnyEvent) -> bool:
         """Let the model take an event. Return False for other keys: they would push ours out of it."""
+        self.unknown.observe(event)
         if isinstance(event, e.Stored | e.Removed | e.Hinted) and event.key != self.key:
             return False
         self.model.apply(event)
@@ -245,8 +262,9 @@ class FigureCluster:
 
     def _server(self, node: TracedNode) -> DrawnServer:
         up, clock_h = node.state in ("up", "paused"), round(node.skew_ms / HOUR_MS)
+        state, skew = STATES.get(node.state, msgspec.UNSET), skew_text(node.skew_ms) or msgspec.UNSET
         if self.logs:
-            return DrawnServer(up, clock_h=clock_h, log=self.logs.drawn(node))
+            return DrawnServer(up, clock_h=clock_h, log=self.logs.drawn(node), state=state, skew=skew)
         server = server_of(self.model, self.copies, node)
         if node.state == "down" and self.config.durable:  # a figure shows what is on its disk
             server = replace(server, values=server.had, copy=server.had_copy, hints=server.had_hints)
@@ -262,6 +280,9 @@ class FigureCluster:
             failed=sorted(failed) if self.plan.beliefs else [],
             clock_h=clock_h,
             label=node.label if up and node.label else msgspec.UNSET,
+            state=state,
+            skew=skew,
+            unknown=True if node.node in self.unknown.nodes else msgspec.UNSET,
         )
 
     def _versions(self, copy: Copy | None) -> list[str]:
@@ -343,6 +364,14 @@ def vector_clock(version: Clocked) -> str:
     """Return the highest count of each server, such as "n1:2 n3:1"."""
     actors = sorted(set(version.actors()))
     return " ".join(f"{actor.partition('.')[0]}:{max(version.counts(actor))}" for actor in actors)
+
+
+def skew_text(skew_ms: int) -> str:
+    """Return how wrong a clock is, such as "1 h slow", or "" if it's right."""
+    for unit, unit_ms in (("h", HOUR_MS), ("min", 60_000), ("s", 1000), ("ms", 1)):
+        if abs(skew_ms) >= unit_ms:
+            return f"{abs(skew_ms) / unit_ms:.3g} {unit} {'fast' if skew_ms > 0 else 'slow'}"
+    return ""
 
 
 def clock_face(wall_ms: float) -> str:
