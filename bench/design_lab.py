@@ -22,7 +22,7 @@ KEY_AT_MOST = 1.5
 IDLE_AT_MOST = 1.2
 """Times the processor time of the same nodes under `kvlab up`, which doesn't watch them."""
 ROUNDS = 3
-IDLE_ROUNDS, SETTLE_S, IDLE_S = 9, 2, 6
+IDLE_ROUNDS, SETTLE_S, IDLE_S = 15, 2, 4
 CLUSTER = ("--nodes", "5", "--timeout", "200")
 
 
