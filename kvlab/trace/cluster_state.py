@@ -244,6 +244,11 @@ class Model:
             self.latest = self.member_change if self.is_part_of_restart(event) else event
 
     @property
+    def has_processes(self) -> bool:
+        """Whether a node is a real process."""
+        return any(node.pid for node in self.nodes.values())
+
+    @property
     def restarting(self) -> bool:
         """Whether kvlab is restarting all servers of a design, to add or remove one."""
         return self.member_change is not None and self.member_change.phase != "done"

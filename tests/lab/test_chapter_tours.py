@@ -28,7 +28,7 @@ LAST_SENTENCES = [
     "Ann gets no ok",
     "Ben gets no ok",
     "have one value of cart:42",
-    "believe it alive",
+    "think it's alive",
     "deletes its copy of cart:42. All replicas have it",
     "1 copy was stored",
     "copies were stored",

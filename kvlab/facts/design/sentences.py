@@ -90,11 +90,11 @@ def of_beliefs(beliefs: Beliefs, peer: NodeId) -> str:
         return f"{peer} is {state}. No server has said what it believes about {peer}."
     if not dead:
         joint = "and" if node.state == "up" else "but"
-        return f"{peer} is {state}, {joint} {they(alive, 'believes', 'believe')} it alive."
+        return f"{peer} is {state}, {joint} {they(alive, 'thinks', 'think')} it's alive."
     joint = "but" if node.state == "up" else "and"
-    said = f"{peer} is {state}, {joint} {they(dead, 'believes', 'believe')} it dead."
+    said = f"{peer} is {state}, {joint} {they(dead, 'thinks', 'think')} it's dead."
     if alive:
-        return f"{said} {they(alive, 'believes', 'believe')} it alive."
+        return f"{said} {they(alive, 'thinks', 'think')} it's alive."
     if node.gone_ms is None or unknown:
         return said
     waits = [beliefs.nodes[name].believed_ms[peer] - node.gone_ms for name in dead]
@@ -125,6 +125,8 @@ def of_removal(node: NodeId, values: tuple[bytes, ...], copies: KeyCopies) -> st
 def of_differences(found: ReplicaRepair) -> str:
     keys = f"{found.compared} key{'s' * (found.compared != 1)}"
     among = keys if found.complete else f"the {keys} that kvlab remembers"
+    if found.complete and found.compared == 1:
+        return f"The replicas of the only key {'differ' if found.differences else 'agree'}."
     if found.differences:
         return f"The replicas differ in {len(found.differences)} of {among}."
     if not found.complete and found.differing_pairs is not None:
@@ -154,5 +156,5 @@ def of_repair(found: ReplicaRepair) -> str:
     if not repair.pairs:
         return f"{stored}."
     messages, size = found.cost.total
-    cables = "The cable" if len(repair.pairs) == 1 else "The cables"
-    return f"{stored}. {cables} in use carried {messages:,} message{'s' * (messages != 1)}, {size:,} bytes."
+    cables = "the cable" if len(repair.pairs) == 1 else "the cables"
+    return f"{stored}. Sent on {cables} in use: {messages:,} message{'s' * (messages != 1)}, {size:,} bytes."

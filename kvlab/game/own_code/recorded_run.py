@@ -30,7 +30,7 @@ FOR_THE_BROWSER = Effort(is_strict=False)
 FOR_THE_DEBUGGER = Effort(work=2, parts=10, is_strict=False, summarizes=False)
 """The effort for the debugger of the terminal."""
 CANT_SHOW = "kvlab can't show this run"
-CANT_START = NoSteps("your servers don't start.")
+CANT_START = NoSteps("your servers don't start, or your file lacks something that this run needs.")
 
 
 class Result(Enum):

@@ -30,7 +30,6 @@ def in_flight(film: Film) -> str:
     """Describe the call or answer that left last, with those like it. "" if the news is newer."""
     waiting = film.op is not None and not film.op.outcome
     calls = [one for one in film.flights if one.shown is not None]
-    calls = [one for one in calls if not (one.again and _outlives_its_sender(film.model, one))]
     newer = [one for one in calls if one.begins_s >= film.news_s]
     flying = [one for one in newer if one.progress(film.now_s) < 1 and (waiting or one.ends_s is not None)]
     if not flying:
@@ -39,18 +38,7 @@ def in_flight(film: Film) -> str:
     if last.again:
         return f"The call of {safe(last.kind)} from {last.sender} arrives at {last.to} a second time."
     wave = [one for one in calls if _wave_of(one) == _wave_of(last)]
-    lost = [one for one in wave if _is_lost(film.model, one)]
-    return _answering(last, wave, lost) if last.answer else _asking(last, wave, lost)
-
-
-def _outlives_its_sender(model: Model, flight: Flight) -> bool:
-    """Its first flight has ended when its sender died. So its arrival only looks like a second one."""
-    return flight.sender in model.had or model.nodes[flight.sender].since_ms > flight.sent_ms
-
-
-def _is_lost(model: Model, flight: Flight) -> bool:
-    """A flight also ends when its sender dies. But a message that has left may still arrive."""
-    return flight.to in model.had if flight.lost == "node down" else bool(flight.lost)
+    return _answering(last, wave) if last.answer else _asking(last, wave)
 
 
 def _wave_of(flight: Flight) -> tuple[object, ...]:
@@ -58,14 +46,15 @@ def _wave_of(flight: Flight) -> tuple[object, ...]:
     return flight.op, flight.kind, flight.shown, flight.answer, flight.to if flight.answer else flight.sender
 
 
-def _asking(last: Flight, wave: list[Flight], lost: list[Flight]) -> str:
-    more = f" It never reaches {names(one.to for one in lost)}." if lost else ""
+def _asking(last: Flight, wave: list[Flight]) -> str:
+    lost = [one.to for one in wave if one.lost]
+    more = f" It never reaches {names(lost)}." if lost else ""
     return calling(last.sender, last.kind, last.shown or "", (one.to for one in wave), more)
 
 
-def _answering(last: Flight, wave: list[Flight], lost: list[Flight]) -> str:
-    senders = [one.sender for one in wave]
-    more = f" The answer of {names(one.sender for one in lost)} is lost." if lost else ""
+def _answering(last: Flight, wave: list[Flight]) -> str:
+    senders, lost = [one.sender for one in wave], [one.sender for one in wave if one.lost]
+    more = f" The answer of {names(lost)} is lost." if lost else ""
     if last.kind == "Refused":
         return f"{they(senders, 'answers', 'answer')} {last.to} with an error.{more}"
     method, _, how = last.kind.rpartition("_")

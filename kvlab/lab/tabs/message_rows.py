@@ -82,8 +82,7 @@ def in_flight(model: Model, now_ms: float, known: Sequence[InFlight] | None) -> 
 
 def _may_have_arrived(model: Model, sent: Sent, now_ms: float) -> bool:
     """A design's real process reports its background messages a little later."""
-    is_real = any(node.pid for node in model.nodes.values())
-    return model.is_design and is_real and not sent.op and now_ms < sent.at_ms + 2 * BATCH_MS
+    return model.is_design and model.has_processes and not sent.op and now_ms < sent.at_ms + 2 * BATCH_MS
 
 
 def _given_up_ms(model: Model, sent: Sent) -> float:

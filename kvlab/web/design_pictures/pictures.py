@@ -10,7 +10,7 @@ from kvlab.copies import Key
 from kvlab.course.mydb.step_files import mydb_file
 from kvlab.facts.design import sentences
 from kvlab.facts.design.beliefs import Beliefs, beliefs_of
-from kvlab.facts.design.placement import Sample, extra_copies, place_of, placement_of
+from kvlab.facts.design.placement import Placement, Sample, extra_copies, place_of, placement_of
 from kvlab.facts.design.quorums import overlap_of
 from kvlab.facts.design.repair import Cost, Difference, repair_of
 from kvlab.facts.design.sentences import seconds
@@ -57,13 +57,12 @@ def _copies(model: Model, copies: KeyCopies) -> Picture:
         if one.node in extra.nodes:
             role = Cell("stand-in" if extra.stand_in else "no replica", "marked")
         rows.append([_server(model, one.node), _values(one.values if one.known else None), role])
-    said = _said(sentences.of_replicas(copies.key, copies.replicas), sentences.of_extra_copies(extra))
+    said = _said(_of_replicas(model, copies), sentences.of_extra_copies(extra))
     return Picture("servers", "Copies", said, [Table(f"{_text(copies.key)} in each store", [], rows)])
 
 
 def _ring(model: Model, copies: KeyCopies) -> Picture | None:
-    last = next(reversed(model.operations.values()), None)
-    if (placement := placement_of(model, last.via if last else None)) is None:
+    if (placement := _placement(model)) is None:
         return None
     sample, members = placement.sample, [*beliefs_of(model).nodes]
     rows = []
@@ -71,13 +70,23 @@ def _ring(model: Model, copies: KeyCopies) -> Picture | None:
         share = sample.copies[node] / len(sample.keys)
         role = f"replica {copies.replicas.index(node) + 1}" if node in copies.replicas else ""
         rows.append([_server(model, node), Cell(bar=share, node=node), Cell(f"{share:.0%}"), Cell(role)])
-    said = _said(
-        sentences.of_replicas(copies.key, copies.replicas), sentences.of_placement(placement, members)
-    )
+    said = _said(_of_replicas(model, copies), sentences.of_placement(placement, members))
     tables = [Table(f"Its share of {sentences.SAMPLE}", [], rows)]
     if not sample.is_ring:
         return Picture("ring", "Shares", said, tables)
     return Picture("ring", "Ring", said, tables, _circle(sample, copies))
+
+
+def _placement(model: Model) -> Placement | None:
+    last = next(reversed(model.operations.values()), None)
+    return placement_of(model, last.via if last else None)
+
+
+def _of_replicas(model: Model, copies: KeyCopies) -> str:
+    """If the servers disagree, the design doesn't put the key in any one place."""
+    if (placement := _placement(model)) is not None and placement.disagreeing:
+        return ""
+    return sentences.of_replicas(copies.key, copies.replicas)
 
 
 def _circle(sample: Sample, copies: KeyCopies) -> Ring:

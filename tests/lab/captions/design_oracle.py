@@ -67,7 +67,6 @@ class DesignFacts(oracle.Facts):
         """`lives` has a Life for the id of each NodeStarting, and `calls` the Calls of each operation."""
         super().__init__(config, log)
         self.lives, self.calls = lives, calls
-        self.on_the_site = False
         self.members = {member.node for member in config.members()}
         self.views, self.old_views = {}, {}  # each node's last Life with these members, and with the last
         self.started_ms, self.stopped_ms, self.believed_ms = {}, {}, {}
@@ -157,9 +156,9 @@ def sample(life):
 
 
 def puts_on(f, key, nodes):
-    """If the servers disagree, the lab names no replicas. The site names those of one server."""
+    """If the servers disagree, no sentence names replicas."""
     placements = f.placements(key.encode())
-    return named(nodes) in placements and (f.on_the_site or len(placements) == 1)
+    return named(nodes) in placements and len(placements) == 1
 
 
 def shares(f, least, most):
@@ -336,6 +335,10 @@ def differing(f):
     return sum(all(one) for one in verdicts.values() if one), sum(map(any, verdicts.values()))
 
 
+def stored_unasked(f, count):
+    return number(count) == sum(isinstance(x, e.Stored) for x in f.unasked)
+
+
 def compared(f, count, some, keys):
     least, most = differing(f)
     if some:
@@ -442,17 +445,18 @@ RULES = {
     rf"{NODES} each have one value of {KEY}, but not all the same": different_values,
     rf"{NODES} {HAS} one value of {KEY}: (\w+)": one_value,
     # Beliefs
-    r"No server has said that it believes another dead":
+    r"Right now, no server says that another one is dead":
         lambda f: not any(believing(f, peer, "failed") for peer in f.members),
     rf"{NODE} is (\w+)\. No server has said what it believes about \1":
         lambda f, peer, state: f.state[peer] == STATES[state]
             and not believing(f, peer, "failed") + believing(f, peer, "alive"),
-    rf"{NODE} is (\w+), (and|but) {NODES} believes? it (alive|dead)\.(?: {NODES} believes? it alive\.)?"
+    rf"{NODE} is (\w+), (and|but) {NODES} thinks? it's (alive|dead)\.(?: {NODES} thinks? it's alive\.)?"
     rf"(?: The last of them noticed after {TIME})?": believed,
     # Repair
     rf"{NODE} deletes its copy of {KEY}(?:, while {NODES} {HAS} something else, or nothing"
     r"|(\. All replicas have it))?": deleted,
     r"The replicas (?:differ in (\d+) of|agree on) (the )?(\d+) keys?(?(2) that kvlab remembers)": compared,
+    r"The replicas of the only key (?:(differ)|agree)": lambda f, no: compared(f, int(bool(no)), None, 1),
     r"Others may differ": is_partial,
     r"No server has a key to compare": lambda f: not f.all_keys(),
     r"kvlab can compare no key": is_partial,
@@ -462,9 +466,10 @@ RULES = {
             and exactly(others, set().union(*pairs) - {node})),
     rf"{NODES} differ(?=\.)": by_checksums(lambda pairs, nodes: pairs == [named(nodes)]),
     r"(\d+) pairs of replicas differ": by_checksums(lambda pairs, count: len(pairs) == int(count)),
-    rf"With no request, {COUNT} (?:copy was|copies were) stored":
-        lambda f, count: number(count) == sum(isinstance(x, e.Stored) for x in f.unasked),
-    rf"The cable(s)? in use carried {COUNT} messages?, {COUNT} bytes": repair_cost,
+    rf"With no request, {COUNT} (?:copy was|copies were) stored": stored_unasked,
+    rf"Your servers stored {COUNT} cop(?:y|ies) in the background, without a customer's request":
+        stored_unasked,
+    rf"Sent on the cable(s)? in use: {COUNT} messages?, {COUNT} bytes": repair_cost,
     rf"{NODE} gets (\w+) from {NODE}, and then stores (\d+ keys?|{VALUES[1:-1]})": carried,
     # Members
     rf"kvlab stops all servers, and starts them (with|without) {NODE}":

@@ -96,11 +96,9 @@ class Skeptic(Reader):
             model.shown = e.Shown(model.at_ms, "", subject, name)
             self.hold(about(film, model.shown))
         model.shown = shown
-        facts.on_the_site = True
         for picture in pictures_of(model, film.key).all:
             for text in picture.sentences:
                 self.hold(text)
-        facts.on_the_site = False
 
     def subjects(self):
         has = {"ring": self.film.stage.places, "gossip": self.film.stage.watches}
@@ -257,9 +255,9 @@ def test_the_oracle_objects_to_a_lie(skeptic):
         "3 of 3 answered `fetch` (2 needed).",
         "The write counted n1 and n2. The read counted n1 and n2. n1 and n2 are in both.",
         "n1 and n3 have one value of cart:42: milk.",
-        "n2 is dead, and n1 and n3 believe it dead.",
-        "n2 is dead, and n1, n3 and n5 believe it dead. The last of them noticed after 0.1 s.",
-        "The replicas agree on 1 key.",
+        "n2 is dead, and n1 and n3 think it's dead.",
+        "n2 is dead, and n1, n3 and n5 think it's dead. The last of them noticed after 0.1 s.",
+        "The replicas of the only key agree.",
         "With no request, 1 copy was stored.",
     ]
     assert [lie for lie in lies if not objection(reader.facts, lie, CLAUSES).startswith("false")] == []

@@ -182,15 +182,15 @@ def test_a_death_is_noticed_after_a_while_and_a_return_spreads(shown):
     picture, said = shown(7, "show gossip", "wait 1s", "kill n3", "wait 3s")
     assert len(re.findall(r"n\d  ░+█+ +dead  at 1\.\d s", picture)) == 4
     assert "!" not in picture
-    assert re.fullmatch(r"n3 is dead, and n1, n2, n4 and n5 believe it dead\. .* after 1\.\d s\.", said)
+    assert re.fullmatch(r"n3 is dead, and n1, n2, n4 and n5 think it's dead\. .* after 1\.\d s\.", said)
     picture, said = shown(7, "show gossip", "kill n3", "wait 3s", "restart n3", "wait 3s")
     assert len(re.findall(r"alive  at 0\.\d s, told by n\d", picture)) == 4
-    assert said == "n3 is running, and n1, n2, n4 and n5 believe it alive."
+    assert said == "n3 is running, and n1, n2, n4 and n5 think it's alive."
 
 
 def test_a_server_that_starts_later_is_not_said_to_have_noticed_late(shown):
     _, said = shown(7, "kill n2", "kill n4", "wait 3s", "restart n2", "wait 3s", "show gossip of n4")
-    assert said == "n4 is dead, and n1, n2, n3 and n5 believe it dead."
+    assert said == "n4 is dead, and n1, n2, n3 and n5 think it's dead."
 
 
 def test_false_beliefs_are_drawn_as_they_are(shown):
@@ -198,7 +198,7 @@ def test_false_beliefs_are_drawn_as_they_are(shown):
     assert picture.count("alive!") == 4
     picture, said = shown(7, "partition n1 | others", "wait 3s", "show gossip")
     assert picture.count("dead!") == 8
-    assert said == "n1 is running, but n2, n3, n4 and n5 believe it dead."
+    assert said == "n1 is running, but n2, n3, n4 and n5 think it's dead."
 
 
 # -- stand-ins and repair --------------------------------------------------------------------------
@@ -243,18 +243,18 @@ MISSED = MILK, "partition n2 | others", "put cart:42 bread", "wait 300ms", "show
 def test_a_repair_has_its_messages_and_bytes(shown):
     picture, said = shown(9, *MISSED)
     assert re.search(r"cart:42 +· +milk +· +bread +bread", picture)
-    assert said == "The replicas differ in 1 of 1 key."
+    assert said == "The replicas of the only key differ."
     picture, said = shown(9, *MISSED, "heal", "wait 5s")
     assert re.search(r"n2 stored cart:42 =  bread   after n[45] called keep", picture)
     counts = re.findall(r"^ (?:hear|hashes|keep) +(\d+) message", picture, re.MULTILINE)
-    assert f"carried {sum(map(int, counts))} messages" in said
+    assert f"in use: {sum(map(int, counts))} messages" in said
     assert said.startswith("With no request, 1 copy was stored.")
-    assert said.endswith("The replicas agree on 1 key.")
+    assert said.endswith("The replicas of the only key agree.")
 
 
 def test_replicas_that_never_repair_go_on_differing(shown):
     picture, _ = shown(8, *MISSED, "heal", "wait 5s")
-    assert "The replicas differ in 1 of 1 key." in picture
+    assert "The replicas of the only key differ." in picture
     assert "with no request" not in picture
 
 
@@ -320,7 +320,7 @@ def test_a_recording_has_the_same_pictures(tmp_path):
         == 0
     )
     said = CliRunner().invoke(main, ["replay", recording, "--plain"]).output
-    assert "The replicas differ in 1 of 1 key." in said
+    assert "The replicas of the only key differ." in said
     assert "Your code puts cart:42 on n2, n4 and n5." in said
     assert said.count("kvlab stops all servers") == 1
     assert "gets keep" not in said, "what a server finds on its disk came with no message"

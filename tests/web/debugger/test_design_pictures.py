@@ -81,7 +81,7 @@ def test_false_belief_is_marked_until_the_server_notices():
     assert [row[2] for row in rows(gossip)] == ["dead"] * 4
     last = max(row[2]["note"] for row in gossip["tables"][0]["rows"])
     assert gossip["sentences"][0].endswith(f"noticed {' '.join(last.split())}.")
-    assert gossip["sentences"][0].startswith("n2 is dead, and n1, n3, n4 and n5 believe it dead.")
+    assert gossip["sentences"][0].startswith("n2 is dead, and n1, n3, n4 and n5 think it's dead.")
 
 
 def test_stand_in_has_its_copy_until_it_hands_it_back():
@@ -95,7 +95,7 @@ def test_repair_shows_the_difference_and_then_its_cost():
     repair = picture([act(on("n2", "join")), act(WAIT)][-1])
     assert rows(repair)[0] == ["n2", "stored cart:42 milk"]
     assert "s ago, after n" in repair["tables"][0]["rows"][0][1]["note"]
-    assert repair["sentences"][0] == "The replicas agree on 1 key."
+    assert repair["sentences"][0] == "The replicas of the only key agree."
     assert int(next(row[1] for row in rows(repair, 1) if row[0] == "keep()")) > 0
 
 
@@ -132,7 +132,7 @@ def test_shop_has_pictures_while_the_news_spreads_and_at_the_end_of_each_scene(t
     *frames, last = shop.act({"do": "kill", "node": "n2"})["scenes"][0]["frames"]
     tables = [rows(picture(frame, "gossip")) for frame in frames if "pictures" in frame]
     assert [[row[2] for row in table].count("dead") for table in tables] == [0, 1, 2, 3, 4]
-    assert "n1, n3, n4 and n5 believe it dead" in picture(last, "gossip")["sentences"][0]
+    assert "n1, n3, n4 and n5 think it's dead" in picture(last, "gossip")["sentences"][0]
     *_, last = shop.act({"do": "press", "phone": "Ann", "button": "add"})["scenes"][0]["frames"]
     stand_in, _, role = rows(picture(last, "servers"))[-1]
     assert role == "stand-in"
