@@ -152,7 +152,7 @@ def flying(f, *, heartbeats):
     """Return the messages without an end. One for a paused node may never get one: it's given up."""
     found = [one for msg, one in f.sent.items() if msg not in f.landed]
     slow = {pair: link.delay_ms for pair, link in f.links.items()}
-    young = [one for one in found if f.now_ms - one.at_ms <= 8000 + slow.get((one.node, one.to), 0)]
+    young = [one for one in found if f.now_ms <= one.at_ms + 8000 + slow.get((one.node, one.to), 0)]
     return [one for one in young if is_heartbeat(f, one.kind) == heartbeats]
 
 
