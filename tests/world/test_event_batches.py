@@ -4,7 +4,7 @@ import asyncio
 
 import pytest
 
-from kvlab.trace.events import BATCH_MS, Delivered, Said
+from kvlab.trace.events import BATCH_MS, Delivered, EventsLost, Said
 from kvlab.world.process.event_batches import EventBatches
 from kvlab.world.sim import SimLoop
 
@@ -51,3 +51,20 @@ def test_any_other_event_leaves_at_once_after_those_that_wait(news):
 
 def test_a_stage_reports_each_message_at_once():
     assert reports([background(0), background(10)], is_design=False) == [(0, [0]), (10, [10])]
+
+
+def test_events_that_the_supervisor_cannot_take_are_counted_once():
+    frames, answers = [], iter([False, False, True, True])
+
+    def send(told):
+        frames.append(told.events)
+        return next(answers)
+
+    async def live():
+        for at_ms in range(4):
+            batches.add(background(at_ms))
+            batches.flush()
+
+    batches = EventBatches(send)
+    SimLoop().run_until_complete(live())
+    assert frames[2:] == [(EventsLost(2, "n1", 2), background(2)), (background(3),)]

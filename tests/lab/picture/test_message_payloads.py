@@ -177,3 +177,16 @@ def test_a_call_is_not_labeled_with_what_its_receiver_makes_of_it(tmp_path):
         [flight] = flights_of(reader.model, events)
     assert words_of(flight) == "nudge"
     assert about(reader.film, flight) == "n2 gets nudge from n1, and then stores eggs."
+
+
+@pytest.mark.parametrize(
+    ("pid", "dead", "is_lost"), [(0, "n1", False), (0, "n2", True), (77, "n1", True), (77, "n3", False)]
+)
+def test_a_message_dies_with_its_receiver_and_with_a_real_sender(pid, dead, is_lost):
+    model, _ = played(4, ["put cart:42 v1"])
+    model.apply(e.NodeReady(0, "n1", 0, pid=pid))
+    pace = Pace(Film(model).stage, CART, lambda: model)
+    pace.plan(e.Sent(1, "n1", "n1.0.9", "n2", "Keep", 9, "n1.0.1"), 0.0)
+    flight = pace.flying["n1.0.9"]
+    pace.plan(e.NodeKilled(2, dead), 0.0)
+    assert bool(flight.lost) == is_lost
