@@ -22,6 +22,8 @@ KEY_AT_MOST = 1.5
 IDLE_AT_MOST = 1.2
 """Times the processor time of the same nodes under `kvlab up`, which doesn't watch them."""
 ROUNDS = 3
+KEYS = 100
+"""Of 40 keys, the two slowest would decide the p95, and the first key is always slow."""
 IDLE_ROUNDS, SETTLE_S, IDLE_S = 15, 2, 4
 CLUSTER = ("--nodes", "5", "--timeout", "200")
 
@@ -37,7 +39,7 @@ def _keys() -> Iterator[Figure]:
     for _ in range(ROUNDS):
         stage.append(_key_ms("9"))
         ours.append(_key_ms(DESIGN))
-    yield Figure("design lab: key to paint, p95 of 40", ours, "ms")
+    yield Figure(f"design lab: key to paint, p95 of {KEYS}", ours, "ms")
     yield Ratio("key to paint, our design / stage 9, p95", divided(ours, stage), at_most=KEY_AT_MOST)
 
 
@@ -45,7 +47,7 @@ def _key_ms(stage: str) -> float:
     lab = Terminal("lab", stage, *CLUSTER)
     try:
         lab.wait_for(AT_REST, lab.started)
-        return quantiles(key_to_paint(lab), n=20)[-1]
+        return quantiles(key_to_paint(lab, KEYS), n=20)[-1]
     finally:
         lab.close()
 

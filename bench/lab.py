@@ -85,9 +85,10 @@ class Terminal:
 
     def wait_for(self, text: str, since: float) -> float:
         """Wait for this text on the terminal. Return how many seconds after `since` it came."""
-        seen = b""
+        seen, end = b"", time.perf_counter() + LIMIT_S
         while text.encode() not in seen:
-            if not select.select([self.file], [], [], LIMIT_S)[0]:
+            left_s = end - time.perf_counter()
+            if left_s <= 0 or not select.select([self.file], [], [], left_s)[0]:
                 raise TimeoutError(f"the lab didn't show {text!r}. It wrote {seen[-2000:]!r}")
             seen += os.read(self.file, 1 << 16)
         return time.perf_counter() - since
@@ -162,10 +163,10 @@ def _starting() -> Iterator[Figure]:
     yield Figure("lab: start to five nodes ready", ready, "s")
 
 
-def key_to_paint(lab: Terminal) -> list[float]:
+def key_to_paint(lab: Terminal, keys: int = KEYS) -> list[float]:
     """Open and close the help, again and again."""
     took = []
-    for _ in range(KEYS):
+    for _ in range(keys):
         pressed = time.perf_counter()
         lab.press("?")
         took.append(1000 * lab.wait_for("End all servers, and quit", pressed))
