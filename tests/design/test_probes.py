@@ -132,10 +132,11 @@ def test_a_method_that_never_returns_is_reported_once_and_not_asked_again(play, 
     assert ["never returns" in one.error for one in told if isinstance(one, e.NodeFault)] == [True]
 
 
-@pytest.mark.processes
-def test_real_processes_report_their_ring_their_beliefs_and_their_background_calls():
+def on_processes(file, nodes, steps):
+    """Run `steps(world, model, until)` on probed processes. Return the model."""
+
     async def run():
-        world = ProcessWorld(checked(ClusterConfig(stage=declared(example("dynamo")), nodes=4)))
+        world = ProcessWorld(checked(ClusterConfig(stage=declared(file), nodes=nodes)))
         world.probed, model, changed = True, Model(world.config), asyncio.Event()
         world.watch(model.apply)
         world.watch(lambda _: changed.set())
@@ -147,16 +148,34 @@ def test_real_processes_report_their_ring_their_beliefs_and_their_background_cal
 
         try:
             await world.start()
-            await until(lambda: len(model.design.placements) == 4 and model.design.traffic)
-            await world.kill("n3")
-            await until(lambda: model.nodes["n1"].beliefs["n3"] == "failed")
-            await world.restart("n3")
-            await until(lambda: model.nodes["n1"].beliefs["n3"] == "alive")
+            await steps(world, model, until)
         finally:
             await world.close()
         return model
 
-    model = asyncio.run(asyncio.wait_for(run(), 60))
+    return asyncio.run(asyncio.wait_for(run(), 60))
+
+
+@pytest.mark.processes
+def test_a_real_process_that_does_nothing_still_reports_a_new_belief(design):
+    async def steps(world, model, until):
+        await until(lambda: model.nodes["n1"].beliefs.get("n2") == "failed")
+
+    body = "asked = 0\n@kvlab.alive\ndef alive(self, node):\n    self.asked += 1\n    return self.asked == 1"
+    model = on_processes(design(body), 2, steps)
+    assert [one.belief for one in model.design.beliefs if one.node == "n1"][-1] == "failed"
+
+
+@pytest.mark.processes
+def test_real_processes_report_their_ring_their_beliefs_and_their_background_calls():
+    async def steps(world, model, until):
+        await until(lambda: len(model.design.placements) == 4 and model.design.traffic)
+        await world.kill("n3")
+        await until(lambda: model.nodes["n1"].beliefs["n3"] == "failed")
+        await world.restart("n3")
+        await until(lambda: model.nodes["n1"].beliefs["n3"] == "alive")
+
+    model = on_processes(example("dynamo"), 4, steps)
     assert placement_of(model).sample.is_ring
     assert any(one.told_by for one in model.design.beliefs if (one.node, one.peer) == ("n1", "n3"))
 

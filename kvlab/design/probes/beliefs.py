@@ -5,6 +5,7 @@ To wake an idle process costs more than the question. So a real node is mostly a
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Callable
 
 from kvlab.design.probes.side_effects import unnoticed
@@ -28,17 +29,26 @@ class BeliefProbe:
         self._host, self._belief, self._peers = host, belief, peers
         self._reported: dict[NodeId, str] = {}
         self._due_ms, self._is_stuck = 0.0, False
+        self._timer: asyncio.TimerHandle | None = None
         self.follows_messages = host.simulated
         """Whether to ask before and after each message. A real node does while it doubts a peer."""
 
     async def run(self) -> None:
-        while True:
+        while self._host.simulated:
             self.ask()
-            await self._host.sleep(SIMULATED_MS if self._host.simulated else ASLEEP_MS)
+            await self._host.sleep(SIMULATED_MS)
+        self._ask_and_set_timer()
 
     def ask_if_due(self) -> None:
         if self._host.at_ms() >= self._due_ms:
-            self.ask()
+            self._ask_and_set_timer()
+
+    def _ask_and_set_timer(self) -> None:
+        """Each question puts the timer off, so it wakes only a node that does nothing else."""
+        if self._timer is not None:
+            self._timer.cancel()
+        self._timer = asyncio.get_running_loop().call_later(ASLEEP_MS / 1000, self._ask_and_set_timer)
+        self.ask()
 
     def ask(self, told_by: NodeId = NO_SENDER) -> None:
         """`told_by`: all that has happened since the last question is a message of that node."""
