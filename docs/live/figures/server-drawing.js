@@ -42,7 +42,8 @@ export function oneWayCable(a, b, middle) {
   return (
     `<g transform="translate(${middle.x} ${middle.y}) rotate(${angle})">` +
     `<path class="kv-reach" d="M${start} 0H${end}"/>` +
-    `<path class="kv-wire kv-cut" d="M${start} 7H-6"/><path class="kv-snip" d="M2 2l10 10m0-10l-10 10"/>` +
+    `<path class="kv-wire kv-cut" d="M${start} 7H-6"/>` +
+    `<path class="kv-snip" transform="rotate(${-angle} 7 7)" d="M2 2l10 10m0-10l-10 10"/>` +
     `<path class="kv-arrow kv-blocked" d="M-1 7l-11 -5v10z"/>` +
     `<path class="kv-wire" d="M${end} -7H${start}"/><path class="kv-arrow" d="M-6 -7l11 -5v10z"/></g>`
   );
