@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
@@ -15,6 +16,7 @@ from kvlab.course.verdict import CheckOutcome, Failure, PieceVerdict
 from kvlab.course.verdict_text import ROWS, verdict_lines
 from kvlab.explain.violation import Crash, TooSlow
 from kvlab.grade.output.feedback import report
+from kvlab.usercode.loop_guard import Endless
 from tests.projects.alone import ALONE
 from tests.projects.designs import SUBTLE, design
 from tests.projects.mistakes import assert_violation, like
@@ -90,6 +92,14 @@ def test_endless_loop_ends_with_its_line_and_without_steps(tmp_path: Path, check
     verdict = graded(tmp_path, ALONE.replace("self.store[key] = value", "while True: pass"), check)
     assert (verdict.checks[0].outcome, first(verdict).explanation) == (CheckOutcome.ENDLESS, None)
     assert_violation(first(verdict), like(Crash, is_endless=True, line=6))
+
+
+def test_replay_of_an_empty_endless_loop_doesnt_wait_for_the_guard(tmp_path, monkeypatch):
+    ended_by_the_guard = Mock(wraps=Endless)
+    monkeypatch.setattr("kvlab.explain.recording.hooks.Endless", ended_by_the_guard)
+    verdict = graded(tmp_path, ALONE.replace("self.store[key] = value", "while True: pass"), SCRIPTED)
+    assert "    6  while True: pass" in screen(verdict)
+    ended_by_the_guard.assert_not_called()
 
 
 @pytest.mark.processes

@@ -7,12 +7,14 @@ Invariant: looking changes nothing. If we can't go on, we give up. Only an endle
 
 from __future__ import annotations
 
+import dis
 import sys
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
+from functools import lru_cache
 from pathlib import Path
-from types import FrameType
+from types import CodeType, FrameType
 from typing import Any, NamedTuple
 
 from kvlab.design.node import Node
@@ -326,6 +328,8 @@ class Record:
         call = self._enter(frame, step)
         if call is not None:
             calls.append(call)
+        if self.endless is not None and _jumps_to_itself(frame.f_code):
+            frame.f_trace_opcodes = True
 
         def on_line(frame: FrameType, event: str, argument: Any) -> Any:
             nonlocal call
@@ -336,6 +340,8 @@ class Record:
                 return None
             if self.endless is not None:
                 self._end_an_endless_loop(frame, step)
+            if event == "opcode":
+                return on_line
             if event == "line" and frame.f_lineno == lines[-1] and (call is None or call.executions):
                 return on_line  # from Python 3.12 on, each turn of a comprehension comes here
             self._note_changes()
@@ -427,6 +433,14 @@ class Record:
         if self._focus.is_strict:
             return not self.is_watching
         return self._is_thrifty and not self._focus.has(step)
+
+
+@lru_cache
+def _jumps_to_itself(code: CodeType) -> bool:
+    """Return whether this has `while True: pass` as Python 3.11 compiles it. Its turns are no line events."""
+    return any(
+        one.opname == "JUMP_BACKWARD" and one.argval == one.offset for one in dis.get_instructions(code)
+    )
 
 
 def _is_inside_one_line(frame: FrameType, lines: list[int]) -> bool:
