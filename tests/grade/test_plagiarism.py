@@ -87,6 +87,23 @@ def test_only_what_a_student_can_change_freely_leaves_the_tokens_equal(other, is
     assert (kinds(other) == kinds("def f(a):\n    x = len(a.mine)\n    return x.pop(1)")) is is_same
 
 
+@pytest.mark.parametrize(
+    ("first", "second", "is_same"),
+    [
+        ("a.store = len(a); a.disk = -a", "a.disk = -a; a.store = len(a)", True),
+        ("a.pop(); return -a", "return -a; a.pop()", False),
+        ("x = len(a); y = -x; print(x); return y", "return -len(a)", True),
+        ("x = len(a); return x + x", "return len(a) + len(a)", False),
+        ("x = len(a); x = -a; return x", "return -a", False),
+        ("a = -a", "pass", False),
+        ("b.pop(a); a = -b", "b.pop(a)", False),
+    ],
+)
+def test_order_of_simple_lines_and_a_name_that_is_used_once_dont_count(first, second, is_same):
+    one, other = (kinds(f"def f(a, b): ; {body}".replace("; ", "\n    ")) for body in (first, second))
+    assert (one == other) is is_same
+
+
 def test_a_run_of_enough_equal_tokens_shares_a_fingerprint_wherever_it_stands():
     words = [f"w{number}" for number in range(100)]
     whole = fingerprints(token_sequences(" ".join(words).encode()))

@@ -20,7 +20,7 @@ from kvlab.grade.similarity import code_of, is_begun, is_small_repair
 from kvlab.grade.submissions import Submission
 from kvlab.grade.uploads.piece_names import chapter_of
 
-TOKENS_MIN = 60
+TOKENS_MIN = 55
 """The least own code of a file that we compare: about six lines. Less is often equal by chance."""
 SHARE_MIN = 0.75
 """How much of one file's own code the other one must have too."""
@@ -160,13 +160,11 @@ def _is_solution(document: Document, solution: Document) -> bool:
     if match.may_be_chance or min(match.shares) < SHARE_MIN:
         return False
     theirs = token_sequences(document.text)
-    return all(any(_is_subsequence(ours, one) for one in theirs) for ours in token_sequences(solution.text))
+    return all(any(_kinds(ours) <= _kinds(one) for one in theirs) for ours in token_sequences(solution.text))
 
 
-def _is_subsequence(part: Sequence[Token], whole: Sequence[Token]) -> bool:
-    """Return whether `whole` has the tokens of `part` in their order, perhaps with others between them."""
-    rest = (token.kind for token in whole)
-    return all(token.kind in rest for token in part)
+def _kinds(tokens: Sequence[Token]) -> Counter[str]:
+    return Counter(token.kind for token in tokens)
 
 
 def _own_part(document: Document, tips: set[int], of: Exercise) -> Document:

@@ -1,16 +1,18 @@
 """Turn a Python file into tokens that the usual disguises of a copy don't change.
 
 The tokens are the nodes of the syntax tree, so layout and comments aren't in them. Each name that a student
-can choose becomes the same token, and so does each constant. Imports, annotations, docstrings, prints and
-variables that nothing reads are left out.
+can choose becomes the same token, and so does each constant. Annotations are left out. Neighboring
+assignments and calls are sorted, so their order doesn't matter.
 """
 
 import ast
 import builtins
 from collections.abc import Iterator
 from dataclasses import dataclass
+from itertools import chain, groupby
 
 from kvlab.design.node import Node
+from kvlab.grade.plagiarism.normalize import normalized
 from kvlab.grade.similarity import UNREADABLE, parsed
 from kvlab.text.textfile import text_of
 
@@ -18,7 +20,8 @@ _FIXED_NAMES = frozenset(dir(builtins))
 _FIXED_ATTRIBUTES = frozenset(
     [*Node.__annotations__, *(name for kind in (Node, dict, list, set, str, bytes) for name in dir(kind))]
 )
-_ANNOTATIONS = ("annotation", "returns", "type_params")
+_LEFT_OUT = ("annotation", "returns", "type_params", "ctx")
+_SIMPLE = (ast.Assign, ast.AnnAssign, ast.AugAssign, ast.Expr)
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -36,8 +39,7 @@ def token_sequences(text: bytes) -> list[list[Token]]:
     """
     try:
         tree = parsed(text)
-        read = {_name(node) for node in ast.walk(tree) if isinstance(getattr(node, "ctx", None), ast.Load)}
-        return [list(_tokens(part, part.lineno, read)) for part in _parts(tree.body)]
+        return [list(_tokens(part, part.lineno)) for part in _parts(normalized(tree).body)]
     except UNREADABLE:
         lines = enumerate(source_lines(text), start=1)
         return [[Token(word, number) for number, line in lines for word in line.split()]]
@@ -56,36 +58,22 @@ def _parts(body: list[ast.stmt]) -> Iterator[ast.stmt]:
             yield statement
 
 
-def _tokens(node: ast.AST, line: int, read: set[str]) -> Iterator[Token]:
+def _tokens(node: ast.AST, line: int) -> Iterator[Token]:
     """Walk a tree in preorder. A node without a line, such as `+`, gets that of its parent."""
-    if _is_noise(node, read):
-        return
     line = getattr(node, "lineno", line)
     yield Token(_kind(node), line)
+    for is_simple, children in groupby(_children(node), key=lambda child: isinstance(child, _SIMPLE)):
+        sequences = [list(_tokens(child, line)) for child in children]
+        if is_simple:
+            sequences.sort(key=lambda tokens: [token.kind for token in tokens])
+        yield from chain.from_iterable(sequences)
+
+
+def _children(node: ast.AST) -> Iterator[ast.AST]:
     for field, value in ast.iter_fields(node):
         for child in value if isinstance(value, list) else [value]:
-            if isinstance(child, ast.AST) and field not in _ANNOTATIONS:
-                yield from _tokens(child, line, read)
-
-
-def _is_noise(node: ast.AST, read: set[str]) -> bool:
-    """`read` has the names that the file reads anywhere."""
-    match node:
-        case ast.Assign([target]) | ast.AnnAssign(target) | ast.AugAssign(target) if _name(target):
-            return _name(target) not in read
-        case ast.Expr(ast.Constant() | ast.Call(ast.Name("print"))):
-            return True
-    return isinstance(node, ast.expr_context | ast.Pass | ast.Import | ast.ImportFrom)
-
-
-def _name(node: ast.AST) -> str:
-    """Return the name of a variable or an attribute, and "" for any other node."""
-    match node:
-        case ast.Name(id=name):
-            return name
-        case ast.Attribute(attr=name):
-            return f".{name}"
-    return ""
+            if isinstance(child, ast.AST) and field not in _LEFT_OUT:
+                yield child
 
 
 def _kind(node: ast.AST) -> str:
