@@ -116,9 +116,13 @@ def verdict_lines(
 
 
 def _heading(check: Check, columns: int) -> list[Line]:
-    """Name the check above a design's report that names only another rule, such as that of a promise."""
-    found = check.failure and check.failure.counterexample
-    if not found or check.rule in (found.rule or found.check):
+    """Name the check above a design's report that names only another rule, such as that of a promise.
+
+    Prints need that too, or they would seem to belong to the report before.
+    """
+    if not (check.failure and (found := check.failure.counterexample)):
+        return []
+    if check.rule in (found.rule or found.check) and not check.failure.printed:
         return []
     return colored(wrapped(f"Check: {check.rule}", columns=columns))
 

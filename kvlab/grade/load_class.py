@@ -47,7 +47,7 @@ class LoadedClass(msgspec.Struct, frozen=True):
     @property
     def team_questions(self) -> dict[str, str]:
         """Return what you may answer once nothing else is open. Until then, we don't know who is missing."""
-        return {} if self.questions else team_questions(self.submissions)
+        return {} if self.questions else team_questions(self.submissions, self.answers)
 
 
 def gather(paths: Sequence[Path], numbers: Sequence[Key] = (), out: Path | None = None) -> LoadedClass:
@@ -65,6 +65,7 @@ def gather(paths: Sequence[Path], numbers: Sequence[Key] = (), out: Path | None 
     add_teammates(theirs, names, answers)
     every = [submission(student, mine, named, answers) for student, mine in theirs.items()]
     _note_doubts(every, owners, names)
+    _note_ignored_uploads(every, owners, names)
     _introduce(every, listed, names)
     corrections = read_corrections(out, names, named) if out else {}
     chapters = _choose_chapters(every, named, corrections)
@@ -113,6 +114,14 @@ def _note_doubts(every: Sequence[Submission], owners: dict[Student, Owner], name
             mine.doubts[mine.student.label] = questions[mine.student]
         elif label := namesakes.get(mine.student):
             mine.doubts[label] = f"the files of {label} may be theirs"
+
+
+def _note_ignored_uploads(every: Sequence[Submission], owners: dict[Student, Owner], names: Names) -> None:
+    """Without a note, such a student would look like one who has uploaded nothing."""
+    ignored = {names.find(sender)[0] for sender, owner in owners.items() if not owner.students}
+    for mine in every:
+        if mine.student in ignored and not mine.files:
+            mine.notes.append("has an upload, but your answer about it is `ignore`")
 
 
 def _introduce(every: list[Submission], listed: ClassList | None, names: Names) -> None:

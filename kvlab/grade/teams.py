@@ -37,11 +37,12 @@ def add_teammates(theirs: dict[Student, list[SubmittedFile]], names: Names, answ
             theirs[student] = [replace(one, why=BY_ANSWER) for one in theirs[uploader]]
 
 
-def team_questions(every: Sequence[Submission]) -> dict[str, str]:
+def team_questions(every: Sequence[Submission], answers: SavedAnswers) -> dict[str, str]:
     """Return a question for each student that a download from Canvas lacks. None of them needs an answer."""
     if not any(one.last_upload("canvas") for one in every):
         return {}
-    return {_what(one.student): QUESTION for one in every if not one.files and not one.corrected}
+    missing = (_what(one.student) for one in every if not one.files and not one.corrected)
+    return {what: QUESTION for what in missing if not answers.given(what)}
 
 
 def _what(student: Student) -> str:

@@ -90,6 +90,12 @@ def test_answer_that_names_no_uploader_gives_no_grade(grade, reply, code, text):
     assert (done.exit_code, text in said(done), "Ben Okafor" in points()) == (code, True, False)
 
 
+def test_ignore_ends_the_question_about_a_team(grade):
+    assert "in a team?" in said(grade(UPLOADS, GRADEBOOK))
+    answer("ignore")
+    assert "in a team?" not in said(grade(UPLOADS, GRADEBOOK))
+
+
 def test_own_upload_counts_instead_of_the_team_s(grade):
     grade(UPLOADS, GRADEBOOK)
     answer("Ann Lee")

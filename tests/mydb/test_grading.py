@@ -5,12 +5,13 @@ import zipfile
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
 from kvlab.course.exercise_interface import exercise, mydb
 from kvlab.errors import UserError
-from kvlab.grade import one_submission
+from kvlab.grade import batch, one_submission
 from kvlab.grade.autograder import write_autograder, write_wheel
-from tests.helpers.fake_grading import OUT, answer, asked, grade, packed, points, rows, said
+from tests.helpers.fake_grading import OUT, answer, asked, checked, grade, packed, points, rows, said
 
 __all__ = ["grade"]  # a fixture
 
@@ -60,6 +61,23 @@ def test_work_of_the_other_way_is_a_question_and_next_to_other_work_a_note(grade
     assert f"Cy Doe: {note} doesn't count" in said(done)
     answer("ignore")
     assert grade(MIXED, "", *only(key)).exit_code == 0
+
+
+def test_student_whose_only_file_you_ignore_keeps_a_note(grade):
+    files = {"Ann Lee/mydb_5.py": design(8), "Ben Roe/mydb_4.py": design(7)}
+    listed = "name\nAnn Lee\nBen Roe\nCy Doe\n"
+    grade(files, listed, *only("mydb-5"))
+    answer("ignore")
+    grade(files, listed, *only("mydb-5"))
+    assert points(place=-1) == {"Ben Roe": "has an upload, but your answer about it is `ignore`"}
+
+
+@pytest.mark.parametrize(("idea", "is_said"), [(("check_7",), True), (("check_0",), False)])
+def test_report_says_at_its_top_why_checks_that_pass_earn_nothing(grade, monkeypatch, idea, is_said):
+    monkeypatch.setattr(batch, "check_piece", lambda *both, **_: replace(checked(*both), idea=idea))
+    grade({"Ann Lee/mydb_5.py": design(7)}, "", *only("mydb-5"))
+    second = (OUT / "feedback/Ann Lee.txt").read_text(encoding="utf-8").splitlines()[1]
+    assert second.startswith("A check of the main idea fails") is is_said
 
 
 def canvas(column):

@@ -112,6 +112,8 @@ def _points(one: Graded, named: Sequence[Exercise]) -> Iterator[str]:
     for of in checked:
         best, *others = mine.versions[of.key].values()
         yield f"You get {one.scores[of.key]:g} of {of.points} points for {best}."
+        if (verdict := one.verdicts[of.key]).score < verdict.count and verdict.missed_idea:
+            yield "A check of the main idea fails, so some checks that pass earn no point yet."
         if mine.is_starter(of):
             yield f"That file is {'the unchanged starter' if mine.pieces[of.key].strip() else 'empty'}."
         if others:
