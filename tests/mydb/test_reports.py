@@ -1,6 +1,7 @@
 """The report of a failed check shows the reader's own line, for each kind of violation."""
 
 import pytest
+from msgspec.structs import replace
 
 from kvlab.course.counterexample_text import counterexample_lines
 from kvlab.course.mydb.task import task
@@ -54,6 +55,24 @@ def test_the_report_has_the_faulty_line(kind, tmp_path):
     assert any(wrong in row for row in rows), "\n".join(rows)
     assert len(rows) <= ROWS
     assert max(map(len, rows)) <= 80
+
+
+def test_a_request_that_the_reader_forgot_to_change_is_in_the_report(tmp_path):
+    unchanged = "answers = await self.each(self.replicas(key), self.fetch, key, need=1)"
+    assert unchanged in task(5).starter_text
+    check = checked(
+        5, "reads_the_newest", {"answers = await self.ask(R, self.fetch, key)": unchanged}, tmp_path
+    )
+    assert any(unchanged in row for row in report(check))
+
+
+def test_in_a_list_of_failures_the_check_stands_above_its_prints(tmp_path):
+    check = checked(
+        5, "reads_the_newest", {"max(answers.values())": "print(key) or min(answers.values())"}, tmp_path
+    )
+    verdict = PieceVerdict("mydb-5", "", "", 1, (check,))
+    lines = [line for line, _ in verdict_lines(verdict, "", whole=True, brief=True)]
+    assert lines[lines.index("Your code printed:") - 1] == f"Check: {check.rule}"
 
 
 @pytest.mark.parametrize("rows", [12, ROWS])
@@ -141,7 +160,10 @@ def test_a_loop_that_only_sends_is_one_without_an_await(tmp_path):
     """The long start has the same time and node, but it isn't that loop."""
     start = "def __init__(self):\n        for number in range(3000):\n            self.last = number\n"
     edits = {"def __init__(self):\n": start, "            await self.sleep(ROUND_MS)\n": ""}
-    check = checked(7, "knows_the_living", edits, tmp_path)
+    frugal = replace(task(7), steps=10_000_000)
+    (check,) = run_checks(
+        frugal, edited(7, edits, tmp_path), only=["knows_the_living"], earlier=frugal.starter_text
+    )
     found = check.failure.counterexample
     assert (check.outcome, found.violation.is_endless) == (CheckOutcome.ENDLESS, True)
     assert "without an `await`" in found.headline

@@ -88,6 +88,11 @@ def ranked(
             distances.setdefault(execution, DEAD_STORE_DISTANCE)
     for execution in filter(_returns_the_old_context, distances):
         own_costs[execution.statement] = 0
+    failing_calls = {one.call.root for one in required}
+    for execution in distances:  # how many answers it waits for may be what the reader forgot to change
+        if execution.sent and execution.call.root in failing_calls:
+            statement = execution.statement
+            own_costs[statement] = min(own_costs[statement], _plainness(statement))
     executions: dict[SourceStatement, list[Execution]] = defaultdict(list)
     for execution in distances:
         executions[execution.statement].append(execution)
