@@ -145,7 +145,7 @@ def test_lessons_guess_is_not_asked_again(phone):
     phone.goto("chapters/05_quorum/lesson/")
     phone.locator("kv-guess").get_by_role("button", name="milk").click()
     phone.reload()
-    expect(phone.locator("kv-guess")).to_contain_text("Surprised? It's: missing.")
+    expect(phone.locator("kv-guess")).to_contain_text("Surprised? The answer: missing.")
     follow(phone, "Guess 4 more")
     is_at(phone, Stop(5, Step.LEARN))
     button(phone, "Ask me").click()

@@ -45,7 +45,7 @@ class KvGuess extends HTMLElement {
   /** Say what happened, and whether the reader expected it. */
   tell() {
     const { answer, told } = this.recorded,
-      said = this.chosen === answer ? "You knew it" : "Surprised? It's";
+      said = this.chosen === answer ? "You knew it" : "Surprised? The answer";
     for (const button of this.buttons) button.classList.toggle("kv-right", button.textContent === answer);
     this.lastElementChild.innerHTML = `<b>${said}: ${escapeHtml(answer)}.</b> ${told.map(marked).join(" ")} `;
     const optional = Object.assign(document.createElement("span"), { className: "kv-optional" });

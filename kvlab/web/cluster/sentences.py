@@ -105,7 +105,9 @@ class SceneNarrator:
     def _stood_in(self, start: str, end: float) -> None:
         """Say which servers keep a copy for which others."""
         keepers = self._hinted()
-        kept = listed(f"{one} {'' if i else 'keeps a copy '}for {of}" for i, (one, of) in enumerate(keepers))
+        kept = listed(
+            f"{one} keeps {'one' if i else 'a copy'} for {of}" for i, (one, of) in enumerate(keepers)
+        )
         until = " until it's back" if len(keepers) == 1 else " until they're back"
         text = f"{start} {kept}{'' if any(self.servers[of].up for _, of in keepers) else until}."
         end = max(end, *(event.at_ms for event in self._kept()))
@@ -203,7 +205,8 @@ class SceneNarrator:
             unaware = any(server.up and node not in server.failed for server in self.servers.values())
             return f"{node} is dead." + (" The others don't know it yet." if unaware else ""), worry
         if notes := self.before.servers[node].notes:
-            return f"{node} is dead, and its hint for {names(note.owner for note in notes)} with it.", worry
+            owners = names(note.owner for note in notes)
+            return f"{node} is dead, so it can't hand back its hint for {owners}.", worry
         if node not in replicas:
             unnoticed = ", so Ann won't notice" if left == replicas else ""
             return f"{node} is dead. It didn't store {thing}{unnoticed}.", worry
