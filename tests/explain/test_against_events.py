@@ -108,7 +108,7 @@ def assert_true(project, piece, name, only):
 
 @pytest.mark.sweep
 @pytest.mark.parametrize(
-    ("project", "name", "only"), sample(SOLUTIONS, 4), ids=lambda of: getattr(of, "name", of)
+    ("project", "name", "only"), sample(SOLUTIONS, 5), ids=lambda of: getattr(of, "name", of)
 )
 def test_every_sentence_about_a_wrong_solution_of_a_project_is_true(project, name, only):
     assert_true(project, design(name), name, only)

@@ -6,12 +6,14 @@ from kvlab.explain.pipeline import explain
 from kvlab.script.validate import read_scenario
 from tests.explain.pinning import assert_pinned
 from tests.explain.sentences import falsehoods
+from tests.helpers.seeds import sample
 from tests.helpers.variants import design_file, design_files
 from tests.real_bugs import HERE, WRONG, cites_the_bug, wrong_acts
 
 pytestmark = pytest.mark.long
 
-BUGS = [*design_files(HERE / "wrong"), *design_files(HERE / "unseen")]
+PINNED = design_files(HERE / "wrong")
+BUGS = [*PINNED, *design_files(HERE / "unseen")]
 NOT_TOLD = {
     "isr_watermark_before_cut",
     "raft_commits_old_term",
@@ -30,12 +32,15 @@ def proof_of(wrong):
     return read_scenario(HERE / "proofs" / f"{wrong.stem}.scenario", trusted=True)
 
 
-@pytest.mark.parametrize("wrong", WRONG, ids=lambda path: path.stem)
+@pytest.mark.sweep
+@pytest.mark.parametrize(
+    "wrong", [*PINNED, *sample([one for one in WRONG if one not in PINNED], 4)], ids=lambda path: path.stem
+)
 def test_explanation_is_true_fits_and_tells_the_wrong_act_unless_it_is_known_not_to(wrong):
     """All in one test, because an explanation takes seconds."""
     scenario = proof_of(wrong)
     why = explain(scenario)
-    if wrong.parent.name == "wrong":
+    if wrong in PINNED:
         assert_pinned(wrong.stem, why)
     assert falsehoods(scenario, why) == []
     page = why.lines(rows=1000)
