@@ -57,7 +57,7 @@ STORIES = {
     "07_gossip/three_taps": ("Ann taps **Add bread**, and waits", "gets no ok"),
     "07_gossip/one_cable": ("When the cut heals", "alive again"),
     "08_sloppy/refused": ("Ten of your twelve servers are fine", "Ten of twelve servers are fine"),
-    "08_sloppy/stale_read": ("Ben can read it", "Ben gets milk and bread"),
+    "08_sloppy/stale_read": ("Ben reads it", "Ben gets milk and bread"),
     "08_sloppy/handoff": ("it gets its bread", "n4 got Ann's cart"),
     "08_sloppy/keeper_dies": ("is missing", "never gets the bread"),
     "08_sloppy/strict": ("you get the refusals back", "Ben gets milk in"),
