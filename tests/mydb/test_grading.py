@@ -116,6 +116,7 @@ def test_only_chapter_takes_a_file_without_a_certain_one(grade, name):
     assert scores(grade({name: design(2)}, "", "--json", *only("mydb-5"))) == {"ann": {"mydb-5": 2}}
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("files", "options"),
     [
@@ -134,6 +135,7 @@ def test_file_that_may_be_for_another_chapter_is_a_question(grade, files, option
     assert (done.exit_code, scores(done)) == (0, {"ann": {"mydb-5": 2}})
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("options", [(), only("mydb-5")])
 @pytest.mark.parametrize("name", ["mydb_6.py", "mydb-6/mydb.py", "mydb-6/old.py", "mydb_5_solution.py"])
 def test_our_file_next_to_the_student_s_earns_nothing(grade, name, options):
@@ -177,6 +179,7 @@ def test_our_file_of_the_chapter_before_earns_no_points(tmp_path):
     assert not any(check.scenario for check in done.verdicts["mydb-1"].checks)  # it has the secret seed
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("options", [(), only("mydb"), only("mydb-9"), only("mydb-grows")])
 @pytest.mark.parametrize("name", ["mydb_grows.py", "mydb-grows/mydb.py"])
 def test_finale_s_step_counts_only_if_it_is_named(grade, name, options):
