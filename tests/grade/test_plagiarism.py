@@ -121,7 +121,7 @@ def test_code_in_an_indented_tip_of_a_piece_is_base_code():
 # -- which files match ---------------------------------------------------------------------------
 
 
-@pytest.mark.parametrize(("key", "too_short"), [("mydb-3", 2), ("mydb-5", 2)])
+@pytest.mark.parametrize(("key", "too_short"), [("mydb-3", 2), ("mydb-5", 1)])
 def test_twenty_independent_files_have_no_match(key, too_short):
     found = compared(key, independent_files(key))
     assert (found.files, len(found.too_short), found.matches) == (20, too_short, [])
