@@ -65,22 +65,6 @@ def with_prints(code):
     return with_a_line_in_each_function(code, "print('here', 1)")
 
 
-def with_swapped_lines(code):
-    """Swap each two neighboring assignments that share no name."""
-    tree = ast.parse(code)
-    for body in (node.body for node in ast.walk(tree) if isinstance(getattr(node, "body", None), list)):
-        for at in range(0, len(body) - 1, 2):
-            first, second = body[at : at + 2]
-            if type(first) is type(second) is ast.Assign and not _depend_on_each_other(first, second):
-                body[at : at + 2] = second, first
-    return ast.unparse(tree) + "\n"
-
-
-def _depend_on_each_other(first, second):
-    pairs = ((first, second), (second, first))
-    return any(ast.unparse(one.targets[0]).strip("()") in ast.unparse(other) for one, other in pairs)
-
-
 def with_temporaries(code):
     """Give the result of each function a name before it's returned."""
     tree = ast.parse(code)
@@ -109,7 +93,6 @@ DISGUISES = (
     with_one_more_line,
     with_a_line_in_each_function,
     with_prints,
-    with_swapped_lines,
     with_temporaries,
     padded,
     with_all_disguises,

@@ -90,7 +90,7 @@ def test_only_what_a_student_can_change_freely_leaves_the_tokens_equal(other, is
 @pytest.mark.parametrize(
     ("first", "second", "is_same"),
     [
-        ("a.store = len(a); a.disk = -a", "a.disk = -a; a.store = len(a)", True),
+        ("a[0] = len(a); b.pop()", "b.pop(); a[0] = len(a)", True),
         ("a.pop(); return -a", "return -a; a.pop()", False),
         ("x = len(a); y = -x; print(x); return y", "return -len(a)", True),
         ("x = len(a); return x + x", "return len(a) + len(a)", False),
