@@ -5,6 +5,7 @@ And whether the points are right with each seed.
 
 from __future__ import annotations
 
+import re
 import subprocess
 import sys
 import time
@@ -55,5 +56,5 @@ def _to_the_first_failure(project: str, node: str) -> float:
     with TemporaryDirectory() as folder:  # it saves the run that failed
         ended = subprocess.run(command, cwd=folder, capture_output=True, text=True, check=False)
     assert ended.returncode == 1, ended.stderr
-    assert "expected" in ended.stdout
+    assert re.search(r"check \d+ of \d+ fails", ended.stdout), ended.stdout
     return time.perf_counter() - begun
