@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import sys
 import time
+import traceback
 from collections.abc import Callable, Iterable, Iterator
 
 import click
@@ -39,7 +40,7 @@ from bench import (
     verdict,
     write,
 )
-from bench.figure import Figure, report
+from bench.figure import Figure, Invariant, report
 
 BENCHMARKS: dict[str, Callable[[], Iterator[Figure]]] = {
     "resp": resp.measure,
@@ -84,7 +85,11 @@ def _measured(names: Iterable[str], *, quiet: bool) -> Iterator[Figure]:
         if not quiet:
             click.echo(f"{name} ...", err=True)
         started = time.monotonic()
-        yield from BENCHMARKS[name]()
+        try:
+            yield from BENCHMARKS[name]()
+        except Exception:  # the others still run: a whole run takes over an hour
+            traceback.print_exc()
+            yield Invariant(f"errors that have ended {name}", [1], "errors", at_most=0)
         if not quiet:
             click.echo(f"{name} took {time.monotonic() - started:.0f} s", err=True)
 

@@ -78,3 +78,10 @@ def test_the_simulator_misses_its_goal_if_it_is_slower_than_the_release(took_s, 
     monkeypatch.setattr(simulator, "_replay", lambda code, _: (took_s if code == simulator.ROOT else 1.0, ""))
     ratio, *_ = simulator.against_release()
     assert ratio.verdict == verdict
+
+
+def test_error_in_one_benchmark_fails_the_command_after_the_others_have_run(monkeypatch):
+    monkeypatch.setitem(BENCHMARKS, "write", lambda: 1 / 0)
+    monkeypatch.setitem(BENCHMARKS, "resp", lambda: iter([Figure("a request", [3], "ms")]))
+    done = CliRunner().invoke(main, ["write", "resp"], catch_exceptions=False)
+    assert (done.exit_code, "ZeroDivisionError" in done.stderr, "a request" in done.stdout) == (1, True, True)
