@@ -33,7 +33,7 @@ MISTAKES = (
     (9, "is_quiet_when_replicas_agree"),
     (9, "repairs_with_few_bytes"),
 )
-"""The first wrong file of the tests for each of these checks. Four of them measure a number."""
+"""The checks for which we take a wrong file from the tests. Four of them measure a number."""
 PASSING = (5, 9)
 
 
@@ -49,13 +49,19 @@ def measure() -> Iterator[Figure]:
         )
         medians = []
         for chapter, check in MISTAKES:
-            ratios = _ratios(release, chapter, edited(chapter, WRONG[chapter, check][0], folder), exit_code=1)
+            ratios = _ratios(release, chapter, _wrong_file(release, chapter, check, folder), exit_code=1)
             medians.append(median(ratios))
             yield Ratio(f"report on mydb-{chapter}, {check} / last release", ratios, at_most=AT_MOST)
         yield Ratio("these reports / last release", medians, at_most=AT_MOST)
         for chapter in PASSING:
             ratios = _ratios(release, chapter, edited(chapter, {}, folder), exit_code=0)
             yield Ratio(f"mydb-{chapter} with a right file / last release", ratios)
+
+
+def _wrong_file(release: Path, chapter: int, check: str, folder: Path) -> Path:
+    """Return the first one that the release notices too. Its checks miss some mistakes that ours find."""
+    pieces = (edited(chapter, edits, folder) for edits in WRONG[chapter, check])
+    return next(piece for piece in pieces if _check(release, chapter, piece).returncode == 1)
 
 
 def _ratios(release: Path, chapter: int, piece: Path, exit_code: int) -> list[float]:
@@ -68,10 +74,14 @@ def _ratios(release: Path, chapter: int, piece: Path, exit_code: int) -> list[fl
 
 def _seconds(code: Path, chapter: int, piece: Path, exit_code: int) -> float:
     """Return the processor time of the command and its grader."""
-    command = [sys.executable, "-P", "-m", "kvlab", "check", f"mydb-{chapter}", "--piece", piece.name]
-    env = os.environ | {"PYTHONPATH": str(code), "XDG_STATE_HOME": str(piece.parent)}
     before = resource.getrusage(resource.RUSAGE_CHILDREN)
-    done = subprocess.run(command, cwd=piece.parent, env=env, capture_output=True, check=False)
+    done = _check(code, chapter, piece)
     after = resource.getrusage(resource.RUSAGE_CHILDREN)
     assert (done.returncode, done.stderr) == (exit_code, b""), done
     return after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime
+
+
+def _check(code: Path, chapter: int, piece: Path) -> subprocess.CompletedProcess[bytes]:
+    command = [sys.executable, "-P", "-m", "kvlab", "check", f"mydb-{chapter}", "--piece", piece.name]
+    env = os.environ | {"PYTHONPATH": str(code), "XDG_STATE_HOME": str(piece.parent)}
+    return subprocess.run(command, cwd=piece.parent, env=env, capture_output=True, check=False)
