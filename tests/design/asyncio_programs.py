@@ -381,6 +381,8 @@ class Interpreter:
         while stuck := [task for task in self.tasks if not task.done()]:
             stuck[0].cancel()
             await after(10, None)
+            if not stuck[0].done() and self.condition.locked():
+                self.condition.release()  # a canceled `Condition.wait` ends only when it has its lock back
         self.say([await outcome(task) for task in self.tasks])
 
     def start(self, body, name):

@@ -7,7 +7,7 @@ from contextlib import ExitStack
 from functools import cache
 
 import pytest
-from hypothesis import given
+from hypothesis import example, given
 from hypothesis import strategies as st
 
 import kvlab
@@ -18,6 +18,8 @@ from tests.design.asyncio_programs import NEVER, PROGRAMS, said_by
 WITHOUT_ARGUMENTS = ("raise", "set", "wait", "put", "get", "resolve", "future", "notify", "notified")
 BLOCKS_WITH_A_LIMIT = ("timeout", "wait_for") if sys.version_info >= (3, 12) else ("timeout",)
 """The `wait_for` of Python 3.11 takes more turns of the loop than ours."""
+NEEDS_ITS_LOCK_BACK = [[("with", "condition", [("notified",)])], [("with", "condition", [("wait",)])]]
+"""No cancel ends the first task while the second one has the lock."""
 
 
 def programs(sleeps, limits):
@@ -79,6 +81,7 @@ def test_random_programs_take_the_same_turns_on_virtual_time(bodies):
 
 
 @pytest.mark.processes(sometimes=True)
+@example(bodies=NEEDS_ITS_LOCK_BACK)
 @given(bodies=programs(sleeps=[0], limits=[None, 0, NEVER]))
 def test_random_programs_take_the_same_turns_on_a_real_loop(clusters, bodies):
     request = json.dumps([bodies, 0])
