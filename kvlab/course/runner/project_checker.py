@@ -82,13 +82,13 @@ def _climb(
     of: ProjectExercise, piece: Path, seed: int, only: Sequence[str], whole: bool, earlier: str
 ) -> Iterator[Check]:
     """Only the run of the first failure is made small, because that takes seconds."""
-    failed = False
-    for spec in of.project.checks:
-        if only and spec.name not in only:
-            continue
-        if failed and not whole and not only:
-            yield Check(spec.name, spec.rule, CheckOutcome.NOT_TRIED)
-            continue
-        (check,) = run_checks(of.project, piece, seed, only=[spec.name], shrinks=not failed, earlier=earlier)
-        failed = failed or not check.passed
+    left = {spec.name: spec.rule for spec in of.project.checks if not only or spec.name in only}
+    for check in run_checks(of.project, piece, seed, only=[*left], earlier=earlier):
+        del left[check.name]
         yield check
+        if not check.passed:
+            break
+    if not whole and not only:
+        yield from (Check(name, rule, CheckOutcome.NOT_TRIED) for name, rule in left.items())
+    elif left:
+        yield from run_checks(of.project, piece, seed, only=[*left], shrinks=False, earlier=earlier)
