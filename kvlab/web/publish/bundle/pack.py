@@ -78,6 +78,10 @@ ONLY_TO_WORK = (
     *("course/mydb/checks/", "course/mydb/harness.py", "course/projects/run_checks.py"),
     *("course/as_test.py", "course/compare.py", "course/measuring.py", "course/predict.py"),
     *("course/progress/", "course/verdict_json.py", "course/workspace.py", "world/blocking.py"),
+    *("course/curriculum.py", "course/workspace_zip.py", "course/mydb/starting_file.py"),
+    *("course/projects/harness.py", "course/projects/failure_report.py", "course/projects/hard_workloads.py"),
+    *("course/projects/scripted_checks.py", "course/projects/budget_checks.py"),
+    *("course/projects/fuzz_checks.py", "course/projects/interrupted_writes.py"),
     *("design/probes/", "facts/design/", "web/design_pictures/"),
     *("web/stdin_stub.py", "game/validate_case.py", "game/defense/author_report.py"),
 )
