@@ -21,12 +21,12 @@ from pyodide.ffi import to_js
 
 pyodide_js.unpackArchive(to_js(pathlib.Path("/build/store.zip").read_bytes()), "zip", extractDir="/kvlab")
 sys.path.insert(0, "/kvlab")
-from kvlab.web import case_play, engine, figures, game, stdlib_fallback
+from kvlab.web import case_game, figures, game, json_api, stdlib_fallback
 
 for figure in figures.FIGURES:
-    engine.ask(figure, "begin")
+    json_api.ask(figure, "begin")
 try:
-    engine.ask("home", "no_such_method")
+    json_api.ask("home", "no_such_method")
 except AttributeError:
     traceback.format_exc()
 
