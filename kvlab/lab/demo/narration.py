@@ -51,6 +51,8 @@ def status(canvas: Canvas, y: int, step: Narration, notice: str, keys: str | Non
     x = canvas.put(1, y, f" {step.place} of {step.of} ", BACKGROUND, ACCENT, bold=True) + 1
     if keys is None:
         keys = _next_key(step, canvas.theme)
+    if keys in notice:  # it needs their room
+        keys = ""
     canvas.put(canvas.width - len(keys) - 1, y, keys, ACCENT, bold=True)
     canvas.put(x, y, fit(notice or step.again, canvas.width - x - len(keys) - 3, CUT), ACCENT)
 

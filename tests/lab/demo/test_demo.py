@@ -97,7 +97,7 @@ def test_one_key_goes_through_the_steps_and_shows_the_answers() -> None:
         await pilot.press("right")
         await shows(pilot, app, "4 of 4", "That is all.", "this was the last step")
         await pilot.press("right")
-        await shows(pilot, app, "right (next) doesn't work now")
+        await shows(pilot, app, "right (next) doesn't work now: this was the last step.")
 
     demo(present)
 
