@@ -34,6 +34,7 @@ from kvlab.text.wrapping import wrapped
 from kvlab.version import exact_version
 from kvlab.world.log_folders import left_behind, remove
 from kvlab.world.process.loopback import open_port
+from kvlab.world.process.ports import take_mark
 from kvlab.world.process.socket_owner import kernel_tells
 
 if TYPE_CHECKING:
@@ -242,9 +243,12 @@ def check_memory(available_mb: int) -> Diagnosis:
 
 
 def port_is_free(port: int) -> bool:
-    """Return whether a server can use the port. Raises OSError if sockets aren't allowed at all."""
+    """Return whether a new node can have the port. Raises OSError if sockets aren't allowed at all."""
+    if (mark := take_mark(port)) is None:
+        return False
     try:
-        open_port(port).close()
+        with mark:
+            open_port(port).close()
     except OSError as error:
         if error.errno != errno.EADDRINUSE:
             raise

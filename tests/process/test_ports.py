@@ -11,10 +11,10 @@ import psutil
 import pytest
 
 from kvlab.cli import doctor
-from kvlab.errors import UserError
+from kvlab.errors import PortTaken, UserError
 from kvlab.messages import NodeId
 from kvlab.world.process import loopback, ports
-from tests.helpers.worlds import is_free
+from tests.helpers.worlds import is_free, next_ports
 
 N1, PORT = NodeId("n1"), 7001
 
@@ -67,6 +67,59 @@ def test_a_port_is_taken_at_any_address_that_gets_its_clients_on_macos(mac, addr
     assert not doctor.port_is_free(PORT)
     with closing(ports.Ports(None)) as chosen:
         assert chosen.assign(N1) == PORT + 1
+
+
+@pytest.fixture
+def dead_node(monkeypatch: pytest.MonkeyPatch):
+    """Yield the port of a dead node. Listening on it fails the test, since the node can't restart then."""
+    port, open_port = next_ports(), socket.create_server
+
+    def create_server(address):
+        assert address[1] != port
+        return open_port(address)
+
+    with closing(ports.Ports(port)) as cluster:
+        cluster.assign(N1)
+        cluster.inherited(N1).close()
+        monkeypatch.setattr(socket, "create_server", create_server)
+        yield port
+
+
+def test_a_search_for_free_ports_never_opens_that_of_a_dead_node(dead_node, monkeypatch) -> None:
+    monkeypatch.setattr(ports, "FIRST_PORT", dead_node)
+    with closing(ports.Ports(None)) as other:
+        assert other.assign(N1) == dead_node + 1
+
+
+def test_asking_for_the_port_of_a_dead_node_never_opens_it(dead_node) -> None:
+    with pytest.raises(UserError, match="taken by a node of another kvlab cluster, which is dead"):
+        ports.Ports(dead_node).assign(N1)
+
+
+def test_the_doctor_never_opens_the_port_of_a_dead_node(dead_node) -> None:
+    assert not doctor.port_is_free(dead_node)
+    assert doctor.port_is_free(dead_node + 1)
+    assert is_free(dead_node + 1)
+
+
+def test_a_port_that_a_program_had_is_not_left_marked() -> None:
+    port = next_ports()
+    with socket.create_server(("127.0.0.1", port)), pytest.raises(UserError) as refusal:
+        ports.Ports(port).assign(N1)
+    assert is_free(port), refusal  # its traceback would keep a forgotten mark alive
+
+
+def test_a_program_that_we_cannot_see_is_not_called_a_cluster(monkeypatch) -> None:
+    """It has ended in the meantime, or macOS hides it."""
+    monkeypatch.setattr(psutil, "net_connections", lambda _: [])
+    port = next_ports()
+    with socket.create_server(("127.0.0.1", port)), pytest.raises(UserError, match="by another program"):
+        ports.Ports(port).assign(N1)
+    with closing(ports.Ports(port)) as cluster:
+        cluster.assign(N1)
+        with cluster.inherited(N1), pytest.raises(PortTaken, match="by another program"):
+            cluster.inherited(N1)
+        assert ports.owner(port).startswith("another program")
 
 
 def test_a_port_is_taken_if_another_program_has_it_at_the_other_localhost() -> None:

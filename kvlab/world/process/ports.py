@@ -5,6 +5,9 @@ While a node is down, nothing listens on its port, and a second cluster would th
 cluster marks the port of each member: it binds the same number on another loopback address, where no client
 notices it. When the cluster's process ends, for whatever reason, the system removes the marks.
 
+Take the mark before you open a port, even just to see whether it's free. For that moment, its node couldn't
+restart.
+
 A node takes a second to start. If it opened its port itself, another program could be faster. So the cluster
 opens the port when it chooses it, and the node inherits the socket.
 """
@@ -23,6 +26,7 @@ from kvlab.world.process import loopback
 
 FIRST_PORT = 7001
 """The first port to try."""
+DEAD_NODE = "a node of another kvlab cluster, which is dead, or just starting"
 
 
 class Ports:
@@ -41,14 +45,15 @@ class Ports:
         for port in range(self._first or FIRST_PORT, 65536):
             if port in own:
                 continue
-            if (opened := _open(port)) is not None:
-                if (mark := _mark(port)) is not None:
+            if (mark := take_mark(port)) is not None:
+                if (opened := _open(port)) is not None:
                     self._marks[node], self._opened[node] = (port, mark), opened
                     return port
-                opened.close()
+                mark.close()
             if self._first is not None:
+                program = (_listener(port) or DEAD_NODE) if mark is None else owner(port)
                 raise UserError(
-                    f"{node} needs port {port}, which is taken by {owner(port)}. "
+                    f"{node} needs port {port}, which is taken by {program}. "
                     "End it, choose another --port, or leave --port out to get free ones"
                 )
         raise UserError(f"no port from {FIRST_PORT} up is free on this machine")
@@ -77,7 +82,7 @@ class Ports:
             self.release(node)
 
 
-def _mark(port: int) -> socket.socket | None:
+def take_mark(port: int) -> socket.socket | None:
     """Mark a port as a member's. Return None if it already belongs to another one."""
     if loopback.LINUX:  # some containers have no IPv6
         mark, address = socket.socket(), "127.0.0.2"
@@ -104,7 +109,7 @@ def _open(port: int) -> socket.socket | None:
 
 
 def can_listen(port: int) -> bool:
-    """Return whether nothing listens on this loopback port."""
+    """Return whether nothing listens on this loopback port, whose mark you have."""
     if (opened := _open(port)) is not None:
         opened.close()
     return opened is not None
@@ -112,10 +117,13 @@ def can_listen(port: int) -> bool:
 
 def owner(port: int) -> str:
     """Name the program that uses this port, for an error message. Takes some ms."""
+    return _listener(port) or f"another program (`lsof -i :{port}` may name it)"
+
+
+def _listener(port: int) -> str | None:
+    """Name the program that listens on this port. None: we can't see one."""
     import psutil
 
-    if can_listen(port):
-        return "a node of another kvlab cluster, which is dead, or just starting"
     with contextlib.suppress(psutil.Error):
         for connection, pid in _connections():
             if connection.status != psutil.CONN_LISTEN or port not in tuple(connection.laddr)[1:]:
@@ -126,7 +134,7 @@ def owner(port: int) -> str:
             if "kvlab.world.process.node" in process.cmdline():
                 return f"a node of another kvlab cluster (process {pid})"
             return f"{process.name()} (process {pid})"
-    return f"another program (`lsof -i :{port}` may name it)"
+    return None
 
 
 def _connections() -> Iterator[tuple[Any, int | None]]:
