@@ -35,6 +35,7 @@ class Up:
         self.folder = folder
         self.pids: dict[str, int] = {}
         self.ports: dict[str, int] = {}
+        self._has_own_ports = "--port" in arguments  # those from 7001 up may go to another test at once
         self.process = subprocess.Popen(
             [sys.executable, "-m", "kvlab", "up", *arguments],
             stdout=subprocess.PIPE if stdout is None else stdout,
@@ -90,7 +91,8 @@ class Up:
 
     def assert_no_process_is_left(self) -> None:
         eventually(lambda: not any(map(runs, self.pids.values())), "its nodes to end")
-        eventually(lambda: all(map(is_free, self.ports.values())), "its ports to be free")
+        if self._has_own_ports:
+            eventually(lambda: all(map(is_free, self.ports.values())), "its ports to be free")
 
     def __enter__(self) -> Up:
         return self
