@@ -18,6 +18,7 @@ import pytest
 import redis
 
 from kvlab.errors import Outcome
+from kvlab.world.process.ports import owner
 from tests.helpers.data_folder import opened
 from tests.helpers.nohup import nohup
 from tests.helpers.worlds import next_ports
@@ -200,6 +201,7 @@ def test_two_clusters_that_start_together_get_different_ports(tmp_path: Path) ->
         ports = [*one.ports.values(), *two.ports.values()]
         assert len(set(ports)) == 4
         assert min(ports) >= 7001
+        assert owner(two.ports["n1"]) == f"a node of another kvlab cluster (process {two.pids['n1']})"
         for port in ports:
             with redis.Redis(port=port) as client:
                 assert client.ping()
