@@ -34,14 +34,13 @@ from kvlab.text.wrapping import wrapped
 from kvlab.version import exact_version
 from kvlab.world.log_folders import left_behind, remove
 from kvlab.world.process.loopback import open_port
-from kvlab.world.process.ports import take_mark
+from kvlab.world.process.ports import FIRST_PORT, take_mark
 from kvlab.world.process.socket_owner import kernel_tells
 
 if TYPE_CHECKING:
     import psutil
 
 NEWEST_PYTHON = (3, 15)  # that the tests have run on
-FIRST_PORT = 7001  # the same as in the lessons
 NODE_MODULE = "kvlab.world.process.node"
 """The module that a node's process runs. We find leftover nodes by this name."""
 
