@@ -5,8 +5,8 @@ While a node is down, nothing listens on its port, and a second cluster would th
 cluster marks the port of each member: it binds the same number on another loopback address, where no client
 notices it. When the cluster's process ends, for whatever reason, the system removes the marks.
 
-Take the mark before you open a port, even just to see whether it's free. For that moment, its node couldn't
-restart.
+Take the mark before you open a port, even just to see whether it's free. Otherwise a dead node that restarts
+in that moment finds its port taken.
 
 A node takes a second to start. If it opened its port itself, another program could be faster. So the cluster
 opens the port when it chooses it, and the node inherits the socket.
