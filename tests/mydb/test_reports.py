@@ -119,6 +119,12 @@ def test_a_value_that_a_line_removes_from_a_local_dict_leads_to_that_line(tmp_pa
     assert max(ranks_in(check)[line] for line in ("del kept[dot]", "if has_seen(seen, dot):")) < MARKED_MAX
 
 
+@pytest.mark.parametrize("slip", ["del self.hints[key]", "del self.hints[key], self.disk[key]"])
+def test_a_copy_that_stays_leads_to_the_line_that_deleted_its_key_elsewhere(slip, tmp_path):
+    check = checked(8, "hands_back", {"del self.hints[key], self.store[key], self.disk[key]": slip}, tmp_path)
+    assert any(slip in row for row in report(check))
+
+
 def ranks_in(check):
     return {line.code[0]: line.rank for call in check.failure.counterexample.calls for line in call.lines}
 

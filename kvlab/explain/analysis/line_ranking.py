@@ -175,9 +175,9 @@ class _Context:
 
 
 def _loss(execution: Execution, subject: Subject) -> float:
-    """Return LOSS if a value that the failure lacks goes into this execution, and doesn't come out."""
-    if not subject.lacking:
-        return 0
+    """Return LOSS if a lacking value, or else the key, goes into this execution and doesn't come out."""
+    if not subject.lacking:  # then a copy may be left over, which this line should have removed too
+        return LOSS if subject.key and any(one.removes(subject.key) for one in execution.changes) else 0
     if _keeps_the_old_value(execution, subject) or _removes_from_a_local(execution, subject):
         return LOSS
     outputs = [*execution.assigned.values(), *(change.new for change in execution.changes)]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from heapq import nlargest
+from itertools import takewhile
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -217,9 +218,19 @@ def _wrong_copies(
             since = change.index if change else 0
             if isinstance(violation, v.WrongKeyCount) and change and change.by:
                 since = change.by.call.root.executions[0].index  # a request may evict before it stores
+            if removes and isinstance(violation, v.WrongCopy) and change and change.new is not MISSING:
+                yield from _removals_of(subject.key, latest, since)
             span = range(since, len(record.log.executions))
             for execution, distance in slicer.unwritten(node, row, span, removes):
                 yield Dependence(execution, distance - POTENTIAL + missing_change)
+
+
+def _removals_of(key: str, latest: Mapping[Variable, Assignment], since: int) -> Iterator[Dependence]:
+    """Yield the lines that removed the key from other variables. One of them may have forgotten `store`."""
+    for last in latest.values():
+        for change in takewhile(lambda change: change.index > since, last.with_earlier()):
+            if change.by and change.removes(key):
+                yield Dependence(change.by, 0)
 
 
 def _lacks_a_removal(violation: v.Violation) -> bool | None:

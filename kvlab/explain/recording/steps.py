@@ -11,7 +11,7 @@ from enum import Enum, IntEnum, auto
 from typing import Any, NamedTuple
 
 from kvlab.explain.recording.source_index import Function, SourceStatement
-from kvlab.explain.recording.value_snapshots import MISSING, ValueCopy
+from kvlab.explain.recording.value_snapshots import MISSING, ValueCopy, leaves
 from kvlab.trace import events
 
 Stack = tuple[int, ...]
@@ -142,6 +142,11 @@ class Assignment(Effect):
     """The change that made `old`."""
     index: int = 0
     """How many executions had begun when we noticed it."""
+
+    def removes(self, key: str) -> bool:
+        """Return whether it deletes the key's row, or takes the key out of a container."""
+        had_it = key in leaves([self.variable.key, self.old])
+        return had_it and (self.new is MISSING or key not in leaves([self.variable.key, self.new]))
 
     def with_earlier(self) -> Iterator[Assignment]:
         """Yield this change, and the earlier ones of the same variable."""
