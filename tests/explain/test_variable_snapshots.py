@@ -7,6 +7,7 @@ from enum import Enum
 import pytest
 
 from kvlab.design.disk.serialize import MODULE
+from kvlab.explain.recording.steps import Assignment, Variable
 from kvlab.explain.recording.value_snapshots import MISSING, PARTS_MAX, contains, copied, copy_of, smaller
 from kvlab.explain.text.words import arguments, short
 from kvlab.world.sim import START_MS
@@ -178,3 +179,17 @@ def test_only_numbers_and_tuples_that_begin_with_one_are_smaller():
     assert smaller((1, "n1"), (1, "n2"))
     others = [(1, 1), (2, 1), ("a", "b"), (("a",), ("b",)), (False, True), ((), (1,)), (1, (2,)), (None, 1)]
     assert [pair for pair in others if smaller(*pair)] == []
+
+
+@pytest.mark.parametrize(
+    ("variable", "old", "new", "removes"),
+    [
+        (Variable("disk", ("hint", "cart")), "milk", MISSING, True),
+        (Variable("disk", "cart"), "milk", "eggs", False),
+        (Variable("disk", "other"), "milk", MISSING, False),
+        (Variable("self", "hints"), {"cart": 1, "other": 1}, {"other": 1}, True),
+        (Variable("self", "hints"), {"cart": 1, "other": 1}, {"cart": 1}, False),
+    ],
+)
+def test_a_change_removes_a_key_with_its_row_or_from_a_container(variable, old, new, removes):
+    assert Assignment(None, 0, (), variable, old, new).removes("cart") is removes

@@ -123,6 +123,7 @@ def test_a_value_that_a_line_removes_from_a_local_dict_leads_to_that_line(tmp_pa
 def test_a_copy_that_stays_leads_to_the_line_that_deleted_its_key_elsewhere(slip, tmp_path):
     check = checked(8, "hands_back", {"del self.hints[key], self.store[key], self.disk[key]": slip}, tmp_path)
     assert any(slip in row for row in report(check))
+    assert ranks_in(check)[slip] == 0
 
 
 def ranks_in(check):
