@@ -31,7 +31,9 @@ def opened(folder: Path, number: int | stages.Stage, **settings: Any) -> tuple[S
         config = as_before(config, stage, earlier.ring)
     cluster, said = made_ready(folder, earlier, config, stage)
     world = FiledWorld(config)
-    nodes = [member.node for member in config.members()]
+    if earlier is not None:
+        world.ring = earlier.ring
+    nodes = [member.node for member in world.ring.members]
     world.disks = {node: open_own(file_of(folder, node), cluster, node, stage) for node in nodes}
     return world, said
 

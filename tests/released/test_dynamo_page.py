@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from kvlab import Cluster
 from kvlab.design.examples import example
 from kvlab.design.loader import declared
 from kvlab.world.process.disk import erase
@@ -16,7 +17,7 @@ from tests.helpers.operations import ok
 pytestmark = pytest.mark.long
 
 
-@pytest.fixture(params=["41dd21f1", "bb8ca54e"])
+@pytest.fixture(params=["41dd21f1", "bb8ca54e", "04043527"])
 def then(request, tmp_path, monkeypatch):
     """Go to the data and the design of a release, and return what they have."""
     monkeypatch.chdir(unpacked_data(f"{request.param}-dynamo", tmp_path))
@@ -38,6 +39,7 @@ def test_each_node_of_the_killed_page_has_its_own_rows(then):
     """This design sends nothing, so no replica can make up for what another has lost."""
 
     async def look(world):
+        assert sorted(world.members()) == sorted(then["on_each"])
         for node, rows in then["on_each"].items():
             assert json.loads(*ok(await world.get(b"?", via=node))) == rows
 
@@ -45,7 +47,9 @@ def test_each_node_of_the_killed_page_has_its_own_rows(then):
 
 
 @pytest.mark.parametrize(
-    ("then", "is_updated"), [("41dd21f1", False), ("bb8ca54e", False), ("bb8ca54e", True)], indirect=["then"]
+    ("then", "is_updated"),
+    [("41dd21f1", False), ("bb8ca54e", False), ("bb8ca54e", True), ("04043527", False), ("04043527", True)],
+    indirect=["then"],
 )
 def test_killed_page_has_its_siblings_and_takes_a_context_from_before(then, is_updated):
     if is_updated:
@@ -83,3 +87,19 @@ def test_todays_page_loses_no_write_when_a_disk_of_the_killed_page_is_wiped(then
                 assert sorted(map(bytes.decode, stored)) == sorted([*values, "new"])
 
     on_the_killed_page("designs/shop.py", write_at_once, notes=1)
+
+
+@pytest.mark.processes
+@pytest.mark.parametrize("then", ["04043527"], indirect=True)
+def test_file_of_a_removed_node_comes_back_with_its_rows(then):
+    """These are the steps of docs/keep-data.md."""
+    node = then["removed"]
+    with Cluster("designs/shop.py", world="process", data_dir="dynamo") as cluster:
+        cluster.add(node)
+    shutil.copy(f"dynamo/removed-1/{node}.sqlite", "dynamo")
+
+    async def look(world):
+        assert sorted(world.members()) == sorted([*then["members"], node])
+        assert json.loads(*ok(await world.get(b"?", via=node))) == then["on_removed"]
+
+    on_the_killed_page("designs/look/shop.py", look)

@@ -87,6 +87,7 @@ def test_released_exercises_open_and_download_as_they_did(page: Page, stored: di
         ("05cd8c52", "exercises/?chapter=stale-cache", "stale-cache"),
         ("41dd21f1", "workbench/", "design-dynamo_0"),
         ("bb8ca54e", "exercises/?chapter=mydb-2", "mydb-2"),
+        ("04043527", "exercises/?chapter=mydb-grows", "mydb-grows"),
     ],
 )
 def test_released_wins_and_code_download_as_they_did(page: Page, release, path, entry) -> None:
