@@ -12,7 +12,7 @@ from bench.cases import checks_s
 from bench.figure import Figure, Ratio, divided
 from bench.simulator import RELEASE, ROOT, unpack_release
 from kvlab.course.mydb.task import task
-from kvlab.course.projects.project import GROWS, MYDB, MYDB_STEPS
+from kvlab.course.projects.project import MYDB_STEPS
 
 ROUNDS = 3
 AT_MOST = 1.25
@@ -24,12 +24,10 @@ def measure() -> Iterator[Figure]:
         if problem := unpack_release(release):
             click.echo(f"Not measured: the chapters' checks, compared with {RELEASE}. {problem}", err=True)
             return
-        for chapter, name in enumerate(MYDB, 1):
+        for chapter, name in enumerate(MYDB_STEPS, 1):
             piece, ours, theirs = task(chapter).solution_file, [], []
             for seed in range(1, ROUNDS + 1):  # in turns, so a busy moment slows down both
                 ours.append(checks_s(ROOT, name, piece, seed))
                 theirs.append(checks_s(release, name, piece, seed))
             yield Ratio(f"checks of {name}, this code / last release", divided(ours, theirs), at_most=AT_MOST)
             yield Figure(f"checks of {name}", ours, "s")
-    piece = task(len(MYDB_STEPS)).solution_file  # the last release has no such step to compare with
-    yield Figure(f"checks of {GROWS}", [checks_s(ROOT, GROWS, piece, 1)], "s")

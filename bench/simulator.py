@@ -36,7 +36,7 @@ AT_MOST = 12
 ROOT = Path(__file__).resolve().parent.parent
 PARTS = ("kvlab", "chapters", "docs/designs")
 """What a release needs to run its checks."""
-RELEASE = "bb8ca54e"
+RELEASE = "04043527"
 """The commit of the last release."""
 AT_LEAST = 0.95
 """Times its runs a second. This guards against a slower release, and leaves room for the machine's noise."""

@@ -47,7 +47,6 @@ SECONDS_TO_FAIL = """async (text) => {
     await new Promise((resolve) => setTimeout(resolve)); // the frame is painted
     return (performance.now() - began) / 1000;
 }"""
-"""The release has only written its report by then. Its picture took another click, and another run."""
 
 MS_TO_SHOW_A_STEP = f"""(moment) => {{
     const view = document.querySelector("kv-exercise").debugger, before = view.frame;
