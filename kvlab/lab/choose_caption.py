@@ -8,7 +8,7 @@ from kvlab.lab.drivers.seek_targets import Moment
 from kvlab.lab.picture.animation import Film
 from kvlab.lab.tabs.view_model import Caption, View
 from kvlab.lab.tour_runner import TourRunner
-from kvlab.lab.tours.tour import Offer
+from kvlab.lab.tours.tour import NO_TOUR, Offer
 
 
 def caption_of(view: View, film: Film, touring: TourRunner) -> Caption:
@@ -30,6 +30,8 @@ def caption_of(view: View, film: Film, touring: TourRunner) -> Caption:
         return Caption(said, "Go back to your own cluster.", "come_back")
     if advice := repair_advice(view.model):
         return Caption(said, advice)
+    if view.has_data_dir:
+        return Caption(said, NO_TOUR)
     return _of_offer(touring.offer(), said)
 
 

@@ -111,7 +111,7 @@ class Controls:
         self.runner.say(notice)
 
     async def start(self, *, first_put: bool = True) -> None:
-        """Start the cluster, and write a first value, so there's something to watch."""
+        """Start the cluster, and begin its tour, so there's something to watch."""
         if not await self.runner.start() and first_put:
             await self.touring.take()
 
@@ -152,6 +152,7 @@ class Controls:
         starting = driver.in_past and all(node.state == "starting" for node in view.nodes)
         load = driver.loading()
         prompt = self._confirm[0] if self._confirm else ""
+        can_tour = not (runner.visiting or driver.has_data_dir)
         view = replace(
             view,
             simulated=driver.kind == "sim",
@@ -171,7 +172,7 @@ class Controls:
             keys=all_keys(model) if self.tab == "data" else (),
             wire=in_flight(model, view.now_ms, driver.in_flight()) if self.tab == "messages" else (),
             heartbeats=self._heartbeats,
-            has_next_tour=next_tour(driver.config.number) is not None and not runner.visiting,
+            has_next_tour=next_tour(driver.config.number) is not None and can_tour,
             loading=str(load.load) if load is not None else "",
             load_left_ms=load.load.ms - (view.now_ms - load.since_ms) if load is not None else 0.0,
             load_rate=self._load_rate,
@@ -366,7 +367,7 @@ class Controls:
         def take() -> None:
             self.begin(self.touring.take())
 
-        if self.touring.offer().replaces_yours and not self.driver.fixed:
+        if self.touring.offer().replaces_yours:
             self.confirm("End this cluster, and go on with the tour on a fresh one? (y/n)", take)
         else:
             take()

@@ -24,7 +24,7 @@ from kvlab.lab.drivers.base import WorldDriver
 from kvlab.lab.drivers.simulated import BUDGET_S
 from kvlab.lab.terminal.signals import ending_signals
 from kvlab.lab.tours.run_step import Stepper, verb
-from kvlab.lab.tours.tour import Tour, check_command
+from kvlab.lab.tours.tour import NO_TOUR, Tour, check_command
 from kvlab.lab.typed_commands import do_line, explained, result_of
 from kvlab.script.commands import StartCluster
 from kvlab.script.help import help_on
@@ -106,15 +106,19 @@ class Plain:
             f"The cluster: {StartCluster.of(self.driver.config)}. Type a command, such as: put cart:42 milk"
         )
         self.print("help lists all commands, save FILE saves what you did, and quit ends the cluster.")
-        self.print("For a short tour of this chapter, type: next")
+        if not self.driver.has_data_dir:
+            self.print("For a short tour of this chapter, type: next")
         tour = Tour(self.driver.config.stage)
         while (text := await self.line()) not in (None, "quit"):
             await (self._next_step(tour) if text == "next" else self.do(text or ""))
 
     async def _next_step(self, tour: Tour) -> None:
         """Take the tour's next step, and announce the one after it."""
+        if self.driver.has_data_dir:
+            self.print(NO_TOUR)
+            return
         offer = tour.offer(self.driver.model)
-        if offer.replaces_yours and self.source.isatty() and not self.driver.fixed:
+        if offer.replaces_yours and self.source.isatty():
             self.print("End this cluster, and go on with the tour on a fresh one? Type y or n")
             if await self.line() != "y":
                 self.print("Your cluster stays.")

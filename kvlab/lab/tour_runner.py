@@ -59,8 +59,11 @@ class TourRunner:
         return self._tour.offer(self.runner.driver.model)
 
     async def take(self) -> None:
-        """Take the next step. It ends early if you do something yourself, or if it goes differently."""
-        if self.busy:
+        """Take the next step. It ends early if you do something yourself, or if it goes differently.
+
+        A cluster with a data folder has no tour, because its steps overwrite keys.
+        """
+        if self.busy or self.runner.driver.has_data_dir:
             return
         offer, tour = self.offer(), self._tour
         self.busy = True

@@ -120,7 +120,7 @@ def test_a_click_can_replace_the_cluster_and_go_on_there(tmp_path: Path) -> None
 @pytest.mark.processes
 def test_real_processes_are_replaced_unless_they_have_a_data_folder(tmp_path: Path) -> None:
     async def replace(pilot: Pilot[None], app: LabApp) -> None:
-        await ended(pilot, app, "put", "milk")
+        await shows(pilot, app, "--data-dir" if app.driver.fixed else "(1 of ")
         pid = app.driver.model.nodes["n1"].pid
         await type_line(pilot, "cluster")
         if app.driver.fixed:

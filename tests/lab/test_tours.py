@@ -152,13 +152,6 @@ def test_a_cart_grows(values, cart):
     assert next_cart([b"milk,bread,eggs,butter"]) == "milk"
 
 
-def test_a_tour_ends_if_the_lab_refuses_a_fresh_cluster():
-    with Reader(3, durable=True) as reader:
-        reader.enter()
-        reader.tour.done(reader.tour.offer(reader.model), reader.model)
-        assert "without --data-dir" in reader.tour.offer(reader.model).ending
-
-
 def test_a_server_that_crashed_without_a_command_is_noticed():
     with Reader(4) as reader:
         reader.enter()

@@ -68,8 +68,7 @@ class Stepper(ABC):
     async def _run(self, offer: Offer) -> Mismatch | None:
         for line in offer.setup:
             if mismatch := await self._line(line, watched=False):
-                refused = verb(line) == "cluster" and self.driver.fixed  # then the tour ends, and says why
-                return None if refused else mismatch
+                return mismatch
         if offer.setup and (mismatch := await self._lasting(offer.mismatch_after_setup)):
             return mismatch
         for line in offer.lines:

@@ -38,10 +38,7 @@ from kvlab.trace.events import LineFailed, Said
 WAITS = ("wait",)
 HARMLESS = (*WAITS, "get", "expect", "check", "say", "predict", "show", "cluster")
 """Commands that leave the tour as it is. A `cluster` line is only ever the first one of a log."""
-NO_FRESH_CLUSTER = (
-    "The rest of the tour needs a fresh cluster, and this one has your data.\n"
-    "To see it, start the lab without --data-dir."
-)
+NO_TOUR = "A tour would change your data. For one, open the lab without --data-dir."
 NO_MISTAKE = "This tour found no mistake in your code. The checks try much more."
 TRY_AGAIN = "Try this step again, on a fresh cluster."
 
@@ -95,7 +92,6 @@ class Tour:
         self._done_ms = 0.0
         self._spoiled = False  # the cluster had data before the tour began
         self._reached = True  # if not, the tour itself has failed, and to repeat it would be a circle
-        self._refused = False  # the lab won't replace a cluster that has a data directory
         self._stopped: tuple[Mismatch, list[str]] | None = None  # with the commands up to then
 
     def _follow(self, plan: TourPlan) -> None:
@@ -113,7 +109,7 @@ class Tour:
         if self._progress is None:
             return self._opening(model)
         log = _commands(model)
-        if self._progress.number > self._last or self._refused:
+        if self._progress.number > self._last:
             return self._end(self._progress, quiet=log == self._log)
         by_hand = [] if model.config.own_code else log[len(self._log) :]
         progress, begun = self._by_hand(self._progress, by_hand)
@@ -159,9 +155,7 @@ class Tour:
         needs = self._steps[min(offer.then.number, self._last)].needs
         self._reached = needs is None or bool(offer.lines) or needs(model)
         if _without(offer.setup, ("cluster",)) != list(offer.setup):
-            other = StartCluster.of(model.config) != StartCluster.of(offer.then.config)
-            other |= _without(self._log, HARMLESS) != _without(offer.then.lines, HARMLESS)
-            self._spoiled, self._refused = False, model.config.durable and other
+            self._spoiled = False
 
     def stop(self, mismatch: Mismatch, model: Model) -> None:
         """Note that the step went differently. The tour goes no further until that step has worked."""
@@ -225,7 +219,7 @@ class Tour:
             of=self._last,
             then=progress,
             over=True,
-            ending=(NO_FRESH_CLUSTER if self._refused else summary) if quiet else "",
+            ending=summary if quiet else "",
             next_stage=next_tour(self.stage),
         )
 
