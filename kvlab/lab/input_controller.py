@@ -42,11 +42,13 @@ from kvlab.lab.tour_runner import TourRunner
 from kvlab.lab.tours.tour import check_command, next_tour
 from kvlab.lab.typed_commands import explained, failure_of
 from kvlab.script.help import Page, help_on
+from kvlab.script.load_generator import KEYS
 
 Begin: TypeAlias = Callable[[Coroutine[Any, Any, None]], "asyncio.Task[None]"]
 """Does work in the background."""
 
 LOAD_RATE = 200
+LOAD_QUESTION = f"A load overwrites key:1 to key:{KEYS} in --data-dir. Start it? (y/n)"
 
 
 class Controls:
@@ -241,6 +243,8 @@ class Controls:
                 self.ask_before_replacing(
                     f"start one with {name.partition(' ')[2]}", partial(self._run, name)
                 )
+            elif self.driver.has_data_dir and _starts_a_load(name):
+                self.confirm(LOAD_QUESTION, partial(self._run, name))
             elif name.startswith("!"):
                 self._run(name)
             elif action := next((action for action in self.keys if action.name == name), None):
@@ -450,3 +454,7 @@ class Controls:
 
     def _read(self, page: Page) -> None:
         self._page, self.runner.dirty = lambda _: page, True
+
+
+def _starts_a_load(action: str) -> bool:
+    return action.startswith("!load ") and action != "!load stop"

@@ -109,6 +109,23 @@ def test_a_file_in_a_data_directory_is_only_wiped_after_a_y():
     play(test)
 
 
+@pytest.mark.long
+def test_a_load_on_a_data_directory_only_starts_after_a_y_and_stops_without_one():
+    async def test(pilot, app):
+        app.driver.has_data_dir = True
+        await pilot.press("5", "l")
+        await shows(pilot, app, "key:1 to key:100")
+        await pilot.press("n", "g")
+        await did(pilot, app, "get cart:42")
+        assert not any(line.startswith("load") for line in lines_done(app))
+        await pilot.press("l", "y")
+        await until(pilot, app, app.driver.loading, "the load")
+        await pilot.press("l")
+        await did(pilot, app, "load stop")
+
+    play(test)
+
+
 @pytest.mark.parametrize(
     ("name", "seen", "why"),
     [
