@@ -403,7 +403,7 @@ def verdict(findings: Iterable[Diagnosis]) -> Health:
 
 COLORS = {Health.OK: "green", Health.WARNING: "yellow", Health.FAILED: "red"}
 
-_NEXT = "Next: `kvlab lab 1` opens the lab, and `kvlab init ~/kv` makes a workspace for your own code"
+_NEXT = "Next: `kvlab lab 1` opens the lab, and `kvlab init --small ~/kv` makes a workspace for your code"
 SUMMARIES = {
     Health.OK: f"kvlab works on this machine. {_NEXT}",
     Health.WARNING: f"kvlab works on this machine. The warnings can wait. {_NEXT}",

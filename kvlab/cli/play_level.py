@@ -77,7 +77,7 @@ def play_level(
     if has_won or checker is None:
         say(levels.result())
     if KEPT in levels.won.values():
-        say("`kvlab init ~/kv` makes that folder.")
+        say("`kvlab init --small ~/kv` makes that folder.")
     if way is not None and (
         offer == SKIP or way.here.step is not Step.REPAIR
     ):  # a case goes on with its repair

@@ -52,15 +52,17 @@ from kvlab.text.wrapping import rewrapped, short_path, width, with_command
 @click.option(
     "--update", is_flag=True, help="Update the lessons in an existing workspace, and keep your work."
 )
+@click.option("--small", is_flag=True, help="Begin with the first files. Others arrive when you need them.")
 @track_option
-def init_command(folder: Path, packed: Path | None, update: bool, track: str | None) -> None:
-    """Create your workspace in FOLDER, with chapter 1, your first file, and a text file for your progress.
+def init_command(folder: Path, packed: Path | None, update: bool, small: bool, track: str | None) -> None:
+    """Create your workspace in FOLDER, with the lessons, starter code, and a text file for your progress.
 
-    Other chapters and exercises arrive when you reach them. Your progress so far is copied into the
-    workspace. kvlab remembers where the workspace is, so the book and the commands work from any folder.
+    Your progress so far is copied into the workspace. kvlab remembers where the workspace is, so the book
+    and the commands work from any folder.
     """
-    if packed is not None and update:
-        raise UserError("--from makes a new workspace, and --update changes an old one. Choose one")
+    if update and (small or packed is not None):
+        flag = "--small" if small else "--from"
+        raise UserError(f"{flag} makes a new workspace, and --update changes an old one. Choose one")
     if update:
         mine = workspace.find(folder)
         for text in _updated(mine):
@@ -69,6 +71,8 @@ def init_command(folder: Path, packed: Path | None, update: bool, track: str | N
         _make_it_yours(mine)
         return
     mine = workspace.begin(folder, Track(track or Track.MYDB)) if packed is None else unpack(packed, folder)
+    if not small:
+        mine.add_all()
     choose(mine, track)
     if packed is None:
         place = "mydb" if mine.track() is Track.MYDB else "chapters"

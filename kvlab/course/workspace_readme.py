@@ -21,7 +21,7 @@ You write your code here, and kvlab keeps your progress here.
 | `projects/` | assignments in which you design a store |
 | `kvlab.txt` | your progress |
 
-A folder arrives when you reach it, or when a command needs it. Do you miss one? Then name its exercise, as in
+Is a folder missing? It arrives when you reach it, or when a command names its exercise, as in
 `kvlab check mydb-3`, `kvlab check 3` or `kvlab check too-big`.
 """
 

@@ -1,4 +1,4 @@
-"""A new workspace is small, and each other folder arrives when the reader needs it."""
+"""A small workspace gets each other folder when the reader needs it. A plain `init` writes them all."""
 
 import re
 import zipfile
@@ -109,9 +109,28 @@ def test_an_update_adds_no_folder(mine):
     assert folders(mine) == FIRST
 
 
+@pytest.mark.parametrize("options", ["", "--build pieces", "--from work.zip"])
+def test_init_writes_all_exercises_and_none_counts_as_begun(mine, options):
+    with zipfile.ZipFile("work.zip", "w") as packed:
+        packed.writestr("kvlab.txt", "")
+    kvlab(f"init ../full {options}")
+    kvlab(f"init ../small --small {options}")
+    full, small = workspace.find(Path("../full")), workspace.find(Path("../small"))
+    assert {"chapters/10_leader", "cases/two-owners", "projects/too-big"} <= folders(full)
+    assert "projects/too-big" not in folders(small)
+    assert full.progress().keys() == small.progress().keys()
+    assert full.update().added == []
+
+
+def test_small_is_only_for_a_new_workspace(mine):
+    assert "--small" in kvlab("init --update --small .").stderr
+    assert kvlab("init --small ../new").exit_code == kvlab("init --update ../new").exit_code == 0
+    assert folders(workspace.find(Path("../new"))) == FIRST
+
+
 def test_a_reader_who_writes_the_pieces_gets_all_chapters(mine, tmp_path):
     every = {of.place for of in chapters().values()}
-    kvlab(f"init {tmp_path / 'pieces'} --build pieces")
+    kvlab(f"init {tmp_path / 'pieces'} --small --build pieces")
     assert every <= folders(workspace.find(tmp_path / "pieces"))
     assert not (tmp_path / "pieces" / "mydb").exists()
     kvlab("progress --build pieces")

@@ -16,7 +16,7 @@ from tests.released.shapes import shapes
 HERE = Path(__file__).parent
 LISTS = (
     "python_in_pages", "python_in_packages", "python_in_recordings", "commands", "redis", "checks", "designs",
-    "projects", "levels", "links", "output", "addresses", "modules",
+    "projects", "levels", "links", "output", "addresses", "modules", "workspace",
 )  # fmt: skip
 """The functions of offers.py. Each has a file in offered/."""
 

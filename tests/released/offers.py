@@ -338,6 +338,13 @@ def output():
                     yield from (f"{path.as_posix()}: {column}" for column in header.split(","))
 
 
+def workspace():
+    """Yield the path of each file that a plain `kvlab init` writes."""
+    with tempfile.TemporaryDirectory() as folder, contextlib.chdir(folder):
+        CliRunner().invoke(import_module("kvlab.cli").main, ["init", "."], catch_exceptions=False)
+        yield from (path.as_posix() for path in Path().rglob("*") if path.is_file())
+
+
 # -- the site ------------------------------------------------------------------------------------
 
 

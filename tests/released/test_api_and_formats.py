@@ -84,6 +84,11 @@ def test_commands_take_and_print_what_they_did(name):
 
 
 @pytest.mark.long
+def test_init_writes_the_files_that_it_wrote():
+    assert set(promised("workspace")) <= set(offers.workspace())
+
+
+@pytest.mark.long
 def test_checks_keep_their_names():
     today = set(offers.checks())
     for number, chapter in loader.chapters().items():

@@ -85,7 +85,7 @@ def test_keywords_of_the_first_starters_still_work() -> None:
 @pytest.mark.long
 @pytest.mark.parametrize("line", ["predict 10 --answers 1,1,1,1,1", "break 10", "measure 10 --quick"])
 def test_exercise_of_a_chapter_that_an_old_workspace_lacks_adds_it(line: str) -> None:
-    kvlab("init .")
+    kvlab("init --small .")
     assert not Path("chapters/10_leader").exists()
     assert "Error" not in kvlab(line)
     assert Path("chapters/10_leader/raft.py").is_file()

@@ -18,7 +18,7 @@ from kvlab.errors import UserError
 KEPT = "Your win is kept. It goes into your folder, which you make in the step Build."
 NOT_KEPT = (
     "This win isn't saved, because you aren't in a workspace. "
-    "`kvlab init ~/kv` makes one: play in that folder."
+    "`kvlab init --small ~/kv` makes one: play in that folder."
 )
 
 

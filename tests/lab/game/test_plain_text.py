@@ -39,7 +39,7 @@ def test_each_level_can_be_won_with_numbers_and_without_a_terminal(number):
     last = done.stdout[done.stdout.index("You won level") :]
     assert f"Next: Build (Chapter {number}, step 3 of " in last
     assert last.startswith(f"You won level {number}. Your win is kept")
-    assert "`kvlab init ~/kv`" in last
+    assert "`kvlab init --small ~/kv`" in last
 
 
 @pytest.mark.long
