@@ -122,8 +122,9 @@ def test_init_writes_all_exercises_and_none_counts_as_begun(mine, options):
     assert full.update().added == []
 
 
-def test_small_is_only_for_a_new_workspace(mine):
+def test_small_and_from_are_only_for_a_new_workspace(mine):
     assert "--small" in kvlab("init --update --small .").stderr
+    assert "--from" in kvlab("init --update --from work.zip .").stderr
     assert kvlab("init --small ../new").exit_code == kvlab("init --update ../new").exit_code == 0
     assert folders(workspace.find(Path("../new"))) == FIRST
 
