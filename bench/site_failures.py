@@ -40,6 +40,7 @@ SECONDS_TO_FAIL = """async (text) => {
     const page = document.querySelector("kv-exercise"), frame = () => new Promise(requestAnimationFrame);
     await page.checker.ask("solution", { chapter: page.chapter }); // so the bad day has ended
     page.editor.setValue(text, -1);
+    page.keep({ checkpoint: undefined }); // or a new milestone would show its task
     const began = performance.now();
     page.checkButton.click();
     while (!page.querySelector(".kv-verdict-bar[data-outcome=failed]")) await frame();

@@ -60,6 +60,7 @@ function write(name, text) {
 /**
  * Return what is kept of a chapter: the `text` of its piece, the `scenario` of "Break it", and where the piece belongs in
  * a workspace: `folder` and `file`. A step of mydb also has its `origin`, and whether the reader `prefersOurs`: see mydb.js.
+ * Its `checkpoint` is the file at the last new milestone, as JSON: see Checkpoint in kvlab/course/verdict.py.
  */
 export const kept = (chapter) => JSON.parse(read(entry(chapter))) ?? {};
 
@@ -118,7 +119,7 @@ export function note(chapter, exercise, text = "") {
   return isStored;
 }
 
-/** Return how many tips of each check a note counts, as in `mydb-5 hint one=2 other=1`. Of two numbers, the larger one holds. */
+/** Return how many tips of each milestone a note counts, as in `mydb-5 hint one=2 other=1`. Of two numbers, the larger one holds. */
 function tipsIn(text) {
   const seen = {};
   for (const [, check, count] of text.matchAll(/(\w+)=(\d+)/g)) seen[check] = Math.max(Number(count), seen[check] ?? 0);
@@ -267,7 +268,7 @@ function whole(said, why, change) {
 export const add = ({ chapters, progress }, said) =>
   whole(said, "you loaded a file", () => {
     const done = (read(PROGRESS) ?? "").split("\n");
-    for (const { number, ...work } of chapters) keep(number, work.text === kept(number).text ? work : { ...work, origin: undefined });
+    for (const { number, ...work } of chapters) keep(number, work.text === kept(number).text ? work : { ...work, origin: undefined, checkpoint: undefined });
     for (const line of progress.filter((line) => !done.includes(line))) {
       const [chapter, exercise, ...text] = line.split(" ");
       const hasMoreTips = exercise === "hint" && Number(noteOf(chapter, exercise)) > Number(text[0]);

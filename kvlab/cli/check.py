@@ -18,12 +18,15 @@ from kvlab.cli.progress.start_mydb import opened
 from kvlab.cli.terminal.output import no_piece, not_written, say, show_lines
 from kvlab.course import verdict_json, workspace
 from kvlab.course.exercise_interface import Exercise, ProjectExercise, exercise, scenario_in
+from kvlab.course.milestone_text import shows_task
+from kvlab.course.mydb import checkpoints
 from kvlab.course.mydb.starting_file import earlier_text
+from kvlab.course.mydb.task import Task
 from kvlab.course.progress import current_exercise
 from kvlab.course.projects.project import MYDB_STEPS
 from kvlab.course.released_files import checks_named
 from kvlab.course.runner.child_process import Report, check_piece, ignore
-from kvlab.course.verdict import Check, PieceVerdict
+from kvlab.course.verdict import Check, CheckOutcome, PieceVerdict
 from kvlab.course.verdict_text import Line, list_line, next_steps, verdict_lines
 from kvlab.errors import KvlabError, UserError
 from kvlab.explain.text.report import TO_PLAY
@@ -88,7 +91,8 @@ def check_command(
     Without CHAPTER, kvlab checks the exercise in the current folder, or else the exercise that you are
     working on. If that exercise has already passed, kvlab checks your next exercise instead.
 
-    For mydb, projects and cases, kvlab stops at the first failed check, unless you add --all.
+    For projects and cases, kvlab stops at the first failed check, unless you add --all. The checks of mydb
+    consist of small milestones, and kvlab stops at the first of those that fails.
 
     For teachers: to test your own project file, pass your solution with --piece. If the project has starter
     code, kvlab also verifies that the starter code fails the checks.
@@ -126,6 +130,7 @@ def check_command(
                 whole=whole or reported,
                 report=report,
                 earlier=earlier_text(mine, of),
+                checkpoint=checkpoints.load(mine, of),
             )
         of_the_starter, is_fit = _proofread(of, seed) if piece and not only else ([], True)
     except KvlabError as error:
@@ -142,6 +147,7 @@ def check_command(
     if progress and verdict.is_grade:
         with _saving(unsaved):
             progress.note_checked(of, version, verdict.passed, f"seed={seed}")
+            checkpoints.save(progress, of, verdict)
     for file, formatted in ((junit, verdict_json.junit), (gradescope, verdict_json.gradescope)):
         if file is not None:
             with _saving(unsaved):
@@ -157,6 +163,9 @@ def check_command(
         if last is not verdict:
             say("\nThe result of your last save:")
             show_lines(_with_the_way_on(lines_of(verdict := last), of, verdict, progress))
+    elif shows_task(verdict) and verdict.first and verdict.first.has_a_run and not (as_json or whole):
+        chosen = ["--only", verdict.first.name, *([] if seed == 1 else ["--seed", str(seed)])]
+        click.echo(with_command("To see why:", " ".join([again, *chosen])))
     elif not as_json and (way := way_to_the_board(of, verdict)):
         chosen = [word for name in only for word in ("--only", name)]
         chosen += [] if seed == 1 else ["--seed", str(seed)]
@@ -256,9 +265,14 @@ def showing_progress(of: Exercise, only: Sequence[str] = ()) -> Iterator[Report]
     from rich.live import Live
     from rich.text import Text
 
+    total = f"{len(only) or of.points} checks"
+    if isinstance(of.project, Task) and not only:
+        total = f"{len(of.project.required)} milestones"
+
     def report(done: Sequence[Check]) -> None:
+        done = [check for check in done if check.name and check.outcome is not CheckOutcome.NOT_TRIED]
         lines = [line for check in done for line in list_line(check, width())]
-        lines.append((f"  {len(done)} of {len(only) or of.points} checks are done ...", "dim"))
+        lines.append((f"  {len(done)} of {total} are done ...", "dim"))
         live.update(Text("\n").join(Text(*line) for line in lines[1 - live.console.height :]), refresh=True)
 
     with Live(console=Console(stderr=True), auto_refresh=False, transient=True) as live:

@@ -283,7 +283,9 @@ def _short(one: Graded) -> Graded:
             run = run and replace(run, scenario="", printed=Prints(), explanation=None)
             failure = replace(failure, diagram=(), printed=(), scenario="", counterexample=run)
         name, rule = sys.intern(check.name), sys.intern(check.rule)
-        return Check(name, rule, check.outcome, failure=failure, measurement=measurement)
+        return Check(
+            name, rule, check.outcome, failure=failure, measurement=measurement, milestone=check.milestone
+        )
 
     verdicts = {
         key: replace(whole, checks=tuple(short(check, check is first_wrong(whole)) for check in whole.checks))

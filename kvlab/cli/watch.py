@@ -24,6 +24,7 @@ from kvlab.cli.terminal.output import no_piece, say, show_lines
 from kvlab.cli.workspace_commands import show_fitting_hint, show_hint, solution_command
 from kvlab.course.curriculum import TRACK, Step, Stop, Way, stop_of, stop_of_code
 from kvlab.course.exercise_interface import LETTER, Exercise, ProjectExercise, exercise
+from kvlab.course.milestone_text import current_milestone, shows_task, task_lines
 from kvlab.course.mydb import starting_file
 from kvlab.course.mydb.task import Task
 from kvlab.course.progress import current_exercise
@@ -79,15 +80,25 @@ class Progress(msgspec.Struct, frozen=True):
         if self.verdict.passed:
             if self.is_mydb or not self.is_project:
                 keys["s"] = "our solution"
+            if current_milestone(self.verdict):  # the optional one
+                keys["h"] = "tip"
         elif self.is_mydb:
-            keys |= {"enter": "again", "t": "task"} | ({"h": "tip"} if self.verdict.first else {})
+            keys |= {"enter": "again", "t": "task"} | self._milestone_keys()
         elif self.chapter.hints:
             keys["h"] = "a tip"
         if self.verdict.stopped_early and not self.untouched:
-            keys["a"] = "try all checks"
+            keys["a"] = "all" if self.is_mydb else "try all checks"
         elif len(self.verdict.failures) > 1 and not self.untouched:
-            keys["a"] = "show all failures"
+            keys["a"] = "all" if self.is_mydb else "show all failures"
         return {**keys, "q": "quit"}
+
+    def _milestone_keys(self) -> dict[str, str]:
+        milestone, first = current_milestone(self.verdict), self.verdict.first
+        if milestone is None or first is None:
+            return {}
+        if not shows_task(self.verdict):
+            return {"e": "example", "h": "tip"} if milestone.example else {"h": "tip"}
+        return {"w": "why", "h": "tip"} if first.found_mistake else {"h": "tip"}
 
     def screen(
         self, file: Path, *, whole: bool = False, columns: int = WIDTH_MAX, rows: int | None = None
@@ -104,7 +115,7 @@ class Progress(msgspec.Struct, frozen=True):
             yield self.way.sentence, "bold"
             rows -= 1
         if self.untouched and self.is_mydb:
-            edit = f"Press t to read your task. Then edit {short_path(file)}. Each save is checked."
+            edit = f"Edit {short_path(file)}. Each save is checked."
             intro = colored(wrapped(self.origin, columns=columns)) + colored(
                 wrapped(edit, columns=columns), "bold"
             )
@@ -136,6 +147,9 @@ class Progress(msgspec.Struct, frozen=True):
 
     def _end(self, columns: int) -> Iterator[Line]:
         yield "", ""
+        if shows_task(self.verdict):
+            yield self.keys_line
+            return
         if way := way_to_the_board(self.chapter, self.verdict):
             play = f"kvlab check {shlex.quote(str(self.chapter.found_by))} --play"
             yield from (*colored(with_command(way, play, columns), "bold"), ("", ""))
@@ -276,6 +290,9 @@ def _watch(watcher: PieceWatcher) -> Stop | None:
 
             play_verdict(watcher.chapter, watcher.workspace, now.verdict, plain=False, ascii_only=False)
             _show(now, watcher.piece)
+        elif key == "w":
+            now = replace(now, verdict=replace(now.verdict, is_begun=True))
+            _show(now, watcher.piece)
         elif key in ("\n", "a"):
             now = _checked(watcher, whole=key == "a")
         else:
@@ -284,16 +301,18 @@ def _watch(watcher: PieceWatcher) -> Stop | None:
 
 
 def _show_text(key: str, mine: Workspace, now: Progress) -> None:
-    """Show the task, a tip or our solution."""
-    of, first = now.chapter, now.verdict.first
+    """Show the task, the milestone's example, a tip or our solution."""
+    of, milestone = now.chapter, current_milestone(now.verdict)
     if key == "t" and isinstance(of, ProjectExercise):
         from rich.console import Console  # a check doesn't wait for these
         from rich.markdown import Markdown
 
         click.clear()
         Console(width=min(width(), WIDTH_MAX), no_color=True).print(Markdown(of.letter))
-    elif key == "h" and first and isinstance(of, ProjectExercise) and isinstance(of.project, Task):
-        show_hint(mine, of, of.project.tips(first.name), first, key=key)
+    elif key == "e" and milestone:
+        show_lines([("", ""), *task_lines(milestone, "Milestone", width())])
+    elif key == "h" and milestone and isinstance(of, ProjectExercise) and isinstance(of.project, Task):
+        show_hint(mine, of, of.project.tips(milestone.name), milestone, key=key)
     elif key == "h":
         show_fitting_hint(mine, of, key=key)
     else:

@@ -28,13 +28,13 @@ from kvlab.course.exercise_interface import (
     exercise,
     exercises,
 )
+from kvlab.course.milestone_text import task_lines
 from kvlab.course.mydb import starting_file
-from kvlab.course.mydb.task import Task
+from kvlab.course.mydb.task import Milestone, Task
 from kvlab.course.progress import current_exercise, user_state
 from kvlab.course.progress.file import PROGRESS
 from kvlab.course.projects.project import CASES, MYDB_STEPS, OURS, find
 from kvlab.course.projects.starters import copied
-from kvlab.course.verdict import Check
 from kvlab.course.workspace import Workspace
 from kvlab.course.workspace_zip import unpack
 from kvlab.design.examples import DAYS, EXAMPLES, UNFINISHED, day_text, example
@@ -145,7 +145,7 @@ def _python() -> str:
 def hint_command(chapter: str | None, again: bool) -> None:
     """Show the next tip for CHAPTER or a project. The last tips reveal nearly the whole solution.
 
-    For a chapter of your database, such as mydb-5, the tips are about the first check that fails.
+    For a chapter of your database, such as mydb-5, the tips are about your current milestone.
     """
     mine = your_workspace()
     show_fitting_hint(mine, opened(mine, chapter), again=again)
@@ -162,45 +162,47 @@ def show_hint(
     mine: Workspace,
     of: Exercise,
     known: list[ExerciseHint],
-    check: Check | None,
+    milestone: Milestone | None,
     *,
     again: bool = False,
     key: str = "",
 ) -> None:
-    """Show one more of these tips, which may be those of one check. `again`: show those that you've seen."""
-    name = check.name if check else ""
-    had = min(mine.hints_seen(of.key, name), len(known))
+    """Show one more of these tips, which may be a milestone's. `again`: show those that you've seen."""
+    had = min(mine.hints_seen(of.key, milestone), len(known))
     upto = had if again else min(had + 1, len(known))
     if again and not had:
-        raise UserError(f"you haven't seen a tip for {name or of.label} yet. Type `kvlab hint {of.key}`")
-    if check is not None:
-        say(f"The check: {check.rule}\n")
+        about = "this milestone" if milestone else of.label
+        raise UserError(f"you haven't seen a tip for {about} yet. Type `kvlab hint {of.key}`")
+    if milestone is not None and key:  # `watch` has a key for the example
+        say(f"\nMilestone: {milestone.rule}\n")
+    elif milestone is not None:
+        show_lines([*task_lines(milestone, "Milestone", width()), ("", "")])
     for number, hint in enumerate(known[:upto], start=1):
         if again or number == upto:
             click.echo(click.style(f"Tip {number} of {len(known)}: {hint.title}", bold=True))
             click.echo(f"\n{rewrapped(hint.text)}\n")
     if upto > had:
-        mine.note_hints(of.key, upto, name)
+        mine.note_hints(of.key, upto, milestone)
     if upto < len(known):
         say(f"Press {key} for the next one." if key else f"`kvlab hint {of.key}` shows the next one.")
-    elif isinstance(of, ProjectExercise) and check is None:
+    elif isinstance(of, ProjectExercise) and milestone is None:
         say("That was the last tip.")
     else:
         give_up = "" if (of.key, "build") in mine.noted() else " --give-up"
         say(f"That was the last tip. `kvlab solution {of.key}{give_up}` shows our solution.")
 
 
-def _fitting_hints(mine: Workspace, of: Exercise) -> tuple[list[ExerciseHint], Check | None]:
-    """Check the file to find the part that you're stuck in. For mydb, also return the check that fails."""
+def _fitting_hints(mine: Workspace, of: Exercise) -> tuple[list[ExerciseHint], Milestone | None]:
+    """Check the file to find the part that you're stuck in. For mydb, also return the milestone."""
     from kvlab.course.runner import choose_hint  # slow to import
     from kvlab.course.runner.child_process import check_piece
 
     if isinstance(of, ProjectExercise) and isinstance(of.project, Task):
         with showing_progress(of) as report:
-            check = choose_hint.check_to_help_with(
+            milestone = choose_hint.milestone_to_help_with(
                 check_piece(of, mine.piece(of), whole=False, report=report)
             )
-        return of.project.tips(check.name), check
+        return of.project.tips(milestone.name), milestone
     if choose_hint.depend_on_verdict(of) and mine.has_begun(of):
         return choose_hint.hints_for(of, check_piece(of, mine.piece(of))), None
     return of.hints, None

@@ -112,7 +112,7 @@ class ProjectExercise(msgspec.Struct, frozen=True):
     @property
     def hints(self) -> list[ExerciseHint]:
         if isinstance(self.project, Task):
-            return [tip for name in self.check_names for tip in self.project.tips(name)]
+            return [tip for one in self.project.milestones for tip in self.project.tips(one.name)]
         return list(self.project.hints)
 
     @property

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from enum import IntEnum, StrEnum
+from typing import Literal
 
 import msgspec
 
@@ -128,6 +129,8 @@ class Check(msgspec.Struct, frozen=True):
     """What a design has printed in a check that passes."""
     digest: str = ""
     """Of the design's text. A replay on another text wouldn't show this result."""
+    milestone: str = ""
+    """In mydb: the milestone that has decided this result. "" if a whole check has passed."""
 
     @property
     def passed(self) -> bool:
@@ -146,6 +149,39 @@ class Check(msgspec.Struct, frozen=True):
     @property
     def found_mistake(self) -> bool:
         return self.outcome not in (CheckOutcome.PASSED, CheckOutcome.TO_DO)
+
+
+class MilestoneResult(msgspec.Struct, frozen=True):
+    """One situation of a check of mydb, and its outcome."""
+
+    name: str
+    check: str
+    """Empty for an optional milestone, which has no points."""
+    rule: str
+    outcome: CheckOutcome
+
+    @property
+    def passed(self) -> bool:
+        return self.outcome is CheckOutcome.PASSED
+
+
+class Checkpoint(msgspec.Struct, frozen=True):
+    """A file of mydb as it was when it last reached a new milestone. It never changes an outcome."""
+
+    passed: tuple[str, ...] = ()
+    """The milestones that it passed, up to the first that it didn't."""
+    text: str = ""
+    has_later_work: bool = False
+    """The text may already have work on the next milestone."""
+    format: Literal[1] = 1
+
+    @classmethod
+    def from_json(cls, stored: bytes | str) -> Checkpoint:
+        """Return an empty one if this is damaged, or from a newer kvlab."""
+        try:
+            return msgspec.json.decode(stored, type=cls)
+        except (msgspec.DecodeError, UnicodeError):
+            return cls()
 
 
 class PieceVerdict(msgspec.Struct, frozen=True):
@@ -174,6 +210,29 @@ class PieceVerdict(msgspec.Struct, frozen=True):
     """For a project: how the design does, such as its messages for a write."""
     like_starter: bool = False
     """For a case: its starter also passes each check that this piece passes. That earns no point."""
+    milestones: tuple[MilestoneResult, ...] = ()
+    """For mydb, unless only some checks were asked for: all milestones, in their order."""
+    optional: Check | None = None
+    """The whole result of the optional milestone, if the step has one."""
+    checkpoint: Checkpoint | None = None
+    """The one to keep from now on, if the checks were given one."""
+    is_begun: bool = True
+    """False: the code hasn't changed since the current milestone came up. So its failure is no news."""
+
+    @property
+    def current(self) -> MilestoneResult | None:
+        """Return the first milestone that doesn't pass. A later one may pass only by accident."""
+        return next((milestone for milestone in self.milestones if not milestone.passed), None)
+
+    @property
+    def reached(self) -> int:
+        """Return how many milestones come before the current one."""
+        return self.milestones.index(self.current) if self.current else len(self.milestones)
+
+    @property
+    def has_regressed(self) -> bool:
+        """Return whether the current milestone had passed before."""
+        return bool(self.current and self.checkpoint and self.current.name in self.checkpoint.passed)
 
     @property
     def passed(self) -> bool:
@@ -219,8 +278,10 @@ class PieceVerdict(msgspec.Struct, frozen=True):
     @property
     def failures(self) -> list[Check]:
         """Return the checks that explain their failure. First those with a mistake, then those not written
-        yet."""
+        yet. In mydb, the order of the milestones decides."""
         said = [check for check in self.checks if check.failure is not None]
+        if names := [milestone.name for milestone in self.milestones]:
+            return sorted(said, key=lambda check: names.index(check.milestone))
         return sorted(said, key=lambda check: check.outcome is CheckOutcome.TO_DO)
 
     @property

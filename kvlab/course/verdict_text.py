@@ -12,6 +12,7 @@ from collections.abc import Iterator, Sequence
 from difflib import SequenceMatcher
 from itertools import takewhile
 
+from kvlab.course import milestone_text
 from kvlab.course.chapters import Part, chapter
 from kvlab.course.counterexample_text import counterexample_lines, in_color
 from kvlab.course.exercise_interface import Exercise, ProjectExercise, label
@@ -86,6 +87,13 @@ def verdict_lines(
         return [*lines, ("", ""), *colored(command)]
     if isinstance(verdict.chapter, str) and verdict.first is not None and not whole:
         return _first_failure_of_a_design(verdict, title, again, columns, rows)
+    if verdict.current is not None and verdict.first is not None:
+        where = (
+            milestone_text.REGRESSED
+            if verdict.has_regressed
+            else f"You are at milestone {verdict.reached + 1}"
+        )
+        lines += [*colored(wrapped(f"{where}: {verdict.current.rule}", columns=columns)), ("", "")]
     if folded:
         listing = again if verdict.passed else f"{again} --all"
         lines.append((f"  {listing} lists all {len(verdict.checks)} checks", ""))
@@ -112,6 +120,7 @@ def verdict_lines(
         *_above(print_lines(printed, columns, again, whole=whole and not brief)),
         *lines,
         (summary(verdict), "green" if verdict.passed else ""),
+        *milestone_text.optional_lines(verdict, columns),
     ]
 
 
@@ -134,20 +143,35 @@ def _first_failure_of_a_design(
     check = verdict.first
     assert check is not None
     assert check.failure is not None
-    number = verdict.checks.index(check) + 1
-    verb = "is next" if check.outcome is CheckOutcome.TO_DO else "fails"
-    state = f"check {number} of {len(verdict.checks)} {verb}"
-    found = check.failure.counterexample
-    hint = " (--all tries the rest)" if verdict.stopped_early and again else ""
-    hint = " (your prints are above)" if found and found.printed.lines else hint
-    if len(f"{title}  {state}{hint}") <= min(columns, report.COLUMNS):
-        state += hint
-    gap = min(columns, report.COLUMNS) - len(title) - len(state)
+    found, room = check.failure.counterexample, min(columns, report.COLUMNS)
+    prints = _above(print_lines(found.printed, columns, again, whole=False)) if found else []
+    states = [*_states(verdict, check, again, has_prints=bool(prints))]
+    state = next((one for one in states if len(f"{title}  {one}") <= room), states[-1])
+    gap = room - len(title) - len(state)
     heading = [(f"{title}{' ' * gap}{state}", "")] if gap > 1 else [(title, ""), (state, "")]
+    if milestone_text.shows_task(verdict):
+        return [*prints, *heading, *milestone_text.next_lines(verdict, room)]
+    above = wrapped(milestone_text.above_a_report(verdict), columns=room)
+    heading += colored(above, "yellow" if verdict.has_regressed else "")
     if found is None:
         return [*heading, ("", ""), *failure_lines(check, "", verdict.seed, columns)]
-    prints = _above(print_lines(found.printed, columns, again, whole=False))
     return [*prints, *heading, *counterexample_lines(check, columns, rows - len(heading))]
+
+
+def _states(verdict: PieceVerdict, check: Check, again: str, *, has_prints: bool) -> Iterator[str]:
+    """Yield ways to say how far a design has come, for less and less room."""
+    if verdict.milestones:
+        state = milestone_text.position(verdict)
+    else:
+        verb = "is next" if check.outcome is CheckOutcome.TO_DO else "fails"
+        state = f"check {verdict.checks.index(check) + 1} of {len(verdict.checks)} {verb}"
+    if has_prints:
+        yield f"{state} (your prints are above)"
+    elif verdict.milestones:
+        yield f"{milestone_text.progress_bar(verdict)} {state}"
+    elif verdict.stopped_early and again:
+        yield f"{state} (--all tries the rest)"
+    yield state
 
 
 def prints_of(verdict: PieceVerdict) -> Prints:
@@ -265,6 +289,8 @@ def _different(failures: Sequence[Check]) -> list[Check]:
 
 def summary(verdict: PieceVerdict) -> str:
     """Say how many checks pass."""
+    if verdict.stopped_early and verdict.milestones:
+        return milestone_text.position(verdict)
     if verdict.stopped_early:
         return f"check {verdict.count + 1} of {len(verdict.checks)} is the first that doesn't pass"
     score = "all" if verdict.passed else f"{verdict.count} of"

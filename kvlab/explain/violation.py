@@ -86,6 +86,8 @@ class WrongCopy(_Violation, frozen=True, kw_only=True):
     found: Values
     expected: Values
     waited_ms: float = 0
+    is_a_hint: bool = False
+    """The node is a stand-in, so a table of hints would have done too."""
 
 
 class TooManyCopies(_Violation, frozen=True, kw_only=True):
@@ -110,6 +112,8 @@ class Leftovers(_Violation, frozen=True, kw_only=True):
 
     count: int
     waited_ms: float = 0
+    copy_in: str = ""
+    """Where a node that isn't the key's replica still has a value of it, outside `store`."""
 
 
 class WrongReplicas(_Violation, frozen=True, kw_only=True):

@@ -191,7 +191,9 @@ def _check(text: bytes, chapter: Exercise, limits: Limits) -> PieceVerdict:
             path.write_bytes(text)
             # A report of mydb prefers the lines that are new in this chapter.
             earlier = chapter.starter_text if chapter.key in MYDB_STEPS else ""
-            verdict = check_piece(chapter, path, earlier=earlier, **msgspec.structs.asdict(limits))
+            verdict = check_piece(
+                chapter, path, earlier=earlier, optional=False, **msgspec.structs.asdict(limits)
+            )
     except Exception as error:
         said = (str(error) if isinstance(error, KvlabError) else described(error)).splitlines()[-1]
         return replace(unchecked(chapter, chapter.piece, limits.seed), broken=said)

@@ -11,7 +11,7 @@ import msgspec
 from kvlab.course.chapters import Chapter
 from kvlab.course.counterexample_text import counterexample_lines
 from kvlab.course.exercise_interface import Exercise
-from kvlab.course.mydb.task import Task
+from kvlab.course.mydb.task import EARLIER, Task
 from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
 from kvlab.course.verdict_text import ROWS, Line
 from kvlab.explain.text.report import COLUMNS
@@ -73,10 +73,13 @@ class Understood(msgspec.Struct, frozen=True):
     """The commonest one comes first."""
     designs: list[PieceVerdict]
     """For a project: the verdicts of the designs that could be measured, the most points first."""
+    stuck: list[tuple[str, int]]
+    """For mydb: the rule of each milestone, and how many files pass all before it, but not this one."""
 
 
 def first_wrong(verdict: PieceVerdict) -> Check | None:
-    return next((check for check in verdict.checks if check.outcome in _WRONG), None)
+    in_order = verdict.failures if verdict.milestones else verdict.checks
+    return next((check for check in in_order if check.outcome in _WRONG), None)
 
 
 def understood(chapter: Exercise, done: Sequence[Graded]) -> Understood:
@@ -96,6 +99,7 @@ def understood(chapter: Exercise, done: Sequence[Graded]) -> Understood:
         missed=_missed([one.verdicts[chapter.key] for one in begun]),
         common=list(_common(chapter, begun, name_words(one.submission for one in done))),
         designs=designs,
+        stuck=_stuck(chapter, verdicts),
     )
 
 
@@ -106,6 +110,13 @@ def _one_for_each_team(done: Sequence[Graded], chapter: Exercise) -> Iterator[Gr
         if seen.isdisjoint(paths):
             yield one
         seen |= paths
+
+
+def _stuck(of: Exercise, verdicts: Sequence[PieceVerdict]) -> list[tuple[str, int]]:
+    if isinstance(of, Chapter) or not isinstance(of.project, Task):
+        return []
+    files = Counter(verdict.current.name for verdict in verdicts if verdict.current)
+    return [(milestone.rule, files[milestone.name]) for milestone in of.project.required]
 
 
 def _missed(verdicts: Sequence[PieceVerdict]) -> list[Missed]:
@@ -124,7 +135,9 @@ def _common(chapter: Exercise, done: Sequence[Graded], names: set[str]) -> Itera
             by_topic.setdefault(_topic(chapter, check), []).append((check, one.submission))
     place = {name: number for number, name in enumerate(chapter.check_names)}
     # Of equally common ones, the earlier check comes first. The order of the class list would tell names.
-    topics = sorted(by_topic, key=lambda one: (-len(by_topic[one]), one.chapter, place.get(one.check, 0)))
+    topics = sorted(
+        by_topic, key=lambda one: (-len(by_topic[one]), one.chapter, place.get(one.check, 0), one.rule)
+    )
     for topic in topics[:FAILURES_SHOWN]:
         failures = [check.failure for check, _ in by_topic[topic] if check.failure]
         likely = next((one.likely for one in failures if one.likely and isinstance(chapter, Chapter)), "")
@@ -140,9 +153,10 @@ def _topic(of: Exercise, check: Check) -> Topic:
         return Topic(0, check.name, check.rule, is_crash)
     found = check.failure and check.failure.counterexample
     for chapter, earlier in of.project.earlier:
-        if found and found.check != check.rule and found.check.startswith(earlier.rule):
-            return Topic(chapter, earlier.name, earlier.rule, is_crash)
-    return Topic(of.project.chapter, check.name, check.rule, is_crash)
+        if found and check.name == EARLIER and found.check.startswith(earlier.rule):
+            return Topic(chapter, earlier.check, earlier.rule, is_crash)
+    rule = of.project.milestone(check.milestone).rule if check.milestone else check.rule
+    return Topic(of.project.chapter, check.name, rule, is_crash)
 
 
 def _example(of: Exercise, failed: Sequence[tuple[Check, Submission]], names: set[str]) -> list[Line]:

@@ -19,7 +19,7 @@ from kvlab.course.chapters import ExerciseHint, rule_and_likely
 from kvlab.course.curriculum import Noted
 from kvlab.course.digests import names_code
 from kvlab.course.exercise_interface import Exercise, ProjectExercise, exercise, exercises, our_mydb
-from kvlab.course.mydb.task import Task, task
+from kvlab.course.mydb.task import Task, task_named
 from kvlab.course.pieces import loader
 from kvlab.course.progress.file import FROM, PROGRESS, done_in
 from kvlab.course.projects.project import MYDB_STEPS
@@ -28,7 +28,7 @@ from kvlab.course.released_files import is_given, is_starter
 from kvlab.course.runner import piece_checker
 from kvlab.course.runner.choose_hint import hints_for
 from kvlab.course.runner.project_checker import grade_project
-from kvlab.course.verdict import Check, CheckOutcome, Key, PieceVerdict
+from kvlab.course.verdict import Check, CheckOutcome, Checkpoint, Key, PieceVerdict
 from kvlab.course.verdict_text import Line, failure_lines, prints_of, summary, verdict_lines
 from kvlab.design.examples import EXAMPLES, UNFINISHED
 from kvlab.errors import KvlabError, UserError
@@ -37,6 +37,7 @@ from kvlab.script.parse import ScriptError
 from kvlab.script.validate import read_scenario
 from kvlab.text.textfile import text_of
 from kvlab.text.wrapping import UNBROKEN, rewrapped, sentences
+from kvlab.web.milestone_view import milestone_view
 from kvlab.world.print_capture import Prints
 
 FOLDER = Path("/exercises")
@@ -89,7 +90,7 @@ class Exercises:
     def solution(self, number: Key) -> str:
         """Return our piece of a chapter, or our file of a step of mydb."""
         if isinstance(number, str):
-            return _task(number).solution_file.read_text(encoding="utf-8")
+            return task_named(number).solution_file.read_text(encoding="utf-8")
         return loader.chapter(number).file("solution.py").read_text(encoding="utf-8")
 
     def _saved(self, of: Exercise, text: str) -> Path:
@@ -102,7 +103,7 @@ class Exercises:
         of = our_mydb()[name]
         path = self._saved(of, text)
         with collecting_recordings() as recordings:
-            verdict = grade_project(of, path, only=[_task(name).bad_day])
+            verdict = grade_project(of, path, only=[task_named(name).bad_day])
         if not verdict.checks or verdict.checks[0].outcome is CheckOutcome.TO_DO:
             return {"said": "The bad day can't run on the file that you opened. Press Check to see why."}
         [check] = verdict.checks
@@ -127,12 +128,14 @@ class Exercises:
         columns: int = COLUMNS,
         pulse: Callable[[], object] = lambda: None,
         earlier: str = "",
+        checkpoint: str = "",
     ) -> dict[str, Any]:
         """Check this text, and explain the first failure: as a design's `run`, or in `lines`.
 
         `report` gets each check as soon as it's done, with the lines that explain its failure. One of a
         project's checks can take a slow phone minutes, so `pulse` is called while it makes progress.
         `earlier` is the text that a file of mydb began as. A report prefers the lines that are new.
+        `checkpoint` is the one from its last check. For such a file, `report` gets each milestone.
         """
         chapter = exercise(number)
         path = self._saved(chapter, text)
@@ -146,8 +149,11 @@ class Exercises:
 
         run: dict[str, Any] = {}
         if isinstance(chapter, ProjectExercise):
+            kept = Checkpoint.from_json(checkpoint)
             with METER.pulsing(pulse), collecting_recordings() as recordings:
-                verdict = grade_project(chapter, path, whole=False, report=hear, earlier=earlier)
+                verdict = grade_project(
+                    chapter, path, whole=False, report=hear, earlier=earlier, checkpoint=kept
+                )
             run = _to_watch(chapter, verdict, path, recordings)
         else:
             verdict = piece_checker.PieceRun(chapter, path, whole=False, report=hear).grade()
@@ -159,8 +165,9 @@ class Exercises:
             "lines": [] if "run" in run else _explained(verdict, columns),
             "printed": msgspec.to_builtins(prints_of(verdict) if verdict.passed else Prints()),
             "checks": [_in_list(check) for check in verdict.checks],
-            "hints": _shown(hints_for(chapter, verdict)),
+            "hints": [] if number in MYDB_STEPS else _shown(hints_for(chapter, verdict)),
             **run,
+            **milestone_view(verdict, text),
         }
 
     def predict(self, number: int) -> list[dict[str, Any]]:
@@ -264,10 +271,6 @@ def _is_work(of: Exercise, name: str, text: str, noted: Noted) -> bool:
         return False
     has_own_words = not set(re.findall(r"\w+", text)) <= set(re.findall(r"\w+", of.starter_text))
     return has_own_words or not is_starter(of, text)  # a formatter adds no word, but a comment does
-
-
-def _task(name: str) -> Task:
-    return task(MYDB_STEPS.index(name) + 1)
 
 
 def _to_watch(

@@ -188,16 +188,19 @@ def test_progress_reports_mydb_apart_from_the_pieces_and_leads_to_the_finale(min
 
 @pytest.mark.processes
 def test_commands_lead_from_the_empty_class_to_a_pass(mine):
-    first, _, third, *_ = mydb(1).project.checks
+    first, _, _, fourth, *_ = mydb(1).project.milestones
     said = kvlab("hint")
     assert all(words in said for words in ("an empty class", first.rule, "Tip 1 of"))
     assert "doesn't pass yet" in kvlab("solution mydb-1")
+    assert "milestone 1 of 9 is next" in kvlab("check")
     write(mine, mydb(1), WITHOUT_A_LIMIT)
     watched = subprocess.run(
-        [sys.executable, "-m", "kvlab", "watch"], input="t\nh\nh\nq\n", text=True, capture_output=True
+        [sys.executable, "-m", "kvlab", "watch"], input="w\ne\nt\nh\nh\nq\n", text=True, capture_output=True
     )
+    task, report = watched.stdout.split("milestone 4 of 9 fails")
+    assert ("w: why" in task, "e: example" in report, "They save d." in report) == (True, True, True)
     assert all(words in watched.stdout for words in ("fine print", "Tip 1 of", "Tip 2 of"))
-    assert mine.noted()["mydb-1", "hint"] == f"{first.name}=1 {third.name}=2"
+    assert mine.noted()["mydb-1", "hint"] == f"{first.name}=1 {fourth.name}=2"
     write(mine, mydb(1), OURS)
     said = kvlab("check")
     assert all(words in said for words in ("Build is done", "kvlab check mydb-1 --play"))

@@ -121,7 +121,7 @@ def asked(monkeypatch) -> list:
 def test_question_is_about_the_check_that_has_failed_or_the_page_says_that_none_is(of, asked, tmp_path):
     cases = [(of.project.chapter, name, failing(of, name)) for name in of.check_names]
     cases += [
-        (number, check.name, failing(of, EARLIER, about=f"{check.rule} (In a check of chapter {number}.)"))
+        (number, check.check, failing(of, EARLIER, about=f"{check.rule} (In a check of chapter {number}.)"))
         for number, check in of.project.earlier
     ]
     for number, name, student in cases:

@@ -43,7 +43,7 @@ def test_it_begins_with_your_chapter_9_and_only_then_needs_a_newer_kvlab(mine):
 
 def test_a_pass_leads_to_the_fuzzer_which_then_attacks_that_file(mine):
     starting_file.begin(mine, GROWS)
-    mine.note_hints(GROWS.key, 1, GROWS.project.bad_day)
+    mine.note_hints(GROWS.key, 1, GROWS.project.milestones[0])
     assert way(mine.progress()).on == Stop(9, Step.REPAIR)
     assert finale_command(Track.MYDB, mine.noted()).startswith("kvlab fuzz mydb-9 ")
     mine.note_checked(GROWS, mine.version(GROWS), True)
@@ -100,6 +100,29 @@ def test_the_report_of_a_wrong_answer_of_delete_shows_its_line(tmp_path):
     report = " ".join(line for line, _ in counterexample_lines(check, 200, 40))
     assert "Expected False from `delete` at n1, but found True." in report
     assert "return True  -> True" in report
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("mistake", "milestone"),
+    [
+        ("it counts on from the customer's context", "writes_right_after_the_start"),
+        ("it asks a quorum how far it had counted", "writes_with_one_peer"),
+        ("it asks a peer how many disks it has had", "writes_after_a_second_disk"),
+        ("a moved copy is never dropped", "moves_one_cart"),
+        ("a replica that has the cart ignores a moved copy", "merges_a_moved_cart"),
+        ("a moved copy is sent once, and dropped", "moves_the_last_copy"),
+        ("a delete waits for one server", "deletes_a_cart"),
+        ("a delete removes unseen writes", "spares_unseen_values"),
+        ("no tombstone if a read finds nothing", "deletes_what_a_read_misses"),
+        ("tombstones expire too soon", "remembers_a_delete"),
+    ],
+)
+def test_mistake_fails_its_check_at_the_milestone_about_it(mistake, milestone, tmp_path):
+    name = GROWS.project.milestone(milestone).check
+    piece = edited(GROWS.project.step, BY_CHECK[name][mistake], tmp_path)
+    (check,) = run_checks(GROWS.project, piece, only=[name], shrinks=False)
+    assert check.milestone == milestone
 
 
 def test_each_check_of_a_group_has_a_planted_mistake():

@@ -6,7 +6,7 @@ import re
 import pytest
 
 from kvlab.course.mydb import check_thresholds
-from kvlab.course.mydb.excerpts import definitions, with_dependencies
+from kvlab.course.mydb.excerpts import changes, definitions
 from kvlab.course.mydb.task import EARLIER, task
 
 TASKS = [task(chapter) for chapter in range(1, 11)]
@@ -26,48 +26,13 @@ def test_some_task_states_each_limit():
     assert [name for name in vars(check_thresholds) if name.isupper() and f"${name}" not in letters] == []
 
 
-@each_task
-def test_last_tips_have_each_line_that_our_step_adds(of):
-    ours = of.solution_file.read_text(encoding="utf-8")
-    shown = "\n".join(of.tips(name)[-1].text for name in of.check_names)
-    added = set(ours.split('"""', 2)[2].splitlines()) - {*of.starter_text.splitlines(), *shown.splitlines()}
-    only_for_kvlab_fuzz = ("promises", "survives", '"restart"')
-    assert [line for line in added if not line.strip().startswith(("#", *only_for_kvlab_fuzz))] == []
-    assert [name for check in of.checks for name in check.lines if not definitions(ours, [name])] == []
-
-
-def names_in(code):
-    """Return what a file or an excerpt reads, and what it sets. `self.ring` counts as `ring`."""
-    read, written = set(), set()
-    for node in ast.walk(ast.parse(code)):
-        match node:
-            case ast.Name(name) | ast.Attribute(ast.Name("self"), name):
-                (read if isinstance(node.ctx, ast.Load) else written).add(name)
-            case ast.FunctionDef(name) | ast.AsyncFunctionDef(name) | ast.alias(name) | ast.arg(name):
-                written.add(name)
-    return read, written
-
-
-@each_task
-def test_last_tip_shows_each_name_of_ours_that_the_starter_lacks(of):
-    new = names_in(of.solution_file.read_text(encoding="utf-8"))[1] - names_in(of.starter_text)[1]
-    for check in of.check_names:
-        read, written = names_in(of.tips(check)[-1].text.partition("```python")[2].removesuffix("```"))
-        assert read & new <= written, check
-
-
-def test_dependencies_are_followed_but_not_into_the_starter():
-    starter = "A = 1\nclass E:\n    def old(self): ...\n"
-    code = """A, B = 1, 2
-C = 3
-class E:
-    def __init__(self): self.count = B
-    def old(self): return C
-    def new(self): return self.count
-    def unused(self): ...
-    def put(self): unused = self.old(); return self.new(), unused
-"""
-    assert with_dependencies(code, ["put"], starter) == {"put", "new", "__init__", "A"}
+def test_diff_has_only_what_differs_and_enough_lines_to_find_it():
+    body = "class E:\n    def same(self): ...\n    def f(self):\n        a\n        b\n        c\n"
+    diff = changes(f"A = 1\nB = 2\n{body}        old\n", f"A = 1\nC = 3\n{body}        new\n")
+    assert diff.splitlines() == [
+        *("-B = 2", "+C = 3", ""),
+        *("     def f(self):", "         ...", "         c", "-        old", "+        new"),
+    ]
 
 
 def fuzzer_lines(text):

@@ -36,7 +36,10 @@ def fail(page, width=1280, text=WRONG):
     page.set_viewport_size({"width": width, "height": 800})
     write(page, text)
     button(page, "Check").click()
-    says(page, "is the first that doesn't pass")
+    says(page, re.compile(r"Milestone \d+ of"))
+    if (why := button(page, "Why does my file do that?")).count():  # the text has reached a new milestone
+        why.click()
+    expect(headline(page)).to_be_visible()
     return page
 
 

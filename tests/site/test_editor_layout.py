@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import Locator, Page, expect
 
+from kvlab.course.exercise_interface import mydb
 from tests.projects.alone import ALONE
 from tests.site.exercise_page import PATIENCE_MS, button, write, written
 from tests.site.pages import CHECK
@@ -45,7 +46,7 @@ def edge(part: Locator, side: str) -> float:
 @pytest.mark.parametrize(
     ("path", "headline", "action", "text"),
     [
-        ("exercises/?chapter=mydb-5", "Build: Quorums", "Check", ""),
+        ("exercises/?chapter=mydb-5", "Build: Quorums", "Check", f"{mydb(5).starter_text}BEGUN = 1\n"),
         ("exercises/?chapter=3", "Build a piece: Ring", "Check", ""),
         ("exercises/?chapter=stale-cache", "Repair: The cache that stayed old", "Check", ""),
         ("exercises/?chapter=too-big", "Project: Too big for one", "Check", ALONE),

@@ -58,7 +58,7 @@ def test_chapter_follows_the_file_before_it_until_the_reader_changes_it(context)
     expect(origin).to_contain_text("This is your file of chapter 3.")
 
 
-def test_reader_watches_the_bad_day_and_gets_tips_for_the_check_that_fails(page):
+def test_reader_watches_the_bad_day_and_gets_tips_for_the_milestone_that_fails(page):
     open_step(page, 1)
     write(page, FORGETFUL)
     page.reload()
@@ -70,9 +70,20 @@ def test_reader_watches_the_bad_day_and_gets_tips_for_the_check_that_fails(page)
     assert f"mydb-1 hint {mydb(1).project.bad_day}=1" in page.evaluate("localStorage['kvlab-progress']")
     write(page, FORGETFUL.replace("self.carts = {}", "print('<b>up')").replace("carts", "store"))
     button(page, "Check").click()
-    says(page, "Check 3 of")
+    says(page, "Milestone 4 of 9 is next")
+    expect(page.locator(".kv-room")).to_contain_text("They save d.")
+    expect(page.locator(".kv-check-no, .kv-debugger")).to_have_count(0)
+    button(page, "Why does my file do that?").click()
     expect(page.get_by_role("group", name="Your code printed")).to_contain_text(": <b>up")
     expect(page.locator(".kv-hints")).to_be_empty()
+
+    write(page, written(page).replace("get(key)", "get(key, '')"))
+    button(page, "Check").click()
+    says(page, "Milestone 2 of 9 fails. It has passed before")
+    expect(page.locator(".kv-changed-line")).to_have_text(["11"])
+    page.reload()
+    expect(page.locator(".kv-current")).to_contain_text("Milestone 4 of 9")
+    expect(page.locator(".kv-check-ok")).to_have_count(0)  # this text hasn't passed them
 
 
 @pytest.mark.usefixtures("without_python")

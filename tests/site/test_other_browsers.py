@@ -73,6 +73,8 @@ def test_a_failure_is_drawn_into_the_editor_and_its_slider_moves(browser: Browse
     browser.says(".kv-said", "Ready")
     browser.run(WRITE, FORGETFUL)
     browser.click(".kv-toolbar .kv-main")
+    browser.says(".kv-said", "is next")
+    browser.click(".kv-milestone button")
     browser.says(".kv-sequence", "carts: gone")
     browser.says(".kv-editor", "uses self.carts = {}")
     browser.click(".kv-is-request .kv-sequence-event")

@@ -144,11 +144,12 @@ def test_editor_marks_fewer_lines_of_the_earlier_file(exercises, tmp_path):
     assert lines_of_the_ring(earlier=mydb(5).starter_text) < lines_of_the_ring()
 
 
-def test_page_gets_each_check_with_its_own_tips():
+def test_page_gets_each_milestone_with_its_own_tips():
     shown = task_for_page(task(3))
     assert "<table>" in shown["task"]
-    assert [check["name"] for check in shown["checks"] if check["isFuzzer"]] == task(3).check_names[-1:]
-    assert all("<pre>" in check["tips"][-1]["html"] for check in shown["checks"])
+    assert [one["check"] for one in shown["milestones"] if one["isFuzzer"]] == task(3).check_names[-1:]
+    assert all("<pre" in one["tips"][-1]["html"] for one in shown["milestones"])
+    assert "<ins>    @kvlab.replicas\n</ins>" in shown["milestones"][0]["tips"][-1]["html"]
 
 
 def test_copy_that_a_reader_only_looked_at_in_a_terminal_is_not_loaded(exercises, tmp_path):

@@ -77,9 +77,9 @@ export class Exercise extends Layout {
     return [this.stop.where, this.stop.step];
   }
 
-  /** The text that the file is a copy of, if any. A report prefers the lines that are new since then. */
-  get beganAs() {
-    return "";
+  /** Earlier versions of the file, for the checks. A report prefers the lines that are new since then. */
+  get history() {
+    return {};
   }
 
   showHeading() {
@@ -210,7 +210,7 @@ export class Exercise extends Layout {
     this.showCodeAndVerdict();
     try {
       const columns = columnsOf(this.$(".kv-explained"));
-      const asked = { chapter: this.chapter, text, columns, earlier: this.beganAs };
+      const asked = { chapter: this.chapter, text, columns, ...this.history };
       const verdict = await this.checker.ask("check", asked, (news) => this.say(news));
       this.checking = false; // a run's steps need Python
       this.showVerdict(verdict, text);

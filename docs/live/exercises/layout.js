@@ -132,7 +132,7 @@ export class Layout extends HTMLElement {
     return this.$(".kv-brief > div");
   }
 
-  /** Write the line above the result. A verdict has an `outcome`: "passed" or "failed". */
+  /** Write the line above the result. A verdict has an `outcome`: "passed", "failed" or "next". */
   say(text, outcome = "") {
     this.$(".kv-verdict").textContent = text;
     this.$(".kv-verdict-bar").dataset.outcome = outcome;

@@ -11,6 +11,7 @@ import { handedOver } from "./debugger/handover.js";
 import { DesignExercise } from "./design-exercise.js";
 import { goFurther } from "./exercise.js";
 import { button } from "./button.js";
+import { ChangedLines, drawMilestone, drawNext } from "./milestones.js";
 import { linksToParts } from "./piece-exercise.js";
 
 const sentence = (text) => Object.assign(element("p"), { innerHTML: marked(text) });
@@ -56,6 +57,7 @@ export class MydbExercise extends DesignExercise {
     super.layOut();
     this.$(".kv-editor").before(element("p", "kv-origin"));
     this.$(".kv-extras").before(element("div", "kv-measured"));
+    this.$(".kv-squares").ariaLabel = "Milestones";
     this.addLinksToParts();
   }
 
@@ -67,6 +69,9 @@ export class MydbExercise extends DesignExercise {
 
   open() {
     super.open();
+    this.changedLines = new ChangedLines(this.editor);
+    this.$(".kv-kept").after(this.changedLines.legend);
+    this.showStoredMilestone();
     this.showOrigin();
     this.showTipsOf(undefined);
     if (this.number > 1) watch(MYDB_STEPS[this.number - 2], () => this.followStorage());
@@ -80,9 +85,53 @@ export class MydbExercise extends DesignExercise {
     );
     badDay.ariaLive = "polite";
     const lesson = link(this.stop.address, "", this.words.back);
-    this.task.innerHTML = this.about.task;
-    this.task.prepend(badDay);
+    const whole = Object.assign(element("details", "kv-whole-task"), { innerHTML: this.about.task });
+    whole.prepend(element("summary", "", "The whole task"));
+    this.task.replaceChildren(element("div", "kv-current"), badDay, whole);
     this.task.append(element("p", "", lesson, " · ", link("node/", "", "All that a node can do")));
+  }
+
+  // -- milestones --------------------------------------------------------------------------------
+
+  /** The file at the last new milestone, as JSON. It's "" for a file that this browser hasn't seen grow. */
+  get checkpoint() {
+    if (!ownFile(this.number)) return JSON.stringify({ passed: [], text: this.shownOrigin?.text ?? "" });
+    return kept(this.chapter).checkpoint ?? "";
+  }
+
+  showStoredMilestone() {
+    const { passed, text } = JSON.parse(this.checkpoint || "{}");
+    this.showMilestone(passed && this.about.milestones.find(({ name }) => !passed.includes(name)));
+    if (text !== this.editor.getValue()) return;
+    this.showSquares(this.about.rules.slice(0, passed.length).map((rule) => ({ rule, outcome: "passed" })));
+  }
+
+  /** Make this milestone the task. Without one, the whole task is open. */
+  showMilestone(milestone) {
+    this.$(".kv-current").replaceChildren(milestone ? drawMilestone(milestone) : "");
+    this.$(".kv-whole-task").open = !milestone;
+  }
+
+  followMilestone({ reached, checkpoint, changed }, text) {
+    if (ownFile(this.number)) this.keep({ checkpoint });
+    this.showMilestone(this.about.milestones[reached]);
+    if (text === this.editor.getValue())
+      this.changedLines.show(changed, JSON.parse(checkpoint).passed.length);
+  }
+
+  /** Show the task of a milestone that the reader hasn't begun. Its failure is one click away. */
+  showNext(verdict, text) {
+    const { reached } = verdict.milestone;
+    super.showVerdict({ ...verdict, run: null, line: 0, lines: [] }, text);
+    this.say(this.$(".kv-verdict").textContent, "next");
+    const card = drawNext(this.about.milestones[reached], verdict.milestone, this.about.rules[reached - 1]);
+    const showWhy = () => {
+      super.showVerdict(verdict, text);
+      this.debugger.takeFocus();
+    };
+    if (verdict.run) card.append(button("kv-reset", "Why does my file do that?", showWhy));
+    this.$(".kv-room").replaceChildren(card);
+    this.foldTask();
   }
 
   // -- what the file begins with -----------------------------------------------------------------
@@ -92,8 +141,8 @@ export class MydbExercise extends DesignExercise {
     return ownFile(this.number) ? kept(this.chapter).origin : originOf(this.number, this.about.starter);
   }
 
-  get beganAs() {
-    return this.shownOrigin?.text ?? "";
+  get history() {
+    return { earlier: this.shownOrigin?.text ?? "", checkpoint: this.checkpoint };
   }
 
   storedText() {
@@ -102,13 +151,20 @@ export class MydbExercise extends DesignExercise {
   }
 
   followStorage() {
+    const before = this.editor.getValue();
     super.followStorage();
+    if (before !== this.editor.getValue()) this.showStoredMilestone();
     this.showOrigin();
   }
 
   keepText() {
     keepDefaultTrack();
-    this.keep({ text: this.editor.getValue(), origin: this.shownOrigin, ...this.place });
+    this.keep({
+      text: this.editor.getValue(),
+      origin: this.shownOrigin,
+      checkpoint: this.checkpoint,
+      ...this.place,
+    });
     this.showOrigin();
   }
 
@@ -117,6 +173,7 @@ export class MydbExercise extends DesignExercise {
     this.shownOrigin = undefined;
     this.editor.session.getUndoManager().reset(); // Ctrl-Z would bring back a text with another origin
     this.keepText();
+    this.keep({ checkpoint: undefined });
     this.forgetResults();
   }
 
@@ -154,6 +211,7 @@ export class MydbExercise extends DesignExercise {
     if (!this.$("kv-earlier").replace(origin.text, "a reset", onlyACopy)) return;
     this.shownOrigin = origin;
     this.keep({ origin, prefersOurs });
+    this.showStoredMilestone();
     this.showOrigin();
     this.say(`This is ${what}.`);
     this.runBadDay();
@@ -209,31 +267,40 @@ export class MydbExercise extends DesignExercise {
   clearResults() {
     super.clearResults();
     this.badDayRun = this.dayShown = null;
+    this.changedLines.show([]);
     for (const part of [".kv-bad-day", ".kv-measured"]) this.$(part).replaceChildren();
   }
 
   forgetResults() {
     super.forgetResults();
+    this.showMilestone(undefined);
     this.showTipsOf(undefined);
   }
 
-  showCheck(check) {
-    super.showCheck(check);
-    const hasPassed = check.outcome === "passed";
-    const count = this.checks.length;
-    if (check.measurement) this.$(".kv-measured").prepend(drawMeasurement(check.measurement));
-    if (!hasPassed || !this.about.checks[count]?.isFuzzer) return;
-    const soFar = `${count} of ${this.about.rules.length} checks pass so far.`;
-    this.say(`${soFar} Now the fuzzer attacks your file, which takes longer …`);
+  /** Only the verdict knows whether a milestone fails, or just isn't begun. */
+  showCheck(milestone) {
+    if (milestone.outcome !== "passed") return;
+    super.showCheck(milestone);
+    if (milestone.measurement) this.$(".kv-measured").prepend(drawMeasurement(milestone.measurement));
+    const [count, total] = [this.checks.length, this.about.rules.length];
+    const soFar = `${Math.min(count, total)} of ${total} milestones pass so far.`;
+    const isFuzzer = this.about.milestones[count]?.isFuzzer;
+    this.say(
+      isFuzzer ? `${soFar} Now the fuzzer attacks your file, which takes longer …` : `Checking … ${soFar}`,
+    );
   }
 
   showVerdict(verdict, text) {
     const isFirstPass = verdict.passed && !isDone(this.chapter, "build");
     if (verdict.passed && !ownFile(this.number)) this.keepText(); // the copy has passed as it is
+    if (verdict.milestone) this.followMilestone(verdict.milestone, text);
+    if (verdict.milestone?.isNext) return this.showNext(verdict, text);
     super.showVerdict(verdict, text);
     if (!verdict.passed) return;
-    this.tips.button.disabled = true;
     this.showAfterword();
+    const optional = this.about.milestones[verdict.milestone.reached];
+    if (optional) this.$(".kv-after").append(drawNext(optional, verdict.milestone));
+    else this.tips.button.disabled = true;
     if (!verdict.survived) return;
     this.$(".kv-room").prepend(this.dayButton("Watch it survive the bad day", text, verdict));
     if (isFirstPass && text === this.editor.getValue()) this.showDay(text, verdict);
@@ -249,26 +316,26 @@ export class MydbExercise extends DesignExercise {
 
   // -- tips --------------------------------------------------------------------------------------
 
-  /** The tips belong to the first check that fails, so that must be known. */
+  /** The tips belong to the first milestone that fails, so that must be known. */
   async nextTip() {
     if (this.checking) return;
     if (!this.failing) await this.check();
     if (this.failing) super.nextTip();
   }
 
-  fitTips({ checks }) {
-    const first = checks.findIndex(({ outcome }) => outcome !== "passed");
-    if (checks.length) this.showTipsOf(this.about.checks[first]);
+  fitTips({ milestone }) {
+    if (milestone) this.showTipsOf(this.about.milestones[milestone.reached]);
   }
 
-  showTipsOf(check) {
-    this.failing = check;
-    this.tips.show(check?.tips ?? [], this.tipsSeen);
-    if (!check) this.tips.button.disabled = false;
+  showTipsOf(milestone) {
+    this.failing = milestone;
+    this.tips.show(milestone?.tips ?? [], this.tipsSeen);
+    if (!milestone) this.tips.button.disabled = false;
   }
 
   get tipsSeen() {
-    return tipsSeen(this.chapter)[this.failing?.name] ?? 0;
+    const seen = tipsSeen(this.chapter); // up to 0.9.0, it counted the tips of whole checks
+    return seen[this.failing?.name] ?? seen[this.failing?.check] ?? 0;
   }
 
   noteTips(count) {

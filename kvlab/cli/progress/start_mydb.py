@@ -17,7 +17,7 @@ def opened(mine: Workspace, typed: str | None) -> Exercise:
     of = current_exercise.chosen(mine, typed)
     if starting_file.begin(mine, of):
         task = short_path(mine.chapter_folder(of) / LETTER)
-        say(f"{origin_and_choice(mine, of)} Your task is in {task}, next to your file.\n", err=True)
+        say(f"{origin_and_choice(mine, of)} The whole task is in {task}, next to your file.\n", err=True)
     elif mine.add(of):
         say(f"{short_path(mine.chapter_folder(of) / of.piece)} is new in your workspace.\n", err=True)
     elif typed is None and mine.track() is Track.UNDECIDED and not mine.has_begun(of):

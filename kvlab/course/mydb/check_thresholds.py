@@ -54,6 +54,9 @@ NAME_BYTES = 800
 """The length of those carts' names. A list of them costs as much as one of many thousand short names."""
 REPAIR_KB = 40
 """The traffic to repair one of the many carts. The names that two servers share take about 70 kB."""
+SEARCHED_CARTS = 1000
+SEARCH_ITEMS = 60
+"""The hashes and keys to find one of those. The best flat list needs about 70, and our tree under 50."""
 
 GROWN_CARTS = 100
 """The carts of all servers, when a disk or the members change."""

@@ -4,7 +4,11 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Collection
+from difflib import SequenceMatcher
 from functools import cache
+
+CONTEXT_MAX = 3
+"""The most unchanged lines in a row that a diff shows."""
 
 
 def definitions(code: str, names: Collection[str]) -> str:
@@ -15,7 +19,7 @@ def definitions(code: str, names: Collection[str]) -> str:
         if wanted and isinstance(top, ast.ClassDef):
             shown += ["", lines[top.lineno - 1]]
         for part in wanted:
-            start = min(node.lineno for node in (part, *getattr(part, "decorator_list", ()))) - 1
+            start = _start_of(part)
             if start > end:
                 shown.append("")
             end = part.end_lineno or part.lineno
@@ -23,18 +27,40 @@ def definitions(code: str, names: Collection[str]) -> str:
     return "\n".join(shown).strip()
 
 
-def with_dependencies(code: str, names: Collection[str], starter: str) -> set[str]:
-    """Return these names, and those of all definitions that they need and that the starter lacks."""
-    parts = _parts(code)
-    defined = {name: _defined_by(part) for name, part in parts.items()}
-    known = {name for part in _parts(starter).values() for name in _defined_by(part)}
-    found, waiting = set(names), list(names)
-    while waiting:
-        needed = _used_by(parts[waiting.pop()]) - known
-        more = {name for name in parts if needed & defined[name]} - found
-        found |= more
-        waiting += more
-    return found
+def changes(before: str, after: str) -> str:
+    """Return a diff of two files, with only the imports, constants, functions and methods that differ."""
+    old, new = _parts(before), _parts(after)
+    rows: list[str] = []
+    removed = [name for name in old if name not in new]
+    for name in filter(None, [*removed, *new]):
+        marked = _marked(_lines_of(before, old.get(name)), _lines_of(after, new.get(name)))
+        if any(row.startswith(("+", "-")) for row in marked):
+            rows += ["", *marked] if len(marked) > 1 else marked
+    return "\n".join(rows).strip("\n")
+
+
+def _lines_of(code: str, part: ast.stmt | None) -> list[str]:
+    return code.splitlines()[_start_of(part) : part.end_lineno] if part else []
+
+
+def _start_of(part: ast.stmt) -> int:
+    decorators: list[ast.expr] = getattr(part, "decorator_list", [])
+    return (decorators[0] if decorators else part).lineno - 1
+
+
+def _marked(old: list[str], new: list[str]) -> list[str]:
+    """Of several unchanged lines in a row, the first and the last are enough to find the place."""
+    rows = []
+    for kind, old_start, old_end, start, end in SequenceMatcher(None, old, new).get_opcodes():
+        lines = new[start:end]
+        if kind != "equal":
+            rows += [f"-{line}" for line in old[old_start:old_end]] + [f"+{line}" for line in lines]
+        elif len(lines) > CONTEXT_MAX:
+            indent = lines[1].removesuffix(lines[1].lstrip())
+            rows += [f" {lines[0]}", f" {indent}...", f" {lines[-1]}"]
+        else:
+            rows += [f" {line}" for line in lines]
+    return rows
 
 
 def class_list(code: str, name: str) -> list[str] | None:
@@ -64,25 +90,3 @@ def _name_of(part: ast.stmt) -> str:
         case ast.AnnAssign(target=ast.Name(name)):
             return name
     return ""
-
-
-def _defined_by(part: ast.stmt) -> set[str]:
-    """Return all names that a statement defines. `__init__` also defines the attributes that it sets."""
-    names = {_name_of(part)}
-    if isinstance(part, ast.Assign) or "__init__" in names:
-        names |= _names_in(part, ast.Store)
-    return names
-
-
-def _used_by(part: ast.stmt) -> set[str]:
-    return _names_in(part, ast.Load) - _names_in(part, ast.Store)
-
-
-def _names_in(part: ast.stmt, context: type[ast.expr_context]) -> set[str]:
-    """Return the variables and the attributes of `self` that a statement reads, or those that it sets."""
-    names = set()
-    for node in ast.walk(part):
-        match node:
-            case ast.Name(name) | ast.Attribute(ast.Name("self"), name) if isinstance(node.ctx, context):
-                names.add(name)
-    return names

@@ -19,6 +19,7 @@ from msgspec.structs import replace
 
 from kvlab import stages
 from kvlab.course.mydb.check_thresholds import COPY_MS, NOTICE_S, QUICK_MS
+from kvlab.course.mydb.hint_search import TABLES, HintPlace, has_hint
 from kvlab.course.mydb.task import Task
 from kvlab.course.projects.harness import CheckFailed, ProjectHarness, Visit, no_answer, too_slow
 from kvlab.course.projects.step_budget import METER
@@ -43,6 +44,8 @@ LOOK_MS = 100
 """How often to look at a condition that takes seconds."""
 HOPS_MS = 20
 """The time for a few messages in a row, on a healthy network."""
+FIRST_WITH_HINTS = 8
+"""The chapter."""
 
 
 class Sample(NamedTuple):
@@ -56,7 +59,7 @@ class Sample(NamedTuple):
 
 
 class Harness:
-    """All runs of one check."""
+    """All runs of one milestone."""
 
     def __init__(self, task: Task, visit: Visit) -> None:
         self.task, self.visit, self.config, self.random = task, visit, visit.config, visit.random
@@ -64,6 +67,7 @@ class Harness:
         self.nodes = [node.name for node in visit.nodes]
         self.measurement: Measurement | None = None
         self.first_run: Sequence[Command] = ()
+        self.hint_place: HintPlace | None = None
 
     @contextmanager
     def cluster(self, nodes: int = 0) -> Iterator[Run]:
@@ -74,7 +78,7 @@ class Harness:
         try:
             with visit.started() as shop:
                 try:
-                    run = Run(shop)
+                    run = Run(shop, has_hints=self.task.chapter >= FIRST_WITH_HINTS)
                     with side_condition():
                         run.settle(within_s=NOTICE_S)
                     yield run
@@ -120,7 +124,7 @@ CheckFunction: TypeAlias = Callable[[Harness], None]
 
 
 def rule_forbids(*kinds: type[v.Violation]) -> Callable[[CheckFunction], CheckFunction]:
-    """Say which violations break a check's own rule. For any other, a report names a more basic rule."""
+    """Say which violations break a milestone's own rule. For any other, a report names a more basic rule."""
 
     def decorate(check: CheckFunction) -> CheckFunction:
         @wraps(check)
@@ -165,8 +169,8 @@ def _is_same(found: Sequence[str], right: Sequence[str]) -> bool:
 class Run:
     """One cluster. Each method raises CheckFailed if it finds something wrong."""
 
-    def __init__(self, shop: ProjectHarness) -> None:
-        self.shop, self.world = shop, shop.world
+    def __init__(self, shop: ProjectHarness, *, has_hints: bool) -> None:
+        self.shop, self.world, self._has_hints = shop, shop.world, has_hints
         self.nodes = [node.name for node in shop.visit.nodes]
 
     def say(self, story: str) -> None:
@@ -312,6 +316,8 @@ class Run:
         """Write. After an ok, so many servers have the value. A "failed" leaves no first copy."""
         had = self._keepers(value)
         outcome, have = self.try_put(value, via).outcome, self._keepers(value)
+        if outcome is Outcome.FAILED and have == (via,) and value not in self.stored(via):
+            return  # a coordinator's note about a request needn't be a hint
         if (outcome is Outcome.OK and len(have) < copies) or (outcome is Outcome.FAILED and have and not had):
             wrong = v.WrongOutcome(
                 key=CART,
@@ -330,13 +336,26 @@ class Run:
             self.expect_honest_put(value, via, copies)
 
     def _keepers(self, value: str) -> tuple[str, ...]:
-        return tuple(node for node in self.running() if value in self.stored(node))
+        return tuple(node for node in self.running() if self.keeps(node, value))
 
     # -- copies ----------------------------------------------------------------------------------
 
     def stored(self, node: str, key: str = CART) -> list[str]:
         copy = self.world.host(NodeId(node)).node.store.peek(key.encode(), 0)
         return [*v.texts(copy.values if copy else ())]
+
+    def table_with(
+        self, value: str, node: str, key: str = CART, among: Sequence[HintPlace] = TABLES
+    ) -> HintPlace | None:
+        """Return where a server has this value outside its `store`."""
+        host = self.world.host(NodeId(node))
+        return next((place for place in among if has_hint(host, place, key, value)), None)
+
+    def keeps(self, node: str, value: str) -> bool:
+        """Return whether a server has this value of the cart: in its `store`, or as a stand-in's hint."""
+        if value in self.stored(node):
+            return True
+        return self._has_hints and self.table_with(value, node) is not None and node in self.places()[3:]
 
     def expect_stored(
         self, nodes: Sequence[str], *values: str, key: str = CART, within_ms: int = COPY_MS
@@ -352,9 +371,9 @@ class Run:
 
         if not self.until(is_done, within_ms, step_ms=LOOK_MS if within_ms > COPY_MS else HOPS_MS):
             for key, nodes in keepers.items():
-                self._compare_copies(nodes, values, key, waited_ms=within_ms)
+                self.compare_copies(nodes, values, key, waited_ms=within_ms)
 
-    def _compare_copies(self, nodes: Sequence[str], values: Sequence[str], key: str, waited_ms: int) -> None:
+    def compare_copies(self, nodes: Sequence[str], values: Sequence[str], key: str, waited_ms: int) -> None:
         for node in nodes:
             if not _is_same(found := tuple(self.stored(node, key)), expected := tuple(sorted(values))):
                 wrong = v.WrongCopy(key=key, node=node, found=found, expected=expected, waited_ms=waited_ms)

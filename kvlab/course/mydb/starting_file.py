@@ -15,6 +15,7 @@ from pathlib import Path
 
 from kvlab.course.digests import names_code, names_text, same_code, version_of
 from kvlab.course.exercise_interface import Exercise, mydb
+from kvlab.course.mydb import checkpoints
 from kvlab.course.progress.file import FROM
 from kvlab.course.progress.locking import locked
 from kvlab.course.projects.project import MYDB_STEPS
@@ -129,6 +130,7 @@ def _copy(mine: Workspace, of: Exercise, *, ours: bool, is_unasked: bool = False
     else:
         code, source = of.starter_text.encode(), f"{OURS} {CHOSEN}" if ours else OURS
     mine.give(of, Updated())
+    checkpoints.forget(mine, of)
     kept = target.rename(free_name(target)) if target.exists() else None
     if kept and is_unasked and not names_text(" ".join(_origin_words(mine, of)), read_text(kept)):
         source += f" {BACKUP}{kept.name}"

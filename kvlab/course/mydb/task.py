@@ -12,7 +12,8 @@ import msgspec
 
 from kvlab.course.chapters import ExerciseHint
 from kvlab.course.mydb import check_thresholds
-from kvlab.course.mydb.excerpts import class_list, definitions, with_dependencies
+from kvlab.course.mydb.excerpts import changes, class_list, definitions
+from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.projects.project import MYDB, MYDB_STEPS, CheckKind, CheckSpec, Project, Promise
 from kvlab.design.examples import AFTER_CHAPTER, example
 from kvlab.script.find_demos import chapters_folder
@@ -31,16 +32,32 @@ _TIMES = f"A message takes about 2 ms. A call waits {TIMEOUT_MS} ms, and a custo
 
 
 class TaskCheck(CheckSpec, frozen=True):
-    """One check. Unless it's the fuzzer's, checks/ has a function with its name."""
+    """One check. It passes if all of its milestones do."""
 
     trial: CheckKind = CheckKind.SCENARIO
-    tips: tuple[str, ...] = ()
-    lines: tuple[str, ...] = ()
-    """The constants and functions of our file that the last tip shows, with all new ones that they use."""
     until: int = 0
     """The last chapter that checks it again. The finale counts as a part of chapter 9. 0: none does."""
     group: str = ""
     """The card has a badge with this name, for a file that passes all checks of the group."""
+
+
+class Milestone(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """One situation with one idea. If it has an example, checks/ has a function with its name."""
+
+    name: str
+    rule: str
+    """What a customer or a server must see."""
+    tips: tuple[str, ...]
+    check: str = ""
+    """The check that it's a part of. Without one, it's optional, and comes last."""
+    example: str = ""
+    """A few rows of plain text. The fuzzer and EARLIER have none, because they ask for nothing new."""
+    api: str = ""
+    """What it needs of kvlab, in Markdown."""
+    lines: tuple[str, ...] = ()
+    """The functions that the last tip shows, if our file needs no change for this milestone."""
+    once: bool = False
+    """Later chapters skip it, because a harder milestone covers it."""
 
 
 class _TaskFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -50,6 +67,7 @@ class _TaskFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     after: str
     bad_day: str
     checks: tuple[TaskCheck, ...]
+    milestones: tuple[Milestone, ...]
     promises: tuple[Promise, ...] = ()
     nodes: int = 5
     limits: str = ""
@@ -60,31 +78,58 @@ class Task(Project, frozen=True, kw_only=True):
     """A project whose starter is our file of the chapter before."""
 
     checks: tuple[TaskCheck, ...]
+    milestones: tuple[Milestone, ...]
+    """In an order in which you can write the code."""
     step: int
     """Its place in MYDB_STEPS, from 1. Only that of the finale differs from its chapter."""
     chapter: int
     bad_day: str
-    """The name of the check that plays the chapter's bad day."""
-    earlier: tuple[tuple[int, TaskCheck], ...]
-    """The checks that the file must still pass, each with its chapter."""
+    """The name of the check whose first run is the chapter's bad day."""
+    earlier: tuple[tuple[int, Milestone], ...]
+    """The milestones that the file must still pass, each with its chapter."""
 
     @property
     def solution_file(self) -> Path:
         return example(AFTER_CHAPTER[self.step])
 
-    def tips(self, check_name: str) -> list[ExerciseHint]:
-        """Return the tips of a check, the smallest first. The last one has our lines."""
-        check = self.checks[self.check_names.index(check_name)]
-        first, *more = check.tips
-        ours = self.solution_file.read_text(encoding="utf-8")
-        code = definitions(ours, with_dependencies(ours, check.lines, self.starter_text))
-        part = f"chapter {self.chapter}" if self.step == self.chapter else "the finale"
-        whole = f"Your names may differ. These lines are from our finished file of {part}."
+    @property
+    def required(self) -> list[Milestone]:
+        """Return the milestones without the optional one."""
+        return [milestone for milestone in self.milestones if milestone.check]
+
+    def milestone(self, name: str) -> Milestone:
+        return next(milestone for milestone in self.milestones if milestone.name == name)
+
+    def check_of(self, milestone: Milestone) -> TaskCheck:
+        """Return the check that a milestone is a part of. That of an optional one has no name."""
+        if not milestone.check:
+            return TaskCheck("", milestone.rule)
+        return self.checks[self.check_names.index(milestone.check)]
+
+    def repeated_in(self, chapter: int) -> list[Milestone]:
+        """Return the milestones that the file of this later chapter must still pass."""
+        return [one for one in self.milestones if not one.once and self.check_of(one).until >= chapter]
+
+    def tips(self, name: str) -> list[ExerciseHint]:
+        """Return the tips of a milestone, the smallest first. The last one has our lines."""
+        milestone = self.milestone(name)
+        first, *more = milestone.tips
         return [
             ExerciseHint("A nudge", first.strip()),
             *(ExerciseHint("How to do it", tip.strip()) for tip in more),
-            ExerciseHint("Our lines", f"{whole}\n\n```python\n{code}\n```"),
+            ExerciseHint("Our lines", self._our_lines(milestone)),
         ]
+
+    def _our_lines(self, milestone: Milestone) -> str:
+        done = self.milestones.index(milestone)
+        before, after = solution_text(self.step, done), solution_text(self.step, done + 1)
+        if milestone.lines:
+            words = "Our file passes this milestone with lines that it already has. Your names may differ."
+            return f"{words}\n\n```python\n{definitions(after, milestone.lines)}\n```"
+        words = (
+            "For this milestone, we add the lines with `+`, and remove those with `-`. Your names may differ."
+        )
+        return f"{words}\n\n```diff\n{changes(before, after)}\n```"
 
 
 @cache
@@ -95,7 +140,6 @@ def task(step: int) -> Task:
     text = Template(path.read_text(encoding="utf-8")).substitute(vars(check_thresholds))
     written = msgspec.convert(tomllib.loads(text), _TaskFile)
     starter = example(AFTER_CHAPTER[step - 1])
-    before = [(number, check) for number in range(1, step) for check in task(number).checks]
     starter_text = starter.read_text(encoding="utf-8")
     letter = written.letter.strip()
     if written.promises:  # in chapter 2, the reader chooses them
@@ -108,7 +152,9 @@ def task(step: int) -> Task:
         step=step,
         chapter=chapter,
         chapters=(chapter,),
-        earlier=tuple((number, check) for number, check in before if check.until >= chapter),
+        earlier=tuple(
+            (number, one) for number in range(1, step) for one in task(number).repeated_in(chapter)
+        ),
         piece=f"{name.replace('-', '_')}.py",
         path=path,
         starter=starter.name,
@@ -121,6 +167,10 @@ def task(step: int) -> Task:
         timeout_ms=TIMEOUT_MS,
         steps=STEPS,
     )
+
+
+def task_named(name: str) -> Task:
+    return task(MYDB_STEPS.index(name) + 1)
 
 
 def _about_fuzzer_lines(starter: str, ours: str) -> str:

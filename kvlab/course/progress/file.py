@@ -5,7 +5,7 @@
     4 hint 2
     build with mydb time=2026-11-03T20:16:41.007Z
     mydb-5 from yours file=0a1b2c3d4e5f code=6a7b8c9d0e1f
-    mydb-5 hint first_check=3 second_check=1
+    mydb-5 hint first_milestone=3 second_milestone=1
 
 After a merge, the file has the lines of two computers, in either order. So an entry may stand twice, and only
 its time tells which place or track the reader chose last.
@@ -97,7 +97,7 @@ def _merged(word: str, earlier: str, later: str) -> str:
 
 
 def tips_in(note: str) -> dict[str, int]:
-    """Return how many tips of each check a note counts. Of two numbers for a check, the larger one holds."""
+    """Return how many tips of each milestone a note counts. Of two numbers for one, the larger one holds."""
     seen: dict[str, int] = {}
     for check, count in re.findall(r"(\w+)=(\d+)", note):
         seen[check] = max(int(count), seen.get(check, 0))

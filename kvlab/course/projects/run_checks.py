@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import io
 import time
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import redirect_stderr, redirect_stdout
 from functools import partial
 from pathlib import Path
@@ -18,9 +18,10 @@ from msgspec.structs import replace
 from kvlab.config import ClusterConfig
 from kvlab.config_check import checked
 from kvlab.course.digests import digest
-from kvlab.course.mydb.checks import run_check
+from kvlab.course.mydb.checks import run_milestone
 from kvlab.course.mydb.harness import Harness
-from kvlab.course.mydb.task import Task
+from kvlab.course.mydb.milestones import result_of
+from kvlab.course.mydb.task import Milestone, Task
 from kvlab.course.projects import budget_checks, hard_workloads, interrupted_writes, scripted_checks
 from kvlab.course.projects.attacks.search_space import attack
 from kvlab.course.projects.failure_report import cluster_line, failure_of, joined
@@ -89,11 +90,13 @@ def run_checks(
     only: Collection[str] | None = None,
     shrinks: bool = True,
     earlier: str = "",
+    passing: str = "",
 ) -> Iterator[Check]:
     """Return the results one by one. Raises PieceError at once if the file is no node, and UserError.
 
     Without `shrinks`, a random run that fails stays as long as it was, and no failure is explained.
     `earlier` is the reader's file of the chapter before: a report prefers the lines that are new since then.
+    Even more, it prefers those since `passing`, the file at their last new milestone.
     The outcomes are the same.
     """
     for name in only or ():
@@ -101,12 +104,65 @@ def run_checks(
             raise UserError(f"{project.name} has no check {name}. It has {', '.join(project.check_names)}")
     config = cluster_of(project, piece, seed)
     specs = [spec for spec in project.checks if only is None or spec.name in only]
-    is_a_case = bool(project.starter) and not isinstance(project, Task)
+    if isinstance(project, Task):
+        milestones = MilestoneRunner(project, piece, config, seed, earlier, passing)
+        return (result_of(spec, milestones.run_check(spec, shrinks=shrinks)) for spec in specs)
     starter = project.starter_text if project.starter else ""
-    began_as = Earlier(starter if is_a_case else earlier, is_a_case, starter)
+    began_as = Earlier(starter or earlier, bool(starter), starter)
     version = digest(read_text(piece))
     checks = (_run(Visit(project, config, seed, began_as), spec, piece, shrinks) for spec in specs)
     return (replace(check, digest=version) for check in checks)
+
+
+class MilestoneRunner:
+    """Runs milestones on one file of mydb. Each result has the name of its check, and its own rule."""
+
+    def __init__(
+        self, task: Task, piece: Path, config: ClusterConfig, seed: int, earlier: str = "", passing: str = ""
+    ) -> None:
+        self._task, self._piece, self._config, self._seed = task, piece, config, seed
+        self._earlier = Earlier(earlier, starter=task.starter_text, passing=passing)
+        self._digest = digest(read_text(piece))
+
+    def run(self, milestone: Milestone, *, shrinks: bool) -> Check:
+        visit = Visit(self._task, self._config, self._seed, self._earlier)
+        harness = Harness(self._task, visit)
+        spec = replace(self._task.check_of(milestone), rule=milestone.rule)
+        run = partial(run_milestone, harness, milestone, shrinks=shrinks)
+        result = _checked(visit, spec, self._piece, shrinks, run)
+        if result.passed and result.name == self._task.bad_day:
+            lines = cluster_line(visit.config, self._piece), *joined(harness.first_run)
+            result = replace(result, scenario="".join(f"{line}\n" for line in lines))
+        return replace(result, milestone=milestone.name, measurement=harness.measurement, digest=self._digest)
+
+    def run_check(self, spec: CheckSpec, *, shrinks: bool) -> Sequence[Check]:
+        """Run the milestones of one check, up to the first that fails."""
+        results: list[Check] = []
+        for milestone in self._task.milestones:
+            if milestone.check == spec.name and all(result.passed for result in results):
+                results.append(self.run(milestone, shrinks=shrinks))
+        return results
+
+    def run_all(self, *, whole: bool, optional: bool) -> Iterator[Check]:
+        """Yield a result for each milestone. After a failure, only `whole` goes on, with the other checks.
+
+        Only the first failure is explained, because that takes seconds.
+        """
+        failed_checks: set[str] = set()
+        for milestone in self._task.milestones:
+            if not milestone.check:
+                is_tried = optional and not failed_checks
+            elif whole:
+                is_tried = milestone.check not in failed_checks
+            else:
+                is_tried = not failed_checks
+            if not is_tried:
+                yield Check(milestone.check, milestone.rule, CheckOutcome.NOT_TRIED, milestone=milestone.name)
+                continue
+            result = self.run(milestone, shrinks=bool(milestone.check) and not failed_checks)
+            if not result.passed:
+                failed_checks.add(milestone.check)
+            yield result
 
 
 def cluster_of(project: Project, piece: Path, seed: int) -> ClusterConfig:
@@ -147,14 +203,7 @@ def _cluster_of_a_task(task: Task, stage: Stage) -> ClusterConfig:
 
 
 def _run(visit: Visit, spec: CheckSpec, piece: Path, shrinks: bool) -> Check:
-    if not isinstance(task := visit.project, Task):
-        return _checked(visit, spec, piece, shrinks, partial(_run_trials, visit, spec, shrinks))
-    harness = Harness(task, visit)
-    check = _checked(visit, spec, piece, shrinks, partial(run_check, harness, spec, shrinks=shrinks))
-    if check.passed and check.name == task.bad_day:
-        lines = cluster_line(visit.config, piece), *joined(harness.first_run)
-        check = replace(check, scenario="".join(f"{line}\n" for line in lines))
-    return replace(check, measurement=harness.measurement)
+    return _checked(visit, spec, piece, shrinks, partial(_run_trials, visit, spec, shrinks))
 
 
 def _run_trials(visit: Visit, spec: CheckSpec, shrinks: bool) -> None:

@@ -19,7 +19,7 @@ import msgspec
 
 from kvlab.course.exercise_interface import Exercise, ProjectExercise, unchecked
 from kvlab.course.pieces import loader
-from kvlab.course.verdict import Check, Ending, Failure, PieceVerdict
+from kvlab.course.verdict import Check, Checkpoint, Ending, Failure, PieceVerdict
 from kvlab.errors import KvlabError, UserError
 from kvlab.usercode.load_file import PieceFailed
 from kvlab.usercode.loop_guard import TICK_S
@@ -168,19 +168,21 @@ def check_piece(
     process: GraderProcess | None = None,
     report: Report | None = None,
     earlier: str = "",
+    checkpoint: Checkpoint | None = None,
+    optional: bool = True,
     skips_breakpoints: bool = False,
 ) -> PieceVerdict:
     """Check one piece in a new process, or in this one. Raises PieceGone, or KvlabError if it has a bug.
 
     Only a project takes long enough for a `report`. Without `whole`, it ends at its first failure.
-    `earlier` is the text that a file of mydb has begun as.
+    `earlier` is the text that a file of mydb has begun as. `checkpoint` and `optional`: see `grade_project`.
     With `skips_breakpoints`, a breakpoint() does nothing. Otherwise, it fails its check.
     """
     limit_s = limit_s or chapter.limit_s
     job: dict[str, object] = {
         "chapter": chapter.found_by, "pieces": [str(piece)], "seed": seed, "only": [list(only)],
         "megabytes": memory_mb, "whole": whole, "tick_s": tick_s, "earlier": earlier,
-        "skips_breakpoints": skips_breakpoints,
+        "skips_breakpoints": skips_breakpoints, "checkpoint": checkpoint, "optional": optional,
     }  # fmt: skip
     empty = unchecked(chapter, piece, seed)
     try:

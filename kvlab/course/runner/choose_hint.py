@@ -13,7 +13,9 @@ from typing import TypeGuard
 
 from kvlab.course.chapters import Chapter, ExerciseHint, read_toml
 from kvlab.course.exercise_interface import Exercise
-from kvlab.course.verdict import Check, PieceVerdict
+from kvlab.course.milestone_text import current_milestone
+from kvlab.course.mydb.task import Milestone
+from kvlab.course.verdict import PieceVerdict
 from kvlab.course.verdict_text import in_parts
 from kvlab.errors import UserError
 
@@ -53,16 +55,16 @@ def hints_for(of: Exercise, verdict: PieceVerdict | None) -> list[ExerciseHint]:
     ]
 
 
-def check_to_help_with(verdict: PieceVerdict) -> Check:
-    """Return the check of mydb whose tips fit: the first that fails. Raises UserError if there is none."""
+def milestone_to_help_with(verdict: PieceVerdict) -> Milestone:
+    """Return the milestone whose tips fit: the first that fails. Raises UserError if there is none."""
     if (problem := verdict.problem) is not None:
         first_line = problem.got.partition("\n")[0]
         raise UserError(f"no check could run, so no tip fits yet. {problem.place}: {first_line}")
-    if verdict.first is None:
+    if (milestone := current_milestone(verdict)) is None:
         raise UserError(
             f"no check fails, so you need no tip. `kvlab check {verdict.chapter}` says what's next"
         )
-    return verdict.first
+    return milestone
 
 
 def _functions_by_check(chapter: Chapter) -> dict[str, list[str]]:

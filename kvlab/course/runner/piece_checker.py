@@ -50,7 +50,16 @@ from kvlab.course.runner import (
 from kvlab.course.runner.failed_function import failed_function_line
 from kvlab.course.runner.silent_mistakes import shared, uncalled
 from kvlab.course.runner.tampering import TamperCheck
-from kvlab.course.verdict import CallLogKind, Check, CheckOutcome, Ending, Failure, Key, PieceVerdict
+from kvlab.course.verdict import (
+    CallLogKind,
+    Check,
+    CheckOutcome,
+    Checkpoint,
+    Ending,
+    Failure,
+    Key,
+    PieceVerdict,
+)
 from kvlab.script.debugger import design_breakpoints
 from kvlab.text.textfile import read_text
 from kvlab.usercode import load_file
@@ -98,6 +107,8 @@ class Job(msgspec.Struct, kw_only=True):
     """Shrink counterexamples at all."""
     earlier: str = ""
     """For mydb: the text that the piece has begun as."""
+    checkpoint: Checkpoint | None = None
+    optional: bool = True
     skips_breakpoints: bool = False
     tick_s: float = TICK_S
 
@@ -454,6 +465,8 @@ def _do(job: Job) -> None:
                         whole=job.whole,
                         report=write,
                         earlier=job.earlier,
+                        checkpoint=job.checkpoint,
+                        optional=job.optional,
                     )
                 )
             else:

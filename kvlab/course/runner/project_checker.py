@@ -13,13 +13,15 @@ from pathlib import Path
 from msgspec.structs import asdict, replace
 
 from kvlab.course.exercise_interface import ProjectExercise, unchecked
+from kvlab.course.mydb.milestones import with_checkpoint, with_milestones
+from kvlab.course.mydb.task import Task
 from kvlab.course.pieces import loader
 from kvlab.course.projects.metrics import figures
-from kvlab.course.projects.run_checks import run_checks
+from kvlab.course.projects.run_checks import MilestoneRunner, cluster_of, run_checks
 from kvlab.course.runner import restrictions
 from kvlab.course.runner.tampering import TamperCheck
-from kvlab.course.verdict import Check, CheckOutcome, PieceVerdict
-from kvlab.text.textfile import pinned
+from kvlab.course.verdict import Check, CheckOutcome, Checkpoint, PieceVerdict
+from kvlab.text.textfile import pinned, read_text
 from kvlab.usercode.load_file import PieceError
 
 
@@ -33,10 +35,13 @@ def grade_project(
     fenced: bool = True,
     report: Callable[[Check], None] = lambda _: None,
     earlier: str = "",
+    checkpoint: Checkpoint | None = None,
+    optional: bool = True,
 ) -> PieceVerdict:
     """Check a piece in this process. `whole`: go on after the first failure, and measure the design.
 
-    `earlier`: as in `run_checks`.
+    `earlier`: as in `run_checks`. For all checks of mydb, `report` gets the result of each milestone.
+    `optional`: also run the milestone that has no points.
     """
     begun, judges, verdict = time.perf_counter(), TamperCheck(), unchecked(of, piece, seed)
     if fenced:
@@ -45,8 +50,15 @@ def grade_project(
     with pinned(filter(Path.is_file, [piece])), watched:
         try:
             restrictions.check_imports(of, piece)
+            passing = checkpoint.text if checkpoint else ""
+            task = of.project if isinstance(of.project, Task) and not only else None
+            if task is None:
+                results = _climb(of, piece, seed, only, whole, earlier, passing)
+            else:
+                runner = MilestoneRunner(task, piece, cluster_of(task, piece, seed), seed, earlier, passing)
+                results = runner.run_all(whole=whole, optional=optional)
             checks = []
-            for check in _climb(of, piece, seed, only, whole, earlier):
+            for check in results:
                 if check.outcome is not CheckOutcome.NOT_TRIED:  # otherwise, none of the piece has run
                     judges.check(piece)
                 checks.append(check)
@@ -55,6 +67,11 @@ def grade_project(
             found = figures(of.project, piece, seed) if is_measured else None
             measured = asdict(found) if found else {}
             verdict = replace(verdict, checks=tuple(checks), idea=of.idea, measured=measured)
+            if task is not None:
+                verdict = with_milestones(verdict, task, checks)
+                if checkpoint is not None:
+                    began_as = earlier or task.starter_text
+                    verdict = with_checkpoint(verdict, task, checkpoint, read_text(piece), began_as)
         except PieceError as error:
             verdict = replace(verdict, problem=loader.failure_of(error))
     if verdict.count and not only and not verdict.stopped_early:  # the fence would hide the starter
@@ -79,11 +96,11 @@ def _is_like_starter(of: ProjectExercise, verdict: PieceVerdict) -> bool:
 
 
 def _climb(
-    of: ProjectExercise, piece: Path, seed: int, only: Sequence[str], whole: bool, earlier: str
+    of: ProjectExercise, piece: Path, seed: int, only: Sequence[str], whole: bool, earlier: str, passing: str
 ) -> Iterator[Check]:
     """Only the run of the first failure is made small, because that takes seconds."""
     left = {spec.name: spec.rule for spec in of.project.checks if not only or spec.name in only}
-    for check in run_checks(of.project, piece, seed, only=[*left], earlier=earlier):
+    for check in run_checks(of.project, piece, seed, only=[*left], earlier=earlier, passing=passing):
         del left[check.name]
         yield check
         if not check.passed:

@@ -17,6 +17,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from kvlab.course.exercise_interface import Exercise
+from kvlab.course.mydb import checkpoints
 from kvlab.course.mydb.starting_file import earlier_text
 from kvlab.course.runner.child_process import GraderProcess, PieceGone, Report, check_piece, ignore
 from kvlab.course.verdict import Check, PieceVerdict
@@ -75,7 +76,13 @@ class PieceWatcher:
             version = self.workspace.version(self.chapter)
             earlier = earlier_text(self.workspace, self.chapter)
             verdict = check_piece(
-                self.chapter, self.piece, whole=whole, process=process, report=meanwhile, earlier=earlier
+                self.chapter,
+                self.piece,
+                whole=whole,
+                process=process,
+                report=meanwhile,
+                earlier=earlier,
+                checkpoint=checkpoints.load(self.workspace, self.chapter),
             )
         except (PieceGone, FileNotFoundError):  # some editors remove the file for a moment
             self._saves.new = True
@@ -87,6 +94,7 @@ class PieceWatcher:
             return None
         if verdict.is_grade:
             self.workspace.note_checked(self.chapter, version, verdict.passed)
+            checkpoints.save(self.workspace, self.chapter, verdict)
         return verdict
 
     def _start_next(self) -> None:

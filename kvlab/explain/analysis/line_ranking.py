@@ -33,6 +33,8 @@ SAME_FUNCTION, SAME_BLOCK = 0.3, 0.2
 """What each line that we have from there already adds."""
 MOVED, IN_THE_STARTER = 0.5, 0.25
 """The parts of UNCHANGED for a line from another function, and for one that may have been wrong all along."""
+HAS_PASSED = 0.75
+"""The part of UNCHANGED for a line of this chapter that was there at the last new milestone."""
 DEAD_STORE, DEAD_STORE_DISTANCE = 3.0, 6.0
 """What it takes off the cost if a statement throws a value away, and its distance outside of the slice."""
 LOSS = 3.0
@@ -67,6 +69,8 @@ class Earlier(NamedTuple):
     """It's the starter of a case, so an old line is as likely to be wrong as a new one."""
     starter: str = ""
     """The exercise's own first file. The long account shows the variables that the reader adds to it."""
+    passing: str = ""
+    """The file at the reader's last new milestone."""
 
 
 NO_EARLIER_FILE = Earlier()
@@ -126,21 +130,30 @@ def ranked(
 
 
 def familiarity_of(source: SourceIndex, earlier: Earlier) -> dict[SourceStatement, float]:
-    """Return 1 for each statement of the earlier file, less if it has moved, and 0 for a new one."""
+    """Return 1 for each statement of the earlier file, 0 for a new one, and less than 1 for the others."""
+    found = _compared(source, earlier.text, earlier.has_the_bug)
+    if earlier.passing:
+        recent = _compared(source, earlier.passing, has_the_bug=False)
+        if any(value < 1 for value in recent.values()):
+            found = {one: HAS_PASSED * recent[one] + (1 - HAS_PASSED) * found[one] for one in found}
+    has_nothing_new = all(value == 1 for statement, value in found.items() if statement.function)
+    return dict.fromkeys(found, IN_THE_STARTER) if has_nothing_new else found
+
+
+def _compared(source: SourceIndex, text: str, has_the_bug: bool) -> dict[SourceStatement, float]:
+    """Return 1 for each statement that this text has too, less if it has moved, and 0 for a new one."""
     try:
-        before = index_of(earlier.text).statements
+        before = index_of(text).statements
     except (SyntaxError, ValueError, RecursionError):
         before = []  # that file may be unfinished. Then all lines count as new
     places, codes = {(_function_name(one), _code(one)) for one in before}, {*map(_code, before)}
 
     def familiarity(statement: SourceStatement) -> float:
         if (_function_name(statement), _code(statement)) in places:
-            return IN_THE_STARTER if earlier.has_the_bug else 1
-        return MOVED if _code(statement) in codes and not earlier.has_the_bug else 0
+            return IN_THE_STARTER if has_the_bug else 1
+        return MOVED if _code(statement) in codes and not has_the_bug else 0
 
-    found = {statement: familiarity(statement) for statement in source.statements}
-    has_nothing_new = all(value == 1 for statement, value in found.items() if statement.function)
-    return dict.fromkeys(found, IN_THE_STARTER) if has_nothing_new else found
+    return {statement: familiarity(statement) for statement in source.statements}
 
 
 def block_of(execution: Execution) -> NodeStep:

@@ -63,6 +63,10 @@ def words_for(violation: v.Violation) -> Words:
         case v.WrongCas(old=old, current=current):
             got = f"A card can pay twice: {node} paid from {_values(old)}, but {key} had {_values(current)}"
             return Words(got, "`cas` returns False")
+        case v.WrongCopy(is_a_hint=True, expected=expected, waited_ms=waited_ms):
+            got = f"{_after(waited_ms)}kvlab finds no {_values(expected)} for {key} on {node}"
+            where = "in `self.store` or in a table of hints"
+            return Words(got, f"{_values(expected)} on {node}, {where}", f", {where}")
         case v.WrongCopy(found=found, expected=expected, waited_ms=waited_ms):
             got = f"{_after(waited_ms)}{node} has {_values(found)} in store[{short(violation.key, KEY_MAX)}]"
             return Words(
@@ -76,6 +80,9 @@ def words_for(violation: v.Violation) -> Words:
         case v.WrongKeyCount(found=number, expected=wanted):
             got = f"{node} has {number} {'key' if number == 1 else 'keys'} in `self.store`"
             return Words(got, f"{wanted} in `self.store` of {node}", f", instead of {wanted}")
+        case v.Leftovers(copy_in=where, waited_ms=waited_ms) if where:
+            got = f"{_after(waited_ms)}{node} still has a copy of {key} in {where}"
+            return Words(got, f"no copy on {node}", ", although it isn't one of its replicas")
         case v.Leftovers(count=count, waited_ms=waited_ms):
             carts = f"{count} carts that are gone, such as {key}" if count > 1 else f"{key}, which is gone"
             got = f"{_after(waited_ms)}{node} still has something on its disk about {carts}"

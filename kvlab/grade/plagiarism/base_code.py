@@ -6,6 +6,8 @@ from collections.abc import Iterable, Iterator, Sequence
 from functools import cache
 
 from kvlab.course.exercise_interface import Exercise, ProjectExercise
+from kvlab.course.mydb.solutions import solution_text
+from kvlab.course.mydb.task import Task
 from kvlab.course.projects.project import MYDB_STEPS
 from kvlab.design.examples import AFTER_CHAPTER, EXAMPLES, example
 from kvlab.grade.plagiarism.tokens import token_sequences
@@ -22,7 +24,9 @@ def starter_hashes(of: Exercise) -> set[int]:
 
 
 def tip_hashes(of: Exercise) -> set[int]:
-    """Return the k-grams of the code in the tips."""
+    """Return the k-grams of the code in the tips. Those of mydb are diffs, which add up to our files."""
+    if isinstance(of, ProjectExercise) and isinstance(task := of.project, Task):
+        return _hashes_of(solution_text(task.step, done + 1) for done in range(len(task.milestones)))
     return _hashes_of(code for tip in of.hints for code in _code_blocks(tip.text))
 
 

@@ -160,7 +160,10 @@ class _Layout:
     def _code(self, code: Code, width: int) -> Iterator[Text]:
         if code.title:
             yield from self.rows(said(code.title, "dim"), width)
-        if code.language != "python":
+        if code.language == "diff":
+            colors = {"+": "green", "-": "red"}
+            lines = [Text.assemble((line, colors.get(line[:1], ""))) for line in code.text.splitlines()]
+        elif code.language != "python":
             lines = [Text(line) for line in fitted(code.text.splitlines(), width - 2)]
         elif self._theme.color:
             lines = list(_highlighted(code.text).split("\n"))

@@ -16,7 +16,7 @@ from kvlab import stages
 from kvlab.course.chapters import LEVEL, Chapter, chapters
 from kvlab.course.curriculum import Step, Stop, Track, steps_of
 from kvlab.course.exercise_interface import our_cases, our_projects
-from kvlab.course.mydb.checks import STEPS
+from kvlab.course.mydb.checks import MODULES
 from kvlab.course.mydb.task import Task, task
 from kvlab.course.projects.project import MYDB, MYDB_STEPS
 from kvlab.script.find_demos import chapters_folder
@@ -35,10 +35,10 @@ def _table(*rows: tuple[str, ...]) -> str:
 
 def _task_links(of: Task, here: Path) -> tuple[str, str, str]:
     """Return the links to a step's task, its checks and our solution."""
-    checks = Path(inspect.getfile(STEPS[of.step]))
+    first, *more = (Path(inspect.getfile(module)) for module in MODULES[of.step])
     return (
         _link("the task", of.path, here),
-        _link("the checks", checks.parent if checks.name == "__init__.py" else checks, here),
+        _link("the checks", first.parent if more else first, here),
         _link("our solution", of.solution_file, here),
     )
 

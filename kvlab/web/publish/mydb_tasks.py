@@ -2,24 +2,55 @@
 
 from __future__ import annotations
 
+import re
+from collections.abc import Callable
+from html import escape
 from typing import Any
 
 from markdown_it import MarkdownIt
 
-from kvlab.course.mydb.task import Task
+from kvlab.course.milestone_text import OPTIONAL
+from kvlab.course.mydb.task import Milestone, Task
 from kvlab.course.projects.project import CheckKind
 
-_html = MarkdownIt("commonmark", {"html": False}).enable("table").render
+_html: Callable[[str], str] = MarkdownIt("commonmark", {"html": False}).enable("table").render
+_DIFF_TAGS = {"+": "ins", "-": "del"}
 
 
 def task_for_page(task: Task) -> dict[str, Any]:
-    """Return what mydb-exercise.js needs besides `about`. Each check has its own tips."""
-    checks = [
-        {
-            "name": check.name,
-            "isFuzzer": check.trial is CheckKind.RANDOM,
-            "tips": [{"title": tip.title, "html": _html(tip.text)} for tip in task.tips(check.name)],
-        }
-        for check in task.checks
-    ]
-    return {"task": _html(f"{task.letter}\n\n{task.fine_print}"), "checks": checks, "hints": []}
+    """Return what mydb-exercise.js needs besides `about`. Each milestone has a square, and its own tips."""
+    return {
+        "task": _html(f"{task.letter}\n\n{task.fine_print}"),
+        "rules": [milestone.rule for milestone in task.required],
+        "milestones": [_milestone(task, milestone) for milestone in task.milestones],
+        "hints": [],
+    }
+
+
+def _milestone(task: Task, milestone: Milestone) -> dict[str, Any]:
+    number = task.milestones.index(milestone) + 1
+    return {
+        "name": milestone.name,
+        "check": milestone.check,
+        "label": f"Milestone {number} of {len(task.required)}" if milestone.check else OPTIONAL,
+        "html": _html(f"**{milestone.rule}**") + _example(milestone.example) + _html(milestone.api),
+        "isFuzzer": task.check_of(milestone).trial is CheckKind.RANDOM,
+        "tips": [{"title": tip.title, "html": _tip(tip.text)} for tip in task.tips(milestone.name)],
+    }
+
+
+def _example(text: str) -> str:
+    """A phone has no room for columns. So what stands after a gap is bold instead."""
+    rows = [re.sub(r"(?<=\S)  +(.+)", r" <b>\1</b>", escape(row)) for row in text.splitlines()]
+    rows = [re.sub(r"`(.+?)`", r"<code>\1</code>", row) for row in rows]
+    return f'<p class="kv-example">{"<br>".join(rows)}</p>' if rows else ""
+
+
+def _tip(text: str) -> str:
+    """The stylesheet draws the signs of a diff, so they stay behind when a reader copies its lines."""
+    words, _, diff = text.partition("```diff\n")
+    rows = []
+    for row in diff.removesuffix("```").splitlines():
+        tag = _DIFF_TAGS.get(row[:1], "span")
+        rows.append(f"<{tag}>{escape(row[1:])}\n</{tag}>")
+    return _html(words) + (f'<pre class="kv-diff"><code>{"".join(rows)}</code></pre>' if rows else "")

@@ -18,6 +18,8 @@ from kvlab.course import workspace
 from kvlab.course.chapters import chapter
 from kvlab.course.curriculum import OWN_DESIGN, Track
 from kvlab.course.exercise_interface import exercise, mydb
+from kvlab.course.mydb import checkpoints
+from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.progress import user_state
 from kvlab.lab.app import LabApp
 from kvlab.lab.book.base_page import BookPage
@@ -569,7 +571,24 @@ def test_save_of_your_database_leads_to_its_failure_its_tips_and_a_fresh_start(t
         await shows(pilot, app, "Watch the bad day", "mydb_1.1.bak")
 
     book(build, 1, "exercise")
-    assert mine.hints_seen(of.key, of.check_names[0]) == 1
+    assert mine.hints_seen(of.key, of.project.milestones[0]) == 1
+
+
+@pytest.mark.processes
+def test_page_shows_one_milestone_at_a_time_and_says_when_one_breaks(tmp_path, monkeypatch):
+    monkeypatch.chdir((mine := workspace.begin(tmp_path / "kv")).folder)
+    of = mydb(1)
+
+    async def build(pilot, app):
+        await shows(pilot, app, "Milestone 1 of 9", "Ann saves her cart")
+        await until(pilot, app, lambda: bool(checkpoints.load(mine, of).text), "the check of the starter")
+        mine.piece(of).write_text(solution_text(1, 2))
+        await shows(pilot, app, "✓ ✓ ✓ ● ○", "milestone 4 of 9 is next", "Next: A full server")
+        assert "Watch it go wrong" not in text(app)
+        mine.piece(of).write_text(solution_text(1, 1))
+        await shows(pilot, app, "✓ ✗ ○", "has passed before", "Watch it go wrong")
+
+    book(build, 1, "exercise")
 
 
 @pytest.mark.processes
@@ -583,7 +602,7 @@ def test_first_save_never_shows_the_verdict_of_the_starter(tmp_path, monkeypatch
         monkeypatch.setattr(MydbPage, "poll", lambda page: None)  # the page is drawn before it looks again
         mine.piece(mydb(1)).write_text(mydb(1).project.solution_file.read_text())
         await pilot.resize_terminal(81, 24)
-        await shows(pilot, app, "Checking ... 0 of 5 done")
+        await shows(pilot, app, "○ ○ ○ ○ ○ ○ ○ ○ ○", "Checking ...")
 
     book(build, 1, "exercise")
 
@@ -604,7 +623,7 @@ def test_debugger_in_the_book_shows_each_save_and_enter_leads_back(tmp_path, mon
         await pilot.press("escape")
         piece = mine.piece(mydb(1))
         piece.write_text(right.replace("pop(0)", "pop(1)"))
-        await shows(pilot, app, "Watch it go wrong")
+        await shows(pilot, app, "milestone 5 of 9")
         await pilot.press("w")
         await shows(pilot, app, "Next marked line", "pop(1)")
         piece.write_text(right.replace("pop(0)", "pop(-2)"))

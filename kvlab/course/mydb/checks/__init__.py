@@ -1,4 +1,4 @@
-"""What each check does: a function with the check's name, in the file of its chapter."""
+"""What each milestone does: a function with its name, in the file of its chapter."""
 
 from __future__ import annotations
 
@@ -7,41 +7,62 @@ from msgspec.structs import replace
 from kvlab.course.mydb.checks import (
     cap,
     clocks,
+    dots,
     gossip,
+    handoff,
     hashmap,
-    lifecycle,
     merkle,
     quorum,
+    repair_traffic,
     replication,
     ring,
     sloppy,
+    tree_search,
 )
-from kvlab.course.mydb.harness import Harness
-from kvlab.course.mydb.task import EARLIER
+from kvlab.course.mydb.checks.lifecycle import deletes, disk_replacement, membership
+from kvlab.course.mydb.harness import CheckFunction, Harness
+from kvlab.course.mydb.task import EARLIER, Milestone
 from kvlab.course.projects.fuzz_checks import random_runs
 from kvlab.course.projects.harness import CheckFailed, Visit
 from kvlab.course.projects.project import CheckKind, CheckSpec
 
-_IN_ORDER = (hashmap, cap, ring, replication, quorum, clocks, gossip, sloppy, merkle, lifecycle)
-STEPS = dict(enumerate(_IN_ORDER, start=1))
+MODULES = {
+    1: [hashmap],
+    2: [cap],
+    3: [ring],
+    4: [replication],
+    5: [quorum],
+    6: [clocks, dots],
+    7: [gossip],
+    8: [sloppy, handoff],
+    9: [merkle, repair_traffic, tree_search],
+    10: [disk_replacement, membership, deletes],
+}
+"""Where the functions of each step are."""
 
 
-def run_check(harness: Harness, check: CheckSpec, *, shrinks: bool) -> None:
+def run_milestone(harness: Harness, milestone: Milestone, *, shrinks: bool) -> None:
     """Raises CheckFailed."""
+    check = harness.task.check_of(milestone)
     if check.trial is CheckKind.RANDOM:
         _fuzz(harness, check, shrinks)
-    elif check.name == EARLIER:
+    elif milestone.name == EARLIER:
         _run_earlier_checks(harness)
     else:
-        getattr(STEPS[harness.task.step], check.name)(harness)
+        _function(harness.task.step, milestone.name)(harness)
+
+
+def _function(step: int, name: str) -> CheckFunction:
+    functions: list[CheckFunction] = [getattr(one, name) for one in MODULES[step] if hasattr(one, name)]
+    return functions[0]
 
 
 def _run_earlier_checks(harness: Harness) -> None:
-    for chapter, check in harness.task.earlier:
+    for chapter, milestone in harness.task.earlier:
         try:
-            getattr(STEPS[chapter], check.name)(harness)
+            _function(chapter, milestone.name)(harness)
         except CheckFailed as complaint:
-            complaint.earlier_check = chapter, check.rule
+            complaint.earlier_check = chapter, milestone.rule
             raise
         harness.measurement = None  # only one that fails is news
 

@@ -17,6 +17,7 @@ from kvlab.course.mydb.harness import (
     side_condition,
     to_do,
 )
+from kvlab.course.projects.harness import GROCERIES
 from kvlab.course.projects.project import Promise
 from kvlab.explain import violation as v
 
@@ -34,8 +35,20 @@ def chosen_promise(harness: Harness) -> Promise:
     return chosen[0]
 
 
+@rule_forbids(v.WrongRead)
+def has_no_limit(harness: Harness) -> None:
+    carts = harness.carts(CARTS_MAX + 1)
+    with harness.cluster() as run:
+        run.say(f"Customers save {len(carts)} carts at n1, and open them again. There is no limit now.")
+        for cart, value in zip(carts, cycle(GROCERIES)):
+            run.put(value, "n1", cart)
+            run.expect_stored(["n1"], value, key=cart)
+        for cart, value in zip(carts, cycle(GROCERIES)):
+            run.expect_read("n1", value, key=cart)
+
+
 @rule_forbids(v.WrongCopy)
-def copies_to_all(harness: Harness) -> None:
+def copies_each_write(harness: Harness) -> None:
     carts = [CART, *harness.carts(CARTS_MAX + 1)]
     with harness.cluster() as run:
         run.say("On a good day, customers write at each server.")
@@ -78,7 +91,24 @@ def keeps_its_promise_in_a_cut(harness: Harness) -> None:
 
 
 @rule_forbids(v.WrongCopy, v.NoAnswer)
-def recovers_after_a_cut(harness: Harness) -> None:
+def catches_up_after_a_cut(harness: Harness) -> None:
+    is_a_shop = chosen_promise(harness) == SHOP
+    for value, cut_ms in (("milk", 0), (EMPTY, 1000 * OUTAGE_S)):
+        with harness.cluster() as run:
+            run.say(f"n3 is cut off, while Ann saves {value or 'an empty cart'} at n1. The cut heals.")
+            with run.cut_off("n3"):
+                run.try_put(value, "n1")
+                run.wait(cut_ms)
+            if is_a_shop:
+                run.expect_stored(run.nodes, value, within_ms=1000 * AGREE_S)
+            else:
+                _expect_an_open_bank(run)
+    if is_a_shop:
+        _miss_many_carts(harness)
+
+
+@rule_forbids(v.WrongCopy)
+def keeps_the_latest_write(harness: Harness) -> None:
     for alone, other in _sides(harness):
         with harness.cluster() as run:
             _stock(run, alone)
@@ -92,8 +122,6 @@ def recovers_after_a_cut(harness: Harness) -> None:
                 _expect_recovery(harness, run, first)
     if chosen_promise(harness) == SHOP:
         _write_on_three_sides(harness)
-        _miss_many_carts(harness)
-        _write_during_the_recovery(harness)
 
 
 def _write_on_three_sides(harness: Harness) -> None:
@@ -110,7 +138,10 @@ def _write_on_three_sides(harness: Harness) -> None:
             run.expect_stored(run.nodes, latest, within_ms=1000 * AGREE_S)
 
 
-def _write_during_the_recovery(harness: Harness) -> None:
+@rule_forbids(v.WrongCopy)
+def delivers_a_write_during_the_recovery(harness: Harness) -> None:
+    if chosen_promise(harness) == BANK:
+        return
     with harness.cluster() as run:
         run.say("n2 is dead, and n3 misses Ann's milk.")
         run.kill("n2")
@@ -211,13 +242,17 @@ def _expect_recovery(harness: Harness, run: Run, first: str) -> None:
         run.expect_stored(run.nodes, "bread", within_ms=1000 * AGREE_S)
         run.expect_stored(run.nodes, "milk", key=_own_cart(first), within_ms=1000 * AGREE_S)
     else:
-        run.wait(1000 * AGREE_S)
-        for node in run.nodes:
-            run.get(node)
-        run.do(f"check {BANK}")
+        _expect_an_open_bank(run)
     run.put("milk", first)
     with side_condition():
         run.expect_stored(run.nodes, "milk")
+
+
+def _expect_an_open_bank(run: Run) -> None:
+    run.wait(1000 * AGREE_S)
+    for node in run.nodes:
+        run.get(node)
+    run.do(f"check {BANK}")
 
 
 def _expect_one_order(run: Run) -> None:

@@ -17,7 +17,7 @@ from kvlab.course.mydb.check_thresholds import (
     REPAIR_S,
     SKEW_S,
 )
-from kvlab.course.mydb.harness import CART, Harness, Run, Sample, rule_forbids, to_do
+from kvlab.course.mydb.harness import CART, Harness, Run, Sample, rule_forbids, side_condition, to_do
 from kvlab.course.projects.traffic import recording
 from kvlab.course.verdict import Measurement
 from kvlab.errors import Outcome
@@ -29,11 +29,22 @@ WATCH_MS = 1000 * (NOTICE_S + 1)
 
 
 @rule_forbids(v.WrongBelief)
-def knows_the_living(harness: Harness) -> None:
+def believes_in_the_living(harness: Harness) -> None:
     _require_the_mark(harness)
     with harness.cluster() as run:
-        run.say("All servers run, and no customer comes.")
-        expect_steady(run)
+        _watch_a_quiet_day(run)
+
+
+def _watch_a_quiet_day(run: Run) -> None:
+    run.say("All servers run, and no customer comes.")
+    expect_steady(run)
+
+
+@rule_forbids(v.WrongBelief)
+def ignores_a_clock_jump(harness: Harness) -> None:
+    _require_the_mark(harness)
+    with harness.cluster() as run:
+        _watch_a_quiet_day(run)
         run.say("All servers run, but the clock of n2 jumps ahead.")
         run.do(f"skew n2 +{SKEW_S}s")
         expect_steady(run, for_ms=1000)
@@ -43,14 +54,26 @@ def knows_the_living(harness: Harness) -> None:
         run.expect_right_beliefs(about=["n3"])
 
 
-def notices_a_death(harness: Harness) -> None:
+def notices_one_death(harness: Harness) -> None:
     _require_the_mark(harness)
     with harness.cluster() as run:
-        run.wait(1000)
-        run.say("n1 dies. The others still have its last heartbeat.")
-        run.kill("n1")
-        took_s = _time_to_settle(run, dead=["n1"])
-        expect_steady(run, dead=["n1"], for_ms=2000)
+        took = _notice_the_first_death(run)
+    harness.measurement = took
+
+
+def _notice_the_first_death(run: Run) -> Measurement:
+    run.wait(1000)
+    run.say("n1 dies, and no customer comes.")
+    run.kill("n1")
+    took_s = _time_to_settle(run, dead=["n1"])
+    expect_steady(run, dead=["n1"], for_ms=2000)
+    return Measurement("the time until all know of a death", took_s, NOTICE_S, "s")
+
+
+def remembers_a_death(harness: Harness) -> None:
+    _require_the_mark(harness)
+    with harness.cluster() as run:
+        took = _notice_the_first_death(run)
         expect_steady(run, dead=["n1"], for_ms=1000 * (OUTAGE_S - NOTICE_S), about=["n1"])
         run.say("n1 is still dead. Now n5 dies too, and the clock of n2 jumps back.")
         run.kill("n5")
@@ -62,27 +85,51 @@ def notices_a_death(harness: Harness) -> None:
         run.say("All servers but n3 are dead.")
         run.kill("n2", "n4")
         run.settle(dead=["n1", "n2", "n4", "n5"])
+    harness.measurement = took
+
+
+def notices_a_death_among_many(harness: Harness) -> None:
+    _require_the_mark(harness)
     with harness.cluster(MANY_SERVERS) as run:
         run.wait(1000)
         run.say(f"One of {MANY_SERVERS} servers dies.")
         run.kill("n2")
         run.settle(about=["n2"], within_s=NOTICE_AMONG_MANY_S)
-    harness.measurement = Measurement("the time until all know of a death", took_s, NOTICE_S, "s")
 
 
-def notices_a_return(harness: Harness) -> None:
+def notices_a_healed_cut(harness: Harness) -> None:
     _require_the_mark(harness)
     with harness.cluster() as run:
-        run.say("n3 runs for a while, dies, and starts again.")
-        run.wait(WATCH_MS)  # a heartbeat that begins at 0 again needs as long to catch up
-        run.kill("n3")
-        run.settle(dead=["n3"])
-        run.restart("n3")
-        took_s = _time_to_settle(run)
-        run.say("n1 and n2 are cut off, until each side believes that the other is dead. The cut heals.")
-        with run.cut_off("n1", "n2"):
-            run.wait(1000 * NOTICE_S)
-        took_s = max(took_s, _time_to_settle(run))
+        run.wait(1000)
+        _time_to_notice_a_heal(run)
+
+
+def notices_a_restart(harness: Harness) -> None:
+    _require_the_mark(harness)
+    with harness.cluster() as run:
+        _time_to_notice_a_restart(run)
+
+
+def _time_to_notice_a_heal(run: Run) -> float:
+    run.say("n1 and n2 are cut off, until each side believes that the other is dead. The cut heals.")
+    with run.cut_off("n1", "n2"):
+        run.wait(1000 * NOTICE_S)
+    return _time_to_settle(run)
+
+
+def _time_to_notice_a_restart(run: Run) -> float:
+    run.say("n3 runs for a while, dies, and starts again.")
+    run.wait(WATCH_MS)  # a heartbeat that begins at 0 again needs as long to catch up
+    run.kill("n3")
+    run.settle(dead=["n3"])
+    run.restart("n3")
+    return _time_to_settle(run)
+
+
+def notices_a_late_return(harness: Harness) -> None:
+    _require_the_mark(harness)
+    with harness.cluster() as run:
+        took_s = max(_time_to_notice_a_restart(run), _time_to_notice_a_heal(run))
         run.say(f"For {OUTAGE_S} s, n3 is dead, and n1 and n2 are cut off. Then the cut heals.")
         run.kill("n3")
         with run.cut_off("n1", "n2"):
@@ -102,12 +149,23 @@ def notices_a_return(harness: Harness) -> None:
 
 
 @rule_forbids(v.WrongBelief)
-def hears_around_a_cut_cable(harness: Harness) -> None:
+def hears_through_others(harness: Harness) -> None:
     _require_the_mark(harness)
     with harness.cluster() as run:
-        run.say("The cable between n1 and n2 is cut. Both still reach the other three.")
-        run.cut_cable("n1", "n2")
-        expect_steady(run)
+        _watch_a_cut_cable(run)
+
+
+def _watch_a_cut_cable(run: Run) -> None:
+    run.say("The cable between n1 and n2 is cut. Both still reach the other three.")
+    run.cut_cable("n1", "n2")
+    expect_steady(run)
+
+
+@rule_forbids(v.WrongBelief)
+def hears_around_any_cable(harness: Harness) -> None:
+    _require_the_mark(harness)
+    with harness.cluster() as run:
+        _watch_a_cut_cable(run)
         for other in run.nodes[2:]:  # a design with fixed partners needs one of these
             run.say(f"Now only the cable between n1 and {other} is cut.")
             run.do("heal")
@@ -137,13 +195,58 @@ def _compare_counts(harness: Harness, what: str, few: float, many: float, sample
     harness.measured(Measurement(what, many, round(GROWTH * few, 1), "messages", bars), "messages", sample)
 
 
-@rule_forbids(v.NoRefusal, v.TooSlow)
-def refuses_at_once(harness: Harness) -> None:
+@rule_forbids(v.WrongReplicas, v.WrongCopy)
+def keeps_its_replicas(harness: Harness) -> None:
+    with harness.cluster() as run:
+        a, b, c, x, y = _lose_two_replicas(run)
+        run.try_put("bread", x)
+        run.wait()
+        if run.stored(x) or run.stored(y):  # only that is forbidden, but the marked method may show why
+            (named,) = run.placement([CART], at=x)
+            if x in named or y in named:
+                wrong = v.WrongReplicas(key=CART, node=x, found=tuple(named), expected=(a, b, c))
+                raise run.wrong(wrong, f"replicas {CART} = {a} {b} {c}")
+        run.expect_stored([x, y], within_ms=0)
+
+
+def _lose_two_replicas(run: Run) -> list[str]:
+    """Return all servers, the two dead ones first."""
+    with side_condition():
+        servers = run.places()
+    run.say("Two of the cart's replicas have been dead for a while. Ann must get a clear answer.")
+    run.kill(*servers[:2])
+    run.settle(dead=servers[:2])
+    return servers
+
+
+@rule_forbids(v.NoRefusal, v.TooSlow, v.WrongCopy)
+def refuses_a_write(harness: Harness) -> None:
+    with harness.cluster() as run:
+        _a, _b, c, x, _y = _lose_two_replicas(run)
+        for via in (x, c):
+            expect_refused_write(run, via)
+    with side_condition(), harness.cluster() as run:
+        run.say("Only one replica has been dead for a while. That's no reason to refuse a write.")
+        run.kill(c)
+        run.settle(dead=[c])
+        run.put("milk", x)
+
+
+@rule_forbids(v.NoAnswer)
+def serves_with_two_replicas(harness: Harness) -> None:
     with harness.cluster() as run:
         a, b, c, x, y = run.places()
-        run.say("Two of the cart's replicas have been dead for a while. Ann must get a clear answer.")
-        run.kill(a, b)
-        run.settle(dead=[a, b])
+        run.say("Three servers have been dead for a while, but only one of them is a replica of the cart.")
+        run.kill(b, x, y)
+        run.settle(dead=[b, x, y])
+        run.put("milk", a)
+        run.expect_read(c, "milk", by="ann")
+
+
+@rule_forbids(v.NoRefusal, v.TooSlow)
+def refuses_a_read(harness: Harness) -> None:
+    with harness.cluster() as run:
+        a, b, c, x, y = _lose_two_replicas(run)
         _expect_refusal(run, x)
         run.say("One of two dead replicas comes back. Two replicas are enough.")
         run.restart(a)
@@ -159,12 +262,6 @@ def refuses_at_once(harness: Harness) -> None:
         run.kill(a)
         run.settle(dead=[a, b, c])
         _expect_refusal(run, y)
-    with harness.cluster() as run:
-        run.say("Three servers have been dead for a while, but only one of them is a replica of the cart.")
-        run.kill(b, x, y)
-        run.settle(dead=[b, x, y])
-        run.put("milk", a)
-        run.expect_read(c, "milk", by="ann")
     with harness.cluster() as run:
         run.say("Two other replicas have been dead for a while.")
         run.kill(a, c)

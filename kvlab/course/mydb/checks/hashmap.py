@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from kvlab.course.mydb.check_thresholds import CARTS_MAX
-from kvlab.course.mydb.harness import EMPTY, ODD, Harness, Run, rule_forbids
+from kvlab.course.mydb.harness import EMPTY, ODD, Harness, Run, rule_forbids, side_condition
 from kvlab.course.projects.budget_checks import on_disk
 from kvlab.course.projects.harness import GROCERIES
 from kvlab.explain import violation as v
@@ -18,24 +18,39 @@ ALIKE = ("cart:12", "cart:1", "cart:1, cart:12", "Cart:1", "cart", "1")
 
 
 @rule_forbids(v.WrongRead)
-def finds_a_cart(harness: Harness) -> None:
+def opens_a_saved_cart(harness: Harness) -> None:
+    with harness.cluster() as run:
+        _save_and_open(run, *harness.carts(1))
+
+
+@rule_forbids(v.WrongRead)
+def finds_none_for_an_unknown_cart(harness: Harness) -> None:
     other, unknown = harness.carts(2)
     with harness.cluster() as run:
-        run.say("Ann and Ben each save a cart. Then each cart is read.")
-        run.put("milk", SERVER)
-        run.expect_read(SERVER, "milk")
-        run.put("eggs", SERVER, other, by="ben")
-        run.put("bread", SERVER)
-        run.expect_read(SERVER, "bread")
-        run.expect_read(SERVER, "eggs", key=other)
-        run.say("Ann takes everything out. Her cart is an empty string now.")
-        run.put(EMPTY, SERVER)
-        run.expect_read(SERVER, EMPTY)
-        run.say("Ben's cart can be any text.")
-        run.put(ODD, SERVER, other, by="ben")
-        run.expect_read(SERVER, ODD, key=other)
+        run.say("Ann opens a cart that was never saved.")
+        run.expect_read(SERVER)
+    with harness.cluster() as run:
+        with side_condition():
+            _save_and_open(run, other)
         run.say("A customer opens a cart that was never saved.")
         run.expect_read(SERVER, key=unknown)
+
+
+def _save_and_open(run: Run, other: str) -> None:
+    run.say("Ann saves her cart, and opens it again.")
+    run.put("milk", SERVER)
+    run.expect_read(SERVER, "milk")
+    run.say("Ben saves another cart, and Ann changes hers.")
+    run.put("eggs", SERVER, other, by="ben")
+    run.put("bread", SERVER)
+    run.expect_read(SERVER, "bread")
+    run.expect_read(SERVER, "eggs", key=other)
+    run.say("Ann takes everything out. Her cart is an empty string now.")
+    run.put(EMPTY, SERVER)
+    run.expect_read(SERVER, EMPTY)
+    run.say("Ben's cart can be any text.")
+    run.put(ODD, SERVER, other, by="ben")
+    run.expect_read(SERVER, ODD, key=other)
 
 
 @rule_forbids(v.WrongCopy)
@@ -52,34 +67,52 @@ def survives_a_restart(harness: Harness) -> None:
         run.expect_read(SERVER, "bread")
 
 
-@rule_forbids(v.WrongKeyCount, v.Leftovers)
-def keeps_to_the_limit(harness: Harness) -> None:
+@rule_forbids(v.WrongKeyCount)
+def makes_room(harness: Harness) -> None:
+    with harness.cluster() as run:
+        _overfill(run, harness.carts(CARTS_MAX + 3))
+
+
+def _overfill(run: Run, carts: Sequence[str]) -> None:
+    run.say(f"Customers save more and more carts, and change each one. {CARTS_MAX} fit.")
+    for count, cart in enumerate(carts, 1):
+        for value in ("milk", "bread"):
+            run.put(value, SERVER, cart)
+            run.expect_stored([SERVER], value, key=cart, within_ms=0)
+            run.do(f"expect keys at {SERVER} = {min(count, CARTS_MAX)}")
+
+
+@rule_forbids(v.WrongEviction)
+def evicts_the_oldest_write(harness: Harness) -> None:
+    _compare(harness, "A fourth cart comes.", "put b, put a, put c, put d, put e")
+    _compare(harness, "A customer changes the oldest cart.", "put a, put b, put c, put a, put d")
+    _compare(harness, "A customer saves the oldest cart as it is.", "put a, put b, put c, repeat a, put d")
+
+
+@rule_forbids(v.WrongEviction)
+def counts_a_read_as_a_use(harness: Harness) -> None:
+    _compare(harness, "A customer reads the oldest cart.", "put a, put b, put c, get a, put d")
+    _compare(harness, "One cart was read often, but long ago.", f"put a, {'get a, ' * 7}put b, put c, put d")
+    _compare(
+        harness, "An empty cart counts too.", "empty a, empty b, put c, get a, put d, put a, put e", ALIKE
+    )
+
+
+@rule_forbids(v.WrongEviction)
+def ignores_a_read_of_nothing(harness: Harness) -> None:
+    _compare(harness, "A customer asks for a missing cart.", "put a, get e, put b, put c, put d, put f")
+    _compare(harness, "An evicted cart comes back.", "put a, put b, put c, put d, get a, put a, put e, put f")
+
+
+@rule_forbids(v.Leftovers, v.WrongRead)
+def forgets_an_evicted_cart(harness: Harness) -> None:
     carts = harness.carts(CARTS_MAX + 3)
     with harness.cluster() as run:
-        run.say(f"Customers save more and more carts, and change each one. {CARTS_MAX} fit.")
-        for count, cart in enumerate(carts, 1):
-            for value in ("milk", "bread"):
-                run.put(value, SERVER, cart)
-                run.expect_stored([SERVER], value, key=cart, within_ms=0)
-                run.do(f"expect keys at {SERVER} = {min(count, CARTS_MAX)}")
+        _overfill(run, carts)
         run.expect_read(SERVER, key=next(cart for cart in carts if not run.stored(SERVER, cart)))
         disk = on_disk(run.shop, NodeName(SERVER))
         if left := [cart for cart in carts if not run.stored(SERVER, cart) and cart.encode() in disk]:
             raise run.wrong(v.Leftovers(key=left[0], node=SERVER, count=len(left)))
-
-
-@rule_forbids(v.WrongEviction)
-def evicts_the_least_recently_used(harness: Harness) -> None:
-    _compare(harness, "A fourth cart comes.", "put b, put a, put c, put d, put e")
-    _compare(harness, "A customer reads the oldest cart.", "put a, put b, put c, get a, put d")
-    _compare(harness, "A customer changes the oldest cart.", "put a, put b, put c, put a, put d")
-    _compare(harness, "A customer saves the oldest cart as it is.", "put a, put b, put c, repeat a, put d")
-    _compare(harness, "A customer asks for a missing cart.", "put a, get e, put b, put c, put d, put f")
-    _compare(harness, "One cart was read often, but long ago.", f"put a, {'get a, ' * 7}put b, put c, put d")
-    _compare(harness, "An evicted cart comes back.", "put a, put b, put c, put d, get a, put a, put e, put f")
-    _compare(
-        harness, "An empty cart counts too.", "empty a, empty b, put c, get a, put d, put a, put e", ALIKE
-    )
 
 
 def remembers_the_order(harness: Harness) -> None:

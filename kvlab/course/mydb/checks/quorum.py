@@ -21,7 +21,7 @@ def in_turn(run: Run, turn: int) -> Iterator[str]:
 
 
 @rule_forbids(v.TooSlow, v.NoAnswer)
-def works_with_a_dead_replica(harness: Harness) -> None:
+def goes_on_with_a_dead_replica(harness: Harness) -> None:
     for turn in TURNS:
         with harness.cluster() as run:
             a, b, _c, x, _y = in_turn(run, turn)
@@ -32,18 +32,16 @@ def works_with_a_dead_replica(harness: Harness) -> None:
                 run.expect_quick()
                 run.expect_read(via, value, by="ann")
                 run.expect_quick()
+
+
+@rule_forbids(v.WrongCopy)
+def still_writes_to_all_three(harness: Harness) -> None:
     with harness.cluster() as run:
-        a, b, c, x, _y = run.places()
-        run.say(f"{a} has just died, and Ann opens a cart that was never saved.")
-        run.kill(a)
-        run.expect_read(x, by="ann")
-        run.expect_quick()
-    with harness.cluster() as run:
-        run.say(f"{b} misses a write, and then {a} dies. So the two answers to a read differ.")
-        _miss(run, b, "milk", via=c)
-        run.kill(a)
-        run.get(x)
-        run.expect_quick()
+        run.say("On a good day, Ann writes. No read follows that could repair a copy.")
+        for cart, place in ((CART, 3), ("cart:1", 0), ("cart:2", 2)):
+            servers = a, b, c, _x, _y = run.places(cart)
+            run.put("milk", servers[place], cart)
+            run.expect_stored([a, b, c], "milk", key=cart)
 
 
 @rule_forbids(v.WrongOutcome)
@@ -59,7 +57,37 @@ def confirms_two_copies(harness: Harness) -> None:
 
 
 @rule_forbids(v.WrongRead)
-def reads_the_newest(harness: Harness) -> None:
+def trusts_no_single_replica(harness: Harness) -> None:
+    for has_a_copy in (True, False):
+        with harness.cluster() as run:
+            a, b, *_ = run.places()
+            run.say(f"{a} is cut off, and misses a write. It may refuse a read, but give no wrong answer.")
+            if has_a_copy:
+                run.put("bread", a)
+                run.wait()
+            with run.cut_off(a):
+                run.put("milk", b)
+                run.expect_read_or_error(a, "milk")
+
+
+@rule_forbids(v.TooSlow, v.NoAnswer)
+def counts_an_empty_answer(harness: Harness) -> None:
+    with harness.cluster() as run:
+        a, b, c, x, _y = run.places()
+        run.say(f"{a} has just died, and Ann opens a cart that was never saved.")
+        run.kill(a)
+        run.expect_read(x, by="ann")
+        run.expect_quick()
+    with harness.cluster() as run:
+        run.say(f"{b} misses a write, and then {a} dies. So the two answers to a read differ.")
+        _miss(run, b, "milk", via=c)
+        run.kill(a)
+        run.get(x)
+        run.expect_quick()
+
+
+@rule_forbids(v.WrongRead)
+def finds_the_newer_answer(harness: Harness) -> None:
     for is_first, (turn, (old, new)) in product((True, False), enumerate(CHANGES)):
         with harness.cluster() as run:
             a, b, c, x, _y = in_turn(run, turn)
@@ -85,45 +113,21 @@ def reads_the_newest(harness: Harness) -> None:
         run.do(f"slow {a} {SLOW_MS}ms", f"slow {b} {SLOW_MS}ms")
         run.put("eggs", x)
         run.expect_read(c, "eggs")
-    for has_a_copy in (False, True):
+    for turn, new in enumerate(("milk", EMPTY)):
         with harness.cluster() as run:
-            a, b, *_ = run.places()
-            run.say(f"{a} is cut off, and misses a write. It may refuse a read, but give no wrong answer.")
-            if has_a_copy:
-                run.put("bread", a)
-                run.wait()
-            with run.cut_off(a):
-                run.put("milk", b)
-                run.expect_read_or_error(a, "milk")
+            a, b, c, *_ = in_turn(run, turn)
+            run.say(f"{a} misses the cart's first write. A read hears from {a} and {b}.")
+            _miss(run, a, new, via=b)
+            run.do(f"slow {c} {SLOW_MS}ms")
+            run.expect_read(b if turn else a, new)
 
 
 @rule_forbids(v.WrongCopy)
-def ignores_late_messages(harness: Harness) -> None:
-    for restarts, new in ((False, "bread"), (True, "bread"), (False, EMPTY)):
-        with harness.cluster() as run:
-            a, b, c, _x, _y = run.places()
-            run.say(f"Ann writes milk, and then {new or 'an empty cart'}. The milk reaches {a} last.")
-            run.wait(100)  # so a clock that begins at each start is ahead now
-            run.do(f"hold all to {a} for {HOPS_MS}ms as late")
-            run.put("milk", b)
-            run.wait()
-            run.put(new, c)
-            with side_condition():
-                run.expect_stored([a], new)
-            if restarts:
-                run.say(f"The replicas restart. Then an old message with milk reaches {a}.")
-                run.restart(a, b, c)
-                run.settle()
-            run.do("release late")
-            run.wait()
-            run.expect_stored([a], new, within_ms=0)
-            run.expect_read(a, new)
-            run.say(
-                f"Ann writes again{' after the restart' if restarts else ''}. That is the newest write now."
-            )
-            run.put("eggs", b)
-            run.expect_read(c, "eggs")
+def ignores_a_late_message(harness: Harness) -> None:
+    for new in ("bread", EMPTY):
+        _deliver_milk_late(harness, new, restarts=False)
     with harness.cluster() as run:
+        a, b, c, _x, _y = run.places()
         run.say(f"Ann writes milk, bread, and milk again. The bread reaches {a} last.")
         run.put("milk", b)
         run.wait()
@@ -138,7 +142,36 @@ def ignores_late_messages(harness: Harness) -> None:
 
 
 @rule_forbids(v.WrongCopy)
-def repairs_on_a_read(harness: Harness) -> None:
+def ignores_it_after_a_restart(harness: Harness) -> None:
+    _deliver_milk_late(harness, "bread", restarts=True)
+
+
+def _deliver_milk_late(harness: Harness, new: str, *, restarts: bool) -> None:
+    with harness.cluster() as run:
+        a, b, c, _x, _y = run.places()
+        run.say(f"Ann writes milk, and then {new or 'an empty cart'}. The milk reaches {a} last.")
+        run.wait(100)  # so a clock that begins at each start is ahead now
+        run.do(f"hold all to {a} for {HOPS_MS}ms as late")
+        run.put("milk", b)
+        run.wait()
+        run.put(new, c)
+        with side_condition():
+            run.expect_stored([a], new)
+        if restarts:
+            run.say(f"The replicas restart. Then an old message with milk reaches {a}.")
+            run.restart(a, b, c)
+            run.settle()
+        run.do("release late")
+        run.wait()
+        run.expect_stored([a], new, within_ms=0)
+        run.expect_read(a, new)
+        run.say(f"Ann writes again{' after the restart' if restarts else ''}. That is the newest write now.")
+        run.put("eggs", b)
+        run.expect_read(c, "eggs")
+
+
+@rule_forbids(v.WrongCopy)
+def repairs_an_old_answer(harness: Harness) -> None:
     changes = (
         ("milk", "bread"),
         (None, "bread"),
@@ -159,7 +192,11 @@ def repairs_on_a_read(harness: Harness) -> None:
             run.kill(c)
             run.expect_read((x, b, a)[turn % 3], new)
             run.expect_stored([a], new)
-    with side_condition(), harness.cluster() as run:
+
+
+@rule_forbids(v.WrongCopy)
+def keeps_a_write_during_a_repair(harness: Harness) -> None:
+    with harness.cluster() as run:
         a, b, c, x, _y = run.places()
         run.say("A slow read finds milk. Before its repair arrives, Ann writes bread.")
         _miss(run, a, "milk", via=b)
@@ -173,7 +210,7 @@ def repairs_on_a_read(harness: Harness) -> None:
 
 
 @rule_forbids(v.WrongCopy)
-def agrees_on_a_tie(harness: Harness) -> None:
+def breaks_a_tie(harness: Harness) -> None:
     for one, other in ((0, 1), (2, 3), (3, 4)):
         with harness.cluster() as run:
             servers = a, b, c, _x, _y = run.places()

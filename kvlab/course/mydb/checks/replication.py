@@ -8,6 +8,7 @@ from kvlab.course.mydb.check_thresholds import SLOW_MS
 from kvlab.course.mydb.checks.ring import (
     change_behind_its_back,
     expect_copies_in_place,
+    expect_replica_count,
     expect_same_placement,
 )
 from kvlab.course.mydb.harness import CART, EMPTY, Harness, rule_forbids, side_condition
@@ -19,7 +20,9 @@ REPLICAS = 3
 
 @rule_forbids(v.WrongReplicas)
 def names_three_replicas(harness: Harness) -> None:
-    expect_same_placement(harness, REPLICAS)
+    with harness.cluster() as run:
+        expect_replica_count(run, REPLICAS)
+        expect_same_placement(run, REPLICAS)
 
 
 @rule_forbids(v.WrongCopy)
@@ -58,8 +61,8 @@ def survives_any_two_deaths(harness: Harness) -> None:
         run.expect_read(x)
 
 
-@rule_forbids(v.WrongOutcome, v.WrongRead)
-def gives_no_false_answer(harness: Harness) -> None:
+@rule_forbids(v.WrongOutcome)
+def confirms_three_copies(harness: Harness) -> None:
     for place in range(REPLICAS):
         with harness.cluster() as run:
             servers = run.places()
@@ -68,6 +71,10 @@ def gives_no_false_answer(harness: Harness) -> None:
             for value, via in zip(GROCERIES, run.running(), strict=True):
                 run.expect_honest_tries(value, via, REPLICAS)
             run.expect_stored(servers[REPLICAS:], within_ms=0)
+
+
+@rule_forbids(v.WrongRead)
+def invents_no_answer(harness: Harness) -> None:
     with harness.cluster() as run:
         servers = run.places()
         change_behind_its_back(run, servers[-1], via=servers[0])

@@ -22,48 +22,74 @@ LAST_VALUES = ("eggs", EMPTY, ODD, "milk", "bread")
 
 
 @rule_forbids(v.WrongReplicas)
-def names_an_owner(harness: Harness) -> None:
-    expect_same_placement(harness, replicas=1)
-
-
-def expect_same_placement(harness: Harness, replicas: int) -> None:
-    """Each server names so many replicas for a key, and the same ones."""
-    carts = [*CARTS[:40], *AT_THE_ENDS, *ODD_KEYS]
+def names_one_owner(harness: Harness) -> None:
     with harness.cluster() as run:
-        first, *others = run.nodes
-        named = {cart: run.places(cart, replicas)[:replicas] for cart in carts}
-        for cart, answer in zip(
-            CARTS, run.placement(CARTS), strict=True
-        ):  # a walk may be too short for a few
-            if len(answer) != replicas:
-                raise run.wrong(v.WrongReplicas(key=cart, node=first, found=tuple(answer), count=replicas))
-        carts.reverse()  # so an answer can't depend on the questions before it
-        for node in others:
-            for cart, answer in zip(carts, run.placement(carts, node), strict=True):
-                if list(answer) != named[cart]:
-                    found, expected = tuple(answer), tuple(named[cart])
-                    raise run.wrong(
-                        v.WrongReplicas(key=cart, node=node, found=found, expected=expected, other_node=first)
-                    )
+        expect_replica_count(run, replicas=1)
+
+
+@rule_forbids(v.WrongReplicas)
+def agrees_on_the_owner(harness: Harness) -> None:
+    with harness.cluster() as run:
+        expect_same_placement(run, replicas=1)
+
+
+def expect_replica_count(run: Run, replicas: int) -> None:
+    """The first server names so many replicas for each key."""
+    carts = [CART, *AT_THE_ENDS, *ODD_KEYS, *CARTS]  # a walk may be too short for only a few
+    for cart, answer in zip(carts, run.placement(carts), strict=True):
+        if len(answer) != replicas:
+            raise run.wrong(v.WrongReplicas(key=cart, node=run.nodes[0], found=tuple(answer), count=replicas))
+
+
+def expect_same_placement(run: Run, replicas: int) -> None:
+    """All servers name the same replicas for a key."""
+    carts = [*CARTS[:40], *AT_THE_ENDS, *ODD_KEYS]
+    first, *others = run.nodes
+    named = {cart: run.places(cart, replicas)[:replicas] for cart in carts}
+    carts.reverse()  # so an answer can't depend on the questions before it
+    for node in others:
+        for cart, answer in zip(carts, run.placement(carts, node), strict=True):
+            if list(answer) != named[cart]:
+                found, expected = tuple(answer), tuple(named[cart])
+                raise run.wrong(
+                    v.WrongReplicas(key=cart, node=node, found=found, expected=expected, other_node=first)
+                )
 
 
 @rule_forbids(v.WrongCopy, v.TooManyCopies, v.NoAnswer)
-def stores_at_the_owner(harness: Harness) -> None:
+def stores_only_at_the_owner(harness: Harness) -> None:
     with harness.cluster() as run:
-        run.say("Ann saves her cart. The disks are nearly full, so only one server may store it.")
-        run.put("milk", "n1")
-        run.wait(1000 * AGREE_S)
-        have = [node for node in run.nodes if run.stored(node)]
-        if len(have) > 1 and not harness.stage.places:
-            raise run.wrong(
-                v.TooManyCopies(key=CART, node=have[-1], stored_on=tuple(have)),
-                f"{CART} at {have[-1]} = missing",
-            )
+        _save_at_the_owner(run)
+    with harness.cluster() as run:
+        run.say("Ann changes her cart at each server.")
         owner, *others = run.places(replicas=1)
-        run.expect_stored([owner], "milk")
-        run.expect_stored(others, within_ms=0)
+        for value, via in zip(LAST_VALUES, run.nodes, strict=True):
+            run.put(value, via)
+            run.expect_stored([owner], value)
+            run.expect_stored(others, within_ms=0)
+
+
+def _save_at_the_owner(run: Run) -> None:
+    run.say("Ann saves her cart. The disks are nearly full, so only one server may store it.")
+    run.put("milk", "n1")
+    run.wait(1000 * AGREE_S)
+    have = [node for node in run.nodes if run.stored(node)]
+    if len(have) > 1 and not run.world.stage.places:
+        raise run.wrong(
+            v.TooManyCopies(key=CART, node=have[-1], stored_on=tuple(have)),
+            f"{CART} at {have[-1]} = missing",
+        )
+    owner, *others = run.places(replicas=1)
+    run.expect_stored([owner], "milk")
+    run.expect_stored(others, within_ms=0)
+
+
+@rule_forbids(v.WrongRead)
+def reads_from_the_owner(harness: Harness) -> None:
+    with harness.cluster() as run:
+        _save_at_the_owner(run)
         run.say("A customer opens it at another server.")
-        run.expect_read(others[-1], "milk")
+        run.expect_read(run.places(replicas=1)[-1], "milk")
     expect_copies_in_place(harness, replicas=1)
 
 

@@ -13,6 +13,7 @@ from rich.text import Text
 from kvlab.course.chapters import Chapter, ExerciseHint
 from kvlab.course.curriculum import Step, Stop, stop_of_code
 from kvlab.course.exercise_interface import Exercise, solution_file
+from kvlab.course.mydb.task import Milestone
 from kvlab.course.pieces import loader
 from kvlab.course.runner.choose_hint import hints_for
 from kvlab.course.runner.watcher import PieceWatcher
@@ -199,9 +200,7 @@ class ExercisePage(BookPage):
         elif verdict.first is not None:
             if part := last_part_that_works(verdict):
                 yield said(f"{part.title}: done. To watch it in the servers, press r.", "green")
-            yield from self._watch_button()
-            yield from self._prints(verdict)
-            yield verbatim(page_lines(verdict.first, columns, paste_line(verdict.chapter)))
+            yield from self._report(verdict, verdict.first)
             if _calls(verdict):
                 yield Button("Copy these lines", CallPage(self._copy), "They work in python, in any folder.")
         if verdict.like_starter:
@@ -218,6 +217,11 @@ class ExercisePage(BookPage):
                 navigation_buttons.skip_button(replace(self._context.reader.way(here), is_done=False))
             )
         yield Group(buttons, tight=True)
+
+    def _report(self, verdict: PieceVerdict, check: Check) -> Iterator[Block]:
+        yield from self._watch_button()
+        yield from self._prints(verdict)
+        yield verbatim(page_lines(check, self._context.columns, paste_line(verdict.chapter)))
 
     def _prints(self, verdict: PieceVerdict) -> Iterator[Block]:
         """Fold all but the last ones, so the result below them stays in sight."""
@@ -367,12 +371,13 @@ class HintsPage(BookPage):
         mine: Workspace,
         of: Exercise,
         hints: Sequence[ExerciseHint],
-        check: str = "",
+        milestone: Milestone | None = None,
     ) -> None:
-        """`check` is the name of the one that they are about, in mydb."""
+        """`milestone` is the one that they are about, in mydb."""
         super().__init__("tips")
-        self._context, self._mine, self._of, self._hints, self._check = context, mine, of, hints, check
-        self.seen = min(mine.hints_seen(of.key, check), len(hints))
+        self._context, self._mine, self._of, self._hints = context, mine, of, hints
+        self._milestone = milestone
+        self.seen = min(mine.hints_seen(of.key, milestone), len(hints))
         self.keys = {"h": ("next tip", self.more)}
 
     def blocks(self) -> Iterator[Block]:
@@ -390,7 +395,7 @@ class HintsPage(BookPage):
     def more(self) -> None:
         """Show one more hint, if there is one."""
         if self.seen < len(self._hints):
-            self._mine.note_hints(self._of.key, self.seen + 1, self._check)
+            self._mine.note_hints(self._of.key, self.seen + 1, self._milestone)
             self.seen += 1
         self.show_last()
 

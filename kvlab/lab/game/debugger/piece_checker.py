@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from kvlab.course.exercise_interface import ProjectExercise
+from kvlab.course.mydb import checkpoints
 from kvlab.course.mydb.starting_file import earlier_text
 from kvlab.course.runner.child_process import GraderProcess, check_piece
 from kvlab.course.verdict import PieceVerdict
@@ -36,8 +37,10 @@ class PieceChecker:
             process = self._process = GraderProcess()
         except OSError as error:
             raise UserError(f"kvlab can't check {piece.name}: {error.strerror}") from None
-        seed, only = self.verdict.seed, self._only
-        verdict = check_piece(of, piece, seed=seed, only=only, whole=False, process=process, earlier=earlier)
+        seed, only, kept = self.verdict.seed, self._only, checkpoints.load(mine, of)
+        verdict = check_piece(
+            of, piece, seed=seed, only=only, whole=False, process=process, earlier=earlier, checkpoint=kept
+        )
         self._process = None
         return verdict, version
 
@@ -51,6 +54,7 @@ class PieceChecker:
         if self._mine is not None and not self._only and verdict.is_grade:
             try:
                 self._mine.note_checked(self._of, version, verdict.passed, f"seed={verdict.seed}")
+                checkpoints.save(self._mine, self._of, verdict)
             except (KvlabError, OSError):
                 return news._replace(text=f"{news.text} kvlab can't save your progress.")
         return news

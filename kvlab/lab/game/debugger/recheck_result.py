@@ -6,6 +6,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import TypeAlias
 
+from kvlab.course.milestone_text import REGRESSED, shows_task
 from kvlab.course.verdict import Check, PieceVerdict
 from kvlab.errors import KvlabError
 from kvlab.game.own_code.recorded_run import check_to_play
@@ -47,7 +48,8 @@ class VerdictFollower:
 
 def show_verdict(verdict: PieceVerdict, failed_before: Check | None, load: Load, *, is_all: bool) -> News:
     """Load the verdict's run, if it has one. `is_all`: it's about all checks."""
-    news = News(_result(verdict, failed_before, is_all=is_all), "win" if verdict.passed else "loss")
+    is_good = verdict.passed or (shows_task(verdict) and verdict.reached > 0)
+    news = News(_result(verdict, failed_before, is_all=is_all), "win" if is_good else "loss")
     if (check := check_to_play(verdict)) is None:
         return news
     try:
@@ -67,12 +69,23 @@ def _result(verdict: PieceVerdict, failed_before: Check | None, *, is_all: bool)
         return _sentence(f"{verdict.problem.place}: {verdict.problem.got}")
     if (check := verdict.first) is None or check.failure is None:
         return _sentence(verdict.accident or verdict.broken)
-    is_the_same = failed_before is not None and failed_before.name == check.name
-    text = f"After your save, the check {check.name} {'still fails' if is_the_same else 'fails'}."
+    text = _first_failure(verdict, check, failed_before)
     if check.has_a_run:
         return text
     found = check.failure.counterexample
     return f"{text} {found.headline if found else _sentence(check.failure.got)}"
+
+
+def _first_failure(verdict: PieceVerdict, check: Check, before: Check | None) -> str:
+    is_the_same = before is not None and (before.name, before.milestone) == (check.name, check.milestone)
+    verb = "still fails" if is_the_same else "fails"
+    if verdict.current is None:
+        return f"After your save, the check {check.name} {verb}."
+    if verdict.has_regressed:
+        return f"{REGRESSED}: {verdict.current.rule}"
+    if shows_task(verdict) and verdict.reached:
+        return f"Milestone {verdict.reached} passes. Next: {verdict.current.rule}"
+    return f"After your save, milestone {verdict.reached + 1} {verb}."
 
 
 def _sentence(text: str) -> str:

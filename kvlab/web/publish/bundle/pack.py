@@ -35,6 +35,7 @@ from kvlab.course.chapters import PIECE_FOLDER
 from kvlab.course.exercise_interface import ProjectExercise
 from kvlab.course.exercise_interface import exercises as every_exercise
 from kvlab.course.finale.result_image import LETTERS
+from kvlab.course.mydb.solutions import SOURCE
 from kvlab.course.mydb.task import Task
 from kvlab.course.pieces import loader
 from kvlab.design.examples import AFTER_CHAPTER, EXAMPLES, example, growth_folder
@@ -68,6 +69,7 @@ ONLY_TO_WORK = (
     *("cluster.py", "course/pieces/adapters/", "grade/", "course/runner/", "lab/", "scorecard.py"),
     *(
         "web/exercises.py",
+        "web/milestone_view.py",
         "web/own_code.py",
         "web/syntax_check.py",
         "web/terminal.py",
@@ -76,6 +78,7 @@ ONLY_TO_WORK = (
     *("course/finale/", "web/finale.py", "web/cluster/fuzz_playback.py"),
     *("web/debugger/", "game/own_code/check_playback.py"),
     *("course/mydb/checks/", "course/mydb/harness.py", "course/projects/run_checks.py"),
+    *("course/mydb/checkpoints.py", "course/mydb/milestones.py"),
     *("course/as_test.py", "course/compare.py", "course/measuring.py", "course/predict.py"),
     *("course/progress/", "course/verdict_json.py", "course/workspace.py", "world/blocking.py"),
     *("course/curriculum.py", "course/workspace_zip.py", "course/mydb/starting_file.py"),
@@ -259,7 +262,7 @@ def files_of(name: str) -> dict[str, bytes]:
         beside += [*chapters.glob("projects/*.toml"), *chapters.glob("cases/*/*.toml")]
         beside += chapters.glob("cases/*/*.py")
     if name == "source":  # the reader's code must fit these
-        beside += [*chapters.glob("mydb/*.toml"), *map(example, AFTER_CHAPTER)]
+        beside += [*chapters.glob("mydb/*.toml"), *map(example, AFTER_CHAPTER), SOURCE]
         beside += [chapter.starter for chapter in loader.chapters().values()]
         beside += chapters.glob("projects/released/*.toml")
         found[LETTERS.relative_to(ROOT).as_posix()] = LETTERS.read_bytes()

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 from kvlab.course.mydb.check_thresholds import NOTICE_S, OUTAGE_S, SLOW_MS
 from kvlab.course.mydb.checks.clocks import require_contexts
-from kvlab.course.mydb.checks.handoff import HANDOFF_MS, leave_hints
+from kvlab.course.mydb.checks.hints import HANDOFF_MS, leave_hints
 from kvlab.course.mydb.checks.lifecycle.disk_replacement import HEALED_MS
 from kvlab.course.mydb.checks.lifecycle.membership import MOVE_MS, NEW, find_a_move, known_only_to
 from kvlab.course.mydb.checks.merkle import REPAIR_MS
@@ -12,25 +14,61 @@ from kvlab.course.mydb.harness import EMPTY, Harness, Run, rule_forbids, side_co
 from kvlab.explain import violation as v
 
 
-def _require_delete(harness: Harness) -> None:
+def _run_each(harness: Harness, *trials: Callable[[Run], None]) -> None:
     require_contexts(harness)
     if not harness.stage.deletes:
         raise to_do("Write the method `async def delete(self, key, context)`")
-
-
-@rule_forbids(v.WrongRead, v.WrongCopy, v.FailedExpectation)
-def deletes_what_was_seen(harness: Harness) -> None:
-    _require_delete(harness)
-    for trial in (
-        _delete_and_write_again,
-        _delete_beside_a_sibling,
-        _delete_twice,
-        _delete_at_a_slow_server,
-        _delete_behind_a_cut,
-        _delete_what_a_read_misses,
-    ):
+    for trial in trials:
         with harness.cluster() as run:
             trial(run)
+
+
+@rule_forbids(v.WrongRead, v.WrongCopy)
+def deletes_a_cart(harness: Harness) -> None:
+    _run_each(harness, _delete_her_milk, _delete_at_a_slow_server)
+
+
+@rule_forbids(v.WrongRead, v.WrongCopy)
+def deletes_without_a_context(harness: Harness) -> None:
+    _run_each(harness, _delete_without_a_context)
+
+
+@rule_forbids(v.WrongRead, v.WrongCopy)
+def spares_unseen_values(harness: Harness) -> None:
+    _run_each(harness, _delete_beside_a_sibling, _delete_behind_a_cut)
+
+
+@rule_forbids(v.WrongRead, v.WrongCopy)
+def writes_after_a_delete(harness: Harness) -> None:
+    _run_each(harness, _delete_and_write_again)
+
+
+@rule_forbids(v.FailedExpectation)
+def says_whether_it_existed(harness: Harness) -> None:
+    _run_each(harness, _delete_twice)
+
+
+@rule_forbids(v.WrongRead, v.WrongCopy)
+def deletes_what_a_read_misses(harness: Harness) -> None:
+    _run_each(harness, _delete_what_a_read_misses)
+
+
+def _delete_her_milk(run: Run) -> None:
+    a, b, c, x, _y = run.places()
+    run.say("Ann saves milk, and then deletes her cart.")
+    run.put("milk", x)
+    run.wait()
+    run.delete(x)
+    run.expect_read(b)
+    run.expect_stored([a, b, c])
+
+
+def _delete_without_a_context(run: Run) -> None:
+    a, _b, c, x, _y = run.places()
+    run.say("Ann saves milk. Cleo has never opened the cart, and deletes it.")
+    run.put("milk", a)
+    run.delete(x, by="cleo")
+    run.expect_read(c)
 
 
 def _delete_and_write_again(run: Run) -> None:
@@ -39,9 +77,8 @@ def _delete_and_write_again(run: Run) -> None:
     for value, via in (("milk", x), (EMPTY, x), ("milk", a), ("bread", a)):
         saves = f"Ann saves {value or 'an empty cart'} at {via}"
         run.say(f"{past}{saves}.")
-        with side_condition():
-            run.put(value, via)
-            run.expect_read(b, value)
+        run.put(value, via)
+        run.expect_read(b, value)
         run.say(f"{saves}, and then deletes her cart there.")
         past = "The cart is deleted. Then "
         run.delete(via)
@@ -124,19 +161,29 @@ def _delete_what_a_read_misses(run: Run) -> None:
     run.expect_stored([a, b, c], within_ms=HEALED_MS)
 
 
-@rule_forbids(v.WrongCopy, v.WrongRead)
-def keeps_a_cart_deleted(harness: Harness) -> None:
-    _require_delete(harness)
-    for trial in (
-        _repair_a_missed_delete,
-        _repair_after_a_restart,
-        _hand_back_a_delete,
-        _hand_back_a_deleted_cart,
-        _repair_a_second_delete,
-        _delete_and_replace_a_disk,
-    ):
-        with harness.cluster() as run:
-            trial(run)
+@rule_forbids(v.WrongRead, v.WrongCopy)
+def repairs_a_missed_delete(harness: Harness) -> None:
+    _run_each(harness, _repair_a_missed_delete)
+
+
+@rule_forbids(v.WrongRead, v.WrongCopy)
+def remembers_a_delete(harness: Harness) -> None:
+    _run_each(harness, _repair_after_a_restart, _hand_back_a_deleted_cart)
+
+
+@rule_forbids(v.WrongRead, v.WrongCopy)
+def hands_back_a_delete(harness: Harness) -> None:
+    _run_each(harness, _hand_back_a_delete)
+
+
+@rule_forbids(v.WrongRead, v.WrongCopy)
+def repairs_a_second_delete(harness: Harness) -> None:
+    _run_each(harness, _repair_a_second_delete)
+
+
+@rule_forbids(v.WrongRead, v.WrongCopy)
+def moves_a_delete(harness: Harness) -> None:
+    _run_each(harness, _delete_and_replace_a_disk)
     cart, leaver = find_a_move(harness)
     with harness.cluster() as run:
         _move_a_missed_delete(run, cart, leaver)

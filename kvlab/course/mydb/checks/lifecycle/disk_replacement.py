@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 from kvlab.course.mydb.check_thresholds import COPY_MS, GROWN_CARTS, HANDOFF_S, NOTICE_S
 from kvlab.course.mydb.checks.clocks import require_contexts
 from kvlab.course.mydb.checks.merkle import REPAIR_MS
@@ -15,15 +17,33 @@ HEALED_MS = 1000 * HANDOFF_S + REPAIR_MS
 
 
 @rule_forbids(v.WrongRead, v.WrongCopy)
-def writes_through_a_new_disk(harness: Harness) -> None:
+def writes_after_a_new_disk(harness: Harness) -> None:
     require_contexts(harness)
-    for trial in (_write_later, _write_at_once, _write_behind_a_cut):
-        for place in (0, -1):  # a replica, and a server that only counts the cart's writes
-            with harness.cluster() as run:
-                trial(run, run.places()[place])
-    for at_a_replica in (_write_after_an_old_copy, _write_behind_two_cuts):
+    _at_two_servers(harness, _write_later)
+
+
+@rule_forbids(v.WrongRead, v.WrongCopy)
+def writes_right_after_the_start(harness: Harness) -> None:
+    _at_two_servers(harness, _write_at_once)
+
+
+@rule_forbids(v.WrongRead, v.WrongCopy)
+def writes_with_one_peer(harness: Harness) -> None:
+    _at_two_servers(harness, _write_behind_a_cut)
+    with harness.cluster() as run:
+        _write_after_an_old_copy(run)
+
+
+@rule_forbids(v.WrongRead, v.WrongCopy)
+def writes_after_a_second_disk(harness: Harness) -> None:
+    with harness.cluster() as run:
+        _write_behind_two_cuts(run)
+
+
+def _at_two_servers(harness: Harness, trial: Callable[[Run, str], None]) -> None:
+    for place in (0, -1):  # a replica, and a server that only counts the cart's writes
         with harness.cluster() as run:
-            at_a_replica(run)
+            trial(run, run.places()[place])
 
 
 def _write_twice(run: Run, via: str) -> None:

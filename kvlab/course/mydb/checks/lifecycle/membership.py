@@ -7,31 +7,56 @@ from contextlib import contextmanager
 
 from kvlab.course.mydb.check_thresholds import MOVE_S, OUTAGE_S, REPAIR_S
 from kvlab.course.mydb.checks.clocks import require_contexts
-from kvlab.course.mydb.checks.handoff import leave_hints
+from kvlab.course.mydb.checks.hints import expect_gone, find_hint_place, leave_hints
 from kvlab.course.mydb.checks.lifecycle.disk_replacement import CARTS
 from kvlab.course.mydb.harness import CART, Harness, Run, rule_forbids, side_condition
+from kvlab.course.mydb.hint_search import HintPlace
 from kvlab.explain import violation as v
 
 MOVE_MS = 1000 * MOVE_S
 NEW, OLD = "n6", "n2"
 
 
-@rule_forbids(v.WrongCopy)
-def moves_carts_to_a_new_server(harness: Harness) -> None:
+@rule_forbids(v.WrongCopy, v.Leftovers)
+def moves_one_cart(harness: Harness) -> None:
     require_contexts(harness)
+    place = find_hint_place(harness)
     cart, leaver = find_a_move(harness)
-    for trial in (_write_during_the_move, _move_a_missed_write):
-        with harness.cluster() as run:
-            trial(run, cart, leaver)
+    with harness.cluster() as run:
+        run.say(f"Ann saves milk. {NEW} joins, and takes the place of {leaver}. No customer reads.")
+        run.put("milk", leaver, cart)
+        run.wait()
+        run.add(NEW)
+        _expect_only_at_replicas(run, place, [cart], "milk")
+
+
+@rule_forbids(v.WrongCopy)
+def merges_a_moved_cart(harness: Harness) -> None:
+    place = find_hint_place(harness)
+    cart, leaver = find_a_move(harness)
+    with harness.cluster() as run:
+        _move_a_missed_write(run, cart, leaver)
+    with harness.cluster() as run:
+        _write_during_the_move(run, place, cart, leaver)
+
+
+@rule_forbids(v.WrongCopy)
+def moves_the_last_copy(harness: Harness) -> None:
+    cart, leaver = find_a_move(harness)
     for is_seen_alive in (False, True):
         with harness.cluster() as run:
             _move_the_last_copy(run, cart, leaver, is_seen_alive=is_seen_alive)
-    with harness.cluster() as run:  # last, because a report can't follow so large a run line by line
+
+
+@rule_forbids(v.WrongCopy, v.Leftovers)
+def moves_many_carts(harness: Harness) -> None:
+    place = find_hint_place(harness)
+    with harness.cluster() as run:
         with side_condition():
             run.fill(CARTS)
         run.say(f"The servers have {len(CARTS)} carts, and {NEW} joins. No customer reads.")
         run.add(NEW)
-        _expect_only_at_replicas(run, CARTS, "milk")
+        _expect_only_at_replicas(run, place, CARTS, "milk")
 
 
 def find_a_move(harness: Harness) -> tuple[str, str]:
@@ -77,7 +102,7 @@ def _move_a_missed_write(run: Run, cart: str, leaver: str) -> None:
     run.expect_stored(run.places(cart)[:3], "eggs", "milk", key=cart, within_ms=MOVE_MS)
 
 
-def _write_during_the_move(run: Run, cart: str, leaver: str) -> None:
+def _write_during_the_move(run: Run, place: HintPlace, cart: str, leaver: str) -> None:
     run.say(f"Ann and Ben each save a cart. {NEW} joins, and Ann replaces her milk there with bread.")
     run.put("milk", leaver, cart)
     run.put("eggs", leaver, cart, by="ben")
@@ -85,7 +110,7 @@ def _write_during_the_move(run: Run, cart: str, leaver: str) -> None:
     run.add(NEW)
     run.settle()
     run.put("bread", NEW, cart)
-    _expect_only_at_replicas(run, [cart], "bread", "eggs")
+    _expect_only_at_replicas(run, place, [cart], "bread", "eggs")
 
 
 def _move_the_last_copy(run: Run, cart: str, leaver: str, *, is_seen_alive: bool) -> None:
@@ -110,15 +135,30 @@ def _move_the_last_copy(run: Run, cart: str, leaver: str, *, is_seen_alive: bool
     run.expect_stored([NEW], "milk", key=cart, within_ms=MOVE_MS)
 
 
-@rule_forbids(v.WrongCopy)
-def retires_a_dead_server(harness: Harness) -> None:
+@rule_forbids(v.WrongCopy, v.Leftovers)
+def retires_a_replica(harness: Harness) -> None:
     require_contexts(harness)
-    for trial in (_retire_a_writer, _retire_the_owner_of_a_hint, _retire_among_many_carts):
-        with harness.cluster() as run:
-            trial(run)
+    place = find_hint_place(harness)
+    with harness.cluster() as run:
+        _retire_a_writer(run, place)
 
 
-def _retire_a_writer(run: Run) -> None:
+@rule_forbids(v.WrongCopy, v.Leftovers)
+def redirects_its_hints(harness: Harness) -> None:
+    place = find_hint_place(harness)
+    with harness.cluster() as run:
+        _retire_the_owner_of_a_hint(run, place)
+    with harness.cluster() as run:  # the first stand-in becomes a replica, and the second one doesn't
+        a, b, *_ = leave_hints(run)
+        run.say(f"Stand-ins have Ann's milk for {a} and {b}. {a} comes back, and {b} is retired.")
+        run.restart(a)
+        run.remove(b)
+        _expect_only_at_replicas(run, place, [CART], "milk")
+    with harness.cluster() as run:
+        _retire_among_many_carts(run, place)
+
+
+def _retire_a_writer(run: Run, place: HintPlace) -> None:
     retired, via, *_ = run.places()
     run.say(f"Ann saves milk at {retired}, and Ben saves eggs there. {retired} dies, and is retired.")
     run.put("milk", retired)
@@ -126,23 +166,23 @@ def _retire_a_writer(run: Run) -> None:
     run.wait(1000)
     run.kill(retired)
     run.remove(retired)
-    _expect_only_at_replicas(run, [CART], "eggs", "milk")
+    _expect_only_at_replicas(run, place, [CART], "eggs", "milk")
     run.say(f"Ann saved her milk at {retired}, which is retired now. She replaces the milk with bread.")
     run.settle()
     run.put("bread", via)
     run.expect_read(via, "bread", "eggs")
 
 
-def _retire_the_owner_of_a_hint(run: Run) -> None:
+def _retire_the_owner_of_a_hint(run: Run, place: HintPlace) -> None:
     a, b, _c, _x, _y = leave_hints(run)
     run.say(f"{b} comes back, but {a} never does. {NEW} joins, and {a} is retired. No customer reads.")
     run.restart(b)
     run.add(NEW)
     run.remove(a)
-    _expect_only_at_replicas(run, [CART], "milk")
+    _expect_only_at_replicas(run, place, [CART], "milk")
 
 
-def _retire_among_many_carts(run: Run) -> None:
+def _retire_among_many_carts(run: Run, place: HintPlace) -> None:
     half = len(CARTS) // 2
     with side_condition():
         run.fill(CARTS[:half])
@@ -157,15 +197,15 @@ def _retire_among_many_carts(run: Run) -> None:
     run.add(NEW)
     run.wait(1000)
     run.remove(OLD)
-    _expect_only_at_replicas(run, CARTS, "milk")
+    _expect_only_at_replicas(run, place, CARTS, "milk")
 
 
-def _expect_only_at_replicas(run: Run, carts: Sequence[str], *values: str) -> None:
+def _expect_only_at_replicas(run: Run, place: HintPlace, carts: Sequence[str], *values: str) -> None:
     """Wait until each cart is on its three replicas, and then until it has left all other servers."""
     servers = {cart: run.places(cart) for cart in carts}
     replicas = {cart: servers[cart][:3] for cart in carts}
     ends_ms = run.world.at_ms() + MOVE_MS
     run.expect_all_stored(replicas, *values, within_ms=MOVE_MS)
     others = {cart: servers[cart][3:] for cart in carts}
-    run.expect_all_stored(others, within_ms=max(0, round(ends_ms - run.world.at_ms())))
+    expect_gone(run, place, others, *values, within_ms=max(0, round(ends_ms - run.world.at_ms())))
     run.expect_all_stored(replicas, *values, within_ms=0)

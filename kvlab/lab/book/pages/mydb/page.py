@@ -1,35 +1,42 @@
-"""The step Build in your own database: the task, the bad day on your file, and its checks."""
+"""The step Build in your own database: its milestones, and the bad day on your file."""
 
 from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterator
+from itertools import takewhile
 
 from msgspec.structs import replace
 
+from kvlab.course import milestone_text
 from kvlab.course.curriculum import Step, Stop, Way
 from kvlab.course.exercise_interface import ProjectExercise
 from kvlab.course.mydb import starting_file
-from kvlab.course.mydb.task import Task
+from kvlab.course.mydb.task import Milestone, Task
 from kvlab.course.projects.measurement_text import measurement_lines
 from kvlab.course.runner.child_process import GraderProcess, check_piece
-from kvlab.course.runner.choose_hint import check_to_help_with
-from kvlab.course.verdict import PieceVerdict
+from kvlab.course.runner.choose_hint import milestone_to_help_with
+from kvlab.course.verdict import Check, PieceVerdict
+from kvlab.course.verdict_text import summary
 from kvlab.course.workspace import Workspace
 from kvlab.errors import UserError
 from kvlab.game.own_code.recorded_run import can_be_played
 from kvlab.game.own_code.repair_snapshot import text_in
 from kvlab.lab.book import markdown, navigation_buttons
 from kvlab.lab.book.base_page import BookPage
-from kvlab.lab.book.blocks import Block, Button, Group, Heading, said
-from kvlab.lab.book.links import CallPage, OpenPage
-from kvlab.lab.book.pages.exercise import HintsPage, sign_of, verbatim
+from kvlab.lab.book.blocks import Block, Button, Fold, Group, Heading, said
+from kvlab.lab.book.links import CallPage, OpenPage, Unfold
+from kvlab.lab.book.pages.exercise import HintsPage, verbatim
+from kvlab.lab.book.pages.mydb import milestone_blocks
 from kvlab.lab.book.pages.project import ProjectPage
 from kvlab.lab.book.shared_state import BookContext
 
+MILESTONES_FOLD, FIRST_REPORT_FOLD = 2, 3
+"""The numbers of this page's own folds. The list of checks and the prints have those before."""
+
 
 class MydbPage(ProjectPage):
-    """It shows the task until you have changed your file, and from then on the checks."""
+    """It shows one milestone at a time: its task, and its report once you have worked on it."""
 
     def __init__(self, context: BookContext, mine: Workspace, of: ProjectExercise) -> None:
         super().__init__(context, mine, of)
@@ -68,14 +75,51 @@ class MydbPage(ProjectPage):
             super()._show_new_verdict()
 
     def _opening(self) -> Iterator[Block]:
-        title, *task = self._letter
+        title, *_ = self._letter
         watch = Button("Watch the bad day", self._bad_day, "The servers run your file.")
         yield title
         yield Group([said(starting_file.origin(self._mine, self._of), "dim"), watch], tight=True)
-        yield from task
+        yield from self._first_milestone()
         yield self._context.edit_button(self._watcher.piece, self._edit)
         yield Group([*self._other_beginning(), self._skip_button()], tight=True)
         yield from self._further()
+
+    def _first_milestone(self) -> Iterator[Block]:
+        """A file that you haven't changed yet may already pass some."""
+        verdict = None if self._awaits_a_verdict() else self._verdict
+        milestone = (verdict and milestone_text.current_milestone(verdict)) or self._task.milestones[0]
+        number = self._task.milestones.index(milestone) + 1
+        yield from self._task_of(milestone, f"Milestone {number} of {len(self._task.required)}")
+
+    def _task_of(self, milestone: Milestone, label: str) -> Iterator[Block]:
+        return milestone_blocks.task(milestone, label, self._task.path.parent)
+
+    def _signs(self, verdict: PieceVerdict | None) -> Block:
+        if verdict is None or not verdict.milestones:
+            return super()._signs(verdict)
+        if verdict.passed:
+            return milestone_blocks.sign_row(milestone_blocks.signs(verdict), (summary(verdict), "green"))
+        position = milestone_text.position(verdict), "bold"
+        rows = [milestone_blocks.sign_row(milestone_blocks.signs(verdict), position)]
+        if not verdict.stopped_early:
+            rows.append(said(summary(verdict)))
+        if not milestone_text.shows_task(verdict):
+            if above := milestone_text.above_a_report(verdict):
+                rows.append(said(above, "yellow" if verdict.has_regressed else ""))
+        elif verdict.reached:
+            rows.append(said(f"✓ {verdict.milestones[verdict.reached - 1].rule}", "green"))
+        return Group(rows, tight=True)
+
+    def _report(self, verdict: PieceVerdict, check: Check) -> Iterator[Block]:
+        milestone, report = self._task.milestone(check.milestone), [*super()._report(verdict, check)]
+        if not milestone_text.shows_task(verdict):
+            yield from report
+            yield from self._task_of(milestone, "Milestone") if milestone.example else ()
+            return
+        yield from self._task_of(milestone, "Next")
+        yield said(milestone_text.so_far(check))
+        if check.found_mistake:  # each milestone has its own fold, so the next one begins closed
+            yield Fold("Why does my file do that?", Unfold(FIRST_REPORT_FOLD + verdict.reached), report)
 
     def _way(self, *, is_done: bool) -> Way:
         return replace(self._context.reader.way(Stop(self._task.chapter, Step.BUILD)), is_done=is_done)
@@ -90,11 +134,14 @@ class MydbPage(ProjectPage):
         return navigation_buttons.after_step(self._way(is_done=True))
 
     def _results_so_far(self) -> Iterator[Block]:
-        done = self._done
-        rows = [(*sign_of(check), check.rule) for check in done]
-        rows += [("○", "dim", check.rule) for check in self._task.checks[len(done) :]]
-        yield said(f"Checking ... {len(done)} of {len(rows)} done. If you save again, it starts over.", "dim")
-        yield Group([Group([said(rule, color)], f"{sign} ", "  ") for sign, color, rule in rows], tight=True)
+        count = len(self._task.required)
+        done = [*takewhile(lambda result: result.passed, self._done)]
+        marks = [milestone_blocks.PASSED] * len(done) + [milestone_blocks.LATER] * count
+        yield milestone_blocks.sign_row(marks[:count], ("Checking ...", "dim"))
+        reached = self._verdict.reached if self._verdict else 0  # the earlier ones would only flicker by
+        if reached <= len(done) == len(self._done) < len(self._task.milestones):
+            yield from self._task_of(self._task.milestones[len(done)], "Now checking")
+        yield said("If you save again, it starts over.", "dim")
 
     def _other_beginning(self) -> Iterator[Button]:
         if (before := starting_file.step_before(self._of)) is None:
@@ -112,6 +159,8 @@ class MydbPage(ProjectPage):
     def _passed(self, path: str) -> Iterator[Block]:
         yield said(f"It works! Is it homework? Then hand in {path}")
         yield from markdown.blocks_of(self._task.after, self._task.path.parent)
+        if self._verdict is not None and self._verdict.optional is not None:
+            yield verbatim(milestone_text.optional_lines(self._verdict, self._context.columns))
         yield said(self._done_sentence(), "bold")
         yield Group(
             [
@@ -124,6 +173,9 @@ class MydbPage(ProjectPage):
         )
 
     def _others(self) -> Iterator[Block]:
+        if self._verdict is not None and self._verdict.milestones:
+            rules = milestone_blocks.rule_list(self._verdict)
+            yield Fold(f"All {len(self._task.required)} milestones", Unfold(MILESTONES_FOLD), [rules])
         yield from super()._others()
         checks = self._verdict.checks if self._verdict else ()
         if measured := [check.measurement for check in checks if check.passed and check.measurement]:
@@ -139,15 +191,14 @@ class MydbPage(ProjectPage):
     # -- what you can do ---------------------------------------------------------------------------
 
     def _show_task(self) -> None:
-        self._context.push(
-            BookPage("task", [*self._letter, Button("Back to my code", CallPage(self._context.pop))])
-        )
+        back = Button("Back to my code", CallPage(self._context.pop))
+        self._context.push(BookPage("task", [*self._letter, back]))
 
     def _hints_page(self) -> HintsPage:
         if self._checking or self._verdict is None:
             raise UserError("Your file is being checked. Try again in a moment")
-        check = check_to_help_with(self._verdict)
-        return HintsPage(self._context, self._mine, self._of, self._task.tips(check.name), check.name)
+        milestone = milestone_to_help_with(self._verdict)
+        return HintsPage(self._context, self._mine, self._of, self._task.tips(milestone.name), milestone)
 
     def _watch_failure(self) -> None:
         if self._verdict is not None and self._verdict.passed and not self._checking:

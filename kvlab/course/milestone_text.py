@@ -1,0 +1,104 @@
+"""Say where the reader is in a step of mydb, and what the current milestone asks for."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from kvlab.course.mydb.task import Milestone, task_named
+from kvlab.course.projects.measurement_text import bar_lines
+from kvlab.course.verdict import Check, CheckOutcome, MilestoneResult, PieceVerdict
+from kvlab.text.wrapping import rewrapped, wrapped
+
+OPTIONAL = "Optional, without points"
+REGRESSED = "This milestone has passed before, and fails now"
+
+
+def required(verdict: PieceVerdict) -> list[MilestoneResult]:
+    return [milestone for milestone in verdict.milestones if milestone.check]
+
+
+def current_milestone(verdict: PieceVerdict) -> Milestone | None:
+    """Return the one to work on. If all checks pass, that may be the optional one."""
+    current = verdict.current
+    if current is None or current.outcome is CheckOutcome.NOT_TRIED:
+        return None
+    return task_named(str(verdict.chapter)).milestone(current.name)
+
+
+def shows_task(verdict: PieceVerdict) -> bool:
+    """Return whether to show the current milestone's task in place of a report of its failure."""
+    current = verdict.current
+    if current is None or not current.check or current.outcome is CheckOutcome.OURS:
+        return False
+    return not verdict.is_begun or (current.outcome is CheckOutcome.TO_DO and not verdict.has_regressed)
+
+
+def position(verdict: PieceVerdict) -> str:
+    """Say which milestone is the first that doesn't pass."""
+    place = f"milestone {verdict.reached + 1} of {len(required(verdict))}"
+    return f"{place} is next" if shows_task(verdict) else f"{place} fails"
+
+
+def progress_bar(verdict: PieceVerdict) -> str:
+    return f"[{'#' * verdict.reached:.<{len(required(verdict))}}]"
+
+
+def above_a_report(verdict: PieceVerdict) -> str:
+    """Say that the current milestone had passed before. Also name it, if its report doesn't."""
+    current, first = verdict.current, verdict.first
+    if current is None or first is None or first.failure is None:
+        return ""
+    found = first.failure.counterexample
+    is_named = found is not None and current.rule == (found.rule or found.check)
+    if verdict.has_regressed:
+        return f"{REGRESSED}." if is_named else f"{REGRESSED}: {current.rule}"
+    return "" if is_named else f"Milestone: {current.rule}"
+
+
+def so_far(result: Check | None) -> str:
+    """Say in one sentence what the file does in a milestone that it doesn't pass."""
+    if result is None or result.failure is None:
+        return ""
+    if (found := result.failure.counterexample) is not None:
+        return f"So far: {found.headline}"
+    return f"To do: {result.failure.got}." if result.outcome is CheckOutcome.TO_DO else result.failure.got
+
+
+def task_lines(milestone: Milestone, label: str, columns: int) -> Iterator[tuple[str, str]]:
+    """Yield a milestone's sentence, example and API, with their colors."""
+    yield from _paragraph(f"{label}: {milestone.rule}", "bold", columns)
+    if milestone.example:
+        yield "", ""
+        yield from ((f"    {row}", "") for row in milestone.example.splitlines())
+    if milestone.api:
+        yield "", ""
+        without_bold = re.sub(r"\*\*([a-z -]+)\*\*", r"\1", milestone.api.strip())
+        yield from ((row, "") for row in rewrapped(without_bold, columns).splitlines())
+
+
+def next_lines(verdict: PieceVerdict, columns: int) -> Iterator[tuple[str, str]]:
+    """Yield the milestone that has passed last, the current one, and what the file does there."""
+    if (milestone := current_milestone(verdict)) is None:
+        return
+    result = verdict.first if milestone.check else verdict.optional
+    if milestone.check and verdict.reached:
+        yield from _paragraph(f"ok  {verdict.milestones[verdict.reached - 1].rule}", "green", columns)
+    yield "", ""
+    yield from task_lines(milestone, "Next" if milestone.check else OPTIONAL, columns)
+    yield "", ""
+    yield from _paragraph(so_far(result), "", columns)
+    if not milestone.check and result is not None and result.measurement is not None:
+        yield from bar_lines(result.measurement, columns)
+
+
+def optional_lines(verdict: PieceVerdict, columns: int) -> Iterator[tuple[str, str]]:
+    """Yield what a file that passes all checks does in the optional milestone."""
+    if verdict.optional is not None and verdict.optional.passed:
+        yield from _paragraph(f"The optional milestone passes too: {verdict.optional.rule}", "green", columns)
+    elif verdict.passed:
+        yield from next_lines(verdict, columns)
+
+
+def _paragraph(text: str, color: str, columns: int) -> list[tuple[str, str]]:
+    return [(row, color) for row in wrapped(text, columns=columns).splitlines()]

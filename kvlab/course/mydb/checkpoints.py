@@ -1,0 +1,49 @@
+"""Keep the reader's file as it was at their last new milestone, in `.kvlab-cache/mydb-N.json`.
+
+A checkpoint only decides what a screen shows first. So a missing or damaged one counts as none, and git
+ignores the folder.
+"""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+
+import msgspec
+
+from kvlab.course.exercise_interface import Exercise
+from kvlab.course.projects.project import MYDB_STEPS
+from kvlab.course.verdict import Checkpoint, PieceVerdict
+from kvlab.course.workspace import Workspace
+
+CACHE = ".kvlab-cache"
+
+
+def load(mine: Workspace | None, of: Exercise) -> Checkpoint | None:
+    """Return the checkpoint of a step, which is empty at first. None: this exercise can't have one."""
+    if mine is None or of.key not in MYDB_STEPS:
+        return None
+    try:
+        return Checkpoint.from_json(_path(mine, of).read_bytes())
+    except OSError:
+        return Checkpoint()
+
+
+def save(mine: Workspace, of: Exercise, verdict: PieceVerdict) -> None:
+    """Keep the checkpoint that this verdict has brought. Raises OSError."""
+    if verdict.checkpoint is None or verdict.checkpoint == load(mine, of):
+        return
+    path = _path(mine, of)
+    path.parent.mkdir(exist_ok=True)
+    path.with_name(".gitignore").write_text("*\n", encoding="utf-8")
+    part = path.with_suffix(f".{os.getpid()}.part")
+    part.write_bytes(msgspec.json.encode(verdict.checkpoint))
+    part.replace(path)  # in one step, so another window never reads half of it
+
+
+def forget(mine: Workspace, of: Exercise) -> None:
+    _path(mine, of).unlink(missing_ok=True)
+
+
+def _path(mine: Workspace, of: Exercise) -> Path:
+    return mine.folder / CACHE / f"{of.key}.json"

@@ -1,0 +1,191 @@
+"""Chapter 6, beyond plain vector clocks: customers share a server, so a context can have gaps."""
+
+from __future__ import annotations
+
+from contextlib import nullcontext
+from heapq import nlargest
+from itertools import cycle, islice
+from random import Random
+
+from kvlab.course.mydb.check_thresholds import COPY_MS, CUSTOMERS, FEW_WRITES, GROWTH, MANY_WRITES
+from kvlab.course.mydb.checks.clocks import replace_one_of_two, require_contexts
+from kvlab.course.mydb.harness import CART, HOPS_MS, Harness, Run, Sample, rule_forbids
+from kvlab.course.mydb.sibling_model import NAMES, Customers
+from kvlab.course.projects.traffic import Message, recording
+from kvlab.course.verdict import Measurement
+from kvlab.explain import violation as v
+
+WRITES = 8
+"""In each run of random customers. A longer one is hard to follow in a report."""
+
+
+@rule_forbids(v.WrongRead)
+def keeps_both_writes_at_one_server(harness: Harness) -> None:
+    with harness.cluster() as run:
+        via = run.places()[0]
+        run.say(f"Ann writes milk at {via}. Ben hasn't seen it, and writes bread at {via} too.")
+        run.put("milk", via)
+        run.put("bread", via, by="ben")
+        run.expect_read(via, "milk", "bread")
+    with harness.cluster() as run:
+        via = run.places()[-1]
+        run.say(f"{CUSTOMERS} customers write at {via}, and none of them reads.")
+        customers = Customers(run)
+        for name in NAMES[:CUSTOMERS]:
+            customers.put(name, f"milk for {name.capitalize()}", via)
+        customers.get(None, via)
+
+
+@rule_forbids(v.WrongRead)
+def replaces_only_his_own_write(harness: Harness) -> None:
+    for place in (0, -1):
+        with harness.cluster() as run:
+            via = run.places()[place]
+            run.say(f"Ann and Ben take turns at {via}, and neither reads. Each replaces only their own cart.")
+            run.put("milk", via)
+            run.put("bread", via, by="ben")
+            run.expect_read(via, "milk", "bread")
+            run.put("butter", via, by="ben")
+            run.expect_read(via, "milk", "butter")
+            run.put("eggs", via)
+            run.expect_read(via, "eggs", "butter")
+            run.say(f"Both write at {via} at the same moment.")
+            run.put_at_once(via, via)
+            run.wait(COPY_MS)
+            run.expect_read(via, "milk", "eggs")
+    with harness.cluster() as run:
+        run.say(f"Ann writes milk at {via}. Then Ben writes there {MANY_WRITES} times, and never sees it.")
+        run.put("milk", via)
+        for _ in range(MANY_WRITES):
+            run.put("bread", via, by="ben")
+        run.expect_read(via, "milk", "bread")
+
+
+@rule_forbids(v.WrongRead)
+def moves_to_her_server(harness: Harness) -> None:
+    with harness.cluster() as run:
+        a, b, _c, x, _y = run.places()
+        run.say(f"Ann writes milk at {a}. Ben never sees it. He writes bread at {b}, and then eggs at {a}.")
+        run.put("milk", a)
+        run.put("bread", b, by="ben")
+        run.put("eggs", a, by="ben")
+        run.expect_read(x, "milk", "eggs")
+    replace_one_of_two(harness, "milk", "ben")
+
+
+def claims_only_what_was_read(harness: Harness) -> None:
+    with harness.cluster() as run:
+        a, b, _c, x, _y = run.places()
+        run.say("Ann's milk is on its way, while Ben writes, reads and writes. He has never seen the milk.")
+        run.do(f"hold all from {x} for {HOPS_MS}ms as late", f"begin put {CART} milk via {x} as ann")
+        run.wait()
+        run.put("bread", x, by="ben")
+        seen = run.get(a, by="ben")  # a design may have sent the milk along with the bread
+        run.put("eggs", a, by="ben")
+        run.do("release late")
+        run.wait(2 * HOPS_MS)
+        run.expect_read(b, *sorted({"milk", "eggs"} - set(seen)))
+    with harness.cluster() as run:
+        a, b, c, x, _y = run.places()
+        run.say(f"{a} misses Ann's milk, and {b} misses Ben's bread. Then a read hears from these two.")
+        with run.cut_off(a):
+            run.put("milk", x)
+        with run.cut_off(b):
+            run.put("bread", x, by="ben")
+        run.kill(c)
+        run.expect_read(x, "milk", "bread", by="ann")
+        run.expect_stored([a, b], "milk", "bread")
+        run.put("eggs", a)
+        run.expect_read(x, "eggs")
+    for number in range(6):
+        _shop_at_random(harness, Random(number), servers=(1, 2, 5)[number % 3], has_cuts=number >= 3)
+
+
+def _shop_at_random(harness: Harness, chance: Random, servers: int, *, has_cuts: bool) -> None:
+    """`chance` doesn't follow the seed, so the verdict doesn't."""
+    with harness.cluster() as run:
+        places, customers = run.places(), Customers(run)
+        used = places[-servers:]
+        missed = " A replica misses some writes." if has_cuts else ""
+        run.say(f"Three customers change one cart, and don't always read it first.{missed}")
+        for _ in range(WRITES):
+            via, behind = chance.choice(used), chance.choice(places[:3])
+            with run.cut_off(behind) if has_cuts and behind != via else nullcontext():
+                customers.shop(chance, NAMES[:3], via)
+            customers.get(None, chance.choice(places))
+        customers.get("ann", via)
+        customers.put("ann", "butter", via)
+        customers.get(None, via)
+
+
+def counts_on_after_a_restart(harness: Harness) -> None:
+    for place in (0, -1):
+        with harness.cluster() as run:
+            via = run.places()[place]
+            run.say(f"Ann writes twice at {via}. All servers restart, and Ben writes there without a read.")
+            run.put("milk", via)
+            run.put("bread", via)
+            run.restart(*run.nodes)
+            run.settle()
+            run.put("eggs", via, by="ben")
+            run.expect_read(via, "bread", "eggs")
+            run.say(f"{via} restarts once more. Ann still replaces her bread, and only that.")
+            run.restart(via)
+            run.settle()
+            run.put("butter", via)
+            run.expect_read(via, "butter", "eggs")
+
+
+@rule_forbids(v.OverBudget)
+def keeps_one_cart_small(harness: Harness) -> None:
+    require_contexts(harness)
+    _compare_sizes(harness, "Ann opens her cart and changes it, again and again.", reads=True)
+
+
+@rule_forbids(v.OverBudget)
+def keeps_two_carts_small(harness: Harness) -> None:
+    _compare_sizes(harness, "Ann changes her cart again and again, and Ben changes another one.", reads=False)
+
+
+@rule_forbids(v.WrongRead)
+def forgets_no_old_write(harness: Harness) -> None:
+    with harness.cluster() as run:
+        a, b, c, x, y = run.places()
+        run.say(
+            f"{a} has Ann's milk, and misses her next {2 * FEW_WRITES} writes. Then a read hears from it."
+        )
+        run.put("milk", a)
+        run.wait()
+        with run.cut_off(a):
+            for via in islice(cycle((b, c, x, y)), 2 * FEW_WRITES):
+                run.put("bread", via)
+        run.kill(c)
+        run.expect_read(x, "bread")
+
+
+def _compare_sizes(harness: Harness, story: str, *, reads: bool) -> None:
+    with harness.cluster() as run:
+        run.say(story)
+        early = _largest_message(run, FEW_WRITES, reads=reads)
+        late = _largest_message(run, MANY_WRITES - FEW_WRITES, reads=reads)
+        run.expect_read("n1", "bread")
+    few, many = (sum(len(message.payload) for message in largest) for largest in (early, late))
+    bars = (f"{FEW_WRITES} writes", few), (f"{MANY_WRITES} writes", many)
+    measurement = Measurement("the largest message about one cart", many, int(GROWTH * few), "bytes", bars)
+    harness.measured(measurement, "bytes", Sample(run, CART, late))
+
+
+def _largest_message(run: Run, writes: int, *, reads: bool) -> list[Message]:
+    """Write so often. Then return the largest message of a read and one more write, if they send any."""
+    for number in range(writes):
+        via = run.nodes[number % len(run.nodes)]
+        if reads:
+            run.get(via, by="ann")
+        run.put(f"milk-{run.world.at_ms():06.0f}", via)
+        if not reads:
+            run.put("eggs", via, "cart:7", by="ben")
+    run.wait()
+    via = run.places()[-1]
+    with recording(run.world) as messages:
+        ops = run.try_get(via, by="ann").op, run.put("bread", via).op
+    return nlargest(1, (message for message in messages if message.op in ops), lambda one: len(one.payload))

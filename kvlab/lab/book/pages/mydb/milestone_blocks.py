@@ -1,0 +1,41 @@
+"""Lay out the milestones of a step: a row of signs, a list, and the task of one."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+
+from rich.text import Text
+
+from kvlab.course import milestone_text
+from kvlab.course.mydb.task import Milestone
+from kvlab.course.verdict import PieceVerdict
+from kvlab.lab.book import markdown
+from kvlab.lab.book.blocks import Block, Group, Prose, said
+
+PASSED, FAILED, NEXT, LATER = ("✓", "green"), ("✗", "red"), ("●", "bold"), ("○", "dim")
+
+
+def signs(verdict: PieceVerdict) -> list[tuple[str, str]]:
+    """Return one for each milestone that has points. Those after the current one aren't reached yet."""
+    current = NEXT if milestone_text.shows_task(verdict) else FAILED
+    count = len(milestone_text.required(verdict))
+    return ([PASSED] * verdict.reached + [current] + [LATER] * count)[:count]
+
+
+def sign_row(marks: Sequence[tuple[str, str]], words: tuple[str, str]) -> Block:
+    return Prose(Text.assemble(Text(" ").join(Text.assemble(mark) for mark in marks), "   ", words))
+
+
+def rule_list(verdict: PieceVerdict) -> Block:
+    rows = zip(signs(verdict), milestone_text.required(verdict), strict=True)
+    return Group(
+        [Group([said(one.rule, color)], f"{sign} ", "  ") for (sign, color), one in rows], tight=True
+    )
+
+
+def task(milestone: Milestone, label: str, folder: Path) -> Iterator[Block]:
+    yield said(f"{label}: {milestone.rule}", "bold")
+    if milestone.example:
+        yield Group([said(row) for row in milestone.example.splitlines()], "  ", "  ", tight=True)
+    yield from markdown.blocks_of(milestone.api, folder)

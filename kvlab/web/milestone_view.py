@@ -1,0 +1,49 @@
+"""What the editor's page needs to know about the milestones, after a check of mydb."""
+
+from __future__ import annotations
+
+from difflib import SequenceMatcher
+from typing import Any
+
+import msgspec
+
+from kvlab.course import milestone_text
+from kvlab.course.verdict import CheckOutcome, PieceVerdict
+from kvlab.course.verdict_text import summary
+
+
+def milestone_view(verdict: PieceVerdict, text: str) -> dict[str, Any]:
+    """Return the `milestone` that this text is at. The page draws a square for each of the `checks`."""
+    if (checkpoint := verdict.checkpoint) is None:
+        return {}
+    is_next, optional = milestone_text.shows_task(verdict), verdict.optional
+    squares = [{"rule": one.rule, "outcome": one.outcome.value} for one in milestone_text.required(verdict)]
+    if is_next:
+        squares[verdict.reached]["outcome"] = CheckOutcome.TO_DO.value
+    milestone = {
+        "reached": verdict.reached,
+        "isNext": is_next,
+        "soFar": milestone_text.so_far(verdict.first or optional),
+        "measurement": msgspec.to_builtins(optional and optional.measurement),
+        "checkpoint": msgspec.json.encode(checkpoint).decode(),
+        "changed": [] if verdict.passed or is_next else changed_lines(checkpoint.text, text),
+    }
+    return {"milestone": milestone, "checks": squares, "said": _said(verdict)}
+
+
+def changed_lines(before: str, after: str) -> list[int]:
+    """Return the numbers of the lines that are new or changed, and not empty."""
+    old, new = before.split("\n"), after.split("\n")
+    numbers = []
+    for kind, _, _, start, end in SequenceMatcher(None, old, new).get_opcodes():
+        if kind != "equal":
+            numbers += [index + 1 for index in range(start, end) if new[index].strip()]
+    return numbers
+
+
+def _said(verdict: PieceVerdict) -> str:
+    if verdict.passed:
+        has_all = verdict.optional is not None and verdict.optional.passed
+        return f"{summary(verdict)}, and the optional milestone too" if has_all else summary(verdict)
+    position = milestone_text.position(verdict)
+    return f"{position}. It has passed before" if verdict.has_regressed else position

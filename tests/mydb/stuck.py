@@ -1,0 +1,34 @@
+"""Find the milestone at which a file is stuck."""
+
+from kvlab.course.mydb.task import EARLIER, task
+from kvlab.course.projects.project import CheckKind
+from kvlab.course.projects.run_checks import MilestoneRunner, cluster_of
+from kvlab.course.verdict import CheckOutcome
+
+
+def scripted(step):
+    """Return the step's own milestones: not the earlier chapters and the fuzzer, which take seconds."""
+    of = task(step)
+    return [
+        one for one in of.milestones if one.name != EARLIER and of.check_of(one).trial is not CheckKind.RANDOM
+    ]
+
+
+def first_failure(step, text, folder):
+    """Return the name of the first of them that this text fails, or None."""
+    of = task(step)
+    (piece := folder / of.piece).write_text(text, encoding="utf-8")
+    runner = MilestoneRunner(of, piece, cluster_of(of, piece, 1), seed=1)
+    for milestone in scripted(step):
+        result = runner.run(milestone, shrinks=False)
+        assert result.outcome is not CheckOutcome.OURS, result.failure.got
+        if not result.passed:
+            return milestone.name
+    return None
+
+
+def replaced(text, edits):
+    for old, new in edits.items():
+        assert old in text, old
+        text = text.replace(old, new)
+    return text

@@ -1,0 +1,95 @@
+"""Each step is a list of small milestones, and we have a file for each one."""
+
+import ast
+import re
+from difflib import ndiff
+
+import pytest
+
+from kvlab.course.mydb.solutions import solution_text
+from kvlab.course.mydb.task import EARLIER, task
+from tests.helpers.seeds import FIRST
+from tests.mydb.stuck import first_failure, scripted
+
+LINES_MAX = 12
+PLACES = [(step, number) for step in range(1, 11) for number in range(1, len(task(step).milestones) + 1)]
+
+
+def each(places):
+    return pytest.mark.parametrize(("step", "number"), places, ids=[f"step{s}.{n}" for s, n in places])
+
+
+def added(step, number):
+    before, after = (solution_text(step, done).splitlines() for done in (number - 1, number))
+    return [row[2:] for row in ndiff(before, after) if row.startswith("+ ") and row[2:].strip()]
+
+
+def needs_code(step, number):
+    return not task(step).milestones[number - 1].lines
+
+
+def is_finished(step, number):
+    """test_checks.py has the finished files, so only the sweep runs them here."""
+    return all(one.lines for one in task(step).milestones[number:])
+
+
+@each(PLACES)
+def test_milestone_is_small(step, number):
+    milestone = task(step).milestones[number - 1]
+    assert len(added(step, number)) <= LINES_MAX
+    assert max(map(len, solution_text(step, number).splitlines())) <= 80
+    if milestone in scripted(step):
+        assert len(f"Next: {milestone.rule}") <= 80
+        assert 1 <= len(milestone.example.splitlines()) <= 4
+        assert max(map(len, milestone.example.splitlines())) <= 72
+        assert len(milestone.api) <= 400
+    else:
+        assert not milestone.example
+
+
+@each(PLACES)
+def test_last_tip_has_the_lines_of_its_milestone_and_no_others(step, number):
+    milestone = task(step).milestones[number - 1]
+    tip = task(step).tips(milestone.name)[-1].text
+    if needs_code(step, number):
+        code = [line for line in added(step, number) if not line.startswith(("    # ", "# "))]
+        assert {line for line in re.findall(r"(?m)^\+(.+)", tip) if not line.startswith("    # ")} == {*code}
+    else:
+        assert all(re.search(rf"\b{name}\b", tip) for name in milestone.lines)
+        assert not added(step, number) or milestone not in scripted(step)
+
+
+@each(PLACES)
+def test_words_assume_none_of_our_names(step, number):
+    milestone = task(step).milestones[number - 1]
+    nodes = ast.walk(ast.parse(solution_text(step)))
+    ours = {node.name for node in nodes if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)}
+    named = re.findall(r"`(?:await )?(?:self\.)?(\w+)[`(]", " ".join([milestone.rule, *milestone.tips]))
+    assert ours.intersection(named) <= {"__init__", "put", "get", "delete", "run"}
+
+
+@pytest.mark.parametrize("step", range(1, 11), ids="step{}.".format)
+def test_each_check_has_milestones_and_only_the_last_one_may_be_optional(step):
+    of = task(step)
+    checks, names = [one.check for one in of.milestones], [one.name for one in of.milestones]
+    assert set(checks) - {""} == set(of.check_names)
+    assert all(checks[:-1])
+    assert len(set(names)) == len(names)
+    # A count of tips under a check's name is from 0.9.0, and holds for all of its milestones.
+    assert all(checks.count(name) == 1 for name in names if name in checks and name != EARLIER)
+
+
+@pytest.mark.long
+@pytest.mark.sweep
+@each([place for place in PLACES if needs_code(*place) and (FIRST or not is_finished(*place))])
+def test_our_file_passes_up_to_the_next_milestone_that_needs_code(step, number, tmp_path):
+    of = task(step)
+    later = [one.name for one in of.milestones[number:] if not one.lines]
+    assert first_failure(step, solution_text(step, number), tmp_path) == next(iter(later), None)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("step", range(1, 11), ids="step{}.".format)
+def test_file_of_the_step_before_stops_at_the_first_milestone_that_needs_code(step, tmp_path):
+    first = next(one.name for one in task(step).milestones if not one.lines)
+    assert first_failure(step, solution_text(step, 0), tmp_path) == first
