@@ -39,7 +39,9 @@ def names_in(file):
 def test_first_test_fails_on_the_starter_and_passes_on_our_solution(mine, number):
     of, file = mydb(number), opened(mine, number)
     first, *others = names_in(file)
-    assert others == [f"test_{name}" for name in of.check_names]
+    assert [name for name in others if not name.startswith("test_my_")] == [
+        f"test_{name}" for name in of.check_names
+    ]
     assert first not in others
     test = runpy.run_path(str(file))[first]
     with pytest.raises((AssertionError, KvlabError)):
