@@ -1,0 +1,107 @@
+"""Chapter 6 for a reader who follows the paper: each value has its own vector clock."""
+
+import runpy
+import sys
+from types import SimpleNamespace
+
+import pytest
+
+from kvlab.course.mydb.solutions import solution_text
+from kvlab.course.mydb.task import task
+from tests.mydb.stuck import first_failure, replaced
+
+pytestmark = pytest.mark.long
+
+PAPER = (
+    solution_text(5)
+    + """
+    async def put(self, key, value, context):
+        clock = dict(context or {})
+        clock[self.me] = clock.get(self.me, 0) + 1
+        await self.ask(W, self.keep, key, [(value, clock)])
+        return clock
+
+    async def get(self, key):
+        answers = await self.ask(R, self.fetch, key)
+        versions, context = newest(sum(answers.values(), [])), NOTHING
+        for node in answers:
+            self.send(node, self.keep, key, versions)
+        for _, clock in versions:
+            context = joined(context, clock)
+        return [value for value, _ in versions], context
+
+    async def fetch(self, key):
+        return self.disk.get(key, [])
+
+    async def keep(self, key, versions):
+        self.disk[key] = newest(self.disk.get(key, []) + versions)
+        self.store[key] = tuple(value for value, _ in self.disk[key])
+
+NOTHING = {}
+
+def dominates(a, b):
+    return joined(a, b) == a
+
+def newest(versions):
+    kept = []
+    for value, clock in versions:
+        if not any(dominates(other, clock) for _, other in kept):
+            kept = [one for one in kept if not dominates(clock, one[1])] + [(value, clock)]
+    return kept
+
+def joined(a, b):
+    return {node: max(a.get(node, 0), b.get(node, 0)) for node in a | b}
+"""
+)
+JOIN = PAPER[PAPER.index("def joined") :]
+WITH_DOTS = {
+    "NOTHING = {}": "NOTHING = set()",
+    "clock = dict(context or {})": "count = self.disk['count', key] = self.disk.get(('count', key), 0) + 1",
+    "clock[self.me] = clock.get(self.me, 0) + 1": "clock = joined(context or NOTHING, {(self.me, count)})",
+    JOIN: "def joined(a, b):\n    return a | b\n",
+}
+OURS = solution_text(6)
+SMALL_AGAIN = WITH_DOTS | {
+    "NOTHING = {}": "NOTHING = ({}, [])",
+    "{(self.me, count)}": "({}, [(self.me, count)])",
+    JOIN: OURS[OURS.index("def joined") : OURS.index("def merged")],
+}
+
+
+@pytest.mark.parametrize(
+    ("edits", "milestone"),
+    [({}, "keeps_both_writes_at_one_server"), (WITH_DOTS, "keeps_one_cart_small"), (SMALL_AGAIN, None)],
+)
+def test_tips_lead_from_plain_clocks_to_the_end_without_a_new_design(edits, milestone, tmp_path):
+    assert first_failure(6, replaced(PAPER, edits), tmp_path) == milestone
+
+
+@pytest.mark.parametrize(
+    ("edits", "milestone"),
+    [
+        ({"newest(self.disk.get(key, []) + versions)": "versions"}, "keeps_both_writes"),
+        ({"dict(context or {})": "dict((await self.get(key))[1])"}, "keeps_both_writes"),
+        ({"sum(answers.values(), [])": "max(answers.values(), key=len)"}, "unites_two_copies"),
+        ({"for node in answers:": "for node in []:"}, "repairs_both_copies"),
+        ({"joined(a, b) == a": "joined(a, b) == a and a.keys() == b.keys()"}, "replaces_her_own_write"),
+        ({"], context": "], None"}, "replaces_what_was_read"),
+        ({"joined(context, clock)": "clock"}, "resolves_siblings"),
+        ({"joined(a, b) == a": "a == b or sum(a.values()) > sum(b.values())"}, "keeps_an_unseen_write"),
+        (
+            WITH_DOTS | {"self.disk['count', key] = self.disk": "vars(self)['count', key] = vars(self)"},
+            "counts_on_after_a_restart",
+        ),
+    ],
+)
+def test_wrong_idea_first_fails_at_the_milestone_about_it(edits, milestone, tmp_path):
+    assert first_failure(6, replaced(PAPER, edits), tmp_path) == milestone
+
+
+def test_worked_examples_fit_our_file_with_plain_clocks(monkeypatch):
+    names = {}
+    exec(solution_text(6, 12), names)
+    monkeypatch.setitem(sys.modules, "mydb_6", SimpleNamespace(**names))
+    given = runpy.run_path(str(task(6).path.with_name("test_mydb_6.py")))
+    assert len(given["EXAMPLES"]) == 3
+    for example in given["EXAMPLES"]:
+        given["test_my_merge"](*example)
