@@ -14,7 +14,7 @@ from kvlab.cli import main
 from kvlab.course.exercise_interface import exercise, mydb, our_mydb
 from kvlab.course.mydb.task import EARLIER
 from kvlab.course.pieces import loader
-from kvlab.course.verdict import Check, CheckOutcome, Failure, PieceVerdict
+from kvlab.course.verdict import Check, CheckOutcome, Failure, MilestoneResult, PieceVerdict
 from kvlab.explain.counterexample import Counterexample
 from kvlab.explain.violation import Crash
 from kvlab.grade.batch import Graded
@@ -224,3 +224,23 @@ def test_designs_stand_in_the_order_of_their_points_and_figures(designs, rows, u
     assert re.findall(r"(\d+) more couldn't be measured", page) == unmeasured
     assert ("takes 7 ms longer" in page) == bool(rows)
     assert ("side by side" in page, "a cart is gone" in page) == (bool(rows), True)
+
+
+def test_page_counts_each_file_at_its_first_failed_milestone(tmp_path):
+    of = mydb(6)
+
+    def student(*failed):
+        results = tuple(
+            MilestoneResult(
+                one.name, one.check, one.rule, CheckOutcome("failed" if at in failed else "passed")
+            )
+            for at, one in enumerate(of.project.milestones, start=1)
+        )
+        mine = Submission(Student("Ann"), {of.key: {b"x = 1": of.piece}})
+        return Graded(
+            mine, {of.key: PieceVerdict(of.key, "", "", 1, (), milestones=results if failed else ())}
+        )
+
+    page = page_of(of, [student(13, 14), student(2, 13), student(13), student()], tmp_path)
+    assert re.findall(r"(\d) of 4\s*<td>Milestone (\d+)", page) == [("1", "2"), ("2", "13")]
+    assert "On 1 more, no milestone could run" in page

@@ -73,6 +73,21 @@ def _failure(number: int, failure: CommonFailure, found: Understood) -> Iterator
         yield f"<p><b>Ask yourself:</b> {sentence(likely[0].upper() + likely[1:])}</p>"
 
 
+def _milestones(found: Understood) -> Iterator[str]:
+    stuck = sum(files for _, files in found.stuck)
+    if not stuck:
+        return
+    yield "<h3>Where the class is stuck</h3><p>Each file counts at the first milestone that it fails.</p>"
+    yield "<table>"
+    for number, (rule, files) in enumerate(found.stuck, start=1):
+        if files:
+            yield f'<tr><td style="--part: {files / found.handed_in:.0%}">{files} of {found.handed_in}'
+            yield f"<td>Milestone {number} of {len(found.stuck)}: {sentence(rule)}"
+    yield "</table>"
+    if others := found.handed_in - found.passed - stuck:
+        yield f"<p>On {others} more, no milestone could run.</p>"
+
+
 def _designs(found: Understood) -> Iterator[str]:
     """Set the designs side by side. The bar behind a number is its part of the largest one."""
     if not found.designs:
@@ -101,6 +116,7 @@ def _chapter(found: Understood) -> Iterator[str]:
     teams = " A team counts once." if found.has_teams else ""
     yield f"<p>{found.handed_in} handed in <code>{found.chapter.piece}</code>: {points}.{teams}</p>"
     if isinstance(found.chapter, Chapter) or found.chapter.key in MYDB_STEPS:
+        yield from _milestones(found)
         yield from _question(found)
     else:
         yield from _designs(found)
