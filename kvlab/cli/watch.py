@@ -16,7 +16,7 @@ from msgspec.structs import replace
 
 from kvlab.cli.check import saved_failure, showing_progress, way_to_the_board
 from kvlab.cli.progress.choose_track import ask_once
-from kvlab.cli.progress.find_workspace import reader_in, your_workspace
+from kvlab.cli.progress.find_workspace import offer_a_workspace, reader_in, your_workspace
 from kvlab.cli.progress.next_step import way_lines
 from kvlab.cli.progress.start_mydb import origin_and_choice
 from kvlab.cli.terminal import keyboard
@@ -187,6 +187,7 @@ def watch_command(chapter: str | None) -> None:
     """
 
     with contextlib.suppress(KeyboardInterrupt):
+        offer_a_workspace()
         mine = your_workspace()
         of: Exercise | None = current_exercise.chosen(mine, chapter)
         you = reader_in(mine)

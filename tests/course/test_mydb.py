@@ -12,13 +12,14 @@ from click.testing import CliRunner
 
 from kvlab.cli import main
 from kvlab.cli.progress.choose_track import ask_once
+from kvlab.cli.progress.find_workspace import offer_a_workspace
 from kvlab.cli.terminal import keyboard
 from kvlab.course import workspace
 from kvlab.course.chapters import chapter
 from kvlab.course.curriculum import FINALE, Step, Stop, Track, track_of
 from kvlab.course.exercise_interface import mydb
 from kvlab.course.mydb import starting_file
-from kvlab.course.progress import current_exercise
+from kvlab.course.progress import current_exercise, user_state
 from kvlab.course.progress.file import done_in
 from kvlab.course.workspace_zip import unpack
 from kvlab.errors import UserError
@@ -221,3 +222,17 @@ def test_last_step_comes_with_the_shop_and_never_overwrites_it(mine):
     starting_file.reset(mine, mydb(9))
     mine.update()
     assert shop.read_text() == "mine"
+
+
+@pytest.mark.parametrize(("is_a_terminal", "agrees"), [(True, True), (True, False), (False, True)])
+def test_watch_makes_a_small_workspace_only_if_a_newcomer_agrees(
+    is_a_terminal, agrees, tmp_path, monkeypatch
+):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("HOME", str(tmp_path))
+    monkeypatch.setattr(sys.stdin, "isatty", lambda: is_a_terminal)
+    monkeypatch.setattr("click.confirm", lambda *_, **__: agrees)
+    offer_a_workspace()
+    is_made = is_a_terminal and agrees
+    assert [path.name for path in tmp_path.glob("kv/chapters/*")] == (["01_hashmap"] if is_made else [])
+    assert (user_state.reader_workspace() is not None) == is_made
