@@ -81,14 +81,14 @@ def next_lines(verdict: PieceVerdict, columns: int) -> Iterator[tuple[str, str]]
     """Yield the milestone that has passed last, the current one, and what the file does there."""
     if (milestone := current_milestone(verdict)) is None:
         return
-    result = verdict.first if milestone.check else verdict.optional
-    if milestone.check and verdict.reached:
+    result = verdict.optional if verdict.passed else verdict.first
+    if verdict.reached and not verdict.passed:
         yield from _paragraph(f"ok  {verdict.milestones[verdict.reached - 1].rule}", "green", columns)
     yield "", ""
-    yield from task_lines(milestone, "Next" if milestone.check else OPTIONAL, columns)
+    yield from task_lines(milestone, OPTIONAL if verdict.passed else "Next", columns)
     yield "", ""
     yield from _paragraph(so_far(result), "", columns)
-    if not milestone.check and result is not None and result.measurement is not None:
+    if verdict.passed and result is not None and result.measurement is not None:
         yield from bar_lines(result.measurement, columns)
 
 

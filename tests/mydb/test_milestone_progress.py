@@ -13,7 +13,7 @@ from kvlab.course.exercise_interface import mydb
 from kvlab.course.mydb import checkpoints, starting_file
 from kvlab.course.mydb.solutions import solution_text
 from kvlab.course.runner.project_checker import grade_project
-from kvlab.course.verdict import Checkpoint
+from kvlab.course.verdict import Checkpoint, Measurement
 from kvlab.course.verdict_text import verdict_lines
 from kvlab.explain.analysis.line_ranking import Earlier, familiarity_of
 from kvlab.explain.recording.source_index import index_of
@@ -127,12 +127,15 @@ def test_optional_milestone_costs_no_point_and_a_grader_skips_it(check):
     assert [one.milestones[-1].outcome for one in verdicts] == ["failed", "passed", "not tried"]
     assert [RULES[1] in " ".join(screen(one)) for one in verdicts] == [True, True, False]
     assert ["passes too" in " ".join(screen(one)) for one in verdicts] == [False, True, False]
+    missed = replace(verdicts[0].optional, measurement=Measurement("the search", 90, 60, "keys"))
+    assert screen(replace(verdicts[0], optional=missed))[-1].split()[:2] == ["goal", "60"]
     assert check(after(0), None, of, whole=True).optional.outcome == "not tried"
 
 
 @pytest.mark.processes
 def test_check_keeps_the_checkpoint_and_reset_forgets_it(mine):
-    assert f"Next: {RULES[0]}" in kvlab("check mydb-6")
+    first = kvlab("check mydb-6")
+    assert (f"Next: {RULES[0]}" in first, "To do: Give `put`" in first) == (True, True)
     mine.piece(OF).write_text(after(2))
     *_, last = kvlab("check mydb-6").splitlines()
     assert f"Rule: {RULES[2]}" in kvlab(last.removeprefix("To see why: kvlab "))
