@@ -37,6 +37,12 @@ def hands_a_cart_back(harness: Harness) -> None:
     for turn in TURNS:
         with harness.cluster() as run:
             _miss_a_write_and_return(run, turn)
+            via = run.places()[0]
+            run.say("The milk that was handed back is still Ann's write. So her bread replaces it.")
+            run.settle()
+            run.put("bread", via)
+            run.wait()
+            run.expect_read(via, "bread")
 
 
 def _miss_a_write_and_return(run: Run, turn: int = 0) -> None:
