@@ -54,18 +54,20 @@ def joined(a, b):
 """
 )
 JOIN = PAPER[PAPER.index("def joined") :]
+
+
+def our_join(milestone):
+    ours = solution_text(6, milestone)
+    return ours[ours.index("def joined") : ours.index("def merged")]
+
+
 WITH_DOTS = {
-    "NOTHING = {}": "NOTHING = set()",
-    "clock = dict(context or {})": "count = self.disk['count', key] = self.disk.get(('count', key), 0) + 1",
-    "clock[self.me] = clock.get(self.me, 0) + 1": "clock = joined(context or NOTHING, {(self.me, count)})",
-    JOIN: "def joined(a, b):\n    return a | b\n",
-}
-OURS = solution_text(6)
-SMALL_AGAIN = WITH_DOTS | {
     "NOTHING = {}": "NOTHING = ({}, [])",
-    "{(self.me, count)}": "({}, [(self.me, count)])",
-    JOIN: OURS[OURS.index("def joined") : OURS.index("def merged")],
+    "clock = dict(context or {})": "count = self.disk['count', key] = self.disk.get(('count', key), 0) + 1",
+    "[self.me] = clock.get(self.me, 0) + 1": " = joined(context or NOTHING, ({}, [(self.me, count)]))",
+    JOIN: our_join(13),
 }
+SMALL_AGAIN = WITH_DOTS | {JOIN: our_join(18)}
 
 
 @pytest.mark.parametrize(
