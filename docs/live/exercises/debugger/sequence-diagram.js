@@ -52,7 +52,7 @@ export class SequenceDiagram {
   /** Show where the slider is, and what the servers have there. */
   show(frame) {
     const caption = this.key && frame.servers.some(({ copy }) => copy);
-    update(this.caption, caption ? `At ${frame.time}, the copies of ${this.key}` : "");
+    update(this.caption, caption ? `At ${frame.time}, the copies of ${this.key} in store` : "");
     for (const { node, trouble, copy, label } of frame.servers) {
       const server = this.servers[this.nodes.indexOf(node)];
       if (!server) continue;
