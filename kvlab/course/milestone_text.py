@@ -40,6 +40,10 @@ def position(verdict: PieceVerdict) -> str:
     return f"{place} is next" if shows_task(verdict) else f"{place} fails"
 
 
+def all_passed(verdict: PieceVerdict) -> str:
+    return f"{len(required(verdict))} milestones and all {len(verdict.checks)} checks pass"
+
+
 def progress_bar(verdict: PieceVerdict) -> str:
     return f"[{'#' * verdict.reached:.<{len(required(verdict))}}]"
 

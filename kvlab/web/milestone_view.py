@@ -9,7 +9,6 @@ import msgspec
 
 from kvlab.course import milestone_text
 from kvlab.course.verdict import CheckOutcome, PieceVerdict
-from kvlab.course.verdict_text import summary
 
 
 def milestone_view(verdict: PieceVerdict, text: str) -> dict[str, Any]:
@@ -43,7 +42,9 @@ def changed_lines(before: str, after: str) -> list[int]:
 
 def _said(verdict: PieceVerdict) -> str:
     if verdict.passed:
-        has_all = verdict.optional is not None and verdict.optional.passed
-        return f"{summary(verdict)}, and the optional milestone too" if has_all else summary(verdict)
+        said = milestone_text.all_passed(verdict)
+        if verdict.optional is None:
+            return said
+        return f"{said}. The optional one {'passes too' if verdict.optional.passed else 'is left'}"
     position = milestone_text.position(verdict)
     return f"{position}. It has passed before" if verdict.has_regressed else position

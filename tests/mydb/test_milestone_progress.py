@@ -127,6 +127,8 @@ def test_optional_milestone_costs_no_point_and_a_grader_skips_it(check):
     assert [one.milestones[-1].outcome for one in verdicts] == ["failed", "passed", "not tried"]
     assert [RULES[1] in " ".join(screen(one)) for one in verdicts] == [True, True, False]
     assert ["passes too" in " ".join(screen(one)) for one in verdicts] == [False, True, False]
+    pages = [milestone_view(replace(one, checkpoint=at(1)), "")["said"] for one in verdicts[:2]]
+    assert [said.partition("The optional one ")[2] for said in pages] == ["is left", "passes too"]
     missed = replace(verdicts[0].optional, measurement=Measurement("the search", 90, 60, "keys"))
     assert screen(replace(verdicts[0], optional=missed))[-1].split()[:2] == ["goal", "60"]
     assert check(after(0), None, of, whole=True).optional.outcome == "not tried"

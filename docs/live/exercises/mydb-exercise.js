@@ -14,6 +14,7 @@ import { button } from "./button.js";
 import { ChangedLines, drawMilestone, drawNext } from "./milestones.js";
 import { linksToParts } from "./piece-exercise.js";
 
+const firstCheckpoint = (text) => JSON.stringify({ passed: [], text });
 const sentence = (text) => Object.assign(element("p"), { innerHTML: marked(text) });
 
 export class MydbExercise extends DesignExercise {
@@ -95,7 +96,7 @@ export class MydbExercise extends DesignExercise {
 
   /** The file at the last new milestone, as JSON. It's "" for a file that this browser hasn't seen grow. */
   get checkpoint() {
-    if (!ownFile(this.number)) return JSON.stringify({ passed: [], text: this.shownOrigin?.text ?? "" });
+    if (!ownFile(this.number)) return firstCheckpoint(this.shownOrigin?.text ?? "");
     return kept(this.chapter).checkpoint ?? "";
   }
 
@@ -131,6 +132,7 @@ export class MydbExercise extends DesignExercise {
     };
     if (verdict.run) card.append(button("kv-reset", "Why does my file do that?", showWhy));
     this.$(".kv-room").replaceChildren(card);
+    this.$(".kv-measured").replaceChildren();
     this.foldTask();
   }
 
@@ -210,7 +212,7 @@ export class MydbExercise extends DesignExercise {
     const onlyACopy = ownFile(this.number) ? undefined : kept(this.chapter).text;
     if (!this.$("kv-earlier").replace(origin.text, "a reset", onlyACopy)) return;
     this.shownOrigin = origin;
-    this.keep({ origin, prefersOurs });
+    this.keep({ origin, prefersOurs, checkpoint: firstCheckpoint(origin.text) });
     this.showStoredMilestone();
     this.showOrigin();
     this.say(`This is ${what}.`);
@@ -281,12 +283,21 @@ export class MydbExercise extends DesignExercise {
   showCheck(milestone) {
     if (milestone.outcome !== "passed") return;
     super.showCheck(milestone);
-    if (milestone.measurement) this.$(".kv-measured").prepend(drawMeasurement(milestone.measurement));
+    if (milestone.measurement) this.showMeasurements();
     const [count, total] = [this.checks.length, this.about.rules.length];
     const soFar = `${Math.min(count, total)} of ${total} milestones pass so far.`;
     const isFuzzer = this.about.milestones[count]?.isFuzzer;
     this.say(
       isFuzzer ? `${soFar} Now the fuzzer attacks your file, which takes longer …` : `Checking … ${soFar}`,
+    );
+  }
+
+  /** Several milestones may measure the same thing. The last one has the hardest situation. */
+  showMeasurements() {
+    const all = this.checks.map(({ measurement }) => measurement).filter(Boolean);
+    const latest = new Map(all.map((one) => [one.what, one]));
+    this.$(".kv-measured").replaceChildren(
+      ...[...latest.values()].reverse().map((one) => drawMeasurement(one)),
     );
   }
 
@@ -303,7 +314,7 @@ export class MydbExercise extends DesignExercise {
     else this.tips.button.disabled = true;
     if (!verdict.survived) return;
     this.$(".kv-room").prepend(this.dayButton("Watch it survive the bad day", text, verdict));
-    if (isFirstPass && text === this.editor.getValue()) this.showDay(text, verdict);
+    if (isFirstPass && !optional && text === this.editor.getValue()) this.showDay(text, verdict);
   }
 
   passed() {

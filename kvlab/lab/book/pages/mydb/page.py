@@ -98,7 +98,7 @@ class MydbPage(ProjectPage):
         if verdict is None or not verdict.milestones:
             return super()._signs(verdict)
         if verdict.passed:
-            return milestone_blocks.sign_row(milestone_blocks.signs(verdict), (summary(verdict), "green"))
+            return said(f"✓ {milestone_text.all_passed(verdict)}", "green")
         position = milestone_text.position(verdict), "bold"
         rows = [milestone_blocks.sign_row(milestone_blocks.signs(verdict), position)]
         if not verdict.stopped_early:
