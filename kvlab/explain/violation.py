@@ -88,6 +88,8 @@ class WrongCopy(_Violation, frozen=True, kw_only=True):
     waited_ms: float = 0
     is_a_hint: bool = False
     """The node is a stand-in, so a table of hints would have done too."""
+    other_node: str = ""
+    """For a hint, another node that could have taken it. Otherwise, the replica that has `expected`."""
 
 
 class TooManyCopies(_Violation, frozen=True, kw_only=True):

@@ -15,6 +15,8 @@ DELETE = "del self.hints[key], self.store[key], self.disk[key]"
 NEVER_EMPTIED = {"del self.table()[target, key]": "pass"}
 IN_MEMORY = {TABLE: 'vars(self).setdefault("held", {})'}
 ONE_STAND_IN = {"spare.pop(0)": "spare[0]"}
+ONLY_WITHOUT_A_QUORUM = {"while spare:": "while spare and sum(map(self.alive, self.replicas(key))) < W:"}
+AS_A_NEW_WRITE = {"call(peer, self.keep, key, copy)": "call(peer, self.put, key, *copy[0].values(), None)"}
 
 IN_STORE = [
     ("names_dead_replicas_too", {"self.walk(key)[:N]": "[*filter(self.alive, self.walk(key))][:N]"}),
@@ -33,6 +35,7 @@ IN_A_TABLE = [
     ("writes_to_stand_ins", ONE_STAND_IN),
     ("reads_from_stand_ins", {", *held)": ")"}),
     ("skips_dead_stand_ins", {"self.living(key, W) if": "self.living(key, N) if"}),
+    ("hands_a_cart_back", AS_A_NEW_WRITE),
     ("deletes_its_hint", NEVER_EMPTIED),
     ("deletes_its_hint", NEVER_EMPTIED | IN_MEMORY),
     ("hands_back_siblings", {"merged(self.table().get((target, key), EMPTY), copy)": "copy"}),
@@ -88,6 +91,7 @@ def test_hint_for_a_retired_server_must_leave_its_table(tmp_path):
     ("name", "edits", "words"),
     [
         ("uses_stand_ins", ONE_STAND_IN, "on n3, in `self.store` or in a table of hints"),
+        ("uses_stand_ins", ONLY_WITHOUT_A_QUORUM, "on n1 or n3, in `self.store`"),
         ("hands_back", NEVER_EMPTIED, "n1 still has a copy of cart:42 in `self.disk`"),
         ("hands_back", NEVER_EMPTIED | IN_MEMORY, "n1 still has a copy of cart:42 in memory"),
     ],

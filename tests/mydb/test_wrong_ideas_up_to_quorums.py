@@ -3,6 +3,8 @@
 import pytest
 
 from kvlab.course.mydb.solutions import solution_text
+from kvlab.course.mydb.task import task
+from kvlab.course.projects.run_checks import run_checks
 from tests.mydb import edits as e
 from tests.mydb.stuck import first_failure
 
@@ -134,6 +136,12 @@ def stuck_at(step, edits, folder):
 @pytest.mark.parametrize(("step", "milestone", "edits"), WRONG)
 def test_wrong_idea_first_fails_at_its_milestone(step, milestone, edits, tmp_path):
     assert stuck_at(step, edits, tmp_path) == milestone
+
+
+def test_report_of_a_tie_names_no_winner(tmp_path):
+    (check,) = run_checks(task(5), e.edited(5, e.TIE_KEEPS_MINE, tmp_path), only=["agrees_on_a_tie"])
+    assert check.failure.got == "n2 has 'milk' in store['cart:42'], but n5 has 'eggs'"
+    assert check.failure.scenario.endswith("check convergence\n")
 
 
 def test_counter_in_place_of_a_timestamp_fails_where_it_is_written(tmp_path):

@@ -63,15 +63,8 @@ def words_for(violation: v.Violation) -> Words:
         case v.WrongCas(old=old, current=current):
             got = f"A card can pay twice: {node} paid from {_values(old)}, but {key} had {_values(current)}"
             return Words(got, "`cas` returns False")
-        case v.WrongCopy(is_a_hint=True, expected=expected, waited_ms=waited_ms):
-            got = f"{_after(waited_ms)}kvlab finds no {_values(expected)} for {key} on {node}"
-            where = "in `self.store` or in a table of hints"
-            return Words(got, f"{_values(expected)} on {node}, {where}", f", {where}")
-        case v.WrongCopy(found=found, expected=expected, waited_ms=waited_ms):
-            got = f"{_after(waited_ms)}{node} has {_values(found)} in store[{short(violation.key, KEY_MAX)}]"
-            return Words(
-                got, f"{_values(expected)} in `self.store` of {node}", f", instead of {_values(expected)}"
-            )
+        case v.WrongCopy():
+            return _wrong_copy(violation)
         case v.TooManyCopies(stored_on=stored_on):
             return Words(f"{listed(stored_on)} all store {key}", "one copy")
         case v.WrongEviction(evicted=evicted):
@@ -142,6 +135,19 @@ def _wrong_outcome(wrong: v.WrongOutcome) -> Words:
     got = f"{told}, but {value} is {f'only on {where}' if where else 'on no server'}"
     needs = f"{wrong.copies_needed} servers have the cart"
     return Words(got, f"no ok before {needs}", f". An ok needs {wrong.copies_needed} copies")
+
+
+def _wrong_copy(wrong: v.WrongCopy) -> Words:
+    after, expected = _after(wrong.waited_ms), _values(wrong.expected)
+    if wrong.is_a_hint:
+        nodes = f"{wrong.node} or {wrong.other_node}" if wrong.other_node else wrong.node
+        got = f"{after}kvlab finds no {expected} for {_key(wrong.key)} on {nodes}"
+        where = "in `self.store` or in a table of hints"
+        return Words(got, f"{expected} on {nodes}, {where}", f", {where}")
+    got = f"{after}{wrong.node} has {_values(wrong.found)} in store[{short(wrong.key, KEY_MAX)}]"
+    if wrong.other_node:
+        return Words(f"{got}, but {wrong.other_node} has {expected}", "the same value on all replicas")
+    return Words(got, f"{expected} in `self.store` of {wrong.node}", f", instead of {expected}")
 
 
 def _wrong_replicas(wrong: v.WrongReplicas) -> Words:

@@ -11,7 +11,9 @@ from functools import partial
 from kvlab.course.mydb.check_thresholds import COPY_MS, HANDOFF_S
 from kvlab.course.mydb.harness import CART, HOPS_MS, Harness, Run, side_condition
 from kvlab.course.mydb.hint_search import HintPlace
+from kvlab.course.projects.harness import CheckFailed
 from kvlab.explain import violation as v
+from kvlab.script.commands import Say
 from kvlab.text.script_words import quoted
 
 HANDOFF_MS = 1000 * HANDOFF_S
@@ -55,10 +57,31 @@ def expect_kept(run: Run, nodes: Sequence[str], value: str, within_ms: int = COP
         if node in replicas or run.stored(node):
             run.compare_copies([node], [value], CART, waited_ms=within_ms)
         elif not run.table_with(value, node):
-            wrong = v.WrongCopy(
-                key=CART, node=node, found=(), expected=(value,), waited_ms=within_ms, is_a_hint=True
-            )
-            raise run.wrong(wrong, f"{CART} at {node} = {quoted(value)}")
+            raise _missing_hint(run, value, node, within_ms)
+
+
+def expect_one_hint(run: Run, value: str, x: str, y: str) -> None:
+    """One replica has missed a write, COPY_MS ago. Either of these two servers may stand in for it."""
+    holder, other = holder_first(run, value, x, y)
+    if not run.stored(holder) and not run.table_with(value, holder):
+        raise _missing_hint(run, value, holder, COPY_MS, other)
+    expect_kept(run, [holder], value, within_ms=0)
+
+
+def _missing_hint(run: Run, value: str, node: str, waited_ms: int, other: str = "") -> CheckFailed:
+    wrong = v.WrongCopy(
+        key=CART,
+        node=node,
+        found=(),
+        expected=(value,),
+        waited_ms=waited_ms,
+        is_a_hint=True,
+        other_node=other,
+    )
+    run.shop.do(
+        Say(f"The next line looks only in the store of {node}. The check also looks in other places.")
+    )
+    return run.wrong(wrong, f"{CART} at {node} = {quoted(value)}")
 
 
 def expect_no_hints(run: Run, place: HintPlace, *values: str) -> None:

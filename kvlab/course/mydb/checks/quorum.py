@@ -8,6 +8,7 @@ from itertools import pairwise, product
 from kvlab.course.mydb.check_thresholds import COPY_MS, SLOW_MS, SLOWEST_MS
 from kvlab.course.mydb.harness import CART, EMPTY, HOPS_MS, Harness, Run, rule_forbids, side_condition
 from kvlab.explain import violation as v
+from kvlab.script.parse import parse_line
 
 TURNS = range(3)
 CHANGES = (("milk", "bread"), ("bread", "milk"), ("eggs", "butter"), ("milk", EMPTY), (EMPTY, "milk"))
@@ -217,13 +218,23 @@ def breaks_a_tie(harness: Harness) -> None:
             run.say(f"Ann writes at {servers[one]} and Ben at {servers[other]}, in the same millisecond.")
             run.put_at_once(servers[one], servers[other])
             run.wait(COPY_MS)
-            run.expect_stored([a, b], *(run.stored(c) or ["milk"]), within_ms=0)
+            _expect_agreement(run, c, [a, b])
+            run.expect_stored([c], *(run.stored(c) or ["milk"]), within_ms=0)
     with harness.cluster() as run:
         run.say(f"Ann and Ben write at {a} in the same millisecond. The messages overtake each other.")
         for _ in range(8):
             run.put_at_once(a, a)
             run.wait(COPY_MS)
-            run.expect_stored([a, b], *run.stored(c), within_ms=0)
+            _expect_agreement(run, c, [a, b])
+
+
+def _expect_agreement(run: Run, replica: str, others: list[str]) -> None:
+    """Either value may win, so the saved run mustn't name one."""
+    winner = tuple(run.stored(replica))
+    for node in others:
+        if set(found := tuple(run.stored(node))) != set(winner):
+            wrong = v.WrongCopy(key=CART, node=node, found=found, expected=winner, other_node=replica)
+            raise run.shop.complaint(wrong, parse_line("check convergence"))
 
 
 def _miss(run: Run, replica: str, value: str, via: str) -> None:

@@ -2,18 +2,15 @@
 
 from __future__ import annotations
 
-from kvlab.course.mydb.check_thresholds import (
-    COPY_MS,
-    SLOW_MS,
-)
+from kvlab.course.mydb.check_thresholds import COPY_MS, SLOW_MS
 from kvlab.course.mydb.checks.gossip import expect_refused_write
 from kvlab.course.mydb.checks.hints import (
     HANDOFF_MS,
     expect_gone,
     expect_kept,
     expect_no_hints,
+    expect_one_hint,
     find_hint_place,
-    holder_first,
     leave_hints,
 )
 from kvlab.course.mydb.checks.quorum import TURNS, goes_on_with_a_dead_replica, in_turn
@@ -34,7 +31,8 @@ def writes_to_stand_ins(harness: Harness) -> None:
         run.settle(dead=[c])
         run.put("milk", a)
         run.wait(COPY_MS)
-        expect_kept(run, [a, b, holder_first(run, "milk", x, y)[0]], "milk", within_ms=0)
+        run.expect_stored([a, b], "milk", within_ms=0)
+        expect_one_hint(run, "milk", x, y)
 
 
 def _write_without_two_replicas(run: Run) -> None:
