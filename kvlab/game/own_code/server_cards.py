@@ -79,7 +79,7 @@ class Cards:
                 0,
                 f"store: {' '.join(siblings_in(tuple(keys))) if len(keys) <= KEYS_NAMED else _counted(keys)}",
             )
-        return replace(card, notes=tuple(notes), empty="no copy" if keys else "empty store")
+        return replace(card, notes=tuple(notes), empty="not in store" if keys else "empty store")
 
     def _named(self, variables: Variables) -> Iterator[tuple[str, str]]:
         """Yield what a wrong belief may rest on, or else what the level shows and what a repair adds."""
