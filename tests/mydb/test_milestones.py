@@ -56,6 +56,9 @@ def test_last_tip_has_the_lines_of_its_milestone_and_no_others(step, number):
         assert {line for line in re.findall(r"(?m)^\+(.+)", tip) if not line.startswith("    # ")} == {*code}
     else:
         assert all(re.search(rf"\b{name}\b", tip) for name in milestone.lines)
+        code = ast.parse(tip.partition("```python")[2].removesuffix("```"))
+        constants = [one for one in ast.walk(code) if isinstance(one, ast.Name) and one.id.isupper()]
+        assert {one.id for one in constants} == {one.id for one in constants if type(one.ctx) is ast.Store}
         assert not added(step, number) or milestone not in scripted(step)
 
 

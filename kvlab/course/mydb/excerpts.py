@@ -12,7 +12,8 @@ CONTEXT_MAX = 3
 
 
 def definitions(code: str, names: Collection[str]) -> str:
-    """Return these imports, constants, functions and methods of a file, as they stand in it."""
+    """Return these parts of a file as they stand in it, with the constants that they use."""
+    names = _with_constants(code, names)
     lines, shown, end = code.splitlines(), [], 0
     for top in ast.parse(code).body:
         wanted = [part for part in _members(top) if _name_of(part) in names]
@@ -25,6 +26,18 @@ def definitions(code: str, names: Collection[str]) -> str:
             end = part.end_lineno or part.lineno
             shown += lines[start:end]
     return "\n".join(shown).strip()
+
+
+def _with_constants(code: str, names: Collection[str]) -> set[str]:
+    """A constant stands above its uses, so one pass from the end also finds those of other constants."""
+    wanted, used = set(names), set[str]()
+    for name, part in reversed(_parts(code).items()):
+        mentioned = [node for node in ast.walk(part) if isinstance(node, ast.Name) and node.id.isupper()]
+        if any(isinstance(node.ctx, ast.Store) and node.id in used for node in mentioned):
+            wanted.add(name)
+        if name in wanted:
+            used.update(node.id for node in mentioned)
+    return wanted
 
 
 def changes(before: str, after: str) -> str:

@@ -48,9 +48,13 @@ def _example(text: str) -> str:
 
 def _tip(text: str) -> str:
     """The stylesheet draws the signs of a diff, so they stay behind when a reader copies its lines."""
-    words, _, diff = text.partition("```diff\n")
+    found = re.fullmatch(r"(?s)(.*)```(diff|python)\n(.*)```", text)
+    if found is None:
+        return _html(text)
+    words, language, code = found.groups()
     rows = []
-    for row in diff.removesuffix("```").splitlines():
-        tag = _DIFF_TAGS.get(row[:1], "span")
-        rows.append(f"<{tag}>{escape(row[1:])}\n</{tag}>")
-    return _html(words) + (f'<pre class="kv-diff"><code>{"".join(rows)}</code></pre>' if rows else "")
+    for row in code.splitlines():
+        sign, line = (row[:1], row[1:]) if language == "diff" else ("", row)
+        tag = _DIFF_TAGS.get(sign, "span")
+        rows.append(f"<{tag}>{escape(line)}\n</{tag}>")
+    return f'{_html(words)}<pre class="kv-diff"><code>{"".join(rows)}</code></pre>'
