@@ -48,7 +48,7 @@ def test_task_says_how_the_lines_for_the_fuzzer_change(of):
     elif before == ours:
         assert "kvlab fuzz" not in of.letter
     else:
-        assert fuzzer_lines(of.letter) == ours
+        assert fuzzer_lines(of.letter) == fuzzer_lines(of.after) == ours
         assert ("no `survives` line" in of.letter) == ("survives" not in ours)
 
 

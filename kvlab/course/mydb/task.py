@@ -141,11 +141,13 @@ def task(step: int) -> Task:
     written = msgspec.convert(tomllib.loads(text), _TaskFile)
     starter = example(AFTER_CHAPTER[step - 1])
     starter_text = starter.read_text(encoding="utf-8")
-    letter = written.letter.strip()
+    fields = msgspec.structs.asdict(written)
+    note = ""
     if written.promises:  # in chapter 2, the reader chooses them
         ours = example(AFTER_CHAPTER[step]).read_text(encoding="utf-8")
-        letter = f"{letter}\n\n{_about_fuzzer_lines(starter_text, ours)}".strip()
-    fields = msgspec.structs.asdict(written) | {"letter": letter}
+        note = _about_fuzzer_lines(starter_text, ours)
+    for part in ("letter", "after"):  # a reader who follows the milestones may never open the letter
+        fields[part] = f"{fields[part].strip()}\n\n{note}".strip()
     fine_print = ["**The fine print.**", _TIMES if written.nodes > 1 else "", fields.pop("limits")]
     return Task(
         **fields,
