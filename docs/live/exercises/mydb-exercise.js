@@ -285,6 +285,7 @@ export class MydbExercise extends DesignExercise {
     super.showCheck(milestone);
     if (milestone.measurement) this.showMeasurements();
     const [count, total] = [this.checks.length, this.about.rules.length];
+    if (this.about.milestones[count - 1] === this.failing) this.showTipsOf(undefined);
     const soFar = `${Math.min(count, total)} of ${total} milestones pass so far.`;
     const isFuzzer = this.about.milestones[count]?.isFuzzer;
     this.say(

@@ -587,6 +587,18 @@ def test_page_shows_one_milestone_at_a_time_and_says_when_one_breaks(tmp_path, m
         assert "Watch it go wrong" not in text(app)
         mine.piece(of).write_text(solution_text(1, 1))
         await shows(pilot, app, "✓ ✗ ○", "has passed before", "Watch it go wrong")
+        await pilot.press("h")
+        mine.piece(of).write_text("class")
+        await shows(pilot, app, "Tip 1 of", "No check could run")
+        mine.piece(of).write_text(solution_text(1, 1))
+        await shows(
+            pilot,
+            app,
+            f"Milestone: {of.project.milestones[1].rule[:20]}",
+            "Checked again: milestone 2 of 9 fails",
+        )
+        mine.piece(of).write_text(solution_text(1, 2))
+        await shows(pilot, app, "Next: A full server")
 
     book(build, 1, "exercise")
 

@@ -376,7 +376,7 @@ class HintsPage(BookPage):
         """`milestone` is the one that they are about, in mydb."""
         super().__init__("tips")
         self._context, self._mine, self._of, self._hints = context, mine, of, hints
-        self._milestone = milestone
+        self.milestone = milestone
         self.seen = min(mine.hints_seen(of.key, milestone), len(hints))
         self.keys = {"h": ("next tip", self.more)}
 
@@ -384,7 +384,10 @@ class HintsPage(BookPage):
         count = len(self._hints)
         for number, hint in enumerate(self._hints[: self.seen], start=1):
             text = markdown.blocks_of(hint.text, self._context.chapter.folder)
-            yield Group([Heading(f"Tip {number} of {count}: {hint.title}", 2), *text])
+            about = (
+                [said(f"Milestone: {self.milestone.rule}", "dim")] if self.milestone and number == 1 else []
+            )
+            yield Group([*about, Heading(f"Tip {number} of {count}: {hint.title}", 2), *text])
         buttons = [Button("Back to my code", CallPage(self._context.pop))]
         if self.seen < count:
             buttons.append(Button("Show a bigger tip", CallPage(self.more)))
@@ -395,7 +398,7 @@ class HintsPage(BookPage):
     def more(self) -> None:
         """Show one more hint, if there is one."""
         if self.seen < len(self._hints):
-            self._mine.note_hints(self._of.key, self.seen + 1, self._milestone)
+            self._mine.note_hints(self._of.key, self.seen + 1, self.milestone)
             self.seen += 1
         self.show_last()
 

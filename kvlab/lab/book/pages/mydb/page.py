@@ -45,6 +45,7 @@ class MydbPage(ProjectPage):
         self._letter = markdown.blocks_of(of.letter, of.checks.parent)
         self._bad_day = CallPage(self._watch_bad_day, label="watch")
         self._run = CallPage(self._run_mine)
+        self._tips: HintsPage | None = None
         self.keys |= {"t": ("task", self._show_task), "d": ("bad day", self._watch_bad_day)}
         try:
             starting_file.begin(mine, of)
@@ -73,6 +74,18 @@ class MydbPage(ProjectPage):
         if not self._shows_task():  # you may be in the middle of reading it
             self.viewport.scroll(0)  # so Enter offers the bad day again
             super()._show_new_verdict()
+        if self._context.page is self._tips and self._verdict is not None:
+            self._update_tips(self._tips, self._verdict)
+
+    def _update_tips(self, tips: HintsPage, verdict: PieceVerdict) -> None:
+        """The tips hide this page. They stay until the milestone changes, because editors save often."""
+        if not verdict.milestones:
+            self._context.say("No check could run on your file. Esc shows why.")
+        elif verdict.passed or milestone_text.current_milestone(verdict) != tips.milestone:
+            self._context.pop()
+            self._context.say("")
+        else:
+            self._context.say(f"Checked again: {milestone_text.position(verdict)}. Esc shows more.")
 
     def _opening(self) -> Iterator[Block]:
         title, *_ = self._letter
@@ -138,10 +151,16 @@ class MydbPage(ProjectPage):
         done = [*takewhile(lambda result: result.passed, self._done)]
         marks = [milestone_blocks.PASSED] * len(done) + [milestone_blocks.LATER] * count
         yield milestone_blocks.sign_row(marks[:count], ("Checking ...", "dim"))
-        reached = self._verdict.reached if self._verdict else 0  # the earlier ones would only flicker by
-        if reached <= len(done) == len(self._done) < len(self._task.milestones):
-            yield from self._task_of(self._task.milestones[len(done)], "Now checking")
+        if milestone := self._now_checking():
+            yield from self._task_of(milestone, "Now checking")
         yield said("If you save again, it starts over.", "dim")
+
+    def _now_checking(self) -> Milestone | None:
+        """Leave out those that have passed before. They would only flicker by."""
+        done, reached = self._done, self._verdict.reached if self._verdict else 0
+        if not self._awaits_a_verdict() or not all(result.passed for result in done):
+            return None
+        return self._task.milestones[len(done)] if reached <= len(done) < len(self._task.milestones) else None
 
     def _other_beginning(self) -> Iterator[Button]:
         if (before := starting_file.step_before(self._of)) is None:
@@ -195,10 +214,13 @@ class MydbPage(ProjectPage):
         self._context.push(BookPage("task", [*self._letter, back]))
 
     def _hints_page(self) -> HintsPage:
-        if self._checking or self._verdict is None:
+        if self._verdict is None or (self._checking and self._verdict.current is None):
             raise UserError("Your file is being checked. Try again in a moment")
-        milestone = milestone_to_help_with(self._verdict)
-        return HintsPage(self._context, self._mine, self._of, self._task.tips(milestone.name), milestone)
+        milestone = self._now_checking() or milestone_to_help_with(self._verdict)
+        self._tips = HintsPage(
+            self._context, self._mine, self._of, self._task.tips(milestone.name), milestone
+        )
+        return self._tips
 
     def _watch_failure(self) -> None:
         if self._verdict is not None and self._verdict.passed and not self._checking:
