@@ -183,9 +183,10 @@ export class Exercise extends Layout {
   hear({ state, loaded, total, check, failed }) {
     if (failed) this.sayEverywhere(failed);
     if (check) this.showCheck(check);
+    const why = this.stopped ? `${this.stopped} ` : "";
     if (state === "loading")
-      this.sayEverywhere(`Loading Python: ${megabytes(loaded)} of ${megabytes(total)} MB`);
-    if (state === "starting") this.sayEverywhere("Starting Python …");
+      this.sayEverywhere(`${why}Loading Python: ${megabytes(loaded)} of ${megabytes(total)} MB`);
+    if (state === "starting") this.sayEverywhere(`${why}Starting Python …`);
     if (state !== "ready") return;
     this.sayEverywhere(this.stopped ? `${this.stopped} Your work is still here. You can try again.` : "");
     if (!this.stopped) this.say(this.checking ? "Checking …" : "Ready. Press Check to try your code.");
