@@ -156,6 +156,19 @@ def test_save_then_watch_the_failure_then_load_the_repair(mine, in_this_process)
 
 
 @pytest.mark.long
+def test_cluster_that_keeps_its_data_offers_a_restart_for_an_edit(mine, in_this_process):
+    mine.write_text(source("one_server"), encoding="utf-8")
+
+    async def test(pilot, app):
+        await shows(pilot, app, "fuzzer")
+        app.driver.fixed = "It has a data folder"
+        mine.write_text(source("abd"), encoding="utf-8")
+        await shows(pilot, app, "when you restart it")
+
+    lab(test, SimDriver(SimWorld(default_config(declared(mine)))))
+
+
+@pytest.mark.long
 def test_a_second_save_ends_the_first_search_and_so_does_quitting(mine, monkeypatch):
     begun, cancelled = [], []
 

@@ -29,6 +29,8 @@ if TYPE_CHECKING:
 LOOK_S = 0.05
 """Seconds between two looks at the file."""
 
+RESTART_TO_LOAD = "Each node loads your edit when you restart it: k, then r"
+
 
 class FileWatcher:
     """The file of the cluster on the screen. It adds its keys and its words to the controls."""
@@ -95,9 +97,7 @@ class FileWatcher:
         saved, stage = file_state(self.path), declared(self.path)
         if self._runner.driver.fixed:
             self._loaded = saved
-            raise UserError(
-                "This cluster keeps its data. Each node loads your edit when you restart it: k, then r"
-            )
+            raise UserError(f"This cluster keeps its data. {RESTART_TO_LOAD}")
         config = checked(replace(self._runner.driver.config, stage=stage))
         self._loaded, self._found_at = saved, -1
         self._controls.begin(self._controls.open(config))
@@ -130,6 +130,8 @@ class FileWatcher:
             return Caption(said, "Watch the run in which your design fails.", "counterexample")
         if found is not None and found.kind == "unusable":
             return Caption(safe(found.sentence), "Fix the file, and save it.")
+        if design.edited and found is not None and self._runner.driver.fixed:
+            return Caption(said, RESTART_TO_LOAD)
         if design.edited and found is not None:
             return Caption(said, "Load your edit into a fresh cluster.", "load_edit")
         return replace(usual, sentence=said)
