@@ -291,6 +291,11 @@ def _watch(watcher: PieceWatcher) -> Stop | None:
 
             play_verdict(watcher.chapter, watcher.workspace, now.verdict, plain=False, ascii_only=False)
             _show(now, watcher.piece)
+        elif key == "t" and isinstance(now.chapter, ProjectExercise):
+            from kvlab.cli.terminal.pager import show_markdown  # a check doesn't wait for rich
+
+            show_markdown(now.chapter.letter)
+            show_lines([("", ""), now.keys_line])
         elif key == "w":
             now = replace(now, verdict=replace(now.verdict, is_begun=True))
             _show(now, watcher.piece)
@@ -302,15 +307,9 @@ def _watch(watcher: PieceWatcher) -> Stop | None:
 
 
 def _show_text(key: str, mine: Workspace, now: Progress) -> None:
-    """Show the task, the milestone's example, a tip or our solution."""
+    """Show the milestone's example, a tip or our solution."""
     of, milestone = now.chapter, current_milestone(now.verdict)
-    if key == "t" and isinstance(of, ProjectExercise):
-        from rich.console import Console  # a check doesn't wait for these
-        from rich.markdown import Markdown
-
-        click.clear()
-        Console(width=min(width(), WIDTH_MAX), no_color=True).print(Markdown(of.letter))
-    elif key == "e" and milestone:
+    if key == "e" and milestone:
         show_lines([("", ""), *task_lines(milestone, "Milestone", width())])
     elif key == "h" and milestone and isinstance(of, ProjectExercise) and isinstance(of.project, Task):
         show_hint(mine, of, of.project.tips(milestone.name), milestone, key=key)
