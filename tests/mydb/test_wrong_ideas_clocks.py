@@ -99,6 +99,12 @@ def test_wrong_idea_first_fails_at_the_milestone_about_it(edits, milestone, tmp_
     assert first_failure(6, replaced(PAPER, edits), tmp_path) == milestone
 
 
+def test_context_that_drops_its_oldest_dots_brings_an_old_value_back(tmp_path):
+    last_twelve = "[*dict.fromkeys(dots_a + dots_b)][-12:]"
+    text = replaced(solution_text(6, 13), {"sorted({*dots_a, *dots_b})": last_twelve})
+    assert first_failure(6, text, tmp_path) == "forgets_no_old_write"
+
+
 def test_worked_examples_fit_our_file_with_plain_clocks(monkeypatch):
     names = {}
     exec(solution_text(6, 12), names)

@@ -90,12 +90,12 @@ def test_only_several_levels_meet_the_optional_milestone(children, levels, tmp_p
 
 
 @pytest.mark.sweep
-@pytest.mark.parametrize("form", sample(["hexdigest", "digest"], 2))
+@pytest.mark.parametrize("form", sample(["{}.hex()", "{}", "base64.b64encode({}).decode()"], 3))
 @pytest.mark.parametrize(("children", "levels"), [(64, 1), (16, 2)])
 def test_form_of_a_hash_makes_no_difference(form, children, levels, tmp_path):
     edits = {
-        "import kvlab": "import hashlib, kvlab",
-        "self.hash(repr(content))": f"hashlib.sha256(repr(content).encode()).{form}()",
+        "import kvlab": "import base64, hashlib, kvlab",
+        "self.hash(repr(content))": form.format("hashlib.sha256(repr(content).encode()).digest()"),
     }
     assert result(OPTIONAL, replaced(tree(children, levels), edits), tmp_path).passed == (levels > 1)
 
