@@ -45,3 +45,8 @@ def test_counter_next_to_another_cart_is_not_a_hint():
     state = {"counts": {"cart:42": 1}, "carts": {"cart:7": ["milk"]}}
     state["itself"] = state
     assert not has_entry({"state": state}, "cart:42", "milk")
+
+
+def test_note_with_the_last_key_does_not_claim_the_carts_next_to_it():
+    state = {"last": "cart:42", "hints": {"cart:7": "milk"}}
+    assert [has_entry(state, key, "milk") for key in ("cart:42", "cart:7")] == [False, True]

@@ -81,6 +81,13 @@ def test_file_with_hints_in_store_may_leave_them_on_its_disk(tmp_path):
     assert first_failure(8, text, tmp_path) is None
 
 
+def test_request_in_the_memory_of_its_coordinator_is_no_second_copy(tmp_path):
+    need = "1 if self.me not in self.replicas(key) else W"
+    edits = {"await self.ask(W, self.keep": f"self.last = key, value; await self.ask({need}, self.keep"}
+    (check,) = checks_of(8, replaced(solution_text(8), edits), tmp_path, ["goes_around_cut_cables"])
+    assert "An ok needs 2 copies" in check.failure.counterexample.headline
+
+
 def test_hint_for_a_retired_server_must_leave_its_table(tmp_path):
     text = replaced(paper_text(10), {"if target not in self.replicas(key)": "if False"})
     (check,) = checks_of(10, text, tmp_path, ["retires_a_dead_server"])

@@ -314,8 +314,8 @@ class Run:
 
     def expect_honest_put(self, value: str, via: str, copies: int) -> None:
         """Write. After an ok, so many servers have the value. A "failed" leaves no first copy."""
-        had = self._keepers(value)
-        outcome, have = self.try_put(value, via).outcome, self._keepers(value)
+        had = self._keepers(value, via)
+        outcome, have = self.try_put(value, via).outcome, self._keepers(value, via)
         if outcome is Outcome.FAILED and have == (via,) and value not in self.stored(via):
             return  # a coordinator's note about a request needn't be a hint
         if (outcome is Outcome.OK and len(have) < copies) or (outcome is Outcome.FAILED and have and not had):
@@ -335,8 +335,10 @@ class Run:
         for _ in range(2):
             self.expect_honest_put(value, via, copies)
 
-    def _keepers(self, value: str) -> tuple[str, ...]:
-        return tuple(node for node in self.running() if self.keeps(node, value))
+    def _keepers(self, value: str, via: str) -> tuple[str, ...]:
+        """The coordinator may still have the request in its memory. That's no copy."""
+        places = {node: [HintPlace.DISK] if node == via else TABLES for node in self.running()}
+        return tuple(node for node, among in places.items() if self.keeps(node, value, among))
 
     # -- copies ----------------------------------------------------------------------------------
 
@@ -351,11 +353,13 @@ class Run:
         host = self.world.host(NodeId(node))
         return next((place for place in among if has_hint(host, place, key, value)), None)
 
-    def keeps(self, node: str, value: str) -> bool:
+    def keeps(self, node: str, value: str, among: Sequence[HintPlace] = TABLES) -> bool:
         """Return whether a server has this value of the cart: in its `store`, or as a stand-in's hint."""
         if value in self.stored(node):
             return True
-        return self._has_hints and self.table_with(value, node) is not None and node in self.places()[3:]
+        return (
+            self._has_hints and bool(self.table_with(value, node, CART, among)) and node in self.places()[3:]
+        )
 
     def expect_stored(
         self, nodes: Sequence[str], *values: str, key: str = CART, within_ms: int = COPY_MS

@@ -13,7 +13,7 @@ from __future__ import annotations
 
 import re
 from collections import deque
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from enum import Enum, auto
 from types import SimpleNamespace
 from typing import Any, cast
@@ -30,6 +30,7 @@ class HintPlace(Enum):
 
 
 TABLES = HintPlace.DISK, HintPlace.MEMORY
+ANY_CART = re.compile(r"cart:\d")
 
 
 def has_hint(host: Host, place: HintPlace, key: str, value: str) -> bool:
@@ -46,8 +47,15 @@ def has_hint(host: Host, place: HintPlace, key: str, value: str) -> bool:
 def has_entry(table: object, key: str, value: str) -> bool:
     """Return whether some part of this table is labeled with the key, and contains the value."""
     name = re.compile(rf"{re.escape(key)}(?!\d)")
-    entries = (one for one in _walk(table) if any(map(name.search, _labels(one))))
-    return any(_shows(part, value) for entry in entries for part in _walk(entry))
+
+    def is_about_it(part: object) -> bool:
+        return any(map(name.search, _labels(part)))
+
+    def is_about_another_cart(part: object) -> bool:
+        return any(map(ANY_CART.search, _labels(part))) and not is_about_it(part)
+
+    entries = filter(is_about_it, _walk(table))
+    return any(_shows(part, value) for entry in entries for part in _walk(entry, is_about_another_cart))
 
 
 def _labels(entry: object) -> Iterator[str]:
@@ -65,13 +73,13 @@ def _shows(part: Any, value: str) -> bool:
     return type(part) is str and (part == value or f'"{value}"' in part or repr(value) in part)
 
 
-def _walk(root: object) -> Iterator[object]:
+def _walk(root: object, skips: Callable[[object], bool] = lambda _: False) -> Iterator[object]:
     """Yield everything in it once. An item of a dict is a pair."""
     seen: dict[int, object] = {}  # it keeps each pair alive, so no id is used twice
     waiting: list[Any] = [root]
     while waiting:
         thing = waiting.pop()
-        if id(thing) not in seen:
+        if id(thing) not in seen and not skips(thing):
             seen[id(thing)] = thing
             yield thing
             waiting += dict.items(thing) if is_a(thing, dict) else _fields(thing)
