@@ -131,6 +131,7 @@ def check_command(
                 report=report,
                 earlier=earlier_text(mine, of),
                 checkpoint=checkpoints.load(mine, of),
+                optional=not (junit or gradescope),  # its time would count against the limit of a grade
             )
         of_the_starter, is_fit = _proofread(of, seed) if piece and not only else ([], True)
     except KvlabError as error:
@@ -164,15 +165,19 @@ def check_command(
             say("\nThe result of your last save:")
             show_lines(_with_the_way_on(lines_of(verdict := last), of, verdict, progress))
     elif shows_task(verdict) and verdict.first and verdict.first.has_a_run and not (as_json or whole):
-        chosen = ["--only", verdict.first.name, *([] if seed == 1 else ["--seed", str(seed)])]
+        chosen = _options([verdict.first.name], seed)
         click.echo(with_command("To see why:", " ".join([again, *chosen])))
     elif not as_json and (way := way_to_the_board(of, verdict)):
-        chosen = [word for name in only for word in ("--only", name)]
-        chosen += [] if seed == 1 else ["--seed", str(seed)]
+        chosen = _options(only, seed)
         click.secho(with_command(way, " ".join([again, *chosen, "--play"])), bold=not verdict.passed)
     if unsaved:
         sys.exit(2)
     sys.exit(0 if verdict.passed and is_fit else 1)
+
+
+def _options(only: Sequence[str], seed: int) -> list[str]:
+    words = [word for name in only for word in ("--only", name)]
+    return words if seed == 1 else [*words, "--seed", str(seed)]
 
 
 def _with_the_way_on(
