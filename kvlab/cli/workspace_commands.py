@@ -169,6 +169,9 @@ def show_hint(
 ) -> None:
     """Show one more of these tips, which may be a milestone's. `again`: show those that you've seen."""
     had = min(mine.hints_seen(of.key, milestone), len(known))
+    if had and milestone is not None and milestone.name not in mine.tips_seen(of.key):
+        mine.note_hints(of.key, had, milestone)
+        again = True  # the count is that of its check, so you haven't read these yet
     upto = had if again else min(had + 1, len(known))
     if again and not had:
         about = "this milestone" if milestone else of.label
