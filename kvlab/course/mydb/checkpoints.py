@@ -1,12 +1,13 @@
 """Keep the reader's file as it was at their last new milestone, in `.kvlab-cache/mydb-N.json`.
 
-A checkpoint only decides what a screen shows first. So a missing or damaged one counts as none, and git
-ignores the folder.
+A checkpoint only decides what a screen shows first. So a missing or damaged one counts as none, a folder
+that can't be written stops no check, and git ignores the folder.
 """
 
 from __future__ import annotations
 
 import os
+from contextlib import suppress
 from pathlib import Path
 
 import msgspec
@@ -30,19 +31,21 @@ def load(mine: Workspace | None, of: Exercise) -> Checkpoint | None:
 
 
 def save(mine: Workspace, of: Exercise, verdict: PieceVerdict) -> None:
-    """Keep the checkpoint that this verdict has brought. Raises OSError."""
+    """Keep the checkpoint that this verdict has brought."""
     if verdict.checkpoint is None or verdict.checkpoint == load(mine, of):
         return
     path = _path(mine, of)
-    path.parent.mkdir(exist_ok=True)
-    path.with_name(".gitignore").write_text("*\n", encoding="utf-8")
     part = path.with_suffix(f".{os.getpid()}.part")
-    part.write_bytes(msgspec.json.encode(verdict.checkpoint))
-    part.replace(path)  # in one step, so another window never reads half of it
+    with suppress(OSError):
+        path.parent.mkdir(exist_ok=True)
+        path.with_name(".gitignore").write_text("*\n", encoding="utf-8")
+        part.write_bytes(msgspec.json.encode(verdict.checkpoint))
+        part.replace(path)  # in one step, so another window never reads half of it
 
 
 def forget(mine: Workspace, of: Exercise) -> None:
-    _path(mine, of).unlink(missing_ok=True)
+    with suppress(OSError):
+        _path(mine, of).unlink()
 
 
 def _path(mine: Workspace, of: Exercise) -> Path:
